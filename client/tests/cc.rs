@@ -1,51 +1,39 @@
-//! Programs in C and C++, compiled as builds compile them, and run in the sandbox.
+//! Programs in C, C++ and Fortran, compiled as builds compile them, and run in the sandbox.
 //!
 //! Where there is no compiler for WebAssembly, the stories are reported as ignored, with what is missing.
 #![expect(clippy::unwrap_used, reason = "in a test, what is not there is a failure")]
-#![expect(clippy::print_stdout, reason = "this program reports its tests itself")]
 
+#[path = "../../proto/tests/lan/trial.rs"]
+mod trial;
+
+use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::{Command, ExitCode, Output};
-use std::{env, fs};
 
 use manyhands::cc::tools::{Surroundings, Tools};
 
-/// A name, and what is told in a folder of its own.
-type Story = (&'static str, fn(&Folder));
-
-const STORIES: [Story; 6] = [
-    ("a_c_program", a_c_program),
-    ("a_cxx_program", a_cxx_program),
-    ("a_library_in_two_steps", a_library_in_two_steps),
-    ("an_exit_code_that_is_an_answer", an_exit_code_that_is_an_answer),
-    ("vector_instructions_as_on_x86", vector_instructions_as_on_x86),
-    ("what_configure_tries_out_runs_here", what_configure_tries_out_runs_here),
-];
-
 fn main() -> ExitCode {
-    let arguments: Vec<String> = env::args().skip(1).collect();
-    let filters: Vec<&String> = arguments.iter().filter(|it| !it.starts_with('-')).collect();
-    let is_wanted = |name: &str| filters.is_empty() || filters.iter().any(|it| name.contains(*it));
-    if arguments.iter().any(|it| it == "--ignored" || it == "--list") {
-        return ExitCode::SUCCESS;
-    }
-    let tools = Tools::find(&Surroundings::detect());
-    for (name, story) in STORIES.into_iter().filter(|(name, _)| is_wanted(name)) {
-        match &tools {
-            Ok(_) => {
-                story(&Folder(tempfile::tempdir().unwrap()));
-                println!("test {name} ... ok");
-            }
-            Err(missing) => println!("test {name} ... ignored, {missing}"),
-        }
-    }
-    ExitCode::SUCCESS
+    trial::run!(
+        a_c_program,
+        a_cxx_program,
+        a_fortran_program,
+        a_library_in_two_steps,
+        an_exit_code_that_is_an_answer,
+        vector_instructions_as_on_x86,
+        what_configure_tries_out_runs_here,
+    )
 }
 
 /// A folder for one story.
 struct Folder(tempfile::TempDir);
 
 impl Folder {
+    /// A new one, or what this machine lacks to compile anything.
+    fn new() -> Result<Self, String> {
+        Tools::find(&Surroundings::detect()).map_err(|missing| missing.to_string())?;
+        Ok(Self(tempfile::tempdir().unwrap()))
+    }
+
     fn write(&self, name: &str, text: &str) {
         fs::write(self.0.path().join(name), text).unwrap();
     }
@@ -67,7 +55,8 @@ impl Folder {
     }
 }
 
-fn a_c_program(folder: &Folder) {
+fn a_c_program() -> Result<(), String> {
+    let folder = Folder::new()?;
     folder.write(
         "program.c",
         r#"
@@ -93,9 +82,11 @@ fn a_c_program(folder: &Folder) {
     );
     folder.manyhands("cc -Wall -Werror -o program program.c -lm -lpthread");
     assert_eq!(folder.manyhands("cc-run program last"), "last 42 -1 0.500\n");
+    Ok(())
 }
 
-fn a_cxx_program(folder: &Folder) {
+fn a_cxx_program() -> Result<(), String> {
+    let folder = Folder::new()?;
     folder.write(
         "program.cc",
         r#"
@@ -117,9 +108,60 @@ fn a_cxx_program(folder: &Folder) {
     );
     folder.manyhands("c++ -std=c++17 -O1 program.cc -o program");
     assert_eq!(folder.manyhands("cc-run program"), "12\n");
+    Ok(())
 }
 
-fn a_library_in_two_steps(folder: &Folder) {
+/// The first object knows a block as shorter than the second one does, which writes all of it.
+fn a_fortran_program() -> Result<(), String> {
+    let folder = Folder::new()?;
+    Surroundings::detect().libf2c.ok_or("LIBF2C does not name the source of f2c's library")?;
+    folder.write("sizes.inc", "      parameter (n = 5000)\r\n");
+    folder.write(
+        "main.f",
+        "
+      program main
+      character*8 word, line*20
+      integer*8 big
+      common /work/ k(1)
+      common /given/ x
+      common /next/ m
+      m = 7
+      call fill
+      call getarg(1, word)
+      line = word(1:4) // '!'
+      big = 3000000
+      open (9, file='/tmp/kept')
+      write (9, *) big * big
+      rewind 9
+      read (9, *) big
+      write (*, '(a5, 2i3, f6.3, i15)') line, k(1), m, sqrt(x), big
+      end
+",
+    );
+    folder.write(
+        "fill.F",
+        "
+      subroutine fill
+      include 'sizes.inc'
+      common /work/ k(n)
+      do i = 1, n
+        k(i) = VALUE
+      end do
+      end
+      block data
+      common /given/ x
+      data x /2.0/
+      end
+",
+    );
+    folder.manyhands("f77 -std=legacy -D VALUE=42 -c fill.F");
+    folder.manyhands("f77 -Wl,--fatal-warnings main.f fill.o -o program");
+    assert_eq!(folder.manyhands("cc-run program last"), "last! 42  7 1.414  9000000000000\n");
+    Ok(())
+}
+
+fn a_library_in_two_steps() -> Result<(), String> {
+    let folder = Folder::new()?;
     folder.write("answer.c", "int answer(void) { return 42; }");
     folder.write(
         "program.c",
@@ -132,9 +174,11 @@ fn a_library_in_two_steps(folder: &Folder) {
     folder.run(archiver, "rcs libanswer.a answer.o");
     folder.manyhands("cc program.c -L. -Wl,-rpath,/usr/lib -lanswer -o program");
     assert_eq!(folder.manyhands("cc-run program"), "42\n");
+    Ok(())
 }
 
-fn an_exit_code_that_is_an_answer(folder: &Folder) {
+fn an_exit_code_that_is_an_answer() -> Result<(), String> {
+    let folder = Folder::new()?;
     folder.write(
         "solver.c",
         r#"
@@ -158,17 +202,21 @@ fn an_exit_code_that_is_an_answer(folder: &Folder) {
     assert!(outcome("[\"20\"]", successes).success());
     assert!(!outcome("[\"1\"]", successes).success(), "another code is a failure");
     assert!(!outcome("[]", "").success(), "so is each, unless the job says otherwise");
+    Ok(())
 }
 
-fn vector_instructions_as_on_x86(folder: &Folder) {
+fn vector_instructions_as_on_x86() -> Result<(), String> {
+    let folder = Folder::new()?;
     let tests = Path::new(env!("CARGO_MANIFEST_DIR")).join("../tasks/posix/tests");
     folder.write("vectors.c", &fs::read_to_string(tests.join("vectors.c")).unwrap());
     folder.manyhands("cc -msse4.1 vectors.c -o vectors");
     let expected = fs::read_to_string(tests.join("vectors.expected")).unwrap();
     assert_eq!(folder.manyhands("cc-run vectors"), expected);
+    Ok(())
 }
 
-fn what_configure_tries_out_runs_here(folder: &Folder) {
+fn what_configure_tries_out_runs_here() -> Result<(), String> {
+    let folder = Folder::new()?;
     folder.write(
         "conftest.c",
         "#include <stdio.h>\nint main(void) { return fclose(fopen(\"conftest.out\", \"w\")); }",
@@ -176,4 +224,5 @@ fn what_configure_tries_out_runs_here(folder: &Folder) {
     folder.manyhands("cc -o conftest conftest.c");
     folder.run(folder.0.path().join("conftest"), "");
     assert!(folder.0.path().join("conftest.out").is_file());
+    Ok(())
 }

@@ -17,22 +17,9 @@ work=${WORK:-${XDG_CACHE_HOME:-$HOME/.cache}/manyhands/programs}
 die() { printf 'build.sh: %s\n' "$*" >&2; exit 1; }
 
 [ -x "$manyhands" ] || die "there is no $manyhands: build it, or name it in MANYHANDS"
-mkdir -p "$work/apt/lists/partial"
-
-# Package lists of our own, so that those of the system stay as they are.
-apt() {
-    apt-get -o Dir::Etc::SourceList="$work/apt/sources.list" -o Dir::Etc::SourceParts=/dev/null \
-        -o Dir::State::Lists="$work/apt/lists" -o Dir::Cache::pkgcache= -o Dir::Cache::srcpkgcache= "$@"
-}
 
 fetch() { # package
-    ls "$work/$1"_*.orig.tar.* >/dev/null 2>&1 && return
-    if [ ! -f "$work/apt/sources.list" ]; then
-        . /etc/os-release
-        echo "deb-src ${MIRROR:-http://deb.debian.org/debian} $VERSION_CODENAME main" >"$work/apt/sources.list"
-        apt update -qq
-    fi
-    (cd "$work" && apt source -qq --download-only $([ "$whole" ] || echo --tar-only) "$1")
+    ls "$work/$1"_*.orig.tar.* >/dev/null 2>&1 || "$here/fetch.sh" "$work" $([ "$whole" ] || echo --tar-only) "$1"
 }
 
 # The authors' source; `whole` is one that Debian took parts out of, which only builds with Debian's patches.

@@ -37,8 +37,10 @@ pub struct Target<'a> {
 pub struct Plan {
     /// The arguments for clang.
     pub arguments: Vec<OsString>,
-    /// The program that comes out, if this machine is to run it.
-    pub trial: Option<PathBuf>,
+    /// The program that comes out, if one is linked with our libraries.
+    pub program: Option<PathBuf>,
+    /// Whether this machine is to run it.
+    pub is_trial: bool,
 }
 
 /// Why a build asks for something that cannot be.
@@ -105,14 +107,12 @@ pub fn plan(language: Language, given: &[OsString], target: Target<'_>) -> Resul
     made.push("--end-no-unused-arguments".into());
     made.extend(translated(given));
     if wish.product != Product::Program || wish.is_bare {
-        return Ok(Plan { arguments: made, trial: None });
+        return Ok(Plan { arguments: made, program: None, is_trial: false });
     }
     made.extend(LINKED.map(OsString::from));
-    let trial = (wish.is_trial || target.is_trial).then(|| {
-        made.push(TRIAL.into());
-        PathBuf::from(wish.output.unwrap_or("a.out"))
-    });
-    Ok(Plan { arguments: made, trial })
+    let is_trial = wish.is_trial || target.is_trial;
+    made.extend(is_trial.then(|| TRIAL.into()));
+    Ok(Plan { arguments: made, program: Some(wish.output.unwrap_or("a.out").into()), is_trial })
 }
 
 /// What every call begins with. Clang is not to complain that it needs no options for linking when it
@@ -186,7 +186,8 @@ mod tests {
     fn what_configure_tries_out_is_to_run_here() {
         let trial = |line: &str| {
             let given: Vec<OsString> = line.split(' ').map(OsString::from).collect();
-            plan(Language::C, &given, target()).unwrap().trial
+            let Plan { program, is_trial, .. } = plan(Language::C, &given, target()).unwrap();
+            program.filter(|_| is_trial)
         };
         assert_eq!(trial("conftest.c -lm"), Some("a.out".into()));
         assert_eq!(trial("-o conftest conftest.c"), Some("conftest".into()));

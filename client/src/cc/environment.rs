@@ -37,6 +37,8 @@ impl Environment {
         let variables = [
             ("CC", format!("{program} cc")),
             ("CXX", format!("{program} c++")),
+            ("F77", format!("{program} f77")),
+            ("FC", format!("{program} f77")),
             // Some builds compile tools that they run themselves.
             ("CC_FOR_BUILD", "cc".to_owned()),
             ("BUILD_CC", "cc".to_owned()),

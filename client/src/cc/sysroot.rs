@@ -54,7 +54,16 @@ pub fn cache() -> Result<PathBuf, SysrootError> {
 /// # Errors
 /// When it cannot be made.
 pub fn made(tools: &Tools, exceptions: Exceptions, cache: &Path) -> Result<PathBuf, SysrootError> {
-    let folder = cache.join(key(tools, exceptions));
+    once(cache, &key(tools, exceptions), |folder| make(tools, exceptions, folder))
+}
+
+/// The folder `name` in `cache`; if it is not there yet, `fill` makes it.
+pub(super) fn once<E: From<SysrootError>>(
+    cache: &Path,
+    name: &str,
+    fill: impl FnOnce(&Path) -> Result<(), E>,
+) -> Result<PathBuf, E> {
+    let folder = cache.join(name);
     if folder.is_dir() {
         return Ok(folder);
     }
@@ -62,11 +71,11 @@ pub fn made(tools: &Tools, exceptions: Exceptions, cache: &Path) -> Result<PathB
     create(cache)?;
     let aside = tempfile::tempdir_in(cache)
         .map_err(|source| SysrootError::Write { path: cache.to_path_buf(), source })?;
-    make(tools, exceptions, aside.path())?;
+    fill(aside.path())?;
     match fs::rename(aside.path(), &folder) {
         // Another call was faster: its folder is as good.
         Err(_) if folder.is_dir() => Ok(folder),
-        Err(source) => Err(SysrootError::Write { path: folder, source }),
+        Err(source) => Err(SysrootError::Write { path: folder, source }.into()),
         Ok(()) => Ok(folder),
     }
 }
@@ -109,7 +118,7 @@ fn make(tools: &Tools, exceptions: Exceptions, folder: &Path) -> Result<(), Sysr
             Some(_) | None => folder.join(place),
         };
         create(path.parent().unwrap_or(folder))?;
-        fs::write(&path, text).map_err(|source| SysrootError::Write { path, source })?;
+        write(&path, text)?;
     }
     let (cxx, cxx_libraries) = tools.cxx().unzip();
     if let Some(cxx) = cxx {
@@ -127,23 +136,33 @@ fn compile(tools: &Tools, exceptions: Exceptions, folder: &Path) -> Result<(), S
     let target = Target { triple: tools.triple, sysroot: folder, exceptions, is_trial: false };
     let sources = folder.join("src");
     let cxx = tools.cxx().map(|_| (Language::Cxx, ".cc", "-std=c++17"));
-    let mut archived = vec![OsString::from("rcs")];
-    archived.push(folder.join("lib").join(tools.triple).join(ARCHIVE).into());
+    let library = folder.join("lib").join(tools.triple).join(ARCHIVE);
     for (language, ending, standard) in
         [Some((Language::C, ".c", "-std=c11")), cxx].into_iter().flatten()
     {
         let files = FILES.iter().filter_map(|(place, _)| place.strip_prefix("src/"));
         let files: Vec<&str> = files.filter(|file| file.ends_with(ending)).collect();
-        let options = [standard, "-D_GNU_SOURCE", "-w", "-c"];
-        let given: Vec<OsString> = options.iter().chain(&files).map(OsString::from).collect();
-        let plan = plan(language, &given, target).map_err(|refused| SysrootError::Tool {
-            program: "clang".into(),
-            said: refused.to_string(),
-        })?;
-        run(&tools.clang, plan.arguments, &sources)?;
-        archived.extend(files.iter().map(|file| file.replace(ending, ".o").into()));
+        archive((tools, target), (language, &[standard]), (&sources, &files), &library)?;
     }
-    run(&tools.archiver, archived, &sources)
+    Ok(())
+}
+
+/// Compiles files of a folder with these options, and adds them to `library`.
+pub(super) fn archive(
+    (tools, target): (&Tools, Target<'_>),
+    (language, options): (Language, &[&str]),
+    (folder, files): (&Path, &[&str]),
+    library: &Path,
+) -> Result<(), SysrootError> {
+    let given = ["-D_GNU_SOURCE", "-w", "-c"].iter().chain(options).chain(files);
+    let given: Vec<OsString> = given.map(OsString::from).collect();
+    let plan = plan(language, &given, target).map_err(|refused| SysrootError::Tool {
+        program: "clang".into(),
+        said: refused.to_string(),
+    })?;
+    run(&tools.clang, plan.arguments, folder)?;
+    let objects = files.iter().map(|file| Path::new(file).with_extension("o").into());
+    run(&tools.archiver, ["rcs".into(), library.into()].into_iter().chain(objects), folder)
 }
 
 fn run(
@@ -156,6 +175,10 @@ fn run(
     let output = output.map_err(|error| failed(error.to_string()))?;
     let said = String::from_utf8_lossy(&output.stderr).into_owned();
     if output.status.success() { Ok(()) } else { Err(failed(said)) }
+}
+
+pub(super) fn write(path: &Path, bytes: impl AsRef<[u8]>) -> Result<(), SysrootError> {
+    fs::write(path, bytes).map_err(|source| SysrootError::Write { path: path.to_owned(), source })
 }
 
 fn create(folder: &Path) -> Result<(), SysrootError> {

@@ -59,6 +59,8 @@ pub struct Surroundings {
     pub clang: Option<PathBuf>,
     /// Where a wasi-sdk is.
     pub sdk: Option<PathBuf>,
+    /// Where the source of f2c's library is.
+    pub libf2c: Option<PathBuf>,
 }
 
 impl Surroundings {
@@ -70,6 +72,7 @@ impl Surroundings {
             path: env::var_os("PATH").iter().flat_map(env::split_paths).collect(),
             clang: folder("WASI_CLANG"),
             sdk: folder("WASI_SDK_PATH"),
+            libf2c: folder("LIBF2C"),
         }
     }
 

@@ -72,6 +72,7 @@ impl<'a> Wish<'a> {
                 "-nostdlib" | "-nodefaultlibs" | "-r" => wish.is_bare = true,
                 "-shared" | "--shared" => linked = Product::Shared,
                 "-o" => wish.output = rest.next().copied(),
+                it if it.starts_with("-o") => wish.output = it.strip_prefix("-o"),
                 it if WITH_VALUE.contains(&it) => {
                     rest.next();
                 }
@@ -113,5 +114,6 @@ mod tests {
         assert!(of("-o conftest -g conftest.c").is_trial);
         assert!(!of("-o conftest a.c").is_trial);
         assert_eq!(of("a.o -o a").output, Some("a"));
+        assert_eq!(of("a.o -oa").output, Some("a"));
     }
 }

@@ -1,18 +1,19 @@
-//! `manyhands cc` and `manyhands c++`: compile programs for the grid.
+//! `manyhands cc`, `c++` and `f77`: compile programs for the grid.
 //!
 //! Builds call them as they would call any compiler, so their arguments are clang's, and never read as ours.
 
 mod trial;
 
-use std::env;
 use std::ffi::OsString;
 use std::io::{self, Write as _};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::process::{Command, ExitCode};
+use std::{env, fs};
 
 use clap::Args;
-use manyhands::cc::arguments::{Exceptions, Language, Refused, Target, plan};
+use manyhands::cc::arguments::{Exceptions, Language, Plan, Refused, Target, plan};
 use manyhands::cc::environment::Environment;
+use manyhands::cc::fortran::{self, FortranError, blocks};
 use manyhands::cc::sysroot::{self, SysrootError};
 use manyhands::cc::tools::{Missing, Surroundings, Tools};
 
@@ -21,10 +22,10 @@ use crate::failure::Failure;
 /// Asks for the variables of a build.
 const PRINT_ENV: &str = "--print-env";
 
-/// Compile a C program for the grid; `c++` is the same for C++
+/// Compile a C program for the grid; `c++` is the same for C++, `f77` for Fortran 77
 #[derive(Debug, Args)]
 #[command(
-    visible_alias = "c++",
+    visible_aliases = ["c++", "f77"],
     after_help = "Example: manyhands cc -o program.wasm program.c -lm\n\
         For a build: eval \"$(manyhands cc --print-env)\" && ./configure && make"
 )]
@@ -48,6 +49,8 @@ const TRIAL: &str = "MANYHANDS_CC_TRIAL";
 pub(crate) enum Call {
     /// As a compiler.
     Compile(Language, Vec<OsString>),
+    /// As a compiler of Fortran.
+    Fortran(Vec<OsString>),
     /// To run what was compiled in order to be tried out.
     Try(Vec<OsString>),
 }
@@ -64,9 +67,10 @@ impl Call {
         let given = arguments.to_vec();
         match name {
             // The one question that is about the command itself.
-            "cc" | "c++" if arguments == ["--help"] => None,
+            "cc" | "c++" | "f77" if arguments == ["--help"] => None,
             "cc" => Some(Self::Compile(Language::C, given)),
             "c++" => Some(Self::Compile(Language::Cxx, given)),
+            "f77" => Some(Self::Fortran(given)),
             trial::RUN => Some(Self::Try(given)),
             _ => None,
         }
@@ -76,33 +80,78 @@ impl Call {
     pub(crate) fn run(self) -> Result<ExitCode, Failure> {
         match self {
             Self::Compile(language, arguments) => compile(language, &arguments),
+            Self::Fortran(arguments) => compile_fortran(&arguments),
             Self::Try(arguments) => trial::run_trial(&arguments),
         }
     }
 }
 
+/// Clang, and what it compiles against.
+struct Compiler {
+    tools: Tools,
+    exceptions: Exceptions,
+    sysroot: PathBuf,
+}
+
+impl Compiler {
+    fn find(given: &[OsString]) -> Result<Self, Failure> {
+        let tools = Tools::find(&Surroundings::detect())?;
+        let is_asked = given.iter().any(|it| it == EXCEPTIONS);
+        let does_grid_take =
+            |program: &[u8]| is_asked || manyhands_prepare::prepare(program).is_ok();
+        let exceptions = Exceptions::best(tools.version, does_grid_take);
+        let sysroot = sysroot::made(&tools, exceptions, &sysroot::cache()?)?;
+        Ok(Self { tools, exceptions, sysroot })
+    }
+
+    fn target(&self) -> Target<'_> {
+        let Self { tools, exceptions, sysroot } = self;
+        let is_trial = env::var_os(TRIAL).is_some();
+        Target { triple: tools.triple, sysroot, exceptions: *exceptions, is_trial }
+    }
+
+    fn clang(&self) -> Command {
+        Command::new(&self.tools.clang)
+    }
+}
+
 fn compile(language: Language, given: &[OsString]) -> Result<ExitCode, Failure> {
-    let tools = Tools::find(&Surroundings::detect())?;
-    let is_asked = given.iter().any(|it| it == EXCEPTIONS);
-    let does_grid_take = |program: &[u8]| is_asked || manyhands_prepare::prepare(program).is_ok();
-    let exceptions = Exceptions::best(tools.version, does_grid_take);
-    let cache = sysroot::cache()?;
-    let sysroot = sysroot::made(&tools, exceptions, &cache)?;
+    let compiler = Compiler::find(given)?;
     if given == [PRINT_ENV] {
-        let (program, folder) = (env::current_exe()?, cache.join("environment"));
-        let lines = Environment { program, folder }.write(&tools)?;
+        let (program, folder) = (env::current_exe()?, sysroot::cache()?.join("environment"));
+        let lines = Environment { program, folder }.write(&compiler.tools)?;
         io::stdout().write_all(lines.as_bytes())?;
         return Ok(ExitCode::SUCCESS);
     }
-    let is_trial = env::var_os(TRIAL).is_some();
-    let target = Target { triple: tools.triple, sysroot: &sysroot, exceptions, is_trial };
-    let plan = plan(language, given, target)?;
-    let mut clang = Command::new(&tools.clang);
-    clang.args(plan.arguments);
-    let Some(program) = plan.trial else { return become_one(&mut clang) };
-    let code = run(&mut clang)?;
-    if code == ExitCode::SUCCESS {
-        trial::make_runnable(&program)?;
+    let plan = plan(language, given, compiler.target())?;
+    if !plan.is_trial {
+        return become_one(compiler.clang().args(plan.arguments));
+    }
+    finish(&plan, run(compiler.clang().args(&plan.arguments))?)
+}
+
+fn compile_fortran(given: &[OsString]) -> Result<ExitCode, Failure> {
+    let (compiler, scratch) = (Compiler::find(given)?, tempfile::tempdir()?);
+    let with = (&compiler.tools, compiler.target());
+    let given = fortran::in_c(given, &Surroundings::detect(), with, scratch.path())?;
+    let plan = plan(Language::C, &given, compiler.target())?;
+    let mut code = run(compiler.clang().args(&plan.arguments))?;
+    if let Some(program) = plan.program.as_ref().filter(|_| code == ExitCode::SUCCESS)
+        && let Some(widest) = blocks::widest(&fs::read(program)?)
+    {
+        let first = scratch.path().join("blocks.c");
+        fs::write(&first, widest)?;
+        code = run(compiler.clang().arg(first).args(&plan.arguments))?;
+    }
+    finish(&plan, code)
+}
+
+/// What is left to do when clang has ended so.
+fn finish(plan: &Plan, code: ExitCode) -> Result<ExitCode, Failure> {
+    if let Some(program) =
+        plan.program.as_ref().filter(|_| plan.is_trial && code == ExitCode::SUCCESS)
+    {
+        trial::make_runnable(program)?;
     }
     Ok(code)
 }
@@ -135,6 +184,12 @@ impl From<Missing> for Failure {
 
 impl From<SysrootError> for Failure {
     fn from(error: SysrootError) -> Self {
+        Self::failed(error.to_string())
+    }
+}
+
+impl From<FortranError> for Failure {
+    fn from(error: FortranError) -> Self {
         Self::failed(error.to_string())
     }
 }
