@@ -18,11 +18,15 @@ use super::submit;
 use crate::context::Context;
 use crate::failure::Failure;
 use crate::listing::hex;
-use crate::terminal::{Style, Terminal};
+use crate::terminal::{Style, Terminal, plain};
 use crate::typed::typed;
 
 /// A step longer than this loses more work to a crash than people expect.
 const STEP_MS_LONG: u64 = 10_000;
+
+/// So much is shown of what a program printed; `--keep` has all.
+const PRINTED_LINES_MAX: usize = 10;
+const PRINTED_BYTES_MAX: usize = 1_000;
 
 /// Run one unit of a job on this machine, twice, and compare the outputs
 ///
@@ -73,9 +77,12 @@ struct CheckRow {
     cpu_ms: u64,
     wall_ms: u64,
     memory_bytes_peak: u64,
+    file_bytes_peak: u64,
     steps: u64,
     step_us_mean: Option<u64>,
     state_hash: Option<String>,
+    /// The beginning of its standard output.
+    printed: Vec<String>,
     log: String,
 }
 
@@ -207,6 +214,11 @@ fn row(job_file: &JobFile, unit: u32, rehearsal: &Rehearsal) -> CheckRow {
             ("aborted", Some("the run was stopped".to_owned()), [].as_slice())
         }
     };
+    let printed = match outputs.iter().find(|output| output.name == "stdout").map(|it| &it.content)
+    {
+        Some(Content::Inline(bytes)) => beginning(bytes),
+        Some(Content::File(_)) | None => Vec::new(),
+    };
     let outputs = outputs.iter().map(|output| OutputRow {
         name: named(&output.name).to_owned(),
         size_bytes: output.size_bytes,
@@ -241,11 +253,20 @@ fn row(job_file: &JobFile, unit: u32, rehearsal: &Rehearsal) -> CheckRow {
         cpu_ms: usage.cpu_ms,
         wall_ms: usage.wall_ms,
         memory_bytes_peak: usage.memory_bytes_peak,
+        file_bytes_peak: usage.file_bytes_peak,
         steps: usage.steps,
         step_us_mean: step.map(|step| u64::try_from(step.as_micros()).unwrap_or(u64::MAX)),
         state_hash: state_hash.map(|hash| hex(&hash)),
+        printed,
         log: log.clone(),
     }
+}
+
+/// The first lines of what a program printed, and `…` if there is more.
+fn beginning(bytes: &[u8]) -> Vec<String> {
+    let text = String::from_utf8_lossy(&bytes[..bytes.len().min(PRINTED_BYTES_MAX)]);
+    let has_more = bytes.len() > PRINTED_BYTES_MAX || text.lines().count() > PRINTED_LINES_MAX;
+    text.lines().take(PRINTED_LINES_MAX).chain(has_more.then_some("…")).map(str::to_owned).collect()
 }
 
 fn prepared(profile: u32, digest: &[u8; 32], report: &Report) -> PreparedRow {
@@ -278,6 +299,7 @@ fn show(terminal: Terminal, row: &CheckRow) -> Result<(), Failure> {
     fact("time", &format!("{} of CPU a run", Span(row.cpu_ms)))?;
     fact("work", &work(row.work))?;
     fact("memory", &format!("{} at the most", Size(row.memory_bytes_peak)))?;
+    fact("disk", &format!("{} at the most, beside its inputs", Size(row.file_bytes_peak)))?;
     if let Some(step) = row.step_us_mean {
         fact("steps", &format!("{}, {} each on average", row.steps, micros(step)))?;
         if step > STEP_MS_LONG * 1_000 {
@@ -287,6 +309,9 @@ fn show(terminal: Terminal, row: &CheckRow) -> Result<(), Failure> {
     for output in &row.outputs {
         let size = Size(output.size_bytes);
         fact("output", &format!("{}, {size}, {}", output.name, &output.blake3[..16]))?;
+    }
+    for (number, line) in row.printed.iter().enumerate() {
+        fact(if number == 0 { "printed" } else { "" }, &plain(&line.replace('\t', " ")))?;
     }
     if !row.log.is_empty() {
         fact("log", row.log.trim_end())?;

@@ -35,6 +35,12 @@ fn a_table_of_runs_of_a_program_that_has_a_folder_of_its_own() {
     ]);
     assert!(checked.contains("unit 1 of 2") && checked.contains("profile 3"), "{checked}");
     assert_eq!(fs::read_to_string(grid.path("tried/plots/a.txt")).unwrap(), "plot\n");
+    let printed = fs::read_to_string(grid.path("tried/stdout")).unwrap();
+    assert!(
+        checked.contains(&format!("printed   {}", printed.lines().next().unwrap())),
+        "{checked}"
+    );
+    assert!(checked.contains("\ndisk ") && !checked.contains("\ndisk      0"), "{checked}");
 
     let fetched = grid.finish(grid.submit(&path));
     let text = |name: &str| String::from_utf8(fetched[name].clone()).unwrap();

@@ -99,6 +99,8 @@ pub(crate) struct Files {
     next: NodeId,
     /// Bytes in files that the guest wrote.
     stored_bytes: u64,
+    /// The most that this was in this run. It is no part of the guest's state.
+    pub(crate) stored_bytes_peak: u64,
     stored_bytes_max: u64,
     own_nodes_max: usize,
     is_furnished: bool,
@@ -116,6 +118,7 @@ impl Files {
             first_own: 0,
             next: 0,
             stored_bytes: 0,
+            stored_bytes_peak: 0,
             stored_bytes_max: limits.output_bytes.saturating_add(limits.scratch_bytes),
             own_nodes_max: limits.files as usize,
             is_furnished,

@@ -88,6 +88,8 @@ pub struct Usage {
     pub wall_ms: u64,
     /// Largest size of linear memory, in bytes.
     pub memory_bytes_peak: u64,
+    /// Most bytes in its files and its standard output at one time. What a slot reports has 0.
+    pub file_bytes_peak: u64,
     /// Steps done since the beginning of the unit, those before a resume included.
     pub steps: u64,
     /// Work that the guest counted since the beginning of the unit: a function of the unit, which is

@@ -109,6 +109,7 @@ impl Drive<'_> {
         let usage = Usage {
             work: self.running.work(),
             memory_bytes_peak: self.running.memory.data_size(&self.running.store) as u64,
+            file_bytes_peak: self.running.store.data().host.files.stored_bytes_peak,
             steps: self.step,
             ..Usage::default()
         };

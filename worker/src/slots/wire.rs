@@ -255,6 +255,7 @@ pub(super) fn to_report(ended: v1::Ended) -> Result<RunReport, WireError> {
         false => Some(digest(&ended.state_hash)?),
     };
     let usage = Usage {
+        file_bytes_peak: 0,
         cpu_ms: ended.cpu_ms,
         wall_ms: ended.wall_ms,
         memory_bytes_peak: ended.memory_bytes_peak,

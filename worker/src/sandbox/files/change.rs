@@ -90,6 +90,7 @@ impl Files {
             return Err(Limit::FileBytes);
         }
         self.stored_bytes = stored;
+        self.stored_bytes_peak = self.stored_bytes_peak.max(stored);
         Ok(())
     }
 
