@@ -65,7 +65,7 @@ answer() {
     # In pieces, each a process of its own: the emulator does not give back the memory of code that is gone, and
     # grows by gigabytes.
     local pieces piece
-    mapfile -t pieces < <(cut -f1 "$lists/x86-64" | sed -E 's|^(floats/[^/]*/).*|\1|; s|^(smith/.*)..$|\1|' | uniq)
+    mapfile -t pieces < <(cut -f1 "$lists/x86-64" | sed -E 's|^(floats/[^/]*/).*|\1|; s,^((smith|throwing)/.*)..$,\1,' | uniq)
     if ((${#pieces[@]} == 0)); then
         echo "no guest has a name that begins with $prefix" >&2
         exit 2

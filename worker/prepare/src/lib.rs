@@ -44,6 +44,7 @@ use crate::features::Exceptions;
 pub use crate::features::FEATURES;
 use crate::meter::Metered;
 pub use crate::meter::{CALLED, work_of};
+pub use crate::nan::branches::with_branches;
 pub use crate::refusal::{Place, Refusal};
 use crate::shape::Shape;
 pub use crate::wants::{Want, wants};

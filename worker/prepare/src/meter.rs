@@ -23,12 +23,11 @@ use wasm_encoder::{
 use wasmparser::{BinaryReaderError, ExternalKind, Parser, Payload};
 
 use self::throwers::Throwers;
+pub use self::weight::{CALLED, work_of};
 use crate::abi;
 use crate::nan::FUNCTION_BYTES_MAX;
 use crate::refusal::{Place, Refusal};
 use crate::shape::{self, Shape, malformed};
-
-pub use self::weight::{CALLED, work_of};
 
 /// A module that counts its work.
 #[derive(Debug)]
@@ -210,7 +209,7 @@ fn uncounted(
 }
 
 /// Copies a section; the entries of the code section, which was written as a whole, are no sections.
-fn copy(module: &mut Module, wasm: &[u8], payload: &Payload<'_>) {
+pub(crate) fn copy(module: &mut Module, wasm: &[u8], payload: &Payload<'_>) {
     if let Some((id, range)) = payload.as_section() {
         module.section(&RawSection { id, data: &wasm[range] });
     }

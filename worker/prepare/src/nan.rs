@@ -7,8 +7,9 @@
 //!
 //! Map: `taint` is what is known of a value; `operator` what instructions do, as data; `walk` draws
 //! the `graph` of a function's values and `locals`; `transfer` and `solve` find what must be made
-//! canonical; `pattern` is how; `emit` writes it.
+//! canonical; `pattern` is how; `emit` writes it. `branches` is no part of preparation: it spells patterns for one processor.
 
+pub(crate) mod branches;
 mod emit;
 mod graph;
 mod locals;

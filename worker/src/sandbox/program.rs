@@ -2,7 +2,7 @@
 
 use std::{fmt, io};
 
-use manyhands_prepare::{Kind, abi, prepare};
+use manyhands_prepare::{Kind, abi, prepare, with_branches};
 use rayon::{ThreadBuilder, ThreadPoolBuilder};
 use wasmtime::{InstancePre, Module};
 
@@ -68,29 +68,32 @@ impl Sandbox {
         let cached = self.compiled.as_ref().and_then(|c| c.get(&self.engine, digest));
         let module = match cached {
             Some(module) => module,
-            None => self.compile(digest, &read().map_err(|e| refused(&e))?)?,
+            None => self.compile(digest, read().map_err(|e| refused(&e))?)?,
         };
         let linked = self.linker.instantiate_pre(&module).map_err(|e| refused(&e))?;
         Ok(describe(*digest, &module, linked))
     }
 
-    fn compile(&self, digest: &[u8; 32], bytes: &[u8]) -> Result<Module, HostError> {
+    fn compile(&self, digest: &[u8; 32], mut bytes: Vec<u8>) -> Result<Module, HostError> {
         let refused = |cause: &dyn fmt::Display| HostError::new(HostErrorKind::Module, cause);
-        if blake3::hash(bytes) != *digest {
+        if blake3::hash(&bytes) != *digest {
             return Err(refused(&"its bytes are not those of its digest; fetch it again"));
         }
-        let prepared = prepare(bytes).map_err(|e| refused(&e))?.digest;
+        let prepared = prepare(&bytes).map_err(|e| refused(&e))?.digest;
         if prepared != *digest {
             return Err(refused(&"it was not prepared, or by another profile; prepare it again"));
+        }
+        if cfg!(target_arch = "x86_64") && !self.engine.is_pulley() {
+            bytes = with_branches(&bytes).map_err(|e| refused(&e))?;
         }
         let failed = |e: wasmtime::Error| refused(&format!("{e:#}"));
         // Behind the wall, only a process that has run no guest may keep code.
         let kept = self.compiled.as_ref().filter(|compiled| compiled.is_open());
         let Some(compiled) = kept else {
-            return self.on_cores(|| Module::new(&self.engine, bytes))?.map_err(failed);
+            return self.on_cores(|| Module::new(&self.engine, &bytes))?.map_err(failed);
         };
         // Code of a large program has hundreds of megabytes: it is written down before it is loaded, so that there is one of it.
-        let code = self.on_cores(|| self.engine.precompile_module(bytes))?.map_err(failed)?;
+        let code = self.on_cores(|| self.engine.precompile_module(&bytes))?.map_err(failed)?;
         compiled
             .put(digest, &code)
             .map_err(|e| HostError::new(HostErrorKind::Disk, format!("compiled module: {e}")))?;

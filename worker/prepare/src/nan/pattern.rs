@@ -56,7 +56,8 @@ impl Pattern {
         Instruction::LocalTee(scratch).encode(to);
     }
 
-    fn constant(self) -> Instruction<'static> {
+    /// What a NaN becomes.
+    pub(super) fn constant(self) -> Instruction<'static> {
         let nan = |i: u8| {
             let sign = if self.signs >> i & 1 == 1 { self.lane.sign() } else { 0 };
             self.lane.nan() | sign

@@ -1,0 +1,161 @@
+//! The same module for x86-64, where choosing between two floats takes longer than a branch that is never taken.
+//!
+//! In loops, each [pattern](super::pattern) becomes
+//!
+//! ```text
+//! local.tee s
+//! local.get s
+//! f64.ge
+//! if                     ;; with a hint that this is so
+//! else
+//!   f64.const nan
+//!   local.set s
+//! end
+//! local.get s
+//! ```
+//!
+//! A vector is asked whether any lane is a NaN, and only then goes through its pattern. Stack and `s` end up as they did, and work was
+//! counted before: nobody can tell the two modules apart. So this one has no name, and never leaves the machine.
+
+use wasm_encoder::{
+    BlockType, BranchHint, BranchHints, CodeSection, Encode as _, InstructionSink, Module,
+};
+use wasmparser::{
+    BinaryReaderError, FunctionBody, Operator, OperatorsReader, Parser, Payload, ValType,
+};
+
+use super::FUNCTION_BYTES_MAX;
+use super::pattern::{self, Pattern};
+use super::taint::Lane;
+use crate::meter::copy;
+use crate::refusal::Refusal;
+use crate::shape::{self, malformed};
+
+/// Patterns of one function that become branches: the compiler's time grows faster than the number of blocks.
+const BRANCHES_MAX: usize = 1_000;
+
+/// Returns a module that computes and counts what the prepared one does, sooner on x86-64.
+///
+/// # Errors
+/// A [`Refusal`] if this is no module.
+pub fn with_branches(prepared: &[u8]) -> Result<Vec<u8>, Refusal> {
+    let imported = shape::read(prepared)?.functions_imported();
+    rewritten(prepared, imported).map_err(|e| malformed(&e))
+}
+
+fn rewritten(wasm: &[u8], imported: u32) -> Result<Vec<u8>, BinaryReaderError> {
+    let (mut code, mut all_hints) = (CodeSection::new(), BranchHints::new());
+    for payload in Parser::new(0).parse_all(wasm) {
+        let Payload::CodeSectionEntry(body) = payload? else { continue };
+        let (bytes, hints) = function(wasm, &body)?;
+        if hints.is_empty() || bytes.len() > FUNCTION_BYTES_MAX {
+            code.raw(body.as_bytes());
+        } else {
+            all_hints.function_hints(imported + code.len(), hints);
+            code.raw(&bytes);
+        }
+    }
+    let mut module = Module::new();
+    for payload in Parser::new(0).parse_all(wasm) {
+        match payload? {
+            Payload::CodeSectionStart { .. } => drop(module.section(&all_hints).section(&code)),
+            payload => copy(&mut module, wasm, &payload),
+        }
+    }
+    Ok(module.finish())
+}
+
+fn function(
+    wasm: &[u8],
+    body: &FunctionBody<'_>,
+) -> Result<(Vec<u8>, Vec<BranchHint>), BinaryReaderError> {
+    let (wasm, mut copied) = (&wasm[..body.range().end], body.range().start);
+    let (mut out, mut hints) = (Vec::new(), Vec::new());
+    // Labels from the outermost loop inwards.
+    let mut depth = 0_u32;
+    let mut operators = body.get_operators_reader()?;
+    while !operators.eof() && hints.len() < BRANCHES_MAX {
+        match operators.read_with_offset()? {
+            (Operator::Loop { .. }, _) => depth += 1,
+            _ if depth == 0 => {}
+            (Operator::Block { .. } | Operator::If { .. } | Operator::TryTable { .. }, _) => {
+                depth += 1
+            }
+            (Operator::End, _) => depth -= 1,
+            (Operator::LocalTee { local_index }, at) => {
+                if let Some(pattern) = skip(wasm, &mut operators, local_index)? {
+                    out.extend_from_slice(&wasm[copied..at]);
+                    hints.push(branch(pattern, local_index, &mut out));
+                    copied = operators.original_position();
+                }
+            }
+            _ => {}
+        }
+    }
+    out.extend_from_slice(&wasm[copied..]);
+    Ok((out, hints))
+}
+
+/// Reads past a pattern of any type: in a valid module, it is that of its local.
+fn skip(
+    wasm: &[u8],
+    operators: &mut OperatorsReader<'_>,
+    scratch: u32,
+) -> Result<Option<Pattern>, BinaryReaderError> {
+    let mut types = [ValType::F64, ValType::F32, ValType::V128].into_iter();
+    types.find_map(|ty| pattern::skip(wasm, operators, scratch, Some(ty)).transpose()).transpose()
+}
+
+/// Writes what stands for a pattern.
+fn branch(pattern: Pattern, scratch: u32, out: &mut Vec<u8>) -> BranchHint {
+    let mut sink = InstructionSink::new(out);
+    sink.local_tee(scratch).local_get(scratch);
+    match pattern.lane {
+        Lane::F32 => sink.f32_ge(),
+        Lane::F64 => sink.f64_ge(),
+        Lane::F32x4 => sink.f32x4_ne().i32x4_bitmask(),
+        Lane::F64x2 => sink.f64x2_ne().i64x2_bitmask(),
+    };
+    let branch_func_offset = u32::try_from(out.len()).unwrap_or(u32::MAX);
+    let is_scalar = pattern.value_type() != ValType::V128;
+    if is_scalar {
+        InstructionSink::new(out).if_(BlockType::Empty).else_();
+        pattern.constant().encode(out);
+    } else {
+        InstructionSink::new(out).if_(BlockType::Empty).local_get(scratch);
+        pattern.write(scratch, out);
+    }
+    InstructionSink::new(out).local_set(scratch).end().local_get(scratch);
+    BranchHint { branch_func_offset, branch_hint_value: is_scalar.into() }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::prepare;
+
+    #[test]
+    fn patterns_in_loops_become_branches_and_others_stay() {
+        let stores = "(f32.store (i32.const 0) (f32.sqrt (f32.load (i32.const 0))))
+            (block (v128.store (i32.const 0) (f64x2.sqrt (v128.load (i32.const 0)))))
+            (f64.store (i32.const 0) (f64.sqrt (f64.load (i32.const 0))))";
+        let text = format!(
+            r#"(module (memory (export "memory") 1) (func (export "_start") {stores} (loop {stores}) {stores}))"#
+        );
+        let prepared = prepare(&wat::parse_str(text).unwrap()).unwrap();
+        assert_eq!(prepared.report.nan_points, 9);
+        wasmparser::validate(&with_branches(&prepared.bytes).unwrap()).unwrap();
+        let body = Parser::new(0).parse_all(&prepared.bytes).find_map(|payload| match payload {
+            Ok(Payload::CodeSectionEntry(body)) => Some(body),
+            _ => None,
+        });
+        let (bytes, hints) = function(&prepared.bytes, &body.unwrap()).unwrap();
+        let hinted =
+            hints.iter().map(|it| (bytes[it.branch_func_offset as usize], it.branch_hint_value));
+        assert_eq!(
+            hinted.collect::<Vec<_>>(),
+            [(0x04, 1), (0x04, 0), (0x04, 1)],
+            "each is of an `if`"
+        );
+    }
+}
