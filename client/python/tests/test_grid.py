@@ -80,6 +80,13 @@ def test_map_gives_results_in_order(grid: Grid) -> None:
     assert list(grid.map(square, range(5), chunksize=3)) == [0, 1, 4, 9, 16]
 
 
+def test_results_come_as_a_table(grid: Grid) -> None:
+    assert grid.frame(square, iter([2, 3])).to_dict("list") == {"number": [2, 3], "result": [4, 9]}
+    points = grid.frame(lambda x, scale: Point(x * scale), [1, 2], [10, 20])
+    assert points.to_dict("list") == {"x": [1, 2], "scale": [10, 20], "result_x": [10, 40], "y": [0, 0]}
+    assert list(grid.frame(square, []).columns) == ["number"]
+
+
 def test_calls_of_a_moment_are_one_job(grid: Grid) -> None:
     calls = [grid.submit(square, number) for number in (2, 3)]
     assert sorted(call.result() for call in as_completed(calls)) == [4, 9]

@@ -38,8 +38,11 @@ from ._room import Room
 from ._run import Run
 from ._runtime import cache_folder
 from ._sizes import PROBE, SPREAD, Plan, planned
+from ._table import argument_names, row
 
 if TYPE_CHECKING:
+    import pandas
+
     from ._native import Link
 
 T = TypeVar("T")
@@ -137,6 +140,19 @@ class Grid(Executor):
         items = zip(*iterables)
         parts = iter(lambda: list(itertools.islice(items, buffersize)), [])
         return (result for part in parts for result in ordered(self._calls(fn, list(zip(*part)), chunksize, Room()), end))
+
+    def frame(self, fn: Callable[..., Any], *iterables: Iterable[Any], chunksize: int = 0) -> "pandas.DataFrame":
+        """What `map` gives, as a table with a row for each call: its arguments, then its result.
+
+        A result that is a dictionary, a dataclass or a named tuple has a column for each field.
+        """
+        import pandas
+
+        items = list(zip(*iterables))
+        names = argument_names(fn, len(iterables))
+        results = self.map(fn, *zip(*items), chunksize=chunksize)
+        rows = [row(names, arguments, result) for result, arguments in zip(results, items)]
+        return pandas.DataFrame(rows, columns=None if rows else names)
 
     def calls(self, fn: Callable[..., Any], *iterables: Iterable[Any], chunksize: int = 0) -> List[Call]:
         """The futures of `fn` for each item, in order."""

@@ -7,6 +7,7 @@ their outcomes go to `/out/results`. As a script it does everything at once; an 
 
 from __future__ import annotations
 
+import gc
 import os
 import random
 import sys
@@ -53,6 +54,7 @@ IN, OUT = "/in", "/out"
 PARTS = "parts"
 """The folder of arguments that many calls have."""
 TEXT_MAX = 2**16
+REHEARSALS = 8
 
 
 class Guest:
@@ -78,6 +80,13 @@ class Guest:
         if self.failure is not None:
             return encode([{"error": self.failure, "printed": ""} for _ in decode(data, outside=type)])
         return encode([self.call(*call) for call in decode(data, self.classes, outside=self.arrived)])
+
+    def rehearse(self) -> None:
+        """Does all but call the function: what Python imports, looks up and specialises at first is then in the image."""
+        for _ in range(REHEARSALS):
+            seed(self.generators)
+            for arguments, _named in decode(encode([((1, 0.5, "text"), {})]), self.classes, outside=self.arrived):
+                encode([{"ok": Encoded(encode(arguments, name="result")), "printed": ""}])
 
     def arrived(self, plain: Any) -> Any:
         """An argument that is more than data, such as a function or a model, or that lies in a file of its own."""
@@ -145,7 +154,7 @@ def seed(generators: List[Tuple[Any, bytes]]) -> None:
     NumPy's `default_rng()` reads `os.urandom` itself. Generators that came along with the function begin anew, too:
     otherwise all units would compute with the same numbers.
     """
-    random.seed(os.urandom(32))
+    random.seed(int.from_bytes(os.urandom(32), "little"))
     numpy = sys.modules.get("numpy")
     if numpy is not None:
         numpy.random.seed(list(os.urandom(32)))
@@ -175,15 +184,20 @@ def warm() -> None:
     """Makes the function and imports what it needs; nothing of a unit is known yet."""
     with open(f"{IN}/function", "rb") as file:
         GUESTS[:] = [Guest(file.read())]
+    GUESTS[0].rehearse()
+    # A unit copies each page of the image that it writes to, and a collection would write to all that have objects.
+    gc.freeze()
 
 
 def step() -> None:
-    """Computes a unit."""
-    with open(f"{IN}/calls", "rb") as file:
+    """Computes a unit. Buffers would only be more pages to copy."""
+    with open(f"{IN}/calls", "rb", buffering=0) as file:
         calls = file.read()
     results = GUESTS[0].answer(calls)
-    with open(f"{OUT}/results", "wb") as file:
-        file.write(results)
+    with open(f"{OUT}/results", "wb", buffering=0) as file:
+        rest = memoryview(results)
+        while rest:
+            rest = rest[file.write(rest):]
 
 
 if __name__ == "__main__":

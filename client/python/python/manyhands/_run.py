@@ -140,7 +140,7 @@ class Run(threading.Thread):
                 self.explain()
             self.progress.show(note(state))
             if self.room is None or not self.held_back:
-                time.sleep(rest)
+                time.sleep(min(rest, soon(state)))
             else:
                 self.room.wait(changes, rest)
             rest = min(rest * 1.1, LOOK_SECONDS_MAX)
@@ -261,6 +261,11 @@ def checked(outcome: Any) -> Dict[str, Any]:
     if not ("ok" in outcome or isinstance(outcome.get("error"), dict)):
         raise ValueError("a result is neither a value nor an error")
     return outcome
+
+
+def soon(state: "State") -> float:
+    """When to look again at the latest: more often towards the job's end, which somebody waits for."""
+    return math.inf if state.left_ms is None else max(state.left_ms / 2000, LOOK_SECONDS_MIN)
 
 
 def note(state: "State") -> str:
