@@ -9,6 +9,7 @@ use manyhands::session::Session;
 use manyhands_core::private::JobSecret;
 use manyhands_proto::identity::Identity;
 use manyhands_proto::link::LinkError;
+use manyhands_proto::version;
 use tonic::{Code, Status};
 
 use crate::clock;
@@ -90,6 +91,8 @@ impl From<Status> for Failure {
             }
             Code::Unavailable => Self::failed(format!("the connection to the coordinator was lost: {message}"))
                 .hint("what was submitted is kept; try again later"),
+            Code::Unimplemented => Self::failed(version::unknown_call(&status))
+                .hint("ask whoever runs the grid to update the coordinator"),
             _ => Self::failed(message),
         }
     }

@@ -40,6 +40,7 @@ pub mod peer;
 pub mod private;
 pub mod pushback;
 pub mod statement;
+pub mod version;
 
 pub use generated::{slot, v1};
 

@@ -1,4 +1,4 @@
-//! A span for each call, and a line when it is answered, which is counted.
+//! A span for each call, and a line when it is answered, which is counted. The answer says this program's version.
 
 use std::fmt::Display;
 use std::sync::Arc;
@@ -6,6 +6,7 @@ use std::task::{Context, Poll};
 use std::time::Instant;
 
 use manyhands_proto::link::Peer;
+use manyhands_proto::version;
 use tonic::{Code, Status};
 use tower::{Layer, Service};
 use tracing::{Instrument as _, debug, debug_span, field};
@@ -54,11 +55,12 @@ where
         let began_at = Instant::now();
         let answer = self.inner.call(request);
         let traced = async move {
-            let answer = answer.await;
+            let mut answer = answer.await;
             let took = began_at.elapsed();
             let took_us = took.as_micros();
-            match &answer {
+            match &mut answer {
                 Ok(response) => {
+                    version::say(response.headers_mut());
                     let refused = Status::from_header_map(response.headers()).map(|s| s.code());
                     metrics.answered(&method, refused.unwrap_or(Code::Ok), took);
                     debug!(took_us, ?refused, "answered");
