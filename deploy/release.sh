@@ -55,9 +55,9 @@ trap 'rm -rf "$work"' EXIT
 SOURCE_DATE_EPOCH=$(git log -1 --format=%ct)
 export SOURCE_DATE_EPOCH
 
-# The program for a processor, built for releases: smaller, and slow to build. A panic must unwind, because slots catch them.
+# The program for a processor, without its symbols. A panic must unwind, because slots catch them.
 build() {
-    CARGO_PROFILE_RELEASE_STRIP=true CARGO_PROFILE_RELEASE_CODEGEN_UNITS=1 \
+    CARGO_PROFILE_RELEASE_STRIP=true \
         cargo zigbuild --release --locked -p manyhands --target "$1-unknown-linux-gnu.$GLIBC" >&2
     echo "${CARGO_TARGET_DIR:-target}/$1-unknown-linux-gnu/release/manyhands"
 }

@@ -20,6 +20,7 @@ mod update;
 use std::ffi::OsString;
 use std::process::ExitCode;
 
+use manyhands_coordinator::Allocator;
 use manyhands_core::path::at_home;
 use tracing_subscriber::EnvFilter;
 
@@ -28,6 +29,9 @@ use crate::command::cc::Call;
 use crate::context::Context;
 use crate::failure::Failure;
 use crate::terminal::Terminal;
+
+#[global_allocator]
+static ALLOCATOR: Allocator = Allocator;
 
 fn main() -> ExitCode {
     let arguments: Vec<OsString> = std::env::args_os().collect();

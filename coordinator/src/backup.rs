@@ -16,7 +16,7 @@ use manyhands_proto::{advice, disk};
 
 use crate::blobs::{BlobError, BlobStats, Blobs, digest_of};
 use crate::folder::{BLOBS, DATABASE, KEY, SECRETS, SMALL_FILES, create_private};
-use crate::store::sqlite::{OpenError, SqliteStore, copy_database};
+use crate::store::sqlite::{OpenError, SqliteStore, TransactionError, copy_database};
 use crate::sweeper::{SweepError, referred};
 
 /// So much of a blob is copied at a time.
@@ -71,7 +71,7 @@ pub enum BackupError {
     },
     /// The database cannot be copied.
     #[error("the database cannot be copied: {0}")]
-    Database(#[from] rusqlite::Error),
+    Database(#[from] TransactionError),
     /// The copy of the database cannot be used.
     #[error("the copy cannot be used: {0}")]
     Copy(#[from] OpenError),

@@ -17,9 +17,11 @@
 //! - `project` keeps the project's word on where its coordinators are.
 //! - `metrics` counts what happens, and `monitor` tells it. `site` are the project's pages for everybody.
 //! - `secrets` keeps what the keys of private inputs follow from.
+//! - [`Allocator`] gives its process memory.
 //! - [`backup`] copies a data folder while it is used.
 //! - [`store`] keeps rows, [`blobs`] keeps bytes, `sweeper` forgets bytes.
 
+mod allocator;
 pub mod backup;
 pub mod blobs;
 mod clock;
@@ -42,6 +44,7 @@ pub mod store;
 mod sweeper;
 mod ticker;
 
+pub use allocator::Allocator;
 pub use config::{Config, ConfigError, Network, NetworkError, SiteConfig};
 pub use desk::OpenDeskError;
 pub use folder::FolderError;

@@ -149,7 +149,7 @@ impl Metrics {
                 Reply::Leased(leased) => {
                     self.leases.inc_by(leased.leases.len() as u64);
                 }
-                Reply::Reported(reports) => reports.iter().for_each(|report| self.reported(report)),
+                Reply::Reported(reports) => self.reported(reports),
                 Reply::Assimilated(units) => {
                     let done = units.iter().filter(|unit| **unit == Assimilated::Done);
                     self.units_done.inc_by(done.count() as u64);
@@ -159,13 +159,16 @@ impl Metrics {
         }
     }
 
-    fn reported(&self, report: &Reported) {
-        let outcome = match report {
-            Reported::Accepted => "accepted",
-            Reported::Duplicate => "duplicate",
-            Reported::Refused(_) => "refused",
+    /// Finding a counter takes a lock and a hash, so that is done once for reports in a row that fared alike.
+    fn reported(&self, reports: &[Reported]) {
+        let outcome = |report: &Reported| match report {
+            Reported::Accepted => Outcome { outcome: "accepted" },
+            Reported::Duplicate => Outcome { outcome: "duplicate" },
+            Reported::Refused(_) => Outcome { outcome: "refused" },
         };
-        self.reports.get_or_create(&Outcome { outcome }).inc();
+        for alike in reports.chunk_by(|one, next| outcome(one) == outcome(next)) {
+            self.reports.get_or_create(&outcome(&alike[0])).inc_by(alike.len() as u64);
+        }
     }
 
     /// A group of commands is not on disk.

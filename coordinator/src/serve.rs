@@ -6,13 +6,11 @@ use std::io;
 use std::net::SocketAddr;
 use std::sync::Arc;
 
-use manyhands_proto::DESCRIPTORS;
-use manyhands_proto::advice;
 use manyhands_proto::identity::{KeyFileError, PublicKey};
 use manyhands_proto::invite::Invite;
 use manyhands_proto::lan::{Announcement, Role};
 use manyhands_proto::link::{AddressError, Incoming, NotLoopback};
-use manyhands_proto::pages;
+use manyhands_proto::{DESCRIPTORS, advice, pages};
 use tokio::net::TcpListener;
 use tonic::service::Routes;
 use tonic::transport::Server;
@@ -27,7 +25,7 @@ use crate::project::ProjectError;
 use crate::rpc::{self, Shared};
 use crate::site::{Site, SiteError};
 use crate::store::sqlite::{OpenError, TransactionError};
-use crate::{monitor, sweeper, ticker};
+use crate::{allocator, monitor, sweeper, ticker};
 
 /// How often a silent connection is asked for a sign of life, and how long it may take. A machine
 /// that lost its network is noticed after both.
@@ -123,6 +121,7 @@ impl Coordinator {
     /// # Errors
     /// When any of that fails; nothing was changed then but by completed migrations.
     pub async fn start(config: Config) -> Result<Self, RunError> {
+        allocator::change_over();
         open::open(config).await
     }
 

@@ -11,11 +11,12 @@ use crate::examples::mersenne;
 use crate::process::{Process, stderr, stdout};
 
 /// Commands that are not run here, and why.
-const LEFT_OUT: [(&str, &str); 20] = [
+const LEFT_OUT: [(&str, &str); 21] = [
     ("cargo run --release -- demo", "it builds the program; `demo` runs it"),
     ("cargo test --workspace", "it would run this test"),
     ("manyhands cc -o program.wasm program.c -lm", "it needs clang; the test `cc` compiles"),
     ("manyhands c++ -o program.wasm *.cc", "it needs clang; the test `cc` compiles"),
+    ("manyhands f77 -o program.wasm *.f", "it needs clang; the test `cc` compiles"),
     ("eval \"$(manyhands cc --print-env)\"", "it needs clang; the test `cc` compiles"),
     ("./configure && make", "it stands for an existing program"),
     ("GOOS=wasip1 GOARCH=wasm go build -o program.wasm .", "it needs Go"),
@@ -28,7 +29,7 @@ const LEFT_OUT: [(&str, &str); 20] = [
         "it builds the program; `client/python/check.sh` tests the package",
     ),
     (
-        "sudo apt install ./manyhands_0.1.0-1_amd64.deb",
+        "sudo apt install ./manyhands_0.2.0-1_amd64.deb",
         "it changes the machine; `deploy/check.sh` makes the package",
     ),
     ("sha256sum --check --ignore-missing SHA256SUMS", "it is for files of a release"),

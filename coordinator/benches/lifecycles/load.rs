@@ -42,7 +42,7 @@ impl Outcome {
 struct Run {
     replicas: u32,
     /// When each round is due, if the run is paced.
-    pace: Option<Pace>,
+    pace: Mutex<Option<Pace>>,
     is_over: AtomicBool,
     latencies: Mutex<Vec<Duration>>,
     start: Barrier,
@@ -50,59 +50,99 @@ struct Run {
 
 struct Pace {
     every: Duration,
-    next: Mutex<Option<Instant>>,
+    next: Option<Instant>,
 }
 
 impl Pace {
+    /// For `rate` lifecycles a second.
+    fn new(replicas: u32, rate: f64) -> Self {
+        Self { every: Duration::from_secs_f64(f64::from(replicas) / (2.0 * rate)), next: None }
+    }
+
     /// The instant of the next round. Rounds that are late stay due when they were, so a slow
     /// answer is charged to all that wait behind it.
-    fn turn(&self) -> Instant {
-        let mut next = self.next.lock().unwrap();
-        let turn = next.unwrap_or_else(Instant::now);
-        *next = Some(turn + self.every);
+    fn turn(&mut self) -> Instant {
+        let turn = self.next.unwrap_or_else(Instant::now);
+        self.next = Some(turn + self.every);
         turn
     }
 }
 
 /// Runs a job through 1,000 hosts for a while, as fast as it goes or at `rate` lifecycles a second.
 pub(crate) async fn run(replicas: u32, rate: Option<f64>) -> Outcome {
-    let grid = Grid::start(tempfile::tempdir().unwrap()).await;
-    let pace = rate.map(|rate| Pace {
-        every: Duration::from_secs_f64(f64::from(replicas) / (2.0 * rate)),
-        next: Mutex::new(None),
-    });
-    let run = Arc::new(Run {
-        replicas,
-        pace,
-        is_over: AtomicBool::new(false),
-        latencies: Mutex::default(),
-        start: Barrier::new(HOSTS + 1),
-    });
-    let job = grid.submit(UNITS_MAX).await;
-    let mut hosts = JoinSet::new();
-    let mut channel = grid.channel().await;
-    for number in 0..HOSTS {
-        if number % STREAMS_MAX == 0 {
-            channel = grid.channel().await;
+    let load = Load::start(replicas, rate).await;
+    let lifecycles_per_s = load.during(tokio::time::sleep(LENGTH)).await;
+    let run = Arc::clone(&load.run);
+    load.stop().await;
+    run.outcome(lifecycles_per_s)
+}
+
+impl Run {
+    /// With the requests that were answered since this was last asked.
+    fn outcome(&self, lifecycles_per_s: f64) -> Outcome {
+        let mut latencies = std::mem::take(&mut *self.latencies.lock().unwrap());
+        latencies.sort_unstable();
+        Outcome { lifecycles_per_s, latencies }
+    }
+}
+
+/// A coordinator with a job that 1,000 hosts work on.
+pub(crate) struct Load {
+    pub(crate) grid: Grid,
+    pub(crate) job: u64,
+    run: Arc<Run>,
+    hosts: JoinSet<()>,
+}
+
+impl Load {
+    /// Everybody holds a first batch when this returns.
+    pub(crate) async fn start(replicas: u32, rate: Option<f64>) -> Self {
+        let grid = Grid::start(tempfile::tempdir().unwrap()).await;
+        let run = Arc::new(Run {
+            replicas,
+            pace: Mutex::new(rate.map(|rate| Pace::new(replicas, rate))),
+            is_over: AtomicBool::new(false),
+            latencies: Mutex::default(),
+            start: Barrier::new(HOSTS + 1),
+        });
+        let job = grid.submit(UNITS_MAX).await;
+        let mut hosts = JoinSet::new();
+        let mut channel = grid.channel().await;
+        for number in 0..HOSTS {
+            if number % STREAMS_MAX == 0 {
+                channel = grid.channel().await;
+            }
+            hosts.spawn(host(number, channel.clone(), Arc::clone(&run)));
         }
-        let host = host(number, channel.clone(), Arc::clone(&run));
-        hosts.spawn(tokio::time::timeout(PATIENCE, host));
+        tokio::time::timeout(PATIENCE, run.start.wait()).await.unwrap();
+        Self { grid, job, run, hosts }
     }
-    // Everybody holds a first batch when the clock starts.
-    run.start.wait().await;
-    // A busy coordinator takes its time to say how far it is.
-    let (done_before, began_at) = (grid.done(job).await, Instant::now());
-    tokio::time::sleep(LENGTH).await;
-    let done = (grid.done(job).await - done_before).max(1) as f64;
-    let lifecycles_per_s = done / began_at.elapsed().as_secs_f64();
-    run.is_over.store(true, Ordering::Relaxed);
-    while let Some(host) = hosts.join_next().await {
-        host.unwrap().unwrap();
+
+    /// From now on hosts bring so many lifecycles a second.
+    pub(crate) fn pace(&self, rate: f64) {
+        *self.run.pace.lock().unwrap() = Some(Pace::new(self.run.replicas, rate));
     }
-    grid.stop().await;
-    let mut latencies = std::mem::take(&mut *run.latencies.lock().unwrap());
-    latencies.sort_unstable();
-    Outcome { lifecycles_per_s, latencies }
+
+    /// Lifecycles a second while something else happens.
+    async fn during(&self, other: impl Future<Output = ()>) -> f64 {
+        // A busy coordinator takes its time to say how far it is.
+        let (done_before, began_at) = (self.grid.done(self.job).await, Instant::now());
+        other.await;
+        let done = (self.grid.done(self.job).await - done_before).max(1) as f64;
+        done / began_at.elapsed().as_secs_f64()
+    }
+
+    /// What hosts see while something else happens.
+    pub(crate) async fn beside(&self, other: impl Future<Output = ()>) -> Outcome {
+        self.run.latencies.lock().unwrap().clear();
+        self.run.outcome(self.during(other).await)
+    }
+
+    pub(crate) async fn stop(self) {
+        self.run.is_over.store(true, Ordering::Relaxed);
+        tokio::time::timeout(PATIENCE, self.hosts.join_all()).await.unwrap();
+        self.grid.stop().await;
+    }
 }
 
 /// A host: wants, then reports and wants, until the run is over.
@@ -117,7 +157,7 @@ async fn host(number: usize, channel: Channel, run: Arc<Run>) {
     }
     run.start.wait().await;
     while !run.is_over.load(Ordering::Relaxed) {
-        let turn = run.pace.as_ref().map_or_else(Instant::now, Pace::turn);
+        let turn = run.pace.lock().unwrap().as_mut().map_or_else(Instant::now, Pace::turn);
         tokio::time::sleep_until(turn.into()).await;
         stream.round(run.replicas, stream.successes(leases)).await;
         let Some(more) = stream.answers(true, &run).await else { return };

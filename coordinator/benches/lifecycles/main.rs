@@ -11,6 +11,7 @@
 #![expect(clippy::print_stdout, reason = "a benchmark's report")]
 #![expect(clippy::cast_precision_loss, reason = "figures of a report")]
 
+mod backup;
 mod floor;
 mod grid;
 mod load;
@@ -18,6 +19,12 @@ mod memory;
 mod receipt;
 
 use std::time::Duration;
+
+use manyhands_coordinator::Allocator;
+
+/// As in the program.
+#[global_allocator]
+static ALLOCATOR: Allocator = Allocator;
 
 /// Units of each job: more than any run ends. Units that nobody has begun cost nothing.
 const UNITS_MAX: u32 = 10_000_000;
@@ -32,6 +39,9 @@ fn main() {
     // `cargo bench` passes its own arguments; `cargo test --benches` only wants to see it start.
     if std::env::args().any(|argument| argument == "--test") {
         return;
+    }
+    if std::env::args().any(|argument| argument == "backup") {
+        return runtime().block_on(backup::measure());
     }
     receipt();
     if std::env::args().any(|argument| argument == "receipt") {
@@ -84,9 +94,10 @@ const PER_MESSAGE: [u32; 2] = [10, 100];
 /// counts: neither disk nor processor is as quick in every minute.
 fn rates() -> [f64; 4] {
     let rounds = [(); 3].map(|()| {
-        let floor = FLOOR_BATCHES.map(floor::lifecycles_per_s);
         let full = |replicas| runtime().block_on(load::run(replicas, None)).lifecycles_per_s;
         let full = PER_MESSAGE.map(full);
+        // After a coordinator, so that it has the same allocator.
+        let floor = FLOOR_BATCHES.map(floor::lifecycles_per_s);
         [floor[0], floor[1], full[0], full[1]]
     });
     [0, 1, 2, 3].map(|which| {

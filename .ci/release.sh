@@ -1,0 +1,19 @@
+#!/usr/bin/env bash
+# The gate's last step for a commit with a tag such as v1.2.0: packages for both processors, in target/packages.
+# RELEASE_KEY names the file of minisign's secret key; without it nothing is signed.
+set -euo pipefail
+cd "$(dirname "$0")/.."
+unset RUSTC_WORKSPACE_WRAPPER
+
+tag=$(git describe --exact-match --tags --match 'v[0-9]*')
+version=$(cargo pkgid -p manyhands)
+if [ "$tag" != "v${version##*@}" ]; then
+    echo "$0: the tag is $tag, and the version in Cargo.toml is ${version##*@}" >&2
+    exit 2
+fi
+
+apt-get install -y -qq --no-install-recommends binutils help2man rpm xz-utils zstd minisign qemu-user-static libc6-arm64-cross >/dev/null
+rustup target add aarch64-unknown-linux-gnu
+python3 -m venv target/zig
+target/zig/bin/pip install --quiet cargo-zigbuild ziglang
+PATH=$PWD/target/zig/bin:$PATH deploy/release.sh ${RELEASE_KEY:+--key "$RELEASE_KEY"} x86_64 aarch64
