@@ -1,7 +1,7 @@
 //! What units of a job have in common, kept by a slot's process from one to the next: files that all of them read, and the
 //! memory of a program that has warmed up.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 use std::fmt::Display;
 use std::fs::{self, File};
 use std::io;
@@ -27,8 +27,8 @@ const WARM_MAX: usize = 2;
 /// See the module.
 #[derive(Default)]
 pub(super) struct Kept {
-    /// Files of the last unit that its job's others have too, private ones never.
-    common: Vec<Input>,
+    /// Files of the last unit that its job's others have too, by digest; private ones never.
+    common: BTreeMap<[u8; 32], Input>,
     /// The one used last at the front.
     warm: VecDeque<Arc<Warm>>,
 }
@@ -37,10 +37,9 @@ impl Kept {
     /// Reads the inputs of a unit, and checks that they are what they are said to be.
     pub(super) fn read(&mut self, files: &[InputFile]) -> Result<Vec<Input>, HostError> {
         let (mut room, mut common_room) = (INPUT_BYTES_MAX, COMMON_BYTES_MAX);
-        let (mut inputs, mut common) = (Vec::new(), Vec::new());
+        let (mut inputs, mut common) = (Vec::new(), BTreeMap::new());
         for file in files {
-            let known =
-                self.common.iter().find(|input| file.is_common && *input.digest() == file.digest);
+            let known = self.common.get(&file.digest).filter(|_| file.is_common);
             let input = match known.filter(|_| file.key.is_none()) {
                 Some(known) => known.at(&file.guest_path),
                 None => read(file, room)?,
@@ -54,7 +53,7 @@ impl Kept {
             let input = input.common();
             if file.key.is_none() && bytes <= common_room {
                 common_room -= bytes;
-                common.push(input.clone());
+                common.insert(*input.digest(), input.clone());
             }
             inputs.push(input);
         }
