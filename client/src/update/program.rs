@@ -86,7 +86,8 @@ fn write(path: &Path, program: &[u8]) -> io::Result<()> {
         use std::os::unix::fs::PermissionsExt as _;
         fs::set_permissions(path, fs::Permissions::from_mode(0o755))?;
     }
-    fs::File::open(path)?.sync_all()
+    // Windows flushes only what is open for writing.
+    fs::File::options().write(true).open(path)?.sync_all()
 }
 
 /// Whether it says of itself that it is this version.
