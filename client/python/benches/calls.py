@@ -31,6 +31,13 @@ def spin(number: int) -> int:
     return total
 
 
+def total(count: int) -> float:
+    """Needs the larger Python."""
+    import numpy
+
+    return float(numpy.arange(count).sum())
+
+
 def seconds(run: Callable[[], Any]) -> float:
     """How long it takes."""
     begun = time.perf_counter()
@@ -74,6 +81,8 @@ def main() -> None:
         taken = seconds(lambda: list(grid.map(spin, calls)))
         figure("python_calls_s", taken, "s")
         figure("python_calls_over_ideal", CALLS * alone / SLOTS / taken, "ratio")
+        figure("python_numpy_first_result_s", seconds(lambda: grid.submit(total, 3).result()), "s")
+        figure("python_numpy_later_result_s", seconds(lambda: grid.submit(lambda: total(4) / 2).result()), "s")
     rivals(calls)
 
 

@@ -2,7 +2,8 @@
 
     MANYHANDS=target/release/manyhands PYTHONPATH=client/python/python python3 client/python/benches/engines.py
 
-Needs `pip install wasmtime numpy`. The first run compiles both Pythons for both engines, which takes minutes. Counts processor
+Needs numpy, and wasmtime in the sandbox's version: `pip install 'wasmtime==48.*' numpy`.
+The first run compiles both Pythons for both engines, which takes minutes. Counts processor
 time, so that other programs disturb little. Prints `figure NAME VALUE UNIT`.
 """
 
