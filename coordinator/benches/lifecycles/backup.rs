@@ -26,7 +26,7 @@ pub(crate) async fn measure() {
             sleep(Duration::from_secs(1)).await;
         }
     });
-    load.pace(filling.await.lifecycles_per_s / 2.0);
+    load.pace(Box::pin(filling).await.lifecycles_per_s / 2.0);
     // Requests of the full load are still under way.
     sleep(LENGTH).await;
     let alone = load.beside(sleep(ALONE)).await;
