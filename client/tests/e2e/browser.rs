@@ -79,6 +79,13 @@ impl Browser {
 
     /// Sends a command, and gives its result.
     fn ask(&mut self, method: &str, params: &Value) -> Value {
+        let said = self.answer(method, params);
+        assert!(said["error"].is_null(), "{method}: {said}");
+        said["result"].clone()
+    }
+
+    /// Sends a command, and gives the whole answer.
+    fn answer(&mut self, method: &str, params: &Value) -> Value {
         self.asked += 1;
         let mut message = json!({ "id": self.asked, "method": method, "params": params });
         if let Some(session) = &self.session {
@@ -89,8 +96,7 @@ impl Browser {
         loop {
             let said = self.from.recv_timeout(PATIENCE).expect("the browser answers");
             if said["id"] == self.asked {
-                assert!(said["error"].is_null(), "{method}: {said}");
-                return said["result"].clone();
+                return said;
             }
             self.hear(&said);
         }
@@ -120,7 +126,13 @@ impl Browser {
     fn value(&mut self, expression: &str) -> Value {
         let expression = format!("{{ {WORDS} {expression} }}");
         let params = json!({ "expression": expression, "returnByValue": true });
-        self.ask("Runtime.evaluate", &params)["result"]["value"].clone()
+        let said = self.answer("Runtime.evaluate", &params);
+        // The code of a valid command whose page is gone.
+        assert!(
+            said["error"].is_null() || said["error"]["code"] == -32_000,
+            "{expression}: {said}"
+        );
+        said["result"]["result"]["value"].clone()
     }
 
     /// Waits until an expression is true.

@@ -7,10 +7,10 @@ use crate::grid::Grid;
 
 /// Goes where a link leads, and waits for that page.
 fn follow(browser: &mut Browser, link: &str, path: &str) {
-    // The answer comes before the page goes.
+    // The page may go before the answer comes.
     let click = format!("setTimeout(() => find({link:?}).click()) > 0");
-    browser.wait_for(&format!("find({link:?}) !== null && {click}"));
     let is_there = format!("location.pathname === {path:?}");
+    browser.wait_for(&format!("{is_there} || find({link:?}) !== null && {click}"));
     browser.wait_for(&format!("document.readyState === 'complete' && {is_there}"));
 }
 
