@@ -17,7 +17,10 @@ use manyhands::cc::fortran::{self, FortranError, blocks};
 use manyhands::cc::sysroot::{self, SysrootError};
 use manyhands::cc::tools::{Missing, Surroundings, Tools};
 
+use crate::cli::Cli;
 use crate::failure::Failure;
+
+const HELP: &str = "--help";
 
 /// Asks for the variables of a build.
 const PRINT_ENV: &str = "--print-env";
@@ -51,6 +54,8 @@ pub(crate) enum Call {
     Compile(Language, Vec<OsString>),
     /// As a compiler of Fortran.
     Fortran(Vec<OsString>),
+    /// To learn what the command is, which needs no clang.
+    Help,
     /// To run what was compiled in order to be tried out.
     Try(Vec<OsString>),
 }
@@ -67,7 +72,7 @@ impl Call {
         let given = arguments.to_vec();
         match name {
             // The one question that is about the command itself.
-            "cc" | "c++" | "f77" if arguments == ["--help"] => None,
+            "cc" | "c++" | "f77" if arguments.iter().any(|it| it == HELP) => Some(Self::Help),
             "cc" => Some(Self::Compile(Language::C, given)),
             "c++" => Some(Self::Compile(Language::Cxx, given)),
             "f77" => Some(Self::Fortran(given)),
@@ -81,6 +86,10 @@ impl Call {
         match self {
             Self::Compile(language, arguments) => compile(language, &arguments),
             Self::Fortran(arguments) => compile_fortran(&arguments),
+            Self::Help => {
+                Cli::read(["manyhands", "cc", HELP].into_iter().map(OsString::from));
+                Ok(ExitCode::SUCCESS)
+            }
             Self::Try(arguments) => trial::run_trial(&arguments),
         }
     }
@@ -218,7 +227,8 @@ mod tests {
         assert_eq!(call("/opt/manyhands-c++ -v"), compiled(Language::Cxx, "-v"));
         assert_eq!(call("manyhands cc-run ./conftest"), Some(Call::Try(vec!["./conftest".into()])));
         assert_eq!(call("manyhands check job.toml"), None);
-        assert_eq!(call("manyhands cc --help"), None);
+        assert_eq!(call("manyhands cc --help"), Some(Call::Help));
+        assert_eq!(call("manyhands f77 a.f --help"), Some(Call::Help));
         assert_eq!(call("manyhands"), None);
     }
 }

@@ -14,7 +14,11 @@ pub(super) const ARCHIVE: &str = "libf2c.a";
 /// Sources that are no part of it: a tool of its own build, a twin of `ftell_.c`, and what sets up the floats of other processors.
 const LEFT_OUT: [&str; 3] = ["arithchk.c", "ftell64_.c", "uninit.c"];
 
-/// What that tool finds out.
+/// With `INTEGER*8`, and with files by standard C alone.
+const OPTIONS: [&str; 5] =
+    ["-std=gnu89", "-DSkip_f2c_Undefs", "-DAllow_TYQUAD", "-DNON_UNIX_STDIO", "-DNO_TRUNCATE"];
+
+/// What `arithchk.c` finds out.
 const ARITHMETIC: &str = "#define IEEE_8087\n#define Arith_Kind_ASL 1\n#define Double_Align\n";
 
 /// Functions without a result that translated programs call as if they had one, and how many arguments they take. WebAssembly does
@@ -28,7 +32,7 @@ pub(super) fn made(
     target: Target<'_>,
     source: Option<&Path>,
 ) -> Result<PathBuf, FortranError> {
-    once(target.sysroot, "f2c", |folder| {
+    once(target.sysroot, concat!("f2c-", env!("CARGO_PKG_VERSION")), |folder| {
         let source = source.filter(|it| it.join("f2c.h0").is_file());
         let mut files = copy(source.ok_or(FortranError::NoLibrary)?, folder)?;
         write(&folder.join("arith.h"), ARITHMETIC)?;
@@ -38,8 +42,7 @@ pub(super) fn made(
             files.push(file);
         }
         let renamed = WITHOUT_RESULT.map(|(name, _)| format!("-D{name}=f2c_{name}"));
-        let options = ["-std=gnu89", "-DSkip_f2c_Undefs", "-DNON_UNIX_STDIO", "-DNO_TRUNCATE"];
-        let options: Vec<&str> = renamed.iter().map(String::as_str).chain(options).collect();
+        let options: Vec<&str> = renamed.iter().map(String::as_str).chain(OPTIONS).collect();
         let files: Vec<&str> = files.iter().map(String::as_str).collect();
         Ok(archive(
             (tools, target),
