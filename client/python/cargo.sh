@@ -6,7 +6,7 @@ set -euo pipefail
 case "$1" in
 build | rustc)
     cd "$(dirname "$0")/../.."
-    exec cargo build --locked --workspace --message-format=json-render-diagnostics
+    exec cargo build --locked --workspace --lib --bins --examples --message-format=json-render-diagnostics
     ;;
 *)
     exec cargo "$@"

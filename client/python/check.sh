@@ -8,7 +8,8 @@ cd "$(dirname "$0")/../.."
 # Said here, so that pip's build finds all as it left it: otherwise what is compiled for Python depends on the PATH.
 PYO3_PYTHON="$(command -v python3)"
 export PYO3_PYTHON PYO3_BUILD_EXTENSION_MODULE=1
-cargo build --locked --workspace
+# With the examples, libraries have the features that they have for the tests, and none is compiled again.
+cargo build --locked --workspace --lib --bins --examples
 
 built="$(realpath "${CARGO_TARGET_DIR:-target}/debug")"
 for library in "$built"/lib_native.{so,dylib}; do
