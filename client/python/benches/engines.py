@@ -49,7 +49,7 @@ def arithmetic(rounds: int) -> float:
     import numpy
 
     numbers = numpy.linspace(0, 1, 100_000)
-    for _ in range(rounds * 20):
+    for _ in range(rounds * 120):
         numbers = numpy.sqrt(numbers * 0.5 + 0.25)
     return float(numbers.sum())
 
@@ -59,7 +59,7 @@ def transform(rounds: int) -> float:
     import numpy
 
     numbers = numpy.linspace(0, 1, 2**16)
-    return float(sum(abs(numpy.fft.fft(numbers + step)[1]) for step in range(rounds * 4)))
+    return float(sum(abs(numpy.fft.fft(numbers + step)[1]) for step in range(rounds * 32)))
 
 
 def equations(rounds: int) -> float:
@@ -67,11 +67,12 @@ def equations(rounds: int) -> float:
     import numpy
 
     matrix = numpy.eye(200) + numpy.linspace(0, 1, 40_000).reshape(200, 200)
-    return float(sum(numpy.linalg.solve(matrix, matrix[step % 200])[0] for step in range(rounds * 5)))
+    return float(sum(numpy.linalg.solve(matrix, matrix[step % 200])[0] for step in range(rounds * 50)))
 
 
 KERNELS: List[Callable[[int], Any]] = [loops, texts, arithmetic, transform, equations]
 ROUNDS = 60
+"""Some seconds in the sandbox: what a job costs beside its calls varies by tenths of one."""
 TIMES = 3
 """Other programs only add to what is measured, so the least of some times is the best."""
 
