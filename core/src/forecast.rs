@@ -39,6 +39,14 @@ pub enum Wait {
         /// How many there are.
         joined: usize,
     },
+    /// There are enough for its quorum, but no volunteer gets a unit twice.
+    #[error(
+        "it waits for another volunteer: all {joined} that can compute it had its open units already, and nobody gets a unit twice"
+    )]
+    Newcomer {
+        /// How many there are.
+        joined: usize,
+    },
     /// The operator bounds what its scientist has under way.
     #[error(
         "it waits for other units of its scientist to end: {begun} are under way, and there may be {max}"
@@ -92,7 +100,9 @@ impl Wait {
     #[must_use]
     pub fn is_for_good(&self) -> bool {
         match self {
-            Self::NoHost | Self::Misfit(_) | Self::Volunteers { .. } => true,
+            Self::NoHost | Self::Misfit(_) | Self::Volunteers { .. } | Self::Newcomer { .. } => {
+                true
+            }
             Self::Paused | Self::Away { .. } | Self::Units { .. } | Self::Stored { .. } => false,
         }
     }

@@ -49,7 +49,7 @@ fn a_job_says_that_it_waits_for_whoever_decides() {
         grid.answer(host, replica, text);
     }
     let Reply::Foreseen(forecast) = grid.tell(Command::Foresee(job)) else { panic!() };
-    assert_eq!(forecast.waits, Some(Wait::Volunteers { needed: 3, joined: 2 }));
+    assert_eq!(forecast.waits, Some(Wait::Newcomer { joined: 2 }));
     grid.take_effects();
 }
 

@@ -142,7 +142,7 @@ impl Able {
         let had_by_all = |unit: &WorkUnit| self.all.iter().all(|party| unit.knows(*party));
         let joined = self.parties.count();
         let is_so = !left.is_empty() && left.iter().all(had_by_all);
-        Ok(is_so.then_some(Wait::Volunteers { needed: joined + 1, joined }))
+        Ok(is_so.then_some(Wait::Newcomer { joined }))
     }
 }
 
