@@ -27,6 +27,7 @@ use manyhands_worker::consent::How;
 use manyhands_worker::control::Status;
 use manyhands_worker::{SlotProgram, Stop, WorkerError};
 use tokio::sync::watch;
+use tokio::task::JoinSet;
 
 use self::ask::Say;
 pub(crate) use self::ask::Which;
@@ -197,8 +198,11 @@ async fn compute(
     let names = config.projects.iter().map(ProjectConfig::name).collect();
     let (status, seen) = watch::channel(Status::default());
     let (tell, told) = watch::channel(Stop::Run);
-    let computing = manyhands_worker::run(config, slots, status, told);
-    let narrating = narrate(context.terminal, seen, names);
+    // As a task, on the threads of those that it hears from: this one would have to be woken for each event.
+    let mut task = JoinSet::new();
+    let (computing, terminal) =
+        (manyhands_worker::run(config, slots, status, told), context.terminal);
+    task.spawn(async move { tokio::join!(computing, narrate(terminal, seen, names)).0 });
     let stopping = async {
         signals.next().await;
         tell.send_replace(Stop::Drain);
@@ -212,7 +216,7 @@ async fn compute(
             None => std::future::pending().await,
         }
     };
-    let computing = async { tokio::join!(computing, narrating).0 };
+    let computing = async { task.join_all().await.into_iter().collect::<Result<(), _>>() };
     tokio::pin!(computing, stopping);
     tokio::select! {
         ended = &mut computing => Ok(ended.map(|()| None)?),
