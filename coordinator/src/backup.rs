@@ -15,8 +15,8 @@ use manyhands_core::size::Size;
 use manyhands_proto::{advice, disk};
 
 use crate::blobs::{BlobError, BlobStats, Blobs, digest_of};
-use crate::folder::{BLOBS, COMMUNITY, DATABASE, KEY, SECRETS, SITE, SMALL_FILES, create_private};
-use crate::store::sqlite::{OpenError, SqliteStore, TransactionError, copy_database};
+use crate::folder::{BLOBS, COMMUNITY, DATABASE, KEY, SECRETS, SITE, SMALL_FILES};
+use crate::store::sqlite::{CopyError, SqliteStore, copy_database};
 use crate::sweeper::{SweepError, referred};
 
 /// So much of a blob is copied at a time.
@@ -71,10 +71,7 @@ pub enum BackupError {
     },
     /// The database cannot be copied.
     #[error("the database cannot be copied: {0}")]
-    Database(#[from] TransactionError),
-    /// The copy of the database cannot be used.
-    #[error("the copy cannot be used: {0}")]
-    Copy(#[from] OpenError),
+    Database(#[from] CopyError),
     /// The copy is not whole.
     #[error("the copy is not whole: {0}")]
     Blobs(#[from] BlobError),
@@ -92,7 +89,7 @@ impl std::fmt::Display for Copied {
 }
 
 /// Copies the data folder `data` to `to`, also while a coordinator uses it. What is left there of an earlier backup of the same
-/// grid is brought up to date. Blocks.
+/// grid is brought up to date. Blocks, and is for a process of its own: see [`copy_database`].
 ///
 /// # Errors
 /// [`BackupError`].
@@ -122,9 +119,8 @@ fn copy(from: &Path, to: &Path) -> Result<Copied, BackupError> {
     if let Some(missing) = [DATABASE, KEY, BLOBS].into_iter().find(has) {
         return Err(BackupError::NotOne { path: from.to_owned(), missing });
     }
-    create_private(to).map_err(|source| BackupError::File { path: to.to_owned(), source })?;
+    disk::private_folder(to).map_err(|source| BackupError::File { path: to.to_owned(), source })?;
     let unfinished = to.join(UNFINISHED);
-    remove(&unfinished)?;
     // First, so that it names no job and no volunteer that the other database does not have.
     let community = to.join(COMMUNITY).with_extension("new");
     remove(&community)?;
@@ -140,7 +136,8 @@ fn copy(from: &Path, to: &Path) -> Result<Copied, BackupError> {
     for name in SMALL_FILES {
         copy_file(&from.join(name), &to.join(name))?;
     }
-    let blobs = check(&unfinished, &to.join(BLOBS), &before)?;
+    let store = SqliteStore::open_copy(&from.join(DATABASE), &unfinished)?;
+    let blobs = check(store, &to.join(BLOBS), &before)?;
     let put = |source| BackupError::File { path: unfinished.clone(), source };
     let database_bytes = fs::metadata(&unfinished).map_err(put)?.len();
     fs::rename(&unfinished, to.join(DATABASE)).map_err(put)?;
@@ -151,21 +148,19 @@ fn copy(from: &Path, to: &Path) -> Result<Copied, BackupError> {
     Ok(Copied { blobs: blobs.blobs, fresh_bytes, database_bytes })
 }
 
-/// Opens the copy as a coordinator would, looks for everything that it refers to, and removes the rest. Some of that never was
+/// Looks for everything that the copy refers to, and removes the rest. Some of that never was
 /// a file: of equal answers, one is kept.
 fn check(
-    database: &Path,
+    store: SqliteStore,
     blobs: &Path,
     before: &BTreeMap<Digest, PathBuf>,
 ) -> Result<BlobStats, BackupError> {
     let blobs = Blobs::open(blobs, u64::MAX, Duration::ZERO)?;
-    // Brings it up to date if an earlier version made it; and what was written meanwhile is in one file then.
-    SqliteStore::open(database)?.close().map_err(|error| BackupError::Read(error.into()))?;
-    let store = SqliteStore::open_reader(database)?;
     let referred = referred(&store, &blobs).map_err(|error| match error {
         SweepError::Blobs(BlobError::NotHeld(first)) => BackupError::Gone { count: 1, first },
         other => BackupError::Read(other.into()),
     })?;
+    store.close().map_err(|error| BackupError::Read(error.into()))?;
     let all: Vec<Digest> =
         referred.iter().filter(|digest| before.contains_key(digest)).copied().collect();
     let missing = blobs.missing(&all)?;
@@ -221,7 +216,7 @@ fn copy_blob(to: &Blobs, digest: Digest, file: &Path) -> Result<u64, BackupError
 
 /// Copies a folder, if there is one; what is gone there goes here, too.
 fn copy_folder(from: &Path, to: &Path) -> Result<(), BackupError> {
-    create_private(to).map_err(|source| BackupError::File { path: to.to_owned(), source })?;
+    disk::private_folder(to).map_err(|source| BackupError::File { path: to.to_owned(), source })?;
     let names = |folder: &Path| -> Result<BTreeSet<OsString>, BackupError> {
         Ok(entries(folder)?.iter().filter_map(|path| path.file_name().map(Into::into)).collect())
     };

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 #[cfg(target_os = "linux")]
 use manyhands_core::disk::network_file_system;
-use manyhands_proto::advice;
+use manyhands_proto::{advice, disk};
 
 /// The identity, the database, and the folders of bytes by digest and of secrets.
 pub(crate) const KEY: &str = "coordinator.key";
@@ -87,7 +87,7 @@ impl Folder {
     /// When another coordinator has it, or it cannot be used.
     pub(crate) fn take(root: &Path) -> Result<Self, FolderError> {
         let unusable = |source| FolderError::Unusable { path: root.to_owned(), source };
-        create_private(root).map_err(unusable)?;
+        disk::private_folder(root).map_err(unusable)?;
         let lock = File::options().create(true).append(true).open(root.join("lock"));
         let lock = lock.map_err(unusable)?;
         if let Some(name) = network(root) {
@@ -193,19 +193,6 @@ fn hold(lock: &File) -> Result<(), TryLockError> {
         }
     }
     lock.try_lock()
-}
-
-/// Makes a folder when missing, for its owner only.
-#[cfg(unix)]
-pub(crate) fn create_private(root: &Path) -> io::Result<()> {
-    use std::os::unix::fs::DirBuilderExt as _;
-    fs::DirBuilder::new().recursive(true).mode(0o700).create(root)
-}
-
-/// Elsewhere a user's folders are already closed to other users.
-#[cfg(not(unix))]
-pub(crate) fn create_private(root: &Path) -> io::Result<()> {
-    fs::create_dir_all(root)
 }
 
 #[cfg(test)]

@@ -18,7 +18,6 @@ use manyhands_proto::disk;
 
 use crate::blobs::{BlobError, Blobs};
 use crate::clock;
-use crate::folder;
 
 /// Jobs that are remembered, with their manifests or as jobs without private inputs.
 const KNOWN_MAX: usize = 256;
@@ -48,7 +47,7 @@ impl Secrets {
     /// # Errors
     /// When it cannot be made.
     pub(crate) fn open(root: PathBuf) -> io::Result<Self> {
-        folder::create_private(&root)?;
+        disk::private_folder(&root)?;
         Ok(Self { root, known: Arc::default() })
     }
 

@@ -9,12 +9,11 @@ use std::sync::Arc;
 use manyhands_proto::identity::{KeyFileError, PublicKey};
 use manyhands_proto::invite::Invite;
 use manyhands_proto::lan::{Announcement, Role};
-use manyhands_proto::link::{AddressError, Incoming, NotLoopback};
+use manyhands_proto::link::{self, AddressError, Incoming, NotLoopback, Services};
 use manyhands_proto::{DESCRIPTORS, advice, pages};
 use tokio::net::TcpListener;
 use tonic::service::Routes;
-use tonic::transport::Server;
-use tower::layer::util::{Identity, Stack};
+use tower::ServiceBuilder;
 
 use crate::blobs::BlobError;
 use crate::config::Config;
@@ -26,10 +25,6 @@ use crate::rpc::{self, Shared};
 use crate::site::{JobReader, Site, SiteError};
 use crate::store::sqlite::{OpenError, TransactionError};
 use crate::{allocator, monitor, sweeper, ticker};
-
-/// How often a silent connection is asked for a sign of life, and how long it may take. A machine
-/// that lost its network is noticed after both.
-const SIGN_OF_LIFE: std::time::Duration = std::time::Duration::from_secs(20);
 
 /// A coordinator that listens and is ready to serve. Dropped, it lets go of everything.
 #[derive(Debug)]
@@ -173,11 +168,7 @@ impl Coordinator {
         tracing::info!(%address, %key, "serving");
         let _announced = announce(&shared.config, address, key);
         let (served, has_failed) = {
-            let server = server(&shared).serve_with_incoming_shutdown(
-                services(&shared)?,
-                incoming,
-                draining.clone().cancelled_owned(),
-            );
+            let server = link::serve(incoming, services(&shared)?, None, draining.clone());
             let stopping = async {
                 tokio::select! {
                     () = shutdown => false,
@@ -262,24 +253,20 @@ impl Background {
     }
 }
 
-type Layers =
-    Stack<TimeLimitLayer, Stack<RateLimitLayer, Stack<ShedLayer, Stack<TraceLayer, Identity>>>>;
-
-/// The server with everything that a call passes before a service sees it, outermost first.
-fn server(shared: &Shared) -> Server<Layers> {
+/// The routes, behind everything that a call passes before a service sees it, outermost first.
+fn services(shared: &Arc<Shared>) -> Result<Services, RunError> {
     let limits = &shared.config.limits;
     let at_once = usize::try_from(limits.requests_max).unwrap_or(usize::MAX);
-    Server::builder()
-        .http2_keepalive_interval(Some(SIGN_OF_LIFE))
-        .http2_keepalive_timeout(Some(SIGN_OF_LIFE))
+    let layers = ServiceBuilder::new()
         .layer(TraceLayer(Arc::clone(&shared.metrics)))
         .layer(ShedLayer::new(at_once.min(tokio::sync::Semaphore::MAX_PERMITS)))
         .layer(RateLimitLayer::new(limits.requests_per_s, limits.requests_burst))
-        .layer(TimeLimitLayer::new(limits.request_time))
+        .layer(TimeLimitLayer::new(limits.request_time));
+    Ok(Services::new(layers.service(routes(shared)?)))
 }
 
 /// Our services, and those with which programs find out about them.
-fn services(shared: &Arc<Shared>) -> Result<Routes, RunError> {
+fn routes(shared: &Arc<Shared>) -> Result<Routes, RunError> {
     let reflection = tonic_reflection::server::Builder::configure()
         .register_encoded_file_descriptor_set(DESCRIPTORS)
         .build_v1()?;
@@ -287,5 +274,5 @@ fn services(shared: &Arc<Shared>) -> Result<Routes, RunError> {
     // An unnamed service stands for all of them; it is serving from the start, and a stopping
     // coordinator takes no new calls at all.
     drop(reporter);
-    Ok(rpc::routes(shared).add_service(health).add_service(reflection))
+    Ok(rpc::routes(shared).add_service(health).add_service(reflection).prepare())
 }

@@ -1,3 +1,3 @@
 //! Where rows are kept: implementations of the core's `Store`.
 
-pub mod sqlite;
+pub use manyhands_store as sqlite;

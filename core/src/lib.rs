@@ -12,7 +12,7 @@
 //!
 //! - [`engine`] is the only writer. Each [`Command`](command::Command) is one file there.
 //! - [`store`] is the port to what is remembered, with a memory implementation.
-//! - [`query`] reads; [`agent`] is the pure half of a worker; [`invariant`] checks a whole store.
+//! - [`query`] reads; [`agent`] is the pure half of a worker; `invariant` checks a whole store (feature `model`).
 //! - [`peer`] is what a host knows of other hosts, and how news passes between them; [`swarm`] is how they pass blobs on.
 //! - The rest are the nouns ([`job`], [`work_unit`], [`replica`], [`host`], …) and the rules about
 //!   them ([`validate`], [`trust`], [`statement`], [`transition`], [`schedule`], [`credit`], [`ledger`],
@@ -71,6 +71,7 @@ pub mod forecast;
 mod hex;
 pub mod host;
 pub mod id;
+#[cfg(feature = "model")]
 pub mod invariant;
 pub mod invite;
 pub mod job;

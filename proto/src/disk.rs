@@ -1,7 +1,11 @@
-//! Small files that must be whole, and on the disk, whatever happens meanwhile.
+//! Small files that must be whole, and on the disk, whatever happens meanwhile; and files that are their owner's only.
+//!
+//! On Windows a file has the rights of its folder, and what is below a user's profile is closed to others.
 
-use std::fs::File;
+use std::fs::{DirBuilder, File, OpenOptions};
 use std::io::{self, Write as _};
+#[cfg(unix)]
+use std::os::unix::fs::{DirBuilderExt as _, OpenOptionsExt as _, PermissionsExt as _};
 use std::path::Path;
 
 /// Writes a small file, with mode 600 where there are modes, so that a reader sees the old one or the new one, never a half.
@@ -23,4 +27,33 @@ pub fn replace(path: &Path, bytes: &[u8]) -> io::Result<()> {
 pub fn sync_folder(folder: &Path) -> io::Result<()> {
     // Other systems do not open folders as files, and write their entries through or keep a journal of them.
     if cfg!(unix) { File::open(folder)?.sync_all() } else { Ok(()) }
+}
+
+/// A file that is made so is its owner's only.
+pub fn private(options: &mut OpenOptions) -> &mut OpenOptions {
+    #[cfg(unix)]
+    options.mode(0o600);
+    options
+}
+
+/// Makes a folder with those above it, for its owner only, where there is none.
+///
+/// # Errors
+/// What the system says.
+pub fn private_folder(path: &Path) -> io::Result<()> {
+    let mut builder = DirBuilder::new();
+    #[cfg(unix)]
+    builder.mode(0o700);
+    builder.recursive(true).create(path)
+}
+
+/// As [`private_folder`], and closes one that is there already to everybody else.
+///
+/// # Errors
+/// What the system says.
+pub fn closed_folder(path: &Path) -> io::Result<()> {
+    private_folder(path)?;
+    #[cfg(unix)]
+    std::fs::set_permissions(path, std::fs::Permissions::from_mode(0o700))?;
+    Ok(())
 }

@@ -8,14 +8,16 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use axum::{Extension, Router};
-use hyper::rt::{Read, Write};
+use futures_util::future::BoxFuture;
 use hyper::server::conn::http1;
 use hyper_util::rt::{TokioIo, TokioTimer};
 use hyper_util::service::TowerToHyperService;
-use tokio::net::TcpListener;
+use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::Semaphore;
 use tokio::task::JoinSet;
 use tokio::time::timeout;
+use tokio_rustls::server::TlsStream;
+use tokio_util::either::Either;
 use tower::Layer as _;
 
 pub use self::certificate::{Certificate, CertificateError};
@@ -41,7 +43,16 @@ pub async fn serve(listener: TcpListener, router: Router) {
 
 /// Serves so many connections at once until it is dropped; with a certificate, only encrypted ones. Each request has the
 /// [`SocketAddr`] that it came from among its extensions.
-pub async fn serve_to(
+pub fn serve_to(
+    listener: TcpListener,
+    router: Router,
+    connections_max: usize,
+    certificate: Option<Certificate>,
+) -> BoxFuture<'static, ()> {
+    Box::pin(accept(listener, router, connections_max, certificate))
+}
+
+async fn accept(
     listener: TcpListener,
     router: Router,
     connections_max: usize,
@@ -64,11 +75,11 @@ pub async fn serve_to(
         let (router, acceptor) = (router.clone(), certificate.as_ref().map(Certificate::acceptor));
         connections.spawn(async move {
             match acceptor {
-                None => answer(TokioIo::new(stream), from, router).await,
+                None => answer(Either::Left(stream), from, router).await,
                 Some(acceptor) => {
                     // Whoever speaks plain text, or does not like the certificate, comes again or does not.
                     if let Ok(Ok(stream)) = timeout(HEAD_WAIT, acceptor.accept(stream)).await {
-                        answer(TokioIo::new(stream), from, router).await;
+                        answer(Either::Right(stream), from, router).await;
                     }
                 }
             }
@@ -77,13 +88,13 @@ pub async fn serve_to(
     }
 }
 
-async fn answer(stream: impl Read + Write + Unpin, from: SocketAddr, router: Router) {
+async fn answer(stream: Either<TcpStream, TlsStream<TcpStream>>, from: SocketAddr, router: Router) {
     let router = Extension(from).layer(router);
     let served = http1::Builder::new()
         .timer(TokioTimer::new())
         .header_read_timeout(HEAD_WAIT)
         .max_buf_size(HEAD_BYTES_MAX)
-        .serve_connection(stream, TowerToHyperService::new(router));
+        .serve_connection(TokioIo::new(stream), TowerToHyperService::new(router));
     // A browser that breaks off has seen enough.
     drop(served.await);
 }

@@ -16,13 +16,6 @@ pub(crate) fn now() -> Timestamp {
     Timestamp(u64::try_from(since.as_millis()).unwrap_or(u64::MAX))
 }
 
-/// Now, as files are stamped.
-#[must_use]
-pub(crate) fn file_time() -> SystemTime {
-    #[expect(clippy::disallowed_methods, reason = "this is the clock")]
-    SystemTime::now()
-}
-
 /// What the clock on the wall shows, in the machine's time zone.
 #[must_use]
 pub(crate) fn local() -> LocalTime {

@@ -26,8 +26,8 @@ use std::fs::{File, OpenOptions, TryLockError};
 use std::io;
 use std::path::{Path, PathBuf};
 
-use manyhands_proto::advice;
 use manyhands_proto::invite::Invite;
+use manyhands_proto::{advice, disk};
 
 use crate::os;
 
@@ -86,7 +86,7 @@ impl Home {
             .map_err(|source| HomeError::Unusable { path: root.to_owned(), source })?;
         make(root)?;
         let path = root.join("lock");
-        let lock = os::private(OpenOptions::new().create(true).truncate(false).write(true))
+        let lock = disk::private(OpenOptions::new().create(true).truncate(false).write(true))
             .open(&path)
             .map_err(|source| HomeError::Unusable { path: path.clone(), source })?;
         match lock.try_lock() {
@@ -219,7 +219,7 @@ fn folder_name(project: &Invite) -> String {
 /// Makes the folder, for its owner only, where there is none.
 pub(crate) fn make(root: &Path) -> Result<(), HomeError> {
     let unusable = |source| HomeError::Unusable { path: root.to_owned(), source };
-    os::private_folder(root).map_err(unusable)
+    disk::private_folder(root).map_err(unusable)
 }
 
 #[cfg(all(test, unix))]

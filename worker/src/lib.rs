@@ -29,7 +29,6 @@ mod page;
 mod peers;
 mod probe;
 mod projects;
-pub mod sandbox;
 pub mod slots;
 mod spool;
 pub mod wall;
@@ -39,6 +38,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use futures_util::future::BoxFuture;
 use manyhands_proto::advice;
 use manyhands_proto::identity::KeyFileError;
 use manyhands_proto::invite::Invite;
@@ -56,6 +56,8 @@ use self::peers::Peers;
 use self::projects::Opened;
 use self::slots::{Division, Obstacle, Share, Slot, SlotCommand};
 use self::wall::Room;
+
+pub use manyhands_sandbox as sandbox;
 
 pub use self::cache::CacheError;
 pub use self::config::Config;
@@ -143,7 +145,16 @@ pub enum WorkerError {
 ///
 /// # Errors
 /// [`WorkerError`]. What was acknowledged or spooled is safe whatever the error.
-pub async fn run(
+pub fn run(
+    config: Config,
+    slot_program: SlotProgram,
+    status: watch::Sender<Status>,
+    stop: watch::Receiver<Stop>,
+) -> BoxFuture<'static, Result<(), WorkerError>> {
+    Box::pin(run_at_home(config, slot_program, status, stop))
+}
+
+async fn run_at_home(
     config: Config,
     slot_program: SlotProgram,
     status: watch::Sender<Status>,

@@ -9,10 +9,6 @@ mod unix;
 mod windows;
 
 #[cfg(unix)]
-pub(crate) use self::unix::{
-    PRIVATE, check_name, close_folder, openness, path, path_bytes, private, private_folder,
-};
+pub(crate) use self::unix::{PRIVATE, check_name, openness, path, path_bytes};
 #[cfg(windows)]
-pub(crate) use self::windows::{
-    PRIVATE, check_name, close_folder, openness, path, path_bytes, private, private_folder,
-};
+pub(crate) use self::windows::{PRIVATE, check_name, openness, path, path_bytes};

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use manyhands_worker::control::{self, Request};
 use tokio::process::{Child, Command};
-use tokio::time::{Instant, interval, timeout};
+use tokio::time::{Instant, interval};
 
 use super::program::Installed;
 use crate::signals::Signals;
@@ -18,6 +18,7 @@ const TRIAL: Duration = Duration::from_secs(60);
 const ASKED_EVERY: Duration = Duration::from_millis(200);
 
 /// How long a worker may take to end that was told to, before it is ended.
+#[cfg(unix)]
 const END_PATIENCE: Duration = Duration::from_secs(60);
 
 /// What was found out.
@@ -72,7 +73,7 @@ async fn end(worker: &mut Child) -> io::Result<()> {
         if let Err(error) = kill(nix::unistd::Pid::from_raw(id), Signal::SIGTERM) {
             tracing::debug!(%error, "it has just ended");
         }
-        if let Ok(ended) = timeout(END_PATIENCE, worker.wait()).await {
+        if let Ok(ended) = tokio::time::timeout(END_PATIENCE, worker.wait()).await {
             return ended.map(drop);
         }
     }

@@ -48,9 +48,9 @@ pub(crate) async fn measure() {
 
     println!("{done} units were done before the backup, and it has {found}");
     let [alone, beside] = [("alone", alone), ("beside a backup", beside)].map(|(name, seen)| {
-        let [p50, p99] = [500, 990].map(|part| seen.quantile_ms(part));
+        let [p50, p99, max] = [500, 990, 1_000].map(|part| seen.quantile_ms(part));
         let rate = seen.lifecycles_per_s;
-        println!("{name:<16} {rate:>6.0} lifecycles/s, p50 {p50:.1} ms, p99 {p99:.1} ms");
+        println!("{name:<16} {rate:>6.0} lifecycles/s, p50 {p50:.1} ms, p99 {p99:.1} ms, at most {max:.0} ms");
         p99
     });
     println!("figure backup_million_units_s {:.1} s", took.as_secs_f64());

@@ -6,10 +6,10 @@ use std::sync::Arc;
 use std::{fs, io};
 
 use futures_util::future::OptionFuture;
-use manyhands_proto::advice;
 use manyhands_proto::invite::Invite;
 use manyhands_proto::link::Endpoint;
 use manyhands_proto::pages::{self, Certificate, CertificateError};
+use manyhands_proto::{advice, disk};
 use tokio::net::TcpListener;
 
 use super::acme::Acme;
@@ -19,7 +19,7 @@ use super::texts::Texts;
 use super::{follow, routes};
 use crate::config::SiteConfig;
 use crate::desk::Reader;
-use crate::folder::{SITE, create_private};
+use crate::folder::SITE;
 use crate::rpc::Shared;
 
 /// Visitors who are served at a time. One who reads has no connection.
@@ -63,7 +63,7 @@ impl Site {
         dial: &Invite,
         reader: Reader,
     ) -> Result<Self, SiteError> {
-        let made = |path: PathBuf| match create_private(&path) {
+        let made = |path: PathBuf| match disk::private_folder(&path) {
             Err(error) if !path.is_dir() => Err(SiteError::Folder(path, error)),
             _ => Ok(path),
         };

@@ -49,7 +49,7 @@ impl Default for Bounds {
 }
 
 /// The connections that arrive at a socket, for
-/// [`serve_with_incoming_shutdown`](tonic::transport::Server::serve_with_incoming_shutdown).
+/// [`serve`](super::serve()).
 ///
 /// It never ends and never fails.
 pub struct Incoming {

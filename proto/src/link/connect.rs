@@ -6,6 +6,7 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures_util::future::BoxFuture;
 use hyper_util::rt::TokioIo;
 use tokio::net::TcpStream;
 use tokio::time::timeout;
@@ -119,7 +120,15 @@ pub async fn connect(endpoint: &Endpoint, identity: &Identity) -> Result<Channel
 ///
 /// # Errors
 /// As [`connect`].
-pub async fn connect_within(
+pub fn connect_within<'a>(
+    within: Duration,
+    endpoint: &'a Endpoint,
+    identity: &'a Identity,
+) -> BoxFuture<'a, Result<Channel, LinkError>> {
+    Box::pin(dial(within, endpoint, identity))
+}
+
+async fn dial(
     within: Duration,
     endpoint: &Endpoint,
     identity: &Identity,

@@ -3,7 +3,7 @@
 //! What lies below a user's profile, where a worker's folder is unless its owner says otherwise, is closed to
 //! everybody but that user, the system and its administrators.
 
-use std::fs::{self, Metadata, OpenOptions};
+use std::fs::Metadata;
 use std::io;
 use std::path::{Path, PathBuf};
 
@@ -12,21 +12,6 @@ use bytes::Bytes;
 /// What keeps others out of a private file or folder.
 pub(crate) const PRIVATE: &str = "has the access rights of the folder that it is in, which are not looked at: below \
                                   your profile it is closed to other users";
-
-/// A file that is made so has the rights of its folder.
-pub(crate) fn private(options: &mut OpenOptions) -> &mut OpenOptions {
-    options
-}
-
-/// Makes a folder with those above it where there is none; it has the rights of the one above.
-pub(crate) fn private_folder(path: &Path) -> io::Result<()> {
-    fs::create_dir_all(path)
-}
-
-/// Its rights stay those of the folder above.
-pub(crate) fn close_folder(_path: &Path) -> io::Result<()> {
-    Ok(())
-}
 
 /// Access lists are not looked at: nothing is known to be open.
 pub(crate) fn openness(_metadata: &Metadata) -> Option<u32> {

@@ -5,13 +5,12 @@ use std::fs::{self, OpenOptions};
 use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
 
-use manyhands_proto::advice;
+use manyhands_proto::{advice, disk};
 use serde::Serialize;
 use tokio::sync::Mutex;
 
 use crate::config::form::{self, Field, Wrong};
 use crate::config::{Config, Owner};
-use crate::os;
 
 /// A settings file is hardly larger.
 const BYTES_MAX: u64 = 1 << 20;
@@ -114,7 +113,7 @@ fn write(path: &Path, text: &str) -> io::Result<()> {
     let path = fs::canonicalize(path).unwrap_or_else(|_none_yet| path.to_owned());
     let new = PathBuf::from(format!("{}.new", path.display()));
     let mut file =
-        os::private(OpenOptions::new().write(true).create(true).truncate(true)).open(&new)?;
+        disk::private(OpenOptions::new().write(true).create(true).truncate(true)).open(&new)?;
     if let Ok(before) = path.metadata() {
         file.set_permissions(before.permissions())?;
     }

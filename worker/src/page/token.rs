@@ -7,6 +7,7 @@ use std::path::Path;
 
 use super::PageError;
 use crate::os;
+use manyhands_proto::disk;
 
 /// Name of the file in the data folder.
 const NAME: &str = "page-token";
@@ -36,7 +37,7 @@ pub(super) fn load_or_create(folder: &Path) -> Result<String, PageError> {
     let mut secret = [0; BYTES];
     getrandom::fill(&mut secret).map_err(|error| failed(io::Error::other(error.to_string())))?;
     let token: String = secret.iter().map(|byte| format!("{byte:02x}")).collect();
-    let file = os::private(OpenOptions::new().write(true).create_new(true)).open(&path);
+    let file = disk::private(OpenOptions::new().write(true).create_new(true)).open(&path);
     file.and_then(|mut file| file.write_all(token.as_bytes())).map_err(failed)?;
     Ok(token)
 }

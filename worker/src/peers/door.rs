@@ -8,13 +8,14 @@ use std::sync::Arc;
 use manyhands_core::digest::Digest;
 use manyhands_core::peer::Reach;
 use manyhands_core::swarm::WHOLE_BYTES_MAX;
-use manyhands_proto::link::{Bounds, Incoming, server_config};
+use manyhands_proto::link::{self, Bounds, Incoming, Services, server_config};
 use manyhands_proto::v1::PeerMessage;
 use manyhands_proto::v1::peers_server::{Peers, PeersServer};
 use manyhands_swarm::{ExchangeStream, MESSAGE_BYTES_MAX, Opening};
 use tokio::net::TcpListener;
 use tokio::sync::Mutex;
-use tonic::transport::Server;
+use tokio_util::sync::CancellationToken;
+use tonic::service::Routes;
 use tonic::{Request, Response, Status, Streaming};
 
 use super::{Shared, chosen, whereabouts};
@@ -30,9 +31,6 @@ const BOUNDS: Bounds = Bounds {
 
 /// Blobs that one caller asks for at once, over one link.
 const STREAMS_MAX: u32 = 64;
-
-/// How often a silent link is asked for a sign of life, and how long that may take.
-const SIGN_OF_LIFE: std::time::Duration = std::time::Duration::from_secs(20);
 
 struct Door {
     shared: Arc<Shared>,
@@ -52,14 +50,9 @@ pub(super) async fn serve(shared: Arc<Shared>, listener: TcpListener, cache: Cac
     let chosen = chosen::service(Arc::clone(&shared));
     let door = Door { shared, cache, turn: Mutex::new(()) };
     let service = PeersServer::new(door).max_decoding_message_size(MESSAGE_BYTES_MAX);
-    let server = Server::builder()
-        .max_concurrent_streams(STREAMS_MAX)
-        .http2_keepalive_interval(Some(SIGN_OF_LIFE))
-        .http2_keepalive_timeout(Some(SIGN_OF_LIFE))
-        .add_service(service)
-        .add_service(whereabouts)
-        .add_service(chosen);
-    if let Err(error) = server.serve_with_incoming(incoming).await {
+    let routes = Routes::new(service).add_service(whereabouts).add_service(chosen);
+    let (services, never) = (Services::new(routes.prepare()), CancellationToken::new());
+    if let Err(error) = link::serve(incoming, services, Some(STREAMS_MAX), never).await {
         tracing::warn!(%error, "other workers can no longer dial this one");
     }
 }

@@ -4,7 +4,7 @@ use std::fmt;
 use std::str::FromStr;
 
 use manyhands_prepare::Refusal;
-use manyhands_worker::sandbox::{AppErrorKind, HostErrorKind, Outcome, Output, RunReport};
+use manyhands_sandbox::{AppErrorKind, HostErrorKind, Outcome, Output, RunReport};
 use thiserror::Error;
 
 /// How a case ended.

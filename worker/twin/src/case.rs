@@ -1,7 +1,7 @@
 //! One guest with one unit: what every machine must answer alike.
 
 use bytes::Bytes;
-use manyhands_worker::sandbox::{Limits, Unit};
+use manyhands_sandbox::{Limits, Unit};
 
 /// A guest, as its author gave it, and what it is run on.
 #[derive(Clone, Debug)]

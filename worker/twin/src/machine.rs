@@ -5,7 +5,7 @@ use std::sync::Mutex;
 use std::thread;
 
 use manyhands_prepare::prepare;
-use manyhands_worker::sandbox::{
+use manyhands_sandbox::{
     Control, GUEST_THREAD_STACK_BYTES, Program, Sandbox, SandboxError, run_here,
 };
 

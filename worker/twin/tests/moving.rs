@@ -9,10 +9,10 @@ use std::sync::{Arc, LazyLock, Mutex};
 use std::time::Duration;
 
 use manyhands_prepare::{Kind, prepare};
-use manyhands_twin::{Answer, Case, Machine, corpus};
-use manyhands_worker::sandbox::{
+use manyhands_sandbox::{
     CheckpointPlan, Control, Outcome, Program, Requests, RunEvent, RunReport, Sandbox, Unit, run,
 };
+use manyhands_twin::{Answer, Case, Machine, corpus};
 use proptest::prelude::{ProptestConfig, any, proptest};
 use proptest::{collection, prop_assert_eq};
 

@@ -1,7 +1,7 @@
 //! The science programs, examples and test guests of this repository, on short units.
 
 use bytes::Bytes;
-use manyhands_worker::sandbox::{Input, Unit};
+use manyhands_sandbox::{Input, Unit};
 
 use crate::case::{Case, unit};
 

@@ -1,0 +1,124 @@
+//! Rows of those who join: invites and scientists.
+
+use manyhands_core::account::Account;
+use manyhands_core::invite::{Invite, Role};
+use manyhands_core::rank::Rank;
+use manyhands_core::store::StoreError;
+use manyhands_core::terms::Terms;
+use manyhands_core::time::Timestamp;
+use prost::Message;
+
+use crate::codec::{corrupt, digest, key};
+
+/// An invite but for its token.
+#[derive(Clone, PartialEq, Message)]
+pub(crate) struct InviteBody {
+    #[prost(bool, tag = "1")]
+    is_scientist: bool,
+    /// Of a host's invite.
+    #[prost(string, optional, tag = "2")]
+    volunteer: Option<String>,
+    #[prost(uint32, tag = "3")]
+    uses_left: u32,
+    #[prost(uint64, tag = "4")]
+    expires_at: u64,
+}
+
+/// A scientist but for their key.
+#[derive(Clone, PartialEq, Message)]
+pub(crate) struct AccountBody {
+    #[prost(string, tag = "1")]
+    name: String,
+    #[prost(uint64, tag = "2")]
+    admitted_at: u64,
+    /// None in earlier formats: then it is the default.
+    #[prost(uint32, optional, tag = "3")]
+    share: Option<u32>,
+    #[prost(uint32, optional, tag = "4")]
+    jobs_max: Option<u32>,
+    #[prost(uint32, optional, tag = "5")]
+    units_max: Option<u32>,
+    #[prost(uint64, optional, tag = "6")]
+    stored_bytes_max: Option<u64>,
+    /// 1 to 3, of those who help to run the grid.
+    #[prost(uint32, optional, tag = "7")]
+    rank: Option<u32>,
+    #[prost(uint64, optional, tag = "8")]
+    revoked_at: Option<u64>,
+}
+
+impl From<&Invite> for InviteBody {
+    fn from(invite: &Invite) -> Self {
+        let (is_scientist, volunteer) = match &invite.role {
+            Role::Scientist => (true, None),
+            Role::Host { volunteer } => (false, volunteer.clone()),
+        };
+        let expires_at = invite.expires_at.0;
+        Self { is_scientist, volunteer, uses_left: invite.uses_left, expires_at }
+    }
+}
+
+/// Of which volunteer a host's invite makes its bearer, if it names one.
+pub(crate) fn invited_volunteer(invite: &Invite) -> Option<&str> {
+    match &invite.role {
+        Role::Host { volunteer } => volunteer.as_deref(),
+        Role::Scientist => None,
+    }
+}
+
+impl From<&Account> for AccountBody {
+    fn from(account: &Account) -> Self {
+        let Terms { share, jobs_max, units_max, stored_bytes_max } = account.terms;
+        Self {
+            name: account.name.clone(),
+            admitted_at: account.admitted_at.0,
+            share: Some(share),
+            jobs_max,
+            units_max,
+            stored_bytes_max,
+            rank: account.rank.map(|rank| match rank {
+                Rank::Look => 1,
+                Rank::Operate => 2,
+                Rank::Own => 3,
+            }),
+            revoked_at: account.revoked_at.map(|at| at.0),
+        }
+    }
+}
+
+/// An invite from its token and body.
+pub(crate) fn invite((token, body): (Vec<u8>, Vec<u8>)) -> Result<Invite, StoreError> {
+    let body = InviteBody::decode(&*body).map_err(|error| corrupt("invite", error))?;
+    let volunteer = body.volunteer;
+    Ok(Invite {
+        token: digest(&token)?,
+        role: if body.is_scientist { Role::Scientist } else { Role::Host { volunteer } },
+        uses_left: body.uses_left,
+        expires_at: Timestamp(body.expires_at),
+    })
+}
+
+/// A scientist from their key and body.
+pub(crate) fn account((public_key, body): (Vec<u8>, Vec<u8>)) -> Result<Account, StoreError> {
+    let body = AccountBody::decode(&*body).map_err(|error| corrupt("account", error))?;
+    let AccountBody { share, jobs_max, units_max, stored_bytes_max, .. } = body;
+    let share = share.unwrap_or_else(|| Terms::default().share);
+    let terms = Terms { share, jobs_max, units_max, stored_bytes_max };
+    Ok(Account {
+        key: key(&public_key)?,
+        name: body.name,
+        admitted_at: Timestamp(body.admitted_at),
+        terms,
+        rank: body.rank.map(rank).transpose()?,
+        revoked_at: body.revoked_at.map(Timestamp),
+    })
+}
+
+fn rank(number: u32) -> Result<Rank, StoreError> {
+    match number {
+        1 => Ok(Rank::Look),
+        2 => Ok(Rank::Operate),
+        3 => Ok(Rank::Own),
+        _ => Err(corrupt("rank", number)),
+    }
+}

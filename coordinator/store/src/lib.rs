@@ -1,0 +1,162 @@
+//! The store in one SQLite file.
+//!
+//! One connection writes, on the thread of whoever owns the [`SqliteStore`]; others may read
+//! beside it, since the journal is a write-ahead log. Transactions are begun and ended by the
+//! owner, so that many commands share one flush to disk. `synchronous = full`: what was committed
+//! survives power loss, unless the owner takes the flushing [upon itself](SqliteStore::log).
+
+mod body;
+mod codec;
+mod copy;
+mod disputes;
+mod forgetting;
+mod ledger;
+mod open;
+mod read;
+mod recent;
+mod shown;
+mod write;
+
+#[cfg(test)]
+mod tests;
+
+use std::fs::File;
+use std::io;
+use std::path::Path;
+
+use manyhands_core::store::StoreError;
+use manyhands_proto::advice;
+use recent::Recent;
+use rusqlite::Connection;
+
+pub use copy::{CopyError, copy_database};
+pub use open::OpenError;
+pub use shown::Payment;
+
+/// A database file as the engine's store.
+#[derive(Debug)]
+pub struct SqliteStore {
+    connection: Connection,
+    recent: Recent,
+}
+
+/// How a group of commands failed to become durable.
+#[derive(Debug, thiserror::Error)]
+pub enum TransactionError {
+    /// The disk is full; the same may work later.
+    #[error("no space is left for the database: free some, then try again")]
+    Full,
+    /// The database failed otherwise.
+    #[error("the database failed: {0}")]
+    Failed(rusqlite::Error),
+    /// The disk did not keep what it was given.
+    #[error("the disk of the database failed: {}", advice::own_words(.0))]
+    Flush(io::Error),
+}
+
+impl From<rusqlite::Error> for TransactionError {
+    fn from(error: rusqlite::Error) -> Self {
+        if codec::is_full(&error) { Self::Full } else { Self::Failed(error) }
+    }
+}
+
+impl SqliteStore {
+    /// Opens the database, or makes it, and brings its tables up to date.
+    ///
+    /// # Errors
+    /// When the file is no database of ours or is from a newer version; it is then left as it was.
+    pub fn open(path: &Path) -> Result<Self, OpenError> {
+        open::writer(path).map(Self::new)
+    }
+
+    /// Opens another connection that only reads, beside the one that writes.
+    ///
+    /// # Errors
+    /// When the file cannot be opened.
+    pub fn open_reader(path: &Path) -> Result<Self, OpenError> {
+        open::reader(path).map(Self::new)
+    }
+
+    fn new(connection: Connection) -> Self {
+        Self { connection, recent: Recent::default() }
+    }
+
+    /// The database file.
+    #[must_use]
+    pub fn path(&self) -> &str {
+        self.connection.path().unwrap_or_default()
+    }
+
+    /// Begins a transaction.
+    ///
+    /// # Errors
+    /// When the database fails.
+    pub fn begin(&mut self) -> Result<(), TransactionError> {
+        Ok(self.connection.prepare_cached("begin immediate")?.execute([]).map(drop)?)
+    }
+
+    /// Makes everything since [`SqliteStore::begin`] durable.
+    ///
+    /// # Errors
+    /// When it is not; the transaction is then still open and to be rolled back.
+    pub fn commit(&mut self) -> Result<(), TransactionError> {
+        Ok(self.connection.prepare_cached("commit")?.execute([]).map(drop)?)
+    }
+
+    /// From now on, what is committed survives a loss of power only once this log was flushed to disk. Another thread can do
+    /// that while this one goes on.
+    ///
+    /// # Errors
+    /// When the log cannot be opened.
+    pub fn log(&self) -> Result<File, TransactionError> {
+        let open = || {
+            let log = File::options().write(true).open(format!("{}-wal", self.path()))?;
+            // It may be new, and then its name is not on disk either.
+            if let Some(folder) = Path::new(self.path()).parent().filter(|_| cfg!(unix)) {
+                File::open(folder)?.sync_all()?;
+            }
+            Ok(log)
+        };
+        let log = open().map_err(TransactionError::Flush)?;
+        self.connection.pragma_update(None, "synchronous", "normal")?;
+        Ok(log)
+    }
+
+    /// Forgets everything since [`SqliteStore::begin`].
+    ///
+    /// # Errors
+    /// When the database fails.
+    pub fn rollback(&mut self) -> Result<(), TransactionError> {
+        self.recent.clear();
+        // Some failures, a full disk among them, have ended the transaction already.
+        if self.connection.is_autocommit() {
+            return Ok(());
+        }
+        Ok(self.connection.prepare_cached("rollback")?.execute([]).map(drop)?)
+    }
+
+    /// Makes the disk look full from so many pages on, for tests.
+    #[doc(hidden)]
+    pub fn limit_pages(&self, pages: u32) {
+        self.connection.pragma_update(None, "max_page_count", pages).expect("a small number");
+    }
+
+    /// Folds the log into the database file and closes it.
+    ///
+    /// # Errors
+    /// When the database fails; what was committed is safe even then.
+    pub fn close(self) -> Result<(), TransactionError> {
+        self.connection.close().map_err(|(_connection, error)| error.into())
+    }
+}
+
+/// Whether a failure of the store is for want of space.
+#[must_use]
+pub fn is_full(error: &StoreError) -> bool {
+    match error {
+        StoreError::Backend(source) => {
+            source.downcast_ref::<rusqlite::Error>().is_some_and(codec::is_full)
+        }
+        StoreError::Corrupt { .. } | StoreError::Missing { .. } => false,
+    }
+}

@@ -1,0 +1,63 @@
+//! What the site asks of the database, and the engine never does.
+
+use manyhands_core::dispute::Dispute;
+use manyhands_core::id::{HostId, JobId, VolunteerId};
+use manyhands_core::store::StoreError;
+use manyhands_core::time::Timestamp;
+
+use super::codec::{signed, unsigned};
+use super::{SqliteStore, disputes};
+
+/// A row of the ledger, as far as sums need it.
+#[derive(Clone, Copy, Debug)]
+pub struct Payment {
+    /// For what.
+    pub job: JobId,
+    /// To whom.
+    pub volunteer: VolunteerId,
+    /// When.
+    pub at: Timestamp,
+    /// Negative for what is taken back.
+    pub micro_credits: i64,
+    /// 1, or -1 for what is taken back.
+    pub results: i64,
+}
+
+impl SqliteStore {
+    /// Rows of the ledger after the first `skip`.
+    pub fn payments(&self, skip: u64, limit: usize) -> Result<Vec<Payment>, StoreError> {
+        self.list(
+            "select unit, volunteer, at, amount, kind from ledger where seq > ?1 order by seq limit ?2",
+            [signed(skip), signed(limit as u64)],
+            |row| Ok([row.get(0)?, row.get(1)?, row.get(2)?, row.get(3)?, row.get(4)?]),
+            |[unit, volunteer, at, amount, kind]: [i64; 5]| {
+                let results = if kind == 0 { 1 } else { -1 };
+                Ok(Payment {
+                    job: JobId(unsigned("job id", unit >> 32)?),
+                    volunteer: VolunteerId(unsigned("volunteer id", volunteer)?),
+                    at: Timestamp(unsigned("time of a ledger row", at)?),
+                    // As in the sums of a job.
+                    micro_credits: results * amount.min(1 << 40),
+                    results,
+                })
+            },
+        )
+    }
+
+    /// Whether a host has credit for a job.
+    pub fn has_helped(&self, job: JobId, host: HostId) -> Result<bool, StoreError> {
+        let sql = "select replicas from voucher where job = ?1 and host = ?2";
+        Ok(self.number(sql, [signed(job.0), signed(host.0)])? > Some(0))
+    }
+
+    /// Disputes, those of the newest job first.
+    pub fn latest_disputes(&self, skip: u64, limit: usize) -> Result<Vec<Dispute>, StoreError> {
+        let sql = "select unit, body from dispute order by unit desc limit ?2 offset ?1";
+        self.list(
+            sql,
+            [signed(skip), signed(limit as u64)],
+            |row| Ok((row.get(0)?, row.get(1)?)),
+            disputes::decoded,
+        )
+    }
+}

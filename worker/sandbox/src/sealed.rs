@@ -1,0 +1,42 @@
+//! Files that this machine writes for itself and must find whole: their last bytes are the BLAKE3 of the others, so that what
+//! a crash or a bad disk left behind is made anew instead of used.
+
+use std::fs::{self, File, OpenOptions};
+use std::io::{self, Read as _, Write as _};
+use std::path::Path;
+
+use manyhands_proto::disk;
+
+/// At the end of each file.
+pub const HASH_BYTES: usize = 32;
+
+/// Writes a file of these parts, for this user alone. It appears whole or not at all.
+///
+/// # Errors
+/// What the system says.
+pub fn write(path: &Path, parts: &[&[u8]]) -> io::Result<()> {
+    let temporary = path.with_extension(format!("new-{}", std::process::id()));
+    let mut options = OpenOptions::new();
+    let mut file =
+        disk::private(options.write(true).create(true).truncate(true)).open(&temporary)?;
+    let mut hasher = blake3::Hasher::new();
+    for part in parts {
+        file.write_all(part)?;
+        hasher.update(part);
+    }
+    file.write_all(hasher.finalize().as_bytes())?;
+    file.sync_all()?;
+    fs::rename(&temporary, path)?;
+    path.parent().map_or(Ok(()), disk::sync_folder)
+}
+
+/// Whether the file's last bytes are the hash of the others.
+pub(crate) fn is_whole(file: &mut File) -> io::Result<bool> {
+    let content_bytes = file.metadata()?.len().checked_sub(HASH_BYTES as u64);
+    let Some(content_bytes) = content_bytes else { return Ok(false) };
+    let mut hasher = blake3::Hasher::new();
+    hasher.update_reader(file.take(content_bytes))?;
+    let mut hash = [0; HASH_BYTES];
+    file.read_exact(&mut hash)?;
+    Ok(hasher.finalize() == hash)
+}
