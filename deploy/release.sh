@@ -13,6 +13,7 @@
 # is a glibc from 2012 on. To pack, it needs Debian's binutils, help2man, rpm, xz-utils, zstd and, for a signature, minisign; for a
 # processor that this machine does not have, also qemu-user-static and the C library, such as libc6-arm64-cross.
 set -euo pipefail
+shopt -s inherit_errexit
 
 GLIBC=2.17
 key='' out='' revision=1 binary='' processors=()
