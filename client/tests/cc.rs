@@ -174,6 +174,9 @@ fn a_library_in_two_steps() -> Result<(), String> {
     folder.run(archiver, "rcs libanswer.a answer.o");
     folder.manyhands("cc program.c -L. -Wl,-rpath,/usr/lib -lanswer -o program");
     assert_eq!(folder.manyhands("cc-run program"), "42\n");
+    folder.manyhands("cc -r answer.o -o joined.o");
+    folder.manyhands("cc program.c joined.o -o another");
+    assert_eq!(folder.manyhands("cc-run another"), "42\n");
     Ok(())
 }
 

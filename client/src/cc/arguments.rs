@@ -124,6 +124,8 @@ pub fn plan(language: Language, given: &[OsString], target: Target<'_>) -> Resul
         let is_looked_at = wish.is_trial || texts.iter().any(|it| matches!(*it, "-S" | "-O0"));
         made.extend(is_looked_at.then(|| FILE_BY_FILE.into()));
     }
+    // An object that is made of others gets no start code: the program's own link brings that.
+    made.extend(texts.contains(&"-r").then(|| "-nostdlib".into()));
     made.push("--end-no-unused-arguments".into());
     made.extend(translated(given));
     if wish.product != Product::Program || wish.is_bare {
