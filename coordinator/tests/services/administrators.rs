@@ -63,6 +63,13 @@ async fn each_role_may_do_what_it_says() {
         .map(|act| act.what.as_str())
         .collect();
     assert_eq!(by_bob, ["revoked the right to submit jobs", &format!("cancelled job {job}")]);
+
+    revoke(&mut owner, What::Scientist(key(&ada))).await.unwrap();
+    assert_eq!(
+        acts(&mut ada).await,
+        Err(denied),
+        "a revoked key counts for nothing on the link that it has"
+    );
 }
 
 #[tokio::test]
