@@ -120,6 +120,9 @@ fn copy(from: &Path, to: &Path) -> Result<Copied, BackupError> {
         return Err(BackupError::NotOne { path: from.to_owned(), missing });
     }
     disk::private_folder(to).map_err(|source| BackupError::File { path: to.to_owned(), source })?;
+    // By this, the next backup knows the folder if this one is broken off.
+    disk::replace(&to.join(KEY), &read(&from.join(KEY))?)
+        .map_err(|source| BackupError::File { path: to.join(KEY), source })?;
     let unfinished = to.join(UNFINISHED);
     // First, so that it names no job and no volunteer that the other database does not have.
     let community = to.join(COMMUNITY).with_extension("new");

@@ -20,8 +20,8 @@ pub(crate) const SITE: &str = "site";
 /// The record of the project's coordinators, and the number of the last start.
 const COORDINATORS: &str = "coordinators";
 const STARTS: &str = "starts";
-/// What a copy of the folder has besides the database, blobs and secrets.
-pub(crate) const SMALL_FILES: [&str; 3] = [KEY, COORDINATORS, STARTS];
+/// What a copy of the folder has besides its key, the database, blobs and secrets.
+pub(crate) const SMALL_FILES: [&str; 2] = [COORDINATORS, STARTS];
 
 /// How often a lock is tried again that somebody else has.
 const TRIES: u32 = 3;

@@ -79,6 +79,10 @@ async fn a_backup_never_replaces_something_else() {
     let refused = backup(grid.dir(), &empty).unwrap_err().to_string();
     assert!(refused.contains(&name), "{refused}");
     assert!(matches!(restore(&empty, &place.path().join("new")), Err(BackupError::NotOne { .. })));
+
+    // What was broken off is taken up again.
+    fs::write(&file, RESULT).unwrap();
+    backup(grid.dir(), &empty).unwrap();
 }
 
 #[tokio::test]
