@@ -61,7 +61,7 @@ pub fn copy_database(from: &Path, to: &Path) -> Result<(), CopyError> {
     let reading = open::read_only(from)?;
     reading.execute_batch("begin")?;
     reading.query_row("select count(*) from sqlite_schema", [], |_row| Ok(()))?;
-    copy_log(&log, &log_of(to)?)?;
+    copy_log(&log, &log_of(to)?, || ())?;
     database.catch_up(u64::MAX, || ())?;
     drop(reading);
     drop(database);
@@ -95,7 +95,7 @@ fn log_of(database: &Path) -> io::Result<PathBuf> {
 }
 
 /// A log that was all folded in when the read began may begin anew, once. A part of the old one would then undo later changes.
-fn copy_log(from: &Path, to: &Path) -> io::Result<()> {
+fn copy_log(from: &Path, to: &Path, pause: impl FnMut()) -> io::Result<()> {
     if !from.try_exists()? {
         return File::create(to).map(drop);
     }
@@ -105,7 +105,7 @@ fn copy_log(from: &Path, to: &Path) -> io::Result<()> {
     };
     let before = head()?;
     let mut log = Mirror::new(from, to)?;
-    log.catch_up(fs::metadata(from)?.len(), || ())?;
+    log.catch_up(fs::metadata(from)?.len(), pause)?;
     if head()? != before {
         // The file alone has all that the read sees.
         log.copy.set_len(0)?;

@@ -65,6 +65,18 @@ fn a_copy_is_of_one_moment_however_often_the_log_is_folded_in() {
     }
 }
 
+#[test]
+fn a_log_that_begins_anew_while_it_is_copied_is_left_out() {
+    let dir = tempfile::tempdir().unwrap();
+    let [from, to] = ["from", "to-wal"].map(|name| dir.path().join(name));
+    let writer = accounts(&from, 0);
+    writer.execute_batch("pragma wal_checkpoint(passive)").unwrap();
+    let mut next = Some(1);
+    let write_once = || next.take().into_iter().for_each(|number| transfer(&writer, number));
+    copy_log(&log_of(&from).unwrap(), &to, write_once).unwrap();
+    assert_eq!((next, fs::metadata(&to).unwrap().len()), (None, 0));
+}
+
 #[cfg(unix)]
 #[test]
 fn what_is_only_in_the_log_is_copied_also_through_a_link() {
