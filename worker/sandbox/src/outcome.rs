@@ -22,6 +22,20 @@ pub struct RunReport {
     pub left: Vec<String>,
 }
 
+impl RunReport {
+    /// Of a run that this machine failed at before there was anything to tell.
+    #[must_use]
+    pub fn of_host_error(error: HostError) -> Self {
+        Self {
+            outcome: Outcome::HostError(error),
+            usage: Usage::default(),
+            state_hash: None,
+            log: String::new(),
+            left: Vec::new(),
+        }
+    }
+}
+
 /// The ways in which a run ends.
 #[derive(Debug, Clone)]
 pub enum Outcome {

@@ -25,7 +25,8 @@ pub const GUEST_THREAD_STACK_BYTES: usize = 2 * crate::engine::WASM_STACK_BYTES;
 pub fn run(program: &Program, unit: Unit, control: Control) -> RunReport {
     let guest =
         thread::Builder::new().name("guest".to_owned()).stack_size(GUEST_THREAD_STACK_BYTES);
-    let failed = |cause: &str| report_host_error(HostError::new(HostErrorKind::Engine, cause));
+    let failed =
+        |cause: &str| RunReport::of_host_error(HostError::new(HostErrorKind::Engine, cause));
     thread::scope(|scope| match guest.spawn_scoped(scope, || run_here(program, unit, control)) {
         Ok(handle) => handle.join().unwrap_or_else(|_panic| failed("the sandbox panicked")),
         Err(error) => failed(&format!("cannot start a thread: {error}")),
@@ -44,7 +45,7 @@ pub fn run_here(program: &Program, unit: Unit, mut control: Control) -> RunRepor
     let (host, own) = match common.and_then(|common| Ok((Host::new(unit)?, common))) {
         Ok((own, Some(common))) => (common, Some(own)),
         Ok((own, None)) => (own, None),
-        Err(error) => return report_host_error(HostError::new(HostErrorKind::Input, error)),
+        Err(error) => return RunReport::of_host_error(HostError::new(HostErrorKind::Input, error)),
     };
     let teller = Teller::new(control.on_event.take());
     let mut report = match Running::new(program, Guest::new(host, teller)) {
@@ -220,16 +221,6 @@ enum Next {
     Ended(Ended),
     Drained(Checkpointed),
     Halted(Halted),
-}
-
-fn report_host_error(error: HostError) -> RunReport {
-    RunReport {
-        outcome: Outcome::HostError(error),
-        usage: Usage::default(),
-        state_hash: None,
-        log: String::new(),
-        left: Vec::new(),
-    }
 }
 
 /// CPU time of this thread.

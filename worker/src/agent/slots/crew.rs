@@ -10,7 +10,7 @@ use tokio::task::JoinSet;
 
 use super::compiler::Compiler;
 use crate::agent::governor::{Pace, Paced};
-use crate::sandbox::{HostError, HostErrorKind, Outcome, RunReport, Usage};
+use crate::sandbox::{HostError, HostErrorKind, RunReport};
 use crate::slots::{CompileLimits, RunSpec, Slot, SlotCommand, SlotEvent};
 
 /// Orders to a slot that may wait: a run, and then a drain and a kill of it.
@@ -143,7 +143,7 @@ impl Hand {
         let mut run = match slot.start(spec).await {
             Ok(run) => run,
             Err(error) => {
-                let failed = failed_run(HostError::new(HostErrorKind::Slot, error));
+                let failed = RunReport::of_host_error(HostError::new(HostErrorKind::Slot, error));
                 return self.told.send((self.index, SlotEvent::Ended(failed))).await.is_ok();
             }
         };
@@ -179,16 +179,6 @@ impl Hand {
                 return true;
             }
         }
-    }
-}
-
-fn failed_run(error: HostError) -> RunReport {
-    RunReport {
-        outcome: Outcome::HostError(error),
-        usage: Usage::default(),
-        state_hash: None,
-        log: String::new(),
-        left: Vec::new(),
     }
 }
 
