@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-import builtins
-from typing import Any, Dict, Optional
+from typing import Any, Callable, Dict, Iterable, List, Optional, Tuple
 
-UNRAISABLE = (StopIteration, StopAsyncIteration)
-"""A future that raised one of these would end the loop around it."""
+from ._values import decode, remote
+from ._values.remote import RemoteError, plain
 
+__all__ = ["GridWarning", "RemoteError", "Traceback", "given_up", "plain", "rebuilt"]
 
 NO_MEMORY = 'a call has no more memory; the option `memory` of the grid gives it more, as in memory="1 GiB"'
 
@@ -15,18 +15,8 @@ CPU_TIME = "exceeded its limit of CPU time"
 """What the grid says of a unit that computed for too long."""
 
 
-class RemoteError(Exception):
-    """A call failed on the grid with an exception that Python itself does not have, or the grid could not compute it."""
-
-    def __init__(self, type_name: str, message: str, remote_traceback: str = "") -> None:
-        super().__init__(type_name, message, remote_traceback)
-        self.type_name = type_name
-        """The exception's name there; empty if it was the grid that gave up."""
-        self.message = message
-        self.remote_traceback = remote_traceback
-
-    def __str__(self) -> str:
-        return f"{self.type_name}: {self.message}" if self.type_name else self.message
+class GridWarning(UserWarning):
+    """A call on the grid may behave differently than it would in a process pool."""
 
 
 class Traceback(Exception):
@@ -40,28 +30,87 @@ class Traceback(Exception):
         return f"\n\non the grid:\n{self.text}"
 
 
-def plain(text: str) -> str:
-    """Text from a stranger, without characters that would steer the terminal."""
-    return "".join(letter if letter.isprintable() or letter in "\n\t" else "\ufffd" for letter in text)
+def rebuilt(
+    error: Dict[str, Any],
+    classes: Iterable[type] = (),
+    warn: Optional[Callable[[str], None]] = None,
+) -> Exception:
+    """The exception that an untrusted outcome describes. Never fails.
 
-
-def rebuilt(error: Dict[str, Any]) -> Exception:
-    """The exception that an outcome describes: the same type if it is one of Python's own."""
-    name, message, trace = (plain(str(error.get(key, ""))) for key in ("type", "message", "traceback"))
-    given = error.get("args")
-    arguments = [plain(one) if isinstance(one, str) else one for one in given] if isinstance(given, (list, tuple)) else [message]
-    if name == "MemoryError" and not arguments:
-        arguments = [NO_MEMORY]
-    kind = getattr(builtins, name, None)
-    made: Exception = RemoteError(name, message, trace)
-    if isinstance(kind, type) and issubclass(kind, Exception) and not issubclass(kind, UNRAISABLE):
-        try:
-            made = kind(*arguments)
-        except Exception:  # some types want arguments of certain kinds, and who answers may say anything
-            pass
-    if trace:
-        made.__cause__ = Traceback(trace)
+    A built-in exception has its exact type. Any other is a `RemoteError` that also derives from
+    its class, if that is in `classes` or already imported, or else from the nearest known bases.
+    Parts that did not travel are listed below the remote traceback and passed to `warn`.
+    """
+    classes = list(classes)
+    name, message, trace = (text_of(error.get(key)) for key in ("type", "message", "traceback"))
+    lost = [text_of(one) for one in error["lost"]] if type(error.get("lost")) is list else []
+    args, fields = state_of(error, message, classes, lost, warn)
+    if name == "MemoryError" and not args:
+        args = (NO_MEMORY,)
+    try:
+        made = typed(error, classes, (name, message, trace), args, fields)
+    except Exception:  # the description does not fit the class
+        made = RemoteError(name, message, trace)
+    remarks = [f"a part of this {name} did not come back: {reason}" for reason in lost[:10]]
+    if warn is not None:
+        for remark in remarks:
+            warn(remark)
+    if trace or remarks:
+        object.__setattr__(made, "__cause__", Traceback(trace + "\n".join(remarks)))
     return made
+
+
+def text_of(value: Any) -> str:
+    """A text field of an untrusted description."""
+    return plain(value) if isinstance(value, str) else ""
+
+
+def state_of(
+    error: Dict[str, Any],
+    message: str,
+    classes: List[type],
+    lost: List[str],
+    warn: Optional[Callable[[str], None]],
+) -> Tuple[Tuple[Any, ...], Any]:
+    """An exception's arguments and attributes. Adds to `lost` if they cannot be read."""
+    args, fields = error.get("args"), {}
+    if type(error.get("state")) is bytes:
+        try:
+            args, fields = decode(error["state"], classes)
+        except (TypeError, ValueError) as failure:
+            lost.append(f"attributes: {plain(str(failure))}")
+    if not isinstance(args, (list, tuple)):
+        args = [message]
+    return tuple(plain(one) if type(one) is str else one for one in args), fields
+
+
+def typed(
+    error: Dict[str, Any],
+    classes: List[type],
+    texts: Tuple[str, str, str],
+    args: Tuple[Any, ...],
+    fields: Any,
+) -> Exception:
+    """An exception of the described class; `texts` are its name, message and traceback."""
+    lineage = error.get("lineage", [("builtins", texts[0])])
+    bases, exact = remote.known_bases(lineage, classes)
+    if not bases or (not exact and ("builtins", "StopIteration") in lineage[:1]):
+        return RemoteError(*texts)
+    kind: Any = bases[0]
+    made: Exception
+    if "lineage" not in error:  # written by release 0.2, which sent only the arguments
+        made = kind(*args)
+        return made
+    # Deriving from a class with a subclass hook or a metaclass would run that code.
+    hooked = type(kind) is not type or any(
+        "__init_subclass__" in vars(base) for base in kind.__mro__[:-1] if base.__module__ != "typing"
+    )
+    if exact and (kind.__module__ == "builtins" or hooked):
+        made = remote.instance(kind, args)
+        remote.set_fields(made, fields)
+        return made
+    module, qualname = lineage[0]
+    return remote.remote_instance(bases, module, qualname, texts, args, fields)
 
 
 def given_up(reason: str, timeout: Optional[float]) -> Exception:

@@ -1,0 +1,104 @@
+"""Describes exceptions as plain data, in the sandbox. `remote.py` rebuilds them."""
+
+from __future__ import annotations
+
+import types
+
+from .refusal import CannotTravel
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from typing import Any, Dict, List, Tuple
+
+TEXT_MAX = 2**16
+MEMBERS: Dict[type, Tuple[str, ...]] = {
+    OSError: ("errno", "strerror", "filename", "filename2"),
+    ImportError: ("msg", "name", "path"),
+    SyntaxError: ("msg", "filename", "lineno", "offset", "text", "end_lineno", "end_offset"),
+    AttributeError: ("name",),
+    NameError: ("name",),
+}
+"""The state that built-in exceptions keep outside `args` and `__dict__`."""
+
+
+def describe(error: BaseException, traceback_text: str) -> Dict[str, Any]:
+    """An exception as data that `encode` accepts. Never fails.
+
+    `state` is a message of its own, so that a part that the receiver cannot read does not
+    invalidate the other outcomes of the unit. `lost` names the parts that cannot travel.
+    """
+    from . import Encoded, encode
+
+    found: Dict[str, Any] = {
+        "type": type(error).__qualname__,
+        "message": message_of(error),
+        "traceback": cut(traceback_text),
+        "args": [],
+        "lineage": lineage_of(type(error)),
+        "lost": [],
+    }
+
+    def portable(value: Any, name: str) -> Any:
+        try:
+            return value, Encoded(encode(value, name=name))
+        except BaseException as failure:  # the value's own hooks may raise anything
+            reason = message_of(failure)
+            found["lost"].append(reason if isinstance(failure, CannotTravel) else f"{name}: {reason}")
+            text = f"<{type(value).__module__}.{type(value).__qualname__} object>"
+            return text, text
+
+    try:
+        pairs = [portable(one, f"args[{index}]") for index, one in enumerate(error.args)]
+        found["args"] = [encoded for _, encoded in pairs]
+        fields = {name: portable(one, name)[0] for name, one in fields_of(error).items()}
+        found["state"] = encode((tuple(value for value, _ in pairs), fields))
+    except BaseException as failure:
+        found["lost"].append(f"attributes: {message_of(failure)}")
+    return found
+
+
+def message_of(error: BaseException) -> str:
+    """`str(error)`, of bounded length."""
+    try:
+        return cut(str.__str__(str(error)))
+    except BaseException as other:
+        return f"(its text could not be made: {type(other).__name__})"
+
+
+def lineage_of(kind: type) -> List[Tuple[str, str]]:
+    """The module and qualified name of an exception class and its bases, nearest first."""
+    bases = [base for base in kind.__mro__ if issubclass(base, BaseException)]
+    return [(str(base.__module__), base.__qualname__) for base in bases]
+
+
+def members_of(kind: type) -> Dict[str, Any]:
+    """The descriptors of an exception class's slots and built-in members, by name."""
+    return {
+        name: member
+        for base in reversed(kind.__mro__)
+        for name, member in vars(base).items()
+        if type(member) is types.MemberDescriptorType
+        and name != "_remote"
+        and ("__slots__" in vars(base) or name in MEMBERS.get(base, ()))
+    }
+
+
+def fields_of(error: BaseException) -> Dict[str, Any]:
+    """An exception's attributes, including its notes."""
+    fields = {}
+    for name, member in members_of(type(error)).items():
+        try:
+            value = member.__get__(error)
+        except AttributeError:
+            continue
+        if value is not None or member.__objclass__ not in MEMBERS:
+            fields[name] = value
+    return {**fields, **vars(error)}
+
+
+def cut(text: str) -> str:
+    """Text of bounded length: its beginning and end."""
+    if len(text) <= TEXT_MAX:
+        return text
+    gap = f"\n[... {len(text) - TEXT_MAX} characters left out ...]\n"
+    return text[:TEXT_MAX // 2] + gap + text[-TEXT_MAX // 2:]

@@ -1,0 +1,170 @@
+"""Rebuilds exceptions from untrusted descriptions without running their constructors."""
+
+from __future__ import annotations
+
+import functools
+import sys
+import types
+
+from .exceptions import members_of
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from typing import Any, Dict, Iterable, List, Optional, Tuple
+
+UNRAISABLE = (StopIteration, StopAsyncIteration, SystemExit, KeyboardInterrupt, GeneratorExit)
+"""Raising one of these would end the caller's loop or program."""
+LINEAGE_MAX = 32
+REMOTE_FIELDS = ("type_name", "message", "remote_traceback")
+
+
+class RemoteError(Exception):
+    """A call raised an exception that is not built into Python, or the grid could not compute it.
+
+    Where possible, the exception is also an instance of its original class or of that one's bases.
+    """
+
+    __module__ = "manyhands"
+
+    def __init__(self, type_name: str, message: str, remote_traceback: str = "") -> None:
+        super().__init__(type_name, message, remote_traceback)
+        self.type_name = type_name
+        """The exception's name there; empty if it was the grid that gave up."""
+        self.message = message
+        self.remote_traceback = remote_traceback
+
+    def __str__(self) -> str:
+        return f"{self.type_name}: {self.message}" if self.type_name else self.message
+
+
+class RemoteField:
+    """An attribute of `RemoteError` that yields to the exception's own attribute of that name."""
+
+    def __init__(self, index: int) -> None:
+        self.index = index
+
+    def __get__(self, error: Any, owner: Any = None) -> Any:
+        return self if error is None else error._remote[self.index]
+
+
+def plain(text: str) -> str:
+    """Untrusted text without the characters that control a terminal."""
+    return "".join(one if one.isprintable() or one in "\n\t" else "\ufffd" for one in text)
+
+
+def imported_class(module: str, qualname: str) -> Optional[type]:
+    """A class of an already imported module. Triggers no import and no `__getattr__`."""
+    found: Any = sys.modules.get(module)
+    for name in qualname.split("."):
+        if not issubclass(type(found), (types.ModuleType, type)):
+            return None
+        lookup: Any = type if issubclass(type(found), type) else object
+        found = lookup.__getattribute__(found, "__dict__").get(name)
+    return found if issubclass(type(found), type) else None
+
+
+def find(module: str, qualname: str, classes: Iterable[type]) -> Optional[type]:
+    """The raisable exception class of this name, among `classes` or the imported modules."""
+    given = [kind for kind in classes if (kind.__module__, kind.__qualname__) == (module, qualname)]
+    kind = given[0] if given else imported_class(module, qualname)
+    if kind is None or not issubclass(kind, Exception) or issubclass(kind, UNRAISABLE):
+        return None
+    # Some library exceptions are also files or responses, whose finalizers act on attributes.
+    active = any(hook in vars(base) for base in kind.__mro__ for hook in ("__del__", "__getattr__"))
+    return None if active and not given else kind
+
+
+def known_bases(lineage: Any, classes: Iterable[type]) -> Tuple[Tuple[type, ...], bool]:
+    """The nearest known classes of a lineage, and whether the first is the class itself."""
+    if type(lineage) is not list or not lineage:
+        raise ValueError("an exception has no class")
+    bases: List[type] = []
+    exact = False
+    for index, entry in enumerate(lineage[:LINEAGE_MAX]):
+        if type(entry) is not tuple or list(map(type, entry)) != [str, str]:
+            raise ValueError("an exception's class is malformed")
+        kind = find(entry[0], entry[1], classes)
+        if kind is not None and not any(issubclass(base, kind) for base in bases):
+            bases.append(kind)
+            if index == 0:
+                exact = True
+                break
+    return tuple(bases), exact
+
+
+def instance(kind: Any, args: Tuple[Any, ...]) -> Any:
+    """An exception with these arguments. Only the constructor of its built-in base runs."""
+    base = kind
+    while base.__module__ != "builtins" or base.__flags__ & 512 and base.__name__ != "ExceptionGroup":
+        base = base.__base__
+    if issubclass(base, OSError):
+        made = base.__new__(kind)  # with arguments, `errno` would select another class
+    else:
+        made = base.__new__(kind, *args)
+        if issubclass(base, UnicodeError):
+            base.__init__(made, *args)
+    vars(BaseException)["args"].__set__(made, args)
+    return made
+
+
+def set_fields(error: BaseException, fields: Any) -> None:
+    """Sets attributes without calling properties or `__setattr__`."""
+    if type(fields) is not dict or not all(type(name) is str for name in fields):
+        raise ValueError("an exception's attributes are malformed")
+    members = members_of(type(error))
+    for name, value in fields.items():
+        if name == "__notes__":
+            notes = value if type(value) is list else []
+            value = [plain(note) for note in notes if type(note) is str]
+        if name in members:
+            printed = name == "msg" or isinstance(error, (OSError, SyntaxError))
+            members[name].__set__(error, plain(value) if printed and type(value) is str else value)
+        else:
+            vars(error)[name] = value
+
+
+@functools.lru_cache(maxsize=256)
+def remote_class(bases: Tuple[type, ...], module: str, qualname: str) -> type:
+    """A subclass of `bases` and `RemoteError` that has the original's name."""
+    first: Any = bases[0]
+
+    def text(self: Any) -> str:
+        return str(self._remote[1] if self.args is self._remote[3] else first.__str__(self))
+
+    def reduce(self: Any, protocol: int = 0) -> Any:
+        from .exceptions import fields_of
+
+        parts = (bases, module, qualname, self._remote[:3], self.args, fields_of(self))
+        return remote_instance, parts
+
+    namespace: Dict[str, Any] = {
+        "__module__": module,
+        "__qualname__": qualname,
+        "__slots__": ("_remote",),
+        "__str__": text,
+        "__reduce_ex__": reduce,
+        "__new__": lambda cls, *args, **named: first(*args, **named),  # for `type(error)("text")`
+    }
+    for index, name in enumerate(REMOTE_FIELDS):
+        if not any(hasattr(base, name) for base in bases):
+            namespace[name] = RemoteField(index)
+    parents = tuple(base for base in bases if base is not Exception)
+    if not any(issubclass(base, RemoteError) for base in parents):
+        parents += (RemoteError,)
+    return type(qualname.rpartition(".")[2], parents, namespace)
+
+
+def remote_instance(
+    bases: Tuple[type, ...],
+    module: str,
+    qualname: str,
+    remote: Tuple[str, str, str],
+    args: Tuple[Any, ...],
+    fields: Any,
+) -> Exception:
+    """An exception of `remote_class`; `remote` has the values of `REMOTE_FIELDS`."""
+    kind = remote_class(bases, plain(module[:200]), plain(qualname[:200]))
+    made: Exception = instance(kind, args)
+    vars(kind)["_remote"].__set__(made, (*remote, made.args))
+    set_fields(made, fields)
+    return made
