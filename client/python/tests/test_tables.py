@@ -126,13 +126,7 @@ def test_a_sparse_matrix_comes_back_and_stays_in_its_shape() -> None:
         matrix = kind([[0, 1.5], [2, 0], [0, 0]])
         data = encode([matrix])
         [back] = decode(data)
-        assert (back.toarray() == matrix.toarray()).all() and back.format == (matrix.format if matrix.format != "lil" else "coo")
+        assert (back.toarray() == matrix.toarray()).all() and back.format == matrix.format
     parts = ("csr_matrix", (1, 2), numpy.ones(1), numpy.array([7]), numpy.array([0, 1]))
     with pytest.raises(ValueError):
         decode(b"\x01Y" + encode(parts)[1:])
-
-
-def test_readers_are_told_what_they_need() -> None:
-    libraries: "set[str]" = set()
-    encode({"a": [numpy.arange(2)]}, libraries=libraries)
-    assert libraries == {"numpy"}

@@ -157,6 +157,7 @@ def test_objects_of_unknown_classes_show_their_fields() -> None:
 
 def test_two_classes_of_one_name_are_refused() -> None:
     other = dataclasses.make_dataclass("Star", ["name"])
+    other.__module__ = Star.__module__
     with pytest.raises(ValueError, match="several classes called Star"):
         decode(encode(Star("Vega")), [Star, other])
 
@@ -172,9 +173,9 @@ def test_what_cannot_travel_is_named_with_its_place() -> None:
             ([print], "result[0]: the function print"),
             (collections.defaultdict(list, a=[file]), 'result["a"][0]: an open file'),
             ({}.keys(), "result: a dict_keys cannot travel; use list(...) of it"),
-            (ValueError("x"), "result: an error cannot travel as a value; raise it, or use its text"),
+            (ValueError(file), "result.args[0]: an open file"),
             (math, "result: the module math"),
-            (Star, "result: the class Star"),
+            (threading.Thread, "result: the class Thread"),
             (object(), "result: an object of builtins.object"),
         ]
         for value, message in cases:
@@ -183,22 +184,28 @@ def test_what_cannot_travel_is_named_with_its_place() -> None:
             assert str(refusal.value).startswith(message)
 
 
-def test_circles_and_deep_values_are_refused() -> None:
-    circle: List[Any] = [1]
-    circle.append(circle)
+def test_circles_through_constructors_and_deep_values_are_refused() -> None:
+    circle = ValueError([])
+    circle.args[0].append(circle)
     with pytest.raises(CannotTravel, match="contains itself"):
         encode(circle)
     deep: Any = 0
-    for _ in range(99):
+    for _ in range(999):
         deep = [deep]
-    assert decode(encode(deep)) == deep
-    with pytest.raises(CannotTravel, match="deeper than 100 levels"):
+    back = decode(encode(deep))
+    for _ in range(999):
+        [back] = back
+    assert back == 0
+    with pytest.raises(CannotTravel, match="deeper than 1000 levels"):
         encode([[[deep]]])
 
 
 @pytest.mark.parametrize("value", KINDS, ids=lambda value: repr(value)[:40])
 def test_whatever_can_be_written_can_be_read(value: Any) -> None:
-    for _ in range(101):
+    for _ in range(994):
+        value = [value]
+    encode(value)
+    for _ in range(10):
         value = [value]
         try:
             data = encode(value)
@@ -221,11 +228,11 @@ def message(body: bytes) -> bytes:
         b"", b"\x02N", message(b""), message(b"NN"), message(b"?"), message(b"s\x02\xff\xff"), message(b"s\x05ab"),
         message(b"i\x00"), message(b"r\x01\x01\x01\x01\x01\x00"),
         message(b"s\x80\x00"), message(b"lo\xff\xff\xff\xff\xff\xff\xff\x7f"), message(b"ld\xff\xff\xff\xff\x7f"),
-        message(b"B\xff\xff\xff\xff\xff\xff\x7f"), message(b"lo\x01" * 200 + b"N"), message(b"d\x02TNTN"), message(b"So\x02TT"),
+        message(b"B\xff\xff\xff\xff\xff\xff\x7f"), message(b"lo\x01" * 3000 + b"N"), message(b"d\x02TNTN"), message(b"So\x02TT"),
         message(b"d\x01lo\x00N"), message(b"XN"), message(b"D\x151E9999999999999999999"), message(b"Q\x01\x02\x01\x04"),
         message(b"R\x01A\x01\x09__class__N"), message(b"ls\x62\x02\x7f\x7f\x01a"), message(b"w" + b"\0" * 12), message(b"P\x01"),
     ],
-    ids=repr,
+    ids=lambda data: repr(data)[:60],
 )
 def test_malformed_messages_are_refused(data: bytes) -> None:
     with pytest.raises(ValueError):

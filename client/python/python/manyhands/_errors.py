@@ -65,6 +65,11 @@ def text_of(value: Any) -> str:
     return plain(value) if isinstance(value, str) else ""
 
 
+def printable(argument: Any) -> Any:
+    """An exception's argument, without control characters if it is text."""
+    return plain(argument) if isinstance(argument, str) else argument
+
+
 def state_of(
     error: Dict[str, Any],
     message: str,
@@ -76,12 +81,12 @@ def state_of(
     args, fields = error.get("args"), {}
     if type(error.get("state")) is bytes:
         try:
-            args, fields = decode(error["state"], classes)
+            args, fields = decode(error["state"], classes, warn)
         except (TypeError, ValueError) as failure:
             lost.append(f"attributes: {plain(str(failure))}")
     if not isinstance(args, (list, tuple)):
         args = [message]
-    return tuple(plain(one) if type(one) is str else one for one in args), fields
+    return tuple(args), fields
 
 
 def typed(
@@ -94,19 +99,16 @@ def typed(
     """An exception of the described class; `texts` are its name, message and traceback."""
     lineage = error.get("lineage", [("builtins", texts[0])])
     bases, exact = remote.known_bases(lineage, classes)
-    if not bases or (not exact and ("builtins", "StopIteration") in lineage[:1]):
+    if not bases:
         return RemoteError(*texts)
     kind: Any = bases[0]
-    made: Exception
+    # Unlike a RemoteError, these classes show their arguments, which could control the terminal.
+    shown = args if kind is KeyError else tuple(map(printable, args))
     if "lineage" not in error:  # written by release 0.2, which sent only the arguments
-        made = kind(*args)
+        made: Exception = kind(*shown)
         return made
-    # Deriving from a class with a subclass hook or a metaclass would run that code.
-    hooked = type(kind) is not type or any(
-        "__init_subclass__" in vars(base) for base in kind.__mro__[:-1] if base.__module__ != "typing"
-    )
-    if exact and (kind.__module__ == "builtins" or hooked):
-        made = remote.instance(kind, args)
+    if exact and (kind.__module__ == "builtins" or remote.has_subclass_hook(kind)):
+        made = remote.instance(kind, shown)
         remote.set_fields(made, fields)
         return made
     module, qualname = lineage[0]

@@ -1,55 +1,49 @@
-"""Values as bytes: the same value gives the same bytes in every Python, and reading them never runs code.
+"""The format of results: replicas produce identical bytes, and decoding runs no sender's code.
 
-The same files are used at home and in the sandbox. `encoder.py` says what the bytes look like.
+The same files run on the scientist's machine and in the sandbox. `encoder.py` describes the bytes.
 """
 
 from __future__ import annotations
 
-
 from .decoder import Decoder
-from .encoder import Encoded, Encoder
+from .encoder import Encoded, message_of
 from .records import Record, RecordDict, RecordTuple
 from .refusal import CannotTravel
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
-    from typing import Any, Callable, Dict, Iterable, Optional, Set, Union
+    from typing import Any, Callable, Dict, Iterable, Optional, Union
 
 __all__ = ["CannotTravel", "Encoded", "Record", "RecordDict", "RecordTuple", "decode", "encode"]
 
 
 def encode(
-    value: object,
-    *,
-    name: str = "value",
-    classes: Optional[Dict[type, None]] = None,
-    libraries: Optional[Set[str]] = None,
-    outside: Optional[Callable[[Any], Any]] = None,
+    value: object, *, name: str = "value", classes: Optional[Dict[type, None]] = None
 ) -> bytes:
-    """The value's bytes, or `CannotTravel` with the part that can't, as in `result[3]["model"]`.
+    """The value's bytes, or `CannotTravel` with the path of a part, as in `result[3]["model"]`.
 
-    `name` is what messages call the value. What was met is added to `classes` (those of records, in order) and to
-    `libraries` (modules such as `numpy`, `pandas` or `tzdata`, which the reader of the bytes must have). `outside` is
-    asked about all that is not plain data, and returns plain data for it, or NotImplemented.
+    `name` starts that path. The classes of the objects in the value are added to `classes`.
     """
-    encoder = Encoder(name, outside)
-    data = encoder.whole(value)
-    if classes is not None:
-        classes.update(encoder.classes)
-    if libraries is not None:
-        libraries.update(encoder.libraries)
-    return data
+    try:
+        return message_of(value, {} if classes is None else classes)
+    except CannotTravel as refusal:
+        refusal.about(name)
+        raise
 
 
 def decode(
     data: Union[bytes, bytearray, memoryview],
     classes: Iterable[type] = (),
-    *,
-    outside: Optional[Callable[[Any], Any]] = None,
+    warn: Optional[Callable[[str], None]] = None,
 ) -> Any:
-    """The value of these bytes, or `ValueError`. Safe for bytes from strangers, unless `outside` is given.
+    """The value of these untrusted bytes, or `ValueError`.
 
-    Dataclasses, named tuples, enums and plain objects become those of `classes` that have the same name, and otherwise
-    a `Record`, which shows its fields.
+    Objects become instances of the matching one of `classes`, or else stand-ins such as `Record`.
+    After decoding, `warn` is called once for each way in which the value differs from the original.
     """
-    return Decoder(data, classes, outside).whole()
+    decoder = Decoder(data, classes)
+    value = decoder.whole()
+    if warn is not None:
+        for warning in decoder.warnings:
+            warn(warning)
+    return value

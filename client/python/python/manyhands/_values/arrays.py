@@ -1,56 +1,89 @@
-"""NumPy's arrays and scalars, which travel as a type, a shape and their memory."""
+"""NumPy's arrays and scalars, which travel as a type, a shape and their memory.
+
+Memory is sent little-endian and without padding. An array of numbers comes back in native byte
+order; a structured array comes back with its exact layout.
+"""
 
 from __future__ import annotations
 
 import math
-import re
 import sys
 
+from . import sequences
+from .dtypes import AXES_MAX, describe, describe_exactly, packed_type, read_exact_type, read_type
+from .hashing import charge_hashing
 from .refusal import CannotTravel
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
-    from typing import Any, List, Tuple
+    from typing import Any, List, Optional, Tuple
 
     from .decoder import Decoder
-    from .encoder import Encoder
+    from .encoder import Encoder, Writer
 
-NUMBERS = r"\|b1|\|[iu]1|<[iu][248]|<f[248]|<c(8|16)"
-TIMES = r"<[mM]8(\[\d{0,9}(Y|M|W|D|h|m|s|ms|us|ns|ps|fs|as)\])?"
-SIMPLE = re.compile(rf"{NUMBERS}|{TIMES}|\|[SV]\d{{1,9}}|<U\d{{1,9}}", re.ASCII)
-AXES_MAX = 32
-FIELDS_MAX = 10_000
+CLASSES = {b"a": "ndarray", b"x": "matrix", b"r": "recarray", b"p": "memmap"}
 
 
-def write(to: "Encoder", value: Any) -> bool:
-    """Writes an array, a scalar or a type of NumPy; False if the value is none of these."""
+def writer_for(kind: type) -> Optional[Writer]:
+    """The writer for one of NumPy's own array, scalar and dtype classes."""
     numpy = sys.modules.get("numpy")
-    if numpy is None or not isinstance(value, (numpy.ndarray, numpy.generic, numpy.dtype)):
-        return False
-    to.libraries.add("numpy")
-    to.out += b"A"
-    if isinstance(value, numpy.dtype):
-        to.out += b"t"
-        write_type(to, packed_type(numpy, value))
-    elif isinstance(value, numpy.ma.MaskedArray):
-        to.out += b"m"
-        write_array(numpy, to, value.filled() if value.dtype.hasobject else numpy.ma.getdata(value))
-        write_array(numpy, to, numpy.ma.getmaskarray(value))
-    elif isinstance(value, numpy.generic):
-        to.out += b"s"
-        write_array(numpy, to, numpy.array(value))
-    else:
-        to.out += b"x" if isinstance(value, numpy.matrix) else b"a"
-        write_array(numpy, to, numpy.asarray(value))
-    return True
+    if numpy is None or kind.__module__.partition(".")[0] != "numpy":
+        return None
+    if issubclass(kind, numpy.dtype):
+        return write_dtype
+    if issubclass(kind, numpy.generic):
+        return write_scalar
+    if any(kind is getattr(numpy, name) for name in CLASSES.values()):
+        return write
+    if kind.__name__ == "MaskedConstant":
+        return lambda to, value: to.out.extend(b"A-")
+    return write_masked if kind.__name__ == "MaskedArray" else None
 
 
-def write_numbers(to: "Encoder", kind: type, values: Any) -> bool:
+def write(to: Encoder, value: Any) -> None:
+    """Writes an array."""
+    if to.seen(value):
+        return
+    numpy = sys.modules["numpy"]
+    what = next(what for what, name in CLASSES.items() if type(value) is getattr(numpy, name))
+    to.out += b"A" + what
+    if what != b"a":
+        to.unfinished.add(id(value))
+    write_array(numpy, to, numpy.asarray(value))
+    to.unfinished.discard(id(value))
+
+
+def write_dtype(to: Encoder, value: Any) -> None:
+    """Writes a data type."""
+    numpy = sys.modules["numpy"]
+    if value.kind not in "OT":
+        packed_type(numpy, value)  # refuses fields that are objects
+    to.out += b"Ad"
+    to.parts(value, describe_exactly(numpy, value))
+
+
+def write_scalar(to: Encoder, value: Any) -> None:
+    """Writes a scalar."""
+    numpy = sys.modules["numpy"]
+    to.out += b"As"
+    write_array(numpy, to, numpy.array(value))
+
+
+def write_masked(to: Encoder, value: Any) -> None:
+    """Writes a masked array with the data under its mask and its fill value."""
+    if to.seen(value):
+        return
+    numpy = sys.modules["numpy"]
+    fill = None if value._fill_value is None else numpy.asarray(value._fill_value)
+    to.out += b"AM"
+    to.parts(value, (value.data, numpy.ma.getmaskarray(value), fill, bool(value.hardmask)))
+
+
+def write_numbers(to: Encoder, kind: type, values: Any) -> bool:
     """Writes many NumPy numbers of one kind as an array; False if the kind has no fixed size."""
     numpy = sys.modules["numpy"]
-    if not issubclass(kind, (numpy.number, numpy.bool_)):
+    if not issubclass(kind, (numpy.number, numpy.bool_)) or kind is numpy.timedelta64:
         return False
-    to.libraries.add("numpy")
     to.out += b"n"
     write_array(numpy, to, numpy.array(values, dtype=kind))
     return True
@@ -64,15 +97,24 @@ def read_numbers(source: "Decoder") -> List[Any]:
     return list(array)
 
 
-def write_array(numpy: Any, to: "Encoder", array: Any) -> None:
+def write_array(numpy: Any, to: Encoder, array: Any) -> None:
     """Writes type, order, shape and memory."""
+    turned = array.ndim > 1 and array.flags.f_contiguous and not array.flags.c_contiguous
+    if array.ndim > AXES_MAX:
+        raise CannotTravel(f"an array with more than {AXES_MAX} axes cannot travel; reshape it")
     if array.dtype.kind in "OT":
-        write_objects(to, array)
+        write_objects(numpy, to, array, turned)
         return
     kind = packed_type(numpy, array.dtype)
-    write_type(to, kind)
+    if not kind.itemsize:
+        raise CannotTravel("an array whose items have no size cannot travel; use its shape")
+    if kind.names is not None:
+        exact = describe_exactly(numpy, array.dtype)
+        if exact != describe_exactly(numpy, kind):
+            to.out += b"="
+            to.parts(None, exact)
+    to.parts(None, describe(kind))
     array = array.astype(kind, order="K", copy=False)
-    turned = array.ndim > 1 and array.flags.f_contiguous and not array.flags.c_contiguous
     to.out += b"F" if turned else b"C"
     to.put(tuple(map(int, array.shape)))
     flat = numpy.ascontiguousarray(array.T if turned else array).reshape(-1)
@@ -82,11 +124,17 @@ def write_array(numpy: Any, to: "Encoder", array: Any) -> None:
     to.out += flat.view(numpy.uint8).data
 
 
-def write_objects(to: "Encoder", array: Any) -> None:
-    """Writes an array of Python's own objects (or texts of any length) as a list with a shape."""
-    to.out += b"O"
+def write_objects(numpy: Any, to: Encoder, array: Any, turned: bool) -> None:
+    """Writes an array of Python objects or variable-length strings as items with a shape."""
+    if array.dtype.kind == "T":
+        to.out += b"="
+        to.parts(None, describe_exactly(numpy, array.dtype))
+    to.out += b"o" if turned else b"O"
     to.put(tuple(map(int, array.shape)))
-    to.inner(array, array.reshape(-1).tolist())
+    to.out += b"l"
+    sharing, to.sharing = to.sharing, True
+    to.finish(sequences.write_items(to, array.ravel("F" if turned else "C").tolist()))
+    to.sharing = sharing
 
 
 def one_nan(numpy: Any, flat: Any) -> Any:
@@ -115,56 +163,44 @@ def has_floats(kind: Any) -> bool:
     return bool(kind.base.kind in "fc")
 
 
-def packed_type(numpy: Any, kind: Any) -> Any:
-    """The same type, little end first and without gaps, whose bytes would be chance."""
-    if kind.names is not None:
-        fields = [(name, packed_type(numpy, kind[name])) for name in kind.names]
-        return numpy.dtype(fields)
-    if kind.subdtype is not None:
-        base, shape = kind.subdtype
-        return numpy.dtype((packed_type(numpy, base), shape))
-    if kind.kind == "O":
-        raise CannotTravel("an array with fields that are Python objects cannot travel; give them a fixed type")
-    little = kind.newbyteorder("<")
-    if not SIMPLE.fullmatch(little.str):
-        raise CannotTravel(f"an array of {kind.name} cannot travel, because machines differ in it; use float64 or complex128")
-    return little
-
-
-def write_type(to: "Encoder", kind: Any) -> None:
-    """Writes a type: its short name, or the names, types and shapes of its fields."""
-    to.put(describe(kind))
-
-
-def describe(kind: Any) -> Any:
-    """A type as plain data."""
-    if kind.names is not None:
-        return [(name, *describe_field(kind[name])) for name in kind.names]
-    return kind.str
-
-
-def describe_field(kind: Any) -> Tuple[Any, Tuple[int, ...]]:
-    """A field's type and shape."""
-    base, shape = kind.subdtype or (kind, ())
-    return describe(base), tuple(map(int, shape))
-
-
-def read(source: "Decoder") -> Any:
-    """Reads what `write` wrote."""
+def read(source: Decoder) -> Any:
+    """Reads an array, a scalar or a data type."""
+    at = source.at - 1
     what = source.take(1)
     numpy = load()
     if what == b"t":
-        return read_type(numpy, source.get())
-    array = read_array(source)
+        return read_type(numpy, source.parts())
+    if what == b"d":
+        return read_exact_type(numpy, source.parts())
+    if what == b"-":
+        return numpy.ma.masked
+    if what == b"M":
+        return source.keep(at, masked(numpy, source, *source.parts()))
+    array = read_array(source, at if what == b"a" else -1)
     if what == b"a":
-        return array
-    if what == b"s" and array.ndim == 0:
+        return source.keep(at, array)
+    if what == b"s" and array.ndim == 0 and not array.dtype.hasobject:
         return array[()]
-    if what == b"x" and array.ndim == 2:
-        return array.view(numpy.matrix)
+    if what in CLASSES and (what != b"x" or array.ndim == 2):
+        return source.keep(at, array.view(getattr(numpy, CLASSES[what])))
     if what == b"m":
-        return numpy.ma.MaskedArray(array, read_array(source))
+        return masked(numpy, source, array, read_array(source), None, False)
     raise ValueError("an array is malformed")
+
+
+def masked(numpy: Any, source: Decoder, data: Any, mask: Any, fill: Any, hard: Any) -> Any:
+    """A masked array."""
+    if not isinstance(data, numpy.ndarray) or type(mask) is not numpy.ndarray:
+        raise ValueError("a masked array is malformed")
+    source.charge(data.itemsize)  # an empty array's default fill value has this size, too
+    if mask.shape != data.shape or mask.dtype != numpy.ma.make_mask_descr(data.dtype):
+        raise ValueError("a mask does not fit its array")
+    made = numpy.ma.MaskedArray(data, mask, hard_mask=hard is True)
+    if fill is not None:
+        if type(fill) is not numpy.ndarray or fill.ndim:
+            raise ValueError("a fill value is malformed")
+        made._fill_value = fill  # the setter rejects NumPy's own default for narrow integers
+    return made
 
 
 def load() -> Any:
@@ -176,12 +212,16 @@ def load() -> Any:
     return numpy
 
 
-def read_array(source: "Decoder") -> Any:
-    """Reads type, order, shape and memory."""
+def read_array(source: Decoder, at: int = -1) -> Any:
+    """Reads type, order, shape and memory. Cells may refer to the array by the offset `at`."""
     numpy = load()
-    if source.data[source.at:source.at + 1] == b"O":
-        return read_objects(numpy, source)
-    kind = read_type(numpy, source.get())
+    exact = None
+    if source.data[source.at:source.at + 1] == b"=":
+        source.take(1)
+        exact = read_exact_type(numpy, source.parts())
+    if source.data[source.at:source.at + 1] in (b"O", b"o"):
+        return read_objects(numpy, source, at, exact)
+    kind = read_type(numpy, source.parts())
     order = source.take(1)
     shape = read_shape(source)
     size = source.count()
@@ -192,6 +232,13 @@ def read_array(source: "Decoder") -> Any:
     check(numpy, array)
     if sys.byteorder == "big":
         array = array.astype(kind.newbyteorder("="))
+    if exact is not None:
+        if exact.names is None or packed_type(numpy, exact) != kind:
+            raise ValueError("an array's layout does not fit its fields")
+        source.charge(len(array) * exact.itemsize // 16)
+        packed, array = array, numpy.zeros(len(array), exact)
+        array[...] = packed
+        check(numpy, array)  # fields may overlap
     return array.reshape(shape[::-1]).T if order == b"F" else array.reshape(shape)
 
 
@@ -203,46 +250,45 @@ def check(numpy: Any, array: Any) -> None:
     elif array.dtype.kind == "b" and (array.view(numpy.uint8) > 1).any():
         raise ValueError("an array of truth values has others")
     elif array.dtype.kind == "U" and array.size:
-        letters = numpy.ascontiguousarray(array).reshape(-1).view("<u4")
+        letters = numpy.ascontiguousarray(array).reshape(-1).view(array.dtype.str[0] + "u4")
         if letters.size and letters.max() > sys.maxunicode:
             raise ValueError("an array of text has characters that don't exist")
 
 
-def read_objects(numpy: Any, source: "Decoder") -> Any:
-    """Reads an array of Python's own objects."""
-    source.take(1)
+def read_objects(numpy: Any, source: Decoder, at: int, exact: Any) -> Any:
+    """Reads an array of Python objects, or of strings of the type `exact`."""
+    order = "F" if source.take(1) == b"o" else "C"
     shape = read_shape(source)
-    items = source.inner()
-    if not isinstance(items, list) or math.prod(shape) != len(items):
+    size = math.prod(shape)
+    if source.take(1) != b"l" or size > len(source.data) - source.at:
         raise ValueError("an array has another size than its shape says")
-    array = numpy.empty(len(items), object)
+    source.charge(size)  # nested arrays could each announce the rest of the message
+    flat = numpy.empty(size, object)
+    array = flat.reshape(shape, order=order)
+    if exact is None and at >= 0:
+        source.keep(at, array)
+    sharing, source.sharing = source.sharing, True
+    items = source.finish(sequences.read_items(source, []))
+    source.sharing = sharing
+    if len(items) != size:
+        raise ValueError("an array has another size than its shape says")
+    if not sharing:
+        charge_hashing(source, items)  # the cells may become the labels of an index
     for position, item in enumerate(items):
-        array[position] = item
-    return array.reshape(shape)
+        flat[position] = item
+    if exact is None:
+        return array
+    missing = type(getattr(exact, "na_object", ""))
+    if exact.kind != "T" or not set(map(type, items)) <= {str, missing}:
+        raise ValueError("an array of strings has other items")
+    return array.astype(exact)
 
 
 def read_shape(source: "Decoder") -> Tuple[int, ...]:
     """Reads a shape."""
-    shape = source.get()
+    shape = source.parts()
     if not isinstance(shape, tuple) or len(shape) > AXES_MAX:
         raise ValueError("an array has no shape")
     if not all(type(side) is int and 0 <= side < 2**48 for side in shape):
         raise ValueError("an array's shape is malformed")
     return shape
-
-
-def read_type(numpy: Any, text: Any, depth: int = 0) -> Any:
-    """A type from its description."""
-    if isinstance(text, str) and SIMPLE.fullmatch(text):
-        return numpy.dtype(text)
-    if not isinstance(text, list) or not 0 < len(text) <= FIELDS_MAX or depth > AXES_MAX:
-        raise ValueError("an array's type is malformed")
-    fields = []
-    for field in text:
-        if not isinstance(field, tuple) or len(field) != 3 or not isinstance(field[0], str):
-            raise ValueError("an array's field is malformed")
-        name, kind, shape = field
-        if not isinstance(shape, tuple) or not all(type(side) is int and 0 < side < 2**31 for side in shape):
-            raise ValueError("an array's field has a malformed shape")
-        fields.append((name, read_type(numpy, kind, depth + 1), shape))
-    return numpy.dtype(fields)

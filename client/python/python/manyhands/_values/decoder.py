@@ -1,43 +1,48 @@
-"""Reads values from bytes, which may come from strangers: bounded, and without running anything they name."""
+"""Reads values from untrusted bytes, in bounded time and memory and without running their code.
+
+A reader returns a value, or a generator that yields the results of `start` for its parts, is sent
+their values, and returns the value. `finish` runs these generators on an explicit stack.
+"""
 
 from __future__ import annotations
 
-from . import arrays, containers, frames, rare, records, scalars, sequences, sparse, times
+from types import GeneratorType
+
+from . import arrays, frames, generators, hashing, legacy, numerics, objects, precise, rare
+from . import remote, scalars, sequences, sparse, symbolic, times
+from .catalog import Catalog
 from .encoder import DEPTH_MAX, VERSION
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
-    from typing import Any, Callable, Dict, Iterable, List, Optional, Union
+    from typing import Any, Callable, Dict, Generator, Iterable, List, Optional, TypeVar, Union
 
-MALFORMED = (ArithmeticError, AttributeError, LookupError, MemoryError, RuntimeError, TypeError)
-"""What Python, NumPy and pandas say when parts don't fit one another."""
+    Reading = Generator[Any, Any, Any]
+    T = TypeVar("T")
+
+STACK_MAX = 2 * DEPTH_MAX + 50
+"""Some readers take two levels where the writer takes one, and messages are nested in others."""
+BUDGET_MIN = 2**22
+BUDGET_PER_BYTE = 16
+WARNINGS_MAX = 20
 
 
 class Decoder:
     """A message and how far it has been read."""
 
-    def __init__(
-        self,
-        data: Union[bytes, bytearray, memoryview],
-        classes: Iterable[type] = (),
-        outside: Optional[Callable[[Any], Any]] = None,
-    ) -> None:
+    def __init__(self, data: Union[bytes, bytearray, memoryview], classes: Iterable[type] = ()):
         self.data = data if type(data) is bytes else bytes(data)
         self.at = 0
         self.depth = 0
-        self.outside = outside
-        self.classes: Dict[str, List[type]] = {}
-        for kind in classes:
-            self.learn(kind)
-
-    def learn(self, kind: type) -> None:
-        """Notes a class and those defined inside it."""
-        known = self.classes.setdefault(records.name_of(kind), [])
-        if kind not in known:
-            known.append(kind)
-            for part in vars(kind).values():
-                if isinstance(part, type) and part.__qualname__ == f"{kind.__qualname__}.{part.__name__}":
-                    self.learn(part)
+        self.catalog = Catalog(classes)
+        self.memo: Optional[Dict[int, Any]] = None
+        """Mutable objects by the offset of their tag; None where there are no references."""
+        self.rows: Dict[int, Any] = {}
+        """Mutable rows that were written by columns, by the offset of their block."""
+        self.sharing = True
+        self.budget = BUDGET_MIN + BUDGET_PER_BYTE * len(self.data)
+        self.cache: Dict[Any, Any] = {}
+        self.warnings: Dict[str, None] = {}
 
     def whole(self) -> Any:
         """The one value of the message."""
@@ -47,19 +52,68 @@ class Decoder:
         self.at = 1
         try:
             value = self.get()
-        except MALFORMED as error:
+        except ValueError:
+            raise
+        except Exception as error:  # libraries raise many types when parts do not fit together
             raise ValueError(f"the message is malformed: {error}") from None
         if self.at != len(self.data):
             raise ValueError(f"{len(self.data) - self.at} bytes follow the value")
         return value
 
-    def get(self) -> Any:
-        """The next value."""
+    def start(self) -> Any:
+        """The next value, or a generator that reads it."""
         at = self.at
         if at >= len(self.data):
             raise ValueError("the message ends too soon")
         self.at = at + 1
         return TABLE[self.data[at]](self)
+
+    def get(self) -> Any:
+        """The next value."""
+        return self.finish(self.start())
+
+    def finish(self, value: Any) -> Any:
+        """The value of what a reader returned."""
+        stack: List[Any] = []
+        base = self.depth
+        while True:
+            if type(value) is GeneratorType:
+                stack.append(value)
+                value = None
+                if base + len(stack) > STACK_MAX:
+                    raise ValueError(f"the message is nested deeper than {DEPTH_MAX} levels")
+            self.depth = base + len(stack)
+            if not stack:
+                return value
+            try:
+                value = stack[-1].send(value)
+            except StopIteration as done:
+                value = done.value
+                stack.pop()
+
+    def parts(self) -> Any:
+        """The next value, as data for a constructor. Only cells of object arrays can be shared."""
+        sharing, self.sharing = self.sharing, False
+        value = self.get()
+        self.sharing = sharing
+        return value
+
+    def keep(self, at: int, value: T) -> T:
+        """Makes a mutable object, whose tag is at this offset, available to references."""
+        if self.memo is not None:
+            self.memo[at] = value
+        return value
+
+    def charge(self, steps: int) -> None:
+        """Accounts for work that is not proportional to the bytes that were read."""
+        self.budget -= steps
+        if self.budget < 0:
+            raise ValueError("the message takes too much work for its size")
+
+    def warn(self, text: str) -> None:
+        """Notes a difference between the decoded value and the original."""
+        if len(self.warnings) < WARNINGS_MAX:
+            self.warnings[remote.plain(text[:400])] = None
 
     def take(self, size: int) -> bytes:
         """The next bytes."""
@@ -103,64 +157,62 @@ class Decoder:
         """Text without a tag."""
         return str(self.take(self.count()), "utf-8", "surrogatepass")
 
-    def enter(self) -> None:
-        """Notes that parts of a value follow."""
-        self.depth += 1
-        if self.depth > DEPTH_MAX:
-            raise ValueError(f"the message is nested deeper than {DEPTH_MAX} levels")
-
-    def leave(self) -> None:
-        """Notes that all parts were read."""
-        self.depth -= 1
-
-    def inner(self) -> Any:
-        """A value one level deeper."""
-        self.enter()
-        value = self.get()
-        self.leave()
-        return value
-
-    def pairs(self) -> Dict[Any, Any]:
-        """A dict's keys and values."""
-        size = self.length(2)
-        self.enter()
-        keys, values = [], []
+    def items(self, size: int, into: List[Any]) -> Reading:
+        """Appends so many values to a list and returns it."""
         for _ in range(size):
-            keys.append(self.get())
-            values.append(self.get())
-        self.leave()
-        sequences.check_keys(keys)
-        found = dict(zip(keys, values))
-        if len(found) != size:
-            raise ValueError("a dict has a key twice")
-        return found
+            item = self.start()
+            into.append((yield item) if type(item) is GeneratorType else item)
+        return into
 
-    def fields(self) -> Dict[str, Any]:
+    def pairs(self, into: Dict[Any, Any]) -> Reading:
+        """Fills an empty dict and returns it."""
+        items = yield from self.items(2 * self.length(2), [])
+        keys = items[::2]
+        hashing.check_keys(self, keys)
+        into.update(zip(keys, items[1::2]))
+        if len(into) != len(keys):
+            raise ValueError("a dict has a key twice")
+        return into
+
+    def fields(self) -> Reading:
         """An object's fields."""
         fields: Dict[str, Any] = {}
-        size = self.length(2)
-        self.enter()
-        for _ in range(size):
+        for _ in range(self.length(2)):
             name = self.text()
-            if not name.isidentifier() or name in fields or (name.startswith("__") and name.endswith("__")):
+            if name in fields or (name[:2] == "__" and objects.is_special(name)):
                 raise ValueError(f"an object has a field that can't be one: {name[:60]!r}")
-            fields[name] = self.get()
-        self.leave()
+            field = self.start()
+            fields[name] = (yield field) if type(field) is GeneratorType else field
         return fields
 
-    def kind(self, name: str) -> Optional[type]:
-        """The class of this name, if the caller gave one."""
-        found = self.classes.get(name, [])
-        if len(found) > 1:
-            raise ValueError(f"there are several classes called {name}; rename all but one")
-        return found[0] if found else None
+
+def read_scope(source: Decoder) -> Reading:
+    """Reads a value that has references to its own parts."""
+    outer = source.memo, source.rows
+    source.memo, source.rows = {}, {}
+    value = yield source.start()
+    source.memo, source.rows = outer
+    return value
 
 
-def from_outside(source: Decoder) -> Any:
-    """What only the receiver can make, if it said how."""
-    if source.outside is None:
-        raise ValueError("the message has a part that isn't plain data")
-    return source.outside(source.inner())
+def read_reference(source: Decoder) -> Any:
+    """Reads another occurrence of a mutable object."""
+    at = source.at - 1
+    at, row = at - source.count(), source.count()
+    if source.memo is None or not source.sharing or at not in (source.rows if row else source.memo):
+        raise ValueError("a reference points to no object")
+    return source.rows[at][row - 1] if row else source.memo[at]
+
+
+def read_remark(source: Decoder) -> Reading:
+    """Reads a value with a warning."""
+    source.warn(source.text())
+    return (yield source.start())
+
+
+def read_slice(source: Decoder) -> Reading:
+    """Reads a slice."""
+    return slice(*(yield from source.items(3, [])))
 
 
 def unknown(source: Decoder) -> Any:
@@ -175,17 +227,24 @@ READERS: Dict[bytes, Callable[[Any], Any]] = {
     b"F": lambda source: False,
     b"s": Decoder.text,
     b"b": lambda source: source.take(source.count()),
-    b"B": lambda source: bytearray(source.view(source.count())),
-    b"d": Decoder.pairs,
-    b":": lambda source: slice(source.inner(), source.inner(), source.inner()),
-    b"X": from_outside,
+    b"B": lambda source: source.keep(source.at - 1, bytearray(source.view(source.count()))),
+    b"d": lambda source: source.pairs(source.keep(source.at - 1, {})),
+    b":": read_slice,
+    b"@": read_scope,
+    b"*": read_reference,
+    b"!": read_remark,
     b"A": arrays.read,
     b"G": frames.read,
-    b"K": containers.read,
+    b"H": frames.read_annotated,
+    b"J": numerics.read,
+    b"V": symbolic.read,
+    b"W": generators.read,
     b"Y": sparse.read,
-    b"n": containers.read_namespace,
+    b"m": precise.read,
+    b"x": remote.read,
+    **legacy.READERS,
+    **objects.READERS,
     **rare.READERS,
-    **records.READERS,
     **scalars.READERS,
     **sequences.READERS,
     **times.READERS,

@@ -1,95 +1,192 @@
 """Writes values as bytes.
 
-A message is one byte with the format's number and one value. A value is a tag, which says its kind, and what belongs to
-it; `WRITERS` has the tags. Numbers are written little end first. A length takes seven bits of a byte, the lowest first,
-with the top bit set where more follow. The same object twice is written twice: which objects are the same one differs
-between versions of Python, and the bytes must not.
+A message is one byte with the format's number and one value. A value is a tag and a payload;
+`decoder.READERS` lists the tags. Numbers are little-endian and lengths are LEB128.
+
+A mutable object is written once. Later occurrences are references (`*`): the distance back to its
+tag, and a row number for rows that were written by columns. A message with references starts with
+`@`, so the decoder keeps a memo only then. Immutable values are written each time, because their
+identity depends on interning and caches, and the bytes must not.
+
+A writer returns None when it is done, or a generator that yields the results of `start` for its
+parts. `finish` runs these generators on an explicit stack, so depth costs no Python recursion.
 """
 
 from __future__ import annotations
 
-from . import arrays, containers, frames, rare, records, scalars, sequences, sparse, times
-from .refusal import CIRCLE, CannotTravel, reason_of, step_of
+from . import arrays, exceptions, frames, generators, hooks, numerics, objects, precise, rare
+from . import scalars, sequences, sparse, symbolic, times
+from .refusal import CIRCLE, CannotTravel, step_of
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
-    from typing import Any, Callable, Dict, Iterable, List, Optional, Set
+    from typing import Any, Callable, Dict, Generator, Iterable, List, Optional, Sequence, Set
+    from typing import Tuple
+
+    Writing = Generator[Any, None, None]
+    Writer = Callable[[Any, Any], Optional[Writing]]
 
 VERSION = 1
-DEPTH_MAX = 100
+DEPTH_MAX = 1000
 SIZE_MAX = 2**31
+ROW_BITS = 32
+SORT_KEY_OBJECTS = 8
+SORT_KEY_ITEMS = 16
+DONE: Any = object()
+TOO_DEEP = f"it is nested deeper than {DEPTH_MAX} levels; make it flatter"
 
 
 class Encoded(bytes):
     """A finished message, which becomes a part of a larger one as it is."""
 
 
+def message_of(value: object, classes: Dict[type, None]) -> bytes:
+    """The message of one value."""
+    try:
+        try:
+            return Encoder(classes).whole(value)
+        except hooks.HookFound:
+            pass
+        try:
+            copy, originals = hooks.round_trip(value)
+        except CannotTravel:
+            Encoder(classes, {}).whole(value)  # a refusal from here has the path of the part
+            raise
+        return Encoder(classes, originals).whole(copy)
+    except RecursionError:
+        raise CannotTravel("it is nested too deeply; make it flatter") from None
+
+
 class Encoder:
     """One message in the making."""
 
-    def __init__(self, name: str = "value", outside: Optional[Callable[[Any], Any]] = None) -> None:
+    def __init__(self, classes: Dict[type, None], originals: Optional[Dict[int, Any]] = None):
         self.out = bytearray((VERSION,))
-        self.name = name
-        self.outside = outside
-        self.classes: Dict[type, None] = {}
-        self.libraries: Set[str] = set()
-        self.open: List[int] = []
+        self.classes = classes
+        self.originals = originals
+        """The objects that `hooks.round_trip` copied; None if it has not run."""
+        self.depth = 0
+        self.sharing = True
+        self.referenced = False
+        self.places: Dict[int, int] = {}
+        """The offset and row number of each mutable object, by `id`."""
+        self.alive: List[Any] = []
+        """Keeps the ids in `places` from being reused."""
+        self.unfinished: Set[int] = set()
+        """Objects that the decoder can only create after it has read their parts."""
+        self.writers = dict(WRITERS)
+        self.layouts: Dict[type, objects.Layout] = {}
 
     def whole(self, value: object) -> bytes:
         """The finished message of one value."""
-        try:
-            self.put(value)
-        except CannotTravel as refusal:
-            refusal.about(self.name)
-            raise
+        self.put(value)
+        if self.referenced:
+            self.out.insert(1, ord("@"))
         return bytes(self.out)
 
+    def start(self, value: Any) -> Optional[Writing]:
+        """Starts writing a value of any kind."""
+        kind = type(value)
+        writer = self.writers.get(kind)
+        if writer is None:
+            writer = self.writers[kind] = writer_for(kind)
+        return writer(self, value)
+
     def put(self, value: Any) -> None:
-        """Writes a value of any kind."""
-        writer = WRITERS.get(type(value))
-        if writer is not None:
-            writer(self, value)
-        else:
-            self.other(value)
+        """Writes a whole value."""
+        self.finish(self.start(value))
 
-    def other(self, value: Any) -> None:
-        """Writes what is not of a basic type itself: arrays, tables, what `outside` knows, records."""
-        writer = rare.writer_for(value)
-        if writer is not None:
-            return writer(self, value)
-        if any(kind.write(self, value) for kind in (containers, arrays, frames, sparse)):
+    def finish(self, writing: Optional[Writing]) -> None:
+        """Runs a writer to its end. A refusal passes through the enclosing writers for its path."""
+        if writing is None:
             return
-        if self.outside is not None:
-            plain = self.outside(value)
-            if plain is not NotImplemented:
-                self.out += b"X"
-                return self.inner(value, plain, hidden=1)
-        if not records.write(self, value):
-            raise CannotTravel(reason_of(value))
+        stack, base = [writing], self.depth
+        refusal: Optional[CannotTravel] = None
+        while stack:
+            self.depth = base + len(stack)
+            try:
+                part = next(stack[-1], DONE) if refusal is None else stack[-1].throw(refusal)
+            except CannotTravel as raised:
+                refusal = raised.with_traceback(None)
+                stack.pop()
+                continue
+            if part is DONE:
+                stack.pop()
+            elif part is not None:
+                if self.depth >= DEPTH_MAX:
+                    refusal = CannotTravel(TOO_DEEP)
+                elif len(self.out) > SIZE_MAX:
+                    refusal = too_large()
+                else:
+                    stack.append(part)
+        self.depth = base
+        if refusal is not None:
+            raise refusal
 
-    def inner(self, value: object, part: object, hidden: int = 0) -> None:
-        """Writes what a value consists of, one level deeper; the path leaves out so many steps that aren't the user's."""
-        self.enter(value)
+    def seen(self, value: object) -> bool:
+        """Writes a reference if this mutable object was written before, else notes its offset."""
+        if not self.sharing:
+            return False
+        place = self.places.get(id(value))
+        if place is None:
+            self.places[id(value)] = len(self.out) << ROW_BITS
+            self.alive.append(value)
+            return False
+        if id(value) in self.unfinished:
+            raise CannotTravel(CIRCLE)
+        offset, row = divmod(place, 1 << ROW_BITS)
+        distance = len(self.out) - offset
+        self.out += b"*"
+        self.count(distance)
+        self.count(row)
+        self.referenced = True
+        return True
+
+    def claim_rows(self, rows: Sequence[Any]) -> bool:
+        """Notes mutable rows that are written by columns; False if one of them is not new."""
+        if not self.sharing:
+            return True
+        first = (len(self.out) << ROW_BITS) + 1
+        places = dict(zip(map(id, rows), range(first, first + len(rows))))
+        if len(places) != len(rows) or not self.places.keys().isdisjoint(places.keys()):
+            return False
+        if len(places) > len(self.places):
+            places, self.places = self.places, places
+        self.places.update(places)
+        self.alive.append(rows)
+        return True
+
+    def parts(self, value: object, parts: object) -> None:
+        """Writes the data from which the decoder constructs `value`.
+
+        It has no references, so constructors cannot be made to copy one large part many times.
+        Its structure is internal and stays out of a refusal's path.
+        """
+        sharing, self.sharing = self.sharing, False
+        self.unfinished.add(id(value))
         try:
-            self.put(part)
+            self.put(parts)
         except CannotTravel as refusal:
-            del refusal.steps[max(len(refusal.steps) - hidden, 0):]
+            refusal.steps.clear()
             raise
-        self.open.pop()
+        self.unfinished.discard(id(value))
+        self.sharing = sharing
 
-    def enter(self, value: object) -> None:
-        """Notes that the parts of this value come next."""
-        if len(self.open) >= DEPTH_MAX:
-            if id(value) in self.open:
-                raise CannotTravel(CIRCLE)
-            raise CannotTravel(f"it is nested deeper than {DEPTH_MAX} levels; make it flatter")
-        self.room(0)
-        self.open.append(id(value))
+    def remark(self, text: str) -> None:
+        """Attaches a warning for the scientist to the next value."""
+        self.out += b"!"
+        self.text(text)
+
+    def sort_keys(self, items: Iterable[Any]) -> Tuple[List[bytes], bool]:
+        """Bytes by which to order a set's items, and whether they are also the items' encodings."""
+        probe = Probe(self)
+        keys = [probe.key(item, SORT_KEY_OBJECTS) for item in items]
+        return keys, not probe.referenced
 
     def room(self, size: int) -> None:
         """Refuses a message that grows too large."""
         if len(self.out) + size > SIZE_MAX:
-            raise CannotTravel(f"it is larger than {SIZE_MAX >> 30} GiB; pass less at once")
+            raise too_large()
 
     def count(self, number: int) -> None:
         """Writes a length."""
@@ -108,72 +205,130 @@ class Encoder:
         """Writes text without a tag."""
         self.raw(b"", text.encode("utf-8", "surrogatepass"))
 
-    def items(self, value: object, items: Iterable[Any]) -> None:
+    def items(self, items: Iterable[Any]) -> Writing:
         """Writes a container's items, one after the other."""
-        self.enter(value)
         position = 0
         try:
             for position, item in enumerate(items):
-                self.put(item)
+                writing = self.start(item)
+                if writing is not None:
+                    yield writing
         except CannotTravel as refusal:
             refusal.within(f"[{position}]")
             raise
-        self.open.pop()
 
-    def pairs(self, value: Dict[Any, Any]) -> None:
+    def pairs(self, value: Dict[Any, Any]) -> Writing:
         """Writes a dict's length, keys and values, in its own order."""
         self.count(len(value))
-        self.enter(value)
         key: Any = None
         try:
             for key, item in value.items():
-                self.put(key)
-                self.put(item)
+                writing = self.start(key)
+                if writing is not None:
+                    yield writing
+                writing = self.start(item)
+                if writing is not None:
+                    yield writing
         except CannotTravel as refusal:
             refusal.within(step_of(key))
             raise
-        self.open.pop()
 
-    def fields(self, value: object, fields: Dict[str, Any]) -> None:
+    def fields(self, fields: Dict[str, Any]) -> Writing:
         """Writes an object's fields."""
         self.count(len(fields))
-        self.enter(value)
-        for name, field in fields.items():
-            self.text(name)
-            try:
-                self.put(field)
-            except CannotTravel as refusal:
-                refusal.within(f".{name}")
-                raise
-        self.open.pop()
+        name = ""
+        try:
+            for name, field in fields.items():
+                self.text(name)
+                writing = self.start(field)
+                if writing is not None:
+                    yield writing
+        except CannotTravel as refusal:
+            refusal.within(f".{name}")
+            raise
 
 
-def a_text(to: Encoder, value: str) -> None:
-    """Writes text, lone surrogates too."""
-    to.raw(b"s", value.encode("utf-8", "surrogatepass"))
+class Probe(Encoder):
+    """Computes sort keys for the items of a set, whose order in memory depends on addresses.
+
+    The key of an immutable item is its encoding. Of mutable objects, a key covers only the first
+    few, and those that are already in the message are represented by their offset.
+    """
+
+    def __init__(self, outer: Encoder) -> None:
+        vars(self).update(vars(outer))
+        self.referenced = False
+        self.allowance = 0
+
+    def key(self, item: Any, allowance: int) -> bytes:
+        """The sort key of one item."""
+        self.out, self.allowance = bytearray(), allowance
+        try:
+            self.put(item)
+        except CannotTravel as refusal:
+            refusal.within(step_of(item))
+            raise
+        return bytes(self.out)
+
+    def seen(self, value: object) -> bool:
+        if not self.sharing:
+            return False
+        self.referenced = True
+        place = self.places.get(id(value), 0)
+        size = len(value) if isinstance(value, (list, dict, set)) and not place else 0
+        self.count(place or size)
+        if place or size > SORT_KEY_ITEMS or self.allowance <= 0:
+            return True
+        self.allowance -= 1
+        return False
+
+    def claim_rows(self, rows: Sequence[Any]) -> bool:
+        return not self.sharing
+
+    def sort_keys(self, items: Iterable[Any]) -> Tuple[List[bytes], bool]:
+        probe = Probe(self)
+        keys = [probe.key(item, 0) for item in items]
+        self.referenced |= probe.referenced
+        return keys, True
 
 
-def a_dict(to: Encoder, value: Dict[Any, Any]) -> None:
+def too_large() -> CannotTravel:
+    """The refusal of a message above `SIZE_MAX`."""
+    return CannotTravel(f"it is larger than {SIZE_MAX >> 30} GiB; pass less at once")
+
+
+def writer_for(kind: type) -> Writer:
+    """The writer for a type that is not in `WRITERS`."""
+    for module in (rare, times, arrays, frames, sparse, generators, numerics, symbolic, precise):
+        writer: Optional[Writer] = module.writer_for(kind)
+        if writer is not None:
+            return writer
+    return exceptions.write if issubclass(kind, BaseException) else objects.writer_for(kind)
+
+
+def write_dict(to: Encoder, value: Dict[Any, Any]) -> Optional[Writing]:
     """Writes a dict."""
+    if to.seen(value):
+        return None
     to.out += b"d"
-    to.pairs(value)
+    return to.pairs(value)
 
 
-def a_slice(to: Encoder, value: slice) -> None:
+def write_slice(to: Encoder, value: slice) -> Writing:
     """Writes start, stop and step, which may be anything."""
     to.out += b":"
-    to.items(value, (value.start, value.stop, value.step))
+    return to.items((value.start, value.stop, value.step))
 
 
-WRITERS: Dict[type, Callable[[Any, Any], None]] = {
+WRITERS: Dict[type, Writer] = {
     type(None): lambda to, value: to.out.extend(b"N"),
     type(Ellipsis): lambda to, value: to.out.extend(b"."),
     bool: lambda to, value: to.out.extend(b"T" if value else b"F"),
-    str: a_text,
+    str: lambda to, value: to.raw(b"s", value.encode("utf-8", "surrogatepass")),
     bytes: lambda to, value: to.raw(b"b", value),
-    bytearray: lambda to, value: to.raw(b"B", value),
-    dict: a_dict,
-    slice: a_slice,
+    bytearray: lambda to, value: None if to.seen(value) else to.raw(b"B", value),
+    dict: write_dict,
+    slice: write_slice,
     Encoded: lambda to, value: to.out.extend(memoryview(value)[1:]),
     **scalars.WRITERS,
     **sequences.WRITERS,

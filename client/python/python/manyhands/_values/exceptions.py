@@ -8,7 +8,9 @@ from .refusal import CannotTravel
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
-    from typing import Any, Dict, List, Tuple
+    from typing import Any, Dict, List, Optional, Tuple
+
+    from .encoder import Encoder, Writing
 
 TEXT_MAX = 2**16
 MEMBERS: Dict[type, Tuple[str, ...]] = {
@@ -42,8 +44,8 @@ def describe(error: BaseException, traceback_text: str) -> Dict[str, Any]:
         try:
             return value, Encoded(encode(value, name=name))
         except BaseException as failure:  # the value's own hooks may raise anything
-            reason = message_of(failure)
-            found["lost"].append(reason if isinstance(failure, CannotTravel) else f"{name}: {reason}")
+            path = "" if isinstance(failure, CannotTravel) else f"{name}: "
+            found["lost"].append(path + message_of(failure))
             text = f"<{type(value).__module__}.{type(value).__qualname__} object>"
             return text, text
 
@@ -55,6 +57,21 @@ def describe(error: BaseException, traceback_text: str) -> Dict[str, Any]:
     except BaseException as failure:
         found["lost"].append(f"attributes: {message_of(failure)}")
     return found
+
+
+def write(to: Encoder, error: BaseException) -> Optional[Writing]:
+    """Writes an exception that is a value."""
+    return None if to.seen(error) else write_state(to, error)
+
+
+def write_state(to: Encoder, error: BaseException) -> Writing:
+    """Writes an exception's class, text, arguments and attributes."""
+    to.out += b"x"
+    to.parts(None, (lineage_of(type(error)), message_of(error)))
+    to.unfinished.add(id(error))
+    yield from to.fields({"args": error.args})
+    to.unfinished.discard(id(error))
+    yield from to.fields(fields_of(error))
 
 
 def message_of(error: BaseException) -> str:

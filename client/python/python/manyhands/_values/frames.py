@@ -5,42 +5,120 @@ from __future__ import annotations
 import datetime
 import sys
 
+from .frame_builder import Builder
+from .hashing import check_keys
 from .refusal import CannotTravel
+from .times import is_pytz
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
-    from typing import Any, Callable, Dict
+    from typing import Any, Dict, Optional, Tuple
 
-    from .decoder import Decoder
-    from .encoder import Encoder
-
-FREQUENCY_MAX = 40
+    from .decoder import Decoder, Reading
+    from .encoder import Encoder, Writer, Writing
 
 
-def write(to: "Encoder", value: Any) -> bool:
-    """Writes a table, a column, an index or a scalar of pandas; False if the value is none of these."""
+def is_supported(kind: type) -> bool:
+    """Whether a type is one of pandas' own tables, indexes, arrays, scalars or dtypes."""
     pandas = sys.modules.get("pandas")
-    if pandas is None or not hasattr(pandas, "DataFrame"):
+    if kind.__module__.partition(".")[0] != "pandas" or pandas is None:
         return False
+    extensions = pandas.api.extensions
+    scalars = pandas.Timestamp, pandas.Timedelta, pandas.Period, pandas.Interval
+    families = pandas.Index, extensions.ExtensionArray, extensions.ExtensionDtype, *scalars
+    exact = pandas.DataFrame, pandas.Series, type(pandas.NaT), type(pandas.NA)
+    return kind in exact or issubclass(kind, families)
+
+
+def to_plain(value: Any) -> Optional[Tuple[Any, ...]]:
+    """A pandas object as Python objects and NumPy arrays; None for other types and subclasses."""
+    if not is_supported(type(value)):
+        return None
+    parts = plain_data(sys.modules["pandas"], value)
+    if is_annotated(value):
+        return "annotated", parts, value.flags.allows_duplicate_labels, value.attrs
+    return parts
+
+
+def from_plain(parts: Any) -> Any:
+    """The pandas object for a result of `to_plain`. Warns if this pandas lacks a frequency."""
+    import warnings
+
+    if parts[0] == "annotated":
+        return annotate(from_plain(parts[1]), *parts[2:])
+    return Builder(load(), warnings.warn).whole(parts)
+
+
+def is_annotated(value: Any) -> bool:
+    """Whether a value is a table or column with `attrs` or flags."""
+    pandas = sys.modules["pandas"]
+    if not isinstance(value, (pandas.DataFrame, pandas.Series)):
+        return False
+    return bool(value.attrs) or not value.flags.allows_duplicate_labels
+
+
+def writer_for(kind: type) -> Optional[Writer]:
+    """The writer for a type of pandas."""
+    return write if is_supported(kind) else None
+
+
+def write(to: Encoder, value: Any) -> Optional[Writing]:
+    """Writes a table, a column, an index, a scalar or a dtype."""
+    pandas = sys.modules["pandas"]
+    mutable = pandas.DataFrame, pandas.Series, pandas.api.extensions.ExtensionArray
+    if isinstance(value, mutable) and to.seen(value):
+        return None
+    annotated = is_annotated(value)
+    to.out += b"H" if annotated else b"G"
+    to.parts(value, plain_data(pandas, value))
+    return write_annotations(to, value) if annotated else None
+
+
+def write_annotations(to: Encoder, value: Any) -> Writing:
+    """Writes flags and `attrs`."""
+    to.put(bool(value.flags.allows_duplicate_labels))
+    try:
+        yield from to.pairs(value.attrs)
+    except CannotTravel as refusal:
+        refusal.within(".attrs")
+        raise
+
+
+def plain_data(pandas: Any, value: Any) -> Tuple[Any, ...]:
+    """A pandas object without its `attrs` and flags."""
     if isinstance(value, pandas.DataFrame):
-        columns = [plain_column(pandas, value.iloc[:, position].array) for position in range(value.shape[1])]
-        part: Any = ("frame", plain_index(pandas, value.index), plain_index(pandas, value.columns), columns)
-    elif isinstance(value, pandas.Series):
-        part = ("series", plain_index(pandas, value.index), value.name, plain_column(pandas, value.array))
-    elif isinstance(value, pandas.Index):
-        part = ("index", plain_index(pandas, value))
-    elif isinstance(value, pandas.api.extensions.ExtensionArray):
-        part = ("column", plain_column(pandas, value))
-    elif value is pandas.NaT or value is pandas.NA:
-        part = ("missing", "NaT" if value is pandas.NaT else "NA")
-    elif isinstance(value, (pandas.Timestamp, pandas.Timedelta, pandas.Period, pandas.Interval)):
-        part = ("scalar", plain_column(pandas, pandas.array([value])))
-    else:
-        return False
-    to.libraries.add("pandas")
-    to.out += b"G"
-    to.inner(value, part, hidden=sys.maxsize)
-    return True
+        bare = pandas.DataFrame(value)  # selecting a column would copy `attrs`
+        columns = [plain_column(pandas, bare.iloc[:, at].array) for at in range(bare.shape[1])]
+        return "frame", plain_index(pandas, bare.index), plain_index(pandas, bare.columns), columns
+    if isinstance(value, pandas.Series):
+        index = plain_index(pandas, value.index)
+        return "series", index, value.name, plain_column(pandas, value.array)
+    if isinstance(value, pandas.Index):
+        return "index", plain_index(pandas, value)
+    if isinstance(value, pandas.api.extensions.ExtensionArray):
+        return "column", plain_column(pandas, value)
+    if isinstance(value, pandas.CategoricalDtype) and value.categories is None:
+        return "categories", value.ordered
+    if isinstance(value, pandas.api.extensions.ExtensionDtype):
+        return "dtype", plain_column(pandas, pandas.array([], dtype=value))
+    if value is pandas.NaT or value is pandas.NA:
+        return "missing", "NaT" if value is pandas.NaT else "NA"
+    if isinstance(value, pandas.Interval):
+        ends = [to_plain(end) or end for end in (value.left, value.right)]
+        return "between", ends[0], ends[1], value.closed
+    return "scalar", plain_column(pandas, pandas.array([value]))
+
+
+def plain_frequency(pandas: Any, index: Any) -> Optional[str]:
+    """The name of an index's frequency."""
+    if not isinstance(index, (pandas.DatetimeIndex, pandas.TimedeltaIndex)) or index.freq is None:
+        return None
+    try:
+        if pandas.tseries.frequencies.to_offset(index.freqstr) == index.freq:
+            return str(index.freqstr)
+    except ValueError:
+        pass
+    raise CannotTravel(f"an index with the frequency {index.freq} cannot travel; set freq to None")
 
 
 def plain_index(pandas: Any, index: Any, inner: bool = False) -> Any:
@@ -50,9 +128,15 @@ def plain_index(pandas: Any, index: Any, inner: bool = False) -> Any:
     if isinstance(index, pandas.MultiIndex):
         levels = [plain_index(pandas, level, True) for level in index.levels]
         return "levels", tuple(index.names), levels, [codes.astype("<i8") for codes in map(as_numpy, index.codes)]
-    frequency = getattr(index, "freqstr", None) if isinstance(index, (pandas.DatetimeIndex, pandas.TimedeltaIndex)) else None
+    frequency = plain_frequency(pandas, index)
     values = as_numpy(index) if isinstance(index, pandas.RangeIndex) else plain_column(pandas, index.array)
     return "values", index.name, values, frequency
+
+
+def plain_zone(zone: Any) -> Any:
+    """A zone's name, for which each version of pandas picks its own class, or a time in it."""
+    name = getattr(zone, "zone" if is_pytz(type(zone)) else "key", None)
+    return name if isinstance(name, str) else datetime.time(tzinfo=zone)
 
 
 def as_numpy(values: Any) -> Any:
@@ -71,7 +155,8 @@ def plain_column(pandas: Any, array: Any) -> Any:
     if name == "StringDtype":
         return str(kind), [None if gone else text for text, gone in zip(array.tolist(), pandas.isna(array))]
     if name == "DatetimeTZDtype":
-        return "zone", as_numpy(array.tz_convert("UTC").tz_localize(None)), datetime.time(tzinfo=kind.tz)
+        times = as_numpy(array.tz_convert("UTC").tz_localize(None))
+        return "zone", times, plain_zone(kind.tz)
     if name == "PeriodDtype":
         return "period", as_numpy(array.asi8), str(kind)[len("period["):-1]
     if name == "IntervalDtype":
@@ -82,136 +167,42 @@ def plain_column(pandas: Any, array: Any) -> Any:
     raise CannotTravel(f"a column of type {kind} cannot travel; convert it with astype")
 
 
-def read(source: "Decoder") -> Any:
-    """Reads what `write` wrote."""
+def load() -> Any:
+    """The pandas module."""
     try:
-        import pandas  # type: ignore[import-untyped,unused-ignore]
+        import pandas  # type: ignore[import-untyped,import-not-found,unused-ignore]
     except ImportError:
         raise ValueError("this value has a pandas table: install pandas to read it") from None
-    part = source.inner()
-    if not isinstance(part, tuple) or not part or part[0] not in WHOLE:
-        raise ValueError("a table is malformed")
-    return WHOLE[part[0]](pandas, *part[1:])
+    return pandas
 
 
-def frame(pandas: Any, rows: Any, names: Any, columns: Any) -> Any:
-    """A table; its columns are told apart by position, because names may be there twice."""
-    index = an_index(pandas, rows)
-    parts = {}
-    for position, column in enumerate(columns):
-        parts[position] = as_series(pandas, column)
-        parts[position].index = index
-    made = pandas.DataFrame(parts, index=index)
-    labels = an_index(pandas, names)
-    if len(labels) != len(columns):
-        raise ValueError("a table has another number of columns than names")
-    made.columns = labels
+def read(source: Decoder) -> Any:
+    """Reads a pandas object without `attrs` and flags."""
+    at = source.at - 1
+    builder = Builder(load(), source.warn, lambda labels: check_keys(source, labels))
+    parts = source.parts()
+    made = builder.whole(parts)
+    return source.keep(at, made) if parts[0] in ("frame", "series", "column") else made
+
+
+def read_annotated(source: Decoder) -> Reading:
+    """Reads a table or column with `attrs` and flags."""
+    made = read(source)
+    duplicates = source.parts()
+    if duplicates is False:
+        for axis in made.axes:
+            if type(axis) is load().Index and axis.dtype == object:
+                check_keys(source, list(axis))
+    return annotate(made, duplicates, (yield from source.pairs({})))
+
+
+def annotate(made: Any, duplicates: Any, attrs: Dict[Any, Any]) -> Any:
+    """Sets flags and `attrs`."""
+    if type(made) not in (load().DataFrame, load().Series):
+        raise ValueError("only tables and columns have attrs")
+    if duplicates is False:
+        if not all(axis.is_unique for axis in made.axes):
+            raise ValueError("a table has duplicate labels although its flags forbid them")
+        made.flags.allows_duplicate_labels = False
+    made.attrs = attrs
     return made
-
-
-def series(pandas: Any, rows: Any, name: Any, values: Any) -> Any:
-    """A column with its index."""
-    made = as_series(pandas, values)
-    made.index = an_index(pandas, rows)
-    made.name = name
-    return made
-
-
-def as_series(pandas: Any, plain: Any) -> Any:
-    """A column whose rows are numbered."""
-    values = a_column(pandas, plain)
-    return pandas.Series(values, dtype=values.dtype)
-
-
-def an_index(pandas: Any, plain: Any, inner: bool = False) -> Any:
-    """An index from plain data."""
-    kind, name, *parts = plain
-    if kind == "range" and type(parts[0]) is range and not inner:
-        return pandas.RangeIndex(parts[0], name=name)
-    if kind == "levels":
-        levels, codes = parts
-        if not isinstance(name, tuple) or not len(name) == len(levels) == len(codes):
-            raise ValueError("an index has other names than levels")
-        codes = [a_column(pandas, code) for code in codes]
-        return pandas.MultiIndex([an_index(pandas, level, True) for level in levels], codes, names=name)
-    if kind != "values":
-        raise ValueError("an index is malformed")
-    values = a_column(pandas, parts[0])
-    index = pandas.Index(values, name=name, dtype=values.dtype)
-    if isinstance(parts[1], str) and len(parts[1]) <= FREQUENCY_MAX:
-        try:
-            index.freq = parts[1]
-        except ValueError:
-            pass  # versions of pandas call frequencies differently; without one, the index has the same times
-    return index
-
-
-def a_column(pandas: Any, plain: Any) -> Any:
-    """A column's values from plain data."""
-    if not isinstance(plain, tuple):
-        if not isinstance(plain, sys.modules["numpy"].ndarray) or plain.ndim != 1:
-            raise ValueError("a column is malformed")
-        return plain
-    kind, *parts = plain
-    if kind not in COLUMNS or any(isinstance(part, range) for part in parts):
-        raise ValueError("a column is of no kind that is known here")
-    return COLUMNS[kind](pandas, *parts)
-
-
-def texts(name: str) -> Callable[..., Any]:
-    """A column of texts: `str` came with pandas 3, and was made of objects before."""
-
-    def read(pandas: Any, values: Any) -> Any:
-        if name == "str" and int(pandas.__version__.partition(".")[0]) < 3:
-            made = sys.modules["numpy"].empty(len(values), object)
-            made[:] = [sys.modules["numpy"].nan if text is None else text for text in values]
-            return made
-        return pandas.array(values, dtype=name)
-
-    return read
-
-
-def masked(pandas: Any, name: Any, values: Any, gone: Any) -> Any:
-    """Numbers of which some are missing."""
-    if name not in ("boolean", "Float32", "Float64", *(f"{sign}Int{bits}" for sign in ("", "U") for bits in (8, 16, 32, 64))):
-        raise ValueError("a column is of no type that is known here")
-    made = pandas.array(values, dtype=name)
-    made[gone] = pandas.NA
-    return made
-
-
-def zoned(pandas: Any, times: Any, midnight: Any) -> Any:
-    """Times in a zone, which pandas represents as its version likes if it hears the name."""
-    zone = midnight.tzinfo
-    return pandas.DatetimeIndex(times).tz_localize("UTC").tz_convert(getattr(zone, "key", zone)).array
-
-
-def interval(pandas: Any, left: Any, right: Any, closed: Any) -> Any:
-    """Intervals."""
-    return pandas.arrays.IntervalArray.from_arrays(an_index(pandas, left, True), an_index(pandas, right, True), closed=closed)
-
-
-def missing(pandas: Any, name: Any) -> Any:
-    """One of the two words for nothing."""
-    return pandas.NaT if name == "NaT" else pandas.NA
-
-
-COLUMNS: Dict[str, Callable[..., Any]] = {
-    "str": texts("str"),
-    "string": texts("string"),
-    "masked": masked,
-    "interval": interval,
-    "category": lambda pandas, labels, codes, ordered: pandas.Categorical.from_codes(
-        codes, categories=an_index(pandas, labels, True), ordered=ordered
-    ),
-    "zone": zoned,
-    "period": lambda pandas, numbers, frequency: pandas.arrays.PeriodArray(numbers, dtype=pandas.PeriodDtype(frequency)),
-}
-WHOLE: Dict[str, Callable[..., Any]] = {
-    "frame": frame,
-    "series": series,
-    "index": an_index,
-    "column": lambda pandas, plain: as_series(pandas, plain).array,
-    "scalar": lambda pandas, plain: as_series(pandas, plain).iloc[0],
-    "missing": missing,
-}

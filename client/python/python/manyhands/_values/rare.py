@@ -1,4 +1,4 @@
-"""Kinds whose modules take long to load: decimal numbers, fractions, UUIDs and paths.
+"""Kinds whose modules take long to load: decimals, fractions, UUIDs, paths and patterns.
 
 They are loaded when a value has them. A unit may last less than a second, and starts with loading all this.
 """
@@ -15,12 +15,15 @@ if TYPE_CHECKING:
     import decimal
     import fractions
     import pathlib
-    from typing import Any, Callable, Dict
+    from typing import Any, Callable, Dict, Optional
 
     from .decoder import Decoder
-    from .encoder import Encoder
+    from .encoder import Encoder, Writer
 
 FRACTION_BYTES_MAX = 2**14
+PATHS = {"PurePosixPath": b"P", "PureWindowsPath": b"\\", "PosixPath": b"p", "WindowsPath": b"p"}
+PATTERN_FLAGS = 0b101111110
+"""All flags of `re` except DEBUG and TEMPLATE."""
 
 
 def write_decimal(to: "Encoder", value: decimal.Decimal) -> None:
@@ -66,17 +69,56 @@ def read_fraction(source: "Decoder") -> fractions.Fraction:
     return fractions.Fraction(numerator, denominator)
 
 
-def write_path(to: "Encoder", value: pathlib.PurePath) -> None:
+def write_path(to: Encoder, value: pathlib.PurePath) -> None:
     """Writes a path with slashes, whatever the system that made it."""
-    to.out += b"P"
+    to.out += PATHS[type(value).__name__]
     to.text(value.as_posix())
 
 
-def read_path(source: "Decoder") -> pathlib.PurePosixPath:
+def read_path(source: Decoder, name: str) -> Any:
     """Reads a path, which says nothing of the files here."""
     import pathlib
 
-    return pathlib.PurePosixPath(source.text())
+    return getattr(pathlib, name)(source.text())
+
+
+def write_pattern(to: Encoder, value: Any) -> None:
+    """Writes a regular expression."""
+    to.out += b"/"
+    to.parts(value, (value.pattern, int(value.flags)))
+
+
+def read_pattern(source: Decoder) -> Any:
+    """Reads and compiles a regular expression."""
+    import re
+
+    pattern, flags = source.parts()
+    if type(pattern) not in (str, bytes) or type(flags) is not int or flags & ~PATTERN_FLAGS:
+        raise ValueError("a regular expression is malformed")
+    key = ("pattern", pattern, flags)
+    if key not in source.cache:
+        if type(pattern) is str:  # compiling a range of characters visits each of them
+            source.charge(len(re.findall(r"-(?:[^\0-\xff]|\\[uUN])", pattern)) << 15)
+        source.cache[key] = re.compile(pattern, flags)
+    return source.cache[key]
+
+
+def write_array(to: Encoder, value: Any) -> None:
+    """Writes an `array.array` as numbers, because item sizes differ between machines."""
+    if not to.seen(value):
+        to.out += b"a"
+        to.parts(value, (value.typecode, value.tolist()))
+
+
+def read_array(source: Decoder) -> Any:
+    """Reads an `array.array`."""
+    import array
+
+    at = source.at - 1
+    code, items = source.parts()
+    if type(items) is not list:
+        raise ValueError("an array is malformed")
+    return source.keep(at, array.array(code, items))
 
 
 def read_uuid(source: "Decoder") -> Any:
@@ -86,10 +128,9 @@ def read_uuid(source: "Decoder") -> Any:
     return uuid.UUID(bytes=source.take(16))
 
 
-def writer_for(value: Any) -> "Callable[[Any, Any], None] | None":
-    """What writes a value of one of these kinds."""
-    kind = type(value)
-    if kind.__module__.startswith("pathlib") and hasattr(value, "as_posix"):
+def writer_for(kind: type) -> Optional[Writer]:
+    """The writer for one of these types."""
+    if kind.__module__.partition(".")[0] == "pathlib" and kind.__name__ in PATHS:
         return write_path
     return WRITERS.get(f"{kind.__module__}.{kind.__qualname__}")
 
@@ -97,11 +138,17 @@ def writer_for(value: Any) -> "Callable[[Any, Any], None] | None":
 WRITERS: Dict[str, Callable[[Any, Any], None]] = {
     "decimal.Decimal": write_decimal,
     "fractions.Fraction": write_fraction,
+    "re.Pattern": write_pattern,
+    "array.array": write_array,
     "uuid.UUID": lambda to, value: to.out.extend(b"u" + value.bytes),
 }
 READERS: Dict[bytes, Callable[[Any], Any]] = {
     b"D": read_decimal,
     b"Q": read_fraction,
-    b"P": read_path,
+    b"P": lambda source: read_path(source, "PurePosixPath"),
+    b"\\": lambda source: read_path(source, "PureWindowsPath"),
+    b"p": lambda source: read_path(source, "Path"),
+    b"/": read_pattern,
+    b"a": read_array,
     b"u": read_uuid,
 }

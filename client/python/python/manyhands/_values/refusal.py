@@ -11,7 +11,7 @@ if TYPE_CHECKING:
     from typing import Any, List
 
 
-CIRCLE = "it contains itself, and such a circle cannot travel"
+CIRCLE = "it contains itself, which an object of its type cannot do on the grid"
 STEPS_MAX = 12
 
 
@@ -50,7 +50,11 @@ def step_of(key: object) -> str:
     if isinstance(key, str):
         text = '"' + repr('"' + key)[2:-1].replace('"', '\\"') + '"'
     else:
-        text = repr(key) if isinstance(key, (bytes, int, float, tuple)) else type(key).__name__
+        simple = isinstance(key, (bytes, int, float, tuple))
+        try:
+            text = repr(key) if simple else type(key).__name__
+        except Exception:  # an integer with too many digits, or a failing `__repr__` in a tuple
+            text = type(key).__name__
     return f"[{text}]" if len(text) <= 60 else f"[{text[:57]}...]"
 
 
@@ -72,8 +76,13 @@ def reason_of(value: Any) -> str:
         return f"the module {value.__name__} cannot travel as a value"
     if isinstance(value, type):
         return f"the class {value.__qualname__} cannot travel as a value"
-    if isinstance(value, BaseException):
-        return "an error cannot travel as a value; raise it, or use its text"
+    if kind.__module__.startswith("astropy.units"):
+        return f"a {kind.__name__} cannot travel; use its .value and str() of its .unit"
+    if kind.__module__.startswith(("sklearn.", "statsmodels.")):
+        return (
+            f"an object of {name} cannot travel, because models from other machines are never "
+            "loaded; return its parameters, predictions or scores"
+        )
     if name in ("builtins.dict_keys", "builtins.dict_values", "builtins.dict_items"):
         return f"a {kind.__name__} cannot travel; use list(...) of it"
     if hasattr(kind, "__next__"):

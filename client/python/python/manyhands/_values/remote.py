@@ -2,15 +2,18 @@
 
 from __future__ import annotations
 
+import builtins
 import functools
 import sys
 import types
 
-from .exceptions import members_of
+from .exceptions import fields_of, members_of
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     from typing import Any, Dict, Iterable, List, Optional, Tuple
+
+    from .decoder import Decoder, Reading
 
 UNRAISABLE = (StopIteration, StopAsyncIteration, SystemExit, KeyboardInterrupt, GeneratorExit)
 """Raising one of these would end the caller's loop or program."""
@@ -84,24 +87,33 @@ def known_bases(lineage: Any, classes: Iterable[type]) -> Tuple[Tuple[type, ...]
         if type(entry) is not tuple or list(map(type, entry)) != [str, str]:
             raise ValueError("an exception's class is malformed")
         kind = find(entry[0], entry[1], classes)
-        if kind is not None and not any(issubclass(base, kind) for base in bases):
+        if kind is None or (index and has_subclass_hook(kind)):
+            continue
+        if not any(issubclass(base, kind) for base in bases):
             bases.append(kind)
             if index == 0:
                 exact = True
                 break
+    if bases == [Exception] and not exact and lineage[0][0] == "builtins":
+        return (), False
     return tuple(bases), exact
 
 
-def instance(kind: Any, args: Tuple[Any, ...]) -> Any:
+def built_in_base(kind: Any) -> Any:
+    """The built-in class that determines the memory layout of an exception class."""
+    return kind if vars(builtins).get(kind.__name__) is kind else built_in_base(kind.__base__)
+
+
+def instance(kind: Any, args: Tuple[Any, ...]) -> Exception:
     """An exception with these arguments. Only the constructor of its built-in base runs."""
-    base = kind
-    while base.__module__ != "builtins" or base.__flags__ & 512 and base.__name__ != "ExceptionGroup":
-        base = base.__base__
-    if issubclass(base, OSError):
-        made = base.__new__(kind)  # with arguments, `errno` would select another class
+    base = built_in_base(kind)
+    if OSError in base.__mro__:
+        made: Exception = base.__new__(kind)  # with arguments, `errno` would select a class
     else:
+        if base.__name__.endswith("ExceptionGroup") and type(args[1]) not in (list, tuple):
+            raise ValueError("an exception group is malformed")
         made = base.__new__(kind, *args)
-        if issubclass(base, UnicodeError):
+        if UnicodeError in base.__mro__:
             base.__init__(made, *args)
     vars(BaseException)["args"].__set__(made, args)
     return made
@@ -116,11 +128,21 @@ def set_fields(error: BaseException, fields: Any) -> None:
         if name == "__notes__":
             notes = value if type(value) is list else []
             value = [plain(note) for note in notes if type(note) is str]
+        elif name[:2] == name[-2:] == "__" or callable(getattr(type(error), name, None)):
+            continue  # must not replace a method, such as `with_traceback`
         if name in members:
             printed = name == "msg" or isinstance(error, (OSError, SyntaxError))
             members[name].__set__(error, plain(value) if printed and type(value) is str else value)
         else:
             vars(error)[name] = value
+
+
+def has_subclass_hook(kind: type) -> bool:
+    """Whether deriving from a class runs a metaclass or `__init_subclass__` of its own."""
+    bases = [base for base in kind.__mro__ if base.__module__ not in ("builtins", "typing")]
+    return type(kind).__module__ not in ("builtins", "abc") or any(
+        "__init_subclass__" in vars(base) for base in bases
+    )
 
 
 @functools.lru_cache(maxsize=256)
@@ -132,8 +154,6 @@ def remote_class(bases: Tuple[type, ...], module: str, qualname: str) -> type:
         return str(self._remote[1] if self.args is self._remote[3] else first.__str__(self))
 
     def reduce(self: Any, protocol: int = 0) -> Any:
-        from .exceptions import fields_of
-
         parts = (bases, module, qualname, self._remote[:3], self.args, fields_of(self))
         return remote_instance, parts
 
@@ -151,6 +171,8 @@ def remote_class(bases: Tuple[type, ...], module: str, qualname: str) -> type:
     parents = tuple(base for base in bases if base is not Exception)
     if not any(issubclass(base, RemoteError) for base in parents):
         parents += (RemoteError,)
+    if any(has_subclass_hook(base) for base in parents):
+        raise TypeError("deriving from this class would run its code")
     return type(qualname.rpartition(".")[2], parents, namespace)
 
 
@@ -164,7 +186,32 @@ def remote_instance(
 ) -> Exception:
     """An exception of `remote_class`; `remote` has the values of `REMOTE_FIELDS`."""
     kind = remote_class(bases, plain(module[:200]), plain(qualname[:200]))
-    made: Exception = instance(kind, args)
+    made = instance(kind, args)
     vars(kind)["_remote"].__set__(made, (*remote, made.args))
+    set_fields(made, fields)
+    return made
+
+
+def read(source: Decoder) -> Reading:
+    """Reads an exception that is a value. It has its exact class if that is known."""
+    at = source.at - 1
+    lineage, message = source.parts()
+    bases, exact = known_bases(lineage, source.catalog.given)
+    args = (yield from source.fields())["args"]
+    if type(args) is not tuple or type(message) is not str:
+        raise ValueError("an exception is malformed")
+    source.charge(sum(len(one) for one in args if isinstance(one, (list, bytearray))))
+    module, qualname = lineage[0]
+    texts = plain(qualname), plain(message), ""
+    if exact:
+        made = instance(bases[0], args)
+    else:
+        source.warn(f"an exception of the class {module}.{qualname} came back as a RemoteError")
+        made = remote_instance(bases or (Exception,), module, qualname, texts, args, {})
+    source.keep(at, made)
+    fields = yield from source.fields()
+    if type(fields.get("__notes__")) is list:
+        source.charge(sum(1 + len(note) for note in fields["__notes__"] if type(note) is str))
+        source.charge(len(fields["__notes__"]))
     set_fields(made, fields)
     return made

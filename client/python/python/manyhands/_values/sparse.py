@@ -1,47 +1,90 @@
-"""SciPy's sparse matrices: by rows or columns as they are, all others as coordinates."""
+"""SciPy's sparse matrices and arrays, in their own formats."""
 
 from __future__ import annotations
 
 import sys
 
+from .hashing import check_keys
+from .remote import imported_class
+
 TYPE_CHECKING = False
 if TYPE_CHECKING:
-    from typing import Any
+    from typing import Any, Optional, Tuple
 
     from .decoder import Decoder
-    from .encoder import Encoder
+    from .encoder import Encoder, Writer
+
+FORMATS = ("csr", "csc", "bsr", "coo", "dia", "dok", "lil")
+NAMES = frozenset(f"{form}_{kind}" for form in FORMATS for kind in ("matrix", "array"))
 
 
-def write(to: "Encoder", value: Any) -> bool:
-    """Writes a sparse matrix or array; False if the value is none."""
-    sparse = sys.modules.get("scipy.sparse")
-    if sparse is None or not hasattr(sparse, "issparse") or not sparse.issparse(value) or len(value.shape) != 2:
-        return False
-    kind = "array" if type(value).__name__.endswith("_array") else "matrix"
-    if value.format in ("csr", "csc"):
-        parts = value.data, value.indices.astype("<i8"), value.indptr.astype("<i8")
-    else:
+def writer_for(kind: type) -> Optional[Writer]:
+    """The writer for one of SciPy's own sparse classes."""
+    name = kind.__name__
+    return write if name in NAMES and imported_class("scipy.sparse", name) is kind else None
+
+
+def arrays_of(value: Any) -> Tuple[Any, ...]:
+    """A sparse matrix's values, then its index arrays."""
+    if value.format == "dia":
+        return value.data, value.offsets
+    if value.format in ("coo", "dok"):
         value = value.tocoo()
-        parts = value.data, value.row.astype("<i8"), value.col.astype("<i8")
-    to.libraries.add("scipy")
-    to.out += b"Y"
-    to.inner(value, (f"{value.format}_{kind}", tuple(map(int, value.shape)), *parts), hidden=sys.maxsize)
-    return True
+        return (value.data, *(getattr(value, "coords", None) or (value.row, value.col)))
+    if value.format == "lil":
+        value = value.tocsr()
+    return value.data, value.indices, value.indptr
 
 
-def read(source: "Decoder") -> Any:
-    """Reads a sparse matrix. What takes room here was in the message, too; indexes outside the shape are refused."""
+def write(to: Encoder, value: Any) -> None:
+    """Writes a sparse matrix or array."""
+    if not to.seen(value):
+        to.out += b"Y"
+        to.parts(value, (type(value).__name__, tuple(map(int, value.shape)), *arrays_of(value)))
+
+
+def read(source: Decoder) -> Any:
+    """Reads a sparse matrix. Its size is bounded by the message, and its indexes by its shape."""
     try:
         from scipy import sparse  # type: ignore[import-untyped,import-not-found,unused-ignore]
     except ImportError:
         raise ValueError("this value has a sparse matrix: install scipy to read it") from None
-    name, shape, data, first, second = source.inner()
-    if name not in ("csr_matrix", "csr_array", "csc_matrix", "csc_array", "coo_matrix", "coo_array"):
+    at = source.at - 1
+    parts = source.parts()
+    if type(parts) is not tuple or parts[0] not in NAMES or type(parts[1]) is not tuple:
         raise ValueError("a sparse matrix is malformed")
-    if not all(isinstance(part, sys.modules["numpy"].ndarray) and part.ndim == 1 for part in (data, first, second)):
+    name, shape, data, *indexes = parts
+    form, array = name[:3], sys.modules["numpy"].ndarray
+    if (
+        not all(type(one) is array and one.ndim == 1 and one.dtype.kind == "i" for one in indexes)
+        or type(data) is not array
+        or data.dtype.kind not in "biufc"
+        or data.ndim != {"bsr": 3, "dia": 2}.get(form, 1)
+    ):
         raise ValueError("a sparse matrix has malformed parts")
-    if name.startswith("coo"):
-        return getattr(sparse, name)((data, (first, second)), shape=shape)
-    made = getattr(sparse, name)((data, first, second), shape=shape)
-    made.check_format(full_check=True)
+    kind = getattr(sparse, name)
+    if form == "dia":
+        made = kind((data, *indexes), shape=shape)
+    elif form in ("coo", "dok"):
+        made = getattr(sparse, "coo" + name[3:])((data, tuple(indexes)), shape=shape)
+        if form == "dok":
+            made = by_keys(source, kind, made, indexes)
+    else:
+        first, second = indexes
+        if len(second) and (second[-1] < 0 or (second[1:] < second[:-1]).any()):
+            raise ValueError("a sparse matrix has decreasing offsets")
+        made = getattr(sparse, name.replace("lil", "csr"))((data, first, second), shape=shape)
+        made.check_format(full_check=True)
+        if form == "lil":
+            made = made.tolil()
+    return source.keep(at, made)
+
+
+def by_keys(source: Decoder, kind: Any, coordinates: Any, indexes: Any) -> Any:
+    """A dictionary of keys, in the order of the coordinates."""
+    keys = list(zip(*(index.tolist() for index in indexes)))
+    check_keys(source, keys)
+    made = kind(coordinates.shape, dtype=coordinates.dtype)
+    for key, item in zip(keys, coordinates.data):
+        made[key] = item
     return made

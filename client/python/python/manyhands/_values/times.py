@@ -12,12 +12,13 @@ if TYPE_CHECKING:
     from typing import Any, Callable, Dict, Optional, Set, Union
 
     from .decoder import Decoder
-    from .encoder import Encoder
+    from .encoder import Encoder, Writer
 
 DAY = struct.Struct("<HBB")
 CLOCK = struct.Struct("<BBBIB")
 SPAN = struct.Struct("<iII")
 ZONES: Set[str] = set()
+PYTZ = "a time zone of pytz came back as one of the standard library"
 
 
 def write_day(to: "Encoder", value: datetime.date) -> None:
@@ -27,12 +28,17 @@ def write_day(to: "Encoder", value: datetime.date) -> None:
 
 def write_datetime(to: "Encoder", value: datetime.datetime) -> None:
     """Writes a day and time."""
+    if value.tzinfo is not None and is_pytz(type(value.tzinfo)):
+        to.remark(PYTZ)
+        value = without_pytz(value)
     to.out += b"w" + DAY.pack(value.year, value.month, value.day)
     write_clock(to, value)
 
 
 def write_time(to: "Encoder", value: datetime.time) -> None:
     """Writes a time of day."""
+    if value.tzinfo is not None and is_pytz(type(value.tzinfo)):
+        to.remark(PYTZ)
     to.out += b"h"
     write_clock(to, value)
 
@@ -40,10 +46,39 @@ def write_time(to: "Encoder", value: datetime.time) -> None:
 def write_clock(to: "Encoder", value: Union[datetime.datetime, datetime.time]) -> None:
     """Writes hour to microsecond, which of two equal hours it is, and the time zone."""
     to.out += CLOCK.pack(value.hour, value.minute, value.second, value.microsecond, value.fold)
-    zone = plain_zone(value.tzinfo)
-    if isinstance(zone, str):
-        to.libraries.add("tzdata")
-    to.put(zone)
+    to.put(plain_zone(value.tzinfo))
+
+
+def write_zone(to: Encoder, value: datetime.tzinfo) -> None:
+    """Writes a time zone."""
+    if is_pytz(type(value)):
+        to.remark(PYTZ)
+    to.out += b"z"
+    to.put(plain_zone(value))
+
+
+def writer_for(kind: type) -> Optional[Writer]:
+    """The writer for a time zone."""
+    return write_zone if issubclass(kind, datetime.tzinfo) else None
+
+
+def is_pytz(kind: type) -> bool:
+    """Whether a time zone's class is from pytz."""
+    return kind.__module__.partition(".")[0] == "pytz"
+
+
+def without_pytz(value: datetime.datetime) -> datetime.datetime:
+    """The same wall time and offset with a time zone of the standard library."""
+    import zoneinfo
+
+    try:
+        zone = zoneinfo.ZoneInfo(plain_zone(value.tzinfo))
+        for fold in (0, 1):
+            if value.replace(tzinfo=zone, fold=fold).utcoffset() == value.utcoffset():
+                return value.replace(tzinfo=zone, fold=fold)
+    except (CannotTravel, LookupError):
+        pass
+    return value.replace(tzinfo=datetime.timezone(value.utcoffset() or datetime.timedelta()))
 
 
 def plain_zone(zone: Any) -> Any:
@@ -52,7 +87,9 @@ def plain_zone(zone: Any) -> Any:
         return None
     if type(zone) is datetime.timezone:
         return zone.__getinitargs__()  # type: ignore[attr-defined]
-    key = getattr(zone, "key", None) or getattr(zone, "zone", None)
+    kind = type(zone)
+    known = kind.__module__.partition(".")[0] == "zoneinfo" or is_pytz(kind)
+    key = (getattr(zone, "key", None) or getattr(zone, "zone", None)) if known else None
     if not isinstance(key, str):
         raise CannotTravel(f"a time zone of {type(zone).__module__} cannot travel; use zoneinfo or UTC")
     return key
@@ -72,7 +109,7 @@ def read_time(source: "Decoder") -> datetime.time:
 
 def read_zone(source: "Decoder") -> Optional[datetime.tzinfo]:
     """Reads a time zone."""
-    found = source.get()
+    found = source.parts()
     if found is None:
         return None
     if isinstance(found, str):
@@ -103,5 +140,6 @@ READERS: Dict[bytes, Callable[[Any], Any]] = {
     b"w": read_datetime,
     b"y": lambda source: datetime.date(*DAY.unpack(source.take(DAY.size))),
     b"h": read_time,
+    b"z": read_zone,
     b"e": lambda source: datetime.timedelta(*SPAN.unpack(source.take(SPAN.size))),
 }

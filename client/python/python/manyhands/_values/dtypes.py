@@ -1,0 +1,113 @@
+"""NumPy's data types as plain data."""
+
+from __future__ import annotations
+
+import re
+
+from .refusal import CannotTravel
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from typing import Any, Tuple
+
+NUMBERS = r"\|b1|\|[iu]1|<[iu][248]|<f[248]|<c(8|16)"
+TIMES = r"<[mM]8(\[\d{0,9}(Y|M|W|D|h|m|s|ms|us|ns|ps|fs|as)\])?"
+SIMPLE = re.compile(rf"{NUMBERS}|{TIMES}|\|[SV]\d{{1,9}}|<U\d{{1,9}}", re.ASCII)
+AXES_MAX = 32
+FIELDS_MAX = 10_000
+
+
+def packed_type(numpy: Any, kind: Any) -> Any:
+    """The same type, little end first and without gaps, whose bytes would be chance."""
+    if kind.metadata:
+        raise CannotTravel("a dtype with metadata cannot travel; convert it with astype")
+    if kind.names is not None:
+        fields = [(name, packed_type(numpy, kind[name])) for name in kind.names]
+        return numpy.dtype(fields)
+    if kind.subdtype is not None:
+        base, shape = kind.subdtype
+        return numpy.dtype((packed_type(numpy, base), shape))
+    if kind.kind == "O":
+        raise CannotTravel("an array with fields that are Python objects cannot travel; give them a fixed type")
+    little = kind.newbyteorder("<")
+    if not SIMPLE.fullmatch(little.str):
+        raise CannotTravel(f"an array of {kind.name} cannot travel, because machines differ in it; use float64 or complex128")
+    return little
+
+
+def describe(kind: Any) -> Any:
+    """A type as plain data."""
+    if kind.names is not None:
+        return [(name, *describe_field(kind[name])) for name in kind.names]
+    return kind.str
+
+
+def describe_field(kind: Any) -> Tuple[Any, Tuple[int, ...]]:
+    """A field's type and shape."""
+    base, shape = kind.subdtype or (kind, ())
+    return describe(base), tuple(map(int, shape))
+
+
+def read_type(numpy: Any, text: Any, depth: int = 0) -> Any:
+    """A type from its description."""
+    if isinstance(text, str) and SIMPLE.fullmatch(text):
+        return numpy.dtype(text)
+    if not isinstance(text, list) or not 0 < len(text) <= FIELDS_MAX or depth > AXES_MAX:
+        raise ValueError("an array's type is malformed")
+    fields = []
+    for field in text:
+        if not isinstance(field, tuple) or len(field) != 3 or not isinstance(field[0], str):
+            raise ValueError("an array's field is malformed")
+        name, kind, shape = field
+        if not isinstance(shape, tuple) or not all(type(side) is int and 0 < side < 2**31 for side in shape):
+            raise ValueError("an array's field has a malformed shape")
+        fields.append((name, read_type(numpy, kind, depth + 1), shape))
+    return numpy.dtype(fields)
+
+
+def describe_exactly(numpy: Any, kind: Any) -> Any:
+    """A type with its byte order, offsets and titles, which `describe` leaves out."""
+    if kind.names is not None:
+        fields = [
+            (name, describe_exactly(numpy, field[0]), int(field[1]), *field[2:])
+            for name, field in ((name, kind.fields[name]) for name in kind.names)
+        ]
+        return "fields", fields, kind.itemsize, kind.isalignedstruct, kind.type is numpy.record
+    if kind.subdtype is not None:
+        return "shape", describe_exactly(numpy, kind.base), tuple(map(int, kind.shape))
+    if kind.kind == "T":
+        missing = {"na_object": kind.na_object} if hasattr(kind, "na_object") else {}
+        return "text", {"coerce": kind.coerce, **missing}
+    if kind.kind != "O":
+        packed_type(numpy, kind)  # refuses the types that differ between machines
+    return "|O" if kind.kind == "O" else kind.str
+
+
+def read_exact_type(numpy: Any, plain: Any, inner: bool = False) -> Any:
+    """A type from the result of `describe_exactly`."""
+    if type(plain) is str:
+        if not SIMPLE.fullmatch(plain.replace(">", "<", 1)) and (inner or plain != "|O"):
+            raise ValueError("an array's type is malformed")
+        return numpy.dtype(plain)
+    what, *parts = plain if type(plain) is tuple else (None,)
+    if what == "text" and not inner:
+        if not hasattr(getattr(numpy, "dtypes", None), "StringDType"):
+            raise ValueError("this value has a StringDType: install NumPy 2 to read it")
+        missing = parts[0].get("na_object")
+        if type(missing).__name__ not in ("NoneType", "float", "str", "NAType"):
+            raise ValueError("a StringDType's missing value must be None, NaN, NA or text")
+        return numpy.dtypes.StringDType(**parts[0])
+    if what == "shape" and type(parts[1]) is tuple and all(type(side) is int for side in parts[1]):
+        return numpy.dtype((read_exact_type(numpy, parts[0], True), parts[1]))
+    if what != "fields" or type(parts[0]) is not list or len(parts[0]) > FIELDS_MAX:
+        raise ValueError("an array's type is malformed")
+    fields, size, aligned, record = parts
+    layout = {
+        "names": [field[0] for field in fields],
+        "formats": [read_exact_type(numpy, field[1], True) for field in fields],
+        "offsets": [field[2] for field in fields],
+        "titles": [field[3] if len(field) > 3 else None for field in fields],
+        "itemsize": size,
+    }
+    kind = numpy.dtype(layout, align=aligned is True)
+    return numpy.dtype((numpy.record, kind)) if record is True else kind

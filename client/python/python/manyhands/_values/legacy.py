@@ -1,0 +1,108 @@
+"""Reads the tags that only release 0.2 wrote: containers, and records named without a module."""
+
+from __future__ import annotations
+
+import types
+
+from . import objects
+from .records import Record, RecordDict, RecordTuple, set_fields
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from typing import Any, Callable, Dict, Tuple
+
+    from .decoder import Decoder, Reading
+
+FACTORIES = {
+    kind.__name__: kind for kind in (bool, int, float, complex, str, bytes, list, tuple, dict, set)
+}
+
+
+def read_container(source: Decoder) -> Any:
+    """Reads a container of the standard library."""
+    import array
+    import collections
+
+    name, parts = source.text(), source.parts()
+    if name == "array.array" and isinstance(parts, tuple) and isinstance(parts[1], list):
+        return array.array(*parts)
+    if name in ("collections.Counter", "collections.OrderedDict") and isinstance(parts, dict):
+        return getattr(collections, name.partition(".")[2])(parts)
+    if name == "collections.deque" and isinstance(parts, tuple) and isinstance(parts[1], list):
+        return collections.deque(parts[1], parts[0])
+    if name == "collections.defaultdict" and type(parts) is tuple and isinstance(parts[1], dict):
+        return collections.defaultdict(FACTORIES[parts[0]] if parts[0] else None, parts[1])
+    raise ValueError("a container is malformed")
+
+
+def read_namespace(source: Decoder) -> Reading:
+    """Reads a `SimpleNamespace`."""
+    return types.SimpleNamespace(**(yield from source.fields()))
+
+
+def read_class(source: Decoder) -> Tuple[str, Any]:
+    """A record's name, and its class if that is known."""
+    name = source.text()
+    kind = source.catalog.by_name(name)
+    if kind is None:
+        source.warn(objects.stand_in_warning(name))
+    return name, kind
+
+
+def read_enum(source: Decoder) -> Any:
+    """Reads a member of an enum."""
+    name, kind = read_class(source)
+    return objects.member_of(name, kind, source.parts(), source.parts())
+
+
+def read_tuple(source: Decoder) -> Any:
+    """Reads a named tuple."""
+    name, kind = read_class(source)
+    names, items = source.parts(), source.parts()
+    if not isinstance(names, tuple) or not isinstance(items, tuple) or len(names) != len(items):
+        raise ValueError("a named tuple must have a name for each item")
+    if not all(isinstance(field, str) and field.isidentifier() for field in names):
+        raise ValueError("a named tuple has a name that can't be one")
+    if kind is not None:
+        if not issubclass(kind, tuple) or getattr(kind, "_fields", None) != names:
+            raise ValueError(f"{name} has other fields here")
+        return tuple.__new__(kind, items)
+    record = RecordTuple(items)
+    record.__dict__.update(__record__=name, _fields=names)
+    return record
+
+
+def read_dict(source: Decoder) -> Reading:
+    """Reads a subclass of dict."""
+    name, kind = read_class(source)
+    items = yield from source.pairs({})
+    if kind is not None:
+        if not issubclass(kind, dict):
+            raise ValueError(f"{name} is no dict here")
+        known = dict.__new__(kind)
+        dict.update(known, items)
+        return known
+    record = RecordDict(items)
+    record.__dict__["__record__"] = name
+    return record
+
+
+def read_object(source: Decoder) -> Reading:
+    """Reads an object that has only fields."""
+    name, kind = read_class(source)
+    fields = yield from source.fields()
+    if kind is None:
+        return Record(name, fields)
+    made = object.__new__(kind)
+    set_fields(made, fields)
+    return made
+
+
+READERS: Dict[bytes, Callable[[Any], Any]] = {
+    b"K": read_container,
+    b"n": read_namespace,
+    b"E": read_enum,
+    b"U": read_tuple,
+    b"M": read_dict,
+    b"R": read_object,
+}
