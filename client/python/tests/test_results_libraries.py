@@ -75,6 +75,21 @@ def test_a_quantity_does_not_lose_its_unit() -> None:
         encode([1 * units.km])
 
 
+def test_types_whose_size_overflows_are_refused() -> None:
+    outside = ("fields", [("a", "<f8", 2**31 - 1)], 8, False, False)
+    large = [(name, "|S999999999", ()) for name in "abcde"]
+    for tag, kind in ((b"d", outside), (b"t", large), (b"t", "<U999999999")):
+        with pytest.raises(ValueError, match="too large"):
+            decode(b"\x01A" + tag + encode(kind)[1:])
+
+
+def test_constructors_cannot_be_made_to_expand_a_value() -> None:
+    for huge in (range(10**10), numpy.zeros((10**10, 0)), pandas.RangeIndex(10**10)):
+        assert len(back(huge)) == 10**10
+        with pytest.raises(ValueError, match="too much work"):
+            decode(b"\x01W" + encode(("Random", (2, huge, None)))[1:])
+
+
 def generators() -> List[Any]:
     kinds = numpy.random.MT19937, numpy.random.PCG64, numpy.random.Philox, numpy.random.SFC64
     return [numpy.random.RandomState(1), *(numpy.random.Generator(kind(1)) for kind in kinds)]

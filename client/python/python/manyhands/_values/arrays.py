@@ -291,4 +291,6 @@ def read_shape(source: "Decoder") -> Tuple[int, ...]:
         raise ValueError("an array has no shape")
     if not all(type(side) is int and 0 <= side < 2**48 for side in shape):
         raise ValueError("an array's shape is malformed")
+    if 0 in shape:
+        source.charge_implicit(math.prod(side or 1 for side in shape))
     return shape

@@ -40,6 +40,9 @@ class Decoder:
         self.rows: Dict[int, Any] = {}
         """Mutable rows that were written by columns, by the offset of their block."""
         self.sharing = True
+        """False within the data for a constructor."""
+        self.in_table = False
+        """Whether that constructor is one of pandas, for which ranges are validated."""
         self.budget = BUDGET_MIN + BUDGET_PER_BYTE * len(self.data)
         self.cache: Dict[Any, Any] = {}
         self.warnings: Dict[str, None] = {}
@@ -91,11 +94,12 @@ class Decoder:
                 value = done.value
                 stack.pop()
 
-    def parts(self) -> Any:
+    def parts(self, table: bool = False) -> Any:
         """The next value, as data for a constructor. Only cells of object arrays can be shared."""
-        sharing, self.sharing = self.sharing, False
+        outer = self.sharing, self.in_table
+        self.sharing, self.in_table = False, table
         value = self.get()
-        self.sharing = sharing
+        self.sharing, self.in_table = outer
         return value
 
     def keep(self, at: int, value: T) -> T:
@@ -109,6 +113,11 @@ class Decoder:
         self.budget -= steps
         if self.budget < 0:
             raise ValueError("the message takes too much work for its size")
+
+    def charge_implicit(self, items: int) -> None:
+        """Accounts for items that a value has without storing them, if a constructor may get it."""
+        if not self.sharing:
+            self.charge(items)
 
     def warn(self, text: str) -> None:
         """Notes a difference between the decoded value and the original."""

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 import re
 
 from .refusal import CannotTravel
@@ -15,6 +16,7 @@ TIMES = r"<[mM]8(\[\d{0,9}(Y|M|W|D|h|m|s|ms|us|ns|ps|fs|as)\])?"
 SIMPLE = re.compile(rf"{NUMBERS}|{TIMES}|\|[SV]\d{{1,9}}|<U\d{{1,9}}", re.ASCII)
 AXES_MAX = 32
 FIELDS_MAX = 10_000
+ITEM_BYTES_MAX = 2**30 - 1
 
 
 def packed_type(numpy: Any, kind: Any) -> Any:
@@ -51,7 +53,7 @@ def describe_field(kind: Any) -> Tuple[Any, Tuple[int, ...]]:
 def read_type(numpy: Any, text: Any, depth: int = 0) -> Any:
     """A type from its description."""
     if isinstance(text, str) and SIMPLE.fullmatch(text):
-        return numpy.dtype(text)
+        return simple_type(numpy, text)
     if not isinstance(text, list) or not 0 < len(text) <= FIELDS_MAX or depth > AXES_MAX:
         raise ValueError("an array's type is malformed")
     fields = []
@@ -59,10 +61,30 @@ def read_type(numpy: Any, text: Any, depth: int = 0) -> Any:
         if not isinstance(field, tuple) or len(field) != 3 or not isinstance(field[0], str):
             raise ValueError("an array's field is malformed")
         name, kind, shape = field
-        if not isinstance(shape, tuple) or not all(type(side) is int and 0 < side < 2**31 for side in shape):
-            raise ValueError("an array's field has a malformed shape")
+        check_shape(shape)
         fields.append((name, read_type(numpy, kind, depth + 1), shape))
+    check_size(sum(kind.itemsize * math.prod(shape) for _, kind, shape in fields))
     return numpy.dtype(fields)
+
+
+def simple_type(numpy: Any, text: str) -> Any:
+    """A type without fields, from a name that has been validated."""
+    if text[1] == "U":
+        check_size(4 * int(text[2:]))
+    return numpy.dtype(text)
+
+
+def check_shape(shape: Any) -> None:
+    """Refuses a malformed shape of a field."""
+    short = type(shape) is tuple and len(shape) <= AXES_MAX
+    if not short or not all(type(side) is int and 0 < side < 2**31 for side in shape):
+        raise ValueError("an array's field has a malformed shape")
+
+
+def check_size(size: Any) -> None:
+    """Refuses sizes and offsets that overflow NumPy's own checks, which use C ints."""
+    if type(size) is not int or not 0 <= size <= ITEM_BYTES_MAX:
+        raise ValueError("an array's type is too large")
 
 
 def describe_exactly(numpy: Any, kind: Any) -> Any:
@@ -88,7 +110,7 @@ def read_exact_type(numpy: Any, plain: Any, inner: bool = False) -> Any:
     if type(plain) is str:
         if not SIMPLE.fullmatch(plain.replace(">", "<", 1)) and (inner or plain != "|O"):
             raise ValueError("an array's type is malformed")
-        return numpy.dtype(plain)
+        return simple_type(numpy, plain)
     what, *parts = plain if type(plain) is tuple else (None,)
     if what == "text" and not inner:
         if not hasattr(getattr(numpy, "dtypes", None), "StringDType"):
@@ -97,8 +119,11 @@ def read_exact_type(numpy: Any, plain: Any, inner: bool = False) -> Any:
         if type(missing).__name__ not in ("NoneType", "float", "str", "NAType"):
             raise ValueError("a StringDType's missing value must be None, NaN, NA or text")
         return numpy.dtypes.StringDType(**parts[0])
-    if what == "shape" and type(parts[1]) is tuple and all(type(side) is int for side in parts[1]):
-        return numpy.dtype((read_exact_type(numpy, parts[0], True), parts[1]))
+    if what == "shape":
+        base = read_exact_type(numpy, parts[0], True)
+        check_shape(parts[1])
+        check_size(base.itemsize * math.prod(parts[1]))
+        return numpy.dtype((base, parts[1]))
     if what != "fields" or type(parts[0]) is not list or len(parts[0]) > FIELDS_MAX:
         raise ValueError("an array's type is malformed")
     fields, size, aligned, record = parts
@@ -109,5 +134,9 @@ def read_exact_type(numpy: Any, plain: Any, inner: bool = False) -> Any:
         "titles": [field[3] if len(field) > 3 else None for field in fields],
         "itemsize": size,
     }
+    check_size(size)
+    for offset, kind in zip(layout["offsets"], layout["formats"]):
+        check_size(offset)
+        check_size(size - offset - kind.itemsize)
     kind = numpy.dtype(layout, align=aligned is True)
     return numpy.dtype((numpy.record, kind)) if record is True else kind

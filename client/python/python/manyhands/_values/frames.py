@@ -180,8 +180,10 @@ def read(source: Decoder) -> Any:
     """Reads a pandas object without `attrs` and flags."""
     at = source.at - 1
     builder = Builder(load(), source.warn, lambda labels: check_keys(source, labels))
-    parts = source.parts()
+    parts = source.parts(table=True)
     made = builder.whole(parts)
+    if parts[0] in ("frame", "index"):
+        source.charge_implicit(len(made))
     return source.keep(at, made) if parts[0] in ("frame", "series", "column") else made
 
 

@@ -18,12 +18,20 @@ FACTORIES = {
 }
 
 
+def unshared(source: Decoder) -> Any:
+    """The next value, in which nothing refers to an earlier one."""
+    memo, source.memo = source.memo, None
+    value = source.get()
+    source.memo = memo
+    return value
+
+
 def read_container(source: Decoder) -> Any:
     """Reads a container of the standard library."""
     import array
     import collections
 
-    name, parts = source.text(), source.parts()
+    name, parts = source.text(), unshared(source)
     if name == "array.array" and isinstance(parts, tuple) and isinstance(parts[1], list):
         return array.array(*parts)
     if name in ("collections.Counter", "collections.OrderedDict") and isinstance(parts, dict):
@@ -52,13 +60,13 @@ def read_class(source: Decoder) -> Tuple[str, Any]:
 def read_enum(source: Decoder) -> Any:
     """Reads a member of an enum."""
     name, kind = read_class(source)
-    return objects.member_of(name, kind, source.parts(), source.parts())
+    return objects.member_of(name, kind, unshared(source), unshared(source))
 
 
 def read_tuple(source: Decoder) -> Any:
     """Reads a named tuple."""
     name, kind = read_class(source)
-    names, items = source.parts(), source.parts()
+    names, items = unshared(source), unshared(source)
     if not isinstance(names, tuple) or not isinstance(items, tuple) or len(names) != len(items):
         raise ValueError("a named tuple must have a name for each item")
     if not all(isinstance(field, str) and field.isidentifier() for field in names):

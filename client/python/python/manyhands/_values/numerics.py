@@ -56,7 +56,6 @@ def read(source: Decoder) -> Any:
         if type(part) is numpy.ndarray:
             cells = set(map(type, part.flat)) if part.dtype.hasobject else set()
             numeric = part.dtype.kind in "biufcO" and all(map(is_number, cells))
-            source.charge(max(part.shape, default=0))  # an empty array can have a long axis
         else:
             numeric = part is None or type(part) is str or is_number(type(part))
         if not numeric:

@@ -96,6 +96,7 @@ def read(source: Decoder) -> Any:
         or not set(map(type, cells)) <= {mpmath.mpf, mpmath.mpc}
     ):
         raise ValueError("a matrix of mpmath is malformed")
+    source.charge_implicit(rows + columns)
     made = mpmath.matrix(rows, columns)
     for position, cell in enumerate(cells):
         made[divmod(position, columns)] = cell

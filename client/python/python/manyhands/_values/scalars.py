@@ -40,6 +40,14 @@ def read_int(source: "Decoder") -> int:
     return int.from_bytes(data, "little", signed=True)
 
 
+def read_range(source: "Decoder") -> range:
+    """Reads a range."""
+    value = range(read_int(source), read_int(source), read_int(source))
+    if not source.sharing and not source.in_table:
+        source.charge(len(value))
+    return value
+
+
 def read_float(source: "Decoder") -> float:
     """Reads a float."""
     return float(FLOAT.unpack(source.take(8))[0])
@@ -55,5 +63,5 @@ READERS: Dict[bytes, Callable[[Any], Any]] = {
     b"i": read_int,
     b"f": read_float,
     b"c": lambda source: complex(read_float(source), read_float(source)),
-    b"r": lambda source: range(read_int(source), read_int(source), read_int(source)),
+    b"r": read_range,
 }

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 import sys
 
 from .hashing import check_keys
@@ -77,6 +78,7 @@ def read(source: Decoder) -> Any:
         made.check_format(full_check=True)
         if form == "lil":
             made = made.tolil()
+    source.charge_implicit(math.prod(side + 1 for side in made.shape))
     return source.keep(at, made)
 
 

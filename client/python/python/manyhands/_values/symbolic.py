@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import builtins
 import math
+import operator
 import re
 import sys
 import types
@@ -238,7 +239,7 @@ def build_compound(
         kind = compound_class(sympy, head) if type(head) is str else None
     if kind is None or type(indexes) is not tuple or type(commutative) not in (bool, type(None)):
         raise ValueError("a SymPy expression has a part that is not known here")
-    arguments = [nodes[index] for index in indexes]
+    arguments = [nodes[operator.index(index)] for index in indexes]
     if not all(isinstance(argument, sympy.Basic) for argument in arguments):
         raise ValueError("a SymPy expression has a malformed argument")
     node = sympy.Basic.__new__(kind, *arguments)
@@ -268,6 +269,7 @@ def build_matrix(
     if min(rows, columns) < 0:
         raise ValueError("a SymPy matrix has a negative size")
     source.charge((rows + 1) * (columns + 1) if name != "MutableSparseMatrix" else rows + columns)
+    source.charge_implicit(rows * columns)
     entries = {}
     for row, column, index in cells:
         inside = type(row) is type(column) is int and 0 <= row < rows and 0 <= column < columns
