@@ -1,58 +1,67 @@
-"""A stand-in for the sandbox: the guest's files in a folder of their own, run by a fresh Python that has nothing else of ours."""
+"""Runs the sandbox's code in a fresh native Python, with a job's files and nothing else of ours."""
 
-from __future__ import annotations
-
-import atexit
 import os
 import shutil
 import subprocess
 import sys
 import tempfile
+from dataclasses import replace
 from pathlib import Path
-from typing import Any, Callable, Dict, List, Set
 
-from manyhands import _guest
 from manyhands._calls import Call
-from manyhands._parts import inlined, shared
-from manyhands._source import capture
-from manyhands._values import decode, encode
+from manyhands._parcel import write_inputs
+from manyhands._runtime import THIRD_PARTY
+from manyhands._source import Packer, Program, Seeds, Setup, bundled
+from manyhands._values import decode
 
 PYTHON = os.environ.get("MANYHANDS_SANDBOX_PYTHON", sys.executable)
 """Which Python plays the sandbox; another version than the tests' shows that versions may differ."""
 
-
-def lay_out(folder: Path) -> Path:
-    """Puts the guest's files where a job would have them."""
-    for name in _guest.FILES:
-        (folder / name).parent.mkdir(parents=True, exist_ok=True)
-        shutil.copy(Path(_guest.__file__).parent / name, folder / name)
-    return folder
+SCRIPT = "import sys; sys.path.insert(0, sys.argv[1] + '/in'); import _guest; "
+SCRIPT += "_guest.warm(sys.argv[1]); _guest.step()"
 
 
-ROOT = Path(tempfile.mkdtemp(prefix="manyhands-"))
-atexit.register(shutil.rmtree, ROOT, ignore_errors=True)
-GUEST = lay_out(ROOT / "in")
+class Everything(frozenset):
+    def __contains__(self, name):
+        return True
+
+    def __rsub__(self, other):
+        return frozenset()
+
+    def __or__(self, other):
+        return self
 
 
-def outcomes(function: Callable[..., Any], *arguments: Any, **options: Any) -> List[Dict[str, Any]]:
+def packed(function, *arguments, modules=None, python=sys.version_info[:2], **setup):
+    """The bundle, and one call for each argument. Without `modules`, nothing has to travel."""
+    known = Everything() if modules is None else frozenset(modules)
+    runtime = replace(THIRD_PARTY[0], version=python, modules=known)
+    packer = Packer(Program(), function)
+    calls = [Call(packer.pack((one,), {}), serial) for serial, one in enumerate(arguments)]
+    return bundled(packer.program, packer.name, Setup(**setup), Seeds(), [runtime]), calls
+
+
+def run_unit(bundle, calls, prelude=""):
+    """The outcomes of one unit."""
+    with tempfile.TemporaryDirectory(prefix="manyhands-") as folder:
+        root = Path(folder).resolve()
+        inputs = write_inputs(root, bundle, [calls])
+        for name, file in [*inputs, ("calls", next((root / "calls").iterdir()))]:
+            for place in [root / "in" / name] + [root / name] * name.startswith("work/"):
+                place.parent.mkdir(parents=True, exist_ok=True)
+                shutil.copy(file, place)
+        (root / "out").mkdir()
+        command = [PYTHON, "-I", "-c", prelude + SCRIPT, str(root)]
+        subprocess.run(command, check=True, timeout=300, env={"PATH": os.environ["PATH"]})
+        return decode((root / "out" / "results").read_bytes(), bundle.classes)
+
+
+def outcomes(function, *arguments, **options):
     """What the sandbox answers for one call with each argument."""
-    classes: Dict[type, None] = {}
-    libraries: Set[str] = set()
-    calls = [Call.of((argument,), {}, classes, libraries) for argument in arguments]
-    bundle = capture(function, classes=classes, **options)
-    (GUEST / "function").write_bytes(bundle.to_bytes())
-    apart = shared([call.parts for call in calls])
-    (GUEST / _guest.PARTS).mkdir(exist_ok=True)
-    for key, part in apart.items():
-        (GUEST / _guest.PARTS / key.hex()).write_bytes(part.data)
-    (GUEST / "calls").write_bytes(encode([inlined(call.data, call.parts, apart) for call in calls]))
-    command = [PYTHON, "-I", str(GUEST / "_guest.py"), str(GUEST), str(ROOT)]
-    subprocess.run(command, check=True, cwd=ROOT, timeout=60, env={"PATH": os.environ["PATH"]})
-    found: List[Dict[str, Any]] = decode((ROOT / "results").read_bytes(), bundle.classes)
-    return found
+    return run_unit(*packed(function, *arguments, **options))
 
 
-def results(function: Callable[..., Any], *arguments: Any, **options: Any) -> List[Any]:
+def results(function, *arguments, **options):
     """The results, if all calls have one."""
     found = outcomes(function, *arguments, **options)
     errors = [outcome["error"] for outcome in found if "error" in outcome]

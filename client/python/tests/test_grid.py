@@ -10,7 +10,7 @@ import time
 from concurrent.futures import CancelledError, as_completed
 from dataclasses import dataclass
 from pathlib import Path
-from typing import Any, Callable, Iterator, List, Tuple
+from typing import Any, Callable, List, Tuple
 
 import pytest
 
@@ -23,10 +23,9 @@ pytest.importorskip("manyhands._native", reason="the extension is not built: cli
 
 
 @pytest.fixture(scope="module")
-def grid() -> Iterator[Grid]:
-    """One private grid for all tests: starting Python in it is what takes time."""
-    with Grid.local() as grid:
-        yield grid
+def grid(private: Grid) -> Grid:
+    """The grid that all tests share."""
+    return private
 
 
 @dataclass

@@ -10,8 +10,8 @@ import pytest
 from manyhands import Grid, RemoteError
 from manyhands._calls import Call
 from manyhands._errors import rebuilt
+from manyhands._outcomes import checked
 from manyhands._progress import BARS, Line, Progress, span
-from manyhands._run import checked
 from manyhands._sizes import SPREAD, UNITS_MAX, Plan, sizes
 
 ROOT = Path(__file__).parent.parent

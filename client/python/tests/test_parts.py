@@ -4,30 +4,36 @@ from __future__ import annotations
 
 from typing import Any, Dict, List, Tuple
 
-from manyhands._calls import Call
-from manyhands._parts import SHARED_MAX, inlined, shared
-from sandbox import GUEST, results
+from manyhands._parts import SHARED_MAX, Part, Piece, inlined, shared
+from manyhands._source import Packer, Program
+from sandbox import results
 
 LARGE = 100_000
 
 
-def call(*arguments: Any, **named: Any) -> Call:
-    """A call that is ready to travel."""
-    return Call.of(arguments, named, {}, set())
+def call(*arguments: Any, **named: Any) -> List[Piece]:
+    """The pieces of a call that is ready to travel."""
+    packet = Packer(Program(), len).pack(arguments, named)
+    return [*packet.pickles, *packet.buffers]
 
 
-def sent(calls: List[Call]) -> Tuple[int, List[int]]:
+def parts(pieces: List[Piece]) -> List[Part]:
+    """The large ones."""
+    return [piece for piece in pieces if isinstance(piece, Part)]
+
+
+def sent(calls: List[List[Piece]]) -> Tuple[int, List[int]]:
     """How many parts lie apart, and the size of each call beside them."""
-    apart = shared([one.parts for one in calls])
-    return len(apart), [len(inlined(one.data, one.parts, apart)) for one in calls]
+    apart = shared(calls)
+    return len(apart), [sum(map(len, inlined(pieces, apart))) for pieces in calls]
 
 
 def test_what_all_calls_have_is_sent_once() -> None:
     calls = [call(bytes(LARGE), number, also="x" * LARGE) for number in range(5)]
     apart, sizes = sent(calls)
-    assert apart == 2 and max(sizes) < 100
+    assert apart == 2 and max(sizes) - len(call()[0]) < 100  # all but the callable
     # At home it is there only once, too.
-    assert calls[0].parts[0] is calls[4].parts[0]
+    assert parts(calls[0])[0] is parts(calls[4])[0]
 
 
 def test_what_few_calls_have_is_sent_with_these() -> None:
@@ -36,7 +42,7 @@ def test_what_few_calls_have_is_sent_with_these() -> None:
 
 
 def test_small_calls_have_no_parts() -> None:
-    assert call(1, "a").parts == ()
+    assert parts(call(1, "a")) == []
 
 
 def spoil(given: List[Any]) -> Tuple[int, Any]:
@@ -48,7 +54,7 @@ def spoil(given: List[Any]) -> Tuple[int, Any]:
 def test_each_call_has_a_large_argument_for_itself() -> None:
     given: List[Any] = ["text", *range(LARGE)]
     assert results(spoil, given, given, ["small"]) == [(LARGE + 2, "text")] * 2 + [(2, "small")]
-    assert len(list((GUEST / "parts").iterdir())) == 1
+    assert sent([call(given), call(given), call(["small"])])[0] == 1
 
 
 def apply(given: Dict[str, Any]) -> Any:

@@ -4,19 +4,21 @@ from __future__ import annotations
 
 import datetime
 import linecache
+import multiprocessing
 import socket
 import sys
 import threading
 import types
 import zoneinfo
 from pathlib import Path
-from typing import Any, Callable, Set
+from typing import Any, Callable
 
 import pytest
 
 import lab
-from manyhands._source import CannotTravel, capture, encode_call
-from sandbox import results
+from manyhands import CannotTravel
+from manyhands._source import Packer, Program, choice
+from sandbox import packed, results
 
 
 def gone(x: int) -> int:
@@ -36,12 +38,12 @@ def guarded(x: int) -> int:
 def test_imports_of_missing_modules_are_refused_unless_guarded() -> None:
     there = ["builtins"]
     with pytest.raises(CannotTravel, match="gone: it needs the module no_such_module, which is neither installed here nor"):
-        capture(gone, modules=there)
+        packed(gone, modules=there)
     assert results(guarded, 1, modules=there) == [1]
 
 
 FILE = open(__file__)
-LOCK = threading.Lock()
+LOCK = multiprocessing.Lock()
 SOCKET = socket.socket()
 LINES = (line for line in "ab")
 TANGLED = {"deep": [LOCK]}
@@ -54,29 +56,28 @@ FILE.close()
     "function, message",
     [
         (lambda x: FILE.read(), "<lambda> uses FILE: an open file cannot travel; use what is in it"),
-        (lambda x: LOCK, "uses LOCK: a lock belongs to this process"),
+        (lambda x: LOCK, "uses LOCK: a Lock belongs to this machine"),
         (lambda x: SOCKET, "uses SOCKET: a network connection cannot travel"),
         (lambda x: next(LINES), "uses LINES: a generator cannot travel"),
-        (lambda x: TANGLED, r'uses TANGLED\["deep"\]\[0\]: a lock'),
-        (lambda x: HOLDER, r"uses HOLDER\.lock: a lock"),
+        (lambda x: TANGLED, r'uses TANGLED\["deep"\]\[0\]: a Lock'),
+        (lambda x: HOLDER, r"uses HOLDER\.lock: a Lock"),
         (lambda x: vars(lab), "uses lab: a module cannot travel as a value; use its functions by name"),
         (eval("lambda x: x"), "it has no source|its source is not to be found"),
-        (lambda x: capture, "cannot use the grid itself"),
+        (lambda x: Packer, "cannot use the grid itself"),
         (lambda x: (yield x), "a generator; return a list"),
     ],
 )
 def test_what_cannot_travel_is_refused_by_name(function: Callable[..., Any], message: str) -> None:
     with pytest.raises(CannotTravel, match=message):
-        capture(function)
+        packed(function)
 
 
-def test_named_time_zones_need_their_tables() -> None:
+def test_named_time_zones_need_their_tables(monkeypatch: pytest.MonkeyPatch) -> None:
     noon = datetime.datetime(2024, 1, 1, 12, tzinfo=zoneinfo.ZoneInfo("Europe/Berlin"))
-    libraries: Set[str] = set()
-    encode_call((noon,), {}, libraries=libraries)
-    assert libraries == {"tzdata"}
-    with pytest.raises(CannotTravel, match="^work: the sandbox's Python knows no time zones"):
-        capture(with_default(noon), modules=[])
+    assert "tzdata" in packed(str, noon)[0].choice.needs
+    monkeypatch.setattr(choice, "is_importable", lambda name: False)
+    with pytest.raises(CannotTravel, match="work: the sandbox's Python knows no time zones"):
+        packed(with_default(noon), modules=["builtins", "datetime", "zoneinfo"])
 
 
 def with_default(time: Any) -> Callable[..., Any]:
@@ -88,11 +89,13 @@ def with_default(time: Any) -> Callable[..., Any]:
 
 def test_an_argument_that_cannot_travel_is_named() -> None:
     with pytest.raises(CannotTravel, match=r'^argument 2\["a"\]: an open file'):
-        encode_call((1, {"a": FILE}), {})
+        Packer(Program(), print).pack((1, {"a": FILE}), {})
     with pytest.raises(CannotTravel, match="^argument log: an open file"):
-        encode_call((), {"log": FILE})
-    with pytest.raises(CannotTravel, match="^argument 1: <lambda> uses LOCK: a lock"):
-        encode_call((lambda: LOCK,), {})
+        Packer(Program(), print).pack((), {"log": FILE})
+    with pytest.raises(CannotTravel, match="^argument 1: a lock belongs to this process"):
+        packed(print, threading.Lock())
+    with pytest.raises(CannotTravel, match="^<lambda> uses LOCK: a Lock"):
+        packed(print, lambda: LOCK)
 
 
 def test_an_edited_file_is_noticed(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -105,7 +108,7 @@ def test_an_edited_file_is_noticed(tmp_path: Path, monkeypatch: pytest.MonkeyPat
     file.write_text("def work(x):\n    return x - 1\n")
     linecache.checkcache()
     with pytest.raises(CannotTravel, match="work: its file has changed since the program started"):
-        capture(edited.work)
+        packed(edited.work)
 
 
 @pytest.mark.skipif(sys.version_info < (3, 10), reason="this Python has no newer syntax than the oldest sandbox")
@@ -116,4 +119,4 @@ def test_syntax_that_the_sandbox_does_not_know_is_refused(tmp_path: Path, monkey
 
     assert results(matching.work, 1) == [2]
     with pytest.raises(CannotTravel, match="matching.py, line 1: the sandbox has Python 3.9, which doesn't know this syntax"):
-        capture(matching.work, python=(3, 9))
+        packed(matching.work, python=(3, 9))

@@ -23,8 +23,9 @@ import pytest
 import lab
 import lab.orbit
 from lab.orbit import clipped, period
-from manyhands._source import CannotTravel, capture
-from sandbox import outcomes, results
+from manyhands import CannotTravel
+from manyhands._source import choice
+from sandbox import outcomes, packed, results
 
 FACTOR = 3
 SETTINGS = {"steps": 4, "names": ["a"]}
@@ -50,8 +51,8 @@ def test_helpers_constants_and_lambdas_come_along() -> None:
 
 
 def test_the_same_function_gives_the_same_bytes_without_paths() -> None:
-    data = capture(uses_everything).to_bytes()
-    assert capture(uses_everything).to_bytes() == data
+    data = packed(uses_everything)[0].state
+    assert packed(uses_everything)[0].state == data
     assert str(Path(__file__).parent).encode() not in data and b"test_source.py" in data
     assert b"uses_closures" not in data, "only what is used travels"
 
@@ -67,8 +68,8 @@ def appends(x: int) -> int:
     return len(SETTINGS["names"])  # type: ignore[arg-type]
 
 
-def test_changes_stay_in_their_unit() -> None:
-    assert results(appends, 1, 2) == [2, 3]
+def test_changes_stay_in_their_call() -> None:
+    assert results(appends, 1, 2) == [2, 2]
     assert results(appends, 1) == [2]
     assert SETTINGS["names"] == ["a"]
 
@@ -87,7 +88,7 @@ def counter(start: int) -> "tuple[Callable[[int], int], Callable[[int], int]]":
 
 
 def test_closures_share_their_variables() -> None:
-    assert results(counter(10)[1], 1, 2) == [12, 16]
+    assert results(counter(10)[1], 1, 2) == [12, 14]
     recursive: Any = None
 
     def down(x: int) -> int:
@@ -292,7 +293,7 @@ def test_a_notebooks_newest_cells_count(monkeypatch: pytest.MonkeyPatch) -> None
     cell(4, "def half(x):\n    return x.size / 20 + x.more\n", names)
     cell(5, "@dataclass\nclass Item:\n    size: int\n    more: int = 0\n", names)
     assert results(names["work"], 3) == [(0.15, names["Item"](3))]
-    assert b"ipykernel" not in capture(names["work"]).to_bytes()
+    assert b"ipykernel" not in packed(names["work"])[0].state
 
 
 def test_installed_packages_in_pure_python_come_along(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -315,13 +316,14 @@ def test_installed_packages_in_pure_python_come_along(tmp_path: Path, monkeypatc
     there = {*sys.builtin_module_names, *getattr(sys, "stdlib_module_names", []), *lib_modules()}
     if sys.version_info >= (3, 10):
         assert results(lambda x: planets.describe(), 1, modules=there) == [("planets.deep", "1.2", "Mars", 2)]
-    assert capture(lambda x: planets.describe(), modules=there).needs <= there
+    assert packed(lambda x: planets.describe(), modules=there)[0].choice.travelling == {"planets", "moons"}
     (site / "moons.py").write_text("import fast\nCOUNT = 2\n")
     (site / "fast.so").write_bytes(b"")
-    assert b"moons" not in capture(maybe_planets, modules=there).to_bytes()
+    choice.CACHE.clear()
+    assert not packed(maybe_planets, modules=there)[0].choice.packages
     (site / "planets" / "fast.so").write_bytes(b"")
     with pytest.raises(CannotTravel, match="planets, which has compiled code and isn't in the sandbox"):
-        capture(lambda x: planets.describe(), modules=there)
+        packed(lambda x: planets.describe(), modules=there)
 
 
 def maybe_planets(x: int) -> Any:

@@ -7,8 +7,10 @@
             print(result)
 """
 
-from ._errors import RemoteError
+from ._check import Check
+from ._errors import GridWarning, RemoteError
 from ._grid import Grid
+from ._pool import Pool
 from ._values import CannotTravel
 
-__all__ = ["CannotTravel", "Grid", "RemoteError"]
+__all__ = ["CannotTravel", "Check", "Grid", "GridWarning", "Pool", "RemoteError"]

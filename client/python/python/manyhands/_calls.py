@@ -3,36 +3,36 @@
 from __future__ import annotations
 
 import threading
-import time
+from concurrent import futures
 from concurrent.futures import Future
-from typing import Any, Callable, Dict, Iterator, List, Optional, Sequence, Set, Tuple
+from typing import Any, Callable, Dict, Optional, Sequence
 
-from ._parts import Part, kept
 from ._progress import BARS
 from ._room import Room
-from ._source import encode_call
+from ._source import Packet
+
+SETTLED = Packet(False, (), ())
 
 
 class Call(Future[Any]):
     """A future that can be cancelled until its result is there, because nobody here is busy with it."""
 
-    def __init__(self, data: bytes = b"", parts: Tuple[Part, ...] = ()) -> None:
+    def __init__(self, packet: Packet = SETTLED, serial: int = 0) -> None:
         super().__init__()
-        self.data, self.parts = data, parts
-        """The encoded arguments; the large ones are parts."""
+        self.packet = packet
+        self.serial = serial
+        """How many earlier calls share its seeded generators."""
+        self.hurry: Optional[Callable[[], None]] = None
+        """Submits it at once, while it is waiting for other calls to share a job with."""
         self.job: Optional[int] = None
         """The number of the job that computes it, once there is one."""
+        self.has_job: Optional[threading.Event] = None
+        """Set when its job has a number, or will get none."""
         self.room: Optional[Room] = None
         """Where its result takes room until somebody reads it; without that, it may take any."""
         self.size = 0
         self.awaited = False
         self._settling = threading.RLock()
-
-    @classmethod
-    def of(cls, arguments: Tuple[Any, ...], named: Dict[str, Any], classes: Dict[type, None], libraries: Set[str]) -> "Call":
-        """A call with these arguments; what its function must have with it is added to `classes` and `libraries`."""
-        parts: Dict[bytes, bytes] = {}
-        return cls(encode_call(arguments, named, classes=classes, libraries=libraries, parts=parts), kept(parts))
 
     def cancel(self) -> bool:
         """Nobody wants the result any more. A job ends when that is so of all its calls."""
@@ -47,12 +47,38 @@ class Call(Future[Any]):
 
     def result(self, timeout: Optional[float] = None) -> Any:
         """Waits for the result."""
-        if not self.done():
-            BARS.show()
+        self.begin_waiting()
         try:
             return super().result(timeout)
         finally:
             BARS.hide()
+
+    def exception(self, timeout: Optional[float] = None) -> Optional[BaseException]:
+        """Waits for the exception, or for None."""
+        self.begin_waiting()
+        try:
+            return super().exception(timeout)
+        finally:
+            BARS.hide()
+
+    def wait(self, timeout: Optional[float] = None) -> bool:
+        """Whether the call ends within so many seconds."""
+        self.begin_waiting()
+        return bool(futures.wait([self], timeout).done)
+
+    def submitted(self) -> Optional[int]:
+        """Waits for the number of its job. None if it could not be submitted."""
+        if self.has_job is not None:
+            self.has_job.wait()
+        return self.job
+
+    def begin_waiting(self) -> None:
+        """The program blocks now, so no more calls will come for this one's job."""
+        hurry = self.hurry
+        if hurry is not None:
+            hurry()
+        if not self.done():
+            BARS.show()
 
     def taken(self, timeout: Optional[float] = None) -> Any:
         """The result, for the only one who reads it: it is not kept."""
@@ -84,7 +110,7 @@ class Call(Future[Any]):
                 self.set_result(result)
             else:
                 self.set_exception(error)
-        self.data, self.parts = b"", ()
+        self.packet = SETTLED
 
 
 def here(fn: Callable[..., Any], args: Sequence[Any], kwargs: Dict[str, Any]) -> Call:
@@ -95,13 +121,3 @@ def here(fn: Callable[..., Any], args: Sequence[Any], kwargs: Dict[str, Any]) ->
     except Exception as error:
         call.settle(error=error)
     return call
-
-
-def ordered(calls: List[Call], end: Optional[float]) -> Iterator[Any]:
-    """The results in order, as they come. Who stops early wants no more of them."""
-    try:
-        for call in calls:
-            yield call.taken(None if end is None else end - time.monotonic())
-    finally:
-        for call in calls:
-            call.cancel()

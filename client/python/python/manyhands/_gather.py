@@ -4,32 +4,31 @@ from __future__ import annotations
 
 import threading
 import time
-from typing import Callable, Dict, List, Tuple
+from typing import Callable, Dict, List
 
 from ._calls import Call
-from ._parcel import Packed
+from ._source import Bundle
 
 MOMENT_SECONDS = 0.05
 """How long to wait for another call."""
-
-Job = Tuple[Packed, List[Call]]
 
 
 class Gatherer:
     """Holds calls back until no more have come for a moment, and starts those of each function together."""
 
-    def __init__(self, start: Callable[[Packed, List[Call]], None]) -> None:
+    def __init__(self, start: Callable[[Bundle, List[Call]], None]) -> None:
         self.start = start
         self.lock = threading.Lock()
-        self.jobs: Dict[bytes, Job] = {}
+        self.jobs: Dict[Bundle, List[Call]] = {}
         self.latest = 0.0
 
-    def add(self, packed: Packed, call: Call) -> None:
+    def add(self, bundle: Bundle, call: Call) -> None:
         """Takes a call up."""
         with self.lock:
             is_first = not self.jobs
             # A function is the same one as long as all is the same that it uses.
-            self.jobs.setdefault(packed.data, (packed, []))[1].append(call)
+            self.jobs.setdefault(bundle, []).append(call)
+            call.hurry = self.flush
             self.latest = time.monotonic()
         if is_first:
             threading.Thread(target=self.wait, daemon=True).start()
@@ -42,7 +41,10 @@ class Gatherer:
 
     def flush(self) -> None:
         """Starts all that is held back."""
+        # The lock is held until they have started, so that a shutdown finds every one of them.
         with self.lock:
             jobs, self.jobs = self.jobs, {}
-        for packed, calls in jobs.values():
-            self.start(packed, calls)
+            for bundle, calls in jobs.items():
+                for call in calls:
+                    call.hurry = None
+                self.start(bundle, calls)

@@ -3,13 +3,15 @@
 from __future__ import annotations
 
 import asyncio
-import itertools
+import functools
 import json
+import os
 import sys
 import threading
 import time
 import weakref
 from concurrent.futures import Executor
+from dataclasses import replace
 from typing import (
     TYPE_CHECKING,
     Any,
@@ -17,19 +19,25 @@ from typing import (
     Callable,
     Dict,
     Iterable,
-    Iterator,
     List,
+    Mapping,
     Optional,
     Sequence,
     Set,
     Tuple,
     TypeVar,
+    Union,
 )
 
-from ._calls import Call, here, ordered
+from ._calls import Call, here
+from ._check import Check, compared
+from ._files import Files, Patterns
 from ._gather import Gatherer
 from ._leave import GRIDS
-from ._parcel import Packed, Wishes
+from ._maps import Results, buffered, ordered
+from ._notices import Warner
+from ._outcomes import Receiver
+from ._parcel import Wishes
 from ._private import Private
 from ._private import run as run_program
 from ._program import find_program
@@ -37,7 +45,8 @@ from ._progress import BARS, Progress
 from ._room import Room
 from ._run import Run
 from ._runtime import cache_folder
-from ._sizes import PROBE, SPREAD, Plan, planned
+from ._sizes import SAMPLE, UNMEASURED_MAX, Plan, planned
+from ._source import Bundle, Packer, Program, Seeds, Setup, bundled
 from ._table import argument_names, row
 
 if TYPE_CHECKING:
@@ -47,8 +56,8 @@ if TYPE_CHECKING:
 
 T = TypeVar("T")
 
-PROBE_SECONDS = 60
-"""How long many calls wait for the first few."""
+SAMPLE_SECONDS = 60
+"""How long many calls wait for the sample that times them."""
 
 LEAVE_SECONDS = 10
 """How long the end of a program waits for the coordinator to hear of it."""
@@ -63,11 +72,24 @@ class Grid(Executor):
     agree on each (2, if nothing is said). `memory` is what one call may use, such as "1 GiB", and `timeout` the processor
     time in seconds after which it fails. `progress` turns the bar on or off. With `in_process=True` functions are called
     right here, for debuggers.
+
+    `initializer(*initargs)` runs before the calls of each unit. `env` has the environment variables
+    that calls see: a mapping, or the names of variables to copy. `inputs` and `outputs` are the
+    files that calls read and write: paths, folders or patterns. `max_workers`, `mp_context` and
+    `max_tasks_per_child` are accepted as by `ProcessPoolExecutor`; the grid decides where calls run.
     """
 
     def __init__(
         self,
+        max_workers: Optional[int] = None,
+        mp_context: object = None,
+        initializer: Optional[Callable[..., object]] = None,
+        initargs: Iterable[Any] = (),
         *,
+        max_tasks_per_child: Optional[int] = None,
+        env: Union[Mapping[str, str], Iterable[str]] = (),
+        inputs: Patterns = (),
+        outputs: Patterns = (),
         confidence: Optional[str] = None,
         quorum: Optional[int] = None,
         memory: Optional[str] = None,
@@ -78,17 +100,28 @@ class Grid(Executor):
     ) -> None:
         if timeout is not None and not timeout > 0:
             raise ValueError(f"timeout is {timeout}; it must be a number of seconds above 0")
+        check_workers(max_workers)
+        if initializer is not None and not callable(initializer):
+            raise TypeError("initializer must be a callable")
+        self.setup = Setup(initializer, tuple(initargs), variables(env), Files.of(inputs, outputs))
+        self.warner, self._seeds = Warner(), Seeds()
+        self._max_workers = max_workers
+        self._broken: Optional[BaseException] = None
+        self._buffered: "weakref.WeakSet[Any]" = weakref.WeakSet()
+        """The maps with a `buffersize` that have calls left to submit."""
         self.wishes = Wishes(confidence, quorum, memory, timeout)
         self.profile, self.progress, self.in_process = profile, progress, in_process
         self._private: Optional[Private] = None
         self._lock = threading.RLock()
         self._link: "Optional[Link]" = None
         self._runs: Set[Run] = set()
-        self._seconds: Dict[str, float] = {}
+        self._seconds: Dict[int, float] = {}
         self._gatherer = Gatherer(self._begin)
         self._closed = False
         if not in_process:
             self.link()
+        elif initializer is not None:
+            initializer(*self.setup.initargs)
         GRIDS.add(self)
 
     @classmethod
@@ -97,9 +130,11 @@ class Grid(Executor):
 
         It takes what `Grid` takes. `confidence` and `quorum` do not count, because there is nobody else who could agree.
         """
+        slots = wishes.pop("max_workers", None) if slots is None else slots
+        check_workers(slots)
         private = Private(find_program(), str(cache_folder()), slots, wishes.get("memory"))
         try:
-            wishes.update(profile=private.profile, confidence=None, quorum=1)
+            wishes.update(max_workers=slots, profile=private.profile, confidence=None, quorum=1)
             grid = cls(**wishes)
         except BaseException:
             private.close()
@@ -113,13 +148,31 @@ class Grid(Executor):
         self._check_open()
         if self.in_process:
             return here(fn, args, kwargs)
-        packed, calls = pack(fn, [(args, kwargs)])
-        self.gather(packed, calls[0])
+        bundle, calls = self.pack(fn, [(args, kwargs)])
+        self._gatherer.add(bundle, calls[0])
         return calls[0]
 
-    def gather(self, packed: Packed, call: Call) -> None:
+    def pack(
+        self, fn: Callable[..., Any], arguments: Iterable[Tuple[Sequence[Any], Dict[str, Any]]]
+    ) -> Tuple[Bundle, List[Call]]:
+        """The function and its calls as they are now: what changes later does not reach them."""
+        packer = Packer(Program(), fn)
+        calls = [Call(packer.pack(*one)) for one in arguments]
+        return self.bundle(packer.program, packer.name, calls), calls
+
+    def bundle(self, program: Program, name: str, calls: Sequence[Call]) -> Bundle:
+        """The program of these calls as it is now. Numbers the calls, and warns of differences."""
+        bundle = bundled(program, name, self.setup, self._seeds)
+        self.warner.note_caller()
+        for text in bundle.warnings:
+            self.warner.warn(text)
+        for serial, call in enumerate(calls, self._seeds.reserve(bundle.seeds_key, len(calls))):
+            call.serial = serial
+        return bundle
+
+    def gather(self, bundle: Bundle, call: Call) -> None:
         """Takes a call up that is ready to travel."""
-        self._gatherer.add(packed, call)
+        self._gatherer.add(bundle, call)
 
     def map(
         self,
@@ -128,18 +181,26 @@ class Grid(Executor):
         timeout: Optional[float] = None,
         chunksize: int = 0,
         buffersize: Optional[int] = None,
-    ) -> Iterator[T]:
-        """The results of `fn` for each item, in order.
+    ) -> Results[T]:
+        """The results of `fn` for each item, in order. The iterator's `job` is their job's number.
 
         `chunksize` is how many calls make a unit; 0 finds out. All calls are under way at once, unless `buffersize` says how
         many may be ahead of the results that were taken.
         """
         end = None if timeout is None else time.monotonic() + timeout
         if buffersize is None:
-            return ordered(self._calls(fn, iterables, chunksize, Room()), end)
-        items = zip(*iterables)
-        parts = iter(lambda: list(itertools.islice(items, buffersize)), [])
-        return (result for part in parts for result in ordered(self._calls(fn, list(zip(*part)), chunksize, Room()), end))
+            calls = self._calls(fn, iterables, chunksize, Room())
+            return Results(ordered(calls, end), calls)
+        self._check_open()
+        start = functools.partial(self._start_calls, fn, chunksize=chunksize, room=None)
+        results: Results[T] = buffered(start, zip(*iterables), buffersize, end, self._released)
+        self._buffered.add(results.source)
+        return results
+
+    def _released(self, source: object) -> None:
+        """A map with a `buffersize` submits nothing more."""
+        self._buffered.discard(source)
+        self._close_private()
 
     def frame(self, fn: Callable[..., Any], *iterables: Iterable[Any], chunksize: int = 0) -> "pandas.DataFrame":
         """What `map` gives, as a table with a row for each call: its arguments, then its result.
@@ -163,15 +224,23 @@ class Grid(Executor):
     ) -> List[Call]:
         """The same, with a bound for the results that wait here."""
         self._check_open()
-        arguments: List[Tuple[Any, Dict[str, Any]]] = [(items, {}) for items in zip(*iterables)]
+        return self._start_calls(fn, zip(*iterables), chunksize, room)
+
+    def _start_calls(
+        self, fn: Callable[..., Any], items: Iterable[Sequence[Any]], chunksize: int, room: Optional[Room]
+    ) -> List[Call]:
+        """Starts one job with a call for each tuple of arguments."""
+        if chunksize < 0:
+            raise ValueError("chunksize must be >= 1, or 0 to let the grid choose")
+        arguments: List[Tuple[Any, Dict[str, Any]]] = [(one, {}) for one in items]
         if self.in_process:
             return [here(fn, *one) for one in arguments]
         if not arguments:
             return []
-        packed, calls = pack(fn, arguments)
+        bundle, calls = self.pack(fn, arguments)
         for call in calls:
             call.room = room
-        self._begin(packed, calls, chunksize)
+        self._begin(bundle, calls, chunksize)
         return calls
 
     async def stream(self, fn: Callable[..., T], *iterables: Iterable[Any], chunksize: int = 0) -> AsyncIterator[T]:
@@ -201,27 +270,53 @@ class Grid(Executor):
         for call in calls:
             call.job = number
         progress = Progress(calls, link.state(number).name, self.progress)
-        self._start(Run(self, calls, lambda: Plan(counts), progress).found(number, classes))
+        self.warner.note_caller()
+        files = replace(self.setup.files, folder=os.getcwd())
+        receiver = Receiver(self, progress, tuple(classes), files)
+        self._start(Run(self, calls, lambda: Plan(counts), receiver).found(number))
         return calls
 
-    def receipt(self, job: int) -> Dict[str, Any]:
-        """How sure the results of a job are, as the coordinator signed it.
+    def check(self, fn: Callable[..., Any], /, *args: Any, **kwargs: Any) -> Check:
+        """Makes one call in a sandbox on this machine and one in this process, and compares them.
+
+        Prints and returns the first difference and the slowdown. Nothing is sent to the grid.
+        """
+        if self._private is not None and not self._closed and not self._running():
+            return compared(self, fn, args, kwargs)
+        options = {"memory": self.wishes.memory, "timeout": self.wishes.timeout}
+        with Grid.local(1, progress=self.progress, **options) as private:
+            private.setup = self.setup
+            return compared(private, fn, args, kwargs)
+
+    def receipt(self, job: Union[int, Call, Results[Any]]) -> Dict[str, Any]:
+        """How sure the results of a job, a future or a `map` are, as the coordinator signed it.
 
         `receipt["assurance"]["claim"]` says it in a sentence.
         """
+        number = job if isinstance(job, int) else job.job
+        if number is None:
+            raise ValueError("these calls have no job yet; ask for the receipt after their results")
+        for run in self._running():
+            is_ending = run.job == number and all(call.done() for call in run.calls)
+            if is_ending and run is not threading.current_thread():
+                run.join()
         profile = [] if self.profile is None else ["--profile", self.profile]
-        found: Dict[str, Any] = json.loads(run_program(find_program(), *profile, "receipt", str(job), "--json"))
+        found: Dict[str, Any] = json.loads(run_program(find_program(), *profile, "receipt", str(number), "--json"))
         return found
 
     def shutdown(self, wait: bool = True, *, cancel_futures: bool = False) -> None:
-        """Takes no more calls. With `wait` it returns when all are done; otherwise they go on."""
+        """Takes no more calls. With `wait` it returns when all are done; otherwise they go on.
+
+        `cancel_futures` cancels the calls that no machine has started.
+        """
         self._closed = True
         self._gatherer.flush()
         runs = self._running()
         if cancel_futures:
+            self._buffered.clear()
+            slots = self._max_workers or (0 if self._private is None else os.cpu_count() or 1)
             for run in runs:
-                for call in run.calls:
-                    call.cancel()
+                run.cancel_pending(0 if run.receiver.is_sample else slots)
         for run in runs:
             if run.room is not None:
                 run.room.open()
@@ -234,15 +329,33 @@ class Grid(Executor):
         if kind is None:
             self.shutdown()
         else:
-            self.shutdown(wait=False, cancel_futures=self._private is not None)
+            if self._private is not None:
+                self.cancel_all()
+            self.shutdown(wait=False)
             self.leave()
+
+    def cancel_all(self) -> None:
+        """Cancels every call, also those that are being computed."""
+        self._buffered.clear()
+        self._gatherer.flush()
+        for run in self._running():
+            for call in run.calls:
+                call.cancel()
 
     def leave(self) -> None:
         """Lets jobs be cancelled of which nobody wants anything any more, and says which ones go on without this program."""
         self._gatherer.flush()
         end = time.monotonic() + LEAVE_SECONDS
+        for run in self._running() if self._private is not None else ():
+            lost = sum(not call.done() for call in run.calls)
+            if lost and not run.receiver.is_sample:
+                advice = "`with` or `shutdown()` waits for them"
+                run.progress.print(f"{lost} calls of {run.progress.name} end with the program; {advice}", sys.stderr)
         for run in self._running() if self._private is None else ():
             left = max(0.0, end - time.monotonic())
+            if run.receiver.is_sample:
+                for call in run.calls:
+                    call.cancel()
             if run.is_unwanted():
                 run.join(left)
             elif run.submitted.wait(left) and run.job is not None:
@@ -280,16 +393,23 @@ class Grid(Executor):
         """Remembers how long a function takes, for its next calls."""
         with self._lock:
             self._runs.discard(run)
-            if run.packed is not None and run.seconds is not None:
-                self._seconds[run.packed.bundle.name] = run.seconds
+            if run.bundle is not None and run.seconds is not None:
+                self._seconds[hash(run.bundle)] = run.seconds
         self._close_private()
 
     def _close_private(self) -> None:
         """Ends a private grid after the last call."""
-        if self._private is not None and self._closed and not self._running():
-            self._private.close()
+        if self._private is not None and self._closed:
+            if not self._running() and not self._buffered:
+                self._private.close()
+
+    def broke(self, error: BaseException) -> None:
+        """The initializer has failed, so no further call can succeed."""
+        self._broken = error
 
     def _check_open(self) -> None:
+        if self._broken is not None:
+            raise self._broken
         if self._closed:
             raise RuntimeError("cannot schedule new futures after shutdown")
 
@@ -302,35 +422,55 @@ class Grid(Executor):
             self._runs.add(run)
         run.start()
 
-    def _begin(self, packed: Packed, calls: List[Call], chunksize: int = 0) -> None:
-        """Starts the job of these calls, or first a small one that shows how long they take."""
-        progress = Progress(calls, packed.bundle.name, self.progress)
+    def _begin(self, bundle: Bundle, calls: List[Call], chunksize: int = 0) -> None:
+        """Starts the one job of these calls."""
+        seconds = self._seconds.get(hash(bundle))
+        sample = None
+        if not chunksize and seconds is None and len(calls) > UNMEASURED_MAX:
+            sample = self._sample(bundle, calls)
 
-        def start(some: List[Call], plan: Callable[[], Plan]) -> Run:
-            run = Run(self, some, plan, progress).of(packed, self.wishes)
-            self._start(run)
-            return run
+        def plan() -> Plan:
+            if chunksize:
+                starts = range(0, len(calls), chunksize)
+                return Plan([min(chunksize, len(calls) - start) for start in starts])
+            return planned(len(calls), seconds if sample is None else measured(sample, calls))
 
-        seconds = self._seconds.get(packed.bundle.name)
-        if chunksize > 0:
-            start(calls, lambda: Plan([len(calls[at:at + chunksize]) for at in range(0, len(calls), chunksize)]))
-        elif seconds is not None or len(calls) <= SPREAD:
-            start(calls, lambda: planned(len(calls), seconds))
-        else:
-            first, rest = calls[:sum(PROBE)], calls[sum(PROBE):]
-            probe = start(first, lambda: Plan(PROBE))
-            start(rest, lambda: planned(len(rest), measured(probe)))
+        progress = Progress(calls, bundle.name, self.progress)
+        receiver = Receiver(self, progress, bundle.classes, bundle.files)
+        self._start(Run(self, calls, plan, receiver).of(bundle, self.wishes))
+
+    def _sample(self, bundle: Bundle, calls: List[Call]) -> Run:
+        """Starts a small job that times copies of some calls. Its results are discarded."""
+        size = sum(SAMPLE)
+        chosen = [calls[index * len(calls) // size] for index in range(size)]
+        copies = [Call(call.packet, call.serial) for call in chosen]
+        named = replace(bundle, name=f"{bundle.name} (timing sample)")
+        receiver = Receiver(self, Progress(copies, named.name, self.progress), (), Files(), True)
+        wishes = replace(self.wishes, confidence=None, quorum=1)
+        run = Run(self, copies, lambda: Plan(SAMPLE), receiver).of(named, wishes)
+        self._start(run)
+        return run
 
 
-def measured(probe: Run) -> float:
-    """How long a call takes, after the first few have ended. Those that go on for very long are long."""
-    probe.join(PROBE_SECONDS)
-    return probe.seconds or PROBE_SECONDS / PROBE[0]
+def measured(sample: Run, calls: List[Call]) -> float:
+    """How long a call takes. If the sample does not end in time, the calls are long."""
+    end = time.monotonic() + SAMPLE_SECONDS
+    while sample.is_alive() and time.monotonic() < end and not all(call.done() for call in calls):
+        sample.join(0.1)
+    for call in sample.calls:
+        call.cancel()
+    return sample.seconds or SAMPLE_SECONDS / SAMPLE[0]
 
 
-def pack(fn: Callable[..., Any], arguments: List[Tuple[Any, Dict[str, Any]]]) -> Tuple[Packed, List[Call]]:
-    """The function and its calls as they are now: what changes later does not reach them."""
-    classes: Dict[type, None] = {}
-    libraries: Set[str] = set()
-    calls = [Call.of(*one, classes, libraries) for one in arguments]
-    return Packed(fn, classes, libraries), calls
+def check_workers(count: Optional[int]) -> None:
+    """Refuses what `ProcessPoolExecutor` refuses."""
+    if count is not None and count <= 0:
+        raise ValueError("max_workers must be greater than 0")
+
+
+def variables(env: Union[Mapping[str, str], Iterable[str]]) -> Dict[str, str]:
+    """The environment variables of `env=`. A name that is not set here is not set there."""
+    if isinstance(env, Mapping):
+        return {name: str(value) for name, value in env.items()}
+    names = [env] if isinstance(env, str) else env
+    return {name: os.environ[name] for name in names if name in os.environ}

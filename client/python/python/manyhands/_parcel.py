@@ -3,18 +3,26 @@
 from __future__ import annotations
 
 import json
+import pickle
 import secrets
 from dataclasses import dataclass
+from functools import lru_cache
 from pathlib import Path
-from typing import Any, Callable, Dict, List, Optional, Sequence, Set, Tuple
+from typing import Any, Dict, List, Optional, Sequence, Tuple
 
 from ._calls import Call
-from ._guest import FILES, PARTS
 from ._parts import inlined, shared
-from ._runtime import RUNTIMES, Runtime, path_of, program_of
+from ._runtime import files_of, program_of
 from ._sizes import Plan
-from ._source import Bundle, CannotTravel, capture
-from ._values import encode
+from ._source import Bundle
+
+PACKAGE = Path(__file__).parent
+
+GENERATED = {
+    "_guest.py": b"from manyhands._sandbox.entry import step, warm\n",
+    "manyhands/__init__.py": b"",
+}
+"""The module that runtimes import, and the sandbox's part of this package."""
 
 NAME_MAX = 100
 
@@ -32,52 +40,49 @@ class Wishes:
     timeout: Optional[float] = None
 
 
-class Packed:
-    """A function that is ready to travel, with the Python that will run it."""
-
-    def __init__(self, function: Callable[..., Any], classes: Dict[type, None], libraries: Set[str]) -> None:
-        self.function, self.classes, self.libraries = function, classes, libraries
-        self.runtime, self.bundle = fit(function, classes, libraries)
-        self.data = self.bundle.to_bytes()
-
-    def reads(self, classes: Dict[type, None], libraries: Set[str]) -> bool:
-        """Whether it was packed with all that arguments need which have these classes and libraries."""
-        return classes.keys() <= self.classes.keys() and libraries <= self.libraries
+@lru_cache(maxsize=1)
+def sandbox_files() -> List[Tuple[str, Path]]:
+    """The files of this package that run in the sandbox, by their path in a job."""
+    files = [file for name in ("_sandbox", "_values") for file in (PACKAGE / name).rglob("*.py")]
+    return [(f"manyhands/{file.relative_to(PACKAGE).as_posix()}", file) for file in sorted(files)]
 
 
-def fit(function: Callable[..., Any], classes: Dict[type, None], libraries: Set[str]) -> Tuple[Runtime, Bundle]:
-    """The smallest runtime in which the function finds what it needs."""
-    refusals = []
-    for runtime in RUNTIMES:
-        if libraries <= runtime.modules:
-            try:
-                return runtime, capture(function, modules=runtime.modules, classes=classes, python=runtime.version)
-            except CannotTravel as refusal:
-                refusals.append(refusal)
-    if not refusals:
-        raise CannotTravel(f"the grid's Python has no {', '.join(sorted(libraries))}, which reads the arguments")
-    raise refusals[-1]
-
-
-def write(folder: Path, packed: Packed, units: Sequence[Sequence[Call]], wishes: Wishes, plan: Plan) -> Path:
-    """Writes the job file and all that it names."""
-    package = Path(__file__).parent
-    (folder / "function").write_bytes(packed.data)
+def write_inputs(
+    folder: Path, bundle: Bundle, units: Sequence[Sequence[Call]]
+) -> List[Tuple[str, Path]]:
+    """Writes each unit's calls to `calls/`. Returns the inputs that all units have."""
+    packets = [call.packet for calls in units for call in calls]
+    apart = shared([(*packet.pickles, *packet.buffers) for packet in packets])
     (folder / "calls").mkdir()
-    apart = shared([call.parts for calls in units for call in calls])
-    first, digits = 0, len(str(sum(map(len, units))))
+    first, digits, waiting = 0, len(str(len(packets))), iter(packets)
     for calls in units:
+        plain = [
+            (call.serial, it.shares_memo, inlined(it.pickles, apart), inlined(it.buffers, apart))
+            for call, it in zip(calls, waiting)
+        ]
         # The name says which calls these are, also to somebody who finds the job later.
-        name = f"{first:0{digits}}-{len(calls)}"
-        (folder / "calls" / name).write_bytes(encode([inlined(call.data, call.parts, apart) for call in calls]))
+        (folder / "calls" / f"{first:0{digits}}-{len(calls)}").write_bytes(pickle.dumps(plain, 5))
         first += len(calls)
-    inputs = [("function", folder / "function"), *((name, package / name) for name in FILES)]
-    inputs += [(name, path_of(pinned)) for name, pinned in packed.runtime.files]
-    for key, part in apart.items():
-        (folder / key.hex()).write_bytes(part.data)
-        inputs.append((f"{PARTS}/{key.hex()}", folder / key.hex()))
+    contents = {**GENERATED, "program": bundle.header + bundle.state}
+    if bundle.choice.packages:
+        contents["packages"] = bundle.choice.packages
+    contents.update({f"parts/{key}": part.data for key, part in apart.items()})
+    inputs = [(name, folder / f"input-{index}") for index, name in enumerate(contents)]
+    for name, path in inputs:
+        path.write_bytes(contents[name])
+    given = bundle.files
+    inputs += [(place, Path(given.local(name))) for name, place in given.places().items()]
+    return inputs + sandbox_files()
+
+
+def write(
+    folder: Path, bundle: Bundle, units: Sequence[Sequence[Call]], wishes: Wishes, plan: Plan
+) -> Path:
+    """Writes the job file and all that it names."""
+    inputs = write_inputs(folder, bundle, units) + files_of(bundle.choice.runtime)
+    lines = head(bundle, sum(map(len, units)), wishes, plan)
+    lines += [line for name, file in inputs for line in fixed(name, file)]
     path = folder / "job.toml"
-    lines = head(packed, first, wishes, plan) + [line for name, file in inputs for line in fixed(name, file)]
     path.write_text("\n".join([*lines, *AXIS]), encoding="utf-8")
     return path
 
@@ -85,17 +90,17 @@ def write(folder: Path, packed: Packed, units: Sequence[Sequence[Call]], wishes:
 AXIS = ["[[input]]", 'path = "calls"', 'axis = "calls"', "[[axis]]", 'name = "calls"', 'files = "calls/*"', ""]
 
 
-def head(packed: Packed, calls: int, wishes: Wishes, plan: Plan) -> List[str]:
+def head(bundle: Bundle, calls: int, wishes: Wishes, plan: Plan) -> List[str]:
     """The job file's own keys, for so many calls."""
-    name = packed.bundle.name.encode()[:NAME_MAX].decode(errors="ignore")
+    name = bundle.name.encode()[:NAME_MAX].decode(errors="ignore")
     said: Dict[str, Any] = {
         "name": name,
         # Two jobs with equal descriptions are one, whose random numbers are the same.
         "description": f"{calls} calls of a Python function ({secrets.token_hex(8)})",
-        "module": str(program_of(packed.runtime)),
+        "module": str(program_of(bundle.choice.runtime)),
         "outputs": ["results"],
         "profile": 3,
-        "memory": wishes.memory or packed.runtime.memory,
+        "memory": wishes.memory or bundle.choice.runtime.memory,
         "confidence": wishes.confidence,
         "quorum.size": wishes.quorum,
         "limits.cpu": None if wishes.timeout is None else f"{round((START_SECONDS + plan.limit(wishes.timeout)) * 1000)} ms",
@@ -106,4 +111,4 @@ def head(packed: Packed, calls: int, wishes: Wishes, plan: Plan) -> List[str]:
 
 def fixed(name: str, file: Path) -> List[str]:
     """An input that is the same for all units."""
-    return ["[[input]]", f"path = {json.dumps(name)}", f"file = {json.dumps(str(file), ensure_ascii=False)}"]
+    return ["[[input]]", f"path = {json.dumps(name, ensure_ascii=False)}", f"file = {json.dumps(str(file), ensure_ascii=False)}"]

@@ -4,10 +4,8 @@ from __future__ import annotations
 
 import hashlib
 from collections import Counter
-from typing import Collection, Dict, Iterable, Tuple
+from typing import Collection, Dict, Iterable, List, Union
 from weakref import WeakValueDictionary
-
-from ._values import Encoded, encode
 
 PART_BYTES_MIN = 2**16
 """What is smaller travels with each call."""
@@ -17,45 +15,37 @@ SHARED_MAX = 32
 
 
 class Part:
-    """An encoded argument, which is here only once however many calls have it."""
+    """A pickle or buffer, which is here only once however many calls have it."""
 
     __slots__ = ("__weakref__", "data", "key")
 
-    def __init__(self, key: bytes, data: bytes) -> None:
+    def __init__(self, key: str, data: bytes) -> None:
         self.key, self.data = key, data
 
 
-KNOWN: "WeakValueDictionary[bytes, Part]" = WeakValueDictionary()
+Piece = Union[bytes, Part]
+
+KNOWN: "WeakValueDictionary[str, Part]" = WeakValueDictionary()
 
 
-def kept(parts: Dict[bytes, bytes]) -> Tuple[Part, ...]:
-    """The parts of a call by their keys, each as the object that other calls have."""
-    return tuple(KNOWN.setdefault(key, Part(key, data)) for key, data in parts.items())
+def piece_of(data: Union[bytes, memoryview]) -> Piece:
+    """Small data as it is; large data as the part that other calls have, too."""
+    if len(data) < PART_BYTES_MIN:
+        return bytes(data)
+    key = hashlib.sha256(data).hexdigest()[:32]
+    return KNOWN.get(key) or KNOWN.setdefault(key, Part(key, bytes(data)))
 
 
-def key_of(data: bytes) -> bytes:
-    """Names a part by what is in it."""
-    return hashlib.blake2b(data, digest_size=16).digest()
+def shared(calls: Collection[Iterable[Piece]]) -> Dict[str, Part]:
+    """Those parts that are worth a file for all machines, where each call has these pieces."""
+    uses = Counter(piece for pieces in calls for piece in pieces if isinstance(piece, Part))
+    often = [part for part, count in uses.items() if count > 1 and count * SHARED_MAX >= len(calls)]
+    often.sort(key=lambda part: (-uses[part] * len(part.data), part.key))
+    return {part.key: part for part in often[:SHARED_MAX]}
 
 
-def reference(key: bytes) -> Encoded:
-    """What stands in a call for a part; `_guest.py` finds it in a file of this name."""
-    plain = encode(key)
-    return Encoded(plain[:1] + b"X" + plain[1:])
-
-
-def shared(calls: Collection[Tuple[Part, ...]]) -> Dict[bytes, Part]:
-    """Those parts that are worth a file for all machines, where each call has these."""
-    uses = Counter(part.key for parts in calls for part in parts)
-    known = {part.key: part for parts in calls for part in parts}
-    often = [key for key, count in uses.items() if count > 1 and count * SHARED_MAX >= len(calls)]
-    often.sort(key=lambda key: (-uses[key] * len(known[key].data), key))
-    return {key: known[key] for key in often[:SHARED_MAX]}
-
-
-def inlined(data: bytes, parts: Iterable[Part], apart: Collection[bytes]) -> Encoded:
-    """A call's bytes with its parts in their places, but for those that lie apart."""
-    for part in parts:
-        if part.key not in apart:
-            data = data.replace(reference(part.key)[1:], part.data[1:])
-    return Encoded(data)
+def inlined(pieces: Iterable[Piece], apart: Collection[str]) -> List[Union[bytes, str]]:
+    """The bytes of each piece, or its key if it is in a file of its own."""
+    return [
+        it if isinstance(it, bytes) else it.key if it.key in apart else it.data for it in pieces
+    ]

@@ -6,6 +6,7 @@ import html
 import importlib
 import importlib.util
 import os
+import re
 import sys
 import threading
 import time
@@ -129,6 +130,15 @@ class Progress:
         self.draw_at = time.monotonic() + QUIET_SECONDS
         self.bar: Any = None
         self.note = ""
+        self.told: Set[str] = set()
+
+    def tell(self, reason: str) -> None:
+        """Without a bar, says on standard error what the calls wait for; each reason once."""
+        key = re.sub(r"\d+", "", reason)
+        if not self.wanted and key not in self.told:
+            self.told.add(key)
+            text = "".join(letter if letter.isprintable() else " " for letter in reason)
+            self.print(f"{self.name}, {text}", to=sys.stderr)
 
     def show(self, note: str) -> None:
         """Says how many calls are done, and what goes on."""

@@ -8,14 +8,15 @@ import tempfile
 import threading
 import time
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, Callable, Container, Dict, Iterable, List, Optional, Sequence, Set, TypeVar
+from typing import TYPE_CHECKING, Callable, Container, Dict, List, Optional, Sequence, Set, TypeVar
 
 from ._calls import Call
-from ._errors import RemoteError, given_up, plain, rebuilt
-from ._parcel import Packed, Wishes, write
-from ._progress import Progress, span
+from ._errors import given_up, plain
+from ._outcomes import Receiver
+from ._parcel import Wishes, write
+from ._progress import span
 from ._sizes import MICRO_CREDITS_PER_SECOND, Plan
-from ._values import decode
+from ._source import Bundle
 
 if TYPE_CHECKING:
     from ._grid import Grid
@@ -29,6 +30,9 @@ LOOK_SECONDS_MIN, LOOK_SECONDS_MAX = 0.05, 2.0
 PATIENCE_SECONDS = 20.0
 """Who has waited for so long without any result wants to know why."""
 
+SILENCE_SECONDS = 5.0
+"""After so long without a result, a script without a progress bar says what it waits for."""
+
 REST_SECONDS_MAX = 15.0
 """Longest time between two attempts to reach a coordinator that is away."""
 
@@ -40,32 +44,40 @@ EXPLAINED: Set[str] = set()
 class Run(threading.Thread):
     """Computes calls on the grid and settles them. `plan` says how they are divided, when it is time for that."""
 
-    def __init__(self, grid: "Grid", calls: Sequence[Call], plan: Callable[[], Plan], progress: Progress) -> None:
-        super().__init__(name=f"manyhands {progress.name}", daemon=True)
-        self.grid, self.calls, self.plan, self.progress = grid, calls, plan, progress
+    def __init__(
+        self, grid: "Grid", calls: Sequence[Call], plan: Callable[[], Plan], receiver: Receiver
+    ) -> None:
+        super().__init__(name=f"manyhands {receiver.progress.name}", daemon=True)
+        self.grid, self.calls, self.plan = grid, calls, plan
+        self.receiver, self.progress = receiver, receiver.progress
         self.units: List[Sequence[Call]] = []
-        self.classes: Iterable[type] = ()
-        self.packed: Optional[Packed] = None
+        self.bundle: Optional[Bundle] = None
         self.wishes = Wishes()
         self.job: Optional[int] = None
         self.submitted = threading.Event()
         """Set when it has a number, or will get none."""
+        for call in calls:
+            call.has_job = self.submitted
         self.room = calls[0].room if calls else None
         self.known: Set[int] = set()
         self.held_back = False
         """Whether there are results for which there is no room here."""
-        self.alone: List[Call] = []
+        self.again: Dict[Bundle, List[Call]] = {}
+        """Calls to repeat singly: those of failed units, and those that need another runtime."""
+        self.computing = 0
+        """Replicas that were being computed at the last look."""
+        self.heard_at = time.monotonic()
         self.seconds: Optional[float] = None
         """How long a call took, when all have ended."""
 
-    def of(self, packed: Packed, wishes: Wishes) -> "Run":
+    def of(self, bundle: Bundle, wishes: Wishes) -> "Run":
         """A job that is still to be submitted."""
-        self.packed, self.wishes, self.classes = packed, wishes, packed.bundle.classes
+        self.bundle, self.wishes = bundle, wishes
         return self
 
-    def found(self, job: int, classes: Iterable[type]) -> "Run":
+    def found(self, job: int) -> "Run":
         """A job that somebody submitted before."""
-        self.job, self.classes = job, tuple(classes)
+        self.job = job
         return self
 
     def run(self) -> None:
@@ -92,15 +104,21 @@ class Run(threading.Thread):
 
     def submit(self, plan: Plan) -> None:
         """Brings the job to the coordinator."""
-        assert self.packed is not None
+        assert self.bundle is not None
         with tempfile.TemporaryDirectory(prefix="manyhands-job-") as folder:
-            path = write(Path(folder), self.packed, self.units, self.wishes, plan)
+            path = write(Path(folder), self.bundle, self.units, self.wishes, plan)
             # The same file again is the same job, so nothing is computed twice if an answer was lost.
             self.job, waits_for = self.reach(lambda link: link.submit(path))
         for call in self.calls:
             call.job = self.job
         if waits_for:
-            self.progress.show(waits_for)
+            self.waits(waits_for)
+
+    def waits(self, reason: str) -> None:
+        """Shows what the job waits for: in the bar, or after a while as a line of its own."""
+        self.progress.show(reason)
+        if time.monotonic() > self.heard_at + SILENCE_SECONDS:
+            self.progress.tell(reason if self.job is None else f"job {self.job}: {reason}")
 
     def reach(self, ask: "Callable[[Link], T]") -> T:
         """What the coordinator answers, however long it is away."""
@@ -113,7 +131,7 @@ class Run(threading.Thread):
             except ConnectionError as error:
                 if self.grid.is_gone():
                     raise
-                self.progress.show(f"waits for the coordinator: {error}")
+                self.waits(f"waits for the coordinator: {error}")
                 time.sleep(rest)
                 rest = min(rest * 2, REST_SECONDS_MAX)
                 self.grid.forget(link)
@@ -121,14 +139,16 @@ class Run(threading.Thread):
     def follow(self) -> None:
         """Takes results as they come, until the job is over."""
         job, rest, begun = self.number(), LOOK_SECONDS_MIN, time.monotonic()
-        told = False
+        told, ended, wait = False, len(self.units) - 1, rest
         explain_at = time.monotonic() + PATIENCE_SECONDS
         while True:
             if not told and self.is_unwanted():
                 told = True
                 self.reach(lambda link: link.cancel(job))
                 self.grid.say(f"job {job} was cancelled")
-            state = self.reach(lambda link: link.state(job))
+            # This returns at once when the last unit ends.
+            state = self.reach(lambda link: link.wait(job, ended, wait))
+            ended, self.computing = max(ended, state.ended), state.computing
             changes = 0 if self.room is None else self.room.changes
             # What a confidence rests on is checked at the end: until then an answer may be taken back.
             if state.ended > len(self.known) and (state.over or self.wishes.confidence is None):
@@ -138,18 +158,21 @@ class Run(threading.Thread):
             if state.computing and not state.ended and time.monotonic() > explain_at:
                 explain_at = math.inf
                 self.explain()
-            self.progress.show(note(state))
-            if self.room is None or not self.held_back:
-                time.sleep(min(rest, soon(state)))
+            if state.waits_for and not self.held_back:
+                self.waits(state.waits_for)
             else:
+                self.progress.show(note(state))
+            wait = min(rest, soon(state))
+            if self.room is not None and self.held_back:
                 self.room.wait(changes, rest)
+                wait = 0
             # Looking late adds a twentieth to the wait at most.
             rest = min(max((time.monotonic() - begun) / 20, LOOK_SECONDS_MIN), LOOK_SECONDS_MAX)
         self.seconds = self.pace(state)
         if self.wishes.confidence is not None and self.progress.wanted and not self.is_unwanted():
             self.assure(job)
         # What has no result by now will get none: somebody cancelled the job elsewhere.
-        for call in set(self.calls).difference(self.alone):
+        for call in set(self.calls).difference(*self.again.values()):
             call.cancel()
 
     def assure(self, job: int) -> None:
@@ -162,7 +185,7 @@ class Run(threading.Thread):
 
     def explain(self) -> None:
         """Says why there is no result yet, if the Python of this job may be the reason. Once is enough for a program."""
-        reason = "" if self.packed is None else self.packed.runtime.preparation
+        reason = "" if self.bundle is None else self.bundle.choice.runtime.preparation
         if reason and reason not in EXPLAINED:
             EXPLAINED.add(reason)
             self.progress.print(reason, to=sys.stderr)
@@ -184,36 +207,39 @@ class Run(threading.Thread):
         """Settles the calls of one unit."""
         calls = self.units[unit]
         self.known.add(unit)
-        if content is None:
-            if len(calls) > 1 and self.packed is not None:
-                # One of them took the others along. Alone, each says for itself what is wrong.
-                self.alone.extend(calls)
-                return
+        self.heard_at = time.monotonic()
+        if content is not None:
+            for bundle, call in self.receiver.settle(calls, content, self.bundle):
+                self.again.setdefault(bundle, []).append(call)
+        elif len(calls) > 1 and self.bundle is not None:
+            # One of them took the others along. Alone, each says for itself what is wrong.
+            self.again.setdefault(self.bundle, []).extend(calls)
+        else:
             for call in calls:
                 call.settle(error=given_up(plain(str(failure)), self.wishes.timeout))
-            return
-        try:
-            outcomes = [checked(outcome) for outcome in decode(content, self.classes)]
-            if len(outcomes) != len(calls):
-                raise ValueError(f"{len(outcomes)} results for {len(calls)} calls")
-        except Exception as error:  # it comes from a stranger, and must not hold the other units up
-            for call in calls:
-                call.settle(error=RemoteError("", f"a machine's answer is no result of this call, and was not used: {error}"))
-            return
-        for call, outcome in zip(calls, outcomes):
-            call.fill(len(content) // len(calls))
-            if outcome["printed"]:
-                self.progress.print(plain(outcome["printed"]))
-            if "error" in outcome:
-                call.settle(error=rebuilt(outcome["error"]))
-            else:
-                call.settle(outcome["ok"])
 
     def repeat(self) -> None:
-        """Computes each call alone of units that failed as a whole."""
-        wanted = [call for call in self.alone if not call.done()]
-        if wanted and self.packed is not None:
-            Run(self.grid, wanted, lambda: Plan([1] * len(wanted)), self.progress).of(self.packed, self.wishes).run()
+        """Computes the calls of `again`, each as a unit."""
+        for bundle, calls in self.again.items():
+            wanted = [call for call in calls if not call.done()]
+            if wanted:
+                run = Run(self.grid, wanted, lambda: Plan([1] * len(wanted)), self.receiver)
+                run.of(bundle, self.wishes).run()
+
+    def cancel_pending(self, slots: int) -> None:
+        """Cancels all but the units that are being computed, which are the first open ones.
+
+        `slots` units count as started even if no machine has said so yet.
+        """
+        started = max(slots, math.ceil(self.computing / self.copies()))
+        units = self.units or [[call] for call in self.calls]
+        for calls in [it for it in units if not all(call.done() for call in it)][started:]:
+            for call in calls:
+                call.cancel()
+
+    def copies(self) -> int:
+        """How often each unit is computed at least."""
+        return 1 if self.wishes.confidence is not None else self.wishes.quorum or 2
 
     def is_unwanted(self) -> bool:
         """Whether every call that has no result was cancelled."""
@@ -226,10 +252,9 @@ class Run(threading.Thread):
 
     def pace(self, state: "State") -> Optional[float]:
         """Seconds that a call took on an ordinary machine, by the work that was counted."""
-        copies = 1 if self.wishes.confidence is not None else self.wishes.quorum or 2
         if state.failed or state.cancelled or not state.credit_micro:
             return None
-        return state.credit_micro / copies / len(self.calls) / MICRO_CREDITS_PER_SECOND
+        return state.credit_micro / self.copies() / len(self.calls) / MICRO_CREDITS_PER_SECOND
 
 
 class Unwanted(Container[int]):
@@ -255,15 +280,6 @@ def is_refusal(error: BaseException) -> bool:
     return trace is not None and trace.tb_frame.f_code.co_filename == __file__
 
 
-def checked(outcome: Any) -> Dict[str, Any]:
-    """A call's outcome, if it has the form of one: it comes from a stranger."""
-    if not isinstance(outcome, dict) or not isinstance(outcome.get("printed"), str):
-        raise ValueError("a result has another form")
-    if not ("ok" in outcome or isinstance(outcome.get("error"), dict)):
-        raise ValueError("a result is neither a value nor an error")
-    return outcome
-
-
 def soon(state: "State") -> float:
     """When to look again at the latest: more often towards the job's end, which somebody waits for."""
     return math.inf if state.left_ms is None else max(state.left_ms / 2000, LOOK_SECONDS_MIN)
@@ -271,7 +287,5 @@ def soon(state: "State") -> float:
 
 def note(state: "State") -> str:
     """What goes on, in a few words."""
-    if state.waits_for:
-        return state.waits_for
     left = "" if state.left_ms is None else f", about {span(state.left_ms / 1000)} left"
     return f"{state.computing} being computed{left}"

@@ -22,8 +22,11 @@ UNITS_MAX = 100_000
 OVER = 10
 """A unit may take so many times what its calls took before. If it needs more, each of them is computed alone."""
 
-PROBE = [4, 4, 4, 4]
-"""Of many calls that nobody knows, the first ones show how long they take."""
+UNMEASURED_MAX = 256
+"""Up to so many calls of unknown duration are a unit each. More are timed first."""
+
+SAMPLE = [4, 4, 4, 4]
+"""The units of the job that times a sample of the calls."""
 
 
 class Plan(NamedTuple):

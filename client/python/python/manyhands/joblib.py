@@ -12,7 +12,9 @@ run in threads run here, because they give back models, and a stranger's model c
 
 from __future__ import annotations
 
+import copy
 import threading
+import weakref
 from concurrent.futures import Future
 from contextlib import contextmanager
 from typing import Any, Callable, Dict, Iterator, List, Optional, Set, Tuple
@@ -22,12 +24,53 @@ from joblib.parallel import FallbackToBackend, ParallelBackendBase, ThreadingBac
 
 from ._calls import Call, here
 from ._grid import Grid
-from ._parcel import Packed
+from ._source import Packer, Program
 
 AT_ONCE = 128
 """In how many parts libraries cut their work for a grid, whose size nobody knows."""
 
 Item = Tuple[Callable[..., Any], Tuple[Any, ...], Dict[str, Any]]
+
+
+class Loop:
+    """The calls of one `Parallel(...)(...)`. They wait for one another, to become one job."""
+
+    def __init__(self, grid: Grid) -> None:
+        self.grid = grid
+        self.lock = threading.RLock()
+        self.programs: Dict[Any, Program] = {}
+        self.held: Dict[Any, Tuple[str, List[Call]]] = {}
+        self.holding = True
+        self.calls: Set[Call] = set()
+
+    def call(self, item: Item) -> Call:
+        """One call. Libraries wrap each one in a new object, so their programs are one per type."""
+        function, arguments, named = item
+        if self.grid.in_process:
+            return here(function, arguments, named)
+        key = getattr(function, "__code__", type(function))
+        with self.lock:
+            packer = Packer(self.programs.setdefault(key, Program()), function)
+            call = Call(packer.pack(arguments, named))
+            self.held.setdefault(key, (packer.name, []))[1].append(call)
+            self.calls.add(call)
+        call.add_done_callback(self.calls.discard)
+        return call
+
+    def release(self) -> None:
+        """Submits the calls that are held."""
+        with self.lock:
+            held, programs, self.held, self.programs = self.held, self.programs, {}, {}
+            self.holding = False
+        for key, (name, calls) in held.items():
+            bundle = self.grid.bundle(programs[key], name, calls)
+            for call in calls:
+                self.grid.gather(bundle, call)
+
+    def cancel(self) -> None:
+        """Cancels the calls that have not ended."""
+        for call in list(self.calls):
+            call.cancel()
 
 
 class GridBackend(ParallelBackendBase):  # type: ignore[misc]  # joblib has no types
@@ -40,11 +83,9 @@ class GridBackend(ParallelBackendBase):  # type: ignore[misc]  # joblib has no t
         wishes.pop("inner_max_num_threads", None)
         super().__init__(nesting_level=nesting_level)
         self.grid = Grid(**wishes) if grid is None else grid
-        self.packed: Dict[int, Packed] = {}
-        self.calls: Set[Call] = set()
-        self.held: Optional[List[Tuple[Packed, Call]]] = None
-        """Calls that wait for the others of their loop, so that all become one job."""
-        self.lock = threading.Lock()
+        self.loop = Loop(self.grid)
+        self.owner: Callable[[], Any] = type(None)
+        """The `Parallel` that this copy of the backend belongs to."""
 
     def effective_n_jobs(self, n_jobs: Optional[int]) -> int:
         """How many parts make sense. Only 1 means what it says: no grid."""
@@ -54,6 +95,11 @@ class GridBackend(ParallelBackendBase):  # type: ignore[misc]  # joblib has no t
         """Called before each use."""
         if prefer == "threads":
             raise FallbackToBackend(ThreadingBackend(nesting_level=self.nesting_level))
+        if parallel is not None and parallel._backend is self and parallel is not self.owner():
+            # `parallel_config` gives one backend to all loops, and generators run at the same time.
+            parallel._backend = own = copy.copy(self)
+            own.owner = weakref.ref(parallel)
+            return int(own.configure(n_jobs, parallel, **more))
         if parallel is not None and parallel.pre_dispatch == "2 * n_jobs":
             # That is for workers that are few and near. Here all calls are to be under way.
             parallel.pre_dispatch = "all"
@@ -61,50 +107,26 @@ class GridBackend(ParallelBackendBase):  # type: ignore[misc]  # joblib has no t
 
     def start_call(self) -> None:
         """A loop begins: its functions are packed anew."""
-        self.packed.clear()
-        self.held = []
+        self.loop = Loop(self.grid)
 
     @contextmanager
     def retrieval_context(self) -> Iterator[None]:
         """The loop has made its calls, and waits for results. Later ones are made when a result has come."""
-        held, self.held = self.held or [], None
-        for packed, call in held:
-            self.grid.gather(packed, call)
+        self.loop.release()
         yield
 
-    def submit(self, func: Any, callback: Optional[Callable[[Any], None]] = None) -> "Future[List[Any]]":
+    def submit(self, func: Any, callback: Optional[Callable[[Any], None]] = None) -> "Batch":
         """Takes joblib's batch of calls apart."""
-        calls = [self.call(item) for item in func.items]
-        batch = Batch(calls)
+        batch = Batch([self.loop.call(item) for item in func.items])
+        if not self.loop.holding:
+            self.loop.release()
         if callback is not None:
             batch.add_done_callback(callback)
         batch.watch()
         return batch
 
-    def call(self, item: Item) -> Call:
-        """One call, with the function as it was packed for the first one of the loop."""
-        function, arguments, named = item
-        if self.grid.in_process:
-            return here(function, arguments, named)
-        classes: Dict[type, None] = {}
-        libraries: Set[str] = set()
-        call = Call.of(arguments, named, classes, libraries)
-        packed = self.packed.get(id(function))
-        if packed is None or not packed.reads(classes, libraries):
-            packed = self.packed[id(function)] = Packed(function, classes, libraries)
-        with self.lock:
-            self.calls.add(call)
-        call.add_done_callback(self.forget)
-        if self.held is None:
-            self.grid.gather(packed, call)
-        else:
-            self.held.append((packed, call))
-        return call
-
-    def forget(self, call: Any) -> None:
-        """A call has ended."""
-        with self.lock:
-            self.calls.discard(call)
+    apply_async = submit
+    """Its name before joblib 1.5."""
 
     def retrieve_result_callback(self, out: "Future[List[Any]]") -> List[Any]:
         """The results of a batch."""
@@ -112,10 +134,7 @@ class GridBackend(ParallelBackendBase):  # type: ignore[misc]  # joblib has no t
 
     def abort_everything(self, ensure_ready: bool = True) -> None:
         """One call has failed, and nobody wants the others any more."""
-        with self.lock:
-            calls = list(self.calls)
-        for call in calls:
-            call.cancel()
+        self.loop.cancel()
 
 
 class Batch(Future[List[Any]]):

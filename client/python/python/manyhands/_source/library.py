@@ -1,64 +1,36 @@
-"""What Python or an installed package already has, and how the sandbox finds the same there."""
+"""Names the functions, classes and objects of libraries, so that the sandbox finds its own."""
 
 from __future__ import annotations
 
 import importlib.util
 import sys
 import types
-from typing import Any, Collection, Dict, Iterable, Optional, Set, Tuple
+from typing import Any, Dict, Optional, Tuple
 
-from .._values import CannotTravel
 from .._values.records import is_library, is_library_file
-from .packages import Packages
 
-NO_GRID = "a function on the grid cannot use the grid itself; do this in the program around it"
+PORTABLE = {"posix": "os", "nt": "os"}
+"""Modules whose functions have another home on other systems."""
 
 
-class Library:
-    """Which modules a function needs: those that the sandbox has, and those that travel."""
+def place(value: Any) -> Optional[Tuple[str, str]]:
+    """The module and name under which a library has this object, preferably a public one."""
+    declared = declared_place(value)
+    if declared is not None and not is_library(declared[0]):
+        declared = None
+    found = declared if declared and not is_private(*declared) else INDEX.find(value) or declared
+    return found and (PORTABLE.get(found[0], found[0]), found[1])
 
-    def __init__(self, modules: Optional[Collection[str]]) -> None:
-        self.modules = None if modules is None else frozenset(modules)
-        self.needs: Set[str] = set()
-        self.packages = Packages(self)
 
-    def has(self, name: str) -> bool:
-        """Whether the sandbox's Python has the module."""
-        return self.modules is None or name.partition(".")[0] in self.modules
-
-    def require(self, name: str, user: str) -> None:
-        """Notes that a module is needed; one that the sandbox lacks travels, or is refused by name."""
-        top = name.partition(".")[0]
-        if top == "manyhands":
-            raise CannotTravel(NO_GRID)
-        if self.has(top):
-            self.needs.add(top)
-        elif top == "tzdata":
-            raise CannotTravel("the sandbox's Python knows no time zones by name; convert times to UTC")
-        else:
-            self.packages.add(top, user)
-
-    def require_all(self, names: Iterable[str], user: str) -> None:
-        """Notes the modules that data needs."""
-        try:
-            for name in sorted(names):
-                self.require(name, user)
-        except CannotTravel as refusal:
-            refusal.about(user)
-            raise
-
-    def place(self, value: Any) -> Optional[Tuple[str, str]]:
-        """The module and name by which a library's function, class or object can be found, or None."""
-        module, path = getattr(value, "__module__", None), getattr(value, "__qualname__", getattr(value, "__name__", None))
-        if isinstance(module, str) and isinstance(path, str) and is_library(module) and not is_private(module, path):
-            if get(module, path) is value:
-                return module, path
-        found = INDEX.find(value)
-        if found is not None:
-            return found
-        if isinstance(module, str) and isinstance(path, str) and is_library(module) and get(module, path) is value:
-            return module, path
+def declared_place(value: Any) -> Optional[Tuple[str, str]]:
+    """The module and name that an object states, if they lead back to it."""
+    if not callable(value):
         return None
+    module = getattr(value, "__module__", None)
+    path = getattr(value, "__qualname__", None) or getattr(value, "__name__", None)
+    if isinstance(module, str) and isinstance(path, str) and get(module, path) is value:
+        return module, path
+    return None
 
 
 class Index:

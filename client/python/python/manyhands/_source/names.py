@@ -5,7 +5,11 @@ from __future__ import annotations
 import ast
 import dis
 import types
+from functools import lru_cache
 from typing import Any, Dict, Iterator, List, NamedTuple, Set, Tuple
+
+from .._sandbox.source import compiled
+from .text import Piece
 
 GLOBAL = {"LOAD_GLOBAL", "LOAD_NAME", "LOAD_FROM_DICT_OR_GLOBALS", "STORE_GLOBAL", "DELETE_GLOBAL"}
 
@@ -33,19 +37,15 @@ def of_code(code: types.CodeType) -> List[str]:
     return list(names)
 
 
-def at_once(code: types.CodeType, classes: Set[str]) -> List[str]:
-    """The global names that must exist when a definition is run: all but those within its functions.
-
-    What Python calls `<listcomp>`, `<genexpr>` and the like runs at once; a `<lambda>` may.
-    """
-    names: Dict[str, None] = {}
-    for step in dis.get_instructions(code):
-        if step.opname in GLOBAL:
-            names.setdefault(step.argval)
-    for part in code.co_consts:
-        if isinstance(part, types.CodeType) and (part.co_name.startswith("<") or part.co_name in classes):
-            names.update(dict.fromkeys(at_once(part, classes)))
-    return list(names)
+def texts_of(code: types.CodeType) -> Iterator[str]:
+    """The string constants of the code."""
+    waiting = list(code.co_consts)
+    while waiting:
+        part = waiting.pop()
+        if isinstance(part, str):
+            yield part
+        elif isinstance(part, (tuple, types.CodeType)):
+            waiting += part if isinstance(part, tuple) else part.co_consts
 
 
 def parts_used(node: ast.AST) -> Dict[str, Set[Tuple[str, ...]]]:
@@ -89,12 +89,21 @@ def imports(node: Any) -> Iterator[Import]:
     return visit(node, True, False)
 
 
-def hints(node: ast.AST) -> Set[str]:
-    """The names in a class's annotations, of which dataclasses understand some."""
-    return {
-        name.id
-        for part in ast.walk(node)
-        if isinstance(part, ast.AnnAssign)
-        for name in ast.walk(part.annotation)
-        if isinstance(name, ast.Name)
-    }
+class Usage(NamedTuple):
+    """All that a function refers to."""
+
+    names: List[str]
+    parts: Dict[str, Set[Tuple[str, ...]]]
+    imports: List[Import]
+    texts: List[str]
+
+
+@lru_cache(maxsize=4096)
+def usage(piece: Piece) -> Usage:
+    """What a function uses, as the sandbox will compile it."""
+    code = compiled(piece.source)
+    body = piece.node.body if isinstance(piece.node.body, list) else [piece.node.body]
+    tree = ast.Module(body, [])
+    documentation = ast.get_docstring(tree, clean=False)
+    texts = [text for text in texts_of(code) if text != documentation]
+    return Usage(of_code(code), parts_used(tree), list(imports(tree)), texts)

@@ -1,169 +1,129 @@
-"""What stands for an object that isn't plain data: where the sandbox finds it, or how it makes it again."""
+"""Reducers for library objects that pickle refuses, or whose pickle is not portable."""
 
 from __future__ import annotations
 
-import enum
+import copyreg
 import functools
-import hashlib
-import inspect
-import random
-import re
+import pathlib
 import struct
 import sys
+import threading
 import types
-from typing import Any, Callable, Tuple, TypeVar
+import typing
+import weakref
+from typing import TYPE_CHECKING, Any, Callable, Dict, Tuple
 
-from .._values import CannotTravel, encode
+from .._sandbox import definitions, objects
+from .._values import CannotTravel, frames
 from .._values.records import is_library
-from .library import NO_GRID, Library, get
+
+if TYPE_CHECKING:
+    from .pickler import Pickler
 
 
-class Objects:
-    """Turns functions, classes, modules and objects into references; `_rebuild.py` has what each becomes."""
-
-    def __init__(self, library: Library, node: Callable[..., int], an_object: Callable[[Any], Any], exact: bool) -> None:
-        self.library = library
-        self.node = node
-        self.new_object = an_object
-        self.exact = exact
-
-    def plain(self, value: Any) -> Any:
-        """Plain data for a value, or NotImplemented."""
-        if type(value).__module__.partition(".")[0] == "manyhands":
-            raise CannotTravel(NO_GRID)
-        if isinstance(value, types.ModuleType):
-            return self.module(value)
-        if isinstance(value, type):
-            return self.a_class(value)
-        if isinstance(value, types.FunctionType):
-            return self.function(value)
-        if isinstance(value, types.MethodType):
-            return "part", value.__self__, value.__name__
-        if isinstance(value, enum.Enum):
-            if value.name in type(value).__members__:
-                return "part", type(value), value.name
-            return "made", type(value), (value.value,)
-        if isinstance(value, (random.Random, *numpy_generators())):
-            return generator(value, self.exact)
-        return self.an_object(value)
-
-    def module(self, value: types.ModuleType) -> Any:
-        """A library's module; of the scientist's own, only the parts that are used travel."""
-        name = value.__name__
-        if not is_library(name):
-            last = name.rpartition(".")[2]
-            raise CannotTravel(f"a module cannot travel as a value; use its functions by name, as in {last}.function")
-        self.library.require(name, name)
-        return "module", name
-
-    def known(self, module: str, path: str) -> Any:
-        """What the sandbox finds in a library."""
-        if module != "builtins":
-            self.library.require(module, f"{module}.{path}")
-        return "global", module, path
-
-    def a_class(self, kind: type) -> Any:
-        """A class of a library, or the scientist's own."""
-        if kind.__module__.startswith("numba.") and kind.__name__ == "prange" and not self.library.has("numba"):
-            return "global", "builtins", "range"
-        if is_library(kind.__module__):
-            place = self.library.place(kind)
-            if place is not None:
-                return self.known(*place)
-            raise CannotTravel(f"the class {kind.__qualname__} was made inside {kind.__module__} and cannot travel")
-        outer, _, name = kind.__qualname__.rpartition(".")
-        above = get(kind.__module__, outer) if outer and not outer.endswith("<locals>") else None
-        if isinstance(above, type) and vars(above).get(name) is kind:
-            return "part", above, name
-        return "node", self.node(kind)
-
-    def function(self, value: types.FunctionType) -> Any:
-        """A function of a library, or the scientist's own."""
-        home = str(value.__globals__.get("__name__", "__main__"))
-        if is_library(home):
-            return self.from_library(value, home)
-        outer, _, name = value.__qualname__.rpartition(".")
-        above = get(home, outer) if outer and not outer.endswith("<locals>") else None
-        if isinstance(above, type) and inspect.getattr_static(above, name, None) in (value, getattr(above, name, None)):
-            if getattr(above, name) is value:
-                return "part", above, name
-        return "node", self.node(value)
-
-    def from_library(self, value: Any, home: str) -> Any:
-        """A function that a library has, or that one of its decorators made of the scientist's."""
-        wrapped = getattr(value, "__wrapped__", None)
-        if wrapped is None or is_library(str(getattr(wrapped, "__module__", ""))):
-            place = self.library.place(value)
-            if place is not None:
-                return self.known(*place)
-        if hasattr(value, "registry") and hasattr(value, "dispatch"):
-            return "dispatched", value.registry[object], [pair for pair in value.registry.items() if pair[0] is not object]
-        if isinstance(wrapped, types.FunctionType):
-            return "node", self.node(value, wrapped)
-        raise CannotTravel(f"a function that {home} made cannot travel; make it inside your function")
-
-    def an_object(self, value: Any) -> Any:
-        """An object of any class."""
-        wrapped = getattr(value, "__wrapped__", None)
-        if is_library(type(value).__module__):
-            place = self.library.place(value)
-            if place is not None and (wrapped is None or is_library(place[0])):
-                return self.known(*place)
-        if type(value).__module__.startswith("numba.") and hasattr(value, "py_func") and not self.library.has("numba"):
-            return self.plain(value.py_func)  # the same function, only slower
-        if isinstance(value, functools._lru_cache_wrapper):
-            how = value.cache_parameters()
-            return "cached", wrapped, how["maxsize"], how["typed"]
-        if isinstance(wrapped, types.FunctionType) and is_library(type(value).__module__) and not is_library(wrapped.__module__):
-            return "node", self.node(value, wrapped)
-        if isinstance(value, TypeVar):
-            return "made", TypeVar, (value.__name__,)
-        if isinstance(value, types.BuiltinFunctionType) and isinstance(value.__self__, types.ModuleType):
-            home = value.__self__.__name__
-            raise CannotTravel(f"{value.__name__} is compiled code of {home}, which the sandbox's Python doesn't have")
-        if isinstance(value, re.Pattern):
-            return "made", re.compile, (value.pattern, value.flags)
-        if isinstance(value, types.MappingProxyType):
-            return "made", types.MappingProxyType, (dict(value),)
-        if isinstance(value, struct.Struct):
-            return "made", struct.Struct, (value.format,)
-        return self.new_object(value)
+def reduce_method(method: Any) -> Any:
+    """A bound method. The scientist's are not looked up by name, which may be another one."""
+    function = method.__func__
+    if isinstance(function, types.FunctionType) and not is_library(str(function.__module__)):
+        return types.MethodType, (function, method.__self__)
+    return NotImplemented
 
 
-def taken_apart(value: Any) -> Any:
-    """How `copy` would make an object again: what to call, the arguments, the state, items and pairs; None if it can't."""
+def reduce_type_variable(variable: Any) -> Any:
+    """A `TypeVar`, without its bounds."""
+    return typing.TypeVar, (variable.__name__,)
+
+
+NEW_OBJECT = getattr(copyreg, "__newobj__")
+EMPTY: Dict[Any, Any] = {}
+
+REDUCERS: Dict[type, Callable[[Any], Any]] = {
+    types.CellType: lambda cell: (definitions.new_cell, ()),
+    types.MethodType: reduce_method,
+    types.MappingProxyType: lambda proxy: (types.MappingProxyType, (dict(proxy),)),
+    type(EMPTY.keys()): lambda keys: (objects.view, (dict.fromkeys(keys), "keys")),
+    type(EMPTY.values()): lambda values: (objects.view, (dict(enumerate(values)), "values")),
+    type(EMPTY.items()): lambda items: (objects.view, (dict(items), "items")),
+    struct.Struct: lambda layout: (struct.Struct, (layout.format,)),
+    typing.TypeVar: reduce_type_variable,
+    typing.ForwardRef: lambda hint: (typing.ForwardRef, (hint.__forward_arg__,)),
+    functools.cached_property: lambda it: (objects.cached_property, (it.func, it.attrname)),
+    functools.singledispatchmethod: lambda it: (
+        objects.dispatched_method,
+        (dict(it.dispatcher.registry),),
+    ),
+    pathlib.WindowsPath: lambda path: (pathlib.Path, (path.as_posix(),)),
+}
+
+PROCESS_STATE: Dict[type, Callable[[Any], Any]] = {
+    type(threading.Lock()): lambda lock: (objects.new, ("threading", "Lock")),
+    type(threading.RLock()): lambda lock: (objects.new, ("threading", "RLock")),
+    threading.local: lambda local: (threading.local, (), dict(vars(local))),
+    weakref.WeakKeyDictionary: lambda it: (weakref.WeakKeyDictionary, (dict(it),)),
+    weakref.WeakValueDictionary: lambda it: (weakref.WeakValueDictionary, (dict(it),)),
+}
+
+
+def reduce_process_state(value: Any) -> Any:
+    """What a forked worker inherits, although it cannot be pickled."""
+    reducer = PROCESS_STATE.get(type(value))
+    return NotImplemented if reducer is None else reducer(value)
+
+
+def reduce(value: Any) -> Any:
+    """An object of a library's class, or NotImplemented if pickle's own way is right."""
+    kind = type(value)
+    if kind in REDUCERS:
+        return REDUCERS[kind](value)
+    home = kind.__module__.partition(".")[0]
+    if home == "numpy":
+        return reduce_numpy(sys.modules["numpy"], value)
+    if home == "pandas":
+        return reduce_pandas(value)
+    if home == "numba" and hasattr(value, "py_func"):
+        return objects.same, (value.py_func,)  # the same results, only slower
+    if home == "multiprocessing":
+        raise CannotTravel(f"a {kind.__name__} belongs to this machine's processes; leave it out")
+    return reduce_descriptor(value)
+
+
+def reduce_descriptor(value: Any) -> Any:
+    """Properties, class methods and static methods."""
+    if isinstance(value, property):
+        return type(value), (value.fget, value.fset, value.fdel, value.__doc__)
+    if isinstance(value, (classmethod, staticmethod)):
+        return type(value), (value.__func__,)
+    return NotImplemented
+
+
+def reduce_numpy(numpy: Any, value: Any) -> Any:
+    """The few objects of NumPy that need more than their own pickle."""
+    if isinstance(value, numpy.dtype) and value.char in "gG" and value.type(1) + 2.0**-60 != 1:
+        raise CannotTravel(f"{value.name} differs between machines; use float64 or complex128")
+    if isinstance(value, numpy.memmap):
+        return objects.read_only, (numpy.asarray(value),)
+    if isinstance(value, numpy.vectorize):
+        return NEW_OBJECT, (type(value),), {**vars(value), "_ufunc": {}}
+    return NotImplemented
+
+
+def reduce_pandas(value: Any) -> Any:
+    """Tables as plain arrays, because pandas cannot read the pickles of its later versions."""
     try:
-        parts = value.__reduce_ex__(2)
-    except Exception:  # whatever an object's own code raises, it can't be taken apart
-        return None
-    if not isinstance(parts, tuple):
-        return None
-    make, arguments, state, items, pairs = (*parts, None, None, None)[:5]
-    return make, arguments, state, items and list(items), pairs and list(pairs)
+        parts = frames.to_plain(value)
+    except CannotTravel:
+        return NotImplemented
+    return NotImplemented if parts is None else (frames.from_plain, (parts,))
 
 
-def numpy_generators() -> Tuple[type, ...]:
-    """NumPy's generators of random numbers, if it is loaded."""
-    numpy = sys.modules.get("numpy.random")
-    return (numpy.Generator, numpy.RandomState) if numpy is not None else ()
+def reduce_cached(pickler: Pickler, function: Any) -> Any:
+    """A function behind `lru_cache`. Its cache stays here."""
+    options = function.cache_parameters()
+    return objects.cached, (function.__wrapped__, options["maxsize"], options["typed"])
 
 
-def generator(value: Any, exact: bool) -> Any:
-    """A generator of random numbers.
-
-    One that was passed as an argument goes on where it is. Of one that a function uses, a digest of the state travels: so
-    its seed counts, but the sandbox can give each unit other numbers.
-    """
-    bits = ""
-    if isinstance(value, random.Random):
-        kind, state = "random", value.getstate()
-    elif hasattr(value, "bit_generator"):
-        kind, state, bits = "Generator", value.bit_generator.state, type(value.bit_generator).__name__
-    else:
-        kind, state = "RandomState", value.get_state(legacy=False)
-    return "generator", kind, bits, digest(state), state if exact else None
-
-
-def digest(state: Any) -> bytes:
-    """Bytes that differ when the state does."""
-    return hashlib.sha256(encode(state)).digest()
+def reduce_wrapper(pickler: Pickler, wrapper: Any) -> Tuple[Any, ...]:
+    """An instance that has replaced a function, as a class used as a decorator makes it."""
+    for name, value in vars(wrapper).items():
+        pickler.add(f"{wrapper.__name__}.{name}", wrapper, name, value)
+    return NEW_OBJECT, (type(wrapper),)

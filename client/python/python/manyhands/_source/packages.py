@@ -7,16 +7,13 @@ import importlib.util
 import os
 import sys
 from importlib import metadata
-from typing import TYPE_CHECKING, Dict, List, Set, Tuple
+from typing import Collection, Dict, List, Set, Tuple
 
 from .._values import CannotTravel
 from .._values.records import is_library
 from .names import imports
 
-if TYPE_CHECKING:
-    from .library import Library
-
-PACKAGES_BYTES_MAX = 16 * 2**20
+PACKAGES_BYTES_MAX = 32 * 2**20
 COMPILED = (".so", ".pyd", ".dll", ".dylib")
 LEFT_OUT = ("__pycache__", "tests", "test")
 
@@ -24,8 +21,11 @@ LEFT_OUT = ("__pycache__", "tests", "test")
 class Packages:
     """The files that travel along."""
 
-    def __init__(self, library: "Library") -> None:
-        self.library = library
+    def __init__(self, modules: Collection[str]) -> None:
+        self.modules = modules
+        """The top-level names that the sandbox's Python has."""
+        self.needs: Set[str] = set()
+        """Those of them that the packages import when they are loaded."""
         self.files: Dict[str, bytes] = {}
         self.seen: Set[str] = set()
         self.size = 0
@@ -60,7 +60,9 @@ class Packages:
             self.read(name, path, top, user)
         self.describe(top)
         for name, must in sorted(self.imported(top).items()):
-            if name in self.seen or self.library.has(name) or importlib.util.find_spec(name) is None:
+            if must and name in self.modules:
+                self.needs.add(name)
+            if name in self.seen or name in self.modules or importlib.util.find_spec(name) is None:
                 continue
             try:
                 self.add(name, user)

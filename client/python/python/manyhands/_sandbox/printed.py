@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import io
-import sys
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -50,19 +49,13 @@ class Bounded(io.RawIOBase):
 
 
 class Printed:
-    """Standard output and error while a function runs, warnings included, in the order in which they came."""
+    """Standard output or standard error of the calls."""
 
     def __init__(self) -> None:
         self.kept = Bounded()
-        self.stream = io.TextIOWrapper(self.kept, "utf-8", "backslashreplace", "\n", write_through=True)  # type: ignore[type-var]
-
-    def __enter__(self) -> None:
-        self.before = sys.stdout, sys.stderr
-        sys.stdout = sys.stderr = self.stream
-
-    def __exit__(self, *error: Any) -> None:
-        sys.stdout, sys.stderr = self.before
+        raw: Any = self.kept
+        self.stream = io.TextIOWrapper(raw, "utf-8", "backslashreplace", "\n", write_through=True)
 
     def take(self) -> str:
         """What was printed since the last time."""
-        return self.kept.take()
+        return self.kept.take() if self.kept.first else ""

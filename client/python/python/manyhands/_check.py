@@ -1,0 +1,100 @@
+"""`grid.check`: one call in this process and in the sandbox, compared."""
+
+from __future__ import annotations
+
+import copy
+import time
+from dataclasses import dataclass
+from typing import TYPE_CHECKING, Any, Callable, Dict, Optional, Sequence
+
+from ._calls import Call, here
+from ._compare import difference
+from ._source import Bundle, Packer, Program
+
+if TYPE_CHECKING:
+    from ._grid import Grid
+
+MEASURABLE_SECONDS = 0.05
+"""Shorter calls disappear in the cost of a job."""
+
+
+@dataclass(frozen=True)
+class Check:
+    """What `grid.check` found. It is true if the two calls agree."""
+
+    name: str
+    runtime: str
+    difference: Optional[str]
+    """The first difference, apart from the last digits of floats."""
+    local_seconds: float
+    sandbox_seconds: float
+
+    def __bool__(self) -> bool:
+        return self.difference is None
+
+    @property
+    def slowdown(self) -> Optional[float]:
+        """Processor time in the sandbox over that here; None if the call is too short to tell."""
+        if self.local_seconds < MEASURABLE_SECONDS:
+            return None
+        return self.sandbox_seconds / self.local_seconds
+
+    def __str__(self) -> str:
+        verdict = "same result here and in the sandbox" if self else f"DIFFERENT: {self.difference}"
+        speed = "too short to measure the slowdown"
+        if self.slowdown is not None:
+            times = f"{self.sandbox_seconds:.2f} s against {self.local_seconds:.2f} s"
+            speed = f"{self.slowdown:.1f} times the processor time ({times})"
+        return f"{self.name}: {verdict}\n{self.name}: {speed}, on {self.runtime}"
+
+
+def compared(
+    grid: "Grid", function: Callable[..., Any], arguments: Sequence[Any], named: Dict[str, Any]
+) -> Check:
+    """Runs the call on a private grid that is otherwise idle, then here."""
+    packer = Packer(Program(), function)
+    remote = Call(packer.pack(arguments, named))
+    bundle = grid.bundle(packer.program, packer.name, [remote])
+    remote.serial = 0
+    # The first empty call compiles and warms the runtime. The second shows the cost of a job.
+    empty = Packer(packer.program, int).pack((), {})
+    overhead = [timed(grid, bundle, Call(empty)) for _ in range(2)][-1]
+    sandbox_seconds = max(timed(grid, bundle, remote) - overhead, 0.0)
+
+    if grid.setup.initializer is not None:
+        grid.setup.initializer(*grid.setup.initargs)
+    copies = copy.deepcopy((function, arguments, named))
+    begun = time.process_time()
+    local = here(*copies)
+    local_seconds = time.process_time() - begun
+
+    runtime = bundle.choice.runtime
+    python = f"Python {runtime.version[0]}.{runtime.version[1]} ({runtime.name})"
+    check = Check(packer.name, python, between(local, remote), local_seconds, sandbox_seconds)
+    print(check)
+    return check
+
+
+def timed(grid: "Grid", bundle: Bundle, call: Call) -> float:
+    """The grid's processor time for a call, or the elapsed time where that is unknown."""
+
+    def clock() -> float:
+        spent = None if grid._private is None else grid._private.cpu_seconds()
+        return time.monotonic() if spent is None else spent
+
+    begun = clock()
+    grid.gather(bundle, call)
+    call.exception()
+    return clock() - begun
+
+
+def between(local: Call, remote: Call) -> Optional[str]:
+    """The first difference of two finished calls."""
+    errors = local.exception(), remote.exception()
+    if errors == (None, None):
+        return difference(local.result(), remote.result())
+    if None not in errors:
+        return difference(*errors, name="exception")
+    here_, there = (f"raises {it!r}" if it is not None else "returns a result" for it in errors)
+    notes = "".join(f"; {note}" for note in getattr(errors[1], "__notes__", ()))
+    return f"it {here_} here, but {there} in the sandbox{notes}"

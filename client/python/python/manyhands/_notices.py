@@ -1,0 +1,109 @@
+"""Warnings about calls that did something that a pool would have done differently."""
+
+from __future__ import annotations
+
+import os
+import sys
+import threading
+import warnings
+from typing import Any, Dict, Optional, Set, Tuple
+
+from ._errors import GridWarning, plain
+from ._files import Files
+
+PACKAGE = os.path.dirname(__file__) + os.sep
+REPEATS_MAX = 5
+"""Warnings of one kind that a job gives, such as for files that were not sent back."""
+
+SUBJECT_MAX = 200
+
+TEXTS = {
+    "state": (
+        "{name} changed {subject}, but every call starts from the state that was submitted; "
+        "return what you need, and keep caches in functools.lru_cache or an initializer"
+    ),
+    "generator": (
+        "several calls of {name} draw from the seeded generator {subject}: the first continues its "
+        "stream, the others get streams derived from it; pass each call its own seed"
+    ),
+    "environment": (
+        "{name} read the environment variable {subject}, which does not travel to the grid; "
+        "send it with env=[{subject!r}]"
+    ),
+    "all variables": "{name} read all environment variables, but only those of env= travel",
+    "missing": (
+        "{name} looked for {subject!r}, which is here but not in the sandbox; "
+        "send it with inputs=[{subject!r}]"
+    ),
+    "listed": (
+        "{name} listed the folder {subject!r}, whose files are not in the sandbox; "
+        "send them with inputs=[...]"
+    ),
+    "written": (
+        "{name} wrote {subject!r}, which was discarded with the sandbox; "
+        "get it with outputs=[{subject!r}]"
+    ),
+    "removed": "{name} removed {subject!r} in the sandbox only; it is still here",
+}
+
+
+class Warner:
+    """Gives each warning once per grid, and attributes it to the line that last submitted calls."""
+
+    def __init__(self) -> None:
+        self.lock = threading.Lock()
+        self.given: Set[str] = set()
+        self.caller: Tuple[str, int] = ("<grid>", 0)
+
+    def note_caller(self) -> None:
+        """Remembers the first frame outside this package."""
+        frame: Any = sys._getframe(1)
+        while frame.f_back is not None and frame.f_code.co_filename.startswith(PACKAGE):
+            frame = frame.f_back
+        self.caller = frame.f_code.co_filename, frame.f_lineno
+
+    def warn(self, text: str) -> None:
+        """Warns, or raises the `GridWarning` each time if a filter says so."""
+        with self.lock:
+            if text not in self.given:
+                warnings.warn_explicit(text, GridWarning, *self.caller)
+                self.given.add(text)
+
+
+class Notices:
+    """Words what the sandbox has noticed during the calls of one job."""
+
+    def __init__(self, name: str, files: Files) -> None:
+        self.name, self.files = name, files
+        self.subjects: Dict[str, Set[str]] = {}
+
+    def text(self, kind: str, subject: str) -> Optional[str]:
+        """The warning, unless the call would have met the same here. Both come from a volunteer."""
+        subject = plain(subject[:SUBJECT_MAX])
+        kind = "all variables" if (kind, subject) == ("environment", "*") else kind
+        if kind not in TEXTS or not self.matters(kind, subject):
+            return None
+        known = self.subjects.setdefault(kind, set())
+        if len(known) < REPEATS_MAX:
+            known.add(subject)
+        shown = subject if subject in known else min(known)
+        return TEXTS[kind].format(name=self.name, subject=shown)
+
+    def matters(self, kind: str, subject: str) -> bool:
+        """Whether this machine has what the call missed."""
+        if kind == "environment":
+            return subject in os.environ
+        if kind not in ("missing", "listed"):
+            return True
+        path = self.files.local(subject)
+        if os.name == "nt" and subject.replace("/", "\\").startswith("\\\\"):
+            return False  # looking at a network path would contact a host that the sender chose
+        if kind == "missing":
+            return os.path.exists(path)
+        folder = "" if subject == "." else f"{subject}/"
+        if any(name.startswith(folder) for name in self.files.inputs):
+            return False
+        try:
+            return bool(os.listdir(path))
+        except OSError:
+            return False

@@ -1,0 +1,250 @@
+"""The sandbox's entry points: `warm` loads the program once, `step` runs the calls of a unit.
+
+Below `/in` are `program`, `packages`, `calls` and the arguments that many calls share (`parts`).
+The outcomes go to `/out/results`.
+"""
+
+from __future__ import annotations
+
+import contextvars
+import gc
+import importlib
+import io
+import os
+import pickle
+import sys
+from typing import Any, Dict, List, Optional, Tuple
+
+from .._values import CannotTravel, Encoded, encode
+from . import definitions, generators, plotting, settings
+from .environment import Environment
+from .failures import describe
+from .files import Files
+from .imports import ImportHooks
+from .printed import Printed
+from .state import Group, State
+
+PARTS = "parts"
+REHEARSALS = 8
+
+Outcome = Dict[str, Any]
+Packet = Tuple[int, bool, List[Any], List[Any]]
+"""A call: its serial number, whether its pickles share a memo, the pickles, and their buffers."""
+
+
+class Guest:
+    """A loaded program, or the reason why it could not be loaded."""
+
+    def __init__(self, root: str) -> None:
+        self.root = root.rstrip("/")
+        self.stdout, self.stderr = Printed(), Printed()
+        sys.stdout, sys.stderr = self.stdout.stream, self.stderr.stream
+        self.failure: Optional[Outcome] = None
+        self.pid = 1
+        setattr(os, "getpid", lambda: self.pid)
+        with open(f"{self.root}/in/program", "rb") as file:
+            self.header: Dict[str, Any] = pickle.load(file)
+            self.environment = Environment(self.header["env"])
+            self.files = Files(root, self.header["files"])
+            try:
+                self.load(file)
+            except BaseException as error:  # also SystemExit: every call reports it
+                self.failure = {"error": describe(error), "loading": True}
+
+    def load(self, file: Any) -> None:
+        """Imports the libraries, then creates the definitions and their state."""
+        if os.path.exists(f"{self.root}/in/packages"):
+            from .packages import install
+
+            with open(f"{self.root}/in/packages", "rb") as packages:
+                install(pickle.load(packages))
+        hooks = settings.hooks(self.header["settings"])
+        filters = hooks.pop("warnings", None)
+        ImportHooks({"matplotlib": plotting.before_import}, hooks)
+        for name in self.header["imports"]:
+            try:
+                importlib.import_module(name)
+            except ImportError:
+                pass  # the function may guard this import; if not, the call reports it
+        definitions.TABLE[:], _steps, self.initializer = pickle.load(file)
+        if "numpy" in sys.modules:
+            importlib.import_module("numpy.random")
+        if filters is not None:
+            filters(sys.modules["warnings"])
+        self.seeded = set(self.header["seeds"])
+        for name, generator in generators.module_level():
+            if name in self.seeded:
+                generators.set_state(generator, self.header["seeds"][name])
+        if self.initializer is None:
+            self.take_baseline()
+
+    def take_baseline(self) -> None:
+        """Takes the current state as the one that every call starts from."""
+        self.state, self.baseline = State(definitions.CREATED), settings.Baseline()
+        self.environment.remember()
+        module_level = generators.module_level()
+        self.generators = [
+            generators.Shared(name, it, name in self.seeded) for name, it in module_level
+        ]
+        seen = {id(generators.bits_of(generator)) for _, generator in module_level}
+        for name, generator in self.state.generators:
+            if id(generators.bits_of(generator)) not in seen:
+                seen.add(id(generators.bits_of(generator)))
+                seeded = not generators.is_unseeded(generator)
+                self.generators.append(generators.Shared(name, generator, seeded))
+
+    def initialize(self) -> Outcome:
+        """Runs the initializer, as a new worker of a pool would. Returns its side effects."""
+        function, arguments = self.initializer
+        self.pid = new_pid()
+        for name, generator in generators.module_level():
+            if name not in self.seeded:
+                generators.reseed(generator, os.urandom(32))
+        before = {name: generators.get_state(it) for name, it in generators.module_level()}
+        self.files.watching = True
+        try:
+            function(*arguments)
+        finally:
+            _, notices = self.files.collect(keep=True)
+            self.environment.remember()
+            notices += self.environment.reset()
+        for name, generator in generators.module_level():
+            changed = generators.get_state(generator) != before.get(name)
+            if changed and not generators.is_unseeded(generator):
+                self.seeded.add(name)
+        self.take_baseline()
+        return {"notices": notices}
+
+    def answer(self, packets: List[Packet]) -> List[Outcome]:
+        """The outcomes of a unit's calls."""
+        plotting.unpack()
+        self.files.enter()
+        notices = []
+        if self.failure is None and self.initializer is not None:
+            try:
+                notices = self.initialize()["notices"]
+            except BaseException as error:
+                self.failure = {"error": describe(error), "initializer": True}
+        if self.failure is not None:
+            return [{**self.failure, **self.printed()} for _ in packets]
+        outcomes = self.run(packets)
+        if notices:
+            outcomes[0]["notices"] = notices + outcomes[0].get("notices", [])
+        return outcomes
+
+    def run(self, packets: List[Packet]) -> List[Outcome]:
+        """Runs each call from the same state.
+
+        Large values are compared after the first call and before the last. If only the second
+        comparison finds a change, the unit starts again and compares them after every call.
+        """
+        outcomes: List[Outcome] = []
+        watched: List[Group] = []
+        while len(outcomes) < len(packets):
+            outcome = contextvars.copy_context().run(self.call, packets[len(outcomes)])
+            outcomes.append(outcome)
+            left = len(packets) - len(outcomes)
+            changed = self.state.reset(watched if left else ())
+            if left and not watched and (len(outcomes) == 1 or left == 1) and self.state.large:
+                large = self.state.reset(self.state.large)
+                changed += large
+                if large:
+                    watched = self.state.large
+                    del outcomes[1:]
+            for name in changed:
+                outcome.setdefault("notices", []).append(("state", name))
+        return outcomes
+
+    def call(self, packet: Packet) -> Outcome:
+        """The outcome of one call."""
+        self.baseline.enter()
+        self.pid = new_pid()
+        for generator in self.generators:
+            generator.prepare(packet[0])
+        outcome: Outcome = {"loading": True}
+        created = len(definitions.CREATED)
+        try:
+            function, arguments, named = self.unpack(packet)
+            outcome.clear()
+            self.files.watching = True
+            result = function(*arguments, **named)
+            self.files.watching = False
+            outcome["ok"] = Encoded(encode(result, name="result"))
+        except CannotTravel as refusal:
+            outcome["error"] = describe(refusal.with_traceback(None))
+        except BaseException as error:  # also SystemExit: it ends the call, not the unit
+            self.files.watching = False
+            outcome["error"] = describe(error)
+        del definitions.CREATED[created:]
+        files, notices = self.files.collect()
+        notices += self.environment.reset()
+        notices += [("generator", it.name) for it in self.generators if it.diverged()]
+        extras = {"files": files, "notices": notices}
+        return {**outcome, **self.printed(), **{key: it for key, it in extras.items() if it}}
+
+    def unpack(self, packet: Packet) -> Tuple[Any, List[Any], Dict[str, Any]]:
+        """Fresh copies of a call's function and arguments."""
+        _, shares_memo, pickles, buffers = packet
+        stream = io.BytesIO(b"".join(map(self.content, pickles)))
+        copies = (bytearray(self.content(buffer)) for buffer in buffers)
+        loader = pickle.Unpickler(stream, buffers=copies)
+        function = loader.load()
+        if not shares_memo:
+            return (function, *pickle.loads(self.content(pickles[-1])))
+        count, names = loader.load()
+        arguments = [loader.load() for _ in range(count)]
+        return function, arguments, {name: loader.load() for name in names}
+
+    def content(self, piece: Any) -> bytes:
+        """Bytes that are in the packet, or in the part that it names."""
+        if isinstance(piece, bytes):
+            return piece
+        with open(f"{self.root}/in/{PARTS}/{piece}", "rb", buffering=0) as file:
+            return file.read()
+
+    def printed(self) -> Dict[str, str]:
+        """What was printed since the last outcome."""
+        sys.stdout, sys.stderr = self.stdout.stream, self.stderr.stream
+        printed, errors = self.stdout.take(), self.stderr.take()
+        return {"printed": printed, "stderr": errors} if errors else {"printed": printed}
+
+    def rehearse(self) -> None:
+        """Runs a trivial call, so that what Python imports and specialises is in the warm image."""
+        packet: Packet = (0, False, [pickle.dumps(divmod), pickle.dumps(((1, 0.5), {}))], [])
+        for _ in range(REHEARSALS if self.failure is None and self.initializer is None else 0):
+            encode(self.run([pickle.loads(pickle.dumps(packet))]))
+
+
+def new_pid() -> int:
+    """A process number for one call. Seeds are often made of it, so calls must not share one."""
+    return 2 + int.from_bytes(os.urandom(4), "little") % 2**22
+
+
+GUESTS: List[Guest] = []
+
+
+def warm(root: str = "/") -> None:
+    """Loads the program. Nothing of a unit is known yet."""
+    streams = sys.stdout, sys.stderr
+    try:
+        GUESTS[:] = [Guest(root)]
+        GUESTS[0].rehearse()
+    finally:
+        sys.stdout, sys.stderr = streams
+    # A unit copies each page of the image that it writes to, and a collection writes to all.
+    gc.freeze()
+
+
+def step() -> None:
+    """Computes a unit."""
+    guest, streams = GUESTS[0], (sys.stdout, sys.stderr)
+    with open(f"{guest.root}/in/calls", "rb", buffering=0) as file:
+        packets = pickle.loads(file.read())
+    try:
+        sys.stdout, sys.stderr = guest.stdout.stream, guest.stderr.stream
+        rest = memoryview(encode(guest.answer(packets)))
+    finally:
+        sys.stdout, sys.stderr = streams
+    with open(f"{guest.root}/out/results", "wb", buffering=0) as file:
+        while rest:
+            rest = rest[file.write(rest):]

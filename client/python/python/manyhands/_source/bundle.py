@@ -1,0 +1,120 @@
+"""A program as the bytes that the sandbox loads, with the runtime that will load them."""
+
+from __future__ import annotations
+
+import io
+import pickle
+from dataclasses import dataclass, field, replace
+from typing import Any, Callable, Dict, List, Optional, Sequence, Tuple
+
+from .._files import Files
+from .._runtime import Runtime, runtimes
+from .._values import CannotTravel
+from . import hazards, seeds, settings
+from .choice import Choice, choose, is_importable, top
+from .pickler import PROTOCOL, Pickler, Stage
+from .program import Program
+
+INT32_LIBRARIES = ("scipy", "pandas", "sklearn", "statsmodels", "matplotlib", "seaborn", "numpy")
+"""Libraries that compute with NumPy, in the order in which a warning names the cause."""
+
+
+@dataclass(frozen=True)
+class Setup:
+    """What every call finds beside its own function."""
+
+    initializer: Optional[Callable[..., object]] = None
+    initargs: Tuple[Any, ...] = ()
+    env: Dict[str, str] = field(default_factory=dict)
+    files: Files = field(default_factory=Files)
+
+
+@dataclass(frozen=True)
+class Bundle:
+    """A program as it was when it was bundled."""
+
+    name: str
+    header: bytes
+    state: bytes
+    choice: Choice
+    files: Files
+    """With the patterns of the inputs expanded."""
+    classes: Tuple[type, ...]
+    """The classes that results may have."""
+    seeds_key: bytes = field(compare=False)
+    warnings: Tuple[str, ...] = field(compare=False)
+
+    def with_module(self, module: str) -> Optional["Bundle"]:
+        """The same program on a runtime that has a module which a call turned out to import."""
+        others = [runtime for runtime in runtimes() if module in runtime.modules]
+        if module in self.choice.runtime.modules or not others or not is_importable(module):
+            return None
+        program = Program()
+        program.required = dict.fromkeys([*sorted(self.choice.needs), module], self.name)
+        try:
+            choice = choose(program, others)
+        except CannotTravel:
+            return None
+        return replace(self, choice=choice, warnings=tuple(warnings_of(program, self.name, choice)))
+
+
+def bundled(
+    program: Program,
+    name: str,
+    setup: Setup,
+    seeding: seeds.Seeds,
+    among: Optional[Sequence[Runtime]] = None,
+) -> Bundle:
+    """Pickles the program's current state, and chooses its runtime `among` the available ones."""
+    file = io.BytesIO()
+    pickler = Pickler(file, program)
+    pickler.staging = True
+    for step in list(program.globals.values()):
+        pickler.bound[id(step.arguments[0]), step.arguments[1]] = None
+        pickler.add_step(step)
+    initializer = None if setup.initializer is None else (setup.initializer, setup.initargs)
+    pickler.dump_named((program.definitions, Stage(), initializer), name)
+    choice = choose(program, runtimes() if among is None else among)
+    files = setup.files.expanded()
+    module_level = seeding.module_level(choice.needs)
+    applied = settings.read(choice.runtime.modules | choice.travelling)
+    imports = [
+        module for module in (*program.required, *program.wanted) if top(module) in choice.needs
+    ]
+    header = {
+        "imports": sorted({*imports, *(name for name in settings.EAGER if name in applied)}),
+        "settings": applied,
+        "seeds": module_level,
+        "env": setup.env,
+        "files": files.layout(),
+    }
+    key = seeds.key_of(module_level, pickler.generators)
+    packed, classes = pickle.dumps(header, PROTOCOL), result_classes(program)
+    warnings = tuple(warnings_of(program, name, choice))
+    return Bundle(name, packed, file.getvalue(), choice, files, classes, key, warnings)
+
+
+def result_classes(program: Program) -> Tuple[type, ...]:
+    """Results name their class. In `class Point(namedtuple("Point", ...))` that is the subclass."""
+    hidden = {
+        base
+        for kind in program.classes
+        for base in kind.__mro__[1:]
+        if base.__name__ == kind.__name__
+    }
+    return tuple(kind for kind in program.classes if kind not in hidden)
+
+
+def warnings_of(program: Program, name: str, choice: Choice) -> List[str]:
+    """What the scientist must know before trusting this program's results."""
+    runtime = choice.runtime
+    found = [text for text in program.hazards if not (runtime.own and text.endswith(hazards.HASH))]
+    library = next((library for library in INT32_LIBRARIES if library in choice.needs), None)
+    if library is not None and not runtime.own:
+        found.append(
+            f"{name} uses {library}, so it runs on {runtime.name}, where NumPy's default integer "
+            "has 32 bits: integer arrays overflow at 2**31 unless they have dtype=numpy.int64"
+        )
+    if library is not None and settings.numpy_raises():
+        found.append(f"this program makes NumPy's errors raise, but {hazards.FLAGS}")
+    return found

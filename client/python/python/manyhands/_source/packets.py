@@ -1,0 +1,125 @@
+"""Pickles one call: its callable and arguments, with references to the program's definitions."""
+
+from __future__ import annotations
+
+import inspect
+import pickle
+import types
+from typing import Any, Callable, Dict, List, NamedTuple, Optional, Sequence, Tuple
+
+from .._parts import PART_BYTES_MIN, Piece, piece_of
+from .._sandbox import definitions
+from .._values import CannotTravel
+from . import library, objects
+from .pickler import ATOMS, PROTOCOL, Pickler
+from .program import Namespace, Program, Step
+
+
+class Packet(NamedTuple):
+    """One call's pickles and their out-of-band buffers. Large ones are shared between calls."""
+
+    shares_memo: bool
+    """Whether the arguments' pickles continue the callable's, so that identity is preserved."""
+    pickles: Tuple[Piece, ...]
+    buffers: Tuple[Piece, ...]
+
+
+class Sink:
+    """Collects what a pickler writes."""
+
+    def __init__(self) -> None:
+        self.chunks: List[Any] = []
+        self.write = self.chunks.append
+        self.buffers: List[Piece] = []
+
+    def take(self) -> Piece:
+        """The pickle that was written since the last one."""
+        data = b"".join(self.chunks)
+        self.chunks.clear()
+        return piece_of(data)
+
+    def buffer(self, buffer: pickle.PickleBuffer) -> bool:
+        """Keeps a large buffer apart. Returns whether it stays in the pickle."""
+        if buffer.raw().nbytes < PART_BYTES_MIN:
+            return True
+        self.buffers.append(piece_of(buffer.raw()))
+        return False
+
+
+class CallPickler(Pickler):
+    """Refers to the definitions that a pool would import, and copies all else."""
+
+    def __init__(self, sink: Sink, program: Program, is_callable: bool) -> None:
+        super().__init__(sink, program, sink.buffer)
+        self.is_callable = is_callable
+
+    def definition(self, value: Any, reducer: Callable[[Any, Any], Any]) -> Any:
+        """Only local functions in arguments are copied: there may be a new one for each call."""
+        is_local = not isinstance(value, (type, Namespace, types.ModuleType))
+        if is_local and not self.is_callable and library.declared_place(value) is None:
+            return super().definition(value, reducer)
+        return definitions.lookup, (self.program.index(value),)
+
+    def bind(self, namespace: Namespace, name: str, user: str) -> None:
+        """Globals belong to the program."""
+        label = f"{user} uses {name}"
+        step = Step(label, definitions.assign, (namespace, name, namespace.variables[name]))
+        self.program.globals.setdefault((id(namespace), name), step)
+
+    def place(self, value: Any) -> Optional[Tuple[str, str]]:
+        """NumPy's module-level generator is copied, as a pool does with an argument."""
+        return library.place(value)
+
+    def library_object(self, value: Any) -> Any:
+        """Locks in arguments are refused, as by a pool."""
+        return objects.reduce(value)
+
+
+class Packer:
+    """Packs calls of one callable, which is pickled once."""
+
+    def __init__(self, program: Program, function: Callable[..., Any]) -> None:
+        if not callable(function):
+            raise TypeError(f"a function is needed, and this is a {type(function).__name__}")
+        self.program, self.name = program, name_of(function)
+        if inspect.isgeneratorfunction(function) or inspect.isasyncgenfunction(function):
+            raise CannotTravel("it is a generator; return a list", self.name)
+        if inspect.iscoroutinefunction(function):
+            raise CannotTravel(
+                "it is asynchronous; write it with def instead of async def", self.name
+            )
+        sink = Sink()
+        self.pickler = CallPickler(sink, program, is_callable=True)
+        self.pickler.dump_named(function, self.name)
+        self.function = Packet(False, (sink.take(),), tuple(sink.buffers))
+
+    def pack(self, arguments: Sequence[Any], named: Dict[str, Any]) -> Packet:
+        """The call as it is now. Later changes do not reach it."""
+        values = (*arguments, *named.values())
+        if all(is_small_atom(value) for value in values):
+            data = pickle.dumps((arguments, named), PROTOCOL)
+            return Packet(False, (*self.function.pickles, data), self.function.buffers)
+        sink = Sink()
+        pickler = CallPickler(sink, self.program, is_callable=False)
+        pickler.memo = self.pickler.memo
+        pickler.dump((len(arguments), tuple(named)))
+        pickles = [*self.function.pickles, sink.take()]
+        for label, value in zip((*range(1, len(arguments) + 1), *named), values):
+            pickler.dump_named(value, f"argument {label}")
+            pickles.append(sink.take())
+        return Packet(True, tuple(pickles), (*self.function.buffers, *sink.buffers))
+
+
+def is_small_atom(value: Any) -> bool:
+    """Whether the value has no identity to preserve, and is not worth sharing between calls."""
+    if type(value) in (str, bytes):
+        return len(value) < PART_BYTES_MIN
+    return type(value) in ATOMS
+
+
+def name_of(function: Any) -> str:
+    """What jobs and messages call a callable."""
+    while not hasattr(function, "__qualname__") and hasattr(function, "func"):
+        function = function.func
+    name = str(getattr(function, "__qualname__", type(function).__qualname__))
+    return name.rpartition("<locals>.")[2]

@@ -1,0 +1,59 @@
+"""What a script sets at its top, and what is different in the sandbox."""
+
+import decimal
+import logging
+import os
+import sys
+import time
+import warnings
+
+import mpmath
+from harness import expect, grid, same, warned
+
+decimal.getcontext().prec = 60
+decimal.getcontext().rounding = decimal.ROUND_DOWN
+mpmath.mp.dps = 40
+logging.basicConfig(level=logging.DEBUG)
+logging.getLogger("noisy").setLevel(logging.ERROR)
+sys.setrecursionlimit(5000)
+warnings.filterwarnings("error", "too coarse")
+os.environ.update(STEPS="12", TOKEN="secret")
+
+
+def precision():
+    return decimal.Decimal(2).sqrt(), mpmath.sqrt(2), str(mpmath.pi)
+
+
+def levels():
+    return [logging.getLogger(name).getEffectiveLevel() for name in ("", "noisy", "noisy.part")]
+
+
+def depth(level=3000):
+    return level and 1 + depth(level - 1)
+
+
+def filters():
+    try:
+        warnings.warn("too coarse")
+    except UserWarning:
+        return "raised"
+
+
+def steps():
+    return int(os.environ.get("STEPS", 1)), os.getenv("NOT_SET_ANYWHERE")
+
+
+def token():
+    return os.getenv("TOKEN")
+
+
+def timed():
+    return time.perf_counter() > 0 and sys.maxsize > 0
+
+
+if __name__ == "__main__":
+    same(precision, levels, depth, filters, steps, env=["STEPS"])
+    same(timed, warns=["timed uses time.perf_counter", "timed uses sys.maxsize"])
+    with warned("environment variable TOKEN"), grid(env={"STEPS": "3"}) as there:
+        expect("a secret stays here", there.submit(token).result(), None)
+        expect("a given value", there.submit(steps).result(), (3, None))

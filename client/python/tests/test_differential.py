@@ -1,0 +1,126 @@
+"""The same programs on a real `ProcessPoolExecutor` and on the grid."""
+
+import collections
+import dataclasses
+import datetime
+import decimal
+import enum
+import fractions
+import os
+import subprocess
+import sys
+from concurrent.futures import ProcessPoolExecutor
+from pathlib import Path
+
+import pytest
+from hypothesis import HealthCheck, given, settings
+from hypothesis import strategies as st
+
+import manyhands
+from programs.harness import outline
+
+PROGRAMS = sorted(set(Path(__file__).parent.glob("programs/[a-z]*.py")))
+
+
+@pytest.mark.parametrize(
+    "script", [it for it in PROGRAMS if it.stem != "harness"], ids=lambda path: path.stem
+)
+def test_script_gets_what_a_pool_returns(private, script, tmp_path):
+    package = str(Path(manyhands.__file__).parents[1])
+    environment = dict(os.environ, PROFILE=private.profile, PYTHONPATH=package)
+    command = [sys.executable, "-B", str(script)]
+    ran = subprocess.run(command, cwd=tmp_path, env=environment, capture_output=True, text=True)
+    assert ran.returncode == 0 and ran.stdout.endswith(" compared\n"), ran.stdout + ran.stderr
+
+
+class Colour(enum.Enum):
+    RED = 1
+    BLUE = "blue"
+
+
+class Node:
+    pass
+
+
+class Slotted:
+    __slots__ = ("left", "right")
+
+
+class Genome(list):
+    pass
+
+
+class Table(dict):
+    pass
+
+
+@dataclasses.dataclass(eq=False)
+class Box:
+    content: object = None
+
+
+Pair = collections.namedtuple("Pair", "first second")
+
+KINDS = (list, dict, Node, Slotted, Genome, Table, Box, collections.deque, collections.OrderedDict)
+
+ATOMS = st.one_of(
+    st.none(),
+    st.booleans(),
+    st.integers(),
+    st.floats(),
+    st.complex_numbers(),
+    st.text(max_size=5),
+    st.binary(max_size=5),
+    st.decimals(allow_nan=False),
+    st.fractions(),
+    st.datetimes(),
+    st.timedeltas(),
+    st.sampled_from(Colour),
+    st.frozensets(st.integers(), max_size=3),
+)
+
+
+@st.composite
+def graphs(draw):
+    """Containers and objects that refer to one another in any way, cycles included."""
+    nodes = [kind() for kind in draw(st.lists(st.sampled_from(KINDS), min_size=1, max_size=7))]
+    plain = st.one_of(ATOMS, st.integers(0, len(nodes) - 1).map(nodes.__getitem__))
+    values = st.one_of(plain, st.tuples(plain, plain), st.builds(Pair, plain, plain))
+    for node in nodes:
+        for name in draw(st.lists(st.sampled_from(["left", "right"]), max_size=3)):
+            if isinstance(node, dict):
+                node[name] = draw(values)
+            elif isinstance(node, (list, collections.deque)):
+                node.append(draw(values))
+            else:
+                setattr(node, name, draw(values))
+    return nodes[0], nodes[-1]
+
+
+def inspect(first, second):
+    """How the arguments arrived, and the arguments themselves."""
+    (
+        KINDS,
+        Colour,
+        Pair,
+        decimal.Decimal,
+        fractions.Fraction,
+        datetime.datetime,
+    )  # one program for all
+    return outline((first, second)), (first, second)
+
+
+@pytest.fixture(scope="module")
+def pool():
+    with ProcessPoolExecutor(1) as pool:
+        yield pool
+
+
+@settings(max_examples=30, deadline=None, derandomize=True, suppress_health_check=list(HealthCheck))
+@given(st.lists(graphs(), min_size=1, max_size=12))
+def test_object_graphs_arrive_and_return_as_with_a_pool(private, pool, pairs):
+    expected = pool.map(inspect, *zip(*pairs))
+    found = private.map(inspect, *zip(*pairs), chunksize=len(pairs))
+    for (arrived, returned), (pool_arrived, pool_returned) in zip(found, expected):
+        assert arrived == pool_arrived
+        assert outline(returned) == outline(pool_returned)
