@@ -3,15 +3,19 @@
 //! Compilers keep variables whose address is taken on a stack of their own in memory, and many put it right above the program's
 //! data: 64 KiB, if nobody asks for more. A function with a large array then writes over that data, and the program goes on with
 //! wrong numbers. [`guard`] has it end instead, with a message that says what to do. As it is in the module, every sandbox does so.
+//!
+//! [`enlarge`] gives a larger stack to a program that cannot be linked again.
 
 use std::convert::Infallible;
 
 use wasm_encoder::reencode::{Error, Reencode, utils};
 use wasm_encoder::{
-    BlockType, CodeSection, Function, FunctionSection, MemArg, Module, TypeSection, ValType,
+    BlockType, CodeSection, ConstExpr, CustomSection, Function, FunctionSection, GlobalSection,
+    MemArg, MemorySection, MemoryType, Module, TypeSection, ValType,
 };
 use wasmparser::{BinaryReaderError, DataKind, FunctionBody, Operator, Parser, Payload};
 
+use crate::abi::PAGE_BYTES;
 use crate::features;
 use crate::refusal::{Place, Refusal};
 use crate::shape::{self, Shape, malformed};
@@ -23,6 +27,13 @@ const POINTER: u32 = 0;
 const MESSAGE: &[u8; 80] =
     b"the stack is full: link the program with -Wl,-z,stack-size=8388608, for example\n";
 
+/// The same for an enlarged stack, whose user has no linker to ask.
+const MESSAGE_ENLARGED: &[u8; 80] =
+    b"the stack is full: the program recurses too deeply, or its data nests too deep.\n";
+
+/// The custom section that marks a module whose stack is guarded already.
+const GUARDED: &str = "manyhands.stack-guard";
+
 /// Returns the module with an end to its stack, if that lies above data.
 ///
 /// # Errors
@@ -33,6 +44,43 @@ pub fn guard(wasm: &[u8]) -> Result<Option<Vec<u8>>, Refusal> {
     let Some(lowest) = lowest(wasm, &shape).map_err(|error| malformed(&error))? else {
         return Ok(None);
     };
+    rewrite(wasm, &shape, lowest, None).map(|module| Some(module.finish()))
+}
+
+/// Returns the module with a guarded stack of `pages` pages, appended to its initial memory.
+/// `None` if it has no stack pointer, or its memory cannot grow by that much.
+///
+/// The program's allocator must already know where its heap ends, as in a module that was
+/// pre-initialised. One that takes all initial memory for its heap would overwrite the new stack.
+///
+/// # Errors
+/// A [`Refusal`] if this is no module.
+pub fn enlarge(wasm: &[u8], pages: u16) -> Result<Option<Vec<u8>>, Refusal> {
+    features::validate(wasm)?;
+    let shape = shape::read(wasm)?;
+    let Some(memory) = shape.memories.first().filter(|_| has_pointer(&shape)) else {
+        return Ok(None);
+    };
+    // Leaf functions use memory below the pointer without moving it, so one page stays free.
+    let bottom = memory.initial + 1;
+    let end = bottom + u64::from(pages);
+    let address = |page: u64| u32::try_from(page * PAGE_BYTES).ok();
+    let fits = memory.maximum.is_none_or(|maximum| end <= maximum);
+    let (Some(lowest), Some(top), true) = (address(bottom), address(end), fits) else {
+        return Ok(None);
+    };
+    let mut module = rewrite(wasm, &shape, lowest, Some(top))?;
+    module.section(&CustomSection { name: GUARDED.into(), data: [].as_slice().into() });
+    Ok(Some(module.finish()))
+}
+
+/// Adds the checks against `lowest`, and moves the stack if `top` is given.
+fn rewrite(
+    wasm: &[u8],
+    shape: &Shape<'_>,
+    lowest: u32,
+    top: Option<u32>,
+) -> Result<Module, Refusal> {
     let count = |length: usize| u32::try_from(length).unwrap_or(u32::MAX);
     let functions = count(shape.functions.len());
     let own = shape.functions_imported()..functions;
@@ -40,6 +88,7 @@ pub fn guard(wasm: &[u8]) -> Result<Option<Vec<u8>>, Refusal> {
         own.map(|index| shape.function_type(index).map_or(0, |ty| count(ty.params().len())));
     let mut guarding = Guarding {
         lowest,
+        top,
         write: shape.imported("fd_write").map(|(index, _)| index),
         types: count(shape.types.len()),
         functions,
@@ -47,22 +96,26 @@ pub fn guard(wasm: &[u8]) -> Result<Option<Vec<u8>>, Refusal> {
     };
     let mut module = Module::new();
     match guarding.parse_core_module(&mut module, Parser::new(0), wasm) {
-        Ok(()) => Ok(Some(module.finish())),
+        Ok(()) => Ok(module),
         Err(error) => Err(Refusal::Invalid { place: Place::at(0), message: error.to_string() }),
     }
+}
+
+fn has_pointer(shape: &Shape<'_>) -> bool {
+    let first = shape.globals.first();
+    first.is_some_and(|(ty, _)| ty.mutable && ty.content_type == wasmparser::ValType::I32)
 }
 
 /// The lowest place that the stack may reach: above all data that the module is seen to have below it. None if there is no such
 /// data, since then a stack that is full leaves the memory, which is the end anyway.
 fn lowest(wasm: &[u8], shape: &Shape<'_>) -> Result<Option<u32>, BinaryReaderError> {
-    let is_pointer =
-        |ty: &wasmparser::GlobalType| ty.mutable && ty.content_type == wasmparser::ValType::I32;
-    if !shape.globals.first().is_some_and(|(ty, _)| is_pointer(ty)) {
+    if !has_pointer(shape) {
         return Ok(None);
     }
     let (mut top, mut data_end, mut is_moved) = (0, 0, false);
     for payload in Parser::new(0).parse_all(wasm) {
         match payload? {
+            Payload::CustomSection(section) if section.name() == GUARDED => return Ok(None),
             Payload::GlobalSection(globals) => {
                 if let Some(first) = globals.into_iter().next().transpose()? {
                     top = constant(&first.init_expr)?.unwrap_or(0);
@@ -130,6 +183,8 @@ fn addresses(body: &FunctionBody<'_>, top: u32) -> Result<(u32, bool), BinaryRea
 /// Puts a look at the stack before each move of its pointer.
 struct Guarding {
     lowest: u32,
+    /// The new start of the stack and end of the initial memory, if the stack moves.
+    top: Option<u32>,
     /// The function by which the program prints, if it does.
     write: Option<u32>,
     types: u32,
@@ -144,7 +199,8 @@ impl Guarding {
         let mut body = Function::new([]);
         let mut code = body.instructions();
         if let Some(write) = self.write {
-            let (words, _) = MESSAGE.as_chunks::<8>();
+            let message = if self.top.is_some() { MESSAGE_ENLARGED } else { MESSAGE };
+            let (words, _) = message.as_chunks::<8>();
             for (at, word) in (16_u64..).step_by(8).zip(words) {
                 let word = i64::from_le_bytes(*word);
                 code.i32_const(0).i64_const(word).i64_store(memory(at));
@@ -160,6 +216,31 @@ impl Guarding {
 
 impl Reencode for Guarding {
     type Error = Infallible;
+
+    fn parse_memory_section(
+        &mut self,
+        memories: &mut MemorySection,
+        section: wasmparser::MemorySectionReader<'_>,
+    ) -> Result<(), Error> {
+        for memory in section {
+            let memory = self.memory_type(memory?)?;
+            let minimum = self.top.map_or(memory.minimum, |top| u64::from(top) / PAGE_BYTES);
+            memories.memory(MemoryType { minimum, ..memory });
+        }
+        Ok(())
+    }
+
+    fn parse_global(
+        &mut self,
+        globals: &mut GlobalSection,
+        global: wasmparser::Global<'_>,
+    ) -> Result<(), Error> {
+        let Some(top) = self.top.filter(|_| globals.len() == POINTER) else {
+            return utils::parse_global(self, globals, global);
+        };
+        globals.global(self.global_type(global.ty)?, &ConstExpr::i32_const(top.cast_signed()));
+        Ok(())
+    }
 
     fn parse_type_section(
         &mut self,
@@ -245,6 +326,22 @@ mod tests {
         let guarded = guard(&program(data)).unwrap().expect("it has data below its stack");
         assert!(features::validate(&guarded).is_ok());
         assert_eq!(lowest(&guarded, &shape::read(&guarded).unwrap()).unwrap(), Some(1_027));
+    }
+
+    #[test]
+    fn enlarged_stack_is_not_guarded_twice() {
+        let enlarged = enlarge(&program(r#"(data (i32.const 8192) "abc")"#), 4).unwrap().unwrap();
+        assert_eq!(shape::read(&enlarged).unwrap().memories[0].initial, 6);
+        assert_eq!(guard(&enlarged).unwrap(), None);
+    }
+
+    #[test]
+    fn enlarging_needs_a_pointer_and_room() {
+        let pointer = "(global (mut i32) (i32.const 4096))";
+        for (memory, global) in [("1", ""), ("1 5", pointer), ("65535", pointer)] {
+            let wasm = wat::parse_str(format!("(module (memory {memory}) {global})")).unwrap();
+            assert_eq!(enlarge(&wasm, 4).unwrap(), None, "{memory}");
+        }
     }
 
     #[test]

@@ -3,7 +3,7 @@
 #![expect(clippy::unwrap_used, reason = "a test ends at the first surprise")]
 
 use manyhands_prepare::interpreter::{Interpreter, Source, warm};
-use manyhands_prepare::{Kind, abi, prepare};
+use manyhands_prepare::{Kind, abi, prepare, stack};
 use wasmtime::{Engine, Error, Instance, Linker, Module, Store, Val};
 
 /// What both interpreters have: a language whose only statement is to be written down from address 100 on. Source that begins with
@@ -133,6 +133,28 @@ fn units_start_from_what_was_warmed() {
             assert_eq!(unit.word(8), -1, "nobody answers what the sandbox does not know");
         }
     }
+}
+
+#[test]
+fn enlarged_stack_holds_deep_calls_and_traps_before_the_heap() {
+    // Each call fills a frame of 1 KiB. The original stack has room for four.
+    let recursing = |depth: u32| {
+        let wat = format!(
+            r#"(module (memory (export "memory") 1) (global $stack (mut i32) (i32.const 4096))
+            (func $down (param $left i32)
+              (global.set $stack (i32.sub (global.get $stack) (i32.const 1024)))
+              (memory.fill (global.get $stack) (i32.const 255) (i32.const 1024))
+              (if (local.get $left) (then (call $down (i32.sub (local.get $left) (i32.const 1)))))
+              (global.set $stack (i32.add (global.get $stack) (i32.const 1024))))
+            (func (export "_start") (call $down (i32.const {depth}))))"#
+        );
+        let enlarged = stack::enlarge(&wat::parse_str(wat).unwrap(), 2).unwrap().unwrap();
+        let mut machine = Machine::new(&prepare(&enlarged).unwrap().bytes);
+        let returned = machine.call("_start").is_ok();
+        assert!(machine.memory()[..65_536].iter().all(|byte| *byte == 0), "the heap is intact");
+        returned
+    };
+    assert_eq!([127, 128, 1_000].map(recursing), [true, false, false]);
 }
 
 #[test]
