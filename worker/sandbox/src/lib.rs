@@ -5,8 +5,8 @@
 //! process or reads a clock that the guest can see: the process around it is a worker's slot.
 //! `DETERMINISM.md` argues why the bytes are equal.
 //!
-//! Map, outside in: `engine` (settings of wasmtime), `compiled` (cache of machine code), `program`,
-//! `unit`, `outcome` and `failure` (what goes in and comes out), `run` (drives a guest), `control`
+//! Map, outside in: `engine` (settings of wasmtime), `compiled` (cache of machine code),
+//! `eviction` (bounds that cache), `program`, `unit`, `outcome` and `failure` (what goes in and comes out), `run` (drives a guest), `control`
 //! (steers it), `warm` (what is done once for many units), `saving` and `checkpoint` (when and how its state becomes a file), `wasi` (what it can
 //! call), `host` (what these calls act on: `files`, `descriptors`, `log`, `random`). `yardstick` is only
 //! for benchmarks.
@@ -18,6 +18,7 @@ mod compiled;
 mod control;
 mod descriptors;
 mod engine;
+pub mod eviction;
 mod failure;
 mod files;
 mod host;

@@ -12,6 +12,7 @@ use super::job::JobError;
 use super::prepared::{Known, Prepared, prepare};
 use crate::agent::slots::{Module, ToCompiler, Warming};
 use crate::cache::Pin;
+use crate::sandbox::eviction::IMAGE_EXTENSION;
 use crate::sandbox::identify;
 use crate::slots::InputFile;
 
@@ -51,7 +52,7 @@ impl Program {
         let (prepared, module) = prepare(blobs, workshop, &app).await?;
         let image = prepared.warms.then(|| {
             let name = image_name(manifest, &prepared.digest);
-            workshop.folder.join(format!("{name}.warm"))
+            workshop.folder.join(format!("{name}.{IMAGE_EXTENSION}"))
         });
         let warming = image.clone().map(|image| Warming {
             inputs: common_inputs(manifest, fixed),

@@ -3,16 +3,20 @@
 //! It has a process of its own beside the slots, so that these compute other things meanwhile: one module at a time, on as many
 //! cores as there are slots, with their priority and no more memory than one of them is lent. What it compiled lies in the folder that all slots read, also after a restart.
 
-use std::fs;
 use std::path::{Path, PathBuf};
+use std::time::Duration;
+use std::{fs, io};
 
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio::task::JoinSet;
+use tokio::time::Instant;
 
 use crate::agent::governor::{Pace, Paced};
+use crate::cache::blocking;
 use crate::control::snapshot::Compiling;
 use crate::sandbox::{
     AppErrorKind, Content, Furniture, HostError, HostErrorKind, Limit, Outcome, Output, RunReport,
+    eviction,
 };
 use crate::slots::{CompileLimits, InputFile, RunControl, RunSpec, Slot, SlotCommand, SlotEvent};
 
@@ -27,6 +31,10 @@ const BYTES_A_MS: u64 = 700;
 
 /// A share of the time beyond which nobody can say how long it takes.
 const PERCENT_MAX: u64 = 99;
+
+/// How long a module that was found compiled is assumed to stay so. Checking takes a process and a
+/// hash of the machine code, which costs more than a short job. Slots verify what they load anyway.
+const RECHECK_AFTER: Duration = Duration::from_secs(30);
 
 /// A module to be compiled.
 #[derive(Debug)]
@@ -94,7 +102,7 @@ impl Compiler {
         let (show, shown) = watch::channel(None);
         command.room.writable.push(folder.clone());
         let (paced, bytes_a_ms) = (Paced::new(paced, 0), BYTES_A_MS);
-        let work = Work { paced, show, folder, limits, bytes_a_ms };
+        let work = Work { paced, show, folder, limits, bytes_a_ms, last: None };
         let mut task = JoinSet::new();
         task.spawn(work.serve(Slot::new(command), ordered));
         Self { orders, pace, shown, task }
@@ -127,11 +135,17 @@ struct Work {
     folder: PathBuf,
     limits: CompileLimits,
     bytes_a_ms: u64,
+    /// The module that was last compiled or found compiled, and when.
+    last: Option<([u8; 32], Instant)>,
 }
 
 impl Work {
     async fn serve(mut self, mut slot: Slot, mut orders: mpsc::Receiver<Order>) {
         while let Some(Order { module, mut done }) = orders.recv().await {
+            if self.is_ready(&module) {
+                drop(done.send(Ok(())));
+                continue;
+            }
             let compiled = tokio::select! {
                 compiled = self.compile(&mut slot, &module) => Some(compiled),
                 // The job is no longer wanted here.
@@ -140,10 +154,20 @@ impl Work {
             self.show.send_replace(None);
             // Its memory is worth more than a quicker start of the next one.
             slot.cool_down();
+            self.last = matches!(compiled, Some(Ok(()))).then(|| (module.digest, Instant::now()));
+            if let Some(Warming { image, .. }) = module.warming {
+                blocking(move || retain(&image)).await;
+            }
             if let Some(compiled) = compiled {
                 drop(done.send(compiled));
             }
         }
+    }
+
+    /// Whether the module was checked recently, and its image exists if it needs one.
+    fn is_ready(&self, module: &Module) -> bool {
+        self.last.is_some_and(|(last, at)| last == module.digest && at.elapsed() < RECHECK_AFTER)
+            && module.warming.as_ref().is_none_or(|it| eviction::touch(&it.image).is_ok())
     }
 
     async fn compile(&mut self, slot: &mut Slot, module: &Module) -> Result<(), HostError> {
@@ -171,19 +195,19 @@ impl Work {
             let ended = || HostError::new(HostErrorKind::Slot, "it was ended");
             match run.react(woken.ok_or_else(ended)?).await {
                 Some(SlotEvent::Progress { cpu_ms, .. }) => self.tell(module, cpu_ms),
-                Some(SlotEvent::Ended(report)) => return self.conclude(module, report),
+                Some(SlotEvent::Ended(report)) => return self.conclude(module, report).await,
                 Some(SlotEvent::Killed) => return Err(ended()),
                 Some(SlotEvent::Started { .. } | SlotEvent::Checkpointed(_)) | None => {}
             }
         }
     }
 
-    fn conclude(&mut self, module: &Module, report: RunReport) -> Result<(), HostError> {
+    async fn conclude(&mut self, module: &Module, report: RunReport) -> Result<(), HostError> {
         let cpu_ms = report.usage.cpu_ms;
         match report.outcome {
             Outcome::Success(outputs) => {
                 if let (Some(warming), Some(output)) = (&module.warming, outputs.first()) {
-                    keep(output, &warming.image)?;
+                    keep(output, &warming.image).await?;
                 }
                 // What was found compiled took no time worth learning from.
                 if cpu_ms > 1_000 {
@@ -216,9 +240,35 @@ impl Work {
 }
 
 /// Puts the memory of a warm program where slots find it. Without it, each would let the program warm up for itself.
-fn keep(output: &Output, image: &Path) -> Result<(), HostError> {
+async fn keep(output: &Output, image: &Path) -> Result<(), HostError> {
     let Content::File(path) = &output.content else { return Ok(()) };
-    fs::rename(path, image).map_err(|error| HostError::new(HostErrorKind::Disk, error))
+    let (path, image) = (path.clone(), image.to_owned());
+    let moved = blocking(move || move_file(&path, &image)).await;
+    moved.map_err(|error| HostError::new(HostErrorKind::Disk, error))
+}
+
+/// Moves a file atomically. A private grid's folder of images may be on another file system.
+fn move_file(from: &Path, to: &Path) -> io::Result<()> {
+    match (fs::rename(from, to), to.parent()) {
+        (Err(error), Some(folder)) if error.kind() == io::ErrorKind::CrossesDevices => {
+            // With this suffix, a copy that a crash leaves behind counts as an image.
+            let suffix = format!(".{}", eviction::IMAGE_EXTENSION);
+            let mut copy = tempfile::NamedTempFile::with_suffix_in(suffix, folder)?;
+            io::copy(&mut fs::File::open(from)?, copy.as_file_mut())?;
+            copy.persist(to)?;
+            fs::remove_file(from)
+        }
+        (renamed, _) => renamed,
+    }
+}
+
+/// Marks an image as the most recently used, and evicts older ones that exceed the budget.
+fn retain(image: &Path) {
+    // There is no image if the program failed to warm up.
+    drop(eviction::touch(image));
+    if let Some(Err(error)) = image.parent().map(eviction::sweep) {
+        tracing::warn!(%error, "cannot evict old warm images");
+    }
 }
 
 async fn follow(control: &RunControl, is_running: bool) {
