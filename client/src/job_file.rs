@@ -25,6 +25,7 @@
 
 mod axes;
 mod blame;
+mod cache;
 mod confidence;
 mod error;
 mod files;
@@ -54,6 +55,7 @@ use manyhands_core::text::{decode, explained};
 use manyhands_proto::convert::encode_manifest;
 use toml::Spanned;
 
+pub use self::cache::FileCache;
 pub use self::confidence::ConfidenceTextError;
 pub use self::error::{JobFileError, Place, Problem};
 use self::files::Files;
@@ -93,7 +95,19 @@ impl JobFile {
     /// # Errors
     /// The first thing that is wrong, with line, key and limit.
     pub fn read(path: &Path, secret: JobSecret) -> Result<Self, JobFileError> {
-        Self::read_within(path, secret, Reach::Anywhere)
+        Self::read_cached(path, secret, &FileCache::new(None))
+    }
+
+    /// As [`JobFile::read`], but does not read files again that `cache` remembers.
+    ///
+    /// # Errors
+    /// As [`JobFile::read`].
+    pub fn read_cached(
+        path: &Path,
+        secret: JobSecret,
+        cache: &FileCache,
+    ) -> Result<Self, JobFileError> {
+        Self::read_within(path, secret, Reach::Anywhere, cache)
     }
 
     /// The same for one that somebody else sent with its files: it names nothing outside its folder. A program from elsewhere is
@@ -102,10 +116,15 @@ impl JobFile {
     /// # Errors
     /// As [`JobFile::read`].
     pub fn read_uploaded(path: &Path, secret: JobSecret) -> Result<Self, JobFileError> {
-        Self::read_within(path, secret, Reach::OwnFolder)
+        Self::read_within(path, secret, Reach::OwnFolder, &FileCache::new(None))
     }
 
-    fn read_within(path: &Path, secret: JobSecret, reach: Reach) -> Result<Self, JobFileError> {
+    fn read_within(
+        path: &Path,
+        secret: JobSecret,
+        reach: Reach,
+        cache: &FileCache,
+    ) -> Result<Self, JobFileError> {
         let text = read_text(path).map_err(|problem| JobFileError::whole(path, problem))?;
         let source = SourceText::new(path, text);
         let mut written = parse(&source)?;
@@ -113,7 +132,7 @@ impl JobFile {
         if !reach.has(module) {
             module.drain(..module.rfind(['/', '\\']).map_or(0, |at| at + 1));
         }
-        describe(&source, &written, written.private.then_some(secret), reach)
+        describe(&source, &written, written.private.then_some(secret), reach, cache)
     }
 }
 
@@ -151,8 +170,9 @@ fn describe(
     written: &Written,
     secret: Option<JobSecret>,
     reach: Reach,
+    cache: &FileCache,
 ) -> Result<JobFile, JobFileError> {
-    let mut files = Files::new(source, secret, reach);
+    let mut files = Files::new(source, secret, reach, cache);
     let stdin = written.stdin.as_ref();
     let mut doubts = Vec::new();
     let program = module::Program::read(source, &files, written)?;

@@ -2,9 +2,10 @@
 
 use std::future::Future;
 use std::path::PathBuf;
+use std::sync::OnceLock;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-use manyhands::job_file::JobFile;
+use manyhands::job_file::{FileCache, JobFile};
 use manyhands::profile::Profile;
 use manyhands::session::Session;
 use manyhands::{fetch, following, submission};
@@ -15,7 +16,8 @@ use pyo3::exceptions::PyConnectionError;
 use pyo3::prelude::*;
 use pyo3::types::PyBytes;
 use tokio::runtime::Runtime;
-use tokio::time::timeout;
+use tokio::sync::Semaphore;
+use tokio::time::{Instant, timeout, timeout_at};
 use tonic::{Response, Status};
 
 use crate::refusal::Refusal;
@@ -24,6 +26,17 @@ use crate::results::Results;
 /// A silent coordinator is as good as none after that long.
 const ANSWER_MAX: Duration = Duration::from_secs(30);
 
+const SILENT: &str = "the coordinator does not answer";
+
+/// A longer wait is cut to this, a year.
+const WAIT_SECONDS_MAX: f64 = 365.0 * 86_400.0;
+
+/// Jobs watched at once. A connection's streams are limited, and other calls need some too.
+const WATCHES_MAX: usize = 64;
+
+/// The runtimes that this process has read, for all of its links.
+static RUNTIMES: OnceLock<FileCache> = OnceLock::new();
+
 /// A link to a coordinator. Its methods wait, and let other threads of Python run meanwhile.
 #[pyclass(frozen, module = "manyhands._native")]
 pub(crate) struct Link {
@@ -31,6 +44,7 @@ pub(crate) struct Link {
     session: Session,
     identity: Identity,
     profile: Profile,
+    watches: Semaphore,
 }
 
 /// How far a job is.
@@ -69,15 +83,17 @@ impl Link {
             .build()
             .map_err(PyErr::from)?;
         let found = py.detach(|| runtime.block_on(following::open(&profile, &identity, now())))?;
-        Ok(Self { runtime, session: found.session, identity, profile })
+        let watches = Semaphore::new(WATCHES_MAX);
+        Ok(Self { runtime, session: found.session, identity, profile, watches })
     }
 
     /// Submits what a job file describes: the job's number, and what has to change before it can end.
     fn submit(&self, py: Python<'_>, job_file: PathBuf) -> Result<(u64, String), Refusal> {
         let coordinator = self.profile.coordinator()?.endpoint().key();
         let secret = self.identity.job_secret(coordinator.as_ref());
+        let cache = runtimes(py)?;
         let (reply, _uploaded) = py.detach(move || {
-            let job_file = JobFile::read(&job_file, secret)?;
+            let job_file = JobFile::read_cached(&job_file, secret, cache)?;
             let submitting = submission::submit(&self.session, &self.identity, job_file);
             Ok::<_, Refusal>(self.runtime.block_on(submitting)?)
         })?;
@@ -87,6 +103,22 @@ impl Link {
     /// How far a job is.
     fn state(&self, py: Python<'_>, job: u64) -> Result<State, Refusal> {
         Ok(self.job(py, job)?.into())
+    }
+
+    /// The job's state once more than `ended` units have ended, the job is over, or `seconds` have
+    /// passed.
+    fn wait(&self, py: Python<'_>, job: u64, ended: u64, seconds: f64) -> Result<State, Refusal> {
+        let deadline = Instant::now()
+            + Duration::from_secs_f64(if seconds > 0.0 {
+                seconds.min(WAIT_SECONDS_MAX)
+            } else {
+                0.0
+            });
+        match py.detach(|| self.runtime.block_on(self.watch(job, ended, deadline)))? {
+            Some(state) => Ok(state),
+            // A watch does not report at once when only `waits_for` or the estimate changes.
+            None => self.state(py, job),
+        }
     }
 
     /// What the first axis of a job has for each of its units: for files, their names.
@@ -131,6 +163,34 @@ impl Link {
 }
 
 impl Link {
+    /// Follows a job until it is over or more than `ended` units have ended; `None` if the deadline
+    /// or the end of the stream comes first.
+    async fn watch(
+        &self,
+        job: u64,
+        ended: u64,
+        deadline: Instant,
+    ) -> Result<Option<State>, Status> {
+        if deadline <= Instant::now() {
+            return Ok(None);
+        }
+        let Ok(_permit) = timeout_at(deadline, self.watches.acquire()).await else {
+            return Ok(None);
+        };
+        // Not cut short by the deadline: servers drop a client that resets many unanswered streams.
+        let opened =
+            timeout(ANSWER_MAX, self.session.jobs().watch(v1::GetJobRequest { job })).await;
+        let mut states = opened.map_err(|_elapsed| Status::unavailable(SILENT))??.into_inner();
+        while let Ok(message) = timeout_at(deadline, states.message()).await
+            && let Some(state) = message?.map(State::from)
+        {
+            if state.over || state.ended > ended {
+                return Ok(Some(state));
+            }
+        }
+        Ok(None)
+    }
+
     fn job(&self, py: Python<'_>, job: u64) -> Result<v1::Job, Refusal> {
         let request = v1::GetJobRequest { job };
         self.answer(py, || async { self.session.jobs().get(request).await })
@@ -146,11 +206,19 @@ impl Link {
             py.detach(|| self.runtime.block_on(async { timeout(ANSWER_MAX, ask()).await }));
         match answered {
             Ok(answer) => Ok(answer?.into_inner()),
-            Err(_elapsed) => {
-                Err(PyConnectionError::new_err("the coordinator does not answer").into())
-            }
+            Err(_elapsed) => Err(PyConnectionError::new_err(SILENT).into()),
         }
     }
+}
+
+/// The cache for the folder in which `_runtime.py` keeps files under their digests.
+fn runtimes(py: Python<'_>) -> PyResult<&'static FileCache> {
+    if let Some(cache) = RUNTIMES.get() {
+        return Ok(cache);
+    }
+    let folder = py.import("manyhands._runtime")?.call_method0("runtimes_folder")?;
+    let folder: PathBuf = folder.extract()?;
+    Ok(RUNTIMES.get_or_init(|| FileCache::new(Some(&folder))))
 }
 
 impl From<v1::Job> for State {

@@ -12,6 +12,7 @@ use manyhands_core::private::{JobSecret, Salt};
 use manyhands_proto::private::Cipher;
 use toml::Spanned;
 
+use super::cache::FileCache;
 use super::error::{JobFileError, Problem};
 use super::reach::Reach;
 use super::source::SourceText;
@@ -28,6 +29,7 @@ pub(super) struct Files<'a> {
     /// If the files are private.
     secret: Option<JobSecret>,
     reach: Reach,
+    pub(super) cache: &'a FileCache,
     blobs: BTreeMap<Digest, LocalBlob>,
 }
 
@@ -39,8 +41,13 @@ pub(super) struct Origin {
 }
 
 impl<'a> Files<'a> {
-    pub(super) fn new(source: &'a SourceText, secret: Option<JobSecret>, reach: Reach) -> Self {
-        Self { source, secret, reach, blobs: BTreeMap::new() }
+    pub(super) fn new(
+        source: &'a SourceText,
+        secret: Option<JobSecret>,
+        reach: Reach,
+        cache: &'a FileCache,
+    ) -> Self {
+        Self { source, secret, reach, cache, blobs: BTreeMap::new() }
     }
 
     /// All blobs, each once.
@@ -157,7 +164,8 @@ impl<'a> Files<'a> {
 
     /// A file as the blob that it will be; `None` if it is no file.
     fn look(&self, path: &Path) -> io::Result<Option<(LocalBlob, Option<Salt>)>> {
-        let Some((digest, size_bytes)) = hash(path, None)? else { return Ok(None) };
+        let hashed = self.cache.digests.get(path, || hash(path, None))?;
+        let Some((digest, size_bytes)) = hashed else { return Ok(None) };
         let Some(secret) = self.secret else {
             let content = Content::File(path.to_owned(), None);
             return Ok(Some((LocalBlob { digest, size_bytes, content }, None)));

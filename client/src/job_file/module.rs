@@ -31,9 +31,10 @@ pub struct Module {
 }
 
 /// The module as it was built, checked as every sandbox will check it.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(super) struct Program {
-    given: Vec<u8>,
+    given: Bytes,
+    digest: Digest,
     report: Report,
 }
 
@@ -46,22 +47,28 @@ impl Program {
     ) -> Result<Self, JobFileError> {
         let path = files.resolve(&written.module)?;
         let fail = |problem| source.error(written.module.span(), problem);
-        // A program that is known need not be in memory twice.
-        let file = path.is_file().then(|| open(&path).ok()).flatten();
-        if let Some((given, report)) = file.and_then(|file| Known::of(file)?.get()) {
-            check_kind(source, written, &report)?;
-            return Ok(Self { given, report });
-        }
-        let given = match read(&path) {
-            Ok(bytes) => bytes,
-            Err(error) => return Err(fail(Problem::File { key: "module", path, error })),
-        };
-        let program = match Self::new(given) {
-            Ok(program) => program,
-            Err(refusal) => return Err(fail(Problem::Module { path, refusal: refusal.into() })),
-        };
+        let program = files.cache.programs.get(&path, || Self::load(&path)).map_err(fail)?;
         check_kind(source, written, &program.report)?;
         Ok(program)
+    }
+
+    fn load(path: &Path) -> Result<Self, Problem> {
+        // A program that is known need not be in memory twice.
+        let file = path.is_file().then(|| open(path).ok()).flatten();
+        if let Some((given, report)) = file.and_then(|file| Known::of(file)?.get()) {
+            return Ok(Self::of(given, report));
+        }
+        let path = path.to_owned();
+        match read(&path) {
+            Ok(given) => {
+                Self::new(given).map_err(|it| Problem::Module { path, refusal: it.into() })
+            }
+            Err(error) => Err(Problem::File { key: "module", path, error }),
+        }
+    }
+
+    fn of(given: Vec<u8>, report: Report) -> Self {
+        Self { digest: Digest::of(&given), given: given.into(), report }
     }
 
     /// The module with an end to its stack, if it needs one.
@@ -78,11 +85,11 @@ impl Program {
         if let Ok(Some(guarded)) = stack::guard(&given)
             && let Ok(Prepared { report, .. }) = prepare(&guarded)
         {
-            return Ok(Self { given: guarded, report });
+            return Ok(Self::of(guarded, report));
         }
         // Refused as it is, so that places in it are those of the file.
         let report = prepare(&given)?.report;
-        Ok(Self { given, report })
+        Ok(Self::of(given, report))
     }
 
     /// The module for the manifest, as it is.
@@ -92,7 +99,7 @@ impl Program {
         written: &Written,
     ) -> Result<AppVersion, JobFileError> {
         Ok(AppVersion {
-            module: Digest::of(&self.given),
+            module: self.digest,
             module_bytes: self.given.len() as u64,
             kind: domain(self.report.kind),
             memory_bytes_max: memory(source, written, &self.report)?,
@@ -107,7 +114,7 @@ impl Program {
 
     /// What becomes of the module in a job of this profile: in the first one, it brings a clock of its own for each unit.
     pub(super) fn register(self, app: &mut AppVersion) -> Module {
-        let Self { given, report } = self;
+        let Self { given, report, .. } = self;
         if !profile::has_working_folder(app.profile)
             && let Ok(Some(bytes)) = clock::scatter(&given)
             && let Ok(Prepared { report, .. }) = prepare(&bytes)
@@ -115,7 +122,7 @@ impl Program {
             (app.module, app.module_bytes) = (Digest::of(&bytes), bytes.len() as u64);
             return Module { bytes: bytes.into(), report };
         }
-        Module { bytes: given.into(), report }
+        Module { bytes: given, report }
     }
 }
 

@@ -13,19 +13,32 @@ import shutil
 import subprocess
 import sys
 import tempfile
+import time
 from pathlib import Path
 from typing import IO, Any, List, Optional
 
 START_SECONDS = 60
 STOP_SECONDS = 15
-RUNTIME_BYTES_MIN = 8 << 20
+RUNTIME_BYTES_MIN = 1 << 20
+CPU_ATTEMPTS = 5
+JOB_MEMORY_MIB_MAX = 4096
 
 
 class Private:
     """The processes of a private grid, as those see them who use it. Closing it ends them and removes their folder."""
 
-    def __init__(self, program: str, cache: str, slots: Optional[int] = None, memory: Optional[str] = None) -> None:
-        wanted = json.dumps({"program": program, "cache": cache, "slots": slots, "memory": memory})
+    def __init__(
+        self,
+        program: str,
+        cache: str,
+        slots: Optional[int] = None,
+        memory: Optional[str] = None,
+        *,
+        slot_memory: Optional[str] = None,
+    ) -> None:
+        """`memory` is each job's own limit and does not size the slots; `slot_memory` does."""
+        lent = slot_memory or default_slot_memory()
+        wanted = json.dumps({"program": program, "cache": cache, "slots": slots, "memory": lent})
         # A group of its own: Ctrl-C is for the scientist's program, which may want its results still.
         apart: Any = {"creationflags": 0x200} if os.name == "nt" else {"start_new_session": True}
         self.process = subprocess.Popen(
@@ -49,6 +62,17 @@ class Private:
         assert self.process.stdin is not None
         return self.process.stdin.closed or self.process.poll() is not None
 
+    def cpu_seconds(self) -> Optional[float]:
+        """The CPU time that its processes have used; None if it is closed or the OS cannot tell."""
+        if self.is_closed():
+            return None
+        for _ in range(CPU_ATTEMPTS):
+            try:
+                return tree_cpu_seconds(self.process.pid)
+            except OSError:  # there is no /proc, or a process ended while it was being read
+                pass
+        return None
+
     def close(self) -> None:
         """Ends the processes and waits for that."""
         assert self.process.stdin is not None and self.process.stdout is not None
@@ -56,6 +80,30 @@ class Private:
             self.process.stdin.close()
             self.process.wait()
             self.process.stdout.close()
+
+
+def default_slot_memory() -> str:
+    """Admits every job that this machine can hold.
+
+    A slot must also have room to compile the runtime, which can take more than the job's limit.
+    """
+    try:
+        installed = os.sysconf("SC_PAGE_SIZE") * os.sysconf("SC_PHYS_PAGES") >> 20
+    except (AttributeError, OSError, ValueError):  # Windows has no sysconf
+        installed = JOB_MEMORY_MIB_MAX
+    return f"{min(installed, JOB_MEMORY_MIB_MAX)} MiB"
+
+
+def tree_cpu_seconds(process: int) -> float:
+    """The CPU time of a process and its descendants, including those that have ended."""
+    fields = Path(f"/proc/{process}/stat").read_bytes().rpartition(b")")[2].split()
+    own, reaped = (sum(map(int, fields[at:at + 2])) / os.sysconf("SC_CLK_TCK") for at in (11, 13))
+    # /proc counts in ticks of 10 ms. This is the clock that clock_getcpuclockid(3) returns.
+    with contextlib.suppress(OSError):
+        own = time.clock_gettime(~process << 3 | 2)
+    threads = Path(f"/proc/{process}/task").iterdir()
+    children = [int(pid) for thread in threads for pid in (thread / "children").read_text().split()]
+    return own + reaped + sum(map(tree_cpu_seconds, children))
 
 
 class Child:
@@ -109,7 +157,7 @@ def run(program: str, *arguments: str) -> str:
     return ran.stdout.strip()
 
 
-def settings(invite: str, folder: str, slots: Optional[int], memory: Optional[str]) -> str:
+def settings(invite: str, folder: str, slots: Optional[int], memory: str) -> str:
     """A worker's settings: it has the machine for itself, and speaks to nobody else. JSON's texts are TOML's, too."""
     lines = [
         f"invite = {json.dumps(invite)}",
@@ -119,9 +167,8 @@ def settings(invite: str, folder: str, slots: Optional[int], memory: Optional[st
         "always = true",
         "lan = false",
         f"slots = {slots or json.dumps('auto')}",
+        f"slot_memory = {json.dumps(memory)}",
     ]
-    if memory is not None:
-        lines.append(f"slot_memory = {json.dumps(memory)}")
     return "\n".join([*lines, "[peers]", 'mode = "off"', ""])
 
 

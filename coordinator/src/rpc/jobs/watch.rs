@@ -6,13 +6,16 @@ use std::time::Duration;
 use futures_util::stream::{self, Stream};
 use manyhands_core::id::JobId;
 use manyhands_proto::v1;
+use tokio::sync::broadcast::{self, error::RecvError};
 use tokio::sync::watch;
+use tokio::time::{Instant, timeout_at};
 use tonic::Status;
 
 use super::{job, view};
 use crate::rpc::Shared;
 
-/// A job may change with every commit; a person is told so often at most.
+/// The least time between two changes that a watcher is told of; a job may change with every
+/// commit. The first change and the job's end are not held back.
 const PACE: Duration = Duration::from_millis(200);
 
 /// So often a person is told although no unit has ended: what is to be expected of the job may have changed.
@@ -21,8 +24,17 @@ const AT_LEAST_EVERY: Duration = Duration::from_secs(10);
 /// Where a watcher is.
 enum Step {
     First,
-    Next,
+    /// The next message is due no earlier than this, unless the job ends.
+    Next(Instant),
     Ended,
+}
+
+struct Watcher {
+    shared: Arc<Shared>,
+    id: JobId,
+    changes: watch::Receiver<()>,
+    ends: broadcast::Receiver<JobId>,
+    step: Step,
 }
 
 /// The job now, then after changes, until it has ended or the coordinator stops.
@@ -31,31 +43,45 @@ pub(super) fn stream(
     id: JobId,
     changes: watch::Receiver<()>,
 ) -> impl Stream<Item = Result<v1::Job, Status>> {
-    stream::try_unfold((shared, changes, Step::First), move |state| next(state, id))
+    let ends = shared.hub.ended();
+    stream::try_unfold(Watcher { shared, id, changes, ends, step: Step::First }, Watcher::next)
 }
 
-type State = (Arc<Shared>, watch::Receiver<()>, Step);
-
-async fn next(state: State, id: JobId) -> Result<Option<(v1::Job, State)>, Status> {
-    let (shared, mut changes, step) = state;
-    match step {
-        Step::First => {}
-        Step::Next => {
-            tokio::select! {
-                changed = changes.changed() => if changed.is_err() { return Ok(None) },
-                () = tokio::time::sleep(AT_LEAST_EVERY) => {}
-                () = shared.draining.cancelled() => return Err(stopping()),
+impl Watcher {
+    async fn next(mut self) -> Result<Option<(v1::Job, Self)>, Status> {
+        let pace = match self.step {
+            Step::First => Duration::ZERO,
+            Step::Next(due) => {
+                tokio::select! {
+                    changed = self.changes.changed() => if changed.is_err() { return Ok(None) },
+                    () = tokio::time::sleep(AT_LEAST_EVERY) => {}
+                    () = self.shared.draining.cancelled() => return Err(stopping()),
+                }
+                if due > Instant::now() {
+                    timeout_at(due, self.job_end()).await.unwrap_or_default();
+                }
+                PACE
             }
-            tokio::time::sleep(PACE).await;
-        }
-        Step::Ended => return Ok(None),
+            Step::Ended => return Ok(None),
+        };
+        // Marked as seen before it is read, so that a change meanwhile is not missed.
+        self.changes.mark_unchanged();
+        let job = job(&self.shared, self.id).await?;
+        self.step = if job.is_ended() { Step::Ended } else { Step::Next(Instant::now() + pace) };
+        let message = view::message(&self.shared, job).await?;
+        Ok(Some((message, self)))
     }
-    // Marked as seen before it is read, so that a change meanwhile is not missed.
-    changes.mark_unchanged();
-    let job = job(&shared, id).await?;
-    let step = if job.is_ended() { Step::Ended } else { Step::Next };
-    let message = view::message(&shared, job).await?;
-    Ok(Some((message, (shared, changes, step))))
+
+    /// Waits for the job's end. It may miss it if many jobs end at once.
+    async fn job_end(&mut self) {
+        loop {
+            match self.ends.recv().await {
+                Ok(ended) if ended == self.id => return,
+                Ok(_) | Err(RecvError::Lagged(_)) => {}
+                Err(RecvError::Closed) => return,
+            }
+        }
+    }
 }
 
 fn stopping() -> Status {
