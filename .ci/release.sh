@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# The gate's last step for a commit with a tag such as v1.2.0: packages for both processors, in target/packages.
+# The gate's last step for a commit with a tag such as v1.2.0: packages and wheels for both processors, in target/packages.
 # RELEASE_KEY names the file of minisign's secret key; without it nothing is signed.
 set -euo pipefail
 cd "$(dirname "$0")/.."
@@ -13,6 +13,9 @@ if [ "$tag" != "v${version##*@}" ]; then
 fi
 
 apt-get install -y -qq --no-install-recommends binutils help2man rpm xz-utils zstd minisign qemu-user-static libc6-arm64-cross >/dev/null
+# For the wheels of the sandbox's Python runtimes.
+apt-get install -y -qq --no-install-recommends {clang,lld,llvm}-22 libclang-rt-22-dev \
+    lib{clang-rt,c++,c++abi}-22-dev-wasm32 curl make ninja-build patch tcl >/dev/null
 rustup target add aarch64-unknown-linux-gnu
 python3 -m venv target/zig
 target/zig/bin/pip install --quiet cargo-zigbuild ziglang

@@ -1,28 +1,35 @@
 #!/usr/bin/env bash
-# Builds the program for Linux and packs it: for each processor an archive, a .deb, an .rpm, and the program alone for
-# `manyhands update`; then checksums, and their signature.
+# Builds the program for Linux and packs it: for each processor an archive, a .deb, an .rpm, the program alone for
+# `manyhands update`, and the Python client's wheel; then the wheels of the sandbox's Python
+# runtimes, checksums, and their signature.
 #
-#   deploy/release.sh [--key FILE] [--out FOLDER] [--revision N] [--binary FILE] [x86_64] [aarch64]
+#   deploy/release.sh [OPTION...] [x86_64] [aarch64]
 #
 #   --key FILE       minisign's secret key; without one nothing is signed
 #   --out FOLDER     where the files go, instead of target/packages; it must be empty or new
 #   --revision N     for packages that are made anew of the same version: 2, 3 …
-#   --binary FILE    pack this program, stripped already, instead of building one
+#   --binary FILE    pack this program, stripped already, instead of building one; then nothing is
+#                    built, and there are only the wheels that the next two options supply
+#   --extension FILE the Python extension module that goes with --binary
+#   --runtimes DIR   take the runtime wheels from this folder instead of building them
 #
 # To build, it needs cargo-zigbuild and ziglang (`pip install cargo-zigbuild ziglang`): with them, the program runs wherever there
 # is a glibc from 2012 on. To pack, it needs Debian's binutils, help2man, rpm, xz-utils, zstd and, for a signature, minisign; for a
 # processor that this machine does not have, also qemu-user-static and the C library, such as libc6-arm64-cross.
+# The client's wheel needs Python 3.11. client/python/runtime/README.md lists what runtimes need.
 set -euo pipefail
 shopt -s inherit_errexit
 
 GLIBC=2.17
-key='' out='' revision=1 binary='' processors=()
+key='' out='' revision=1 binary='' extension='' runtimes='' processors=()
 while [ $# -gt 0 ]; do
     case $1 in
     --key) key=$(realpath -e -- "$2"); shift 2 ;;
     --out) out=$(realpath -- "$2"); shift 2 ;;
     --revision) revision=$2; shift 2 ;;
     --binary) binary=$(realpath -e -- "$2"); shift 2 ;;
+    --extension) extension=$(realpath -e -- "$2"); shift 2 ;;
+    --runtimes) runtimes=$(realpath -e -- "$2"); shift 2 ;;
     x86_64 | aarch64) processors+=("$1"); shift ;;
     *) echo "$0: unknown word: $1" >&2; exit 2 ;;
     esac
@@ -34,10 +41,14 @@ if [ -n "$binary" ] && [ ${#processors[@]} -gt 1 ]; then
     echo "$0: --binary is a program for one processor: name one" >&2
     exit 2
 fi
+if [ -n "$extension" ] && [ -z "$binary" ]; then
+    echo "$0: --extension needs --binary" >&2
+    exit 2
+fi
 
 missing=()
-needed=(readelf help2man rpmbuild xz zstd ${key:+minisign})
-[ -n "$binary" ] || needed+=(cargo-zigbuild)
+needed=(readelf help2man rpmbuild xz zstd ${key:+minisign} ${extension:+python3})
+[ -n "$binary" ] || needed+=(cargo-zigbuild python3)
 for processor in "${processors[@]}"; do [ "$processor" = "$(uname -m)" ] || needed+=("qemu-$processor-static"); done
 for tool in "${needed[@]}"; do command -v "$tool" >/dev/null || missing+=("$tool"); done
 if [ ${#missing[@]} -gt 0 ]; then
@@ -63,6 +74,27 @@ build() {
     echo "${CARGO_TARGET_DIR:-target}/$1-unknown-linux-gnu/release/manyhands"
 }
 
+# The Python extension module. It uses the stable ABI, so it needs no Python for that processor.
+build_extension() {
+    CARGO_PROFILE_RELEASE_STRIP=true PYO3_BUILD_EXTENSION_MODULE=1 PYO3_NO_PYTHON=1 \
+        cargo zigbuild --release --locked -p manyhands-python \
+        --target "$1-unknown-linux-gnu.$GLIBC" >&2
+    echo "${CARGO_TARGET_DIR:-target}/$1-unknown-linux-gnu/release/lib_native.so"
+}
+
+# The newest version of glibc that the files ask for.
+glibc_of() {
+    readelf -W --dyn-syms "$@" | grep -o 'GLIBC_[0-9.]*' | sort -uV | tail -n 1 | cut -d _ -f 2
+}
+
+pack_wheel() {
+    local processor=$1 program=$2 library=$3 minor
+    minor=$(glibc_of "$program" "$library" | cut -d . -f 2)
+    # pip knows no tag below glibc 2.17 for aarch64.
+    python3 deploy/packages/wheel.py "$out" "manylinux_2_$((minor > 17 ? minor : 17))_$processor" \
+        "$program" "$library"
+}
+
 pack() {
     local processor=$1 program=$2 runner=() architecture filter=() glibc version name
     [ "$processor" = "$(uname -m)" ] || runner=("qemu-$processor-static" -L "/usr/$processor-linux-gnu")
@@ -72,9 +104,7 @@ pack() {
     esac
     version=$("${runner[@]}" "$program" --version)
     version=${version##* }
-    # The newest glibc that it asks for.
-    glibc=$(readelf -W --dyn-syms "$program" | grep -o 'GLIBC_[0-9.]*' | sort -uV | tail -n 1)
-    glibc=${glibc#GLIBC_}
+    glibc=$(glibc_of "$program")
 
     deploy/packages/words.sh "$work/words" "$processor-unknown-linux-gnu" "${runner[@]}" "$program"
     name=manyhands-$version-$processor-linux
@@ -93,9 +123,18 @@ pack() {
     echo "$processor: manyhands $version, for glibc $glibc or newer"
 }
 
+# First, because this build checks its own requirements.
+if [ -z "$runtimes" ] && [ -z "$binary" ]; then
+    runtimes=$work/runtimes
+    client/python/runtime/build.sh --out "$runtimes"
+fi
+[ -z "$runtimes" ] || cp "$runtimes"/manyhands_runtime{,_numpy}-*.whl "$out"
+
 for processor in "${processors[@]}"; do
     program=${binary:-$(build "$processor")}
     pack "$processor" "$program"
+    [ -n "$binary" ] || extension=$(build_extension "$processor")
+    [ -z "$extension" ] || pack_wheel "$processor" "$program" "$extension"
 done
 
 cd "$out"

@@ -19,7 +19,11 @@ if command -v minisign >/dev/null; then
     minisign -GW -p "$work/public" -s "$work/secret" >/dev/null
     sign=(--key "$work/secret")
 fi
-LEVEL=0 PACKING=1 deploy/release.sh --binary "$work/manyhands" --out "$work/out" "${sign[@]}" "$(uname -m)" > "$work/said" 2>&1 || { cat "$work/said"; exit 1; }
+mkdir "$work/runtimes"
+touch "$work"/runtimes/manyhands_runtime{,_numpy}-0-py3-none-any.whl
+LEVEL=0 PACKING=1 deploy/release.sh --binary "$work/manyhands" --extension "$work/manyhands" \
+    --runtimes "$work/runtimes" --out "$work/out" "${sign[@]}" "$(uname -m)" > "$work/said" 2>&1 \
+    || { cat "$work/said"; exit 1; }
 
 cd "$work/out"
 sha256sum --check --quiet SHA256SUMS
@@ -28,6 +32,13 @@ if [ ${#sign[@]} -gt 0 ]; then
     # So does whoever updates from there.
     "$work/manyhands" update --check --from "$PWD" --key "$(tail -n 1 "$work/public")" | grep -q 'is the newest version$'
 fi
+
+# The checksums cover both runtimes and the client's wheel, which pip accepts.
+[ "$(grep -c '\.whl$' SHA256SUMS)" = 3 ]
+python3 -m pip install --quiet --no-index --no-compile --root-user-action ignore \
+    --target "$work/site" ./manyhands-*.whl
+"$work/site/bin/manyhands" --version >/dev/null
+[ -f "$work/site/manyhands/_native.abi3.so" ]
 
 # Unpacked anywhere, it runs.
 mkdir "$work/anywhere"
