@@ -5,6 +5,7 @@
 Prints `figure NAME VALUE UNIT`. The extension module must be there: `client/python/check.sh` builds it.
 """
 
+import statistics
 import time
 from concurrent.futures import ProcessPoolExecutor
 from typing import Any, Callable, List
@@ -14,8 +15,8 @@ from manyhands import Grid
 SLOTS = 2
 UNITS = 2000
 CALLS = 1000
+TRIPS = 100
 SPINS = 70_000
-"""So many rounds take the grid's Python about 50 ms."""
 
 
 def nothing(number: int) -> int:
@@ -45,11 +46,16 @@ def seconds(run: Callable[[], Any]) -> float:
     return time.perf_counter() - begun
 
 
+def round_trip(submit: Callable[[int], Any]) -> float:
+    """The median time from submitting one call to having its result."""
+    return statistics.median(seconds(lambda: submit(number).result()) for number in range(TRIPS))
+
+
 def figure(name: str, value: float, unit: str) -> None:
     print(f"figure {name} {value:.3g} {unit}", flush=True)
 
 
-def rivals(calls: List[int]) -> None:
+def rivals(calls: List[int], grid_trip: float) -> None:
     """The same calls natively."""
     with ProcessPoolExecutor(SLOTS) as pool:
         list(pool.map(nothing, range(SLOTS)))
@@ -63,6 +69,9 @@ def rivals(calls: List[int]) -> None:
         client.gather(client.map(nothing, range(SLOTS)))
         many = range(SLOTS, UNITS + SLOTS)
         figure("dask_call_ms", seconds(lambda: client.gather(client.map(nothing, many))) * SLOTS / UNITS * 1000, "ms")
+        trip = round_trip(lambda number: client.submit(nothing, number, pure=False))
+        figure("dask_round_trip_ms", trip * 1000, "ms")
+        figure("python_round_trip_over_dask", grid_trip / trip, "ratio")
         figure("dask_calls_s", seconds(lambda: client.gather(client.map(spin, calls))), "s")
 
 
@@ -72,6 +81,8 @@ def main() -> None:
     with Grid.local(slots=SLOTS, progress=False) as grid:
         grid.submit(nothing, 1).result()
         figure("python_first_result_s", time.perf_counter() - begun, "s")
+        trip = round_trip(lambda number: grid.submit(nothing, number))
+        figure("python_round_trip_ms", trip * 1000, "ms")
         list(grid.map(nothing, range(UNITS), chunksize=1))
         taken = seconds(lambda: list(grid.map(nothing, range(UNITS), chunksize=1)))
         figure("python_warm_unit_ms", taken * SLOTS / UNITS * 1000, "ms")
@@ -87,7 +98,7 @@ def main() -> None:
     with Grid.local(slots=SLOTS, progress=False) as grid:
         grid.submit(total, 5).result()
         figure("python_numpy_new_grid_result_s", time.perf_counter() - begun, "s")
-    rivals(calls)
+    rivals(calls, trip)
 
 
 if __name__ == "__main__":

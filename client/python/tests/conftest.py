@@ -12,7 +12,7 @@ def private():
     if not os.environ.get("MANYHANDS"):
         pytest.skip("MANYHANDS does not name a `manyhands` program to test with")
     pytest.importorskip("manyhands._native", reason="client/python/check.sh builds the extension")
-    with Grid.local(slots=2, memory="1 GiB") as grid:
+    with Grid.local(slots=2) as grid:
         yield grid
 
 

@@ -53,7 +53,11 @@ def run_unit(bundle, calls, prelude=""):
         (root / "out").mkdir()
         command = [PYTHON, "-I", "-c", prelude + SCRIPT, str(root)]
         subprocess.run(command, check=True, timeout=300, env={"PATH": os.environ["PATH"]})
-        return decode((root / "out" / "results").read_bytes(), bundle.classes)
+        found = decode((root / "out" / "results").read_bytes(), bundle.classes)
+    for outcome in found:
+        if "value" in outcome:
+            outcome["ok"] = decode(outcome.pop("value"), bundle.classes)
+    return found
 
 
 def outcomes(function, *arguments, **options):

@@ -322,6 +322,7 @@ def test_installed_packages_in_pure_python_come_along(tmp_path: Path, monkeypatc
     choice.CACHE.clear()
     assert not packed(maybe_planets, modules=there)[0].choice.packages
     (site / "planets" / "fast.so").write_bytes(b"")
+    choice.CACHE.clear()
     with pytest.raises(CannotTravel, match="planets, which has compiled code and isn't in the sandbox"):
         packed(lambda x: planets.describe(), modules=there)
 

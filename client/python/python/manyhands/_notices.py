@@ -17,7 +17,13 @@ REPEATS_MAX = 5
 
 SUBJECT_MAX = 200
 
+INT32 = (
+    "NumPy's default integer has 32 bits: integer arrays overflow at 2**31 unless they have "
+    "dtype=numpy.int64"
+)
+
 TEXTS = {
+    "int32": "a library of {name} has loaded NumPy on a runtime where " + INT32,
     "state": (
         "{name} changed {subject}, but every call starts from the state that was submitted; "
         "return what you need, and keep caches in functools.lru_cache or an initializer"

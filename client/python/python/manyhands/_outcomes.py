@@ -57,9 +57,8 @@ class Receiver:
             if len(outcomes) != len(calls):
                 raise ValueError(f"{len(outcomes)} results for {len(calls)} calls")
         except Exception as error:  # it comes from a stranger, and must not hold the other units up
-            reason = f"a machine's answer is no result of this call, and was not used: {error}"
             for call in calls:
-                call.settle(error=RemoteError("", reason))
+                call.settle(error=unusable(error))
             return []
         moved = []
         outcomes.reverse()
@@ -101,13 +100,20 @@ class Receiver:
         if "error" in outcome:
             call.settle(error=self.exception(outcome, texts, bundle))
             return
+        remarks = list(remarks)
+        if "value" in outcome:  # jobs of release 0.2 have the decoded result in "ok"
+            try:
+                outcome["ok"] = decode(outcome.pop("value"), self.classes, remarks.append)
+            except Exception as error:  # it comes from a stranger
+                call.settle(error=unusable(error))
+                return
         for text in (*remarks, *texts):
             self.grid.warner.warn(text)
         call.settle(outcome.pop("ok"))
 
     def exception(self, outcome: Outcome, notes: List[str], bundle: Optional[Bundle]) -> Exception:
         """The call's exception, with what the sandbox has noticed as notes."""
-        error = rebuilt(outcome["error"], self.classes)
+        error = rebuilt(outcome["error"], self.classes, notes.append)
         if isinstance(error, NameError):
             notes.append(NAME_ERROR)
         if outcome.get("loading") and bundle is not None:
@@ -122,6 +128,13 @@ class Receiver:
         broken.__cause__ = error
         self.grid.broke(broken)
         return broken
+
+
+def unusable(error: Exception) -> RemoteError:
+    """The exception for an answer that cannot be read."""
+    return RemoteError(
+        "", f"a machine's answer is no result of this call, and was not used: {error}"
+    )
 
 
 def version_notes(bundle: Bundle) -> List[str]:
@@ -147,7 +160,8 @@ def checked(outcome: Any) -> Outcome:
     """A call's outcome, if it has the form of one: it comes from a stranger."""
     if type(outcome) is not dict or not has_types([outcome.get("printed")], str):
         raise ValueError("a result has another form")
-    if not (type(outcome["error"]) is dict if "error" in outcome else "ok" in outcome):
+    has_result = type(outcome["value"]) is bytes if "value" in outcome else "ok" in outcome
+    if not (type(outcome["error"]) is dict if "error" in outcome else has_result):
         raise ValueError("a result is neither a value nor an error")
     files, notices = outcome.get("files", {}), outcome.get("notices", [])
     if not (

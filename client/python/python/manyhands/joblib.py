@@ -24,10 +24,15 @@ from joblib.parallel import FallbackToBackend, ParallelBackendBase, ThreadingBac
 
 from ._calls import Call, here
 from ._grid import Grid
-from ._source import Packer, Program
+from ._source import CannotTravel, Packer, Program
 
 AT_ONCE = 128
 """In how many parts libraries cut their work for a grid, whose size nobody knows."""
+
+REPEATED = (
+    "some calls of a joblib loop return what cannot come back from the grid, such as a fitted "
+    "model, so they are repeated on this machine"
+)
 
 Item = Tuple[Callable[..., Any], Tuple[Any, ...], Dict[str, Any]]
 
@@ -117,7 +122,7 @@ class GridBackend(ParallelBackendBase):  # type: ignore[misc]  # joblib has no t
 
     def submit(self, func: Any, callback: Optional[Callable[[Any], None]] = None) -> "Batch":
         """Takes joblib's batch of calls apart."""
-        batch = Batch([self.loop.call(item) for item in func.items])
+        batch = Batch(self.grid, func.items, [self.loop.call(item) for item in func.items])
         if not self.loop.holding:
             self.loop.release()
         if callback is not None:
@@ -140,8 +145,9 @@ class GridBackend(ParallelBackendBase):  # type: ignore[misc]  # joblib has no t
 class Batch(Future[List[Any]]):
     """Several calls as one future."""
 
-    def __init__(self, calls: List[Call]) -> None:
+    def __init__(self, grid: Grid, items: List[Item], calls: List[Call]) -> None:
         super().__init__()
+        self.grid, self.items = grid, items
         self.calls, self.left = calls, len(calls)
         self.lock = threading.Lock()
 
@@ -157,9 +163,17 @@ class Batch(Future[List[Any]]):
             if self.left:
                 return
         try:
-            self.set_result([call.result() for call in self.calls])
+            self.set_result([self.result_of(*pair) for pair in zip(self.items, self.calls)])
         except BaseException as error:
             self.set_exception(error)
+
+    def result_of(self, item: Item, call: Call) -> Any:
+        """A call's result. Libraries also fit models in loops; such calls are repeated here."""
+        if not isinstance(call.exception(), CannotTravel):
+            return call.result()
+        self.grid.warner.warn(REPEATED)
+        function, arguments, named = item
+        return function(*arguments, **named)
 
 
 register_parallel_backend("manyhands", GridBackend)

@@ -108,6 +108,9 @@ def search():
 if __name__ == "__main__":
     curves = [it(TABLE.x, TABLE.y) for it in (interpolate.CubicSpline, interpolate.interp1d)]
     curves += [interpolate.make_interp_spline(TABLE.x, TABLE.y)]
+    curves += [interpolate.PchipInterpolator(TABLE.x, TABLE.y)]
+    curves += [interpolate.UnivariateSpline(TABLE.x, TABLE.y)]
+    curves += [interpolate.RegularGridInterpolator([TABLE.x.to_numpy()], TABLE.y.to_numpy())]
     same(
         *(solve, frozen, tables, formula, plot, plot, partial(score, MODEL)),
         *(partial(evaluate, curve) for curve in curves),
@@ -115,7 +118,7 @@ if __name__ == "__main__":
         warns=[INT32],
         digits=7,
     )
-    with warned(INT32), grid() as there:
+    with warned(INT32, "repeated on this machine"), grid() as there:
         calls = there.calls(
             lambda function: function(), [fit, regress, partial(copied, TABLE)], chunksize=3
         )

@@ -6,6 +6,7 @@ The outcomes go to `/out/results`.
 
 from __future__ import annotations
 
+import contextlib
 import contextvars
 import gc
 import importlib
@@ -13,9 +14,9 @@ import io
 import os
 import pickle
 import sys
-from typing import Any, Dict, List, Optional, Tuple
+from typing import Any, Dict, Iterator, List, Optional, Tuple
 
-from .._values import CannotTravel, Encoded, encode
+from .._values import CannotTravel, encode
 from . import definitions, generators, plotting, settings
 from .environment import Environment
 from .failures import describe
@@ -169,7 +170,7 @@ class Guest:
             self.files.watching = True
             result = function(*arguments, **named)
             self.files.watching = False
-            outcome["ok"] = Encoded(encode(result, name="result"))
+            outcome["value"] = encode(result, name="result")
         except CannotTravel as refusal:
             outcome["error"] = describe(refusal.with_traceback(None))
         except BaseException as error:  # also SystemExit: it ends the call, not the unit
@@ -179,6 +180,9 @@ class Guest:
         files, notices = self.files.collect()
         notices += self.environment.reset()
         notices += [("generator", it.name) for it in self.generators if it.diverged()]
+        numpy = None if self.header["uses_numpy"] else sys.modules.get("numpy")
+        if numpy is not None and numpy.dtype(int).itemsize < 8:
+            notices.append(("int32", ""))
         extras = {"files": files, "notices": notices}
         return {**outcome, **self.printed(), **{key: it for key, it in extras.items() if it}}
 
@@ -223,28 +227,34 @@ def new_pid() -> int:
 GUESTS: List[Guest] = []
 
 
+@contextlib.contextmanager
+def restoring_runtime() -> Iterator[None]:
+    """Gives the runtime its own `__main__` and streams back. It runs its own code in them."""
+    before = sys.stdout, sys.stderr, sys.modules["__main__"]
+    try:
+        yield
+    finally:
+        sys.stdout, sys.stderr, sys.modules["__main__"] = before
+
+
 def warm(root: str = "/") -> None:
     """Loads the program. Nothing of a unit is known yet."""
-    streams = sys.stdout, sys.stderr
-    try:
+    with restoring_runtime():
         GUESTS[:] = [Guest(root)]
         GUESTS[0].rehearse()
-    finally:
-        sys.stdout, sys.stderr = streams
     # A unit copies each page of the image that it writes to, and a collection writes to all.
     gc.freeze()
 
 
 def step() -> None:
     """Computes a unit."""
-    guest, streams = GUESTS[0], (sys.stdout, sys.stderr)
+    guest = GUESTS[0]
     with open(f"{guest.root}/in/calls", "rb", buffering=0) as file:
         packets = pickle.loads(file.read())
-    try:
+    with restoring_runtime():
         sys.stdout, sys.stderr = guest.stdout.stream, guest.stderr.stream
+        sys.modules.update(definitions.MODULES)
         rest = memoryview(encode(guest.answer(packets)))
-    finally:
-        sys.stdout, sys.stderr = streams
     with open(f"{guest.root}/out/results", "wb", buffering=0) as file:
         while rest:
             rest = rest[file.write(rest):]

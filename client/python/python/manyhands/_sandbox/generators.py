@@ -11,7 +11,8 @@ import hashlib
 import os
 import random
 import sys
-from typing import Any, List
+from functools import lru_cache
+from typing import Any, List, Tuple
 
 WORDS = 624
 """The size of the Mersenne Twister's state."""
@@ -74,11 +75,15 @@ def is_unseeded(generator: Any) -> bool:
     if not isinstance(generator, random.Random):
         entropy = getattr(bits_of(generator)._seed_seq, "entropy", None)
         return isinstance(entropy, int) and entropy >= ENTROPY_MIN
-    if not is_fresh(generator):
-        return False
-    # Undoes the two passes of the Twister's `init_by_array`. A seed is a short key that repeats;
-    # entropy is a key as long as the state.
-    state = get_state(generator)[1]
+    return is_fresh(generator) and has_long_key(get_state(generator)[1])
+
+
+@lru_cache(maxsize=16)
+def has_long_key(state: Tuple[int, ...]) -> bool:
+    """Undoes the two passes of the Twister's `init_by_array`, and looks at the key.
+
+    A seed is a short key that repeats. Entropy is a key as long as the state.
+    """
     initial = [19650218]
     for at in range(1, WORDS):
         initial.append((mix(initial[-1], 1812433253) + at) & MASK)

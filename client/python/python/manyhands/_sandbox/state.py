@@ -7,6 +7,7 @@ is found by identity. Changes inside a value are found by comparing a checksum o
 from __future__ import annotations
 
 import enum
+import functools
 import io
 import itertools
 import operator
@@ -25,6 +26,9 @@ ATOMS = (type(None), bool, int, float, complex, str, bytes, range)
 DESCRIPTORS = (property, classmethod, staticmethod, types.MemberDescriptorType)
 DEFINITIONS = (type, types.FunctionType, types.ModuleType, enum.Enum, *DESCRIPTORS)
 ABSENT = object()
+
+CACHES = ("__networkx_cache__", "_has_canonical_format", "_has_sorted_indices")
+"""Attributes that NetworkX and SciPy fill when an object is only read."""
 
 KEPT: Dict[int, Any] = {}
 """Objects that snapshots refer to and do not copy."""
@@ -75,6 +79,25 @@ class Snapshotter(pickle.Pickler):
         return kept, (id(value),)
 
 
+class Comparer(Snapshotter):
+    """Leaves out what objects compute on demand, so that filling a cache is no change."""
+
+    def reducer_override(self, value: Any) -> Any:
+        """Pickle's hook for everything but the basic types."""
+        reduced = super().reducer_override(value)
+        if reduced is NotImplemented or len(reduced) < 3 or type(reduced[2]) is not dict:
+            return reduced
+        state = {key: it for key, it in reduced[2].items() if not is_cache(type(value), key)}
+        return (*reduced[:2], state, *reduced[3:])
+
+
+def is_cache(kind: type, name: Any) -> bool:
+    """Whether an attribute holds only what can be computed from the others."""
+    if not isinstance(name, str):
+        return False
+    return name in CACHES or isinstance(getattr(kind, name, None), functools.cached_property)
+
+
 class Group:
     """Variables whose values share mutable objects, and so are restored together."""
 
@@ -85,14 +108,14 @@ class Group:
         pickler = Snapshotter(file)
         pickler.dump(self.values)
         self.snapshot, self.generators = file.getvalue(), pickler.generators
-        self.crc = zlib.crc32(self.snapshot)
+        self.crc = self.checksum()
         self.objects = [it for _, it in pickler.memo.copy().values() if is_mutable(it)]
 
     def checksum(self) -> int:
         """The CRC of the values as they are now."""
         file = Checksum()
         try:
-            Snapshotter(file).dump(self.values)
+            Comparer(file).dump(self.values)
         except Exception:  # a call made the value unpicklable, so it has changed
             return -1
         return file.crc

@@ -8,6 +8,7 @@ from dataclasses import dataclass, field, replace
 from typing import Any, Callable, Dict, List, Optional, Sequence, Tuple
 
 from .._files import Files
+from .._notices import INT32
 from .._runtime import Runtime, runtimes
 from .._values import CannotTravel
 from . import hazards, seeds, settings
@@ -55,7 +56,9 @@ class Bundle:
             choice = choose(program, others)
         except CannotTravel:
             return None
-        return replace(self, choice=choice, warnings=tuple(warnings_of(program, self.name, choice)))
+        header = pickle.dumps({**pickle.loads(self.header), "uses_numpy": uses_numpy(choice)})
+        warnings = tuple(warnings_of(program, self.name, choice))
+        return replace(self, header=header, choice=choice, warnings=warnings)
 
 
 def bundled(
@@ -87,11 +90,17 @@ def bundled(
         "seeds": module_level,
         "env": setup.env,
         "files": files.layout(),
+        "uses_numpy": uses_numpy(choice),
     }
     key = seeds.key_of(module_level, pickler.generators)
     packed, classes = pickle.dumps(header, PROTOCOL), result_classes(program)
     warnings = tuple(warnings_of(program, name, choice))
     return Bundle(name, packed, file.getvalue(), choice, files, classes, key, warnings)
+
+
+def uses_numpy(choice: Choice) -> bool:
+    """Whether that is known before any call. If not, the sandbox reports it."""
+    return not choice.needs.isdisjoint(INT32_LIBRARIES)
 
 
 def result_classes(program: Program) -> Tuple[type, ...]:
@@ -111,10 +120,7 @@ def warnings_of(program: Program, name: str, choice: Choice) -> List[str]:
     found = [text for text in program.hazards if not (runtime.own and text.endswith(hazards.HASH))]
     library = next((library for library in INT32_LIBRARIES if library in choice.needs), None)
     if library is not None and not runtime.own:
-        found.append(
-            f"{name} uses {library}, so it runs on {runtime.name}, where NumPy's default integer "
-            "has 32 bits: integer arrays overflow at 2**31 unless they have dtype=numpy.int64"
-        )
+        found.append(f"{name} uses {library}, so it runs on {runtime.name}, where {INT32}")
     if library is not None and settings.numpy_raises():
         found.append(f"this program makes NumPy's errors raise, but {hazards.FLAGS}")
     return found

@@ -6,7 +6,7 @@ import ast
 import importlib.util
 import pickle
 import sys
-from typing import Dict, FrozenSet, Iterable, NamedTuple, Sequence, Tuple
+from typing import Dict, FrozenSet, Iterable, NamedTuple, Sequence, Tuple, Union
 
 from .._runtime import Runtime
 from .._sandbox.source import Source
@@ -14,7 +14,7 @@ from .._values import CannotTravel
 from .packages import Packages
 from .program import Program
 
-CACHED_MAX = 16
+CACHED_MAX = 32
 
 
 class Choice(NamedTuple):
@@ -30,7 +30,7 @@ class Choice(NamedTuple):
 
 Carried = Tuple[bytes, FrozenSet[str], FrozenSet[str]]
 
-CACHE: Dict[Tuple[FrozenSet[str], FrozenSet[str]], Carried] = {}
+CACHE: Dict[Tuple[Tuple[str, ...], FrozenSet[str]], Union[Carried, CannotTravel]] = {}
 """Reading a package takes seconds, and installed packages do not change."""
 
 
@@ -40,7 +40,7 @@ def choose(program: Program, runtimes: Sequence[Runtime]) -> Choice:
     wanted = {top(name) for name in program.wanted} | (
         {"tzdata"} if "zoneinfo" in required else set()
     )
-    known = frozenset().union(*(runtime.modules for runtime in runtimes))
+    known = frozenset().union(*(runtime.modules for runtime in runtimes if wanted))
     wanted = {
         name for name in wanted if is_importable(name) and (name in known or is_pure(name, known))
     }
@@ -80,18 +80,30 @@ def carried(needs: Dict[str, str], modules: FrozenSet[str]) -> Carried:
     lacking = frozenset(needs) - modules
     if not lacking:
         return b"", lacking, lacking
-    if (lacking, modules) not in CACHE:
-        if "tzdata" in lacking and not is_importable("tzdata"):
-            reason = "the sandbox's Python knows no time zones by name; convert times to UTC"
-            raise CannotTravel(reason, needs["tzdata"])
-        packages = Packages(modules)
-        for name in sorted(lacking):
-            packages.add(name, needs[name])
+    if "tzdata" in lacking and not is_importable("tzdata"):
+        reason = "the sandbox's Python knows no time zones by name; convert times to UTC"
+        raise CannotTravel(reason, needs["tzdata"])
+    return read_packages(tuple((name, needs[name]) for name in sorted(lacking)), modules)
+
+
+def read_packages(lacking: Tuple[Tuple[str, str], ...], modules: FrozenSet[str]) -> Carried:
+    """The packages with these names and users, from the cache if they were read before."""
+    key = tuple(name for name, _ in lacking), modules
+    if key not in CACHE:
         if len(CACHE) >= CACHED_MAX:
             CACHE.clear()
-        files = pickle.dumps(packages.files, 4)
-        CACHE[lacking, modules] = files, frozenset(packages.seen), frozenset(packages.needs)
-    return CACHE[lacking, modules]
+        packages = Packages(modules)
+        try:
+            for name, _ in lacking:
+                packages.add(name, name)
+            files = pickle.dumps(packages.files, 4)
+            CACHE[key] = files, frozenset(packages.seen), frozenset(packages.needs)
+        except CannotTravel as refusal:
+            CACHE[key] = refusal.with_traceback(None)
+    found = CACHE[key]
+    if isinstance(found, CannotTravel):
+        raise CannotTravel(found.reason, dict(lacking).get(found.name, ""))
+    return found
 
 
 def check_syntax(sources: Iterable[Source], version: Tuple[int, int]) -> None:

@@ -80,6 +80,8 @@ def reduce(value: Any) -> Any:
         return reduce_numpy(sys.modules["numpy"], value)
     if home == "pandas":
         return reduce_pandas(value)
+    if kind.__module__.startswith("scipy.interpolate."):
+        return reduce_spline(sys.modules["scipy.interpolate"], value)
     if home == "numba" and hasattr(value, "py_func"):
         return objects.same, (value.py_func,)  # the same results, only slower
     if home == "multiprocessing":
@@ -114,6 +116,19 @@ def reduce_pandas(value: Any) -> Any:
     except CannotTravel:
         return NotImplemented
     return NotImplemented if parts is None else (frames.from_plain, (parts,))
+
+
+def reduce_spline(interpolate: Any, value: Any) -> Any:
+    """Splines by their coefficients, because their private fields change with SciPy's version."""
+    if isinstance(value, (interpolate.PPoly, interpolate.BPoly)):
+        return type(value).construct_fast, (value.c, value.x, value.extrapolate, value.axis)
+    if isinstance(value, interpolate.BSpline):
+        fields = (value.t, value.c, value.k, value.extrapolate, value.axis)
+        return type(value).construct_fast, fields
+    if isinstance(value, interpolate.RegularGridInterpolator):
+        fields = (value.grid, value.values, value.method, value.bounds_error, value.fill_value)
+        return type(value), fields
+    return NotImplemented
 
 
 def reduce_cached(pickler: Pickler, function: Any) -> Any:

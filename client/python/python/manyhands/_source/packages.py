@@ -2,19 +2,20 @@
 
 from __future__ import annotations
 
-import ast
 import importlib.util
 import os
+import re
 import sys
 from importlib import metadata
-from typing import Collection, Dict, List, Set, Tuple
+from typing import Collection, Dict, Iterable, List, Set, Tuple
 
 from .._values import CannotTravel
 from .._values.records import is_library
-from .names import imports
 
 PACKAGES_BYTES_MAX = 32 * 2**20
 COMPILED = (".so", ".pyd", ".dll", ".dylib")
+IMPORT = re.compile(rb"^([ \t]*)(?:import +([\w., ]+?) *(?:#|\r?$)|from +(\w[\w.]*) +import\b)", re.M)
+"""Parsing a large package would take many seconds."""
 LEFT_OUT = ("__pycache__", "tests", "test")
 
 
@@ -62,7 +63,8 @@ class Packages:
         for name, must in sorted(self.imported(top).items()):
             if must and name in self.modules:
                 self.needs.add(name)
-            if name in self.seen or name in self.modules or importlib.util.find_spec(name) is None:
+            known = name in self.seen or name in self.modules or name == "__main__"
+            if known or importlib.util.find_spec(name) is None:
                 continue
             try:
                 self.add(name, user)
@@ -107,21 +109,35 @@ class Packages:
             return
 
     def imported(self, top: str) -> Dict[str, bool]:
-        """The modules that a package's files import, and whether it can't be loaded without them.
+        """The modules that a package imports, and whether it cannot be loaded without them.
 
-        What only some branch or `try` imports is taken for optional.
+        Indented imports, and those of submodules that are not loaded here, are optional. Of these
+        only declared dependencies count: others are tools such as IPython or pytest.
         """
         found: Dict[str, bool] = {}
-        for name, data in self.files.items():
-            if name.partition("/")[0] in (top, f"{top}.py") and name.endswith(".py"):
-                tree = ast.parse(data)
-                for statement in tree.body:
-                    must = not isinstance(statement, (ast.FunctionDef, ast.AsyncFunctionDef, ast.ClassDef))
-                    for one in imports(statement):
-                        if one.certain and not one.level:
-                            module = one.module.partition(".")[0]
-                            found[module] = found.get(module, False) or must
-        return found
+        for file, data in self.files.items():
+            if file.partition("/")[0] in (top, f"{top}.py") and file.endswith(".py"):
+                module = file[:-len(".py")].replace("/__init__", "").replace("/", ".")
+                is_loaded = module == top or module in sys.modules or top not in sys.modules
+                for indent, plain, source in IMPORT.findall(data):
+                    for name in re.findall(rb"(?:^|,)\s*(\w+)", plain or source):
+                        must = is_loaded and not indent
+                        found[name.decode()] = found.get(name.decode(), False) or must
+        extras = undeclared(top, found)
+        return {
+            name: must
+            for name, must in found.items()
+            if name not in extras or (must and top in sys.modules)
+        }
+
+
+def undeclared(top: str, names: Iterable[str]) -> Set[str]:
+    """The names that are not among a package's unconditional requirements, if it has metadata."""
+    try:
+        required = " ".join(it for it in metadata.requires(top) or () if "extra ==" not in it)
+    except metadata.PackageNotFoundError:
+        return set()
+    return {name for name in names if name.lower() not in required.lower().replace("-", "_")}
 
 
 def version() -> str:
