@@ -31,6 +31,9 @@ const SILENT: &str = "the coordinator does not answer";
 /// A longer wait is cut to this, a year.
 const WAIT_SECONDS_MAX: f64 = 365.0 * 86_400.0;
 
+/// A watched state counts as current for this long.
+const FRESH: Duration = Duration::from_millis(200);
+
 /// Jobs watched at once. A connection's streams are limited, and other calls need some too.
 const WATCHES_MAX: usize = 64;
 
@@ -163,8 +166,8 @@ impl Link {
 }
 
 impl Link {
-    /// Follows a job until it is over or more than `ended` units have ended; `None` if the deadline
-    /// or the end of the stream comes first.
+    /// Follows a job until it is over or more than `ended` units have ended, or until the
+    /// deadline. Returns `None` if it has no recent state then.
     async fn watch(
         &self,
         job: u64,
@@ -181,14 +184,17 @@ impl Link {
         let opened =
             timeout(ANSWER_MAX, self.session.jobs().watch(v1::GetJobRequest { job })).await;
         let mut states = opened.map_err(|_elapsed| Status::unavailable(SILENT))??.into_inner();
+        let mut latest = None;
         while let Ok(message) = timeout_at(deadline, states.message()).await
             && let Some(state) = message?.map(State::from)
         {
             if state.over || state.ended > ended {
                 return Ok(Some(state));
             }
+            latest = Some((state, Instant::now()));
         }
-        Ok(None)
+        // Short waits then cost one call each, not two, of the coordinator's rate limit.
+        Ok(latest.filter(|(_, at)| at.elapsed() < FRESH).map(|(state, _)| state))
     }
 
     fn job(&self, py: Python<'_>, job: u64) -> Result<v1::Job, Refusal> {
