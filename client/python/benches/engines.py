@@ -1,30 +1,23 @@
-"""What Python computes in a second: natively, in the grid's sandbox, and by the same module in plain wasmtime.
+"""How much slower Python computes in the grid's sandbox than natively.
 
-    MANYHANDS=target/release/manyhands PYTHONPATH=client/python/python python3 client/python/benches/engines.py
+    MANYHANDS_RUNTIMES=FOLDER python client/python/benches/engines.py [KERNEL...]
 
-Needs numpy, and wasmtime in the sandbox's version: `pip install 'wasmtime==48.*' numpy`.
-The first run compiles both Pythons for both engines, which takes minutes. Counts processor
+Needs Linux, manyhands and numpy. The pure-Python kernels are compared with /usr/bin/python3, or
+with the interpreter that NATIVE_PYTHON names: a distribution's build is optimised, and one of pyenv
+is not. The NumPy kernels are compared with the interpreter that runs this script. Counts processor
 time, so that other programs disturb little. Prints `figure NAME VALUE UNIT`.
 """
 
+import math
 import os
-import shutil
+import statistics
+import subprocess
 import sys
-import tempfile
 import time
-from importlib import metadata
 from pathlib import Path
-from typing import Any, Callable, Dict, List
+from typing import Any, Callable, Dict, Iterator, List, Tuple
 
-os.environ["OPENBLAS_NUM_THREADS"] = "1"  # one core against one core
-
-import wasmtime  # noqa: E402
-
-from manyhands import Grid  # noqa: E402
-from manyhands._guest import FILES  # noqa: E402
-from manyhands._parcel import Packed  # noqa: E402
-from manyhands._runtime import cache_folder, path_of, program_of  # noqa: E402
-from manyhands._values import encode  # noqa: E402
+Kernel = Callable[[int], Any]
 
 
 def loops(rounds: int) -> int:
@@ -42,6 +35,94 @@ def texts(rounds: int) -> int:
         for word in f"{number % 977} and {number % 31}".split():
             words[word] = words.get(word, 0) + 1
     return len(words)
+
+
+def orbits(rounds: int) -> float:
+    """Floats: five bodies under gravity."""
+    bodies = [[math.cos(n), math.sin(n), -math.sin(n), math.cos(n)] for n in range(5)]
+    for _ in range(rounds * 1_000):
+        for body in bodies:
+            for other in bodies:
+                dx, dy = other[0] - body[0], other[1] - body[1]
+                pull = 0.001 / math.sqrt(dx * dx + dy * dy + 0.1) ** 3
+                body[2] += dx * pull
+                body[3] += dy * pull
+            body[0] += body[2] * 0.001
+            body[1] += body[3] * 0.001
+    return bodies[0][0]
+
+
+def calls(rounds: int) -> int:
+    """Recursive calls."""
+
+    def fibonacci(number: int) -> int:
+        return number if number < 2 else fibonacci(number - 1) + fibonacci(number - 2)
+
+    return sum(fibonacci(24) for _ in range(rounds))
+
+
+def objects(rounds: int) -> int:
+    """Instances, attributes and methods: a binary search tree."""
+
+    class Node:
+        def __init__(self, key: int) -> None:
+            self.key = key
+            self.children: List[Any] = [None, None]
+
+        def insert(self, key: int) -> None:
+            side = int(key > self.key)
+            if self.children[side] is None:
+                self.children[side] = Node(key)
+            else:
+                self.children[side].insert(key)
+
+        def keys(self) -> Iterator[int]:
+            yield self.key
+            for child in self.children:
+                if child is not None:
+                    yield from child.keys()
+
+    total = 0
+    for _ in range(rounds):
+        root = Node(5_000)
+        for number in range(4_000):
+            root.insert(number * 7_919 % 10_007)
+        total += sum(root.keys())
+    return total
+
+
+def paths(rounds: int) -> int:
+    """Tuples, sets and a heap: shortest paths on a lattice."""
+    import heapq
+
+    total = 0
+    for _ in range(rounds):
+        seen = set()
+        queue: List[Tuple[int, Tuple[int, int]]] = [(0, (0, 0))]
+        while queue:
+            distance, (x, y) = heapq.heappop(queue)
+            if (x, y) not in seen and 0 <= x < 60 and 0 <= y < 60:
+                seen.add((x, y))
+                total += distance
+                for place in (x + 1, y), (x - 1, y), (x, y + 1), (x, y - 1):
+                    heapq.heappush(queue, (distance + 1 + x * y % 5, place))
+    return total
+
+
+def sampling(rounds: int) -> float:
+    """Random numbers and sorting: a bootstrap of the median."""
+    import random
+
+    generator = random.Random(1)
+    data = [generator.gauss(0, 1) for _ in range(500)]
+    samples = ([generator.choice(data) for _ in data] for _ in range(rounds * 50))
+    return float(sum(sorted(sample)[250] for sample in samples))
+
+
+def primes(rounds: int) -> int:
+    """Large integers: Fermat's test."""
+    first = 2**127
+    return sum(pow(2, number - 1, number) == 1 for number in range(first, first + rounds * 400))
 
 
 def arithmetic(rounds: int) -> float:
@@ -67,97 +148,80 @@ def equations(rounds: int) -> float:
     import numpy
 
     matrix = numpy.eye(200) + numpy.linspace(0, 1, 40_000).reshape(200, 200)
-    return float(sum(numpy.linalg.solve(matrix, matrix[step % 200])[0] for step in range(rounds * 50)))
+    return float(
+        sum(numpy.linalg.solve(matrix, matrix[step % 200])[0] for step in range(rounds * 50))
+    )
 
 
-KERNELS: List[Callable[[int], Any]] = [loops, texts, arithmetic, transform, equations]
+PURE: List[Kernel] = [loops, texts, orbits, calls, objects, paths, sampling, primes]
+NUMPY: List[Kernel] = [arithmetic, transform, equations]
 ROUNDS = 60
 """Some seconds in the sandbox: what a job costs beside its calls varies by tenths of one."""
 TIMES = 3
 """Other programs only add to what is measured, so the least of some times is the best."""
 
 
-def native(kernel: Callable[[int], Any]) -> float:
+def timed(kernel: Kernel) -> float:
     """Seconds in this process."""
     kernel(1)
-    taken = []
-    for _ in range(TIMES):
-        begun = time.process_time()
-        kernel(ROUNDS)
-        taken.append(time.process_time() - begun)
-    return min(taken)
+    begun = time.process_time()
+    kernel(ROUNDS)
+    return time.process_time() - begun
+
+
+def native(kernel: Kernel) -> float:
+    """Seconds in a native interpreter."""
+    optimised = os.environ.get("NATIVE_PYTHON", "/usr/bin/python3")
+    code = f"import engines; print(engines.timed(engines.{kernel.__name__}))"
+    command = [optimised if kernel in PURE else sys.executable, "-B", "-c", code]
+    one_core = {**os.environ, "OPENBLAS_NUM_THREADS": "1"}
+    return float(subprocess.check_output(command, cwd=Path(__file__).parent, env=one_core))
+
+
+def children(process: int) -> List[int]:
+    """The processes that any thread of a process has started."""
+    tasks = Path(f"/proc/{process}/task").iterdir()
+    return [int(child) for task in tasks for child in (task / "children").read_text().split()]
 
 
 def spent(process: int) -> float:
     """Processor time of a process and all that it started."""
     fields = Path(f"/proc/{process}/stat").read_text().rpartition(")")[2].split()
-    children = [child for task in Path(f"/proc/{process}/task").iterdir() for child in (task / "children").read_text().split()]
-    return sum(map(int, fields[11:15])) / os.sysconf("SC_CLK_TCK") + sum(spent(int(child)) for child in children)
+    own = sum(map(int, fields[11:15])) / os.sysconf("SC_CLK_TCK")
+    return own + sum(map(spent, children(process)))
 
 
-def sandboxed(grid: Grid, kernel: Callable[[int], Any]) -> float:
-    """Seconds of the grid's processes for the rounds alone."""
-    assert grid._private is not None
-    grid.submit(kernel, 0).result()
-    taken: Dict[int, List[float]] = {0: [], ROUNDS: []}
-    for rounds in [0, ROUNDS] * TIMES:
-        begun = spent(grid._private.process.pid)
-        assert grid.submit(kernel, rounds).result() is not None
-        taken[rounds].append(spent(grid._private.process.pid) - begun)
-    return min(taken[ROUNDS]) - min(taken[0])
+def sandboxed(grid: Any, kernel: Kernel, rounds: int) -> float:
+    """Seconds of the private grid's processes for one call."""
+    begun = sum(map(spent, children(os.getpid())))
+    assert grid.submit(kernel, rounds).result() is not None
+    return sum(map(spent, children(os.getpid()))) - begun
 
 
-def compiled(engine: wasmtime.Engine, program: Path) -> wasmtime.Module:
-    """The module, compiled once."""
-    kept = cache_folder() / "benches" / f"{program.name}.{metadata.version('wasmtime')}"
-    if not kept.exists():
-        kept.parent.mkdir(parents=True, exist_ok=True)
-        kept.write_bytes(wasmtime.Module(engine, program.read_bytes()).serialize())
-    return wasmtime.Module.deserialize_file(engine, str(kept))
-
-
-def plain(root: Path, kernel: Callable[[int], Any]) -> float:
-    """Seconds of the same module in wasmtime itself."""
-    packed = Packed(kernel, {}, set())
-    for name in FILES:
-        (root / "in" / name).parent.mkdir(parents=True, exist_ok=True)
-        shutil.copy(Path(sys.modules["manyhands"].__path__[0]) / name, root / "in" / name)
-    for name, pinned in packed.runtime.files:
-        (root / name).parent.mkdir(parents=True, exist_ok=True)
-        shutil.copy(path_of(pinned), root / name)
-    (root / "in" / "function").write_bytes(packed.data)
-    (root / "out").mkdir(exist_ok=True)
-    engine = wasmtime.Engine()
-    linker = wasmtime.Linker(engine)
-    linker.define_wasi()
-    store = wasmtime.Store(engine)
-    wasi = wasmtime.WasiConfig()
-    wasi.argv = ["python"]
-    wasi.preopen_dir(str(root), "/")
-    wasi.inherit_stderr()
-    store.set_wasi(wasi)
-    exports = linker.instantiate(store, compiled(engine, program_of(packed.runtime))).exports(store)
-    taken = []
-    entries = [("_initialize", 0), ("manyhands_warm", 0), ("manyhands_step", 0), *[("manyhands_step", ROUNDS)] * TIMES]
-    for entry, rounds in entries:
-        (root / "in" / "calls").write_bytes(encode([((rounds,), {})]))
-        begun = time.process_time()
-        function = exports[entry]
-        assert isinstance(function, wasmtime.Func)
-        function(store)
-        taken.append(time.process_time() - begun)
-    return min(taken[3:]) - taken[2]
+def slowdown(grid: Any, kernel: Kernel) -> float:
+    """Measures one kernel, alternating between the two sides, and prints its figures."""
+    sandboxed(grid, kernel, 0)
+    runs = [
+        (native(kernel), sandboxed(grid, kernel, 0), sandboxed(grid, kernel, ROUNDS))
+        for _ in range(TIMES)
+    ]
+    at_home, overhead, there = (min(column) for column in zip(*runs))
+    ratio: float = (there - overhead) / at_home
+    print(f"figure {kernel.__name__}_native_s {at_home:.3g} s")
+    print(f"figure {kernel.__name__}_over_native {ratio:.3g} ratio", flush=True)
+    return ratio
 
 
 def main() -> None:
     """Measures all kernels, or those that are named."""
+    from manyhands import Grid  # The native interpreter imports this file, too.
+
     with Grid.local(slots=1, progress=False) as grid:
-        for kernel in [kernel for kernel in KERNELS if kernel.__name__ in sys.argv[1:] or len(sys.argv) == 1]:
-            with tempfile.TemporaryDirectory() as folder:
-                at_home, there, engine = native(kernel), sandboxed(grid, kernel), plain(Path(folder), kernel)
-            print(f"figure {kernel.__name__}_native_s {at_home:.3g} s")
-            print(f"figure {kernel.__name__}_over_native {there / at_home:.3g} ratio")
-            print(f"figure {kernel.__name__}_over_wasmtime {there / engine:.3g} ratio", flush=True)
+        for group, kernels in ("pure_python", PURE), ("numpy", NUMPY):
+            chosen = [each for each in kernels if each.__name__ in sys.argv or len(sys.argv) == 1]
+            ratios = [slowdown(grid, kernel) for kernel in chosen]
+            if chosen == kernels:
+                print(f"figure {group}_over_native {statistics.geometric_mean(ratios):.3g} ratio")
 
 
 if __name__ == "__main__":
