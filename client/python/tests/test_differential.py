@@ -17,20 +17,31 @@ from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
 
 import manyhands
+from manyhands._runtime import runtimes
 from programs.harness import outline
 
-PROGRAMS = sorted(set(Path(__file__).parent.glob("programs/[a-z]*.py")))
+PROGRAMS = Path(__file__).parent / "programs"
+SCRIPTS = sorted({path.stem for path in PROGRAMS.glob("*.py")} - {"harness"})
 
 
-@pytest.mark.parametrize(
-    "script", [it for it in PROGRAMS if it.stem != "harness"], ids=lambda path: path.stem
-)
-def test_script_gets_what_a_pool_returns(private, script, tmp_path):
+def compare(script, grid, folder, **variables):
     package = str(Path(manyhands.__file__).parents[1])
-    environment = dict(os.environ, PROFILE=private.profile, PYTHONPATH=package)
-    command = [sys.executable, "-B", str(script)]
-    ran = subprocess.run(command, cwd=tmp_path, env=environment, capture_output=True, text=True)
+    environment = dict(os.environ, PROFILE=grid.profile, PYTHONPATH=package, **variables)
+    command = [sys.executable, "-B", str(PROGRAMS / f"{script}.py")]
+    ran = subprocess.run(command, cwd=folder, env=environment, capture_output=True, text=True)
     assert ran.returncode == 0 and ran.stdout.endswith(" compared\n"), ran.stdout + ran.stderr
+
+
+@pytest.mark.parametrize("script", SCRIPTS)
+def test_script_gets_what_a_pool_returns(private, script, tmp_path):
+    if script == "arrays" and not any(it.own and "numpy" in it.modules for it in runtimes()):
+        pytest.skip("the project's own NumPy runtime is not installed")
+    compare(script, private, tmp_path)
+
+
+@pytest.mark.parametrize("script", ["classes", "functions", "files"])
+def test_fallback_runtime_gives_the_same(private, script, tmp_path):
+    compare(script, private, tmp_path, MANYHANDS_RUNTIMES="")
 
 
 class Colour(enum.Enum):

@@ -157,6 +157,13 @@ def answer_with(content: bytes) -> None:
     os._exit(0)
 
 
+RELEASED_RESULTS = bytes.fromhex(
+    "016c6f01640273026f6b5205506f696e7402017866000000000000f83f017966"
+    "000000000000004073077072696e7465647305746578740a"
+)
+"""What a unit of 22599bd wrote for one call."""
+
+
 def test_an_answer_runs_nothing_here(grid: Grid, tmp_path: Path) -> None:
     bomb = pickle.dumps(Bomb(tmp_path / "found"))
     pickle.loads(bomb)
@@ -164,6 +171,14 @@ def test_an_answer_runs_nothing_here(grid: Grid, tmp_path: Path) -> None:
     with pytest.raises(RemoteError, match="no result of this call, and was not used"):
         grid.submit(answer_with, bomb).result()
     assert not (tmp_path / "found").exists()
+
+
+def test_a_job_of_the_second_release_can_be_read(grid: Grid, capsys: pytest.CaptureFixture[str]) -> None:
+    first = grid.submit(answer_with, RELEASED_RESULTS)
+    first.result()
+    assert first.job is not None
+    assert grid.job(first.job, classes=[Point])[0].result() == Point(1.5, 2.0)
+    assert capsys.readouterr().out == "text\n" * 2
 
 
 def test_a_job_ends_when_the_calls_are_cancelled_that_are_left(grid: Grid) -> None:

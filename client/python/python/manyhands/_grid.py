@@ -130,7 +130,7 @@ class Grid(Executor):
 
         It takes what `Grid` takes. `confidence` and `quorum` do not count, because there is nobody else who could agree.
         """
-        slots = wishes.pop("max_workers", None) if slots is None else slots
+        slots = wishes.pop("max_workers", slots or None)
         check_workers(slots)
         private = Private(find_program(), str(cache_folder()), slots, wishes.get("memory"))
         try:

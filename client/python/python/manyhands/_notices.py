@@ -28,6 +28,10 @@ TEXTS = {
         "{name} changed {subject}, but every call starts from the state that was submitted; "
         "return what you need, and keep caches in functools.lru_cache or an initializer"
     ),
+    "iterator": (
+        "{subject} holds an iterator or an open file, whose position lasts from one call of "
+        "{name} to the next, but only within a unit; use a list, or open the file in the call"
+    ),
     "generator": (
         "several calls of {name} draw from the seeded generator {subject}: the first continues its "
         "stream, the others get streams derived from it; pass each call its own seed"

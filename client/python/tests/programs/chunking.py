@@ -68,6 +68,15 @@ def predict(number):
     return sum(MODEL["weights"]) * number, MODEL["uses"]
 
 
+def start_stream():
+    global MODEL
+    MODEL = (number for number in range(99))
+
+
+def take(_):
+    return next(MODEL)
+
+
 def compare(function, *warns, **options):
     expected = []
     for item in range(8):
@@ -87,4 +96,6 @@ if __name__ == "__main__":
     )
     compare(change_large, "changed LARGE")
     compare(change_interpreter)
+    with warned("MODEL holds an iterator"), grid(initializer=start_stream) as there:
+        there.submit(take, 0).result()
     compare(predict, "changed MODEL", initializer=load, initargs=(2,))

@@ -129,6 +129,7 @@ class Guest:
         if self.failure is not None:
             return [{**self.failure, **self.printed()} for _ in packets]
         outcomes = self.run(packets)
+        notices += [("iterator", name) for name in self.state.iterators]
         if notices:
             outcomes[0]["notices"] = notices + outcomes[0].get("notices", [])
         return outcomes

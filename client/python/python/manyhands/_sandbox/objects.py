@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+import ast
 import functools
+import itertools
 from typing import Any, Callable, Dict, Optional
 
 from .definitions import resolve
@@ -39,6 +41,14 @@ def cached_property(function: Callable[..., Any], name: Optional[str]) -> Any:
 def view(mapping: Dict[Any, Any], method: str) -> Any:
     """The keys, values or items of a dict."""
     return getattr(mapping, method)()
+
+
+def reduce_count(counter: Any) -> Any:
+    """An `itertools.count` of plain numbers, which Python 3.14 no longer pickles."""
+    try:
+        return itertools.count, ast.literal_eval(repr(counter)[len("count"):-1] + ",)")
+    except ValueError:
+        return NotImplemented
 
 
 def read_only(array: Any) -> Any:

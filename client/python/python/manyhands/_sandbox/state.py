@@ -12,12 +12,14 @@ import io
 import itertools
 import operator
 import pickle
+import sys
 import types
 import zlib
 from typing import Any, Dict, Iterable, List, Set, Tuple
 
 from .definitions import assign
 from .generators import is_generator
+from .objects import reduce_count
 
 SMALL_BYTES = 2**14
 """Values up to this size are checked after every call. Larger ones are checked twice per unit."""
@@ -61,11 +63,14 @@ class Snapshotter(pickle.Pickler):
     def __init__(self, file: Any) -> None:
         super().__init__(file, protocol=5)
         self.generators: List[Any] = []
+        self.has_iterator = False
 
     def reducer_override(self, value: Any) -> Any:
         """Pickle's hook for everything but the basic types."""
         if value is kept:
             return NotImplemented
+        if type(value) is itertools.count:
+            return reduce_count(value)
         if is_generator(value):
             self.generators.append(value)
         elif not isinstance(value, DEFINITIONS) and type(value) is not object:
@@ -75,6 +80,7 @@ class Snapshotter(pickle.Pickler):
                 reduced = None
             if isinstance(reduced, tuple):
                 return reduced
+            self.has_iterator |= hasattr(type(value), "__next__") and not is_stream(value)
         KEPT[id(value)] = value
         return kept, (id(value),)
 
@@ -89,6 +95,11 @@ class Comparer(Snapshotter):
             return reduced
         state = {key: it for key, it in reduced[2].items() if not is_cache(type(value), key)}
         return (*reduced[:2], state, *reduced[3:])
+
+
+def is_stream(value: Any) -> bool:
+    """Whether the value is the standard output or error of the calls."""
+    return value is sys.stdout or value is sys.stderr
 
 
 def is_cache(kind: type, name: Any) -> bool:
@@ -108,6 +119,7 @@ class Group:
         pickler = Snapshotter(file)
         pickler.dump(self.values)
         self.snapshot, self.generators = file.getvalue(), pickler.generators
+        self.has_iterator = pickler.has_iterator
         self.crc = self.checksum()
         self.objects = [it for _, it in pickler.memo.copy().values() if is_mutable(it)]
 
@@ -148,6 +160,8 @@ class State:
         self.small = [group for group in groups if len(group.snapshot) <= SMALL_BYTES]
         self.large = [group for group in groups if len(group.snapshot) > SMALL_BYTES]
         self.generators = [(it.variables[0][2], one) for it in groups for one in it.generators]
+        self.iterators = [group.variables[0][2] for group in groups if group.has_iterator]
+        """Variables with a generator function's iterator or an open file, which cannot be reset."""
 
     def add(self, owner: Any) -> None:
         """Notes where an owner keeps its variables."""

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import copyreg
 import functools
+import itertools
 import pathlib
 import struct
 import sys
@@ -44,6 +45,7 @@ REDUCERS: Dict[type, Callable[[Any], Any]] = {
     type(EMPTY.keys()): lambda keys: (objects.view, (dict.fromkeys(keys), "keys")),
     type(EMPTY.values()): lambda values: (objects.view, (dict(enumerate(values)), "values")),
     type(EMPTY.items()): lambda items: (objects.view, (dict(items), "items")),
+    itertools.count: objects.reduce_count,
     struct.Struct: lambda layout: (struct.Struct, (layout.format,)),
     typing.TypeVar: reduce_type_variable,
     typing.ForwardRef: lambda hint: (typing.ForwardRef, (hint.__forward_arg__,)),
