@@ -47,7 +47,7 @@ def run_unit(bundle, calls, prelude=""):
         root = Path(folder).resolve()
         inputs = write_inputs(root, bundle, [calls])
         for name, file in [*inputs, ("calls", next((root / "calls").iterdir()))]:
-            for place in [root / "in" / name] + [root / name] * name.startswith("work/"):
+            for place in [root / "in" / name] + [root / name] * name.startswith("sandbox/"):
                 place.parent.mkdir(parents=True, exist_ok=True)
                 shutil.copy(file, place)
         (root / "out").mkdir()

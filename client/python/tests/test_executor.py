@@ -75,6 +75,13 @@ def test_buffered_map_can_be_read_after_its_private_grid_was_shut_down(private):
     assert not os.path.exists(grid.profile)
 
 
+@pytest.mark.filterwarnings("error::pytest.PytestUnraisableExceptionWarning")
+def test_abandoned_buffered_map_ends_quietly(private):
+    results = private.map(abs, itertools.count(), buffersize=3)
+    assert list(itertools.islice(results, 2)) == [0, 1]
+    del results
+
+
 def test_cancel_futures_lets_started_calls_finish(private):
     with Grid.local(max_workers=1) as grid:
         calls = grid.calls(spin, [3_000_000] * 30, chunksize=1)

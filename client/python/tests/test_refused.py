@@ -15,7 +15,6 @@ from typing import Any, Callable
 
 import pytest
 
-import lab
 from manyhands import CannotTravel
 from manyhands._source import Packer, Program, choice
 from sandbox import packed, results
@@ -61,7 +60,6 @@ FILE.close()
         (lambda x: next(LINES), "uses LINES: a generator cannot travel"),
         (lambda x: TANGLED, r'uses TANGLED\["deep"\]\[0\]: a Lock'),
         (lambda x: HOLDER, r"uses HOLDER\.lock: a Lock"),
-        (lambda x: vars(lab), "uses lab: a module cannot travel as a value; use its functions by name"),
         (eval("lambda x: x"), "it has no source|its source is not to be found"),
         (lambda x: Packer, "cannot use the grid itself"),
         (lambda x: (yield x), "a generator; return a list"),

@@ -275,6 +275,10 @@ def test_functions_of_own_modules_come_with_the_parts_that_they_use() -> None:
     assert results(imports, 1) == [(1000, 1000, 6.674e-11)]
 
 
+def test_own_module_can_be_used_as_a_value() -> None:
+    assert results(lambda name: getattr(lab.orbit, name), "MASS", "KM") == [5.972e24, 1000]
+
+
 def cell(number: int, text: str, names: Dict[str, Any]) -> None:
     """Runs a notebook's cell the way IPython does."""
     file = f"/tmp/ipykernel_1/{number}.py"

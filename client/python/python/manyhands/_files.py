@@ -8,7 +8,7 @@ import posixpath
 import threading
 from dataclasses import dataclass, field, replace
 from pathlib import Path, PurePath
-from typing import Any, Dict, Iterable, List, Tuple, Union
+from typing import Any, Container, Dict, Iterable, List, Tuple, Union
 
 from ._sandbox.files import ABSOLUTE, WORK
 from ._sandbox.patterns import matches
@@ -69,6 +69,7 @@ class Files:
         folders = sorted({folder for folder in map(self.fixed_folder, self.outputs) if folder})
         return {
             "cwd": self.cwd(),
+            "alias": self.folder if self.inputs or self.outputs else "",
             "inputs": self.places(),
             "outputs": self.outputs,
             "folders": folders,
@@ -93,6 +94,22 @@ class Files:
         if name.lower().rstrip(". ").endswith(CODE) or (os.name == "nt" and ":" in name):
             return False
         return any(matches(pattern, name) for pattern in self.outputs)
+
+    def check_update(self, name: str, written: Container[str]) -> None:
+        """Refuses an output that was to build on content which its call has not seen."""
+        if name in written or (name not in self.inputs and os.path.exists(self.local(name))):
+            raise FileExistsError(
+                f"a call changed {name!r} without seeing its present content, so the file was left "
+                "as it is; let each call write a new file, or return the data"
+            )
+
+    def repeats_header(self, name: str, content: bytes) -> bool:
+        """Whether text that is to be appended has several lines and begins as the file does."""
+        header, _, rest = content.partition(b"\n")
+        if not rest or not header.strip() or not os.path.isfile(self.local(name)):
+            return False
+        with open(self.local(name), "rb") as file:
+            return file.read(len(header) + 1) == header + b"\n"
 
     def write(self, name: str, append: bool, content: bytes) -> None:
         """Writes an output. An existing file is replaced in one step, or appended to."""

@@ -132,7 +132,7 @@ class Grid(Executor):
         """
         slots = wishes.pop("max_workers", slots or None)
         check_workers(slots)
-        private = Private(find_program(), str(cache_folder()), slots, wishes.get("memory"))
+        private = Private(find_program(), str(cache_folder()), slots)
         try:
             wishes.update(max_workers=slots, profile=private.profile, confidence=None, quorum=1)
             grid = cls(**wishes)
@@ -199,7 +199,8 @@ class Grid(Executor):
 
     def _released(self, source: object) -> None:
         """A map with a `buffersize` submits nothing more."""
-        self._buffered.discard(source)
+        if source is not None:  # else it is being collected, and has left the set
+            self._buffered.discard(source)
         self._close_private()
 
     def frame(self, fn: Callable[..., Any], *iterables: Iterable[Any], chunksize: int = 0) -> "pandas.DataFrame":
@@ -400,7 +401,7 @@ class Grid(Executor):
     def _close_private(self) -> None:
         """Ends a private grid after the last call."""
         if self._private is not None and self._closed:
-            if not self._running() and not self._buffered:
+            if not self._running() and not list(self._buffered):
                 self._private.close()
 
     def broke(self, error: BaseException) -> None:

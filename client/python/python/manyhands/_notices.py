@@ -2,14 +2,17 @@
 
 from __future__ import annotations
 
+import glob
+import itertools
 import os
 import sys
 import threading
 import warnings
+from pathlib import Path
 from typing import Any, Dict, Optional, Set, Tuple
 
 from ._errors import GridWarning, plain
-from ._files import Files
+from ._files import INPUTS_MAX, Files
 
 PACKAGE = os.path.dirname(__file__) + os.sep
 REPEATS_MAX = 5
@@ -26,15 +29,15 @@ TEXTS = {
     "int32": "a library of {name} has loaded NumPy on a runtime where " + INT32,
     "state": (
         "{name} changed {subject}, but every call starts from the state that was submitted; "
-        "return what you need, and keep caches in functools.lru_cache or an initializer"
+        "return what you need, and cache pure functions with functools.lru_cache"
     ),
     "iterator": (
         "{subject} holds an iterator or an open file, whose position lasts from one call of "
         "{name} to the next, but only within a unit; use a list, or open the file in the call"
     ),
     "generator": (
-        "several calls of {name} draw from the seeded generator {subject}: the first continues its "
-        "stream, the others get streams derived from it; pass each call its own seed"
+        "several calls of {name} draw from the seeded generator {subject}: only the grid's first "
+        "call continues its stream, the others get streams derived from it; pass each call its own seed"
     ),
     "environment": (
         "{name} read the environment variable {subject}, which does not travel to the grid; "
@@ -46,8 +49,16 @@ TEXTS = {
         "send it with inputs=[{subject!r}]"
     ),
     "listed": (
-        "{name} listed the folder {subject!r}, whose files are not in the sandbox; "
+        "{name} listed the folder {subject!r}, but not all its files are in the sandbox; "
         "send them with inputs=[...]"
+    ),
+    "globbed": (
+        "{name} searched for {subject!r}, which matches files here that are not in the sandbox; "
+        "send them with inputs=[{subject!r}]"
+    ),
+    "header": (
+        "{name} appended the first line of {subject!r} again: each call finds the file empty; "
+        "write the header before the calls"
     ),
     "written": (
         "{name} wrote {subject!r}, which was discarded with the sandbox; "
@@ -86,6 +97,9 @@ class Notices:
     def __init__(self, name: str, files: Files) -> None:
         self.name, self.files = name, files
         self.subjects: Dict[str, Set[str]] = {}
+        self.incomplete: Dict[Tuple[str, str], bool] = {}
+        paths = [Path(os.path.abspath(files.local(name))) for name in files.inputs]
+        self.sent = {str(it) for path in paths for it in (path, *path.parents)}
 
     def text(self, kind: str, subject: str) -> Optional[str]:
         """The warning, unless the call would have met the same here. Both come from a volunteer."""
@@ -103,17 +117,22 @@ class Notices:
         """Whether this machine has what the call missed."""
         if kind == "environment":
             return subject in os.environ
-        if kind not in ("missing", "listed"):
+        if kind not in ("missing", "listed", "globbed"):
             return True
         path = self.files.local(subject)
         if os.name == "nt" and subject.replace("/", "\\").startswith("\\\\"):
             return False  # looking at a network path would contact a host that the sender chose
         if kind == "missing":
-            return os.path.exists(path)
-        folder = "" if subject == "." else f"{subject}/"
-        if any(name.startswith(folder) for name in self.files.inputs):
-            return False
-        try:
-            return bool(os.listdir(path))
-        except OSError:
-            return False
+            # Resolving a path looks at each folder above it.
+            is_above = f"{self.files.folder}{os.sep}".startswith(os.path.join(path, ""))
+            return os.path.exists(path) and not is_above
+        if kind == "listed":
+            pattern = os.path.join(glob.escape(path), "*")
+        else:
+            pattern = os.path.join(glob.escape(self.files.folder), subject)
+        if (kind, subject) not in self.incomplete:
+            found = itertools.islice(glob.iglob(pattern, recursive=True), INPUTS_MAX + 1)
+            self.incomplete[kind, subject] = any(
+                os.path.abspath(it) not in self.sent for it in found
+            )
+        return self.incomplete[kind, subject]

@@ -2,16 +2,18 @@
 
 from __future__ import annotations
 
+import errno
 import re
 import sys
 from concurrent.futures.process import BrokenProcessPool
-from typing import TYPE_CHECKING, Any, Dict, List, Optional, Sequence, Tuple
+from typing import TYPE_CHECKING, Any, Dict, List, Optional, Sequence, Set, Tuple
 
 from ._calls import Call
 from ._errors import GridWarning, RemoteError, plain, rebuilt
 from ._files import Files
 from ._notices import Notices
 from ._progress import Progress
+from ._sandbox.files import APPEND, UPDATE
 from ._source import Bundle
 from ._values import decode
 
@@ -41,6 +43,7 @@ class Receiver:
     ) -> None:
         self.grid, self.progress, self.classes, self.files = grid, progress, classes, files
         self.is_sample = is_sample
+        self.written: Set[str] = set()
         self.notices = Notices(progress.name, files)
 
     def settle(
@@ -91,11 +94,16 @@ class Receiver:
             if outcome.get(key):
                 self.progress.print(displayed(outcome[key]), to=stream)
         notices = list(outcome.get("notices", ()))
-        for name, (append, content) in outcome.get("files", {}).items():
-            if self.files.accepts(name):
-                self.files.write(name, append, content)
-            else:
+        for name, (mode, content) in outcome.get("files", {}).items():
+            if not self.files.accepts(name):
                 notices.append(("written", name))
+                continue
+            if mode == UPDATE:
+                self.files.check_update(name, self.written)
+            elif mode == APPEND and self.files.repeats_header(name, content):
+                notices.append(("header", name))
+            self.files.write(name, mode == APPEND, content)
+            self.written.add(name)
         texts = [text for text in (self.notices.text(*notice) for notice in notices) if text]
         if "error" in outcome:
             call.settle(error=self.exception(outcome, texts, bundle))
@@ -114,6 +122,7 @@ class Receiver:
     def exception(self, outcome: Outcome, notes: List[str], bundle: Optional[Bundle]) -> Exception:
         """The call's exception, with what the sandbox has noticed as notes."""
         error = rebuilt(outcome["error"], self.classes, notes.append)
+        translate_errno(error, outcome["error"].get("errno"))
         if isinstance(error, NameError):
             notes.append(NAME_ERROR)
         if outcome.get("loading") and bundle is not None:
@@ -128,6 +137,15 @@ class Receiver:
         broken.__cause__ = error
         self.grid.broke(broken)
         return broken
+
+
+def translate_errno(error: Exception, name: object) -> None:
+    """Gives an `OSError` this system's number for the named error."""
+    number = getattr(errno, name, None) if isinstance(name, str) else None
+    if isinstance(error, OSError) and type(number) is int:
+        if error.args[:1] == (error.errno,):
+            error.args = (number, *error.args[1:])
+        error.errno = number
 
 
 def unusable(error: Exception) -> RemoteError:
@@ -166,7 +184,7 @@ def checked(outcome: Any) -> Outcome:
     files, notices = outcome.get("files", {}), outcome.get("notices", [])
     if not (
         has_types((outcome.get("stderr", ""), files, notices), str, dict, list)
-        and all(type(name) is str and has_types(it, bool, bytes) for name, it in files.items())
+        and all(type(name) is str and has_types(it, str, bytes) for name, it in files.items())
         and all(has_types(notice, str, str) for notice in notices)
     ):
         raise ValueError("a result has malformed files or notices")

@@ -28,15 +28,8 @@ class Private:
     """The processes of a private grid, as those see them who use it. Closing it ends them and removes their folder."""
 
     def __init__(
-        self,
-        program: str,
-        cache: str,
-        slots: Optional[int] = None,
-        memory: Optional[str] = None,
-        *,
-        slot_memory: Optional[str] = None,
+        self, program: str, cache: str, slots: Optional[int] = None, slot_memory: Optional[str] = None
     ) -> None:
-        """`memory` is each job's own limit and does not size the slots; `slot_memory` does."""
         lent = slot_memory or default_slot_memory()
         wanted = json.dumps({"program": program, "cache": cache, "slots": slots, "memory": lent})
         # A group of its own: Ctrl-C is for the scientist's program, which may want its results still.

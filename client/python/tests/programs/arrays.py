@@ -66,6 +66,15 @@ def doubled(array):
     return array.sum()
 
 
+FIELD = np.zeros((4, 4), order="F")
+INNER, EDGE = FIELD[1:-1, 1:-1], FIELD[::-1, 1]
+
+
+def heat():
+    INNER[:] += 1
+    return FIELD.sum(), EDGE
+
+
 def overflow():
     with np.errstate(all="raise"):
         return np.float64(1)
@@ -86,6 +95,7 @@ if __name__ == "__main__":
         partial(in_metres, np.array([2.0]).view(Length)),
         *[partial(doubled, large)] * 2,
     )
+    same(heat, heat, warns=["changed"])
     same(overflow, warns=["overflow uses numpy.errstate"])
     mapped = np.memmap("table", float, "w+", shape=2)
     with warned(), grid() as there:

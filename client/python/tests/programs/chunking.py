@@ -1,9 +1,12 @@
 """However calls are divided into units, each starts from the state that was submitted."""
 
 import decimal
+import io
 import itertools
 import os
-from functools import partial
+import random
+from contextlib import redirect_stdout
+from functools import cache, lru_cache, partial
 
 from harness import expect, grid, pool, warned
 
@@ -68,6 +71,41 @@ def predict(number):
     return sum(MODEL["weights"]) * number, MODEL["uses"]
 
 
+@cache
+def get_generator():
+    return random.Random(1)
+
+
+@lru_cache(maxsize=2)
+def get_buffer(size):
+    return [0] * size
+
+
+@cache
+def register():
+    HOLDER["registered"] = True
+
+
+@cache
+def get_table():
+    print("loaded")
+    return {"squares": [number * number for number in range(8)]}
+
+
+def use_caches(number):
+    get_buffer(2)[0] += 1
+    return get_generator().random(), list(get_buffer(2))
+
+
+def use_registered(number):
+    register()
+    return sorted(HOLDER)
+
+
+def use_table(number):
+    return get_table()["squares"][number]
+
+
 def start_stream():
     global MODEL
     MODEL = (number for number in range(99))
@@ -98,4 +136,9 @@ if __name__ == "__main__":
     compare(change_interpreter)
     with warned("MODEL holds an iterator"), grid(initializer=start_stream) as there:
         there.submit(take, 0).result()
+    compare(use_caches, "cached result of get_generator", "cached result of get_buffer")
+    compare(use_registered, "changed HOLDER", "cached result of register")
+    with warned(), grid() as there, redirect_stdout(io.StringIO()) as printed:
+        list(there.map(use_table, range(8), chunksize=8))
+    expect("a pure cache is kept", printed.getvalue(), "loaded\n")
     compare(predict, "changed MODEL", initializer=load, initargs=(2,))

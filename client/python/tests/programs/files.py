@@ -1,6 +1,7 @@
 """Functions that read and write files. Runs in an empty folder."""
 
 import csv
+import errno
 import glob
 import os
 import sqlite3
@@ -17,13 +18,20 @@ ABSOLUTE.write_text("absolute")
 os.chdir("study")
 Path("data/a.csv").write_text("x,y\n1,2\n")
 Path("data/deep/b.csv").write_text("x,y\n3,4\n")
+HERE = Path.cwd()
 Path("data/.env").write_text("secret")
 
 
 def read():
     names = sorted(glob.glob("data/**/*.csv", recursive=True))
     rows = [list(csv.DictReader(Path(name).read_text().splitlines())) for name in names]
-    return names, rows, Path("../above.txt").read_text(), ABSOLUTE.read_text()
+    return (
+        names,
+        rows,
+        Path("../above.txt").read_text(),
+        ABSOLUTE.read_text(),
+        (HERE / "data/a.csv").resolve().read_text(),
+    )
 
 
 def scratch():
@@ -61,6 +69,17 @@ def spoil(_):
     return text
 
 
+def insert(number):
+    with sqlite3.connect(HERE / "out/all.db") as database:
+        database.execute("create table if not exists t (x)")
+        database.execute("insert into t values (?)", [number])
+
+
+def with_header(number):
+    with open("out/rows.csv", "a") as file:
+        file.write(f"{number}\n" if file.tell() else f"x\n{number}\n")
+
+
 def plant():
     Path("out/sitecustomize.py").write_text("raise SystemExit")
 
@@ -84,7 +103,7 @@ if __name__ == "__main__":
         list(here.map(write, range(4)))
     expect("outputs", found, written())
 
-    with warned("listed the folder 'data'", "looked for 'data/deep/b.csv'"), grid() as there:
+    with warned("searched for 'data/*.csv'", "looked for 'data/deep/b.csv'"), grid() as there:
         there.submit(search).result()
         notes = there.submit(open, "data/a.csv").exception().__notes__
         expect("a missing input is named", "inputs=['data/a.csv']" in notes[0], True)
@@ -93,6 +112,16 @@ if __name__ == "__main__":
     with warned("removed 'data/a.csv'"), grid(inputs="data/*") as there:
         expect("inputs are restored", set(there.map(spoil, range(2), chunksize=2)), {"x,y\n1,2\n"})
         expect("hidden files stay", there.submit(os.listdir, "data").result(), ["a.csv", "deep"])
+    insert(7)
+    with warned("first line of 'out/rows.csv'"), grid(outputs="out") as there:
+        error = there.submit(insert, 8).exception()
+        list(there.map(with_header, range(2)))
+    rows = sqlite3.connect("out/all.db").execute("select x from t").fetchall()
+    expect("a database is not replaced unseen", (type(error), rows), (FileExistsError, [(7,)]))
+    with warned("searched for 'data/*/*'"), grid(inputs="data/*.csv") as there:
+        there.submit(glob.glob, "data/*.csv").result()
+        there.submit(glob.glob, "data/*/*").result()
+        expect("errno", there.submit(open, "nowhere").exception().errno, errno.ENOENT)
     with warned("wrote 'out/sitecustomize.py'"), grid(outputs="out") as there:
         there.submit(plant).result()
     expect("no wildcard writes code", os.path.exists("out/sitecustomize.py"), False)

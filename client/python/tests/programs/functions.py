@@ -2,6 +2,7 @@
 
 import functools
 import heapq
+import io
 import itertools
 import json
 import math
@@ -109,6 +110,12 @@ def inner_definitions():
     return vars(Local()), inner.__qualname__
 
 
+def picture():
+    file = io.BytesIO(b"header")
+    file.seek(2)
+    return file, io.StringIO("a\nb")
+
+
 def raises_from_library():
     return json.loads("{")
 
@@ -135,6 +142,7 @@ if __name__ == "__main__":
     graph, shared = Graph(3), []
     with pool() as here, grid() as there:
         for name, compute in {
+            "files": lambda it: [file.read() for file in it.submit(picture).result()],
             "vertices": lambda it: list(it.map(graph.degree, graph.degrees)),
             "shared": lambda it: it.submit(
                 is_shared, [shared, shared], shared, third=shared

@@ -2,6 +2,7 @@
 
 import decimal
 import logging
+import math
 import os
 import sys
 import time
@@ -17,6 +18,8 @@ logging.basicConfig(level=logging.DEBUG)
 logging.getLogger("noisy").setLevel(logging.ERROR)
 sys.setrecursionlimit(5000)
 warnings.filterwarnings("error", "too coarse")
+sys.argv[1:] = ["--fast"]
+math.tau = 6.28
 os.environ.update(STEPS="12", TOKEN="secret")
 
 
@@ -43,6 +46,14 @@ def steps():
     return int(os.environ.get("STEPS", 1)), os.getenv("NOT_SET_ANYWHERE")
 
 
+def command_line():
+    return sys.argv[1:]
+
+
+def circle():
+    return math.tau > 0
+
+
 def token():
     return os.getenv("TOKEN")
 
@@ -52,7 +63,17 @@ def timed():
 
 
 if __name__ == "__main__":
-    same(precision, levels, depth, filters, steps, env=["STEPS"])
+    same(
+        precision,
+        levels,
+        depth,
+        filters,
+        steps,
+        command_line,
+        env=["STEPS"],
+        tolerated=["sets math.tau"],
+    )
+    same(circle, warns=["sets math.tau"])
     same(timed, warns=["timed uses time.perf_counter", "timed uses sys.maxsize"])
     with warned("environment variable TOKEN"), grid(env={"STEPS": "3"}) as there:
         expect("a secret stays here", there.submit(token).result(), None)

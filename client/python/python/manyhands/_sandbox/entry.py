@@ -17,7 +17,8 @@ import sys
 from typing import Any, Dict, Iterator, List, Optional, Tuple
 
 from .._values import CannotTravel, encode
-from . import definitions, generators, plotting, settings
+from . import definitions, generators, objects, plotting, settings
+from .caches import Caches
 from .environment import Environment
 from .failures import describe
 from .files import Files
@@ -27,6 +28,7 @@ from .state import Group, State
 
 PARTS = "parts"
 REHEARSALS = 8
+USER = 1000
 
 Outcome = Dict[str, Any]
 Packet = Tuple[int, bool, List[Any], List[Any]]
@@ -43,8 +45,10 @@ class Guest:
         self.failure: Optional[Outcome] = None
         self.pid = 1
         setattr(os, "getpid", lambda: self.pid)
+        vars(os).setdefault("getuid", lambda: USER)  # packages import it to find their folders
         with open(f"{self.root}/in/program", "rb") as file:
             self.header: Dict[str, Any] = pickle.load(file)
+            sys.argv = self.header["argv"]
             self.environment = Environment(self.header["env"])
             self.files = Files(root, self.header["files"])
             try:
@@ -61,6 +65,7 @@ class Guest:
                 install(pickle.load(packages))
         hooks = settings.hooks(self.header["settings"])
         filters = hooks.pop("warnings", None)
+        hooks["tqdm"] = lambda module: setattr(module.tqdm, "monitor_interval", 0)  # needs a thread
         ImportHooks({"matplotlib": plotting.before_import}, hooks)
         for name in self.header["imports"]:
             try:
@@ -82,6 +87,7 @@ class Guest:
     def take_baseline(self) -> None:
         """Takes the current state as the one that every call starts from."""
         self.state, self.baseline = State(definitions.CREATED), settings.Baseline()
+        self.caches = Caches(objects.CACHED)
         self.environment.remember()
         module_level = generators.module_level()
         self.generators = [
@@ -137,22 +143,29 @@ class Guest:
     def run(self, packets: List[Packet]) -> List[Outcome]:
         """Runs each call from the same state.
 
-        Large values are compared after the first call and before the last. If only the second
-        comparison finds a change, the unit starts again and compares them after every call.
+        Large values are compared after the first call and before the last, cached objects after
+        calls 2, 4, 8 and so on. If one has changed unnoticed, the unit starts again, and from then
+        on it is restored after every call.
         """
         outcomes: List[Outcome] = []
         watched: List[Group] = []
         while len(outcomes) < len(packets):
             outcome = contextvars.copy_context().run(self.call, packets[len(outcomes)])
             outcomes.append(outcome)
-            left = len(packets) - len(outcomes)
-            changed = self.state.reset(watched if left else ())
-            if left and not watched and (len(outcomes) == 1 or left == 1) and self.state.large:
+            done, left = len(outcomes), len(packets) - len(outcomes)
+            changed = self.state.reset(watched)
+            is_due = not left or done & (done - 1) == 0 or self.caches.has_new_entries()
+            if is_due and self.caches.were_changed():
+                changed += self.state.reset(self.state.large)
+                outcomes.clear()
+            elif left and not watched and (done == 1 or left == 1) and self.state.large:
                 large = self.state.reset(self.state.large)
                 changed += large
                 if large:
                     watched = self.state.large
                     del outcomes[1:]
+            # A cached function may have made the changes that were just undone.
+            changed += self.caches.reset(everything=bool(changed))
             for name in changed:
                 outcome.setdefault("notices", []).append(("state", name))
         return outcomes
@@ -164,7 +177,7 @@ class Guest:
         for generator in self.generators:
             generator.prepare(packet[0])
         outcome: Outcome = {"loading": True}
-        created = len(definitions.CREATED)
+        created, cached = len(definitions.CREATED), len(objects.CACHED)
         try:
             function, arguments, named = self.unpack(packet)
             outcome.clear()
@@ -177,7 +190,7 @@ class Guest:
         except BaseException as error:  # also SystemExit: it ends the call, not the unit
             self.files.watching = False
             outcome["error"] = describe(error)
-        del definitions.CREATED[created:]
+        del definitions.CREATED[created:], objects.CACHED[cached:]
         files, notices = self.files.collect()
         notices += self.environment.reset()
         notices += [("generator", it.name) for it in self.generators if it.diverged()]

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import errno
 import os
 from typing import Any, Dict
 
@@ -25,4 +26,6 @@ def describe(error: BaseException) -> Dict[str, Any]:
     cause = error if isinstance(error, ModuleNotFoundError) else error.__cause__
     if isinstance(cause, ModuleNotFoundError) and isinstance(cause.name, str):
         described["missing_module"] = cause.name.partition(".")[0]
+    if isinstance(error, OSError) and type(error.errno) is int:
+        described["errno"] = errno.errorcode.get(error.errno)  # WASI has other numbers
     return described

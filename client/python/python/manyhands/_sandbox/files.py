@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
+import contextlib
 import os
 import sys
 from typing import Any, Callable, Dict, List, Optional, Set, Tuple
 
 from .patterns import matches
 
-WORK = "work"
+WORK = "sandbox"
 """The folder with the inputs that have relative paths."""
 
 ABSOLUTE = "absolute"
@@ -20,6 +21,9 @@ SCRATCH = "/tmp/.manyhands"
 SYSTEM = ("/in/", "/out/", "/dev/", "/proc/", "/sys/", "/usr/", "/etc/", "/lib/", SCRATCH)
 PATHS_MAX = 200
 """Missing files and listed folders that one call reports."""
+
+REPLACE, APPEND, UPDATE = "replace", "append", "update"
+"""How a call wrote a file. An update, as by a database, depends on the previous content."""
 
 Notice = Tuple[str, str]
 
@@ -48,13 +52,17 @@ class Files:
         self.root, self.outputs = root.rstrip("/"), layout["outputs"]
         self.cwd = f"{self.root}/{layout['cwd']}"
         self.inputs: Dict[str, str] = layout["inputs"]
-        self.originals = {self.absolute(name): place for name, place in self.inputs.items()}
+        self.originals: Dict[str, str] = {}
+        self.is_linked = False
+        self.alias: str = layout["alias"]
+        """The scientist's working folder, which leads here too."""
         self.folders: List[str] = layout["folders"]
         self.system = (*SYSTEM, *(f"{path}/" for path in sys.path if path), f"{self.root}/in/")
         self.watching = False
         self.read: Dict[Notice, None] = {}
-        self.changed: Dict[str, Optional[int]] = {}
-        """Paths that may have changed, with the size before the call if it only appended."""
+        self.changed: Dict[str, Tuple[str, int]] = {}
+        """Paths that may have changed: how, and for appends the size before the call."""
+        self.has_globbed = False
         self.made: Set[str] = set()
         self.moved = False
         self.handlers: Dict[str, Callable[..., None]] = {
@@ -68,7 +76,10 @@ class Files:
             "os.link": lambda _, path, *__: self.change(path),
             "os.symlink": lambda _, path, __: self.change(path),
             "os.chdir": lambda _: setattr(self, "moved", True),
-            "sqlite3.connect": self.change,
+            "sqlite3.connect": lambda path: self.change(path, UPDATE),
+            "glob.glob": lambda pattern, _: self.globbed(pattern),
+            "pathlib.Path.glob": lambda path, pattern: self.globbed(path / pattern),
+            "pathlib.Path.rglob": lambda path, pattern: self.globbed(path / "**" / pattern),
         }
         sys.addaudithook(self.audit)
         for name in ("stat", "lstat", "access"):
@@ -76,16 +87,29 @@ class Files:
 
     def enter(self) -> None:
         """Prepares the working folder. Nothing written during the warm-up reaches a unit."""
-        for folder in ["", *self.folders]:
+        os.makedirs(self.cwd, exist_ok=True)
+        if self.alias.startswith("/") and not os.path.exists(self.alias):
+            parent = os.path.dirname(self.alias)
+            with contextlib.suppress(OSError):
+                os.makedirs(parent, exist_ok=True)
+                os.symlink(os.path.relpath(self.cwd, parent), self.alias)
+                self.is_linked = True
+        self.originals = {self.absolute(name): place for name, place in self.inputs.items()}
+        for folder in self.folders:
             os.makedirs(self.absolute(folder), exist_ok=True)
         for name, place in self.inputs.items():
             if os.path.isabs(name):
-                os.renames(f"{self.root}/{place}", name)
+                os.renames(f"{self.root}/{place}", self.absolute(name))
         os.chdir(self.cwd)
 
     def absolute(self, name: str) -> str:
         """The path in the sandbox of a file that the scientist calls `name`."""
-        return os.path.normpath(os.path.join(self.cwd, name))
+        return self.unaliased(os.path.normpath(os.path.join(self.cwd, name)))
+
+    def unaliased(self, path: str) -> str:
+        """The same path without the link from the scientist's working folder."""
+        is_below = len(self.alias) > 1 and f"{path}/".startswith(f"{self.alias}/")
+        return self.cwd + path[len(self.alias):] if is_below and self.is_linked else path
 
     def name_of(self, path: str) -> str:
         """What the scientist calls the file at this path."""
@@ -96,7 +120,7 @@ class Files:
         """The absolute path, or None for descriptors and the files of the system."""
         if isinstance(path, int):
             return None
-        found = os.path.abspath(os.fsdecode(path or "."))
+        found = self.unaliased(os.path.abspath(os.fsdecode(path or ".")))
         return None if f"{found}/".startswith(self.system) else found
 
     def audit(self, event: str, arguments: Tuple[Any, ...]) -> None:
@@ -118,6 +142,11 @@ class Files:
             given = os.fsdecode(path or ".")
             self.read[kind, self.name_of(found) if self.moved else os.path.normpath(given)] = None
 
+    def globbed(self, pattern: Any) -> None:
+        """Records a pattern, which says more than the folders that are listed for it."""
+        self.has_globbed = True
+        self.note("globbed", pattern)
+
     def missed(self, path: Any) -> None:
         """Records a file that was looked for in vain."""
         if self.watching:
@@ -129,18 +158,24 @@ class Files:
         if found is None:
             return
         exists = os.path.exists(found)
-        if flags & (os.O_WRONLY | os.O_RDWR):
+        access = flags & (os.O_RDONLY | os.O_WRONLY | os.O_RDWR)
+        if access != os.O_RDONLY:
             size = os.path.getsize(found) if exists else 0
-            appends = flags & os.O_APPEND and not flags & os.O_TRUNC
-            self.changed[found] = self.changed.get(found, size) if appends else None
-        if not exists and not flags & os.O_CREAT:
+            if flags & os.O_TRUNC and not flags & os.O_EXCL:
+                self.change(found)
+            elif flags & os.O_APPEND:
+                self.changed.setdefault(found, (APPEND, size))
+            else:
+                self.change(found, UPDATE)
+        reads_old = access == os.O_RDWR and flags & os.O_APPEND
+        if not exists and (reads_old or not flags & os.O_CREAT):
             self.note("missing", path)
 
-    def change(self, path: Any) -> None:
-        """Records a file that is being replaced or removed."""
+    def change(self, path: Any, mode: str = REPLACE) -> None:
+        """Records a file that is being written or removed."""
         found = self.locate(path)
-        if found is not None:
-            self.changed[found] = None
+        if found is not None and self.changed.get(found, (APPEND, 0))[0] != REPLACE:
+            self.changed[found] = mode, 0
 
     def renamed(self, source: Any, target: Any, *descriptors: Any) -> None:
         """Records both names of a file, or of all files in a folder."""
@@ -149,18 +184,20 @@ class Files:
             self.change(path)
             self.change(os.path.join(target, os.path.relpath(path, source)))
 
-    def collect(self, keep: bool = False) -> Tuple[Dict[str, Tuple[bool, bytes]], List[Notice]]:
-        """The outputs, each with whether it is to be appended, and notices about other files.
+    def collect(self, keep: bool = False) -> Tuple[Dict[str, Tuple[str, bytes]], List[Notice]]:
+        """The outputs, each with how it was written, and notices about other files.
 
         The folder is restored for the next call, unless `keep` makes the changes permanent.
         """
         self.watching = False
-        outputs, notices = {}, list(self.read)
-        for path, size in self.changed.items():
+        outputs = {}
+        notices = [it for it in self.read if it[0] != "listed" or not self.has_globbed]
+        for path, (mode, size) in self.changed.items():
             name, content, original = self.name_of(path), content_of(path), self.original(path)
             if content is not None and content != original:
-                if any(matches(pattern, name) for pattern in self.outputs):
-                    outputs[name] = size is not None, content[size or 0:]
+                known = self.output_name(name)
+                if known is not None:
+                    outputs[known] = mode, content[size:]
                 else:
                     notices.append(("written", name))
             elif content is None and original is not None:
@@ -177,7 +214,13 @@ class Files:
         if self.moved:
             os.chdir(self.cwd)
         self.read, self.changed, self.made, self.moved = {}, {}, set(), False
+        self.has_globbed = False
         return outputs, notices
+
+    def output_name(self, name: str) -> Optional[str]:
+        """The file's relative or absolute name, whichever an output pattern matches."""
+        names = (name, os.path.normpath(os.path.join(self.alias, name)))
+        return next((it for it in names if any(matches(one, it) for one in self.outputs)), None)
 
     def original(self, path: str) -> Optional[bytes]:
         """The content of the input at this path, if there is one."""

@@ -5,14 +5,17 @@ from __future__ import annotations
 import ast
 import functools
 import itertools
-from typing import Any, Callable, Dict, Optional
+from typing import Any, Callable, Dict, List, Optional
 
 from .definitions import resolve
+
+CACHED: List[Any] = []
 
 
 def cached(function: Callable[..., Any], maxsize: Optional[int], typed: bool) -> Any:
     """A function behind `lru_cache`, with an empty cache."""
-    return functools.lru_cache(maxsize, typed)(function)
+    CACHED.append(functools.lru_cache(maxsize, typed)(function))
+    return CACHED[-1]
 
 
 def dispatched(registry: Dict[type, Any]) -> Any:
@@ -46,9 +49,38 @@ def view(mapping: Dict[Any, Any], method: str) -> Any:
 def reduce_count(counter: Any) -> Any:
     """An `itertools.count` of plain numbers, which Python 3.14 no longer pickles."""
     try:
-        return itertools.count, ast.literal_eval(repr(counter)[len("count"):-1] + ",)")
+        return itertools.count, ast.literal_eval(repr(counter).removeprefix("count")[:-1] + ",)")
     except ValueError:
         return NotImplemented
+
+
+def root_of(array: Any) -> Any:
+    """The NumPy array that owns this one's memory, if a view can be made from it again."""
+    root = array
+    while type(root.base) is type(array):
+        root = root.base
+    return root if root.flags.forc and not root.dtype.hasobject else array
+
+
+def reduce_view(array: Any) -> Any:
+    """An array as a view of its root, or NotImplemented if it is the root."""
+    root = root_of(array)
+    if root is array or not array.size:
+        return NotImplemented
+    offset = array.__array_interface__["data"][0] - root.__array_interface__["data"][0]
+    return new_view, (root, array.shape, array.dtype, offset, array.strides, array.flags.writeable)
+
+
+def new_view(root: Any, shape: Any, dtype: Any, offset: int, strides: Any, writeable: bool) -> Any:
+    """An array in the memory of `root`."""
+    array = type(root)(shape, dtype, root, offset, strides)
+    array.flags.writeable = writeable and root.flags.writeable
+    return array
+
+
+def is_array(value: Any) -> bool:
+    """Whether the value is a NumPy array, and of no subclass."""
+    return type(value).__name__ == "ndarray" and type(value).__module__ == "numpy"
 
 
 def read_only(array: Any) -> Any:

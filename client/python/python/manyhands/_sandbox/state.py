@@ -19,7 +19,7 @@ from typing import Any, Dict, Iterable, List, Set, Tuple
 
 from .definitions import assign
 from .generators import is_generator
-from .objects import reduce_count
+from .objects import is_array, reduce_count, reduce_view
 
 SMALL_BYTES = 2**14
 """Values up to this size are checked after every call. Larger ones are checked twice per unit."""
@@ -71,6 +71,8 @@ class Snapshotter(pickle.Pickler):
             return NotImplemented
         if type(value) is itertools.count:
             return reduce_count(value)
+        if is_array(value):
+            return reduce_view(value)
         if is_generator(value):
             self.generators.append(value)
         elif not isinstance(value, DEFINITIONS) and type(value) is not object:

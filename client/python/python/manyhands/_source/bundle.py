@@ -4,14 +4,15 @@ from __future__ import annotations
 
 import io
 import pickle
+import sys
 from dataclasses import dataclass, field, replace
-from typing import Any, Callable, Dict, List, Optional, Sequence, Tuple
+from typing import Any, Callable, Dict, List, Optional, Sequence, Set, Tuple
 
 from .._files import Files
 from .._notices import INT32
 from .._runtime import Runtime, runtimes
 from .._values import CannotTravel
-from . import hazards, seeds, settings
+from . import hazards, patches, seeds, settings, views
 from .choice import Choice, choose, is_importable, top
 from .pickler import PROTOCOL, Pickler, Stage
 from .program import Program
@@ -69,14 +70,10 @@ def bundled(
     among: Optional[Sequence[Runtime]] = None,
 ) -> Bundle:
     """Pickles the program's current state, and chooses its runtime `among` the available ones."""
-    file = io.BytesIO()
-    pickler = Pickler(file, program)
-    pickler.staging = True
-    for step in list(program.globals.values()):
-        pickler.bound[id(step.arguments[0]), step.arguments[1]] = None
-        pickler.add_step(step)
-    initializer = None if setup.initializer is None else (setup.initializer, setup.initargs)
-    pickler.dump_named((program.definitions, Stage(), initializer), name)
+    state, pickler = pickled(program, name, setup, set())
+    roots = views.shared_roots(pickler.arrays)
+    if roots:
+        state, pickler = pickled(program, name, setup, roots)
     choice = choose(program, runtimes() if among is None else among)
     files = setup.files.expanded()
     module_level = seeding.module_level(choice.needs)
@@ -89,13 +86,27 @@ def bundled(
         "settings": applied,
         "seeds": module_level,
         "env": setup.env,
+        "argv": list(sys.argv) if program.reads_argv else [""],
         "files": files.layout(),
         "uses_numpy": uses_numpy(choice),
     }
     key = seeds.key_of(module_level, pickler.generators)
     packed, classes = pickle.dumps(header, PROTOCOL), result_classes(program)
     warnings = tuple(warnings_of(program, name, choice))
-    return Bundle(name, packed, file.getvalue(), choice, files, classes, key, warnings)
+    return Bundle(name, packed, state, choice, files, classes, key, warnings)
+
+
+def pickled(program: Program, name: str, setup: Setup, roots: Set[int]) -> Tuple[bytes, Pickler]:
+    """The definitions, their state and the initializer, and the pickler that has seen them."""
+    file = io.BytesIO()
+    pickler = Pickler(file, program)
+    pickler.staging, pickler.shared_roots = True, roots
+    for step in list(program.globals.values()):
+        pickler.bound[id(step.arguments[0]), step.arguments[1]] = None
+        pickler.add_step(step)
+    initializer = None if setup.initializer is None else (setup.initializer, setup.initargs)
+    pickler.dump_named((program.definitions, Stage(), initializer), name)
+    return file.getvalue(), pickler
 
 
 def uses_numpy(choice: Choice) -> bool:
@@ -123,4 +134,6 @@ def warnings_of(program: Program, name: str, choice: Choice) -> List[str]:
         found.append(f"{name} uses {library}, so it runs on {runtime.name}, where {INT32}")
     if library is not None and settings.numpy_raises():
         found.append(f"this program makes NumPy's errors raise, but {hazards.FLAGS}")
-    return found
+    if "logging" in choice.needs and settings.logs_to_file():
+        found.append(f"log records of {name} are printed to standard error, not to your log file")
+    return [*found, *patches.warnings_of(choice.needs)]

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import copyreg
 import importlib
 import re
 import sys
@@ -9,7 +10,6 @@ import types
 from typing import TYPE_CHECKING, Any, Dict, Iterator, Set, Tuple
 
 from .._sandbox import definitions, objects
-from .._values import CannotTravel
 from .._values.records import is_library
 from . import hazards, hints, names, text
 from .library import is_installed
@@ -25,6 +25,8 @@ OWN = ("__name__", "__file__", "__package__", "__spec__", "__loader__", "__built
 
 EVALUATING = {"eval", "exec", "globals"}
 """Built-ins with which a function reaches globals through strings."""
+
+COMMAND_LINE = {"argv", "parse_args", "parse_known_args"}
 
 IDENTIFIER = re.compile(r"(?<![\w.])[^\W\d]\w*")
 IN_QUERY = re.compile(r"(?<!\w)@([^\W\d]\w*)")
@@ -93,6 +95,7 @@ def send_globals(pickler: Pickler, function: Any, usage: names.Usage, user: str)
     """Sends the globals that a function names, and notes what it imports."""
     variables = function.__globals__
     namespace = pickler.program.namespace(variables)
+    pickler.program.reads_argv |= not COMMAND_LINE.isdisjoint(usage.attributes)
     for one in usage.imports:
         send_import(pickler, one, variables, usage.parts, user)
     for name in usage.names:
@@ -129,11 +132,12 @@ def send_parts(pickler: Pickler, value: Any, name: str, paths: Paths, user: str)
     if is_library(value.__name__):
         note_submodules(pickler, value, paths, user)
         return
-    if () in paths:
-        reason = (
-            f"a module cannot travel as a value; use its functions by name, as in {name}.function"
-        )
-        raise CannotTravel(reason, f"{user} uses {name}")
+    if () in paths:  # the module is used as a value, as in `getattr(config, name)`
+        paths = (paths - {()}) | {
+            (key,)
+            for key, it in vars(value).items()
+            if not key.startswith("__") and not isinstance(it, types.ModuleType)
+        }
     namespace = pickler.program.namespace(vars(value))
     pickler.bind(namespace, "__name__", user)
     for first in sorted({path[0] for path in paths} & vars(value).keys() - set(OWN)):
@@ -145,6 +149,10 @@ def send_parts(pickler: Pickler, value: Any, name: str, paths: Paths, user: str)
 def note_submodules(pickler: Pickler, module: types.ModuleType, paths: Paths, user: str) -> None:
     """Has the sandbox import `a.b` for `a.b.c`, as `import a.b` at the top of the script did."""
     for path in sorted(paths):
+        # A class that a library has created on request, as DEAP's `creator` does, pickles itself.
+        if path and type(vars(module).get(path[0])) in copyreg.dispatch_table:
+            if isinstance(vars(module)[path[0]], type):
+                pickler.bind(pickler.program.namespace(vars(module)), path[0], user)
         for length in range(1, len(path) + 1):
             name = ".".join((module.__name__, *path[:length]))
             if name in sys.modules:

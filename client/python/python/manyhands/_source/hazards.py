@@ -15,6 +15,7 @@ FLAGS = (
     "WebAssembly has no floating-point flags, so NumPy does not raise on overflow, division by "
     "zero or invalid values; test the result with numpy.isfinite"
 )
+NAMED = "only the globals, classes and modules that the function names are in the sandbox"
 HASH = "hashes have 32 bits in the sandbox's Python"
 
 CLOCKS = [
@@ -31,6 +32,13 @@ LOCAL_TIMES = [
     *("datetime.datetime.fromtimestamp", "datetime.date.fromtimestamp"),
 ]
 
+DISCOVERY = [
+    *("builtins.globals", "builtins.eval", "builtins.exec", "builtins.__import__", "sys.modules"),
+    *("importlib.import_module", "importlib.util.find_spec", "inspect.getmembers"),
+]
+METHODS = {"__subclasses__": NAMED, "timestamp": ZONE, "astimezone": ZONE}
+"""Hazards that are known by the name of an attribute alone."""
+
 HAZARDS: Dict[str, str] = {
     **dict.fromkeys(CLOCKS, CLOCK),
     **dict.fromkeys(LOCAL_TIMES, ZONE),
@@ -39,7 +47,8 @@ HAZARDS: Dict[str, str] = {
     "numpy.seterr": FLAGS,
     "sys.maxsize": "it is 2**31 - 1 in the sandbox; use math.inf or 2**63 - 1",
     "builtins.hash": HASH,
-    "builtins.globals": "only the globals that the function names travel",
+    "os.cpu_count": "the sandbox has one core",
+    **dict.fromkeys(DISCOVERY, NAMED),
 }
 LAST_NAMES: Dict[str, Tuple[str, ...]] = {}
 for full in HAZARDS:
@@ -54,12 +63,17 @@ def of(function: Any, usage: Usage, user: str) -> Iterator[str]:
             for full in matching(value, (name, *path)):
                 if applies(full, usage, user):
                     yield f"{user} uses {full.replace('builtins.', '')}: {HAZARDS[full]}"
+    for name in sorted(usage.attributes & METHODS.keys()):
+        if METHODS[name] is not ZONE or time.timezone or time.daylight:
+            yield f"{user} uses .{name}: {METHODS[name]}"
 
 
 def applies(full: str, usage: Usage, user: str) -> bool:
     """Whether this use can make a difference."""
     if HAZARDS[full] is FLAGS:
         return "raise" in usage.texts or "call" in usage.texts
+    if full in ("builtins.eval", "builtins.exec"):
+        return usage.catches  # otherwise a missing name raises
     if HAZARDS[full] is ZONE:
         return bool(time.timezone or time.daylight)
     return not (HAZARDS[full] is HASH and user.endswith("__hash__"))

@@ -96,6 +96,8 @@ class Usage(NamedTuple):
     parts: Dict[str, Set[Tuple[str, ...]]]
     imports: List[Import]
     texts: List[str]
+    attributes: Set[str]
+    catches: bool
 
 
 @lru_cache(maxsize=4096)
@@ -106,4 +108,7 @@ def usage(piece: Piece) -> Usage:
     tree = ast.Module(body, [])
     documentation = ast.get_docstring(tree, clean=False)
     texts = [text for text in texts_of(code) if text != documentation]
-    return Usage(of_code(code), parts_used(tree), list(imports(tree)), texts)
+    nodes = list(ast.walk(tree))
+    attributes = {node.attr for node in nodes if isinstance(node, ast.Attribute)}
+    catches = any(isinstance(node, ast.Try) for node in nodes)
+    return Usage(of_code(code), parts_used(tree), list(imports(tree)), texts, attributes, catches)

@@ -11,9 +11,10 @@ import functools
 import itertools
 import pickle
 import types
-from typing import Any, Callable, Dict, Iterable, List, Optional, Tuple
+from typing import Any, Callable, Dict, Iterable, List, Optional, Set, Tuple
 
 from .._sandbox import definitions, generators
+from .._sandbox.objects import is_array, reduce_view, root_of
 from .._values import CannotTravel
 from .._values.records import is_library
 from . import classes, functions, library, objects, refusals
@@ -44,6 +45,9 @@ class Pickler(pickle.Pickler):
         self.staging = False
         self.bound: Dict[Tuple[int, str], None] = {}
         self.generators: List[Any] = []
+        self.arrays: List[Any] = []
+        self.shared_roots: Set[int] = set()
+        """The ids of the arrays whose views stay views."""
         self.step = Step("", None, (None,))
         """The value that is being pickled, for messages."""
         self.latest: Any = None
@@ -140,6 +144,7 @@ class Pickler(pickle.Pickler):
     def a_class(self, kind: type) -> Any:
         """A library's class by name, or the scientist's by value."""
         if type(kind) in copyreg.dispatch_table:
+            self.program.classes.setdefault(kind)
             return NotImplemented
         if kind.__module__.startswith("numba.") and kind.__name__ == "prange":
             return self.named("builtins", "range")
@@ -168,7 +173,11 @@ class Pickler(pickle.Pickler):
         if generators.is_generator(value):
             self.generators.append(value)
         if not is_library(kind.__module__):
-            if hasattr(value, "__wrapped__") and library.declared_place(value) is not None:
+            if (
+                callable(value)
+                and hasattr(value, "__wrapped__")
+                and library.declared_place(value) is not None
+            ):
                 return self.definition(value, objects.reduce_wrapper)
             return objects.reduce_descriptor(value)
         if kind.__module__.partition(".")[0] == "manyhands":
@@ -190,7 +199,10 @@ class Pickler(pickle.Pickler):
         return library.place(value)
 
     def library_object(self, value: Any) -> Any:
-        """An object of a library's class. As after a fork, the program gets its own locks."""
+        """An object of a library's class. As after a fork, it may be a lock or a view."""
+        if is_array(value):
+            self.arrays.append(value)
+            return reduce_view(value) if id(root_of(value)) in self.shared_roots else NotImplemented
         reduced = objects.reduce_process_state(value)
         return objects.reduce(value) if reduced is NotImplemented else reduced
 

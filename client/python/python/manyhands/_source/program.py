@@ -51,6 +51,8 @@ class Program:
         """The classes that results may have."""
         self.sources: Dict[Source, None] = {}
         self.hazards: Dict[str, None] = {}
+        self.reads_argv = False
+        """The command line may hold secrets, so it travels only if a function asks for it."""
         self.labels: Dict[str, str] = {}
 
     def index(self, definition: Any) -> int:

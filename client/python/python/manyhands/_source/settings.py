@@ -5,6 +5,7 @@ Each reader returns plain data for `manyhands._sandbox.settings`, or nothing if 
 
 from __future__ import annotations
 
+import os
 import pickle
 import sys
 from typing import Any, Callable, Container, Dict
@@ -134,6 +135,14 @@ def read(available: Container[str]) -> Dict[str, bytes]:
     loaded = [name for name in READERS if name in sys.modules and name in available]
     found = {name: READERS[name](sys.modules[name]) for name in loaded}
     return {name: pickle.dumps(settings, 4) for name, settings in found.items() if settings}
+
+
+def logs_to_file() -> bool:
+    """Whether a logger of this program has a file handler."""
+    logging = sys.modules["logging"]
+    loggers = (logging.root, *logging.root.manager.loggerDict.values())
+    handlers = (handler for logger in loggers for handler in getattr(logger, "handlers", ()))
+    return any(getattr(handler, "baseFilename", os.devnull) != os.devnull for handler in handlers)
 
 
 def numpy_raises() -> bool:

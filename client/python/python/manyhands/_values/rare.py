@@ -121,6 +121,28 @@ def read_array(source: Decoder) -> Any:
     return source.keep(at, array.array(code, items))
 
 
+def write_memory_file(to: Encoder, value: Any) -> None:
+    """Writes a `BytesIO` or `StringIO` as its content and position."""
+    if value.closed:
+        raise CannotTravel("a closed file cannot travel; return its getvalue()")
+    if not to.seen(value):
+        to.out += b"o"
+        to.parts(value, (value.getvalue(), value.tell()))
+
+
+def read_memory_file(source: Decoder) -> Any:
+    """Reads a `BytesIO` or `StringIO`."""
+    import io
+
+    at = source.at - 1
+    content, position = source.parts()
+    if type(content) not in (bytes, str) or not 0 <= position <= len(content):
+        raise ValueError("a file in memory is malformed")
+    file = io.BytesIO(content) if type(content) is bytes else io.StringIO(content)
+    file.seek(position)
+    return source.keep(at, file)
+
+
 def read_uuid(source: "Decoder") -> Any:
     """Reads a UUID."""
     import uuid
@@ -140,6 +162,8 @@ WRITERS: Dict[str, Callable[[Any, Any], None]] = {
     "fractions.Fraction": write_fraction,
     "re.Pattern": write_pattern,
     "array.array": write_array,
+    "_io.BytesIO": write_memory_file,
+    "_io.StringIO": write_memory_file,
     "uuid.UUID": lambda to, value: to.out.extend(b"u" + value.bytes),
 }
 READERS: Dict[bytes, Callable[[Any], Any]] = {
@@ -150,5 +174,6 @@ READERS: Dict[bytes, Callable[[Any], Any]] = {
     b"p": lambda source: read_path(source, "Path"),
     b"/": read_pattern,
     b"a": read_array,
+    b"o": read_memory_file,
     b"u": read_uuid,
 }
