@@ -19,7 +19,7 @@ for library in "$built"/lib_native.{so,dylib}; do
 done
 
 cd client/python
-python3 -m mypy python tests
+python3 -m mypy python runtime
 MANYHANDS="$built/manyhands" python3 -m pytest "$@"
 
 package="$PWD"
