@@ -8,9 +8,9 @@ import posixpath
 import threading
 from dataclasses import dataclass, field, replace
 from pathlib import Path, PurePath
-from typing import Any, Container, Dict, Iterable, List, Tuple, Union
+from typing import Any, Dict, Iterable, List, Tuple, Union
 
-from ._sandbox.files import ABSOLUTE, WORK
+from ._sandbox.files import ABSOLUTE, WORK, content_of, digest_of
 from ._sandbox.patterns import matches
 
 Patterns = Union[str, "os.PathLike[str]", Iterable[Union[str, "os.PathLike[str]"]]]
@@ -20,7 +20,7 @@ INPUTS_MAX = 10_000
 CODE = (".py", ".pyc", ".pyw", ".pth", ".so", ".pyd", ".dll", ".dylib")
 """Python could load such a file, so no wildcard lets a volunteer's machine write one."""
 
-WRITING = threading.Lock()
+WRITING = threading.RLock()
 
 
 @dataclass(frozen=True)
@@ -95,9 +95,11 @@ class Files:
             return False
         return any(matches(pattern, name) for pattern in self.outputs)
 
-    def check_update(self, name: str, written: Container[str]) -> None:
-        """Refuses an output that was to build on content which its call has not seen."""
-        if name in written or (name not in self.inputs and os.path.exists(self.local(name))):
+    def update(self, name: str, base: str, content: bytes) -> None:
+        """Writes an output that builds on the content with this digest, if the file still has it."""
+        with WRITING:
+            if digest_of(content_of(self.local(name))) in (base, digest_of(content)):
+                return self.write(name, False, content)
             raise FileExistsError(
                 f"a call changed {name!r} without seeing its present content, so the file was left "
                 "as it is; let each call write a new file, or return the data"

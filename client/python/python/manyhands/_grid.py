@@ -45,7 +45,8 @@ from ._progress import BARS, Progress
 from ._room import Room
 from ._run import Run
 from ._runtime import cache_folder
-from ._sizes import SAMPLE, UNMEASURED_MAX, Plan, planned
+from ._sample import measured, sample_of
+from ._sizes import UNMEASURED_MAX, Plan, planned
 from ._source import Bundle, Packer, Program, Seeds, Setup, bundled
 from ._table import argument_names, row
 
@@ -55,9 +56,6 @@ if TYPE_CHECKING:
     from ._native import Link
 
 T = TypeVar("T")
-
-SAMPLE_SECONDS = 60
-"""How long many calls wait for the sample that times them."""
 
 LEAVE_SECONDS = 10
 """How long the end of a program waits for the coordinator to hear of it."""
@@ -76,7 +74,7 @@ class Grid(Executor):
     `initializer(*initargs)` runs before the calls of each unit. `env` has the environment variables
     that calls see: a mapping, or the names of variables to copy. `inputs` and `outputs` are the
     files that calls read and write: paths, folders or patterns. `max_workers`, `mp_context` and
-    `max_tasks_per_child` are accepted as by `ProcessPoolExecutor`; the grid decides where calls run.
+    `max_tasks_per_child` are accepted as by `ProcessPoolExecutor`.
     """
 
     def __init__(
@@ -228,7 +226,11 @@ class Grid(Executor):
         return self._start_calls(fn, zip(*iterables), chunksize, room)
 
     def _start_calls(
-        self, fn: Callable[..., Any], items: Iterable[Sequence[Any]], chunksize: int, room: Optional[Room]
+        self,
+        fn: Callable[..., Any],
+        items: Iterable[Sequence[Any]],
+        chunksize: int,
+        room: Optional[Room],
     ) -> List[Call]:
         """Starts one job with a call for each tuple of arguments."""
         if chunksize < 0:
@@ -350,8 +352,8 @@ class Grid(Executor):
         for run in self._running() if self._private is not None else ():
             lost = sum(not call.done() for call in run.calls)
             if lost and not run.receiver.is_sample:
-                advice = "`with` or `shutdown()` waits for them"
-                run.progress.print(f"{lost} calls of {run.progress.name} end with the program; {advice}", sys.stderr)
+                text = f"{lost} calls of {run.progress.name} end with the program"
+                run.progress.print(f"{text}; `with` or `shutdown()` waits for them", sys.stderr)
         for run in self._running() if self._private is None else ():
             left = max(0.0, end - time.monotonic())
             if run.receiver.is_sample:
@@ -428,7 +430,8 @@ class Grid(Executor):
         seconds = self._seconds.get(hash(bundle))
         sample = None
         if not chunksize and seconds is None and len(calls) > UNMEASURED_MAX:
-            sample = self._sample(bundle, calls)
+            sample = sample_of(self, bundle, calls)
+            self._start(sample)
 
         def plan() -> Plan:
             if chunksize:
@@ -439,28 +442,6 @@ class Grid(Executor):
         progress = Progress(calls, bundle.name, self.progress)
         receiver = Receiver(self, progress, bundle.classes, bundle.files)
         self._start(Run(self, calls, plan, receiver).of(bundle, self.wishes))
-
-    def _sample(self, bundle: Bundle, calls: List[Call]) -> Run:
-        """Starts a small job that times copies of some calls. Its results are discarded."""
-        size = sum(SAMPLE)
-        chosen = [calls[index * len(calls) // size] for index in range(size)]
-        copies = [Call(call.packet, call.serial) for call in chosen]
-        named = replace(bundle, name=f"{bundle.name} (timing sample)")
-        receiver = Receiver(self, Progress(copies, named.name, self.progress), (), Files(), True)
-        wishes = replace(self.wishes, confidence=None, quorum=1)
-        run = Run(self, copies, lambda: Plan(SAMPLE), receiver).of(named, wishes)
-        self._start(run)
-        return run
-
-
-def measured(sample: Run, calls: List[Call]) -> float:
-    """How long a call takes. If the sample does not end in time, the calls are long."""
-    end = time.monotonic() + SAMPLE_SECONDS
-    while sample.is_alive() and time.monotonic() < end and not all(call.done() for call in calls):
-        sample.join(0.1)
-    for call in sample.calls:
-        call.cancel()
-    return sample.seconds or SAMPLE_SECONDS / SAMPLE[0]
 
 
 def check_workers(count: Optional[int]) -> None:

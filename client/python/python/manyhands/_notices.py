@@ -37,7 +37,8 @@ TEXTS = {
     ),
     "generator": (
         "several calls of {name} draw from the seeded generator {subject}: only the grid's first "
-        "call continues its stream, the others get streams derived from it; pass each call its own seed"
+        "call continues its stream, the others get streams derived from it; "
+        "pass each call its own seed"
     ),
     "environment": (
         "{name} read the environment variable {subject}, which does not travel to the grid; "

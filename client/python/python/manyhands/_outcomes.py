@@ -6,7 +6,7 @@ import errno
 import re
 import sys
 from concurrent.futures.process import BrokenProcessPool
-from typing import TYPE_CHECKING, Any, Dict, List, Optional, Sequence, Set, Tuple
+from typing import TYPE_CHECKING, Any, Dict, List, Optional, Sequence, Tuple
 
 from ._calls import Call
 from ._errors import GridWarning, RemoteError, plain, rebuilt
@@ -43,7 +43,6 @@ class Receiver:
     ) -> None:
         self.grid, self.progress, self.classes, self.files = grid, progress, classes, files
         self.is_sample = is_sample
-        self.written: Set[str] = set()
         self.notices = Notices(progress.name, files)
 
     def settle(
@@ -94,16 +93,16 @@ class Receiver:
             if outcome.get(key):
                 self.progress.print(displayed(outcome[key]), to=stream)
         notices = list(outcome.get("notices", ()))
-        for name, (mode, content) in outcome.get("files", {}).items():
+        for name, (mode, base, content) in outcome.get("files", {}).items():
             if not self.files.accepts(name):
                 notices.append(("written", name))
                 continue
-            if mode == UPDATE:
-                self.files.check_update(name, self.written)
-            elif mode == APPEND and self.files.repeats_header(name, content):
+            if mode == APPEND and self.files.repeats_header(name, content):
                 notices.append(("header", name))
-            self.files.write(name, mode == APPEND, content)
-            self.written.add(name)
+            if mode == UPDATE:
+                self.files.update(name, base, content)
+            else:
+                self.files.write(name, mode == APPEND, content)
         texts = [text for text in (self.notices.text(*notice) for notice in notices) if text]
         if "error" in outcome:
             call.settle(error=self.exception(outcome, texts, bundle))
@@ -162,8 +161,8 @@ def version_notes(bundle: Bundle) -> List[str]:
         here = getattr(sys.modules.get(name), "__version__", there)
         if name in bundle.choice.needs and here.split(".")[:2] != there.split(".")[:2]:
             notes.append(
-                f"{name} is {here} here and {there} in the sandbox, which may not read its objects; "
-                "send plain data, and create the object inside the function"
+                f"{name} is {here} here and {there} in the sandbox, which may not read its "
+                "objects; send plain data, and create the object inside the function"
             )
     return notes
 
@@ -184,7 +183,7 @@ def checked(outcome: Any) -> Outcome:
     files, notices = outcome.get("files", {}), outcome.get("notices", [])
     if not (
         has_types((outcome.get("stderr", ""), files, notices), str, dict, list)
-        and all(type(name) is str and has_types(it, str, bytes) for name, it in files.items())
+        and all(type(name) is str and has_types(it, str, str, bytes) for name, it in files.items())
         and all(has_types(notice, str, str) for notice in notices)
     ):
         raise ValueError("a result has malformed files or notices")

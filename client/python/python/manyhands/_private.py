@@ -28,7 +28,11 @@ class Private:
     """The processes of a private grid, as those see them who use it. Closing it ends them and removes their folder."""
 
     def __init__(
-        self, program: str, cache: str, slots: Optional[int] = None, slot_memory: Optional[str] = None
+        self,
+        program: str,
+        cache: str,
+        slots: Optional[int] = None,
+        slot_memory: Optional[str] = None,
     ) -> None:
         lent = slot_memory or default_slot_memory()
         wanted = json.dumps({"program": program, "cache": cache, "slots": slots, "memory": lent})

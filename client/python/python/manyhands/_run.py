@@ -145,7 +145,8 @@ class Run(threading.Thread):
             if not told and self.is_unwanted():
                 told = True
                 self.reach(lambda link: link.cancel(job))
-                self.grid.say(f"job {job} was cancelled")
+                if not self.receiver.is_sample:
+                    self.grid.say(f"job {job} was cancelled")
             # This returns at once when the last unit ends.
             state = self.reach(lambda link: link.wait(job, ended, wait))
             ended, self.computing = max(ended, state.ended), state.computing

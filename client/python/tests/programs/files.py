@@ -80,6 +80,11 @@ def with_header(number):
         file.write(f"{number}\n" if file.tell() else f"x\n{number}\n")
 
 
+def increment(step):
+    count = int(Path("count").read_text())
+    Path("count").write_text(str(count + step))
+
+
 def plant():
     Path("out/sitecustomize.py").write_text("raise SystemExit")
 
@@ -118,6 +123,10 @@ if __name__ == "__main__":
         list(there.map(with_header, range(2)))
     rows = sqlite3.connect("out/all.db").execute("select x from t").fetchall()
     expect("a database is not replaced unseen", (type(error), rows), (FileExistsError, [(7,)]))
+    Path("count").write_text("0")
+    with warned(), grid(inputs="count", outputs="count") as there:
+        errors = [call.exception() for call in there.calls(increment, [1, 2], chunksize=2)]
+    expect("no update is lost", list(map(type, errors)), [type(None), FileExistsError])
     with warned("searched for 'data/*/*'"), grid(inputs="data/*.csv") as there:
         there.submit(glob.glob, "data/*.csv").result()
         there.submit(glob.glob, "data/*/*").result()

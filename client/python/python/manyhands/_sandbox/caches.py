@@ -1,4 +1,4 @@
-"""The scientist's `lru_cache` functions. Their results are kept between calls while they are pure."""
+"""The scientist's `lru_cache` functions. Results are kept between calls while they are pure."""
 
 from __future__ import annotations
 
@@ -82,7 +82,7 @@ class Caches:
         return any(it.values and it.function.cache_info().misses != it.misses for it in self.caches)
 
     def reset(self, everything: bool) -> List[str]:
-        """Empties the impure caches, or all. Returns the names of the impure ones that were used."""
+        """Empties the impure caches, or all. Returns the names of the impure ones in use."""
         names = []
         for cache in self.caches:
             cache.watch()

@@ -1,4 +1,4 @@
-"""`os.environ` in the sandbox: the variables of `env=`, and a record of the others that calls read."""
+"""`os.environ` in the sandbox: the variables of `env=`, and a record of others that are read."""
 
 from __future__ import annotations
 

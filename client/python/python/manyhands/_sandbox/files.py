@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+import hashlib
 import os
 import sys
 from typing import Any, Callable, Dict, List, Optional, Set, Tuple
@@ -24,6 +25,9 @@ PATHS_MAX = 200
 
 REPLACE, APPEND, UPDATE = "replace", "append", "update"
 """How a call wrote a file. An update, as by a database, depends on the previous content."""
+
+Output = Tuple[str, str, bytes]
+"""How a file was written, the digest of what the call found there, and the new content."""
 
 Notice = Tuple[str, str]
 
@@ -62,6 +66,8 @@ class Files:
         self.read: Dict[Notice, None] = {}
         self.changed: Dict[str, Tuple[str, int]] = {}
         """Paths that may have changed: how, and for appends the size before the call."""
+        self.seen: Set[str] = set()
+        """The inputs that the call has read."""
         self.has_globbed = False
         self.made: Set[str] = set()
         self.moved = False
@@ -167,6 +173,8 @@ class Files:
                 self.changed.setdefault(found, (APPEND, size))
             else:
                 self.change(found, UPDATE)
+        elif found in self.originals and found not in self.changed:
+            self.seen.add(found)
         reads_old = access == os.O_RDWR and flags & os.O_APPEND
         if not exists and (reads_old or not flags & os.O_CREAT):
             self.note("missing", path)
@@ -184,7 +192,7 @@ class Files:
             self.change(path)
             self.change(os.path.join(target, os.path.relpath(path, source)))
 
-    def collect(self, keep: bool = False) -> Tuple[Dict[str, Tuple[str, bytes]], List[Notice]]:
+    def collect(self, keep: bool = False) -> Tuple[Dict[str, Output], List[Notice]]:
         """The outputs, each with how it was written, and notices about other files.
 
         The folder is restored for the next call, unless `keep` makes the changes permanent.
@@ -197,7 +205,8 @@ class Files:
             if content is not None and content != original:
                 known = self.output_name(name)
                 if known is not None:
-                    outputs[known] = mode, content[size:]
+                    how = UPDATE if mode == REPLACE and path in self.seen else mode
+                    outputs[known] = how, digest_of(original), content[size:]
                 else:
                     notices.append(("written", name))
             elif content is None and original is not None:
@@ -214,7 +223,7 @@ class Files:
         if self.moved:
             os.chdir(self.cwd)
         self.read, self.changed, self.made, self.moved = {}, {}, set(), False
-        self.has_globbed = False
+        self.seen, self.has_globbed = set(), False
         return outputs, notices
 
     def output_name(self, name: str) -> Optional[str]:
@@ -226,6 +235,11 @@ class Files:
         """The content of the input at this path, if there is one."""
         place = self.originals.get(path)
         return None if place is None else content_of(f"{self.root}/in/{place}")
+
+
+def digest_of(content: Optional[bytes]) -> str:
+    """Identifies a file's content; empty if there is no file."""
+    return "" if content is None else hashlib.sha256(content).hexdigest()
 
 
 def content_of(path: str) -> Optional[bytes]:

@@ -1,4 +1,4 @@
-"""The reducer for the scientist's classes: a shell with the same bases, then its current attributes.
+"""The reducer for the scientist's classes: a shell with the same bases, then its attributes.
 
 What the standard library generates has no source and differs between versions of Python. So
 dataclasses, enums and named tuples are described, and the sandbox's Python generates its own.

@@ -14,7 +14,9 @@ from .._values.records import is_library
 
 PACKAGES_BYTES_MAX = 32 * 2**20
 COMPILED = (".so", ".pyd", ".dll", ".dylib")
-IMPORT = re.compile(rb"^([ \t]*)(?:import +([\w., ]+?) *(?:#|\r?$)|from +(\w[\w.]*) +import\b)", re.M)
+IMPORT = re.compile(
+    rb"^([ \t]*)(?:import +([\w., ]+?) *(?:#|\r?$)|from +(\w[\w.]*) +import\b)", re.MULTILINE
+)
 """Parsing a large package would take many seconds."""
 LEFT_OUT = ("__pycache__", "tests", "test")
 

@@ -1,6 +1,6 @@
 """Reads the interpreter-wide settings that a forked worker would inherit.
 
-Each reader returns plain data for `manyhands._sandbox.settings`, or nothing if all is as by default.
+Each reader returns plain data for `manyhands._sandbox.settings`, or nothing for the defaults.
 """
 
 from __future__ import annotations
