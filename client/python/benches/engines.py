@@ -8,6 +8,7 @@ is not. The NumPy kernels are compared with the interpreter that runs this scrip
 time, so that other programs disturb little. Prints `figure NAME VALUE UNIT`.
 """
 
+import contextlib
 import math
 import os
 import statistics
@@ -180,8 +181,11 @@ def native(kernel: Kernel) -> float:
 
 def children(process: int) -> List[int]:
     """The processes that any thread of a process has started."""
-    tasks = Path(f"/proc/{process}/task").iterdir()
-    return [int(child) for task in tasks for child in (task / "children").read_text().split()]
+    found: List[int] = []
+    for task in Path(f"/proc/{process}/task").iterdir():
+        with contextlib.suppress(FileNotFoundError, ProcessLookupError):  # The thread has ended.
+            found += map(int, (task / "children").read_text().split())
+    return found
 
 
 def spent(process: int) -> float:

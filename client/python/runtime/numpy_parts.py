@@ -18,7 +18,7 @@ MODULES = """
     random._philox random._sfc64 random.bit_generator random.mtrand
 """.split()
 
-OMITTED = {"tests", "f2py", "distutils", "_examples", "_pyinstaller", "conftest.py"}
+OMITTED = {"tests", "distutils", "_examples", "_pyinstaller", "conftest.py"}
 
 BUILD = Path("build")
 SOURCE = Path("../src/numpy")

@@ -17,5 +17,5 @@ $WASM_CC -O2 -DNDEBUG -Wall -Werror -mexec-model=reactor -o python.wasm \
     -I"$python" -I"$WORK/src/cpython/Include" "$HERE/src/main.c" \
     "$python/core.o" "$python/librest.a" "${extra[@]}" -L"$PREFIX/lib" -lz -lbz2 -llzma -lsqlite3 \
     -lwasi-emulated-signal -lwasi-emulated-getpid -lwasi-emulated-process-clocks --no-wasm-opt \
-    -Wl,--stack-first,-z,stack-size=$((8 << 20)),--strip-debug,--compress-relocations \
+    -Wl,--stack-first,-z,stack-size=$((16 << 20)),--strip-debug,--compress-relocations \
     -Wl,--fatal-warnings
