@@ -68,7 +68,9 @@ together() {
 }
 
 numpy=true
-[[ " ${runtimes[*]} " != *" numpy "* ]] || numpy='step numpy @configure patches/numpy numpy_parts.py'
+if [[ " ${runtimes[*]} " == *" numpy "* ]]; then
+    numpy='step numpy @configure patches/numpy numpy_parts.py'
+fi
 
 step sysroot sources.txt
 together 'step libraries @sysroot' 'step host sources.txt patches/cpython'

@@ -14,8 +14,8 @@ import library
 from library import HERE, Files
 
 LICENCES = {
-    "manyhands/LICENSE-APACHE": HERE / "../../../LICENSE-APACHE",
-    "manyhands/LICENSE-MIT": HERE / "../../../LICENSE-MIT",
+    "manyhands/LICENSE-APACHE": f"{HERE}/../../../LICENSE-APACHE",
+    "manyhands/LICENSE-MIT": f"{HERE}/../../../LICENSE-MIT",
     "cpython/LICENSE": "src/cpython/LICENSE",
     "cpython/incorporated-software.rst": "src/cpython/Doc/license.rst",
     "cpython/expat": "src/cpython/Modules/expat/COPYING",
@@ -52,7 +52,9 @@ def payload(work: Path, runtime: str) -> Files:
     files = library.compiled(work, library.sources(work, runtime))
     program = (work / f"{runtime}-program/python.wasm").read_bytes()
     packed = archive(dict(sorted(files.items())))
-    versions = {"numpy": version_in(work / "src/numpy/pyproject.toml")} if runtime == "numpy" else {}
+    versions = {}
+    if runtime == "numpy":
+        versions["numpy"] = version_in(work / "src/numpy/pyproject.toml")
     description = {
         "format": 1,
         "python": [3, 13],

@@ -1,4 +1,4 @@
-"""Lets `multiprocessing` and `concurrent.futures.process` be imported where no process can start."""
+"""Lets `multiprocessing` and `concurrent.futures.process` be imported, though not used."""
 
 import errno
 from typing import Dict

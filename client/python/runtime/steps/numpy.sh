@@ -12,7 +12,8 @@ cat >bin/target-python <<EOF
 #!/bin/sh
 export _PYTHON_PROJECT_BASE=$WORK/cpython _PYTHON_HOST_PLATFORM=wasi-wasm32
 export _PYTHON_SYSCONFIGDATA_NAME=_sysconfigdata__wasi_wasm32-wasi
-export PYTHONPATH=$WORK/cpython/$(cat "$WORK/cpython/pybuilddir.txt"):$WORK/host/$(cat "$WORK/host/pybuilddir.txt")
+export PYTHONPATH=$WORK/cpython/$(cat "$WORK/cpython/pybuilddir.txt")
+PYTHONPATH=\$PYTHONPATH:$WORK/host/$(cat "$WORK/host/pybuilddir.txt")
 exec $HOST_PYTHON "\$@"
 EOF
 cat >bin/cython <<EOF
