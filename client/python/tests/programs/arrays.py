@@ -76,8 +76,11 @@ def heat():
 
 
 def overflow():
-    with np.errstate(all="raise"):
-        return np.float64(1)
+    try:
+        with np.errstate(all="raise"):
+            return np.array([1e308]) * 10
+    except FloatingPointError as error:
+        return str(error)
 
 
 if __name__ == "__main__":

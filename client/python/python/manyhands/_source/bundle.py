@@ -136,4 +136,6 @@ def warnings_of(program: Program, name: str, choice: Choice) -> List[str]:
         found.append(f"this program makes NumPy's errors raise, but {hazards.FLAGS}")
     if "logging" in choice.needs and settings.logs_to_file():
         found.append(f"log records of {name} are printed to standard error, not to your log file")
+    if runtime.own:
+        found = [text.replace(hazards.FLAGS, hazards.EMULATED_FLAGS) for text in found]
     return [*found, *patches.warnings_of(choice.needs)]

@@ -15,6 +15,10 @@ FLAGS = (
     "WebAssembly has no floating-point flags, so NumPy does not raise on overflow, division by "
     "zero or invalid values; test the result with numpy.isfinite"
 )
+EMULATED_FLAGS = (
+    "NumPy raises on floating-point errors only in element-wise operations and reductions of "
+    "float32 and float64 in the sandbox, and these become slower"
+)
 NAMED = "only the globals, classes and modules that the function names are in the sandbox"
 HASH = "hashes have 32 bits in the sandbox's Python"
 
