@@ -81,7 +81,7 @@ class Pickler(pickle.Pickler):
             return self.module(value)
         if isinstance(value, type):
             return self.a_class(value)
-        if kind is types.FunctionType:
+        if isinstance(value, types.FunctionType):
             return self.function(value)
         return self.instance(value)
 
@@ -221,7 +221,7 @@ class Discard:
 def is_constructor(value: Any) -> bool:
     """Whether the value is one of this package's functions for the sandbox."""
     homes = ("manyhands._sandbox.", "manyhands._values.")
-    return type(value) is types.FunctionType and str(value.__module__).startswith(homes)
+    return isinstance(value, types.FunctionType) and str(value.__module__).startswith(homes)
 
 
 def is_definition(value: Any) -> bool:

@@ -45,7 +45,7 @@ def base_of(kind: type) -> Optional[str]:
         name, package = base.__name__, base.__module__.partition(".")[0]
         if BUILT_IN.get(name) is base or LIBRARY.get(name) == package:
             return name
-        native = type(vars(base).get("__new__")) is types.BuiltinFunctionType
+        native = isinstance(vars(base).get("__new__"), types.BuiltinFunctionType)
         if native or not base.__flags__ & HEAP_TYPE or base.__module__.startswith("scipy.sparse._"):
             return None
         if package in OPAQUE and not (issubclass(base, tuple) or name.endswith("Mixin")):

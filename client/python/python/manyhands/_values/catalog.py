@@ -57,7 +57,7 @@ def methods_of(kind: type) -> Iterator[Any]:
             if type(member) is property:
                 parts = [part for part in (member.fget, member.fset, member.fdel) if part]
             for part in parts:
-                if type(part) is types.FunctionType:
+                if isinstance(part, types.FunctionType):
                     generated = part.__code__.co_filename.startswith(("<string>", "<attrs"))
                     source = part.__globals__.get("__name__")
                     if not generated and source not in GENERATED:
@@ -86,7 +86,7 @@ def only_computes(code: types.CodeType, scope: Dict[str, Any], kind: type) -> bo
             value = scope.get(name, vars(builtins).get(name))
             error = isinstance(value, type) and issubclass(value, Exception)
             mathematical = value is sys.modules.get("math") or (
-                type(value) is types.BuiltinFunctionType and value.__module__ == "math"
+                isinstance(value, types.BuiltinFunctionType) and value.__module__ == "math"
             )
             if not (error or mathematical or value is kind or type(value) in (int, float, str)):
                 return False
@@ -100,7 +100,7 @@ def is_passive(kind: type) -> bool:
     if any(name in vars(base) for base in bases for name in ACTIVE):
         return False
     return all(
-        type(method) is types.FunctionType
+        isinstance(method, types.FunctionType)
         and set(method.__code__.co_freevars) <= {"__class__"}
         and only_computes(method.__code__, method.__globals__, kind)
         for method in methods_of(kind)

@@ -94,7 +94,7 @@ def members_of(kind: type) -> Dict[str, Any]:
         name: member
         for base in reversed(kind.__mro__)
         for name, member in vars(base).items()
-        if type(member) is types.MemberDescriptorType
+        if isinstance(member, types.MemberDescriptorType)
         and name != "_remote"
         and ("__slots__" in vars(base) or name in MEMBERS.get(base, ()))
     }

@@ -21,7 +21,7 @@ def writer_for(kind: type) -> Optional[Writer]:
     mpmath = sys.modules.get("mpmath")
     if mpmath is None or not kind.__module__.startswith("mpmath"):
         return None
-    if kind is type(mpmath.pi):
+    if kind is mpmath.pi.__class__:
         return refuse_constant
     return write if kind in (mpmath.mpf, mpmath.mpc, mpmath.matrix) else None
 

@@ -75,7 +75,7 @@ def slots_of(kind: type) -> Dict[str, Any]:
         for base in reversed(kind.__mro__)
         if "__slots__" in vars(base)
         for name, member in sorted(vars(base).items(), key=lambda item: str(item[0]))
-        if type(member) is types.MemberDescriptorType
+        if isinstance(member, types.MemberDescriptorType)
     }
 
 

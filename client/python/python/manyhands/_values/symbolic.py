@@ -147,7 +147,7 @@ class Table:
 
 def has_commutative_slot(kind: type) -> bool:
     """Whether a class's constructor stores `is_commutative` in the instance."""
-    return type(getattr(kind, "is_commutative", None)) is types.MemberDescriptorType
+    return isinstance(getattr(kind, "is_commutative", None), types.MemberDescriptorType)
 
 
 def write(to: Encoder, value: Any) -> None:
