@@ -113,6 +113,22 @@ class Call(Future[Any]):
         self.packet = SETTLED
 
 
+def when_all_done(calls: Sequence[Call], callback: Callable[[], None]) -> None:
+    """Runs the callback once, after the last of these calls has ended. There must be one."""
+    lock, left = threading.Lock(), len(calls)
+
+    def count(call: object) -> None:
+        nonlocal left
+        with lock:
+            left -= 1
+            if left:
+                return
+        callback()
+
+    for call in calls:
+        call.add_done_callback(count)
+
+
 def here(fn: Callable[..., Any], args: Sequence[Any], kwargs: Dict[str, Any]) -> Call:
     """Calls the function in this process."""
     call = Call()

@@ -8,7 +8,7 @@ import threading
 from typing import Any, Callable, Dict, Generic, Iterable, Iterator, List, Mapping, Optional
 from typing import Sequence, TypeVar
 
-from ._calls import Call
+from ._calls import Call, when_all_done
 from ._grid import Grid
 from ._progress import BARS
 
@@ -24,19 +24,14 @@ class AsyncResult(Generic[T]):
     ) -> None:
         self._calls, self._single = calls, single
         self._callbacks = error_callback, callback
-        self._lock, self._event = threading.Lock(), threading.Event()
-        self._left, self._success = len(calls), True
+        self._event, self._success = threading.Event(), True
         self._value: Any = []
-        if not calls:
+        if calls:
+            when_all_done(calls, self._finish)
+        else:
             self._event.set()
-        for call in calls:
-            call.add_done_callback(self._one_ended)
 
-    def _one_ended(self, call: Any) -> None:
-        with self._lock:
-            self._left -= 1
-            if self._left:
-                return
+    def _finish(self) -> None:
         try:
             results = [call.result() for call in self._calls]
             self._value = results[0] if self._single else results

@@ -22,7 +22,7 @@ from typing import Any, Callable, Dict, Iterator, List, Optional, Set, Tuple
 from joblib import register_parallel_backend
 from joblib.parallel import FallbackToBackend, ParallelBackendBase, ThreadingBackend
 
-from ._calls import Call, here
+from ._calls import Call, here, when_all_done
 from ._grid import Grid
 from ._source import CannotTravel, Packer, Program
 
@@ -127,7 +127,7 @@ class GridBackend(ParallelBackendBase):  # type: ignore[misc]  # joblib has no t
             self.loop.release()
         if callback is not None:
             batch.add_done_callback(callback)
-        batch.watch()
+        when_all_done(batch.calls, batch.finish)
         return batch
 
     apply_async = submit
@@ -147,21 +147,10 @@ class Batch(Future[List[Any]]):
 
     def __init__(self, grid: Grid, items: List[Item], calls: List[Call]) -> None:
         super().__init__()
-        self.grid, self.items = grid, items
-        self.calls, self.left = calls, len(calls)
-        self.lock = threading.Lock()
+        self.grid, self.items, self.calls = grid, items, calls
 
-    def watch(self) -> None:
-        """Begins to listen for the calls' ends."""
-        for call in self.calls:
-            call.add_done_callback(self.one)
-
-    def one(self, call: Any) -> None:
-        """One more has ended."""
-        with self.lock:
-            self.left -= 1
-            if self.left:
-                return
+    def finish(self) -> None:
+        """Gives the results, once all calls have ended."""
         try:
             self.set_result([self.result_of(*pair) for pair in zip(self.items, self.calls)])
         except BaseException as error:

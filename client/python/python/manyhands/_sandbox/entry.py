@@ -21,7 +21,7 @@ from . import definitions, generators, objects, plotting, settings
 from .caches import Caches
 from .environment import Environment
 from .failures import describe
-from .files import Files
+from .files import Files, Notice
 from .imports import ImportHooks
 from .printed import Printed
 from .state import Group, State
@@ -100,8 +100,8 @@ class Guest:
                 seeded = not generators.is_unseeded(generator)
                 self.generators.append(generators.Shared(name, generator, seeded))
 
-    def initialize(self) -> Outcome:
-        """Runs the initializer, as a new worker of a pool would. Returns its side effects."""
+    def initialize(self) -> List[Notice]:
+        """Runs the initializer, as a new worker of a pool would. Returns notices about it."""
         function, arguments = self.initializer
         self.pid = new_pid()
         for name, generator in generators.module_level():
@@ -120,7 +120,7 @@ class Guest:
             if changed and not generators.is_unseeded(generator):
                 self.seeded.add(name)
         self.take_baseline()
-        return {"notices": notices}
+        return notices
 
     def answer(self, packets: List[Packet]) -> List[Outcome]:
         """The outcomes of a unit's calls."""
@@ -129,7 +129,7 @@ class Guest:
         notices = []
         if self.failure is None and self.initializer is not None:
             try:
-                notices = self.initialize()["notices"]
+                notices = self.initialize()
             except BaseException as error:
                 self.failure = {"error": describe(error), "initializer": True}
         if self.failure is not None:

@@ -114,8 +114,8 @@ class Files:
 
     def unaliased(self, path: str) -> str:
         """The same path without the link from the scientist's working folder."""
-        is_below = len(self.alias) > 1 and f"{path}/".startswith(f"{self.alias}/")
-        return self.cwd + path[len(self.alias):] if is_below and self.is_linked else path
+        is_below = self.is_linked and f"{path}/".startswith(f"{self.alias}/")
+        return self.cwd + path[len(self.alias):] if is_below else path
 
     def name_of(self, path: str) -> str:
         """What the scientist calls the file at this path."""

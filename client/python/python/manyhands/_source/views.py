@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import sys
 from typing import Any, Dict, Iterable, List, Set
 
 from .._sandbox.objects import root_of
@@ -10,13 +9,12 @@ from .._sandbox.objects import root_of
 
 def shared_roots(arrays: Iterable[Any]) -> Set[int]:
     """The ids of the arrays that own memory which two of these arrays overlap in."""
-    numpy = sys.modules.get("numpy")
     families: Dict[int, List[Any]] = {}
     for array in arrays:
         families.setdefault(id(root_of(array)), []).append(array)
     shared = set()
     for root, family in families.items():
-        spans = sorted(map(span_of, family)) if numpy and len(family) > 1 else []
+        spans = sorted(map(span_of, family)) if len(family) > 1 else []
         if any(later[0] < earlier[1] for earlier, later in zip(spans, spans[1:])):
             shared.add(root)
     return shared

@@ -12,6 +12,7 @@ import sys
 from . import sequences
 from .dtypes import AXES_MAX, describe, describe_exactly, packed_type, read_exact_type, read_type
 from .hashing import charge_hashing
+from .libraries import required
 from .refusal import CannotTravel
 
 TYPE_CHECKING = False
@@ -205,11 +206,7 @@ def masked(numpy: Any, source: Decoder, data: Any, mask: Any, fill: Any, hard: A
 
 def load() -> Any:
     """NumPy, or a plain word that it is missing."""
-    try:
-        import numpy
-    except ImportError:
-        raise ValueError("this value has a NumPy array: install numpy to read it") from None
-    return numpy
+    return required("numpy", "a NumPy array")
 
 
 def read_array(source: Decoder, at: int = -1) -> Any:

@@ -7,6 +7,7 @@ import sys
 
 from .frame_builder import Builder
 from .hashing import check_keys
+from .libraries import required
 from .refusal import CannotTravel
 from .times import is_pytz
 
@@ -169,11 +170,7 @@ def plain_column(pandas: Any, array: Any) -> Any:
 
 def load() -> Any:
     """The pandas module."""
-    try:
-        import pandas  # type: ignore[import-untyped,import-not-found,unused-ignore]
-    except ImportError:
-        raise ValueError("this value has a pandas table: install pandas to read it") from None
-    return pandas
+    return required("pandas", "a pandas table")
 
 
 def read(source: Decoder) -> Any:

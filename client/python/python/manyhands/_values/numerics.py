@@ -6,6 +6,7 @@ import sys
 
 from . import arrays
 from .dtypes import AXES_MAX
+from .libraries import required
 from .remote import imported_class
 
 TYPE_CHECKING = False
@@ -60,12 +61,8 @@ def read(source: Decoder) -> Any:
             numeric = part is None or type(part) is str or is_number(type(part))
         if not numeric:
             raise ValueError(f"a {name} has parts that are no numbers")
-    module = CLASSES[name][0]
-    try:
-        __import__(module)
-    except ImportError:
-        raise ValueError(f"this value has a {name}: install scipy to read it") from None
-    return source.keep(at, build(sys.modules[module], name, *parts))
+    module = required(CLASSES[name][0], f"a {name}")
+    return source.keep(at, build(module, name, *parts))
 
 
 def is_number(kind: type) -> bool:

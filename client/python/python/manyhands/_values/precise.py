@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import sys
 
+from .libraries import required
 from .refusal import CannotTravel
 
 TYPE_CHECKING = False
@@ -70,11 +71,7 @@ def write(to: Encoder, value: Any) -> None:
 
 def load() -> Any:
     """The mpmath module."""
-    try:
-        import mpmath  # type: ignore[import-untyped,import-not-found,unused-ignore]
-    except ImportError:
-        raise ValueError("this value has a number of mpmath: install mpmath to read it") from None
-    return mpmath
+    return required("mpmath", "a number of mpmath")
 
 
 def read(source: Decoder) -> Any:

@@ -6,6 +6,7 @@ import math
 import sys
 
 from .hashing import check_keys
+from .libraries import required
 from .remote import imported_class
 
 TYPE_CHECKING = False
@@ -46,10 +47,7 @@ def write(to: Encoder, value: Any) -> None:
 
 def read(source: Decoder) -> Any:
     """Reads a sparse matrix. Its size is bounded by the message, and its indexes by its shape."""
-    try:
-        from scipy import sparse  # type: ignore[import-untyped,import-not-found,unused-ignore]
-    except ImportError:
-        raise ValueError("this value has a sparse matrix: install scipy to read it") from None
+    sparse = required("scipy.sparse", "a sparse matrix")
     at = source.at - 1
     parts = source.parts()
     if type(parts) is not tuple or parts[0] not in NAMES or type(parts[1]) is not tuple:

@@ -15,6 +15,7 @@ import types
 
 from . import precise
 from .hashing import check_keys
+from .libraries import required
 from .rare import FRACTION_BYTES_MAX
 from .refusal import CannotTravel
 
@@ -170,10 +171,7 @@ def write(to: Encoder, value: Any) -> None:
 
 def read(source: Decoder) -> Any:
     """Reads an expression or a matrix."""
-    try:
-        import sympy  # type: ignore[import-untyped,import-not-found,unused-ignore]
-    except ImportError:
-        raise ValueError("this value has a SymPy expression: install sympy to read it") from None
+    sympy = required("sympy", "a SymPy expression")
     at = source.at - 1
     entries, root = source.parts()
     if type(entries) is not list or not all(type(entry) is tuple for entry in entries):
