@@ -56,6 +56,10 @@ def test_one_map_has_one_job_and_one_receipt(connect, count):
         assert grid.receipt(results)["job"]["id"] == results.job
 
 
+def test_negative_chunksize_lets_the_grid_choose_as_in_earlier_releases(private):
+    assert list(private.map(abs, [-1, -2], chunksize=-1)) == [1, 2]
+
+
 def test_buffersize_bounds_the_items_that_are_taken(connect):
     with connect() as grid:
         for size, error in [(0, ValueError), (1.5, TypeError)]:

@@ -96,9 +96,9 @@ class Files:
         return any(matches(pattern, name) for pattern in self.outputs)
 
     def update(self, name: str, base: str, content: bytes) -> None:
-        """Writes an output that builds on the content with this digest, if the file still has it."""
+        """Writes an output that builds on the content with this digest, if that is still there."""
         with WRITING:
-            if digest_of(content_of(self.local(name))) in (base, digest_of(content)):
+            if digest_of(content_of(self.local(name))) == base:
                 return self.write(name, False, content)
             raise FileExistsError(
                 f"a call changed {name!r} without seeing its present content, so the file was left "

@@ -233,8 +233,6 @@ class Grid(Executor):
         room: Optional[Room],
     ) -> List[Call]:
         """Starts one job with a call for each tuple of arguments."""
-        if chunksize < 0:
-            raise ValueError("chunksize must be >= 1, or 0 to let the grid choose")
         arguments: List[Tuple[Any, Dict[str, Any]]] = [(one, {}) for one in items]
         if self.in_process:
             return [here(fn, *one) for one in arguments]
@@ -243,7 +241,7 @@ class Grid(Executor):
         bundle, calls = self.pack(fn, arguments)
         for call in calls:
             call.room = room
-        self._begin(bundle, calls, chunksize)
+        self._begin(bundle, calls, max(chunksize, 0))
         return calls
 
     async def stream(self, fn: Callable[..., T], *iterables: Iterable[Any], chunksize: int = 0) -> AsyncIterator[T]:

@@ -65,6 +65,7 @@ TEXTS = {
         "{name} wrote {subject!r}, which was discarded with the sandbox; "
         "get it with outputs=[{subject!r}]"
     ),
+    "initializer": "the initializer wrote {subject!r}, but only the files of calls come back",
     "removed": "{name} removed {subject!r} in the sandbox only; it is still here",
 }
 

@@ -71,12 +71,11 @@ class Private:
         return None
 
     def close(self) -> None:
-        """Ends the processes and waits for that."""
+        """Ends the processes and waits for that, also if another thread has begun to."""
         assert self.process.stdin is not None and self.process.stdout is not None
-        if not self.process.stdin.closed:
-            self.process.stdin.close()
-            self.process.wait()
-            self.process.stdout.close()
+        self.process.stdin.close()
+        self.process.wait()
+        self.process.stdout.close()
 
 
 def default_slot_memory() -> str:

@@ -85,6 +85,10 @@ def increment(step):
     Path("count").write_text(str(count + step))
 
 
+def announce():
+    Path("out/started").write_text("yes")
+
+
 def plant():
     Path("out/sitecustomize.py").write_text("raise SystemExit")
 
@@ -125,12 +129,14 @@ if __name__ == "__main__":
     expect("a database is not replaced unseen", (type(error), rows), (FileExistsError, [(7,)]))
     Path("count").write_text("0")
     with warned(), grid(inputs="count", outputs="count") as there:
-        errors = [call.exception() for call in there.calls(increment, [1, 2], chunksize=2)]
+        errors = [call.exception() for call in there.calls(increment, [1, 1], chunksize=2)]
     expect("no update is lost", list(map(type, errors)), [type(None), FileExistsError])
     with warned("searched for 'data/*/*'"), grid(inputs="data/*.csv") as there:
         there.submit(glob.glob, "data/*.csv").result()
         there.submit(glob.glob, "data/*/*").result()
         expect("errno", there.submit(open, "nowhere").exception().errno, errno.ENOENT)
+    with warned("initializer wrote 'out/started'"), grid(initializer=announce, outputs="out") as it:
+        it.submit(abs, 1).result()
     with warned("wrote 'out/sitecustomize.py'"), grid(outputs="out") as there:
         there.submit(plant).result()
     expect("no wildcard writes code", os.path.exists("out/sitecustomize.py"), False)

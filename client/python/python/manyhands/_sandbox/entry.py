@@ -112,7 +112,8 @@ class Guest:
         try:
             function(*arguments)
         finally:
-            _, notices = self.files.collect(keep=True)
+            outputs, notices = self.files.collect(keep=True)
+            notices += [("initializer", name) for name in outputs]
             self.environment.remember()
             notices += self.environment.reset()
         for name, generator in generators.module_level():
