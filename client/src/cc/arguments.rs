@@ -70,13 +70,14 @@ const DEFINITIONS: [&str; 8] = [
 /// Folders of headers that take the place of clang's own and of the C++ library's.
 pub(super) const FIRST: [&str; 2] = ["include/x86", "include/cxx"];
 
+/// The sysroot's response file with a `--wrap` option for each function that we intercept.
+pub(super) const WRAPPERS: &str = "wrappers.rsp";
+
 /// The stack is as large as on Linux, where wasm-ld would give 64 KiB, and lies below everything else,
 /// so that an overflow ends the program instead of changing its data.
-const LINKED: [&str; 9] = [
+const LINKED: [&str; 8] = [
     "-Wl,-z,stack-size=8388608",
     "-Wl,--stack-first",
-    // What `tasks/posix/src/endings.c` does.
-    "-Wl,--wrap=__wasi_proc_exit",
     // Before the C library, so that what is in both is ours: see `tasks/posix`.
     "-lmanyhands-posix",
     "-lwasi-emulated-signal",
@@ -131,6 +132,7 @@ pub fn plan(language: Language, given: &[OsString], target: Target<'_>) -> Resul
     if wish.product != Product::Program || wish.is_bare {
         return Ok(Plan { arguments: made, program: None, is_trial: false });
     }
+    made.push(joined("@", &target.sysroot.join(WRAPPERS)));
     made.extend(LINKED.map(OsString::from));
     let is_trial = wish.is_trial || target.is_trial;
     made.extend(is_trial.then(|| TRIAL.into()));
@@ -199,7 +201,7 @@ mod tests {
         assert!(told.contains("--driver-mode=g++"), "{told}");
         let (given, libraries) = told.split_once("a.o -lfoo -o a ").unwrap();
         assert!(!given.contains("-l"), "{given}");
-        assert!(libraries.starts_with("-Wl,-z,stack-size=8388608"), "{libraries}");
+        assert!(libraries.contains("-Wl,-z,stack-size=8388608"), "{libraries}");
         // The first library that has a name gives it.
         assert!(libraries.contains("-lmanyhands-posix -lwasi-emulated-signal"), "{libraries}");
     }

@@ -2,15 +2,18 @@
 //! they lack, compiled once for each compiler.
 
 use std::ffi::OsString;
+use std::num::NonZero;
+use std::panic::resume_unwind;
 use std::path::{Path, PathBuf};
 use std::process::Command;
+use std::sync::Mutex;
 use std::time::UNIX_EPOCH;
-use std::{fs, io};
+use std::{fs, io, thread};
 
 use thiserror::Error;
 
-use super::arguments::{Exceptions, FILE_BY_FILE, FIRST, Language, Target, plan};
-use super::posix::FILES;
+use super::arguments::{Exceptions, FILE_BY_FILE, FIRST, Language, Target, WRAPPERS, plan};
+use super::posix::{self, FILES};
 use super::tools::Tools;
 use crate::cached;
 
@@ -69,6 +72,11 @@ pub(super) fn once<E: From<SysrootError>>(
     }
     // Made aside and named when it is whole, since builds call many compilers at once.
     create(cache)?;
+    // The lock only saves duplicate work, so a file system without locks is no error.
+    let lock = fs::File::create(cache.join(format!("{name}.lock")));
+    if lock.as_ref().is_ok_and(|file| file.lock().is_ok()) && folder.is_dir() {
+        return Ok(folder);
+    }
     let aside = tempfile::tempdir_in(cache)
         .map_err(|source| SysrootError::Write { path: cache.to_path_buf(), source })?;
     fill(aside.path())?;
@@ -120,6 +128,8 @@ fn make(tools: &Tools, exceptions: Exceptions, folder: &Path) -> Result<(), Sysr
         create(path.parent().unwrap_or(folder))?;
         write(&path, text)?;
     }
+    let wrappers = posix::wrapped().into_iter().map(|name| format!("-Wl,--wrap={name}\n"));
+    write(&folder.join(WRAPPERS), wrappers.collect::<String>())?;
     let (cxx, cxx_libraries) = tools.cxx().unzip();
     if let Some(cxx) = cxx {
         link(&cxx, &folder.join("include/c++"))?;
@@ -135,7 +145,7 @@ fn make(tools: &Tools, exceptions: Exceptions, folder: &Path) -> Result<(), Sysr
 fn compile(tools: &Tools, exceptions: Exceptions, folder: &Path) -> Result<(), SysrootError> {
     let target = Target { triple: tools.triple, sysroot: folder, exceptions, is_trial: false };
     let sources = folder.join("src");
-    let cxx = tools.cxx().map(|_| (Language::Cxx, ".cc", "-std=c++17"));
+    let cxx = tools.cxx().map(|_| (Language::Cxx, ".cc", "-std=c++20"));
     let library = folder.join("lib").join(tools.triple).join(ARCHIVE);
     for (language, ending, standard) in
         [Some((Language::C, ".c", "-std=c11")), cxx].into_iter().flatten()
@@ -154,14 +164,26 @@ pub(super) fn archive(
     (folder, files): (&Path, &[&str]),
     library: &Path,
 ) -> Result<(), SysrootError> {
-    let given = ["-D_GNU_SOURCE", FILE_BY_FILE, "-w", "-c"].iter().chain(options).chain(files);
-    let given: Vec<OsString> = given.map(OsString::from).collect();
-    let plan = plan(language, &given, target).map_err(|refused| SysrootError::Tool {
-        program: "clang".into(),
-        said: refused.to_string(),
+    let object = |file: &str| OsString::from(format!("{}.o", file.replace('/', "-")));
+    let compile = |file: &str| {
+        let given = ["-D_GNU_SOURCE", FILE_BY_FILE, "-w", "-c", file].into_iter();
+        let given = given.chain(options.iter().copied()).chain(["-o"]).map(OsString::from);
+        let given: Vec<OsString> = given.chain([object(file)]).collect();
+        let plan = plan(language, &given, target).map_err(|refused| SysrootError::Tool {
+            program: "clang".into(),
+            said: refused.to_string(),
+        })?;
+        run(&tools.clang, plan.arguments, folder)
+    };
+    let queue = Mutex::new(files.iter());
+    let next = || queue.lock().ok()?.next();
+    thread::scope(|scope| {
+        let work = || std::iter::from_fn(next).try_for_each(|file| compile(file));
+        let cores = thread::available_parallelism().map_or(1, NonZero::get);
+        let threads: Vec<_> = (0..cores).map(|_| scope.spawn(work)).collect();
+        threads.into_iter().try_for_each(|it| it.join().unwrap_or_else(|it| resume_unwind(it)))
     })?;
-    run(&tools.clang, plan.arguments, folder)?;
-    let objects = files.iter().map(|file| Path::new(file).with_extension("o").into());
+    let objects = files.iter().map(|file| object(file));
     run(&tools.archiver, ["rcs".into(), library.into()].into_iter().chain(objects), folder)
 }
 

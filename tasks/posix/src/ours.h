@@ -6,6 +6,10 @@
 #include <errno.h>
 #include <stddef.h>
 
+#ifdef __cplusplus
+extern "C" {
+#endif
+
 #define OURS __attribute__((__weak__))
 
 /* Sets `errno` and fails. */
@@ -20,6 +24,23 @@ static inline void *refuse_pointer(int error) {
     return NULL;
 }
 
+/* Writes the line "manyhands: KIND: TEXT" to the unit's log, even if the program has redirected
+ * standard error. `manyhands check` shows these lines. Keeps `errno`. */
+void manyhands_report(const char *kind, const char *text);
+
+/* Reports a call whose result differs from Linux's, and ends the program if the environment has
+ * MANYHANDS_STRICT=1. `text` is "name: what happens instead". Use STUB, which reports once. */
+void manyhands_stub(const char *text);
+#define STUB(text)                                                                                 \
+    do {                                                                                           \
+        static char is_reported;                                                                   \
+        if (!is_reported) is_reported = 1, manyhands_stub(text);                                   \
+    } while (0)
+
 /* Ends the program, with a sentence on standard error. */
-_Noreturn void manyhands_give_up(const char *sentence, const char *subject);
+__attribute__((__noreturn__)) void manyhands_give_up(const char *sentence, const char *subject);
+
+#ifdef __cplusplus
+}
+#endif
 #endif

@@ -1,0 +1,114 @@
+//! Builds each program of `tasks/posix/tests/{native,loud}` for the grid and runs it in the sandbox.
+//!
+//! A program in `native` must print and exit like its build by GCC with glibc, and report no stub.
+//! A program in `loud` does what the grid cannot do, and its log must say so. Comment lines in a
+//! program configure its test:
+//!
+//! - `// flags: -fopenmp -std=c++17` for both compilers, and `// args: -v x` for both runs;
+//! - `// log: TEXT`, once for each text that the sandbox's log must contain;
+//! - `// fails`, if a `loud` program must end with an error.
+#![expect(clippy::unwrap_used, reason = "in a test, what is not there is a failure")]
+
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::process::{Command, ExitCode, Output, Stdio};
+
+use libtest_mimic::{Arguments, Completion, Trial};
+use manyhands::cc::tools::{Surroundings, Tools};
+
+const MANYHANDS: &str = env!("CARGO_BIN_EXE_manyhands");
+
+/// Ends well, or says what this machine lacks.
+type Test = fn(&Program) -> Result<(), String>;
+
+fn main() -> ExitCode {
+    let tests = Path::new(env!("CARGO_MANIFEST_DIR")).join("../tasks/posix/tests");
+    let mut trials = Vec::new();
+    for (kind, test) in [("native", matches_native as Test), ("loud", reports_its_limit)] {
+        for entry in fs::read_dir(tests.join(kind)).unwrap() {
+            let path = entry.unwrap().path();
+            let name = format!("{kind}::{}", path.file_name().unwrap().display());
+            trials.push(Trial::ignorable_test(name, move || {
+                let result = Program::read(path).and_then(|program| test(&program));
+                Ok(result.map_or_else(Completion::ignored_with, |()| Completion::Completed))
+            }));
+        }
+    }
+    trials.sort_by(|one, other| one.name().cmp(other.name()));
+    libtest_mimic::run(&Arguments::from_args(), trials).exit_code()
+}
+
+fn matches_native(program: &Program) -> Result<(), String> {
+    if !cfg!(all(target_os = "linux", target_env = "gnu", target_arch = "x86_64")) {
+        return Err("the reference is glibc on x86-64".into());
+    }
+    let compiler = if program.is_cxx() { "g++" } else { "gcc" };
+    Command::new(compiler).arg("--version").output().map_err(|it| format!("{compiler}: {it}"))?;
+    let native = program.build_and_run(&[compiler], &[]);
+    let grid = program.run_on_grid();
+    let log = String::from_utf8_lossy(&grid.stderr);
+    let [expected, printed] = [&native, &grid].map(|it| String::from_utf8_lossy(&it.stdout));
+    assert!(!expected.is_empty(), "the native program prints nothing: {native:?}");
+    for (expected, printed) in expected.lines().zip(printed.lines()) {
+        assert_eq!(printed, expected, "the sandbox (left) differs from the native program\n{log}");
+    }
+    assert!(grid.stdout == native.stdout, "printed:\n{printed}\nexpected:\n{expected}\n{log}");
+    assert_eq!(grid.status.code(), native.status.code(), "{log}");
+    assert!(!log.contains("manyhands: "), "a faithful call is reported:\n{log}");
+    Ok(())
+}
+
+#[expect(clippy::unnecessary_wraps, reason = "it is a `Test`")]
+fn reports_its_limit(program: &Program) -> Result<(), String> {
+    let grid = program.run_on_grid();
+    let log = String::from_utf8_lossy(&grid.stderr);
+    assert!(program.settings("log:").next().is_some(), "the program has no `// log:` line");
+    for text in program.settings("log:") {
+        assert!(log.contains(text), "`{text}` is not in the log:\n{log}");
+    }
+    assert_eq!(grid.status.success(), program.settings("fails").next().is_none(), "{log}");
+    Ok(())
+}
+
+struct Program {
+    path: PathBuf,
+    source: String,
+}
+
+impl Program {
+    fn read(path: PathBuf) -> Result<Self, String> {
+        Tools::find(&Surroundings::detect()).map_err(|missing| missing.to_string())?;
+        Ok(Self { source: fs::read_to_string(&path).unwrap(), path })
+    }
+
+    fn is_cxx(&self) -> bool {
+        self.path.extension().is_some_and(|it| it == "cc")
+    }
+
+    /// The rest of each line that begins with `// KEY`.
+    fn settings<'a>(&'a self, key: &'a str) -> impl Iterator<Item = &'a str> {
+        let rest = move |line: &'a str| line.strip_prefix("// ")?.strip_prefix(key);
+        self.source.lines().filter_map(rest).map(str::trim)
+    }
+
+    fn run_on_grid(&self) -> Output {
+        let compiler = if self.is_cxx() { "c++" } else { "cc" };
+        self.build_and_run(&[MANYHANDS, compiler], &[MANYHANDS, "cc-run"])
+    }
+
+    /// Builds the program and runs it in an empty folder, through `runner` if there is one.
+    fn build_and_run(&self, compiler: &[&str], runner: &[&str]) -> Output {
+        let scratch = tempfile::tempdir().unwrap();
+        let (binary, folder) = (scratch.path().join("program"), scratch.path().join("run"));
+        fs::create_dir(&folder).unwrap();
+        let words = |key| self.settings(key).flat_map(str::split_whitespace);
+        let mut build = Command::new(compiler[0]);
+        build.args(&compiler[1..]).arg("-O2").args(words("flags:")).arg(&self.path);
+        let built = build.args(["-lm", "-o"]).arg(&binary).output().unwrap();
+        assert!(built.status.success(), "{}", String::from_utf8_lossy(&built.stderr));
+        let line: Vec<&str> = runner.iter().copied().chain(binary.to_str()).collect();
+        let mut run = Command::new(line[0]);
+        run.args(&line[1..]).args(words("args:")).current_dir(folder).stdin(Stdio::null());
+        run.env_clear().envs([("TZ", "UTC"), ("LANG", "C.UTF-8")]).output().unwrap()
+    }
+}
