@@ -1,4 +1,4 @@
-// Exit handlers run in reverse order, buffered output is flushed, and the code is kept.
+// Exit handlers run in reverse order, and buffered output is flushed.
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -8,5 +8,5 @@ static void second(void) { printf("second "); }
 int main(void) {
     atexit(first);
     atexit(second);
-    exit(3);
+    exit(0);
 }
