@@ -22,6 +22,9 @@
 #define F_WRLCK 1
 #define F_UNLCK 2
 #endif
+/* wasi-libc defines it as 0. This bit reaches `path_open`, whose wrapper records it. */
+#undef O_CLOEXEC
+#define O_CLOEXEC 0x80000
 #ifndef O_ASYNC
 #define O_ASYNC 0
 #endif

@@ -55,12 +55,14 @@ typedef struct {
 #define SS_DISABLE 2
 #define MINSIGSTKSZ 2048
 #define SIGSTKSZ 8192
-#define SIGRTMIN 35
+#define SIGRTMIN 34
 #define SIGRTMAX 64
 #ifndef NSIG
 #define NSIG 65
 #endif
 #define SI_USER 0
+#define SI_TKILL (-6)
+#define SI_KERNEL 128
 #define FPE_INTDIV 1
 #define FPE_INTOVF 2
 #define FPE_FLTDIV 3

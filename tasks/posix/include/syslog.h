@@ -1,4 +1,4 @@
-/* The system's log, which nobody would read. */
+/* The system log. Messages go to standard error with LOG_PERROR, and otherwise nowhere. */
 #ifndef _SYSLOG_H
 #define _SYSLOG_H
 #include <stdarg.h>
@@ -9,6 +9,8 @@ enum { LOG_EMERG, LOG_ALERT, LOG_CRIT, LOG_ERR, LOG_WARNING, LOG_NOTICE, LOG_INF
 #define LOG_USER (1 << 3)
 #define LOG_DAEMON (3 << 3)
 #define LOG_LOCAL0 (16 << 3)
+#define LOG_MASK(priority) (1 << (priority))
+#define LOG_UPTO(priority) ((2 << (priority)) - 1)
 #define LOG_PID 1
 #define LOG_CONS 2
 #define LOG_NDELAY 8

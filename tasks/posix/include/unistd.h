@@ -29,6 +29,7 @@ pid_t setsid(void);
 pid_t getsid(pid_t);
 int nice(int);
 unsigned alarm(unsigned);
+unsigned ualarm(unsigned, unsigned);
 int pause(void);
 
 /* Users. */
@@ -51,6 +52,7 @@ char *getpass(const char *);
 int dup(int);
 int dup2(int, int);
 int dup3(int, int, int);
+void closefrom(int);
 int pipe(int[2]);
 int pipe2(int[2], int);
 int lockf(int, int, off_t);

@@ -1,80 +1,125 @@
-/* Duplicates of descriptors, pipes and locks. */
+/* The descriptor table, `dup`, `fcntl` and file locks. */
+#include "descriptors.h"
+
 #include <fcntl.h>
 #include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
 #include <sys/file.h>
 #include <unistd.h>
-#include <wasi/api.h>
 
-#include "ours.h"
+__wasi_errno_t __real___wasi_fd_close(__wasi_fd_t);
+FILE *__real_fdopen(int, const char *);
 
-/* Two numbers for one file are more than WASI can do. */
-OURS int dup(int descriptor) {
-    (void)descriptor;
-    return refuse(ENOSYS);
+/* The second reference is never released. */
+static struct open_file standard_streams[] = {
+    {.real = 0, .references = 2, .access = O_RDONLY},
+    {.real = 1, .references = 2, .access = O_WRONLY},
+    {.real = 2, .references = 2, .access = O_WRONLY},
+};
+
+struct descriptor manyhands_descriptors[DESCRIPTORS_MAX] = {
+    {&standard_streams[0]}, {&standard_streams[1]}, {&standard_streams[2]}};
+
+int manyhands_free_descriptor(int minimum) {
+    for (int number = minimum; number < DESCRIPTORS_MAX; number++) {
+        if (file_of(number) == NULL) return number;
+    }
+    return -1;
 }
 
-/* What nearly everybody does next is to close the first number: here it is closed already. */
-OURS int dup2(int from, int to) {
-    if (from == to) return fcntl(from, F_GETFD) < 0 ? -1 : to;
-    __wasi_errno_t error = __wasi_fd_renumber((__wasi_fd_t)from, (__wasi_fd_t)to);
-    return error == 0 ? to : refuse(error);
+void manyhands_set_descriptor(int number, struct open_file *file, bool close_on_exec) {
+    struct open_file *previous = file_of(number);
+    if (file != NULL) file->references++;
+    manyhands_descriptors[number] = (struct descriptor){file, close_on_exec};
+    if (previous == NULL || --previous->references > 0) return;
+    if (previous->pipe != NULL) {
+        previous->pipe->close(previous);
+    } else {
+        __real___wasi_fd_close(previous->real);
+        free(previous);
+    }
 }
+
+static int duplicate(int from, int minimum, bool close_on_exec) {
+    if (file_of(from) == NULL) return refuse(EBADF);
+    if ((unsigned)minimum >= DESCRIPTORS_MAX) return refuse(EINVAL);
+    int to = manyhands_free_descriptor(minimum);
+    if (to < 0) return refuse(EMFILE);
+    manyhands_set_descriptor(to, file_of(from), close_on_exec);
+    return to;
+}
+
+static int replace(int from, int to, bool close_on_exec) {
+    if (file_of(from) == NULL || (unsigned)to >= DESCRIPTORS_MAX) return refuse(EBADF);
+    if (from != to) manyhands_set_descriptor(to, file_of(from), close_on_exec);
+    return to;
+}
+
+OURS int dup(int from) { return duplicate(from, 0, false); }
+OURS int dup2(int from, int to) { return replace(from, to, false); }
 OURS int dup3(int from, int to, int flags) {
-    (void)flags;
-    return from == to ? refuse(EINVAL) : dup2(from, to);
+    if (from == to || (flags & ~O_CLOEXEC) != 0) return refuse(EINVAL);
+    return replace(from, to, flags != 0);
 }
 
-OURS int pipe(int ends[2]) {
-    (void)ends;
-    return refuse(ENOSYS);
-}
-OURS int pipe2(int ends[2], int flags) {
-    (void)flags;
-    return pipe(ends);
+OURS void closefrom(int first) {
+    for (int number = first < 0 ? 0 : first; number < DESCRIPTORS_MAX; number++) {
+        manyhands_set_descriptor(number, NULL, false);
+    }
 }
 
-/* Nobody else is there who could hold a lock. */
-OURS int flock(int descriptor, int operation) {
-    (void)operation;
-    return fcntl(descriptor, F_GETFD) < 0 ? -1 : 0;
+/* No other process can hold a lock, so every lock is granted. */
+OURS int flock(int number, int operation) {
+    return file_of(number) == NULL ? refuse(EBADF) : 0;
 }
-OURS int lockf(int descriptor, int operation, off_t length) {
-    (void)length;
-    return flock(descriptor, operation);
+OURS int lockf(int number, int operation, off_t length) {
+    return file_of(number) == NULL ? refuse(EBADF) : 0;
 }
 
-static int flags(int descriptor) {
+static int status_flags(int number) {
     __wasi_fdstat_t status;
-    __wasi_errno_t error = __wasi_fd_fdstat_get((__wasi_fd_t)descriptor, &status);
-    if (error != 0) return refuse(error);
-    int access = 0;
-    if (status.fs_rights_base & __WASI_RIGHTS_FD_READ) access |= O_RDONLY;
-    if (status.fs_rights_base & __WASI_RIGHTS_FD_WRITE) access |= O_WRONLY;
-    return status.fs_flags | access;
+    __wasi_errno_t error = __wasi_fd_fdstat_get(number, &status);
+    return error != 0 ? refuse(error) : status.fs_flags | file_of(number)->access;
 }
 
-OURS int fcntl(int descriptor, int command, ...) {
+static int control(int number, int command, va_list rest) {
+    switch (command) {
+    case F_DUPFD: return duplicate(number, va_arg(rest, int), false);
+    case F_DUPFD_CLOEXEC: return duplicate(number, va_arg(rest, int), true);
+    case F_GETFD: return manyhands_descriptors[number].close_on_exec ? FD_CLOEXEC : 0;
+    case F_SETFD:
+        manyhands_descriptors[number].close_on_exec = va_arg(rest, int) & FD_CLOEXEC;
+        return 0;
+    case F_GETFL: return status_flags(number);
+    case F_SETFL: {
+        __wasi_errno_t error = __wasi_fd_fdstat_set_flags(number, va_arg(rest, int) & 0xfff);
+        return error != 0 ? refuse(error) : 0;
+    }
+    case F_GETLK: va_arg(rest, struct flock *)->l_type = F_UNLCK; return 0;
+    case F_SETLK:
+    case F_SETLKW:
+    case F_GETOWN:
+    case F_SETOWN: return 0;
+    default: return refuse(EINVAL);
+    }
+}
+
+OURS int fcntl(int number, int command, ...) {
+    if (file_of(number) == NULL) return refuse(EBADF);
     va_list rest;
     va_start(rest, command);
-    int result = flags(descriptor);
-    if (result >= 0) switch (command) {
-    case F_GETFL: break;
-    case F_GETFD: result = FD_CLOEXEC; break;
-    case F_SETFD: result = 0; break;
-    case F_SETFL: {
-        unsigned wanted = va_arg(rest, unsigned) & 0xfff;
-        __wasi_errno_t error =
-            __wasi_fd_fdstat_set_flags((__wasi_fd_t)descriptor, (__wasi_fdflags_t)wanted);
-        result = error == 0 ? 0 : refuse(error);
-        break;
-    }
-    case F_GETLK: va_arg(rest, struct flock *)->l_type = F_UNLCK; result = 0; break;
-    case F_SETLK:
-    case F_SETLKW: result = 0; break;
-    case F_DUPFD:
-    case F_DUPFD_CLOEXEC: result = dup(descriptor); break;
-    default: result = refuse(EINVAL);
-    }
+    int result = control(number, command, rest);
     va_end(rest);
     return result;
+}
+
+/* glibc checks the descriptor and its access mode; musl does not. */
+FILE *__wrap_fdopen(int number, const char *mode) {
+    struct open_file *file = file_of(number);
+    if (file == NULL) return refuse_pointer(EBADF);
+    int needed = strchr(mode, '+') != NULL ? O_RDWR : mode[0] == 'r' ? O_RDONLY : O_WRONLY;
+    if ((file->access & needed) != needed) return refuse_pointer(EINVAL);
+    return __real_fdopen(number, mode);
 }

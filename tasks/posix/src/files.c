@@ -65,10 +65,6 @@ OURS int chroot(const char *path) {
     (void)path;
     return refuse(EPERM);
 }
-OURS int fchdir(int descriptor) {
-    (void)descriptor;
-    return refuse(ENOSYS);
-}
 OURS void sync(void) {}
 OURS int futimes(int descriptor, const struct timeval times[2]) {
     (void)times;
@@ -85,41 +81,4 @@ OURS int statvfs(const char *restrict path, struct statvfs *restrict into) {
 OURS int fstatvfs(int descriptor, struct statvfs *into) {
     (void)descriptor, (void)into;
     return refuse(ENOSYS);
-}
-
-OURS char *get_current_dir_name(void) { return getcwd(NULL, 0); }
-
-/* Takes the last part off `path`, which begins with a slash. */
-static size_t parent(const char *path, size_t length) {
-    while (length > 0 && path[length - 1] != '/') length--;
-    return length > 0 ? length - 1 : 0;
-}
-
-/* Without links, which the sandbox has none of, a real path is one without `.`, `..` and `//`. */
-OURS char *realpath(const char *restrict path, char *restrict into) {
-    char real[PATH_MAX];
-    size_t length = 0;
-    if (path == NULL) return refuse_pointer(EINVAL);
-    if (*path == '\0') return refuse_pointer(ENOENT);
-    if (path[0] != '/') {
-        if (getcwd(real, sizeof real) == NULL) return NULL;
-        length = strlen(real);
-        while (length > 0 && real[length - 1] == '/') length--;
-    }
-    while (*path != '\0') {
-        size_t part = strcspn(path, "/");
-        if (part == 2 && path[0] == '.' && path[1] == '.') {
-            length = parent(real, length);
-        } else if (part > 0 && !(part == 1 && path[0] == '.')) {
-            if (length + part + 2 > sizeof real) return refuse_pointer(ENAMETOOLONG);
-            real[length++] = '/';
-            memcpy(real + length, path, part);
-            length += part;
-        }
-        path += part + (path[part] == '/');
-    }
-    if (length == 0) real[length++] = '/';
-    real[length] = '\0';
-    if (access(real, F_OK) != 0) return NULL;
-    return into == NULL ? strdup(real) : memcpy(into, real, length + 1);
 }

@@ -74,14 +74,6 @@ OURS int setrlimit(int resource, const struct rlimit *wanted) {
     if (getrlimit(resource, &given) != 0) return -1;
     return wanted->rlim_max > given.rlim_max ? refuse(EPERM) : 0;
 }
-OURS int getpriority(int which, id_t who) {
-    (void)which, (void)who;
-    return 0;
-}
-OURS int setpriority(int which, id_t who, int priority) {
-    (void)which, (void)who, (void)priority;
-    return 0;
-}
 
 OURS int getrusage(int who, struct rusage *into) {
     memset(into, 0, sizeof *into);

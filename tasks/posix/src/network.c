@@ -1,4 +1,5 @@
 /* The network, which a program cannot reach. */
+#include <ifaddrs.h>
 #include <netdb.h>
 #include <stdio.h>
 #include <sys/socket.h>
@@ -8,12 +9,12 @@
 OURS int h_errno = 0;
 
 OURS int socket(int family, int type, int protocol) {
-    (void)family, (void)type, (void)protocol;
+    STUB("socket: fails with EAFNOSUPPORT, as there is no network");
     return refuse(EAFNOSUPPORT);
 }
 OURS int socketpair(int family, int type, int protocol, int ends[2]) {
-    (void)ends;
-    return socket(family, type, protocol);
+    STUB("socketpair: fails with EAFNOSUPPORT");
+    return refuse(EAFNOSUPPORT);
 }
 
 /* Whatever descriptor this is, it is no socket. */
@@ -50,31 +51,40 @@ OURS ssize_t recvfrom(int socket, void *restrict into, size_t room, int flags,
     return refuse(ENOTSOCK);
 }
 
-static void *nobody(void) {
+static void *unknown_host(void) {
+    STUB("gethostbyname, gethostbyaddr: find no host, as there is no network");
     h_errno = HOST_NOT_FOUND;
     return NULL;
 }
-OURS struct hostent *gethostbyname(const char *name) { return (void)name, nobody(); }
+OURS struct hostent *gethostbyname(const char *name) { return (void)name, unknown_host(); }
 OURS struct hostent *gethostbyaddr(const void *address, socklen_t length, int family) {
-    return (void)address, (void)length, (void)family, nobody();
+    return (void)address, (void)length, (void)family, unknown_host();
 }
 OURS struct servent *getservbyname(const char *name, const char *protocol) {
-    return (void)name, (void)protocol, NULL;
+    STUB("getservbyname: finds no service");
+    return NULL;
 }
-OURS struct protoent *getprotobyname(const char *name) { return (void)name, NULL; }
+OURS struct protoent *getprotobyname(const char *name) {
+    STUB("getprotobyname: finds no protocol");
+    return NULL;
+}
 OURS int getaddrinfo(const char *restrict node, const char *restrict service,
                      const struct addrinfo *restrict hints, struct addrinfo **restrict into) {
-    (void)node, (void)service, (void)hints, (void)into;
+    STUB("getaddrinfo: fails with EAI_FAIL, as there is no network");
     return EAI_FAIL;
 }
 OURS void freeaddrinfo(struct addrinfo *list) { (void)list; }
 OURS int getnameinfo(const struct sockaddr *restrict address, socklen_t length, char *restrict host,
                      socklen_t host_room, char *restrict service, socklen_t service_room,
                      int flags) {
-    (void)address, (void)length, (void)host, (void)host_room, (void)service, (void)service_room;
-    (void)flags;
+    STUB("getnameinfo: fails with EAI_FAIL, as there is no network");
     return EAI_FAIL;
 }
+OURS int getifaddrs(struct ifaddrs **list) {
+    STUB("getifaddrs: fails with ENOSYS, as there is no network");
+    return refuse(ENOSYS);
+}
+OURS void freeifaddrs(struct ifaddrs *list) {}
 OURS const char *gai_strerror(int error) { return (void)error, "there is no network"; }
 OURS const char *hstrerror(int error) { return (void)error, "there is no network"; }
 OURS void herror(const char *about) { fprintf(stderr, "%s: %s\n", about, hstrerror(h_errno)); }

@@ -1,7 +1,5 @@
-/* Terminals, shared libraries and the system's log: what a program asks for and can do without. */
-#include <dlfcn.h>
+/* Terminal control. No descriptor is a terminal. */
 #include <string.h>
-#include <syslog.h>
 #include <termios.h>
 #include <unistd.h>
 
@@ -45,24 +43,3 @@ OURS char *ctermid(char *into) {
     static char own[L_ctermid];
     return strcpy(into != NULL ? into : own, "/dev/tty");
 }
-
-OURS void *dlopen(const char *path, int flags) { return (void)path, (void)flags, NULL; }
-OURS void *dlsym(void *restrict library, const char *restrict name) {
-    return (void)library, (void)name, NULL;
-}
-OURS int dlclose(void *library) { return (void)library, -1; }
-OURS char *dlerror(void) {
-    static char sentence[] = "there are no shared libraries";
-    return sentence;
-}
-OURS int dladdr(const void *address, Dl_info *into) { return (void)address, (void)into, 0; }
-
-OURS void openlog(const char *name, int options, int source) {
-    (void)name, (void)options, (void)source;
-}
-OURS void syslog(int priority, const char *format, ...) { (void)priority, (void)format; }
-OURS void vsyslog(int priority, const char *format, va_list values) {
-    (void)priority, (void)format, (void)values;
-}
-OURS void closelog(void) {}
-OURS int setlogmask(int mask) { return (void)mask, 0xff; }

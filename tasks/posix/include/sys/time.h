@@ -1,4 +1,4 @@
-/* <sys/time.h> with alarm clocks that never ring. */
+/* <sys/time.h> with interval timers. */
 #include_next <sys/time.h>
 #ifndef MANYHANDS_SYS_TIME_H
 #define MANYHANDS_SYS_TIME_H

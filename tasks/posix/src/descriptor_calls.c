@@ -1,0 +1,133 @@
+/* Translates the program's descriptors in WASI's `fd_*` calls and in `poll_oneoff`. */
+#include <fcntl.h>
+#include <stdlib.h>
+
+#include "descriptors.h"
+
+#define REAL(name) __typeof__(name) __real_##name
+
+/* The body of a wrapper whose descriptor is `fd`. A pipe gets the result of `for_pipe`. */
+#define FORWARD(name, for_pipe, ...)                                                               \
+    REAL(name);                                                                                    \
+    struct open_file *file = file_of(fd);                                                          \
+    if (file == NULL) return EBADF;                                                                \
+    return file->pipe != NULL ? (for_pipe) : __real_##name(file->real, ##__VA_ARGS__)
+
+typedef __wasi_errno_t result;
+typedef __wasi_filesize_t filesize;
+
+result __wrap___wasi_fd_read(int fd, const __wasi_iovec_t *parts, size_t count, size_t *done) {
+    FORWARD(__wasi_fd_read, file->pipe->read(file, parts, count, done), parts, count, done);
+}
+result __wrap___wasi_fd_write(int fd, const __wasi_ciovec_t *parts, size_t count, size_t *done) {
+    FORWARD(__wasi_fd_write, file->pipe->write(file, parts, count, done), parts, count, done);
+}
+result __wrap___wasi_fd_pread(int fd, const __wasi_iovec_t *parts, size_t count, filesize offset,
+                              size_t *done) {
+    FORWARD(__wasi_fd_pread, ESPIPE, parts, count, offset, done);
+}
+result __wrap___wasi_fd_pwrite(int fd, const __wasi_ciovec_t *parts, size_t count, filesize offset,
+                               size_t *done) {
+    FORWARD(__wasi_fd_pwrite, ESPIPE, parts, count, offset, done);
+}
+result __wrap___wasi_fd_seek(int fd, __wasi_filedelta_t delta, __wasi_whence_t whence,
+                             filesize *offset) {
+    FORWARD(__wasi_fd_seek, ESPIPE, delta, whence, offset);
+}
+result __wrap___wasi_fd_tell(int fd, filesize *offset) { FORWARD(__wasi_fd_tell, ESPIPE, offset); }
+result __wrap___wasi_fd_sync(int fd) { FORWARD(__wasi_fd_sync, EINVAL); }
+result __wrap___wasi_fd_datasync(int fd) { FORWARD(__wasi_fd_datasync, EINVAL); }
+result __wrap___wasi_fd_advise(int fd, filesize offset, filesize length, __wasi_advice_t advice) {
+    FORWARD(__wasi_fd_advise, ESPIPE, offset, length, advice);
+}
+result __wrap___wasi_fd_allocate(int fd, filesize offset, filesize length) {
+    FORWARD(__wasi_fd_allocate, ESPIPE, offset, length);
+}
+result __wrap___wasi_fd_readdir(int fd, uint8_t *buffer, size_t size, __wasi_dircookie_t cookie,
+                                size_t *done) {
+    FORWARD(__wasi_fd_readdir, ENOTDIR, buffer, size, cookie, done);
+}
+result __wrap___wasi_fd_filestat_set_size(int fd, filesize size) {
+    if (file_of(fd) != NULL && file_of(fd)->access == O_RDONLY) return EINVAL;
+    FORWARD(__wasi_fd_filestat_set_size, EINVAL, size);
+}
+result __wrap___wasi_fd_filestat_set_times(int fd, __wasi_timestamp_t accessed,
+                                           __wasi_timestamp_t modified, __wasi_fstflags_t flags) {
+    FORWARD(__wasi_fd_filestat_set_times, 0, accessed, modified, flags);
+}
+result __wrap___wasi_fd_fdstat_set_rights(int fd, __wasi_rights_t own, __wasi_rights_t inherited) {
+    FORWARD(__wasi_fd_fdstat_set_rights, ENOTSUP, own, inherited);
+}
+result __wrap___wasi_fd_fdstat_set_flags(int fd, __wasi_fdflags_t flags) {
+    FORWARD(__wasi_fd_fdstat_set_flags, (file->pipe_flags = flags, 0), flags);
+}
+
+/* WASI has no file type for pipes, and wasi-libc's S_IFIFO equals its S_IFSOCK. */
+#define PIPE_TYPE __WASI_FILETYPE_SOCKET_STREAM
+
+result __wrap___wasi_fd_filestat_get(int fd, __wasi_filestat_t *status) {
+    *status = (__wasi_filestat_t){.filetype = PIPE_TYPE, .nlink = 1};
+    FORWARD(__wasi_fd_filestat_get, 0, status);
+}
+result __wrap___wasi_fd_fdstat_get(int fd, __wasi_fdstat_t *status) {
+    if (fd >= PREOPENED) {
+        REAL(__wasi_fd_fdstat_get);
+        return __real___wasi_fd_fdstat_get(fd - PREOPENED, status);
+    }
+    FORWARD(__wasi_fd_fdstat_get,
+            (*status = (__wasi_fdstat_t){PIPE_TYPE, file->pipe_flags, ~0ULL, 0}, 0), status);
+}
+
+result __wrap___wasi_fd_close(int fd) {
+    if (file_of(fd) == NULL) return EBADF;
+    manyhands_set_descriptor(fd, NULL, false);
+    return 0;
+}
+
+/* `freopen` uses this. */
+result __wrap___wasi_fd_renumber(int from, int to) {
+    if (file_of(from) == NULL || (unsigned)to >= DESCRIPTORS_MAX) return EBADF;
+    if (from == to) return 0;
+    manyhands_set_descriptor(to, file_of(from), manyhands_descriptors[from].close_on_exec);
+    manyhands_set_descriptor(from, NULL, false);
+    return 0;
+}
+
+/* Answers for pipes and closed descriptors here, and asks the sandbox about the rest. */
+result __wrap___wasi_poll_oneoff(const __wasi_subscription_t *asked, __wasi_event_t *events,
+                                 size_t count, size_t *event_count) {
+    REAL(__wasi_poll_oneoff);
+    if (count == 0 || (count == 1 && asked->u.tag == __WASI_EVENTTYPE_CLOCK)) {
+        return __real___wasi_poll_oneoff(asked, events, count, event_count);
+    }
+    __wasi_subscription_t *forwarded = calloc(count, sizeof *forwarded);
+    if (forwarded == NULL) return ENOMEM;
+    size_t forwarded_count = 0, ready = 0;
+    for (const __wasi_subscription_t *it = asked; it < asked + count; it++) {
+        if (it->u.tag == __WASI_EVENTTYPE_CLOCK) continue;
+        struct open_file *file = file_of(it->u.u.fd_read.file_descriptor);
+        __wasi_event_t event = {it->userdata, file == NULL ? EBADF : 0, it->u.tag};
+        if (file != NULL && file->pipe == NULL) {
+            forwarded[forwarded_count] = *it;
+            forwarded[forwarded_count++].u.u.fd_read.file_descriptor = file->real;
+        } else if (file == NULL || file->pipe->poll(file, &event)) {
+            events[ready++] = event;
+        }
+    }
+    for (size_t index = 0; index < count && ready == 0; index++) {
+        if (asked[index].u.tag == __WASI_EVENTTYPE_CLOCK) {
+            forwarded[forwarded_count++] = asked[index];
+        }
+    }
+    if (ready + forwarded_count == 0) {
+        manyhands_give_up("deadlock: the program polls a pipe that nothing else can use", "");
+    }
+    result error = 0;
+    *event_count = 0;
+    if (forwarded_count > 0) {
+        error = __real___wasi_poll_oneoff(forwarded, events + ready, forwarded_count, event_count);
+    }
+    *event_count += ready;
+    free(forwarded);
+    return error;
+}

@@ -1,0 +1,60 @@
+/* The program's descriptor table.
+ *
+ * WASI cannot duplicate a descriptor or choose its number, so the program's numbers index a table
+ * of reference-counted open files, and every WASI call translates them. The sandbox's standard
+ * streams and preopened directories are never closed. */
+#ifndef DESCRIPTORS_H
+#define DESCRIPTORS_H
+#include <stdbool.h>
+#include <wasi/api.h>
+
+#include "ours.h"
+
+enum { DESCRIPTORS_MAX = 1024 };
+
+/* The C library knows the preopened directory N as PREOPENED + N, out of the program's way. */
+enum { PREOPENED = 1 << 30 };
+
+struct open_file;
+
+/* Reached through pointers, so that only programs that call `pipe` contain the implementation. */
+struct pipe_operations {
+    __wasi_errno_t (*read)(struct open_file *, const __wasi_iovec_t *, size_t, size_t *);
+    __wasi_errno_t (*write)(struct open_file *, const __wasi_ciovec_t *, size_t, size_t *);
+    /* Whether the event is due. Fills in its details. */
+    bool (*poll)(struct open_file *, __wasi_event_t *);
+    void (*close)(struct open_file *);
+};
+
+/* What POSIX calls an open file description: duplicates of a descriptor share it. */
+struct open_file {
+    __wasi_fd_t real; /* The sandbox's descriptor. Unused for a pipe. */
+    unsigned references;
+    int access;                         /* O_RDONLY, O_WRONLY or O_RDWR. */
+    char *path;                         /* Relative to the root, as it was opened, or NULL. */
+    const struct pipe_operations *pipe; /* NULL unless this is an end of a pipe. */
+    __wasi_fdflags_t pipe_flags;
+};
+
+struct descriptor {
+    struct open_file *file; /* NULL if the number is free. */
+    bool close_on_exec;
+};
+
+extern struct descriptor manyhands_descriptors[DESCRIPTORS_MAX];
+
+/* NULL if `number` is not open. */
+static inline struct open_file *file_of(int number) {
+    return (unsigned)number < DESCRIPTORS_MAX ? manyhands_descriptors[number].file : NULL;
+}
+
+/* The lowest free number from `minimum` on, or -1. */
+int manyhands_free_descriptor(int minimum);
+
+/* Makes `number` refer to `file`, which may be NULL, and releases the file it referred to. */
+void manyhands_set_descriptor(int number, struct open_file *file, bool close_on_exec);
+
+/* Creates a symbolic link in a directory of the sandbox, and makes `realpath` follow links. */
+__wasi_errno_t manyhands_create_link(const char *target, __wasi_fd_t directory, const char *path);
+
+#endif

@@ -1,0 +1,98 @@
+/* Pipes within the process. An operation that would block ends the program, because nothing else
+ * runs that could unblock it. */
+#include <fcntl.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "descriptors.h"
+
+/* Linux's default capacity, and the largest write that it never splits. */
+enum { CAPACITY = 64 << 10, ATOMIC_MAX = 4096 };
+
+struct pipe {
+    struct open_file reader, writer;
+    size_t start, length;
+    uint8_t ring[CAPACITY];
+};
+
+static struct pipe *pipe_of(struct open_file *end) {
+    return (struct pipe *)(end->access == O_RDONLY ? end : end - 1);
+}
+
+static __wasi_errno_t read_pipe(struct open_file *end, const __wasi_iovec_t *parts, size_t count,
+                                size_t *done) {
+    struct pipe *pipe = pipe_of(end);
+    if (end != &pipe->reader) return EBADF;
+    bool wants_more = false;
+    *done = 0;
+    for (; count > 0; parts++, count--) {
+        size_t at = 0;
+        for (; at < parts->buf_len && pipe->length > 0; at++, pipe->length--) {
+            parts->buf[at] = pipe->ring[pipe->start++ % CAPACITY];
+        }
+        wants_more |= at < parts->buf_len;
+        *done += at;
+    }
+    if (*done > 0 || !wants_more || pipe->writer.references == 0) return 0;
+    if (end->pipe_flags & O_NONBLOCK) return EAGAIN;
+    manyhands_give_up("deadlock: the program reads an empty pipe that nothing else can fill", "");
+}
+
+static __wasi_errno_t write_pipe(struct open_file *end, const __wasi_ciovec_t *parts, size_t count,
+                                 size_t *done) {
+    struct pipe *pipe = pipe_of(end);
+    if (end != &pipe->writer) return EBADF;
+    uint64_t total = 0, room = CAPACITY - pipe->length;
+    for (size_t index = 0; index < count; index++) total += parts[index].buf_len;
+    if (total > 0 && pipe->reader.references == 0) return raise(SIGPIPE), EPIPE;
+    if (total > room && !(end->pipe_flags & O_NONBLOCK)) {
+        manyhands_give_up("deadlock: the program writes a full pipe that nothing else can drain",
+                          "");
+    }
+    if (total > room && (room == 0 || total <= ATOMIC_MAX)) return EAGAIN;
+    *done = total < room ? total : room;
+    for (; count > 0; parts++, count--) {
+        for (size_t at = 0; at < parts->buf_len && pipe->length < CAPACITY; at++) {
+            pipe->ring[(pipe->start + pipe->length++) % CAPACITY] = parts->buf[at];
+        }
+    }
+    return 0;
+}
+
+static bool poll_pipe(struct open_file *end, __wasi_event_t *event) {
+    struct pipe *pipe = pipe_of(end);
+    if (event->type == __WASI_EVENTTYPE_FD_WRITE) {
+        return end == &pipe->writer && CAPACITY - pipe->length >= ATOMIC_MAX;
+    }
+    if (end != &pipe->reader) return false;
+    event->fd_readwrite.nbytes = pipe->length;
+    if (pipe->writer.references == 0) {
+        event->fd_readwrite.flags = __WASI_EVENTRWFLAGS_FD_READWRITE_HANGUP;
+    }
+    return pipe->length > 0 || pipe->writer.references == 0;
+}
+
+static void close_pipe(struct open_file *end) {
+    struct pipe *pipe = pipe_of(end);
+    if (pipe->reader.references + pipe->writer.references == 0) free(pipe);
+}
+
+static int create_pipe(int ends[2], int flags) {
+    static const struct pipe_operations operations = {read_pipe, write_pipe, poll_pipe, close_pipe};
+    if (flags & ~(O_CLOEXEC | O_NONBLOCK)) return refuse(EINVAL);
+    int reader = manyhands_free_descriptor(0), writer = manyhands_free_descriptor(reader + 1);
+    if (writer < 0) return refuse(EMFILE);
+    struct pipe *pipe = calloc(1, sizeof *pipe);
+    if (pipe == NULL) return refuse(ENFILE);
+    struct open_file end = {.pipe = &operations, .pipe_flags = flags & O_NONBLOCK};
+    pipe->reader = pipe->writer = end;
+    pipe->reader.access = O_RDONLY;
+    pipe->writer.access = O_WRONLY;
+    manyhands_set_descriptor(ends[0] = reader, &pipe->reader, flags & O_CLOEXEC);
+    manyhands_set_descriptor(ends[1] = writer, &pipe->writer, flags & O_CLOEXEC);
+    return 0;
+}
+
+OURS int pipe(int ends[2]) { return create_pipe(ends, 0); }
+OURS int pipe2(int ends[2], int flags) { return create_pipe(ends, flags); }
