@@ -1,4 +1,4 @@
-/* <stdlib.h> with temporary files, other programs and real paths. */
+/* <stdlib.h> with the POSIX and GNU functions that wasi-libc lacks. */
 #include_next <stdlib.h>
 #ifndef MANYHANDS_STDLIB_H
 #define MANYHANDS_STDLIB_H
@@ -20,6 +20,33 @@ void *memalign(size_t, size_t);
 void *reallocarray(void *, size_t, size_t);
 void qsort_r(void *, size_t, size_t, int (*)(const void *, const void *, void *), void *);
 int getloadavg(double *, int);
+
+typedef int (*__compar_fn_t)(const void *, const void *);
+#ifdef _GNU_SOURCE
+typedef __compar_fn_t comparison_fn_t;
+char *canonicalize_file_name(const char *);
+#endif
+
+#if defined(_GNU_SOURCE) || defined(_BSD_SOURCE)
+struct random_data {
+    int32_t *state;
+    int rand_type, rear;
+};
+int initstate_r(unsigned, char *, size_t, struct random_data *);
+int setstate_r(char *, struct random_data *);
+int srandom_r(unsigned, struct random_data *);
+int random_r(struct random_data *, int32_t *);
+
+struct drand48_data {
+    unsigned short __x[3];
+};
+int srand48_r(long, struct drand48_data *);
+int seed48_r(unsigned short[3], struct drand48_data *);
+int drand48_r(struct drand48_data *, double *);
+int lrand48_r(struct drand48_data *, long *);
+int mrand48_r(struct drand48_data *, long *);
+int erand48_r(unsigned short[3], struct drand48_data *, double *);
+#endif
 
 #ifdef _LARGEFILE64_SOURCE
 #define mkstemp64 mkstemp

@@ -51,7 +51,7 @@ static void powers(void) {
 
 static void complex_functions(void) {
     long double complex (*const functions[])(long double complex) = {
-        cexpl, csinhl, ccoshl, ctanhl, csqrtl, clogl};
+        cexpl, csinhl, ccoshl, ctanhl, csqrtl, clogl, catanl};
     const long double complex arguments[] = {CMPLXL(0.5, -1.25), CMPLXL(-900, 3), CMPLXL(-4, 0)};
     for (size_t f = 0; f < COUNT(functions); f++) {
         for (size_t i = 0; i < COUNT(arguments); i++) {
