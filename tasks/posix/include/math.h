@@ -1,6 +1,30 @@
-/* <math.h> with glibc's long double constants. */
+/* <math.h> with glibc's long double constants and old function names. */
 #include_next <math.h>
-#if defined(_GNU_SOURCE) && !defined(M_PIl)
+#ifndef MANYHANDS_MATH_H
+#define MANYHANDS_MATH_H
+
+#if defined(_GNU_SOURCE) || defined(_BSD_SOURCE)
+#ifdef __cplusplus
+extern "C" {
+#endif
+int isnanf(float);
+int isnanl(long double);
+int isinff(float);
+int isinfl(long double);
+int finitel(long double);
+double gamma(double);
+#ifdef __cplusplus
+}
+#endif
+#endif
+
+/* glibc's gives -1 for minus infinity, and programs test for that. */
+#ifndef __cplusplus
+#undef isinf
+#define isinf(x) __builtin_isinf_sign(x)
+#endif
+
+#ifdef _GNU_SOURCE
 #define M_El 2.718281828459045235360287471352662498L
 #define M_LOG2El 1.442695040888963407359924681001892137L
 #define M_LOG10El 0.4342944819032518276511289189166050823L
@@ -14,4 +38,5 @@
 #define M_2_SQRTPIl 1.128379167095512573896158903121545172L
 #define M_SQRT2l 1.414213562373095048801688724209698079L
 #define M_SQRT1_2l 0.7071067811865475244008443621048490393L
+#endif
 #endif

@@ -5,8 +5,9 @@
 
 #define _MM_DENORMALS_ZERO_ON 0x40
 #define _MM_DENORMALS_ZERO_OFF 0
-#define _MM_SET_DENORMALS_ZERO_MODE(mode) ((void)(mode))
-#define _MM_GET_DENORMALS_ZERO_MODE() 0
+#define _MM_DENORMALS_ZERO_MASK 0x40
+#define _MM_GET_DENORMALS_ZERO_MODE() (_mm_getcsr() & _MM_DENORMALS_ZERO_MASK)
+#define _MM_SET_DENORMALS_ZERO_MODE(mode) X86_SET_FIELD(_MM_DENORMALS_ZERO_MASK, mode)
 
 X86 __m128i _mm_lddqu_si128(const __m128i *from) { return _mm_loadu_si128(from); }
 X86 __m128 _mm_hadd_ps(__m128 a, __m128 b) {

@@ -1,6 +1,7 @@
 /* SSE4.1: choices between vectors, wider integers, rounding. */
 #ifndef _SMMINTRIN_H_INCLUDED
 #define _SMMINTRIN_H_INCLUDED
+#include <popcntintrin.h>
 #include <tmmintrin.h>
 
 #define X86_CHOOSE(name, vector, lane)                                                             \

@@ -1,8 +1,9 @@
-/* SSE: four floats at a time. `rcp` and `rsqrt` are exact here, which x86 only comes near to. */
+/* SSE: four floats at a time. */
 #ifndef _XMMINTRIN_H_INCLUDED
 #define _XMMINTRIN_H_INCLUDED
 #include <mm_malloc.h>
 
+#include "mxcsr.h"
 #include "vectors.h"
 
 #define _MM_SHUFFLE(d, c, b, a) (((d) << 6) | ((c) << 4) | ((b) << 2) | (a))
@@ -13,17 +14,6 @@
 #define _mm_prefetch(place, hint) ((void)(place), (void)(hint))
 X86 void _mm_sfence(void) {}
 X86 void _mm_pause(void) {}
-
-/* Rounding and exceptions cannot be chosen: to the nearest, and none. */
-#define _MM_FLUSH_ZERO_ON 0x8000
-#define _MM_FLUSH_ZERO_OFF 0
-#define _MM_ROUND_NEAREST 0
-#define _MM_GET_ROUNDING_MODE() 0
-#define _MM_SET_ROUNDING_MODE(mode) ((void)(mode))
-#define _MM_SET_FLUSH_ZERO_MODE(mode) ((void)(mode))
-#define _MM_GET_FLUSH_ZERO_MODE() 0
-X86 unsigned _mm_getcsr(void) { return 0x1f80; }
-X86 void _mm_setcsr(unsigned wanted) { (void)wanted; }
 
 X86 __m128 _mm_set_ps(float d, float c, float b, float a) { return (__m128){a, b, c, d}; }
 X86 __m128 _mm_setr_ps(float a, float b, float c, float d) { return (__m128){a, b, c, d}; }
@@ -67,8 +57,13 @@ X86_TWO(_mm_div_ps, __m128, __m128, a / b)
 X86_TWO(_mm_min_ps, __m128, __m128, wasm_f32x4_pmin(X86_WASM(b), X86_WASM(a)))
 X86_TWO(_mm_max_ps, __m128, __m128, wasm_f32x4_pmax(X86_WASM(b), X86_WASM(a)))
 X86_ONE(_mm_sqrt_ps, __m128, __m128, wasm_f32x4_sqrt(X86_WASM(a)))
-X86_ONE(_mm_rcp_ps, __m128, __m128, _mm_set1_ps(1) / a)
-X86_ONE(_mm_rsqrt_ps, __m128, __m128, _mm_set1_ps(1) / _mm_sqrt_ps(a))
+/* Exact here. x86 approximates, and Intel differently from AMD. */
+X86 __m128 _mm_rcp_ps(__m128 a) {
+    static char is_reported;
+    if (!is_reported) is_reported = 1, manyhands_report_reciprocal();
+    return _mm_set1_ps(1) / a;
+}
+X86 __m128 _mm_rsqrt_ps(__m128 a) { return _mm_rcp_ps(_mm_sqrt_ps(a)); }
 X86_FIRST(_mm_add_ss, __m128, _mm_add_ps)
 X86_FIRST(_mm_sub_ss, __m128, _mm_sub_ps)
 X86_FIRST(_mm_mul_ss, __m128, _mm_mul_ps)
