@@ -6,8 +6,8 @@
 #include "ours.h"
 
 /* Those that are being handled, the newest first, and the number of those under way to a handler. */
-static struct thrown *handled;
-static unsigned under_way;
+static _Thread_local struct thrown *handled;
+static _Thread_local unsigned under_way;
 
 OURS void *__cxa_allocate_exception(size_t size) {
     struct thrown *thrown = calloc(1, sizeof *thrown + size);

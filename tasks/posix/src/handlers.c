@@ -8,7 +8,7 @@
 #include "ours.h"
 
 /* Compiled code fills the first two before it asks, and reads the third. */
-OURS struct {
+OURS _Thread_local struct {
     size_t landing;
     const uint8_t *table;
     size_t selected;
