@@ -49,8 +49,8 @@ static void skip_space(struct input *in) {
 }
 
 /* Adds the next character to the field if `accepts(c, context)`. */
-static inline int take_if(struct input *in, int (*accepts)(int, const char *),
-                          const char *context) {
+__attribute__((__always_inline__)) static inline int
+take_if(struct input *in, int (*accepts)(int, const char *), const char *context) {
     if (in->width == 0) return 0;
     int c = next(in);
     if (c == EOF || !accepts(c, context)) return push_back(in, c), 0;
@@ -71,15 +71,17 @@ static int is_listed(int c, const char *list) {
 }
 static int is_in_table(int c, const char *table) { return table[c]; }
 static int is_not_space(int c, const char *unused) { return !isspace(c); }
+static int is_decimal(int c, const char *unused) { return is_digit(c); }
 static int is_any(int c, const char *unused) { return 1; }
 
 static int take(struct input *in, const char *list) { return take_if(in, is_listed, list); }
 
 static int take_digits(struct input *in, int base) {
-    const char *digits =
-        base == 16 ? "0123456789abcdefABCDEF" : base == 8 ? "01234567" : "0123456789";
     int has_digits = 0;
-    while (take(in, digits)) has_digits = 1;
+    while (base == 10 ? take_if(in, is_decimal, NULL)
+                      : take(in, base == 8 ? "01234567" : "0123456789abcdefABCDEF")) {
+        has_digits = 1;
+    }
     return has_digits;
 }
 
@@ -119,9 +121,10 @@ static enum outcome scan_integer(struct input *in, char conversion, enum length 
 
 static int take_float(struct input *in) {
     take(in, "+-");
-    if (take(in, "nN")) return take_word(in, "an");
-    if (take(in, "iI")) return take_word(in, "nf") && (!take(in, "iI") || take_word(in, "nity"));
-    int has_digits = take(in, "0"), base = 10;
+    int first = tolower(peek(in));
+    if (first == 'n') return take_word(in, "nan");
+    if (first == 'i') return take_word(in, "inf") && (!take(in, "iI") || take_word(in, "nity"));
+    int has_digits = first == '0' && take(in, "0"), base = 10;
     if (has_digits && in->width > 1 && take(in, "xX")) has_digits = 0, base = 16;
     has_digits |= take_digits(in, base);
     int has_point = take(in, ".");
