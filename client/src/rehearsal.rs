@@ -13,7 +13,8 @@ use manyhands_prepare::{Prepared, Refusal, prepare};
 use manyhands_proto::advice;
 use manyhands_worker::guest;
 use manyhands_worker::sandbox::{
-    CheckReport, HostError, Input, Sandbox, SandboxError, Unit, check,
+    CheckReport, Diagnostics, HostError, Input, Program, RunReport, Sandbox, SandboxError, Unit,
+    check_with_diagnostics, run_with_diagnostics,
 };
 use thiserror::Error;
 
@@ -65,16 +66,51 @@ pub enum RehearsalError {
 /// When there is no such unit, or this machine cannot run it; a program's own failure is part of
 /// the report.
 pub fn rehearse(job: &JobFile, index: u32) -> Result<Rehearsal, RehearsalError> {
+    let unit = load_unit(job, index)?;
+    Ok(CompiledJob::new(job)?.run_twice(&unit).0)
+}
+
+/// A job's module, compiled once to run several units.
+#[derive(Debug)]
+pub struct CompiledJob {
+    prepared: [u8; 32],
+    program: Program,
+}
+
+impl CompiledJob {
+    /// Prepares and compiles the module of `job`.
+    ///
+    /// # Errors
+    /// When the module is refused, or this machine cannot run it.
+    pub fn new(job: &JobFile) -> Result<Self, RehearsalError> {
+        let Prepared { bytes, digest, .. } = prepare(&job.module.bytes)?;
+        let mut sandbox = Sandbox::new(None)?;
+        sandbox.compile_on(available_parallelism().map_or(1, NonZero::get));
+        Ok(Self { prepared: digest, program: sandbox.load(&digest, || Ok(bytes))? })
+    }
+
+    /// Runs `unit` twice and compares. The diagnostics are those of the first run.
+    #[must_use]
+    pub fn run_twice(&self, unit: &Unit) -> (Rehearsal, Diagnostics) {
+        let (report, diagnostics) = check_with_diagnostics(&self.program, unit);
+        (Rehearsal { prepared: self.prepared, report }, diagnostics)
+    }
+
+    /// Runs `unit` once.
+    #[must_use]
+    pub fn run_once(&self, unit: Unit) -> (RunReport, Diagnostics) {
+        run_with_diagnostics(&self.program, unit)
+    }
+}
+
+/// Reads the inputs of unit `index`.
+///
+/// # Errors
+/// When there is no such unit, or an input cannot be read.
+pub fn load_unit(job: &JobFile, index: u32) -> Result<Unit, RehearsalError> {
     let total = job.manifest.units_total();
-    let Some(spec) = job.manifest.unit(index) else {
-        return Err(RehearsalError::NoSuchUnit { unit: index, total });
-    };
-    let unit = unit(job, &spec)?;
-    let Prepared { bytes, digest, .. } = prepare(&job.module.bytes)?;
-    let mut sandbox = Sandbox::new(None)?;
-    sandbox.compile_on(available_parallelism().map_or(1, NonZero::get));
-    let program = sandbox.load(&digest, || Ok(bytes))?;
-    Ok(Rehearsal { prepared: digest, report: check(&program, &unit) })
+    let spec = job.manifest.unit(index).ok_or(RehearsalError::NoSuchUnit { unit: index, total })?;
+    unit(job, &spec)
 }
 
 /// The unit as the sandbox takes it.

@@ -22,6 +22,10 @@ const FURNISHED_TEXTS: [&[u8]; 5] =
 /// How programs name the only folders that the first profile has for inputs and outputs.
 const FOLDERS: [&str; 4] = ["/in/", "/out/", "/in\0", "/out\0"];
 
+/// A text in every program that `manyhands cc` links, and in none from releases that gave a job
+/// without files the first profile. Jobs of those programs thus keep their digests.
+const CC_MARKER: &[u8] = b"manyhands: null pointer";
+
 /// What makes a job need more than the first profile, in words that follow "the job has"; `None` if nothing does.
 pub(super) fn need(draft: &Draft, module: &[u8], report: &Report) -> Option<&'static str> {
     let imports =
@@ -40,7 +44,8 @@ pub(super) fn need(draft: &Draft, module: &[u8], report: &Report) -> Option<&'st
     if imports(&FURNISHED_IMPORTS) || FURNISHED_TEXTS.iter().any(|text| has(text)) {
         return Some("a program that looks for links, devices or a home folder");
     }
-    let has_files = !draft.inputs.is_empty() || !draft.outputs.is_empty() || has(b"/tmp");
+    let has_files =
+        !draft.inputs.is_empty() || !draft.outputs.is_empty() || has(b"/tmp") || has(CC_MARKER);
     let is_told = |text: &String| FOLDERS.iter().any(|folder| format!("{text}\0").contains(folder));
     let knows_folders =
         FOLDERS.iter().any(|folder| has(folder.as_bytes())) || draft.args.iter().any(is_told);
@@ -89,6 +94,8 @@ mod tests {
         assert_eq!(job("result.txt", &format!("{result}\nargs = [\"--to=/out\"]")), 2);
         assert_eq!(job("result.txt", &format!("{result}\nprofile = 2")), 2);
         assert_eq!(job("hello", ""), 2);
+        assert_eq!(job("manyhands: null pointer", ""), 3);
+        assert_eq!(job("manyhands: null pointer /in/a", ""), 2);
         assert_eq!(job("/tmp/%d", ""), 3);
         assert_eq!(job("/dev/urandom", ""), 3);
         assert_eq!(job("/out/a", "outputs = [\"*.txt\"]"), 3);

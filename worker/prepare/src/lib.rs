@@ -27,6 +27,7 @@ mod features;
 mod interface;
 pub mod interpreter;
 mod legacy;
+mod long_double;
 mod meter;
 mod names;
 mod nan;
@@ -42,6 +43,7 @@ use wasmparser::ExternalKind;
 
 use crate::features::Exceptions;
 pub use crate::features::FEATURES;
+pub use crate::long_double::{LongDoubleCall, long_double_call};
 use crate::meter::Metered;
 pub use crate::meter::{CALLED, work_of};
 pub use crate::nan::branches::with_branches;

@@ -1,5 +1,5 @@
-//! What a program wants that no sandbox gives it: threads, connections, and other processes. Such calls fail with an error
-//! number, and a program may go on without; its scientist should know.
+//! Finds calls that fail in the sandbox: threads, connections and other processes. They return an
+//! error number, and the program may continue without telling its user.
 
 use std::collections::BTreeMap;
 
@@ -7,10 +7,17 @@ use wasmparser::{KnownCustom, Name, Operator, Parser, Payload, TypeRef};
 
 use crate::names;
 
+const THREADS: &str = "threads";
+
+/// Texts in the data or the function names of modules that `manyhands cc` linked. Its C library has
+/// threads.
+const CC_MARKERS: [&str; 4] =
+    ["manyhands: null pointer", "MANYHANDS_STRICT", "MANYHANDS_SUCCESS", "manyhands_give_up"];
+
 /// Functions of C libraries and of WASI, and what they are for.
 const FOREIGN: [(&str, &str); 18] = [
-    ("pthread_create", "threads"),
-    ("thrd_create", "threads"),
+    ("pthread_create", THREADS),
+    ("thrd_create", THREADS),
     ("socket", "connections"),
     ("connect", "connections"),
     ("bind", "connections"),
@@ -43,7 +50,10 @@ pub struct Want {
 /// Finds such calls by the names in a module; of one without names, only those of WASI. Each function is told once.
 #[must_use]
 pub fn wants(wasm: &[u8]) -> Vec<Want> {
-    let foreign = foreign(wasm);
+    let mut foreign = foreign(wasm);
+    if foreign.values().any(|(_, what)| *what == THREADS) && is_linked_by_cc(wasm) {
+        foreign.retain(|_, (_, what)| *what != THREADS);
+    }
     let mut found: BTreeMap<&str, Want> = BTreeMap::new();
     let mut index = 0;
     for payload in Parser::new(0).parse_all(wasm).map_while(Result::ok) {
@@ -77,6 +87,11 @@ pub fn wants(wasm: &[u8]) -> Vec<Want> {
         }
     }
     found.into_values().collect()
+}
+
+fn is_linked_by_cc(wasm: &[u8]) -> bool {
+    let text = String::from_utf8_lossy(wasm);
+    CC_MARKERS.iter().any(|marker| text.contains(marker))
 }
 
 /// The functions of [`FOREIGN`] that a module has, by their index.
@@ -132,6 +147,20 @@ mod tests {
                 ("connections", "sock_accept", "serve".to_owned()),
             ]
         );
+    }
+
+    #[test]
+    fn threads_work_in_modules_of_manyhands_cc() {
+        let module = |extra: &str| {
+            wants_of(&format!(
+                "(module (func $pthread_create) (func $fork) (memory 1) {extra}
+                (func $manyhands_step (call $pthread_create) (call $fork)))"
+            ))
+        };
+        assert_eq!(module("").len(), 2);
+        for marker in [r#"(data (i32.const 0) "MANYHANDS_STRICT")"#, "(func $manyhands_give_up)"] {
+            assert_eq!(module(marker), [("other processes", "fork", "manyhands_step".to_owned())]);
+        }
     }
 
     #[test]

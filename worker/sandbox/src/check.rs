@@ -2,10 +2,10 @@
 
 use std::time::Duration;
 
-use crate::control::Control;
+use crate::diagnostics::Diagnostics;
 use crate::outcome::{Outcome, RunReport};
 use crate::program::Program;
-use crate::run::run;
+use crate::run::run_with_diagnostics;
 use crate::unit::Unit;
 
 /// What `manyhands check` shows.
@@ -24,9 +24,14 @@ pub struct CheckReport {
 /// Runs `unit` twice, and compares outcomes, work and, for a step program, final states.
 #[must_use]
 pub fn check(program: &Program, unit: &Unit) -> CheckReport {
-    let once =
-        || run(program, unit.clone(), Control { wants_state_hash: true, ..Control::default() });
-    let (first, second) = (once(), once());
+    check_with_diagnostics(program, unit).0
+}
+
+/// Like [`check`], and also returns the diagnostics of the first run.
+#[must_use]
+pub fn check_with_diagnostics(program: &Program, unit: &Unit) -> (CheckReport, Diagnostics) {
+    let once = || run_with_diagnostics(program, unit.clone());
+    let ((first, diagnostics), (second, _)) = (once(), once());
     let work = [first.usage.work, second.usage.work];
     let is_reproducible = same(&first.outcome, &second.outcome)
         && work[0] == work[1]
@@ -35,7 +40,7 @@ pub fn check(program: &Program, unit: &Unit) -> CheckReport {
         0 => None,
         steps => Some(Duration::from_millis(first.usage.cpu_ms).div_f64(steps_as_f64(steps))),
     };
-    CheckReport { first, work, is_reproducible, step_mean }
+    (CheckReport { first, work, is_reproducible, step_mean }, diagnostics)
 }
 
 /// Whether two outcomes would agree in a quorum.

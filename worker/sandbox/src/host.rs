@@ -9,6 +9,7 @@ use manyhands_core::manifest::kept::stands_for;
 
 use crate::codec::{Decoder, Encoder, malformed};
 use crate::descriptors::Descriptors;
+use crate::diagnostics::Diagnostics;
 use crate::failure::Limit;
 use crate::files::{Files, NodeId};
 use crate::log::Log;
@@ -61,6 +62,8 @@ pub(crate) struct Host {
     pub(crate) left: Vec<String>,
     /// Whether the memory limit refused an allocation. Not in checkpoints.
     pub(crate) hit_memory_limit: bool,
+    /// `None` unless the run records them. Not in checkpoints.
+    pub(crate) diagnostics: Option<Diagnostics>,
 }
 
 impl Host {
@@ -80,6 +83,7 @@ impl Host {
             outputs,
             left: Vec::new(),
             hit_memory_limit: false,
+            diagnostics: None,
             descriptors: Descriptors::new(),
             clock_ns,
             random: Random::new(unit.seed),

@@ -9,7 +9,7 @@
 //! `eviction` (bounds that cache), `program`, `unit`, `outcome` and `failure` (what goes in and comes out), `run` (drives a guest), `control`
 //! (steers it), `warm` (what is done once for many units), `saving` and `checkpoint` (when and how its state becomes a file), `wasi` (what it can
 //! call), `host` (what these calls act on: `files`, `descriptors`, `log`, `random`). `yardstick` is only
-//! for benchmarks.
+//! for benchmarks; `check` and `diagnostics` are only for `manyhands check`.
 
 mod check;
 pub mod checkpoint;
@@ -17,6 +17,7 @@ mod codec;
 mod compiled;
 mod control;
 mod descriptors;
+mod diagnostics;
 mod engine;
 pub mod eviction;
 mod failure;
@@ -35,14 +36,15 @@ mod warm;
 mod wasi;
 mod yardstick;
 
-pub use self::check::{CheckReport, check};
+pub use self::check::{CheckReport, check, check_with_diagnostics};
 pub use self::compiled::CompiledError;
 pub use self::control::{CheckpointPlan, Control, Halt, Requests, RunEvent};
+pub use self::diagnostics::{Diagnostics, LibraryMessage};
 pub use self::engine::{Sandbox, SandboxError, WASM_STACK_BYTES};
 pub use self::failure::{AppError, AppErrorKind, HostError, HostErrorKind, Limit, Trap};
 pub use self::outcome::{Content, Halted, Outcome, Output, RunReport, Usage};
 pub use self::program::Program;
-pub use self::run::{GUEST_THREAD_STACK_BYTES, run, run_here};
+pub use self::run::{GUEST_THREAD_STACK_BYTES, run, run_here, run_with_diagnostics};
 pub use self::unit::{
     ARGS_BYTES_MAX, ARGS_MAX, FILE_BYTES_MAX, FILES_MAX, Furniture, INPUTS_MAX, Input,
     LOG_BYTES_MAX, Limits, MEMORY_BYTES_MAX, Unit, UnitError, environment,

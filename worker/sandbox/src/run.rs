@@ -8,6 +8,7 @@ use manyhands_prepare::Kind;
 
 use crate::checkpoint::{self, CheckpointError, Checkpointed, Identity};
 use crate::control::{Control, Halt, RunEvent, Teller};
+use crate::diagnostics::Diagnostics;
 use crate::failure::{AppErrorKind, HostError, HostErrorKind};
 use crate::host::Host;
 use crate::instance::{Ended, Guest, Running, ended, outcome};
@@ -23,11 +24,24 @@ pub const GUEST_THREAD_STACK_BYTES: usize = 2 * crate::engine::WASM_STACK_BYTES;
 /// Runs `unit` on a thread made for it.
 #[must_use]
 pub fn run(program: &Program, unit: Unit, control: Control) -> RunReport {
+    on_guest_thread(|| run_here(program, unit, control))
+}
+
+/// Runs `unit` on a thread made for it, hashes its final state and records [`Diagnostics`].
+#[must_use]
+pub fn run_with_diagnostics(program: &Program, unit: Unit) -> (RunReport, Diagnostics) {
+    let control = Control { wants_state_hash: true, ..Control::default() };
+    let mut diagnostics = Some(Diagnostics::default());
+    let report = on_guest_thread(|| execute(program, unit, control, &mut diagnostics));
+    (report, diagnostics.unwrap_or_default())
+}
+
+fn on_guest_thread(run: impl FnOnce() -> RunReport + Send) -> RunReport {
     let guest =
         thread::Builder::new().name("guest".to_owned()).stack_size(GUEST_THREAD_STACK_BYTES);
     let failed =
         |cause: &str| RunReport::of_host_error(HostError::new(HostErrorKind::Engine, cause));
-    thread::scope(|scope| match guest.spawn_scoped(scope, || run_here(program, unit, control)) {
+    thread::scope(|scope| match guest.spawn_scoped(scope, run) {
         Ok(handle) => handle.join().unwrap_or_else(|_panic| failed("the sandbox panicked")),
         Err(error) => failed(&format!("cannot start a thread: {error}")),
     })
@@ -35,28 +49,41 @@ pub fn run(program: &Program, unit: Unit, control: Control) -> RunReport {
 
 /// Runs `unit` on this thread, which must have a stack of [`GUEST_THREAD_STACK_BYTES`].
 #[must_use]
-pub fn run_here(program: &Program, unit: Unit, mut control: Control) -> RunReport {
+pub fn run_here(program: &Program, unit: Unit, control: Control) -> RunReport {
+    execute(program, unit, control, &mut None)
+}
+
+/// Runs `unit`, and adds to `diagnostics` unless that is `None`.
+fn execute(
+    program: &Program,
+    unit: Unit,
+    mut control: Control,
+    diagnostics: &mut Option<Diagnostics>,
+) -> RunReport {
     let started_at = Instant::now();
     let cpu_before = cpu_time();
     let identity = Identity { module: program.digest, unit: unit.binding() };
     let warm = control.warm.take().filter(|warm| warm.is_for(program, &unit));
     let warms_up = program.warms && warm.is_none() && control.resume.is_none();
     let common = warms_up.then(|| Host::new(unit.common())).transpose();
-    let (host, own) = match common.and_then(|common| Ok((Host::new(unit)?, common))) {
+    let (mut host, own) = match common.and_then(|common| Ok((Host::new(unit)?, common))) {
         Ok((own, Some(common))) => (common, Some(own)),
         Ok((own, None)) => (own, None),
         Err(error) => return RunReport::of_host_error(HostError::new(HostErrorKind::Input, error)),
     };
+    host.diagnostics = diagnostics.take();
     let teller = Teller::new(control.on_event.take());
     let mut report = match Running::new(program, Guest::new(host, teller)) {
         Ok(running) => {
             let requests = Arc::clone(&control.requests);
             let plan = control.checkpoints.take();
             let saver = plan.map(|plan| Saver::new(plan, requests, identity));
-            Drive { program, running, control, identity, saver, warm, own, step: 0 }.finish()
+            Drive { program, running, control, identity, saver, warm, own, step: 0 }
+                .finish(diagnostics)
         }
         Err((mut store, ended)) => {
             let host = &mut store.data_mut().host;
+            *diagnostics = host.take_diagnostics();
             RunReport {
                 outcome: outcome(ended, host),
                 usage: Usage::default(),
@@ -87,7 +114,7 @@ struct Drive<'a> {
 }
 
 impl Drive<'_> {
-    fn finish(mut self) -> RunReport {
+    fn finish(mut self, diagnostics: &mut Option<Diagnostics>) -> RunReport {
         let next = match self.program.kind {
             Kind::Command => self.command(),
             Kind::Step => self.steps(),
@@ -115,6 +142,7 @@ impl Drive<'_> {
             ..Usage::default()
         };
         let host = &mut self.running.store.data_mut().host;
+        *diagnostics = host.take_diagnostics();
         let (log, left) = (host.log.text(), std::mem::take(&mut host.left));
         RunReport { outcome, usage, state_hash, log, left }
     }
@@ -148,9 +176,11 @@ impl Drive<'_> {
             return warm.restore(self.program, &mut self.running).map_err(Ended::Host);
         }
         self.running.initialize()?;
-        if let Some(own) = self.own.take() {
+        if let Some(mut own) = self.own.take() {
             self.running.warm_up()?;
-            self.running.store.data_mut().host = own;
+            let host = &mut self.running.store.data_mut().host;
+            own.diagnostics = host.take_diagnostics();
+            *host = own;
         }
         Ok(())
     }

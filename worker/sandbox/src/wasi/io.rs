@@ -88,6 +88,9 @@ impl Host {
         count: u32,
         written: u32,
     ) -> Result<(), Fault> {
+        if fd == 2 {
+            self.diagnose_write(memory, buffers, count);
+        }
         if self.files.is_furnished() {
             self.descriptors.get(fd)?;
         }

@@ -46,6 +46,7 @@ impl Host {
             Some(_) if how & CREATE != 0 && how & EXCLUSIVE != 0 => return Err(Errno::EXIST.into()),
             Some(node) => node,
             None if how & CREATE != 0 && how & DIRECTORY == 0 => {
+                self.diagnose_create(&place);
                 let node = self.files.create_file(&place)?;
                 self.files.touch(node, self.clock_ns);
                 node
@@ -110,6 +111,7 @@ impl Host {
         path_length: u32,
     ) -> Result<(), Fault> {
         let place = self.place(memory, directory, NO_FOLLOW, path, path_length)?;
+        self.diagnose_create(&place);
         let node = self.files.create_directory(&place)?;
         self.files.touch(node, self.clock_ns);
         Ok(())

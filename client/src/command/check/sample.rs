@@ -1,0 +1,211 @@
+//! Compares sample units between the sandbox and the native build.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use manyhands_core::manifest::Manifest;
+use manyhands_worker::sandbox::{AppErrorKind, Content, Outcome, RunReport};
+use serde::Serialize;
+
+use super::compare::{Agreement, Comparison, Rules, compare};
+use super::native::NativeRun;
+use super::report::named;
+use super::scratch::{Outputs, STDOUT};
+use crate::failure::Failure;
+
+/// Below this CPU time, a native run is mostly process start-up.
+const MEASURABLE: Duration = Duration::from_millis(50);
+
+/// The result of `--native`.
+#[derive(Debug, Serialize)]
+pub(super) struct NativeRow {
+    pub(super) program: String,
+    pub(super) tolerance: f64,
+    pub(super) ignore: Vec<String>,
+    /// The worst of all samples.
+    pub(super) agreement: Agreement,
+    /// CPU time in the sandbox over native CPU time. `None` if the runs are too short to tell.
+    pub(super) slowdown: Option<f64>,
+    pub(super) samples: Vec<SampleRow>,
+}
+
+/// One unit, run both ways.
+#[derive(Debug, Serialize)]
+pub(super) struct SampleRow {
+    pub(super) unit: u32,
+    pub(super) agreement: Agreement,
+    pub(super) sandbox: RunRow,
+    pub(super) native: RunRow,
+    /// Empty unless both runs succeeded: the grid keeps no outputs of a failed unit.
+    pub(super) outputs: Vec<FileRow>,
+    /// Whether a second native run agreed with the first. Only one unit that differs gets one.
+    pub(super) native_is_repeatable: Option<bool>,
+    /// The end of the native program's standard error, if it failed.
+    pub(super) native_log: Option<String>,
+}
+
+/// How one side ended.
+#[derive(Debug, Serialize)]
+pub(super) struct RunRow {
+    /// `None` if it succeeded.
+    pub(super) failure: Option<String>,
+    pub(super) exit_code: Option<i32>,
+    pub(super) cpu_ms: u64,
+}
+
+/// One output, which at least one side wrote.
+#[derive(Debug, Serialize)]
+pub(super) struct FileRow {
+    pub(super) name: String,
+    /// `None` if that side did not write it.
+    pub(super) sandbox_bytes: Option<u64>,
+    pub(super) native_bytes: Option<u64>,
+    #[serde(flatten)]
+    pub(super) comparison: Comparison,
+}
+
+/// Up to `count` units, evenly spaced from the first to the last.
+pub(super) fn spread(total: u32, count: u32) -> Vec<u32> {
+    let count = count.min(total).max(1);
+    let (last, gaps) = (u64::from(total.saturating_sub(1)), u64::from(count - 1).max(1));
+    (0..u64::from(count)).filter_map(|index| u32::try_from(index * last / gaps).ok()).collect()
+}
+
+/// The outputs of a run in the sandbox.
+pub(super) fn outputs(run: &RunReport) -> Outputs {
+    let Outcome::Success(outputs) = &run.outcome else { return Outputs::new() };
+    let inline = outputs.iter().filter_map(|output| match &output.content {
+        Content::Inline(bytes) => Some((output.name.clone(), bytes.clone())),
+        Content::File(_) => None,
+    });
+    inline.collect()
+}
+
+/// Compares every output that either side has.
+pub(super) fn compare_outputs(sandbox: &Outputs, native: &Outputs, rules: &Rules) -> Vec<FileRow> {
+    let names: BTreeSet<&String> = sandbox.keys().chain(native.keys()).collect();
+    let row = |name: &String| {
+        let (a, b) = (sandbox.get(name), native.get(name));
+        FileRow {
+            name: named(name).to_owned(),
+            sandbox_bytes: a.map(|bytes| bytes.len() as u64),
+            native_bytes: b.map(|bytes| bytes.len() as u64),
+            comparison: match a.zip(b) {
+                Some((a, b)) => compare(a, b, rules),
+                None => Comparison { agreement: Agreement::Different, ..Comparison::default() },
+            },
+        }
+    };
+    names.into_iter().map(row).collect()
+}
+
+/// The worst agreement among `files`.
+pub(super) fn worst(files: &[FileRow]) -> Agreement {
+    files.iter().map(|file| file.comparison.agreement).max().unwrap_or_default()
+}
+
+impl SampleRow {
+    pub(super) fn new(
+        unit: u32,
+        job: &Manifest,
+        run: &RunReport,
+        native_run: &NativeRun,
+        rules: &Rules,
+    ) -> Self {
+        let sandbox = RunRow::of_sandbox(run);
+        let native = RunRow {
+            failure: native_run.failure.clone(),
+            exit_code: native_run.exit_code,
+            cpu_ms: u64::try_from(native_run.cpu.as_millis()).unwrap_or(u64::MAX),
+        };
+        let (agreement, outputs) = if sandbox.failure.is_none() && native.failure.is_none() {
+            let mut kept = outputs(run);
+            kept.retain(|name, _| name == STDOUT || job.keeps(named(name)));
+            kept.entry(STDOUT.to_owned()).or_default();
+            let files = compare_outputs(&kept, &native_run.outputs, rules);
+            (worst(&files), files)
+        } else if sandbox.failure == native.failure {
+            (Agreement::Identical, Vec::new())
+        } else {
+            (Agreement::Different, Vec::new())
+        };
+        let native_log = native.failure.is_some().then(|| native_run.log.clone());
+        Self { unit, agreement, sandbox, native, outputs, native_is_repeatable: None, native_log }
+    }
+
+    pub(super) fn both_succeeded(&self) -> bool {
+        self.sandbox.failure.is_none() && self.native.failure.is_none()
+    }
+}
+
+impl RunRow {
+    fn of_sandbox(run: &RunReport) -> Self {
+        let (failure, exit_code) = match &run.outcome {
+            Outcome::Success(_) => (None, Some(0)),
+            Outcome::AppError(error) => {
+                let text = error.kind.to_string();
+                let failure = text.strip_prefix("the program ").unwrap_or(&text).to_owned();
+                match error.kind {
+                    AppErrorKind::Exit(code) => (Some(failure), Some(code.cast_signed())),
+                    _ => (Some(failure), None),
+                }
+            }
+            Outcome::HostError(error) => (Some(format!("could not run: {error}")), None),
+            Outcome::Drained(_) | Outcome::Halted(_) => (Some("was stopped".to_owned()), None),
+        };
+        Self { failure, exit_code, cpu_ms: run.usage.cpu_ms }
+    }
+}
+
+impl NativeRow {
+    pub(super) fn new(program: String, rules: Rules, samples: Vec<SampleRow>) -> Self {
+        let agreement = samples.iter().map(|sample| sample.agreement).max().unwrap_or_default();
+        let time = |run: &RunRow| Duration::from_millis(run.cpu_ms);
+        let timed =
+            samples.iter().filter(|it| it.both_succeeded() && time(&it.native) >= MEASURABLE);
+        let sandbox: Duration = timed.clone().map(|sample| time(&sample.sandbox)).sum();
+        let native: Duration = timed.map(|sample| time(&sample.native)).sum();
+        let slowdown = (!native.is_zero()).then(|| sandbox.div_duration_f64(native));
+        let Rules { tolerance, ignore } = rules;
+        Self { program, tolerance, ignore, agreement, slowdown, samples }
+    }
+
+    /// Fails unless every sample succeeded both ways and agrees.
+    pub(super) fn verdict(&self) -> Result<(), Failure> {
+        for SampleRow { unit, sandbox, native, .. } in &self.samples {
+            if let Some(failure) = &sandbox.failure {
+                return Err(Failure::failed(format!("unit {unit}: the program {failure}"))
+                    .hint(format!("`--unit {unit}` shows its log")));
+            }
+            if let Some(failure) = &native.failure {
+                return Err(Failure::failed(format!("unit {unit}: the native program {failure}"))
+                    .hint("it runs in a scratch folder: `/in` and `/out` work in arguments and `env`, but not in its source"));
+            }
+        }
+        let different = || self.samples.iter().filter(|it| it.agreement == Agreement::Different);
+        let Some(first) = different().next() else { return Ok(()) };
+        let hint = if first.native_is_repeatable == Some(false) {
+            "give the program a fixed seed, and skip lines with times or dates with `--ignore TEXT`"
+        } else {
+            "`manyhands cc --sanitize` finds overflows of the 32-bit `long`; `--ignore TEXT` and `--tolerance` accept harmless differences"
+        };
+        let units: Vec<String> = different().map(|sample| sample.unit.to_string()).collect();
+        let (plural, units) = (if units.len() == 1 { "" } else { "s" }, units.join(", "));
+        let message = format!("the sandbox and the native program differ on unit{plural} {units}");
+        Err(Failure::failed(message).hint(hint))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::spread;
+
+    #[test]
+    fn samples_are_distinct_and_include_both_ends() {
+        assert_eq!(spread(1, 3), [0]);
+        assert_eq!(spread(2, 3), [0, 1]);
+        assert_eq!(spread(9, 1), [0]);
+        assert_eq!(spread(9, 3), [0, 4, 8]);
+        assert_eq!(spread(u32::MAX, 3), [0, u32::MAX / 2, u32::MAX - 1]);
+    }
+}

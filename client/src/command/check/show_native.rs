@@ -1,0 +1,126 @@
+//! Prints the comparison with the native build.
+
+use manyhands_core::size::Size;
+use manyhands_core::time::Span;
+
+use super::compare::{Agreement, Comparison, Difference, Excerpt};
+use super::sample::{FileRow, NativeRow, SampleRow};
+use super::show::{fact, grouped, safe};
+use crate::failure::Failure;
+use crate::terminal::{Style, Terminal, plain};
+
+/// Text output is limited to this much for each unit; `--json` has the rest.
+const FILES_SHOWN_MAX: usize = 5;
+const LOG_LINES_MAX: usize = 5;
+const LOG_LINE_CHARS_MAX: usize = 200;
+
+pub(super) fn show(terminal: Terminal, row: &NativeRow) -> Result<(), Failure> {
+    fact(terminal, "native", &plain(&row.program))?;
+    for sample in &row.samples {
+        let style = if sample.agreement == Agreement::Different { Style::Bad } else { Style::Good };
+        let summary = match sample.agreement {
+            _ if !sample.both_succeeded() => Style::Bad.paint("failed", terminal),
+            agreement => style.paint(in_words(agreement), terminal),
+        };
+        fact(terminal, &format!("unit {}", sample.unit), &summary)?;
+        let details = if sample.both_succeeded() { outputs(sample) } else { failures(sample) };
+        for line in details {
+            fact(terminal, "", &line)?;
+        }
+    }
+    let timed = || row.samples.iter().filter(|sample| sample.both_succeeded());
+    if timed().next().is_none() {
+        return Ok(());
+    }
+    let sandbox = Span(timed().map(|sample| sample.sandbox.cpu_ms).sum());
+    let native = Span(timed().map(|sample| sample.native.cpu_ms).sum());
+    let ratio = row.slowdown.map_or_else(
+        || "the runs are too short to tell".to_owned(),
+        |ratio| format!("{ratio:.2} times the native CPU time"),
+    );
+    fact(terminal, "slowdown", &format!("{ratio} (sandbox {sandbox}, native {native})"))
+}
+
+pub(super) fn in_words(agreement: Agreement) -> &'static str {
+    match agreement {
+        Agreement::Identical => "identical",
+        Agreement::IgnoredLines => "identical apart from ignored lines",
+        Agreement::WithinTolerance => "equal within the tolerance",
+        Agreement::Different => "different",
+    }
+}
+
+fn failures(sample: &SampleRow) -> Vec<String> {
+    let mut lines = Vec::new();
+    for (side, run) in [("sandbox", &sample.sandbox), ("native ", &sample.native)] {
+        lines.push(format!("{side}  {}", run.failure.as_deref().unwrap_or("succeeded")));
+    }
+    let log: Vec<&str> = sample.native_log.iter().flat_map(|log| log.trim_end().lines()).collect();
+    for line in &log[log.len().saturating_sub(LOG_LINES_MAX)..] {
+        let line: String = line.chars().take(LOG_LINE_CHARS_MAX).collect();
+        lines.push(format!("         {}", safe(&line)));
+    }
+    lines
+}
+
+/// Describes the outputs that decide the sample's agreement.
+fn outputs(sample: &SampleRow) -> Vec<String> {
+    if sample.agreement < Agreement::WithinTolerance {
+        return Vec::new();
+    }
+    let files = sample.outputs.iter().filter(|it| it.comparison.agreement == sample.agreement);
+    let mut lines: Vec<String> = files.clone().take(FILES_SHOWN_MAX).flat_map(file).collect();
+    if let more @ 1.. = files.count().saturating_sub(FILES_SHOWN_MAX) {
+        lines.push(format!("and {more} more; `--json` lists them"));
+    }
+    lines.extend(sample.native_is_repeatable.map(|is_repeatable| {
+        if is_repeatable {
+            "a second native run agrees with the first".to_owned()
+        } else {
+            "the native program also differs from itself: it uses a clock or a random seed".into()
+        }
+    }));
+    lines
+}
+
+fn file(file: &FileRow) -> Vec<String> {
+    let name = plain(&file.name);
+    let (Some(sandbox_bytes), Some(native_bytes)) = (file.sandbox_bytes, file.native_bytes) else {
+        let side = if file.native_bytes.is_some() { "the native program" } else { "the sandbox" };
+        return vec![format!("{name}: only {side} wrote it")];
+    };
+    let Comparison { lines_different, lines_within_tolerance, .. } = file.comparison;
+    match &file.comparison.first_difference {
+        None => vec![format!(
+            "{name}: {}, largest relative difference {:.1e}",
+            lines_differ(lines_within_tolerance),
+            file.comparison.relative_difference_max
+        )],
+        Some(Difference::Binary { byte_offset }) => vec![format!(
+            "{name}: binary, first difference at byte offset {byte_offset} (sandbox {}, native {})",
+            Size(sandbox_bytes),
+            Size(native_bytes)
+        )],
+        Some(Difference::Text { sandbox, native }) => {
+            let Some(at) = sandbox.as_ref().or(native.as_ref()) else { return Vec::new() };
+            let (count, line, column) = (lines_differ(lines_different), at.line, at.column);
+            let text = |side: &Option<Excerpt>| {
+                side.as_ref().map_or_else(|| "(end of file)".to_owned(), |it| it.text.clone())
+            };
+            vec![
+                format!("{name}: {count}, first at line {line}, column {column}"),
+                format!("  native   {}", text(native)),
+                format!("  sandbox  {}", text(sandbox)),
+                format!("           {}^", " ".repeat(at.indent)),
+            ]
+        }
+    }
+}
+
+fn lines_differ(count: u64) -> String {
+    if count == 1 {
+        "1 line differs".to_owned()
+    } else {
+        format!("{} lines differ", grouped(count))
+    }
+}

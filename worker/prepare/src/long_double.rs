@@ -1,0 +1,182 @@
+//! Finds `long double` arithmetic in a program's own code. WebAssembly emulates it in software, with
+//! another precision than x86 has.
+
+use std::collections::{BTreeMap, VecDeque};
+
+use wasmparser::{
+    ElementItems, ExternalKind, FunctionBody, KnownCustom, Name, Operator, Parser, Payload, TypeRef,
+};
+
+use crate::{abi, names};
+
+/// The compiler's binary128 arithmetic. Conversions and comparisons are cheap and exact.
+const ARITHMETIC: [&str; 6] =
+    ["__addtf3", "__subtf3", "__multf3", "__divtf3", "__multc3", "__divtc3"];
+
+/// Math functions whose `long double` version has the suffix `l`.
+const MATH: &str = "acos acosh asin asinh atan atan2 atanh cabs cbrt ceil cexp clog cos cosh cpow \
+    csqrt erf erfc exp exp10 exp2 expm1 floor fma fmod frexp hypot ldexp lgamma llrint llround log \
+    log10 log1p log2 lrint lround modf nearbyint pow remainder rint round scalbn sin sincos sinh \
+    sqrt tan tanh tgamma trunc";
+
+/// Parts of the names of library functions that use `long double` to print and parse any number.
+const CONVERSIONS: [&str; 12] = [
+    "printf",
+    "scanf",
+    "fmt_fp",
+    "__floatscan",
+    "strtod",
+    "strtof",
+    "strtold",
+    "wcsto",
+    "nexttoward",
+    "::__num_get",
+    "::num_get<",
+    "::num_put<",
+];
+
+/// A call that computes with `long double`.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct LongDoubleCall {
+    /// The function that is called, such as `__multf3` or `expl`.
+    pub called: String,
+    /// The program's function that calls it.
+    pub caller: String,
+}
+
+/// Finds one such call. It follows calls from the exports and the function table, and does not enter
+/// the C library's number conversions. A module without function names has none.
+#[must_use]
+pub fn long_double_call(wasm: &[u8]) -> Option<LongDoubleCall> {
+    let CallGraph { names, mut bodies, mut roots } = CallGraph::read(wasm);
+    let name = |index: u32| names.get(&index).copied().unwrap_or_default();
+    if !names.values().any(|name| is_long_double(name)) {
+        return None;
+    }
+    while let Some(caller) = roots.pop_front() {
+        let Some(body) = bodies.remove(&caller) else { continue };
+        if is_library(name(caller)) {
+            continue;
+        }
+        for called in callees(&body) {
+            if is_long_double(name(called)) {
+                let caller = names::of_function(wasm, caller)
+                    .map_or_else(|| format!("function {caller}"), String::from);
+                return Some(LongDoubleCall { called: name(called).to_owned(), caller });
+            }
+            roots.push_back(called);
+        }
+    }
+    None
+}
+
+fn is_long_double(name: &str) -> bool {
+    let name = name.strip_prefix("__wrap_").unwrap_or(name);
+    ARITHMETIC.contains(&name)
+        || name.strip_suffix('l').is_some_and(|stem| MATH.split(' ').any(|known| known == stem))
+}
+
+fn is_library(name: &str) -> bool {
+    let is_entry = [abi::ENTRY_STEP, abi::ENTRY_WARM].iter().any(|entry| name.starts_with(entry));
+    is_long_double(name)
+        || name.starts_with("manyhands_") && !is_entry
+        || CONVERSIONS.iter().any(|part| name.contains(part))
+}
+
+fn callees(body: &FunctionBody<'_>) -> impl Iterator<Item = u32> {
+    let operators = body.get_operators_reader().into_iter().flatten().map_while(Result::ok);
+    operators.filter_map(|operator| match operator {
+        Operator::Call { function_index } | Operator::ReturnCall { function_index } => {
+            Some(function_index)
+        }
+        _ => None,
+    })
+}
+
+#[derive(Default)]
+struct CallGraph<'a> {
+    names: BTreeMap<u32, &'a str>,
+    bodies: BTreeMap<u32, FunctionBody<'a>>,
+    /// Functions that are exported or can be called through a pointer.
+    roots: VecDeque<u32>,
+}
+
+impl<'a> CallGraph<'a> {
+    fn read(wasm: &'a [u8]) -> Self {
+        let mut graph = Self::default();
+        let mut index = 0;
+        for payload in Parser::new(0).parse_all(wasm).map_while(Result::ok) {
+            match payload {
+                Payload::ImportSection(imports) => {
+                    let imports = imports.into_imports().map_while(Result::ok);
+                    index = imports.map(|it| u32::from(matches!(it.ty, TypeRef::Func(_)))).sum();
+                }
+                Payload::ExportSection(exports) => {
+                    let exports = exports.into_iter().map_while(Result::ok);
+                    let functions = exports.filter(|export| export.kind == ExternalKind::Func);
+                    graph.roots.extend(functions.map(|export| export.index));
+                }
+                Payload::ElementSection(elements) => {
+                    elements
+                        .into_iter()
+                        .map_while(Result::ok)
+                        .for_each(|it| graph.add_roots(it.items));
+                }
+                Payload::CodeSectionEntry(body) => {
+                    graph.bodies.insert(index, body);
+                    index += 1;
+                }
+                Payload::CustomSection(section) => {
+                    let KnownCustom::Name(names) = section.as_known() else { continue };
+                    names.into_iter().map_while(Result::ok).for_each(|it| graph.add_names(it));
+                }
+                _ => {}
+            }
+        }
+        graph
+    }
+
+    fn add_roots(&mut self, items: ElementItems<'_>) {
+        let ElementItems::Functions(functions) = items else { return };
+        self.roots.extend(functions.into_iter().map_while(Result::ok));
+    }
+
+    fn add_names(&mut self, names: Name<'a>) {
+        let Name::Function(functions) = names else { return };
+        self.names
+            .extend(functions.into_iter().map_while(Result::ok).map(|it| (it.index, it.name)));
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::long_double_call;
+
+    fn call(functions: &str) -> Option<String> {
+        let module = format!(
+            r#"(module (import "a" "b" (func)) (func $__multf3) (func $expl (call $__multf3))
+            (func $digits (call $__multf3)) (func $vfprintf (call $digits)) {functions})"#
+        );
+        let call = long_double_call(&wat::parse_str(module).unwrap())?;
+        Some(format!("{} in {}", call.called, call.caller))
+    }
+
+    #[test]
+    fn finds_direct_and_indirect_callers() {
+        let direct = r#"(func $sum (call $__multf3)) (func (export "_start") (call $sum))"#;
+        assert_eq!(call(direct).unwrap(), "__multf3 in sum");
+        let indirect = "(func $model (call $expl)) (table funcref (elem $expl $model))";
+        assert_eq!(call(indirect).unwrap(), "expl in model");
+        let step = r#"(func $manyhands_step (export "manyhands_step") (call $expl))"#;
+        assert_eq!(call(step).unwrap(), "expl in manyhands_step");
+    }
+
+    #[test]
+    fn ignores_the_library_and_its_helpers() {
+        let main = r#"(func $manyhands_round (call $__multf3))
+            (func $main (export "_start") (call $vfprintf) (call $manyhands_round) (call $main))"#;
+        assert_eq!(call(main), None);
+        assert_eq!(long_double_call(b"no module"), None);
+    }
+}
