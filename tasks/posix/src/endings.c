@@ -1,23 +1,56 @@
-/* The end of a program whose exit code is an answer, as a solver's 10 for "satisfiable". The grid takes every code but 0
- * for a failure, and keeps nothing of it, so a job can say which others are none: env = { MANYHANDS_SUCCESS = "10 20" }. */
+/* The end of every program: a check for writes through null pointers, and the exit code. */
+#include <stdint.h>
 #include <stdlib.h>
 
-_Noreturn void __real___wasi_proc_exit(unsigned code);
-_Noreturn void __wrap___wasi_proc_exit(unsigned code);
+#include "ours.h"
+
+void (*manyhands_at_end)(void);
+
+/* Address 0 is valid in WebAssembly. `manyhands cc` puts the stack first and makes it larger by
+ * this much, so these bytes stay zero in any program that would not crash on Linux. */
+enum { NULL_PAGE_BYTES = 64 << 10 };
+
+static void check_end(void) {
+    /* Opaque, as the compiler would delete a read of address 0. */
+    const uint64_t *volatile null = NULL;
+    const uint64_t *page = null;
+    uint64_t bits = 0;
+    for (size_t i = 0; i < NULL_PAGE_BYTES / sizeof *page; i++) bits |= page[i];
+    /* `client/src/job_file/need.rs` recognises our programs by the beginning of this text. */
+    if (bits != 0) {
+        manyhands_give_up("manyhands: null pointer: the program wrote through one, or used up its "
+                          "stack; on Linux it would have crashed", "");
+    }
+    if (manyhands_at_end != NULL) manyhands_at_end();
+}
+
+/* When `main` returns 0, this is the last call of the C library. */
+void __real___stdio_exit(void);
+void __wrap___stdio_exit(void) {
+    __real___stdio_exit();
+    check_end();
+}
 
 /* Whether `code` is among the numbers of a text. */
 static int names(const char *text, unsigned code) {
     while (*text != '\0') {
         unsigned number = 0, digits = 0;
-        for (; *text >= '0' && *text <= '9'; text++, digits++) number = 10 * number + (unsigned)(*text - '0');
+        for (; *text >= '0' && *text <= '9'; text++, digits++) {
+            number = 10 * number + (unsigned)(*text - '0');
+        }
         if (digits > 0 && number == code) return 1;
         if (digits == 0) text++;
     }
     return 0;
 }
 
-/* The linker puts it in the place of WASI's own, which `exit` and the end of `main` call. */
+/* The grid takes every code but 0 for a failure. If a code is an answer, as a solver's 10 for
+ * "satisfiable", the job can list it: env = { MANYHANDS_SUCCESS = "10 20" }. */
+_Noreturn void __real___wasi_proc_exit(unsigned code);
 _Noreturn void __wrap___wasi_proc_exit(unsigned code) {
+    check_end();
+    /* As on Linux, only the lowest byte counts. */
+    code &= 0xff;
     const char *successes = getenv("MANYHANDS_SUCCESS");
     __real___wasi_proc_exit(successes != NULL && names(successes, code) ? 0 : code);
 }

@@ -28,14 +28,20 @@ static inline void *refuse_pointer(int error) {
  * standard error. `manyhands check` shows these lines. Keeps `errno`. */
 void manyhands_report(const char *kind, const char *text);
 
-/* Reports a call whose result differs from Linux's, and ends the program if the environment has
- * MANYHANDS_STRICT=1. `text` is "name: what happens instead". Use STUB, which reports once. */
+/* Ends the program if the environment has MANYHANDS_STRICT=1. */
+void manyhands_end_if_strict(void);
+
+/* Reports a call whose result differs from Linux's, and ends a strict program. `text` is
+ * "name: what happens instead". Use STUB, which reports each call site once. */
 void manyhands_stub(const char *text);
 #define STUB(text)                                                                                 \
     do {                                                                                           \
         static char is_reported;                                                                   \
         if (!is_reported) is_reported = 1, manyhands_stub(text);                                   \
     } while (0)
+
+/* Called, if it is set, when the program ends in any regular way. */
+extern void (*manyhands_at_end)(void);
 
 /* Ends the program, with a sentence on standard error. */
 __attribute__((__noreturn__)) void manyhands_give_up(const char *sentence, const char *subject);

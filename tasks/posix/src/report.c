@@ -28,12 +28,16 @@ void manyhands_report(const char *kind, const char *text) {
     write_line((const char *[]){"manyhands: ", kind, ": ", text, NULL});
 }
 
-void manyhands_stub(const char *text) {
-    manyhands_report("stub", text);
+void manyhands_end_if_strict(void) {
     const char *strict = getenv("MANYHANDS_STRICT");
     if (strict != NULL && strcmp(strict, "1") == 0) {
-        manyhands_give_up("MANYHANDS_STRICT ends the program at a stubbed call", "");
+        manyhands_give_up("MANYHANDS_STRICT ends the program here", "");
     }
+}
+
+void manyhands_stub(const char *text) {
+    manyhands_report("stub", text);
+    manyhands_end_if_strict();
 }
 
 OURS void manyhands_give_up(const char *sentence, const char *subject) {

@@ -1,0 +1,44 @@
+/* Cancellation, which takes effect where a thread waits or sleeps. */
+#include <stdlib.h>
+
+#include "scheduler.h"
+
+#define threads manyhands_threads
+
+OURS int pthread_cancel(pthread_t which) {
+    struct thread *thread = (struct thread *)which;
+    threads.exit = pthread_exit;
+    thread->is_cancelled = true;
+    /* An abandoned thread can end where it waits, unless it has code to run first. */
+    if (thread->state != THREAD_ABANDONED || !thread->wait.is_cancellable ||
+        thread->ignores_cancel || thread->cleanups != NULL) {
+        return 0;
+    }
+    manyhands_forget(thread);
+    thread->state = THREAD_ENDED;
+    thread->value = PTHREAD_CANCELED;
+    if (thread->is_detached) free(thread);
+    return 0;
+}
+
+OURS void pthread_testcancel(void) {
+    struct thread *self = threads.current;
+    if (self->is_cancelled && !self->ignores_cancel) pthread_exit(PTHREAD_CANCELED);
+}
+
+OURS int pthread_setcancelstate(int state, int *before) {
+    if (state != PTHREAD_CANCEL_ENABLE && state != PTHREAD_CANCEL_DISABLE) return EINVAL;
+    if (before != NULL) *before = threads.current->ignores_cancel;
+    threads.current->ignores_cancel = state == PTHREAD_CANCEL_DISABLE;
+    return 0;
+}
+
+/* No other thread can cancel this one while it runs, so only a pending request matters. */
+OURS int pthread_setcanceltype(int type, int *before) {
+    static _Thread_local int current = PTHREAD_CANCEL_DEFERRED;
+    if (type != PTHREAD_CANCEL_DEFERRED && type != PTHREAD_CANCEL_ASYNCHRONOUS) return EINVAL;
+    if (before != NULL) *before = current;
+    current = type;
+    if (type == PTHREAD_CANCEL_ASYNCHRONOUS) pthread_testcancel();
+    return 0;
+}
