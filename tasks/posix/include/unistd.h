@@ -80,6 +80,12 @@ int getdtablesize(void);
 int gethostname(char *, size_t);
 int sethostname(const char *, size_t);
 
+#ifndef _SC_LEVEL1_DCACHE_SIZE
+#define _SC_LEVEL1_DCACHE_SIZE 188
+#define _SC_LEVEL1_DCACHE_LINESIZE 190
+#define _SC_LEVEL2_CACHE_SIZE 191
+#define _SC_LEVEL3_CACHE_SIZE 194
+#endif
 #ifndef F_ULOCK
 #define F_ULOCK 0
 #define F_LOCK 1

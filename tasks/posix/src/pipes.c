@@ -1,11 +1,11 @@
-/* Pipes within the process. An operation that would block ends the program, because nothing else
- * runs that could unblock it. */
+/* Pipes within the process. Only another thread or a timer's handler can unblock one. */
 #include <fcntl.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <unistd.h>
 
 #include "descriptors.h"
+#include "signals.h"
 
 /* Linux's default capacity, and the largest write that it never splits. */
 enum { CAPACITY = 64 << 10, ATOMIC_MAX = 4096 };
@@ -20,40 +20,50 @@ static struct pipe *pipe_of(struct open_file *end) {
     return (struct pipe *)(end->access == O_RDONLY ? end : end - 1);
 }
 
+static uint64_t total_length(const __wasi_ciovec_t *parts, size_t count) {
+    uint64_t total = 0;
+    for (size_t index = 0; index < count; index++) total += parts[index].buf_len;
+    return total;
+}
+
 static __wasi_errno_t read_pipe(struct open_file *end, const __wasi_iovec_t *parts, size_t count,
                                 size_t *done) {
     struct pipe *pipe = pipe_of(end);
     if (end != &pipe->reader) return EBADF;
-    bool wants_more = false;
     *done = 0;
-    for (; count > 0; parts++, count--) {
-        size_t at = 0;
-        for (; at < parts->buf_len && pipe->length > 0; at++, pipe->length--) {
-            parts->buf[at] = pipe->ring[pipe->start++ % CAPACITY];
-        }
-        wants_more |= at < parts->buf_len;
-        *done += at;
+    if (total_length((const __wasi_ciovec_t *)parts, count) == 0) return 0;
+    for (unsigned round = 0; pipe->length == 0 && pipe->writer.references > 0; round++) {
+        if (end->pipe_flags & O_NONBLOCK) return EAGAIN;
+        manyhands_back_off(round, "the program reads an empty pipe that nothing else fills");
     }
-    if (*done > 0 || !wants_more || pipe->writer.references == 0) return 0;
-    if (end->pipe_flags & O_NONBLOCK) return EAGAIN;
-    manyhands_give_up("deadlock: the program reads an empty pipe that nothing else can fill", "");
+    for (; count > 0; parts++, count--) {
+        for (size_t at = 0; at < parts->buf_len && pipe->length > 0; at++, ++*done) {
+            parts->buf[at] = pipe->ring[pipe->start++ % CAPACITY];
+            pipe->length--;
+        }
+    }
+    return 0;
+}
+
+static __wasi_errno_t await_room(struct pipe *pipe, size_t needed) {
+    for (unsigned round = 0; pipe->reader.references > 0; round++) {
+        if (CAPACITY - pipe->length >= needed) return 0;
+        if (pipe->writer.pipe_flags & O_NONBLOCK) return EAGAIN;
+        manyhands_back_off(round, "the program writes to a full pipe that nothing else drains");
+    }
+    raise(SIGPIPE);
+    return EPIPE;
 }
 
 static __wasi_errno_t write_pipe(struct open_file *end, const __wasi_ciovec_t *parts, size_t count,
                                  size_t *done) {
     struct pipe *pipe = pipe_of(end);
     if (end != &pipe->writer) return EBADF;
-    uint64_t total = 0, room = CAPACITY - pipe->length;
-    for (size_t index = 0; index < count; index++) total += parts[index].buf_len;
-    if (total > 0 && pipe->reader.references == 0) return raise(SIGPIPE), EPIPE;
-    if (total > room && !(end->pipe_flags & O_NONBLOCK)) {
-        manyhands_give_up("deadlock: the program writes a full pipe that nothing else can drain",
-                          "");
-    }
-    if (total > room && (room == 0 || total <= ATOMIC_MAX)) return EAGAIN;
-    *done = total < room ? total : room;
-    for (; count > 0; parts++, count--) {
-        for (size_t at = 0; at < parts->buf_len && pipe->length < CAPACITY; at++) {
+    uint64_t total = total_length(parts, count);
+    for (*done = 0; count > 0; parts++, count--) {
+        for (size_t at = 0; at < parts->buf_len; at++, ++*done) {
+            __wasi_errno_t error = await_room(pipe, total <= ATOMIC_MAX ? total - *done : 1);
+            if (error != 0) return *done > 0 ? 0 : error;
             pipe->ring[(pipe->start + pipe->length++) % CAPACITY] = parts->buf[at];
         }
     }

@@ -24,9 +24,13 @@ struct rlimit {
 #define RLIMIT_NOFILE 7
 #define RLIMIT_MEMLOCK 8
 #define RLIMIT_AS 9
+#define RLIM_NLIMITS 16
 #define PRIO_PROCESS 0
 #define PRIO_PGRP 1
 #define PRIO_USER 2
+#endif
+#ifndef RUSAGE_THREAD
+#define RUSAGE_THREAD RUSAGE_SELF
 #endif
 int getrlimit(int, struct rlimit *);
 int setrlimit(int, const struct rlimit *);
