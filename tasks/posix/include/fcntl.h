@@ -28,4 +28,23 @@
 #ifndef O_ASYNC
 #define O_ASYNC 0
 #endif
+/* Hints that change no result. */
+#ifndef O_LARGEFILE
+#define O_LARGEFILE 0
+#endif
+#ifndef O_NOATIME
+#define O_NOATIME 0
+#endif
+#ifndef O_NDELAY
+#define O_NDELAY O_NONBLOCK
+#endif
+#ifndef FALLOC_FL_KEEP_SIZE
+#define FALLOC_FL_KEEP_SIZE 1
+#endif
+#ifdef _GNU_SOURCE
+#ifdef __cplusplus
+extern "C"
+#endif
+int fallocate(int, int, off_t, off_t);
+#endif
 #endif

@@ -16,19 +16,62 @@
 typedef __wasi_errno_t result;
 typedef __wasi_filesize_t filesize;
 
-result __wrap___wasi_fd_read(int fd, const __wasi_iovec_t *parts, size_t count, size_t *done) {
-    FORWARD(__wasi_fd_read, file->pipe->read(file, parts, count, done), parts, count, done);
+const struct mapping_hooks *manyhands_mapping_hooks;
+
+/* Stands for the descriptor's own offset. */
+#define CURRENT UINT64_MAX
+
+/* Shared mappings are copies: what they hold must reach the file before it is read. */
+static void before_read(int fd, const __wasi_iovec_t *parts, size_t count, filesize offset) {
+    if (manyhands_mapping_hooks == NULL || file_of(fd) == NULL) return;
+    if (offset == CURRENT && manyhands_mapping_hooks->tell(fd, &offset) != 0) return;
+    filesize end = offset;
+    for (size_t index = 0; index < count; index++) end += parts[index].buf_len;
+    manyhands_mapping_hooks->synchronize(file_of(fd), offset, end, true);
 }
-result __wrap___wasi_fd_write(int fd, const __wasi_ciovec_t *parts, size_t count, size_t *done) {
+
+/* And what was written must reach them. Passes `error` on. */
+static result after_write(result error, int fd, const size_t *done, filesize offset) {
+    if (manyhands_mapping_hooks == NULL || error != 0) return error;
+    if (offset == CURRENT) {
+        if (manyhands_mapping_hooks->tell(fd, &offset) != 0) return 0;
+        offset -= *done;
+    }
+    manyhands_mapping_hooks->synchronize(file_of(fd), offset, offset + *done, false);
+    return 0;
+}
+
+/* `_exit` skips the destructor that writes shared mappings back. */
+_Noreturn void __real__exit(int);
+_Noreturn void __wrap__exit(int status) {
+    if (manyhands_mapping_hooks != NULL) manyhands_mapping_hooks->store_all();
+    __real__exit(status);
+}
+_Noreturn void __wrap__Exit(int status) { __wrap__exit(status); }
+
+static result write_parts(int fd, const __wasi_ciovec_t *parts, size_t count, size_t *done) {
     FORWARD(__wasi_fd_write, file->pipe->write(file, parts, count, done), parts, count, done);
 }
-result __wrap___wasi_fd_pread(int fd, const __wasi_iovec_t *parts, size_t count, filesize offset,
-                              size_t *done) {
-    FORWARD(__wasi_fd_pread, ESPIPE, parts, count, offset, done);
+static result write_parts_at(int fd, const __wasi_ciovec_t *parts, size_t count, filesize offset,
+                             size_t *done) {
+    FORWARD(__wasi_fd_pwrite, ESPIPE, parts, count, offset, done);
+}
+
+result __wrap___wasi_fd_write(int fd, const __wasi_ciovec_t *parts, size_t count, size_t *done) {
+    return after_write(write_parts(fd, parts, count, done), fd, done, CURRENT);
 }
 result __wrap___wasi_fd_pwrite(int fd, const __wasi_ciovec_t *parts, size_t count, filesize offset,
                                size_t *done) {
-    FORWARD(__wasi_fd_pwrite, ESPIPE, parts, count, offset, done);
+    return after_write(write_parts_at(fd, parts, count, offset, done), fd, done, offset);
+}
+result __wrap___wasi_fd_read(int fd, const __wasi_iovec_t *parts, size_t count, size_t *done) {
+    before_read(fd, parts, count, CURRENT);
+    FORWARD(__wasi_fd_read, file->pipe->read(file, parts, count, done), parts, count, done);
+}
+result __wrap___wasi_fd_pread(int fd, const __wasi_iovec_t *parts, size_t count, filesize offset,
+                              size_t *done) {
+    before_read(fd, parts, count, offset);
+    FORWARD(__wasi_fd_pread, ESPIPE, parts, count, offset, done);
 }
 result __wrap___wasi_fd_seek(int fd, __wasi_filedelta_t delta, __wasi_whence_t whence,
                              filesize *offset) {

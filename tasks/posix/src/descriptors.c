@@ -29,17 +29,21 @@ int manyhands_free_descriptor(int minimum) {
     return -1;
 }
 
+void manyhands_release_file(struct open_file *file) {
+    if (--file->references > 0) return;
+    if (file->pipe != NULL) {
+        file->pipe->close(file);
+    } else {
+        __real___wasi_fd_close(file->real);
+        free(file);
+    }
+}
+
 void manyhands_set_descriptor(int number, struct open_file *file, bool close_on_exec) {
     struct open_file *previous = file_of(number);
     if (file != NULL) file->references++;
     manyhands_descriptors[number] = (struct descriptor){file, close_on_exec};
-    if (previous == NULL || --previous->references > 0) return;
-    if (previous->pipe != NULL) {
-        previous->pipe->close(previous);
-    } else {
-        __real___wasi_fd_close(previous->real);
-        free(previous);
-    }
+    if (previous != NULL) manyhands_release_file(previous);
 }
 
 static int duplicate(int from, int minimum, bool close_on_exec) {

@@ -51,8 +51,20 @@ static inline struct open_file *file_of(int number) {
 /* The lowest free number from `minimum` on, or -1. */
 int manyhands_free_descriptor(int minimum);
 
+/* Drops a reference, and closes the file with the last one. */
+void manyhands_release_file(struct open_file *file);
+
 /* Makes `number` refer to `file`, which may be NULL, and releases the file it referred to. */
 void manyhands_set_descriptor(int number, struct open_file *file, bool close_on_exec);
+
+/* Set once the program has a shared file mapping. */
+extern const struct mapping_hooks {
+    /* Stores a range of `file` from its mappings, or loads it into them. */
+    void (*synchronize)(const struct open_file *file, uint64_t from, uint64_t to, bool stores);
+    void (*store_all)(void);
+    /* `__wasi_fd_tell`, which other programs then need not import. */
+    __wasi_errno_t (*tell)(__wasi_fd_t, __wasi_filesize_t *);
+} *manyhands_mapping_hooks;
 
 /* Creates a symbolic link in a directory of the sandbox, and makes `realpath` follow links. */
 __wasi_errno_t manyhands_create_link(const char *target, __wasi_fd_t directory, const char *path);

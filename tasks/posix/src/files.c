@@ -1,84 +1,97 @@
-/* Rights and owners of files, which everybody has, and paths. */
-#include <limits.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
+/* File operations that wasi-libc lacks. */
+#include <fcntl.h>
+#include <ftw.h>
+#include <sys/random.h>
+#include <sys/sendfile.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <sys/time.h>
+#include <sys/vfs.h>
 #include <unistd.h>
 
 #include "ours.h"
 
-static mode_t mask = 022;
-
-OURS mode_t umask(mode_t wanted) {
-    mode_t before = mask;
-    mask = wanted & 0777;
-    return before;
-}
-
-/* Files have no rights here: who may write a file may also read it, and what is there stays so. */
-static int is_there(const char *path) { return access(path, F_OK); }
-static int is_open(int descriptor) {
-    struct stat status;
-    return fstat(descriptor, &status);
-}
-OURS int chmod(const char *path, mode_t mode) {
-    (void)mode;
-    return is_there(path);
-}
-OURS int lchmod(const char *path, mode_t mode) { return chmod(path, mode); }
-OURS int fchmod(int descriptor, mode_t mode) {
-    (void)mode;
-    return is_open(descriptor);
-}
-OURS int fchmodat(int folder, const char *path, mode_t mode, int flags) {
-    (void)mode, (void)flags;
-    return faccessat(folder, path, F_OK, 0);
-}
-OURS int chown(const char *path, uid_t user, gid_t group) {
-    (void)user, (void)group;
-    return is_there(path);
-}
-OURS int lchown(const char *path, uid_t user, gid_t group) { return chown(path, user, group); }
-OURS int fchown(int descriptor, uid_t user, gid_t group) {
-    (void)user, (void)group;
-    return is_open(descriptor);
-}
-OURS int fchownat(int folder, const char *path, uid_t user, gid_t group, int flags) {
-    (void)user, (void)group, (void)flags;
-    return faccessat(folder, path, F_OK, 0);
-}
-OURS int eaccess(const char *path, int mode) { return access(path, mode); }
-OURS int euidaccess(const char *path, int mode) { return access(path, mode); }
-
 OURS int mkfifo(const char *path, mode_t mode) {
-    (void)path, (void)mode;
+    STUB("mkfifo: fails with EPERM");
     return refuse(EPERM);
 }
 OURS int mknod(const char *path, mode_t mode, dev_t device) {
-    (void)path, (void)mode, (void)device;
+    STUB("mknod: fails with EPERM");
     return refuse(EPERM);
 }
-OURS int chroot(const char *path) {
-    (void)path;
-    return refuse(EPERM);
-}
+OURS int chroot(const char *path) { return refuse(EPERM); }
 OURS void sync(void) {}
-OURS int futimes(int descriptor, const struct timeval times[2]) {
-    (void)times;
-    return is_open(descriptor);
-}
-OURS int lutimes(const char *path, const struct timeval times[2]) {
-    (void)times;
-    return is_there(path);
+
+static int describe_file_system(void) {
+    STUB("statvfs, statfs: fail with ENOSYS, as the free space is unknown");
+    return refuse(ENOSYS);
 }
 OURS int statvfs(const char *restrict path, struct statvfs *restrict into) {
-    (void)path, (void)into;
-    return refuse(ENOSYS);
+    return describe_file_system();
 }
-OURS int fstatvfs(int descriptor, struct statvfs *into) {
-    (void)descriptor, (void)into;
-    return refuse(ENOSYS);
+OURS int fstatvfs(int descriptor, struct statvfs *into) { return describe_file_system(); }
+OURS int statfs(const char *path, struct statfs *into) { return describe_file_system(); }
+OURS int fstatfs(int descriptor, struct statfs *into) { return describe_file_system(); }
+
+/* NULL, which means now, stays NULL. */
+static struct timespec *to_timespecs(const struct timeval times[2], struct timespec into[2]) {
+    if (times == NULL) return NULL;
+    for (int index = 0; index < 2; index++) {
+        into[index] = (struct timespec){times[index].tv_sec, times[index].tv_usec * 1000};
+    }
+    return into;
+}
+OURS int futimes(int descriptor, const struct timeval times[2]) {
+    return futimens(descriptor, to_timespecs(times, (struct timespec[2]){0}));
+}
+OURS int lutimes(const char *path, const struct timeval times[2]) {
+    struct timespec converted[2];
+    return utimensat(AT_FDCWD, path, to_timespecs(times, converted), AT_SYMLINK_NOFOLLOW);
+}
+
+OURS int fallocate(int descriptor, int mode, off_t offset, off_t length) {
+    if (offset < 0 || length <= 0) return refuse(EINVAL);
+    if (mode == FALLOC_FL_KEEP_SIZE) return fcntl(descriptor, F_GETFD) < 0 ? -1 : 0;
+    if (mode != 0) {
+        STUB("fallocate: fails with EOPNOTSUPP except to reserve space");
+        return refuse(EOPNOTSUPP);
+    }
+    int error = posix_fallocate(descriptor, offset, length);
+    return error != 0 ? refuse(error) : 0;
+}
+
+OURS ssize_t sendfile(int to, int from, off_t *offset, size_t count) {
+    char buffer[4096];
+    ssize_t total = 0;
+    /* Linux's limit for one call. */
+    if (count > 0x7ffff000) count = 0x7ffff000;
+    while (count > 0) {
+        size_t wanted = count < sizeof buffer ? count : sizeof buffer;
+        ssize_t got = offset ? pread(from, buffer, wanted, *offset) : read(from, buffer, wanted);
+        ssize_t put = got > 0 ? write(to, buffer, got) : got;
+        if (offset == NULL && put < got) lseek(from, (put > 0 ? put : 0) - got, SEEK_CUR);
+        if (put <= 0) return total > 0 ? total : put;
+        if (offset != NULL) *offset += put;
+        total += put, count -= put;
+    }
+    return total;
+}
+
+typedef int visitor(const char *, const struct stat *, int);
+static visitor *current_visitor;
+
+static int visit(const char *path, const struct stat *status, int type, struct FTW *position) {
+    return current_visitor(path, status, type == FTW_SLN ? FTW_NS : type);
+}
+OURS int ftw(const char *path, visitor *function, int descriptors) {
+    visitor *outer = current_visitor;
+    current_visitor = function;
+    int result = nftw(path, visit, descriptors, 0);
+    current_visitor = outer;
+    return result;
+}
+
+OURS ssize_t getrandom(void *into, size_t length, unsigned flags) {
+    __wasi_errno_t error = __wasi_random_get(into, length);
+    return error != 0 ? refuse(error) : (ssize_t)length;
 }

@@ -10,7 +10,7 @@
 
 enum { PLACES = 6, ATTEMPTS = 100 };
 
-/* Fills the places before the last `after` letters of `path`; what is asked for is a capital X in each. */
+/* The six Xs before the last `after` characters of `path`, or NULL. */
 static char *places(char *path, int after) {
     size_t length = strlen(path);
     if (after < 0 || length < (size_t)after + PLACES) return refuse_pointer(EINVAL);
@@ -21,7 +21,7 @@ static char *places(char *path, int after) {
     return first;
 }
 
-/* Another name at each call. Counted, not thrown: no other process is there whose names could be the same. */
+/* A counter is enough, because no other process creates files. */
 static void fill(char *first) {
     static unsigned made;
     unsigned number = made++;
@@ -64,19 +64,20 @@ OURS char *mktemp(char *path) {
     return path;
 }
 
-/* `folder`, `/`, `beginning` and the places to fill. */
+/* A template in `folder` whose name starts with up to five characters of `beginning`. */
 static char *name_in(const char *folder, const char *beginning) {
     size_t room = strlen(folder) + strlen(beginning) + PLACES + 2;
     char *path = malloc(room);
     if (path == NULL) return NULL;
-    int length = snprintf(path, room, "%s/%s", folder, beginning);
+    int length = snprintf(path, room, "%s/%.5s", folder, beginning);
     memset(path + length, 'X', PLACES);
     path[length + PLACES] = '\0';
     return path;
 }
 
 OURS char *tempnam(const char *folder, const char *beginning) {
-    char *path = name_in(folder != NULL ? folder : P_tmpdir, beginning != NULL ? beginning : "file");
+    if (folder == NULL || access(folder, F_OK) != 0) folder = P_tmpdir;
+    char *path = name_in(folder, beginning != NULL ? beginning : "file");
     if (path == NULL || mktemp(path)[0] != '\0') return path;
     free(path);
     return NULL;
@@ -84,7 +85,7 @@ OURS char *tempnam(const char *folder, const char *beginning) {
 
 OURS char *tmpnam(char *into) {
     static char own[L_tmpnam];
-    char *path = tempnam(NULL, "f");
+    char *path = tempnam(NULL, NULL);
     if (path == NULL) return NULL;
     if (into == NULL) into = own;
     strcpy(into, path);

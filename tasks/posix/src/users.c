@@ -9,7 +9,8 @@
 #define USER 1000
 #define NAME "guest"
 
-static char name[] = NAME, nothing[] = "", home[] = "/tmp", shell[] = "/bin/sh";
+static char name[] = NAME, nothing[] = "", home[] = "/home", temporary[] = "/tmp";
+static char shell[] = "/bin/sh";
 static char *members[] = {name, NULL};
 static struct passwd user = {name, nothing, USER, USER, name, home, shell};
 static struct group group = {name, nothing, USER, members};
@@ -23,12 +24,17 @@ OURS int getgroups(int room, gid_t groups[]) {
     return 1;
 }
 static int become(unsigned other) { return other == USER ? 0 : refuse(EPERM); }
+static int keep_or_become(unsigned other) { return other == -1U ? 0 : become(other); }
 OURS int setuid(uid_t other) { return become(other); }
 OURS int seteuid(uid_t other) { return become(other); }
 OURS int setgid(gid_t other) { return become(other); }
 OURS int setegid(gid_t other) { return become(other); }
-OURS int setreuid(uid_t real, uid_t effective) { return become(real) | become(effective); }
-OURS int setregid(gid_t real, gid_t effective) { return become(real) | become(effective); }
+OURS int setreuid(uid_t real, uid_t effective) {
+    return keep_or_become(real) | keep_or_become(effective);
+}
+OURS int setregid(gid_t real, gid_t effective) {
+    return keep_or_become(real) | keep_or_become(effective);
+}
 OURS int setgroups(size_t count, const gid_t *groups) {
     (void)count, (void)groups;
     return refuse(EPERM);
@@ -49,9 +55,16 @@ OURS char *getpass(const char *question) {
     return refuse_pointer(ENXIO);
 }
 
-OURS struct passwd *getpwuid(uid_t wanted) { return wanted == USER ? &user : NULL; }
+/* Profile 2 has no home directory. */
+static struct passwd *only_user(void) {
+    int saved = errno;
+    user.pw_dir = access(home, F_OK) == 0 ? home : temporary;
+    errno = saved;
+    return &user;
+}
+OURS struct passwd *getpwuid(uid_t wanted) { return wanted == USER ? only_user() : NULL; }
 OURS struct passwd *getpwnam(const char *wanted) {
-    return strcmp(wanted, name) == 0 ? &user : NULL;
+    return strcmp(wanted, name) == 0 ? only_user() : NULL;
 }
 /* The entry never changes, so it needs no room of the caller's. */
 static int found(struct passwd *entry, struct passwd *into, struct passwd **result) {
@@ -74,7 +87,7 @@ OURS int getpwnam_r(const char *wanted, struct passwd *into, char *text, size_t 
 }
 
 static int users_told, groups_told;
-OURS struct passwd *getpwent(void) { return users_told++ ? NULL : &user; }
+OURS struct passwd *getpwent(void) { return users_told++ ? NULL : only_user(); }
 OURS void setpwent(void) { users_told = 0; }
 OURS void endpwent(void) { users_told = 0; }
 

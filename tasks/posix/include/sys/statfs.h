@@ -1,0 +1,2 @@
+/* Another name of <sys/vfs.h>. */
+#include <sys/vfs.h>
