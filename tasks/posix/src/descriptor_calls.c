@@ -136,6 +136,27 @@ result __wrap___wasi_fd_renumber(int from, int to) {
     return 0;
 }
 
+/* Waits until a pipe is ready, unless another kind of descriptor is polled too: those are always
+ * ready. Returns the rest of the timeout, which `poll` and `select` give as a duration. */
+static __wasi_timestamp_t await_pipes(const __wasi_subscription_t *asked, size_t count) {
+    __wasi_timestamp_t timeout_ns = UINT64_MAX;
+    for (const __wasi_subscription_t *it = asked; it < asked + count; it++) {
+        if (it->u.tag == __WASI_EVENTTYPE_CLOCK) timeout_ns = it->u.u.clock.timeout;
+    }
+    for (unsigned round = 0; timeout_ns > 0; round++) {
+        struct open_file *file = NULL;
+        for (const __wasi_subscription_t *it = asked; it < asked + count; it++) {
+            if (it->u.tag == __WASI_EVENTTYPE_CLOCK) continue;
+            file = file_of(it->u.u.fd_read.file_descriptor);
+            __wasi_event_t event = {.type = it->u.tag};
+            if (file == NULL || !file->pipe || file->pipe->poll(file, &event)) return timeout_ns;
+        }
+        if (file == NULL) break;
+        file->pipe->wait(round, &timeout_ns);
+    }
+    return timeout_ns;
+}
+
 /* Answers for pipes and closed descriptors here, and asks the sandbox about the rest. */
 result __wrap___wasi_poll_oneoff(const __wasi_subscription_t *asked, __wasi_event_t *events,
                                  size_t count, size_t *event_count) {
@@ -143,6 +164,7 @@ result __wrap___wasi_poll_oneoff(const __wasi_subscription_t *asked, __wasi_even
     if (count == 0 || (count == 1 && asked->u.tag == __WASI_EVENTTYPE_CLOCK)) {
         return __real___wasi_poll_oneoff(asked, events, count, event_count);
     }
+    __wasi_timestamp_t timeout_ns = await_pipes(asked, count);
     __wasi_subscription_t *forwarded = calloc(count, sizeof *forwarded);
     if (forwarded == NULL) return ENOMEM;
     size_t forwarded_count = 0, ready = 0;
@@ -159,11 +181,9 @@ result __wrap___wasi_poll_oneoff(const __wasi_subscription_t *asked, __wasi_even
     }
     for (size_t index = 0; index < count && ready == 0; index++) {
         if (asked[index].u.tag == __WASI_EVENTTYPE_CLOCK) {
-            forwarded[forwarded_count++] = asked[index];
+            forwarded[forwarded_count] = asked[index];
+            forwarded[forwarded_count++].u.u.clock.timeout = timeout_ns;
         }
-    }
-    if (ready + forwarded_count == 0) {
-        manyhands_give_up("deadlock: the program polls a pipe that nothing else can use", "");
     }
     result error = 0;
     *event_count = 0;

@@ -10,7 +10,9 @@
 #include <unistd.h>
 
 __wasi_errno_t __real___wasi_fd_close(__wasi_fd_t);
-FILE *__real_fdopen(int, const char *);
+__typeof__(fopen) __real_fopen;
+__typeof__(freopen) __real_freopen;
+__typeof__(fdopen) __real_fdopen;
 
 /* The second reference is never released. */
 static struct open_file standard_streams[] = {
@@ -119,11 +121,26 @@ OURS int fcntl(int number, int command, ...) {
     return result;
 }
 
+/* With mode "a", glibc starts at the end of the file, so that `ftell` gives its size. */
+static FILE *positioned(FILE *stream, const char *mode) {
+    if (stream == NULL || mode[0] != 'a' || strchr(mode, '+') != NULL) return stream;
+    int saved = errno;
+    lseek(fileno(stream), 0, SEEK_END);
+    errno = saved;
+    return stream;
+}
+FILE *__wrap_fopen(const char *path, const char *mode) {
+    return positioned(__real_fopen(path, mode), mode);
+}
+FILE *__wrap_freopen(const char *path, const char *mode, FILE *stream) {
+    return positioned(__real_freopen(path, mode, stream), mode);
+}
+
 /* glibc checks the descriptor and its access mode; musl does not. */
 FILE *__wrap_fdopen(int number, const char *mode) {
     struct open_file *file = file_of(number);
     if (file == NULL) return refuse_pointer(EBADF);
     int needed = strchr(mode, '+') != NULL ? O_RDWR : mode[0] == 'r' ? O_RDONLY : O_WRONLY;
     if ((file->access & needed) != needed) return refuse_pointer(EINVAL);
-    return __real_fdopen(number, mode);
+    return positioned(__real_fdopen(number, mode), mode);
 }

@@ -23,6 +23,8 @@ struct pipe_operations {
     __wasi_errno_t (*write)(struct open_file *, const __wasi_ciovec_t *, size_t, size_t *);
     /* Whether the event is due. Fills in its details. */
     bool (*poll)(struct open_file *, __wasi_event_t *);
+    /* Lets timers and other threads run, and deducts the time from a finite `timeout_ns`. */
+    void (*wait)(unsigned round, __wasi_timestamp_t *timeout_ns);
     void (*close)(struct open_file *);
 };
 

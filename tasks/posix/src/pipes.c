@@ -2,6 +2,7 @@
 #include <fcntl.h>
 #include <signal.h>
 #include <stdlib.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "descriptors.h"
@@ -83,13 +84,26 @@ static bool poll_pipe(struct open_file *end, __wasi_event_t *event) {
     return pipe->length > 0 || pipe->writer.references == 0;
 }
 
+static void wait_in_poll(unsigned round, __wasi_timestamp_t *timeout_ns) {
+    if (*timeout_ns == UINT64_MAX) {
+        manyhands_back_off(round, "the program polls a pipe that nothing else uses");
+        return;
+    }
+    uint64_t span = 1000000ULL << (round < 35 ? round : 35);
+    if (span > *timeout_ns) span = *timeout_ns;
+    *timeout_ns -= span;
+    nanosleep(&(struct timespec){span / 1000000000, span % 1000000000}, NULL);
+    manyhands_alarm_fire();
+}
+
 static void close_pipe(struct open_file *end) {
     struct pipe *pipe = pipe_of(end);
     if (pipe->reader.references + pipe->writer.references == 0) free(pipe);
 }
 
 static int create_pipe(int ends[2], int flags) {
-    static const struct pipe_operations operations = {read_pipe, write_pipe, poll_pipe, close_pipe};
+    static const struct pipe_operations operations = {read_pipe, write_pipe, poll_pipe,
+                                                      wait_in_poll, close_pipe};
     if (flags & ~(O_CLOEXEC | O_NONBLOCK)) return refuse(EINVAL);
     int reader = manyhands_free_descriptor(0), writer = manyhands_free_descriptor(reader + 1);
     if (writer < 0) return refuse(EMFILE);

@@ -19,6 +19,7 @@
 #include <errno.h>
 #include <execinfo.h>
 #include <netdb.h>
+#include <poll.h>
 #include <signal.h>
 #include <spawn.h>
 #include <stdio.h>
@@ -30,6 +31,9 @@
 
 static volatile sig_atomic_t alarms;
 static void count(int number) { alarms++; }
+
+static int ends[2];
+static void notify(int number) { write(ends[1], "", 1); }
 
 int main(int argc, char **argv) {
     assert(fork() == -1 && execv("ls", argv) == -1 && system("ls") == -1);
@@ -51,4 +55,9 @@ int main(int argc, char **argv) {
     time_t start = time(NULL);
     assert(pause() == -1 && errno == EINTR && alarms == 1 && alarm(0) == 0);
     assert((time(NULL) - start) / 2 == 15);
+
+    /* A handler can wake a `poll` through a pipe. */
+    signal(SIGALRM, notify);
+    assert(pipe(ends) == 0 && alarm(5) == 0);
+    assert(poll(&(struct pollfd){ends[0], POLLIN}, 1, -1) == 1);
 }

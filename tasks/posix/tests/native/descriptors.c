@@ -84,7 +84,7 @@ static void pipes(void) {
     struct stat status;
     SHOW(pipe(ends));
     struct pollfd polled[] = {{ends[0], POLLIN}, {ends[1], POLLOUT}};
-    SHOW(poll(polled, 1, 0));
+    SHOW(poll(polled, 1, 0) + poll(polled, 1, 3));
     SHOW(write(ends[1], "hello", 5));
     SHOW(poll(polled, 2, -1));
     fd_set readable;

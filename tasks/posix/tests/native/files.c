@@ -127,10 +127,16 @@ static void contents(void) {
     SHOW(makedev(8, 300) + major(makedev(8, 300)) + minor(makedev(8, 300)));
 }
 
+static int remove_entry(const char *path, const struct stat *status, int type, struct FTW *at) {
+    return remove(path);
+}
+
 int main(void) {
     if (mkdir("top", 0777) != 0 || chdir("top") != 0 || getcwd(top, sizeof top) == NULL) return 1;
     permissions();
     paths();
     failures();
     contents();
+    SHOW(chdir(".."));
+    SHOW(nftw("top", remove_entry, 8, FTW_DEPTH | FTW_PHYS));
 }

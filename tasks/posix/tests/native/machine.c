@@ -61,13 +61,13 @@ static void size(void) {
     CPU_SET(3, &cpus);
     CPU_CLR(3, &cpus);
     SHOW(CPU_COUNT(&cpus) + CPU_ISSET(40, &cpus));
-    SHOW(mallopt(M_MMAP_THRESHOLD, 1 << 20));
     SHOW((uintptr_t)memalign(64, 10) % 64);
-    char *first = sbrk(100), *second = sbrk(100000);
+    char *first = sbrk(4096), *second = sbrk(102400);
     SHOW(second - first);
-    memset(first, 1, 100100);
+    memset(first, 1, 4096 + 102400);
     char *volatile block = calloc(1, 300000);
-    SHOW(block[0] + block[299999] + first[0] + second[99999]);
+    SHOW(block[0] + block[299999] + first[0] + second[102399]);
+    SHOW(mallopt(M_MMAP_THRESHOLD, 1 << 20));
 }
 
 int main(void) {
