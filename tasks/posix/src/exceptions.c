@@ -26,15 +26,27 @@ OURS void __cxa_decrement_exception_refcount(void *object) {
     free(thrown);
 }
 
-#ifdef __wasm_exception_handling__
-enum { OF_CXX = 0 };
-static _Noreturn void go(struct thrown *thrown) { __builtin_wasm_throw(OF_CXX, thrown); }
-#else
-/* In the letters of the ABI where the C++ library cannot be asked for the type's name: `St13runtime_error`. */
+/* Null in a program without handlers, and if the compiler has no exceptions: see `cxx/catch.cc`. */
+OURS void manyhands_unwind(struct thrown *thrown);
+_Noreturn void terminate(void) __asm__("_ZSt9terminatev");
+
+/* The exception that was thrown last, until a handler takes it. */
+static struct thrown *unwinding;
+
 static _Noreturn void go(struct thrown *thrown) {
-    manyhands_give_up("this program gives up: it threw an exception of type ", thrown->type->name);
-}
+    unwinding = thrown;
+    if (manyhands_unwind != NULL) manyhands_unwind(thrown);
+#ifndef __wasm_exception_handling__
+    manyhands_report("note", "catching an exception needs clang 20 or newer");
 #endif
+    terminate();
+}
+
+struct thrown *manyhands_fatal_exception(void) {
+    /* `std::terminate` counts as a handler, so that a terminate handler can rethrow. */
+    if (unwinding != NULL) manyhands_begin_catch(unwinding);
+    return handled;
+}
 
 OURS struct thrown *__cxa_init_primary_exception(void *object, const struct type *type,
                                                  void *(*destroy)(void *)) {
@@ -51,7 +63,8 @@ OURS _Noreturn void __cxa_throw(void *object, const struct type *type, void *(*d
 }
 
 OURS void *__cxa_get_exception_ptr(struct thrown *thrown) { return thrown->caught; }
-OURS void *__cxa_begin_catch(struct thrown *thrown) {
+void *manyhands_begin_catch(struct thrown *thrown) {
+    unwinding = NULL;
     /* Thrown again while it was handled: it is among the handled ones already. */
     if (thrown->handlers < 0) thrown->handlers = -thrown->handlers;
     thrown->handlers++;
@@ -69,10 +82,13 @@ OURS void __cxa_end_catch(void) {
     thrown->handlers += is_thrown_again ? 1 : -1;
     if (thrown->handlers != 0) return;
     handled = thrown->older;
-    if (!is_thrown_again) __cxa_decrement_exception_refcount(object_of(thrown));
+    if (is_thrown_again) return;
+    void *object = object_of(thrown);
+    if (thrown->primary != NULL) free(thrown);
+    __cxa_decrement_exception_refcount(object);
 }
 OURS _Noreturn void __cxa_rethrow(void) {
-    if (handled == NULL) manyhands_give_up("this program throws again what it does not handle", "");
+    if (handled == NULL) terminate();
     handled->handlers = -handled->handlers;
     under_way++;
     go(handled);
@@ -86,12 +102,15 @@ OURS void *__cxa_current_primary_exception(void) {
     __cxa_increment_exception_refcount(object_of(handled));
     return object_of(handled);
 }
-/* For `std::exception_ptr`: the object has more owners then, each handler one. */
+/* For `std::rethrow_exception`. The object may be in a handler already, so it gets a new header. */
 OURS void __cxa_rethrow_primary_exception(void *object) {
     if (object == NULL) return;
+    struct thrown *dependent = thrown_of(__cxa_allocate_exception(0));
+    dependent->type = thrown_of(object)->type;
+    dependent->primary = object;
     __cxa_increment_exception_refcount(object);
     under_way++;
-    go(thrown_of(object));
+    go(dependent);
 }
 OURS unsigned __cxa_uncaught_exceptions(void) { return under_way; }
 OURS int __cxa_uncaught_exception(void) { return under_way > 0; }

@@ -22,14 +22,24 @@ struct thrown {
     /* The next older one that is being handled. */
     struct thrown *older;
     int handlers, owners;
-    int rest[2];
+    /* The object, if it belongs to another header: see `std::rethrow_exception`. */
+    void *primary;
+    int padding;
 };
 
 _Static_assert(sizeof(struct thrown) == 32, "clang looks for the object behind 32 bytes");
 
-static inline void *object_of(struct thrown *thrown) { return thrown + 1; }
+static inline void *object_of(struct thrown *thrown) {
+    return thrown->primary != NULL ? thrown->primary : thrown + 1;
+}
 static inline struct thrown *thrown_of(void *object) { return (struct thrown *)object - 1; }
 
 /* Whether a handler for `wanted` takes an object of type `thrown`; then `*object` becomes what it gets. */
 int manyhands_takes(const struct type *wanted, const struct type *thrown, void **object);
+
+/* Implements `__cxa_begin_catch`. */
+void *manyhands_begin_catch(struct thrown *thrown);
+
+/* The exception for which `std::terminate` was called, or NULL. */
+struct thrown *manyhands_fatal_exception(void);
 #endif
