@@ -15,7 +15,7 @@ static pthread_mutex_t guard = PTHREAD_MUTEX_INITIALIZER;
 static pthread_cond_t notified = PTHREAD_COND_INITIALIZER;
 static std::__cxx_contention_t notifications;
 
-constexpr uint64_t NO_TIMEOUT = 0, NANOSECONDS = 1'000'000'000;
+constexpr uint64_t NO_TIMEOUT = UINT64_MAX, NANOSECONDS = 1'000'000'000;
 
 static void wait_if_equal(const void *address, const void *old, size_t size, uint64_t timeout) {
     pthread_mutex_lock(&guard);

@@ -21,6 +21,10 @@ void manyhands_throw_ios_failure(const char *message) {
 #if IS_KNOWN_LIBCXX
 #include <sstream>
 
+// Makes the linker load `stream_numbers.cc`.
+extern "C" const char manyhands_stream_numbers;
+[[gnu::used]] static const char *const stream_numbers = &manyhands_stream_numbers;
+
 // All that libc++'s object file has, so that the linker never loads that one.
 template class std::basic_ios<char>;
 template class std::basic_streambuf<char>;
