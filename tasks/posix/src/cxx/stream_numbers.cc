@@ -1,5 +1,6 @@
-// Reads floating-point numbers and writes pointers as libstdc++ does. libc++ fails on underflow,
-// and takes hexadecimal digits for part of any number, so that it cannot read "2.5f".
+// Reads floating-point numbers, and writes pointers and booleans, as libstdc++ does. libc++ fails
+// on underflow, takes hexadecimal digits for part of any number, so that it cannot read "2.5f", and
+// does not pad "true".
 #include "config.h"
 
 #if IS_KNOWN_LIBCXX
@@ -100,8 +101,8 @@ static Input<Char> read_float(Input<Char> input, Input<Char> end, std::ios_base 
 }
 
 template <class Char>
-static Output<Char> write_pointer(const std::num_put<Char> &facet, Output<Char> output,
-                                  std::ios_base &stream, Char fill, const void *pointer) {
+static Output<Char> write(const std::num_put<Char> &facet, Output<Char> output,
+                          std::ios_base &stream, Char fill, const void *pointer) {
     using std::ios_base;
     ios_base::fmtflags saved = stream.flags();
     stream.setf(ios_base::hex | ios_base::showbase,
@@ -111,31 +112,47 @@ static Output<Char> write_pointer(const std::num_put<Char> &facet, Output<Char> 
     return output;
 }
 
+template <class Char>
+static Output<Char> write(const std::num_put<Char> &facet, Output<Char> output,
+                          std::ios_base &stream, Char fill, bool value) {
+    using std::ios_base;
+    bool is_number = !(stream.flags() & ios_base::boolalpha);
+    if (is_number) return facet.put(output, stream, fill, long{value});
+    const auto &names = std::use_facet<std::numpunct<Char>>(stream.getloc());
+    auto name = value ? names.truename() : names.falsename();
+    const Char *begin = name.data(), *end = begin + name.size();
+    bool is_left = (stream.flags() & ios_base::adjustfield) == ios_base::left;
+    return std::__pad_and_output(output, begin, is_left ? end : begin, end, stream, fill);
+}
+
 // C++ forbids specialising a member of an `extern template`, so these name the members' symbols.
-// `C` and `F` are the mangled names of the types.
+// `C` and `V` are the mangled names of the types.
 #define MEMBER(facet, iterator, C) \
     "_ZNK" MANGLED_STD facet "I" #C "NS_19" iterator "I" #C "NS_11char_traitsI" #C "EEEEE"
 
-#define DEFINE_DO_GET(Char, C, Float, F, parse)                                                    \
+#define DEFINE_DO_GET(Char, C, Value, V, parse)                                                    \
     Input<Char> do_get(const std::num_get<Char> &, Input<Char>, Input<Char>, std::ios_base &,      \
-                       std::ios_base::iostate &, Float &)                                          \
-        __asm__(MEMBER("7num_get", "istreambuf_iterator", C) "6do_getES4_S4_RNS_8ios_baseERjR" #F);\
+                       std::ios_base::iostate &, Value &)                                          \
+        __asm__(MEMBER("7num_get", "istreambuf_iterator", C) "6do_getES4_S4_RNS_8ios_baseERjR" #V);\
     Input<Char> do_get(const std::num_get<Char> &, Input<Char> input, Input<Char> end,             \
-                       std::ios_base &stream, std::ios_base::iostate &state, Float &value) {       \
+                       std::ios_base &stream, std::ios_base::iostate &state, Value &value) {       \
         return read_float(input, end, stream, state, value, parse);                                \
+    }
+
+#define DEFINE_DO_PUT(Char, C, Value, V)                                                           \
+    Output<Char> do_put(const std::num_put<Char> &, Output<Char>, std::ios_base &, Char, Value)    \
+        __asm__(MEMBER("7num_put", "ostreambuf_iterator", C) "6do_putES4_RNS_8ios_baseE" #C #V);   \
+    Output<Char> do_put(const std::num_put<Char> &facet, Output<Char> output,                      \
+                        std::ios_base &stream, Char fill, Value value) {                           \
+        return write(facet, output, stream, fill, value);                                          \
     }
 
 #define DEFINE_MEMBERS(Char, C)                                                                    \
     DEFINE_DO_GET(Char, C, float, f, strtof)                                                       \
     DEFINE_DO_GET(Char, C, double, d, strtod)                                                      \
     DEFINE_DO_GET(Char, C, long double, e, strtold)                                                \
-    Output<Char> do_put(const std::num_put<Char> &, Output<Char>, std::ios_base &, Char,           \
-                        const void *)                                                              \
-        __asm__(MEMBER("7num_put", "ostreambuf_iterator", C) "6do_putES4_RNS_8ios_baseE" #C "PKv");\
-    Output<Char> do_put(const std::num_put<Char> &facet, Output<Char> output,                      \
-                        std::ios_base &stream, Char fill, const void *pointer) {                   \
-        return write_pointer(facet, output, stream, fill, pointer);                                \
-    }
+    DEFINE_DO_PUT(Char, C, const void *, PKv)                                                      \
+    DEFINE_DO_PUT(Char, C, bool, b)
 
 DEFINE_MEMBERS(char, c)
 DEFINE_MEMBERS(wchar_t, w)

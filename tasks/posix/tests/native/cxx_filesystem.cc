@@ -31,6 +31,8 @@ template <class Iterator> static void list(const char *folder) {
 
 int main() {
     cout << boolalpha;
+    fs::create_directory("work");
+    fs::current_path("work");
     SHOW(fs::create_directories("a/b/c"));
     SHOW(fs::create_directory("a"));
     ofstream("a/one.txt") << "12345";

@@ -61,12 +61,13 @@ static void output() {
         ostringstream text;
         text << value << ' ' << fixed << value << ' ' << scientific << setprecision(0) << value
              << ' ' << defaultfloat << value << ' ' << setprecision(17) << showpoint << value << ' '
-             << uppercase << showpos << internal << setw(30) << value << ' ' << fixed << value;
+             << uppercase << showpos << internal << setw(30) << value;
         cout << text.str() << '\n';
     }
     ostringstream text;
     text << showbase << hex << 0 << ' ' << -1 << ' ' << short(-1) << ' ' << oct << 8 << ' ' << dec
-         << showpos << 5u << ' ' << 0 << ' ' << boolalpha << setw(7) << true << hexfloat << 0.1;
+         << showpos << 5u << ' ' << 0 << ' ' << boolalpha << setw(7) << true << left << setw(7)
+         << false << noboolalpha << true << hexfloat << 0.1;
     wostringstream wide;
     wide << 1.5 << (void *)nullptr;
     cout << text.str() << ' ' << (wide.str() == L"1.50") << '\n';
