@@ -27,15 +27,15 @@ OURS void __cxa_decrement_exception_refcount(void *object) {
 }
 
 /* Null in a program without handlers, and if the compiler has no exceptions: see `cxx/catch.cc`. */
-OURS void manyhands_unwind(struct thrown *thrown);
+OURS void manyhands_throw_to_handler(struct thrown *thrown);
 _Noreturn void terminate(void) __asm__("_ZSt9terminatev");
 
 /* The exception that was thrown last, until a handler takes it. */
-static struct thrown *unwinding;
+static _Thread_local struct thrown *unwinding;
 
 static _Noreturn void go(struct thrown *thrown) {
     unwinding = thrown;
-    if (manyhands_unwind != NULL) manyhands_unwind(thrown);
+    if (manyhands_throw_to_handler != NULL) manyhands_throw_to_handler(thrown);
 #ifndef __wasm_exception_handling__
     manyhands_report("note", "catching an exception needs clang 20 or newer");
 #endif

@@ -13,7 +13,7 @@ void *manyhands_begin_catch(void *thrown) noexcept;
 OURS void *__cxa_begin_catch(void *thrown) noexcept { return manyhands_begin_catch(thrown); }
 
 #ifdef __wasm_exception_handling__
-void manyhands_unwind(void *thrown) {
+void manyhands_throw_to_handler(void *thrown) {
     constexpr int CXX_TAG = 0;
     __builtin_wasm_throw(CXX_TAG, thrown);
 }

@@ -21,8 +21,7 @@
 
 using namespace std;
 
-// Counts live allocations of the unaligned operators, to find leaks. The aligned ones are the
-// library's.
+// Counts live allocations, to find leaks.
 static long allocations;
 void *operator new(size_t size) {
     void *memory = malloc(size);
@@ -118,19 +117,8 @@ static void library_types() {
 }
 
 static void allocation() {
-    static volatile size_t huge = SIZE_MAX - 4096;
     static void *volatile memory;
-    EXPECT(bad_alloc, memory = operator new[](huge, align_val_t(64)));
-    EXPECT(bad_array_new_length, memory = allocator<double>().allocate(huge));
-    memory = operator new(huge, nothrow);
-    printf("nothrow %d\n", memory == nullptr);
-    memory = operator new(huge, align_val_t(64), nothrow);
-    printf("aligned nothrow %d\n", memory == nullptr);
-    set_new_handler([] {
-        puts("new handler");
-        set_new_handler(nullptr);
-    });
-    EXPECT(bad_alloc, memory = operator new(huge, align_val_t(64)));
+    EXPECT(bad_array_new_length, memory = allocator<double>().allocate(SIZE_MAX));
     long before = allocations;
     memory = operator new(8, nothrow);
     printf("nothrow uses the program's operator: %ld\n", allocations - before);

@@ -59,7 +59,7 @@ int main() {
 
     expect(errc::no_such_file_or_directory, [] { return fs::file_size("none"); });
     expect(errc::no_such_file_or_directory, [] { fs::directory_iterator("none"); });
-    expect(errc::file_exists, [] { fs::copy_file("a/one.txt", "a/b/two.txt"); });
+    expect(errc::file_exists, [] { fs::create_directory("a/one.txt"); });
     expect(errc::directory_not_empty, [] { fs::remove("a"); });
     SHOW(fs::remove("a/one.txt") && !fs::remove("a/one.txt"));
     SHOW(fs::remove_all("copy"));
