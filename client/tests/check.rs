@@ -135,6 +135,31 @@ fn native_program_gets_the_unit_and_only_copies_of_its_inputs() {
 }
 
 #[test]
+fn absolute_paths_stay_in_the_scratch_folder() {
+    let outside = tempfile::NamedTempFile::new_in(env!("CARGO_TARGET_TMPDIR")).unwrap();
+    let job = format!(
+        "args = ['/b.txt', '/a|b/', '/dev/null', '{}']\noutputs = ['b.txt']\nprofile = 3",
+        outside.path().display()
+    );
+    let script = r#"echo b >"$1"; echo "$2" 2>"$3"; echo damage >"$4"; true"#;
+    Project::writing(&job, &[("1", "/a|b/\n"), ("b.txt", "b\n")], "", script).expect(
+        NATIVE,
+        0,
+        &[],
+    );
+    assert_eq!(fs::read(outside.path()).unwrap(), b"");
+}
+
+#[test]
+fn relative_search_paths_keep_their_meaning() {
+    let project = Project::printing("", "x", "helper");
+    fs::copy(project.path("native"), project.path("tmp/helper")).unwrap();
+    project.write("tmp/helper", "#!/bin/sh\nprintf x");
+    let output = project.command(NATIVE).env("PATH", "tmp").output().unwrap();
+    assert!(output.status.success(), "{output:?}");
+}
+
+#[test]
 fn samples_are_the_first_middle_and_last_unit() {
     let job = "args = [\"{n}\"]\naxis = [{ name = \"n\", range = { start = 0, end = 8 } }]";
     let project = Project::printing(job, "head\nsum 0\n", "echo head; echo sum $(($1 / 8))");
@@ -246,7 +271,7 @@ fn unusable_programs_and_options_are_refused() {
     ] {
         project.expect(&format!("check job.toml {arguments}"), 2, &[message]);
     }
-    Project::new("", "", "", "").expect("check job.toml --native true", 0, &["identical"]);
+    Project::new("", "", "", "").expect("check job.toml --native true", 0, &["neither run wrote"]);
     project.expect("check job.toml", 0, &["✓ two runs", "hint: `--native PROGRAM`"]);
 }
 
@@ -308,7 +333,7 @@ fn c_program_built_both_ways() {
     {
         return;
     }
-    let job = "profile = 3\nargs = [\"{n}\"]\naxis = [{ name = \"n\", values = [7, 100000] }]";
+    let job = "args = [\"{n}\"]\naxis = [{ name = \"n\", values = [7, 100000] }]";
     let project = Project::new(job, "", "", "");
     project.write("a.c", source);
     let mut gcc = Command::new("gcc");

@@ -2,6 +2,7 @@
 //! the scratch folder prevents accidents, and is no sandbox.
 
 use std::env;
+use std::ffi::OsString;
 use std::fs::File;
 use std::io::{self, Read as _};
 use std::path::{Path, PathBuf};
@@ -19,15 +20,9 @@ use tokio::process::{Child, ChildStderr, Command};
 use super::scratch::{Outputs, Scratch};
 use crate::failure::Failure;
 
-/// Variables that a native program may need to start. It inherits no others.
-const INHERITED: [&str; 6] = [
-    "PATH",
-    "LD_LIBRARY_PATH",
-    "LD_PRELOAD",
-    "DYLD_LIBRARY_PATH",
-    "DYLD_FALLBACK_LIBRARY_PATH",
-    "SystemRoot",
-];
+/// Folders that a native program may need to start. It inherits no other variables.
+const INHERITED: [&str; 5] =
+    ["PATH", "LD_LIBRARY_PATH", "DYLD_LIBRARY_PATH", "DYLD_FALLBACK_LIBRARY_PATH", "SystemRoot"];
 
 /// Shortest time between two checks of the limits.
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
@@ -91,7 +86,7 @@ impl NativeProgram {
             Failure::failed(format!("scratch folder of the native run: {}", advice::file(&error)))
         };
         let scratch = Scratch::new(unit).map_err(in_scratch)?;
-        let mut command = self.command(unit, &scratch).map_err(in_scratch)?;
+        let mut command = self.command(unit, job, &scratch).map_err(in_scratch)?;
         let (cpu_before, started) = (children_cpu(), Instant::now());
         let mut process = Process::spawn(&mut command).map_err(|error| {
             Failure::bad_input(format!("cannot start {}: {error}", self.path.display()))
@@ -123,23 +118,30 @@ impl NativeProgram {
         })
     }
 
-    fn command(&self, unit: &Unit, scratch: &Scratch) -> io::Result<Command> {
+    fn command(&self, unit: &Unit, job: &Manifest, scratch: &Scratch) -> io::Result<Command> {
+        let map = |text: &str| scratch.map(text, |path| job.keeps(path));
         let mut command = Command::new(&self.path);
-        command.args(unit.args.iter().skip(1).map(|argument| scratch.map(argument)));
+        command.args(unit.args.iter().skip(1).map(|argument| map(argument)));
         // The sandbox has one CPU.
         command.env_clear().env("OMP_NUM_THREADS", "1");
         let variables =
             unit.furniture.as_ref().map_or_else(|| environment([]), |it| it.env.clone());
         for (name, value) in variables.iter().filter_map(|variable| variable.split_once('=')) {
-            command.env(name, scratch.map(value));
+            command.env(name, map(value));
         }
-        command.envs(INHERITED.iter().filter_map(|name| Some((name, env::var_os(name)?))));
+        command.envs(INHERITED.iter().filter_map(|name| Some((name, absolute_folders(name)?))));
         command.env("PWD", scratch.root()).current_dir(scratch.root());
         command.stdin(scratch.stdin()?).stdout(scratch.stdout()?).stderr(Stdio::piped());
         #[cfg(unix)]
         command.arg0(manyhands_worker::guest::PROGRAM_NAME).process_group(0);
         Ok(command)
     }
+}
+
+/// The list of folders in the variable `name`, made valid for any working folder.
+fn absolute_folders(name: &str) -> Option<OsString> {
+    let (here, list) = (env::current_dir().ok()?, env::var_os(name)?);
+    env::join_paths(env::split_paths(&list).map(|folder| here.join(folder))).ok()
 }
 
 /// Whether `code` is 0 or among the numbers in the job's `MANYHANDS_SUCCESS`.

@@ -161,11 +161,11 @@ impl NativeRow {
     pub(super) fn new(program: String, rules: Rules, samples: Vec<SampleRow>) -> Self {
         let agreement = samples.iter().map(|sample| sample.agreement).max().unwrap_or_default();
         let time = |run: &RunRow| Duration::from_millis(run.cpu_ms);
-        let timed =
-            samples.iter().filter(|it| it.both_succeeded() && time(&it.native) >= MEASURABLE);
-        let sandbox: Duration = timed.clone().map(|sample| time(&sample.sandbox)).sum();
-        let native: Duration = timed.map(|sample| time(&sample.native)).sum();
-        let slowdown = (!native.is_zero()).then(|| sandbox.div_duration_f64(native));
+        let timed = || samples.iter().filter(|sample| sample.both_succeeded());
+        let sandbox: Duration = timed().map(|sample| time(&sample.sandbox)).sum();
+        let native: Duration = timed().map(|sample| time(&sample.native)).sum();
+        let is_measurable = timed().any(|sample| time(&sample.native) >= MEASURABLE);
+        let slowdown = is_measurable.then(|| sandbox.div_duration_f64(native));
         let Rules { tolerance, ignore } = rules;
         Self { program, tolerance, ignore, agreement, slowdown, samples }
     }

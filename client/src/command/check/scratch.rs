@@ -48,7 +48,7 @@ impl Scratch {
         }
         for input in &unit.inputs {
             write_input(&root.join("in").join(input.path()), input.bytes())?;
-            if !is_below(input.path(), &FOLDERS) {
+            if !is_in_standard_folder(input.path()) {
                 write_input(&root.join(input.path()), input.bytes())?;
             }
         }
@@ -69,9 +69,15 @@ impl Scratch {
         File::options().create(true).append(true).open(self.folder.path().join(STDOUT))
     }
 
-    /// Redirects the sandbox's paths in an argument or a variable into this folder.
-    pub(super) fn map(&self, text: &str) -> String {
-        map_paths(text, &self.root.to_string_lossy())
+    /// Redirects absolute paths in an argument or a variable into this folder: those of the sandbox's
+    /// files, of outputs that the job `keeps`, and of this machine's files, which the sandbox lacks.
+    /// Other text that starts with a slash may be no path, and stays.
+    pub(super) fn map(&self, text: &str, keeps: impl Fn(&str) -> bool) -> String {
+        map_paths(text, &self.root.to_string_lossy(), |path| {
+            let first = path.split('/').next().unwrap_or_default();
+            let exists = [self.root(), Path::new("/")].iter().any(|it| it.join(first).exists());
+            !matches!(first, "" | "dev") && (exists || keeps(path))
+        })
     }
 
     /// Undoes [`Self::map`] in text, so that a program that prints its paths prints the sandbox's.
@@ -121,7 +127,7 @@ impl Scratch {
             let name = parts.map(|part| part.to_string_lossy()).collect::<Vec<_>>().join("/");
             if let Some(name) = name.strip_prefix("out/") {
                 paths.insert(name.to_owned(), path);
-            } else if !is_below(&name, &FOLDERS) {
+            } else if !is_in_standard_folder(&name) {
                 paths.entry(name).or_insert(path);
             }
         }
@@ -166,12 +172,12 @@ fn write_input(path: &Path, bytes: &[u8]) -> io::Result<()> {
     file.set_modified(SystemTime::UNIX_EPOCH + INPUT_TIME)
 }
 
-fn is_below(path: &str, folders: &[&str]) -> bool {
-    path.split('/').next().is_some_and(|first| folders.contains(&first))
+fn is_in_standard_folder(path: &str) -> bool {
+    path.split('/').next().is_some_and(|first| FOLDERS.contains(&first))
 }
 
-/// Puts `root` before each path in `text` that starts with one of the sandbox's folders.
-fn map_paths(text: &str, root: &str) -> String {
+/// Puts `root` before each absolute path in `text` that `accepts` takes without its first slash.
+fn map_paths(text: &str, root: &str, accepts: impl Fn(&str) -> bool) -> String {
     const SEPARATORS: [char; 8] = ['=', ':', ',', ';', '@', ' ', '"', '\''];
     let mut mapped = String::new();
     for word in text.split_inclusive(SEPARATORS) {
@@ -179,7 +185,7 @@ fn map_paths(text: &str, root: &str) -> String {
         // A path may be attached to an option, as in `-o/out/result`.
         let starts_path = before.is_empty() || before.starts_with('-');
         let below_root = path.trim_end_matches(SEPARATORS).strip_prefix('/');
-        let is_mapped = starts_path && below_root.is_some_and(|path| is_below(path, &FOLDERS));
+        let is_mapped = starts_path && below_root.is_some_and(&accepts);
         mapped.extend([before, if is_mapped { root } else { "" }, path]);
     }
     mapped
@@ -187,10 +193,10 @@ fn map_paths(text: &str, root: &str) -> String {
 
 #[cfg(test)]
 mod tests {
-    use super::map_paths;
+    use super::{is_in_standard_folder, map_paths};
 
     #[test]
-    fn only_the_sandbox_folders_are_mapped() {
+    fn paths_are_found_in_options_and_lists() {
         for (text, mapped) in [
             ("/in/a.txt", "R/in/a.txt"),
             ("--to=/out", "--to=R/out"),
@@ -198,11 +204,11 @@ mod tests {
             ("/in/a,/in/b:/tmp", "R/in/a,R/in/b:R/tmp"),
             ("/in/in/out", "R/in/in/out"),
         ] {
-            assert_eq!(map_paths(text, "R"), mapped);
+            assert_eq!(map_paths(text, "R", is_in_standard_folder), mapped);
         }
         for text in ["", "/", "/input/a", "data/in/a", "./out/a", "http://in/a", "1/2", "/dev/null"]
         {
-            assert_eq!(map_paths(text, "R"), text);
+            assert_eq!(map_paths(text, "R", is_in_standard_folder), text);
         }
     }
 }

@@ -44,8 +44,10 @@ pub(super) fn fact(terminal: Terminal, label: &str, text: &str) -> Result<(), Fa
     terminal.line(&format!("{} {text}", Style::Faint.paint(&format!("{label:<9}"), terminal)))
 }
 
-/// A line that a program wrote, without control characters.
+/// A line that a program wrote, without control characters. Of a line that was redrawn with
+/// carriage returns, such as a progress bar, only the last state remains.
 pub(super) fn safe(line: &str) -> String {
+    let line = line.rsplit('\r').find(|part| !part.is_empty()).unwrap_or_default();
     plain(&line.replace('\t', " "))
 }
 

@@ -65,6 +65,9 @@ fn failures(sample: &SampleRow) -> Vec<String> {
 
 /// Describes the outputs that decide the sample's agreement.
 fn outputs(sample: &SampleRow) -> Vec<String> {
+    if sample.outputs.iter().all(|file| [file.sandbox_bytes, file.native_bytes] == [Some(0); 2]) {
+        return vec!["neither run wrote anything to compare".to_owned()];
+    }
     if sample.agreement < Agreement::WithinTolerance {
         return Vec::new();
     }
