@@ -99,6 +99,10 @@ static void run_next(struct team *team, struct member *parent) {
     if (self.number > 0) manyhands_switch_locals(outer_locals);
 }
 
+/* Whether a region has several barriers and does not depend on the size of its team. `manyhands cc`
+ * replaces the body after linking: see `worker/prepare/src/serial/openmp.rs`. */
+OURS bool manyhands_omp_is_serial(void (*region)()) { return false; }
+
 OURS void __kmpc_fork_call(void *location, int32_t count, void (*region)(), ...) {
     if (count >= ARGUMENTS_MAX) {
         manyhands_give_up("manyhands: an OpenMP region shares more than 127 variables", "");
@@ -115,6 +119,10 @@ OURS void __kmpc_fork_call(void *location, int32_t count, void (*region)(), ...)
     if (size > omp_get_thread_limit()) size = omp_get_thread_limit();
     if (size > THREADS_MAX) manyhands_give_up("manyhands: more than 4096 OpenMP threads", "");
     if (parent->team->active_level > 0 || omp_get_dynamic()) size = 1;
+    if (size > 1 && manyhands_omp_is_serial(region)) {
+        STUB("OpenMP: a region with several barriers gets one thread, fewer than requested");
+        size = 1;
+    }
     struct team team = team_of(parent, size);
     team.region = region, team.argument_count = count, team.arguments = arguments;
     while (team.started < team.size) run_next(&team, parent);

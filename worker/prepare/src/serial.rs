@@ -1,0 +1,256 @@
+//! Turns a module that was compiled with atomics into a single-threaded one.
+//!
+//! Clang keeps thread-local variables apart only if it may also emit atomic instructions, which no
+//! sandbox accepts. `manyhands cc` therefore compiles with both and calls [`lower`] after linking.
+//! The threads of `tasks/posix` never run at the same time, so plain loads and stores are atomic.
+
+mod atomics;
+mod openmp;
+
+use wasm_encoder::reencode::{Error, Reencode as _, RoundtripReencoder};
+use wasm_encoder::{
+    BlockType, Catch, CodeSection, ConstExpr, ExportSection, Function, GlobalSection, GlobalType,
+    Instruction, Module, RawSection,
+};
+use wasmparser::{
+    BinaryReaderError, DataKind, ExportSectionReader, ExternalKind, FuncType, FunctionBody,
+    GlobalSectionReader, Operator, Parser, Payload,
+};
+
+use crate::refusal::{Place, Refusal};
+use crate::shape::{self, Shape};
+
+/// The global with the address of the running thread's variables. The linker makes it constant.
+const TLS_BASE: &str = "__tls_base";
+
+/// The global for the size of these variables, which the linker leaves at 0.
+const TLS_SIZE: &str = "__tls_size";
+
+/// The tag that discards a thread's call stack. It must pass all handlers, so that no C++
+/// destructor runs and no `noexcept` function ends the program.
+const ABANDON: &str = "manyhands_abandon";
+
+/// What the linker must export, if the program has it. [`lower`] removes these exports.
+pub const SYMBOLS: [&str; 7] = [
+    TLS_BASE,
+    TLS_SIZE,
+    ABANDON,
+    openmp::IS_SERIAL,
+    openmp::BARRIER,
+    openmp::THREAD_NUMBER,
+    openmp::TEAM_SIZE,
+];
+
+/// Returns the single-threaded module, or `None` if `wasm` needs no change.
+///
+/// # Errors
+/// A [`Refusal`] if this is no module.
+pub fn lower(wasm: &[u8]) -> Result<Option<Vec<u8>>, Refusal> {
+    rewrite(wasm, &shape::read(wasm)?)
+        .map_err(|error| Refusal::Invalid { place: Place::at(0), message: error.to_string() })
+}
+
+fn rewrite(wasm: &[u8], shape: &Shape<'_>) -> Result<Option<Vec<u8>>, Error> {
+    let abandon = shape.export(ABANDON, ExternalKind::Tag);
+    let mut is_changed = shape.exports.iter().any(|export| SYMBOLS.contains(&export.name));
+    let mut is_serial = openmp::is_serial(wasm, shape)?;
+    let (mut module, mut code) = (Module::new(), CodeSection::new());
+    for payload in Parser::new(0).parse_all(wasm) {
+        match payload? {
+            Payload::GlobalSection(section) => {
+                module.section(&globals(wasm, shape, section)?);
+            }
+            Payload::ExportSection(section) => {
+                module.section(&exports(section)?);
+            }
+            Payload::CodeSectionStart { .. } => {}
+            Payload::CodeSectionEntry(body) => {
+                let index = shape.functions_imported() + code.len();
+                let ty = shape.function_type(index).ok_or(Error::InvalidCodeSectionSize)?;
+                let lowered = match is_serial.take_if(|(replaced, _)| *replaced == index) {
+                    Some((_, replacement)) => Some(replacement),
+                    None => function(wasm, &body, ty, abandon)?,
+                };
+                is_changed |= lowered.is_some();
+                match lowered {
+                    Some(lowered) => code.function(&lowered),
+                    None => code.raw(body.as_bytes()),
+                };
+                if code.len() == shape.functions_defined() {
+                    module.section(&code);
+                }
+            }
+            // DWARF refers to offsets in the code, which have moved.
+            Payload::CustomSection(section) if section.name().starts_with(".debug_") => {}
+            other => {
+                if let Some((id, range)) = other.as_section() {
+                    module.section(&RawSection { id, data: &wasm[range] });
+                }
+            }
+        }
+    }
+    Ok(is_changed.then(|| module.finish()))
+}
+
+/// Lets the thread library switch between copies of the thread-local variables, if it is linked.
+fn globals(
+    wasm: &[u8],
+    shape: &Shape<'_>,
+    section: GlobalSectionReader<'_>,
+) -> Result<GlobalSection, Error> {
+    let [base, size] = [TLS_BASE, TLS_SIZE].map(|name| shape.export(name, ExternalKind::Global));
+    let given = section.into_iter().collect::<Result<Vec<_>, _>>()?;
+    let address = base.and_then(|index| given.get(index as usize));
+    let address = address.map(|global| constant(&global.init_expr)).transpose()?.flatten();
+    let mut made = GlobalSection::new();
+    for (index, global) in (0..).zip(given) {
+        let ty = RoundtripReencoder.global_type(global.ty)?;
+        if Some(index) == size {
+            made.global(ty, &ConstExpr::i32_const(segment_bytes(wasm, address)?));
+        } else {
+            let mutable = ty.mutable || (Some(index) == base && size.is_some());
+            let value = RoundtripReencoder.const_expr(global.init_expr)?;
+            made.global(GlobalType { mutable, ..ty }, &value);
+        }
+    }
+    Ok(made)
+}
+
+/// The size of the data segment at `address`. All thread-local variables are in one segment.
+fn segment_bytes(wasm: &[u8], address: Option<i32>) -> Result<i32, Error> {
+    for payload in Parser::new(0).parse_all(wasm) {
+        let Payload::DataSection(segments) = payload? else { continue };
+        for segment in segments {
+            let segment = segment?;
+            if let DataKind::Active { offset_expr, .. } = &segment.kind
+                && constant(offset_expr)? == address
+            {
+                return Ok(i32::try_from(segment.data.len()).unwrap_or(i32::MAX));
+            }
+        }
+    }
+    Ok(0)
+}
+
+fn constant(expression: &wasmparser::ConstExpr<'_>) -> Result<Option<i32>, BinaryReaderError> {
+    Ok(match expression.get_operators_reader().read()? {
+        Operator::I32Const { value } => Some(value),
+        _ => None,
+    })
+}
+
+fn exports(section: ExportSectionReader<'_>) -> Result<ExportSection, Error> {
+    let mut made = ExportSection::new();
+    for export in section {
+        let export = export?;
+        if !SYMBOLS.contains(&export.name) {
+            RoundtripReencoder.parse_export(&mut made, export)?;
+        }
+    }
+    Ok(made)
+}
+
+/// The function without atomics and with a way for `abandon` past its handlers; `None` if it has
+/// neither atomics nor such handlers.
+fn function(
+    wasm: &[u8],
+    body: &FunctionBody<'_>,
+    ty: &FuncType,
+    abandon: Option<u32>,
+) -> Result<Option<Function>, Error> {
+    let operators = body.get_operators_reader()?.into_iter_with_offsets();
+    let operators = operators.collect::<Result<Vec<_>, _>>()?;
+    let has_handlers = operators.iter().any(|(operator, _)| catches_all(operator));
+    let abandon = abandon.filter(|_| has_handlers && ty.results().len() <= 1);
+    if abandon.is_none() && !operators.iter().any(|(_, at)| wasm[*at] == atomics::PREFIX) {
+        return Ok(None);
+    }
+    let mut locals = Vec::new();
+    for group in body.get_locals_reader()? {
+        let (count, ty) = group?;
+        locals.push((count, RoundtripReencoder.val_type(ty)?));
+    }
+    let params = u32::try_from(ty.params().len()).unwrap_or(u32::MAX);
+    let scratch = locals.iter().fold(params, |sum, (count, _)| sum.saturating_add(*count));
+    locals.extend(atomics::SCRATCH);
+    let mut made = Function::new(locals);
+    if abandon.is_some() {
+        // The inner block takes the place of the function's own label, so no branch changes.
+        let result = ty.results().first().map(|it| RoundtripReencoder.val_type(*it)).transpose()?;
+        let result = result.map_or(BlockType::Empty, BlockType::Result);
+        made.instructions().block(BlockType::Empty).block(result);
+    }
+    let mut depth = 0_u32;
+    for (operator, at) in operators {
+        if wasm[at] == atomics::PREFIX {
+            atomics::lower(&wasm[at + 1..], scratch, &mut made)?;
+            continue;
+        }
+        let tag = abandon.filter(|_| catches_all(&operator));
+        let mut instruction = RoundtripReencoder.instruction(operator)?;
+        if let (Instruction::TryTable(_, catches), Some(tag)) = (&mut instruction, tag) {
+            catches.to_mut().insert(0, Catch::One { tag, label: depth + 1 });
+        }
+        depth = match instruction {
+            Instruction::Block(_)
+            | Instruction::Loop(_)
+            | Instruction::If(_)
+            | Instruction::Try(_)
+            | Instruction::TryTable(..) => depth + 1,
+            Instruction::End | Instruction::Delegate(_) => depth.saturating_sub(1),
+            _ => depth,
+        };
+        made.instruction(&instruction);
+    }
+    if let Some(tag) = abandon {
+        made.instructions().return_().end().throw(tag).end();
+    }
+    Ok(Some(made))
+}
+
+fn catches_all(operator: &Operator<'_>) -> bool {
+    use wasmparser::Catch::{All, AllRef};
+
+    let Operator::TryTable { try_table } = operator else { return false };
+    try_table.catches.iter().any(|it| matches!(it, All { .. } | AllRef { .. }))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::prepare;
+
+    fn module(rest: &str) -> Vec<u8> {
+        let text = format!(r#"(module (memory (export "memory") 1) {rest})"#);
+        wat::parse_str(text).unwrap()
+    }
+
+    #[test]
+    fn module_without_threads_is_left_alone() {
+        assert_eq!(lower(&module(r#"(func (export "_start"))"#)), Ok(None));
+    }
+
+    #[test]
+    fn lowered_atomics_are_accepted_and_lowering_is_idempotent() {
+        let given = module(
+            r#"(func (export "_start") (atomic.fence)
+            (drop (i64.atomic.rmw8.cmpxchg_u offset=4 (i32.const 0) (i64.const 1) (i64.const 2))))"#,
+        );
+        assert!(prepare(&given).is_err());
+        let lowered = lower(&given).unwrap().unwrap();
+        prepare(&lowered).unwrap();
+        assert_eq!(lower(&lowered), Ok(None));
+    }
+
+    #[test]
+    fn thread_local_segment_is_measured_and_its_base_made_mutable() {
+        let data =
+            r#"(func (export "_start")) (data (i32.const 8) "a") (data (i32.const 64) "abc")"#;
+        let given = module(&format!(
+            r#"(global (export "__tls_base") i32 (i32.const 64))
+            (global (export "__tls_size") i32 (i32.const 0)) {data}"#
+        ));
+        let globals = "(global (mut i32) (i32.const 64)) (global i32 (i32.const 3))";
+        assert_eq!(lower(&given), Ok(Some(module(&format!("{globals} {data}")))));
+    }
+}
