@@ -41,10 +41,17 @@
 #ifndef FALLOC_FL_KEEP_SIZE
 #define FALLOC_FL_KEEP_SIZE 1
 #endif
-#ifdef _GNU_SOURCE
 #ifdef __cplusplus
-extern "C"
+extern "C" {
 #endif
+/* wasi-libc's own ignore the mode. */
+int open(const char *, int, ...) __asm__("manyhands_open");
+int openat(int, const char *, int, ...) __asm__("manyhands_openat");
+int creat(const char *, mode_t) __asm__("manyhands_creat");
+#ifdef _GNU_SOURCE
 int fallocate(int, int, off_t, off_t);
+#endif
+#ifdef __cplusplus
+}
 #endif
 #endif

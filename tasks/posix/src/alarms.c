@@ -5,10 +5,10 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "clocks.h"
 #include "ours.h"
 #include "signals.h"
 
-#define SECOND 1000000000LL
 #define MILLISECOND 1000000LL
 /* Longer times are clamped, so that sums of nanoseconds cannot overflow. */
 #define SECONDS_MAX (1LL << 32)
@@ -77,7 +77,7 @@ OURS int setitimer(int which, const struct itimerval *restrict wanted,
     if (previous != NULL) *previous = current;
     timers[which] = span == 0 ? (struct timer){0} : (struct timer){now_ns() + span, interval};
     if (span > 0 && which == ITIMER_REAL) {
-        STUB("alarm, setitimer: the timer fires only while the program waits, not while it computes");
+        STUB("alarm, setitimer: fire only while the program waits, never while it computes");
     } else if (span > 0) {
         STUB("setitimer: a timer of CPU time never fires");
     }

@@ -68,7 +68,8 @@ extern const struct mapping_hooks {
     __wasi_errno_t (*tell)(__wasi_fd_t, __wasi_filesize_t *);
 } *manyhands_mapping_hooks;
 
-/* Creates a symbolic link in a directory of the sandbox, and makes `realpath` follow links. */
-__wasi_errno_t manyhands_create_link(const char *target, __wasi_fd_t directory, const char *path);
+/* Reads up to PATH_MAX bytes of a link whose path is relative to the root. NULL until the program
+ * creates a link, which nothing else can: importing `path_readlink` moves a job to profile 3. */
+extern __wasi_errno_t (*manyhands_read_link)(const char *path, char *into, size_t *length);
 
 #endif

@@ -12,15 +12,12 @@ enum { LINKS_MAX = 40 };
 
 extern char *__wasilibc_cwd;
 
-/* Importing `path_readlink` would move a job to profile 3. Only the program itself can create
- * links, so this is set when it does. */
-static ssize_t (*read_link)(const char *, char *, size_t);
-
 /* Replaces the link `real` by its target at the front of `pending`, of which `rest` is left. */
 static int expand_link(const char *real, char pending[PATH_MAX], const char *rest) {
     char target[PATH_MAX];
-    ssize_t length = read_link(real, target, sizeof target);
-    if (length < 0) return -1;
+    size_t length;
+    __wasi_errno_t error = manyhands_read_link(real + 1, target, &length);
+    if (error != 0) return refuse(error);
     if (length + strlen(rest) >= PATH_MAX) return refuse(ENAMETOOLONG);
     memmove(pending + length, rest, strlen(rest) + 1);
     memcpy(pending, target, length);
@@ -46,7 +43,7 @@ static int canonicalize(const char *path, char real[PATH_MAX]) {
         real[parent] = '/';
         *(char *)mempcpy(real + parent + 1, name, length) = '\0';
         struct stat status;
-        if ((read_link != NULL ? lstat : stat)(real, &status) != 0) return -1;
+        if ((manyhands_read_link != NULL ? lstat : stat)(real, &status) != 0) return -1;
         if (S_ISLNK(status.st_mode)) {
             if (++links > LINKS_MAX) return refuse(ELOOP);
             if (expand_link(real, pending, rest) != 0) return -1;
@@ -58,13 +55,6 @@ static int canonicalize(const char *path, char real[PATH_MAX]) {
     }
     if (real[0] == '\0') strcpy(real, "/");
     return 0;
-}
-
-__typeof__(__wasi_path_symlink) __real___wasi_path_symlink;
-
-__wasi_errno_t manyhands_create_link(const char *target, __wasi_fd_t directory, const char *path) {
-    read_link = readlink;
-    return __real___wasi_path_symlink(target, directory, path);
 }
 
 OURS char *realpath(const char *restrict path, char *restrict into) {

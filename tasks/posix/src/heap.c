@@ -1,4 +1,4 @@
-/* glibc's extensions of `malloc`, and the program break. */
+/* glibc's extensions of `malloc`. */
 #include <malloc.h>
 #include <stdint.h>
 #include <stdlib.h>
@@ -31,22 +31,4 @@ OURS struct mallinfo2 mallinfo2(void) {
 OURS struct mallinfo mallinfo(void) {
     int heap = mallinfo2().arena;
     return (struct mallinfo){.arena = heap, .uordblks = heap};
-}
-
-/* wasi-libc's `sbrk` aborts unless it grows by whole WebAssembly pages. */
-void *__real_sbrk(intptr_t);
-void *__wrap_sbrk(intptr_t increment) {
-    /* Bytes between the break and `end`, which was the end of memory after the last call. */
-    static uintptr_t spare, end;
-    if (end != (uintptr_t)__real_sbrk(0)) spare = 0, end = (uintptr_t)__real_sbrk(0);
-    uintptr_t previous = end - spare;
-    if (increment > 0 && (uintptr_t)increment > spare) {
-        uintptr_t growth = (increment - spare + WASM_PAGE - 1) & -WASM_PAGE;
-        if (growth > INTPTR_MAX || __real_sbrk(growth) == (void *)-1) {
-            return refuse_pointer(ENOMEM), (void *)-1;
-        }
-        spare += growth, end += growth;
-    }
-    spare -= increment;
-    return (void *)previous;
 }

@@ -16,6 +16,7 @@
 typedef __wasi_errno_t result;
 
 REAL(__wasi_path_open);
+REAL(__wasi_path_readlink);
 REAL(__wasi_path_filestat_get);
 extern char *__wasilibc_cwd;
 
@@ -188,7 +189,6 @@ result __wrap___wasi_path_filestat_set_times(int fd, __wasi_lookupflags_t lookup
 
 result __wrap___wasi_path_readlink(int fd, const char *path, uint8_t *buffer, size_t size,
                                    size_t *length) {
-    REAL(__wasi_path_readlink);
     LOCATE(at, fd, path);
     return checked(&at, __real___wasi_path_readlink(at.directory, at.path, buffer, size, length));
 }
@@ -211,9 +211,17 @@ result __wrap___wasi_path_unlink_file(int fd, const char *path) {
     return __real___wasi_path_unlink_file(at.directory, at.path);
 }
 
+result (*manyhands_read_link)(const char *, char *, size_t *);
+
+static result read_link(const char *path, char *into, size_t *length) {
+    return __real___wasi_path_readlink(root, path, (uint8_t *)into, PATH_MAX, length);
+}
+
 result __wrap___wasi_path_symlink(const char *target, int fd, const char *path) {
+    REAL(__wasi_path_symlink);
+    manyhands_read_link = read_link;
     LOCATE(at, fd, path);
-    return manyhands_create_link(target, at.directory, at.path);
+    return __real___wasi_path_symlink(target, at.directory, at.path);
 }
 
 result __wrap___wasi_path_link(int from_fd, __wasi_lookupflags_t lookup, const char *from_path,

@@ -1,4 +1,4 @@
-/* Pipes within the process. Only another thread or a timer's handler can unblock one. */
+/* Pipes within the process. A blocked call sleeps, so that a timer's handler can unblock it. */
 #include <fcntl.h>
 #include <signal.h>
 #include <stdlib.h>

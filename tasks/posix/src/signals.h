@@ -1,12 +1,9 @@
-/* Waiting for an event that only a timer or another thread can cause. */
+/* Sending signals, and waiting for what only a timer or another thread can cause. */
 #ifndef SIGNALS_H
 #define SIGNALS_H
 
-/* Counts the signal handlers that have run, so that a wait can tell that it was interrupted. */
-extern unsigned manyhands_signals_handled;
-
 /* Sends a signal to the process. `code` becomes its `si_code`. */
-void manyhands_send_signal(int number, int code);
+int manyhands_send_signal(int number, int code);
 
 /* Sleeps twice as long as in the previous `round`, which starts at 0, and fires a timer that falls
  * due. After a year on the sandbox's virtual clock, ends the program with "deadlock: REASON". */

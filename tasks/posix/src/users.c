@@ -5,25 +5,25 @@
 #include <unistd.h>
 
 #include "ours.h"
+#include "permissions.h"
 
-#define USER 1000
 #define NAME "guest"
 
 static char name[] = NAME, nothing[] = "", home[] = "/home", temporary[] = "/tmp";
 static char shell[] = "/bin/sh";
 static char *members[] = {name, NULL};
-static struct passwd user = {name, nothing, USER, USER, name, home, shell};
-static struct group group = {name, nothing, USER, members};
+static struct passwd user = {name, nothing, USER_ID, USER_ID, name, home, shell};
+static struct group group = {name, nothing, USER_ID, members};
 
-OURS uid_t getuid(void) { return USER; }
-OURS uid_t geteuid(void) { return USER; }
-OURS gid_t getgid(void) { return USER; }
-OURS gid_t getegid(void) { return USER; }
+OURS uid_t getuid(void) { return USER_ID; }
+OURS uid_t geteuid(void) { return USER_ID; }
+OURS gid_t getgid(void) { return USER_ID; }
+OURS gid_t getegid(void) { return USER_ID; }
 OURS int getgroups(int room, gid_t groups[]) {
-    if (room > 0) groups[0] = USER;
+    if (room > 0) groups[0] = USER_ID;
     return 1;
 }
-static int become(unsigned other) { return other == USER ? 0 : refuse(EPERM); }
+static int become(unsigned other) { return other == USER_ID ? 0 : refuse(EPERM); }
 static int keep_or_become(unsigned other) { return other == -1U ? 0 : become(other); }
 OURS int setuid(uid_t other) { return become(other); }
 OURS int seteuid(uid_t other) { return become(other); }
@@ -62,7 +62,7 @@ static struct passwd *only_user(void) {
     errno = saved;
     return &user;
 }
-OURS struct passwd *getpwuid(uid_t wanted) { return wanted == USER ? only_user() : NULL; }
+OURS struct passwd *getpwuid(uid_t wanted) { return wanted == USER_ID ? only_user() : NULL; }
 OURS struct passwd *getpwnam(const char *wanted) {
     return strcmp(wanted, name) == 0 ? only_user() : NULL;
 }
@@ -91,7 +91,7 @@ OURS struct passwd *getpwent(void) { return users_told++ ? NULL : only_user(); }
 OURS void setpwent(void) { users_told = 0; }
 OURS void endpwent(void) { users_told = 0; }
 
-OURS struct group *getgrgid(gid_t wanted) { return wanted == USER ? &group : NULL; }
+OURS struct group *getgrgid(gid_t wanted) { return wanted == USER_ID ? &group : NULL; }
 OURS struct group *getgrnam(const char *wanted) {
     return strcmp(wanted, name) == 0 ? &group : NULL;
 }

@@ -1,10 +1,13 @@
-/* <sys/stat.h> with permissions, which every file has. */
+/* <sys/stat.h> with permissions. */
 #include_next <sys/stat.h>
 #ifndef MANYHANDS_SYS_STAT_H
 #define MANYHANDS_SYS_STAT_H
 #ifdef __cplusplus
 extern "C" {
 #endif
+/* wasi-libc's own ignore the mode. */
+int mkdir(const char *, mode_t) __asm__("manyhands_mkdir");
+int mkdirat(int, const char *, mode_t) __asm__("manyhands_mkdirat");
 mode_t umask(mode_t);
 int chmod(const char *, mode_t);
 int fchmod(int, mode_t);
