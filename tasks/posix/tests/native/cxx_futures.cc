@@ -7,11 +7,13 @@
 #include <future>
 #include <latch>
 #include <memory>
+#include <memory_resource>
 #include <mutex>
 #include <semaphore>
 #include <shared_mutex>
 #include <string>
 #include <thread>
+#include <vector>
 
 using namespace std;
 
@@ -119,4 +121,6 @@ int main() {
     exclusion<shared_mutex>("shared_mutex");
     exclusion<shared_timed_mutex>("shared_timed_mutex");
     counters();
+    pmr::synchronized_pool_resource pool;
+    printf("pool %d\n", pmr::vector<int>(1000, 7, &pool).back());
 }
