@@ -26,7 +26,7 @@ OURS void __cxa_decrement_exception_refcount(void *object) {
     free(thrown);
 }
 
-/* Null in a program without handlers, and if the compiler has no exceptions: see `cxx/catch.cc`. */
+/* Null without handlers, and if the compiler has no exceptions: see `cxx/catch.cc`. */
 OURS void manyhands_throw_to_handler(struct thrown *thrown);
 _Noreturn void terminate(void) __asm__("_ZSt9terminatev");
 
@@ -102,7 +102,7 @@ OURS void *__cxa_current_primary_exception(void) {
     __cxa_increment_exception_refcount(object_of(handled));
     return object_of(handled);
 }
-/* For `std::rethrow_exception`. The object may be in a handler already, so it gets a new header. */
+/* For `std::rethrow_exception`. A handler may hold the object already, so it gets a new header. */
 OURS void __cxa_rethrow_primary_exception(void *object) {
     if (object == NULL) return;
     struct thrown *dependent = thrown_of(__cxa_allocate_exception(0));

@@ -18,9 +18,10 @@ void manyhands_throw_to_handler(void *thrown) {
     __builtin_wasm_throw(CXX_TAG, thrown);
 }
 
-int manyhands_call_or_terminate(int (*function)()) {
+// For the outermost function of a thread, which no exception may leave.
+void *manyhands_call_or_terminate(void *(*function)(void *), void *argument) {
     try {
-        return function();
+        return function(argument);
     } catch (...) {
         std::terminate();
     }

@@ -29,6 +29,19 @@ template <class Iterator> static void list(const char *folder) {
     for (const auto &line : lines) cout << line << '\n';
 }
 
+static void links_and_attributes() {
+    ofstream("file") << "text";
+    fs::create_symlink("file", "symbolic");
+    fs::create_hard_link("file", "hard");
+    SHOW(fs::is_symlink("symbolic") && fs::read_symlink("symbolic") == "file");
+    SHOW(fs::hard_link_count("file"));
+    fs::permissions("file", fs::perms::owner_read | fs::perms::owner_write);
+    SHOW(int(fs::status("file").permissions()));
+    auto earlier = fs::file_time_type::clock::now() - 100h;
+    fs::last_write_time("file", earlier);
+    SHOW(fs::last_write_time("file") == earlier);
+}
+
 int main() {
     cout << boolalpha;
     fs::create_directory("work");
@@ -65,4 +78,5 @@ int main() {
     SHOW(fs::remove_all("copy"));
     SHOW(fs::remove_all("none"));
     list<fs::recursive_directory_iterator>(".");
+    links_and_attributes();
 }
