@@ -309,6 +309,14 @@ fn refused_allocation_is_reported_after_success() {
 }
 
 #[test]
+fn refusal_that_the_library_reports_too_is_one_warning() {
+    let writes = [("2", "manyhands: memory: NULL\n")];
+    Project::writing("", &writes, "", "").expect("check job.toml", 0, &["warning   NULL"]);
+    let project = Project::writing("", &writes, "(drop (memory.grow (i32.const 9999)))", "");
+    assert!(!project.expect("check job.toml", 0, &["see the warning above"]).contains("NULL"));
+}
+
+#[test]
 fn file_outside_the_writable_folders_suggests_profile_3() {
     let project = |job, name| Project::writing(job, &[(name, "42")], "", "");
     project("", "scratch.dat").expect("check job.toml", 0, &["`scratch.dat`", "`profile = 3`"]);

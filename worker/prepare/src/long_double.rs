@@ -13,11 +13,11 @@ use crate::{abi, names};
 const ARITHMETIC: [&str; 6] =
     ["__addtf3", "__subtf3", "__multf3", "__divtf3", "__multc3", "__divtc3"];
 
-/// Math functions whose `long double` version has the suffix `l`.
-const MATH: &str = "acos acosh asin asinh atan atan2 atanh cabs cbrt ceil cexp clog cos cosh cpow \
-    csqrt erf erfc exp exp10 exp2 expm1 floor fma fmod frexp hypot ldexp lgamma llrint llround log \
-    log10 log1p log2 lrint lround modf nearbyint pow remainder rint round scalbn sin sincos sinh \
-    sqrt tan tanh tgamma trunc";
+/// Math functions whose `long double` version has the suffix `l`. Complex ones have the prefix `c`.
+const MATH: &str = "acos acosh asin asinh atan atan2 atanh cabs carg cbrt ceil cos cosh erf erfc exp \
+    exp10 exp2 expm1 floor fma fmod frexp hypot ldexp lgamma llrint llround log log10 log1p log2 \
+    lrint lround modf nearbyint pow remainder rint round scalbn sin sincos sinh sqrt tan tanh \
+    tgamma trunc";
 
 /// Parts of the names of library functions that use `long double` to print and parse any number.
 const CONVERSIONS: [&str; 12] = [
@@ -73,8 +73,9 @@ pub fn long_double_call(wasm: &[u8]) -> Option<LongDoubleCall> {
 
 fn is_long_double(name: &str) -> bool {
     let name = name.strip_prefix("__wrap_").unwrap_or(name);
-    ARITHMETIC.contains(&name)
-        || name.strip_suffix('l').is_some_and(|stem| MATH.split(' ').any(|known| known == stem))
+    let is_math =
+        |stem: &str| MATH.split(' ').any(|it| it == stem || stem.strip_prefix('c') == Some(it));
+    ARITHMETIC.contains(&name) || name.trim_end_matches("_r").strip_suffix('l').is_some_and(is_math)
 }
 
 fn is_library(name: &str) -> bool {

@@ -1,5 +1,7 @@
 //! Signs that a program may not give its native result, even though it ran to its end.
 
+use std::collections::BTreeSet;
+
 use manyhands_core::size::Size;
 use manyhands_worker::sandbox::Diagnostics;
 use serde::Serialize;
@@ -7,6 +9,7 @@ use serde::Serialize;
 use crate::failure::Failure;
 use crate::terminal::{Style, Terminal, plain};
 
+const MEMORY: &str = "memory";
 const SANITIZER: &str = "sanitizer";
 const STUB: &str = "stub";
 
@@ -16,6 +19,9 @@ pub(super) struct Findings {
     findings: Vec<Finding>,
     /// Whether a unit had more findings than the sandbox records.
     findings_truncated: bool,
+    /// The lines of the log that the findings replace.
+    #[serde(skip)]
+    log_lines: BTreeSet<String>,
 }
 
 #[derive(Debug, Serialize)]
@@ -37,13 +43,18 @@ impl Findings {
             } else {
                 "`memory` cannot be raised further, so make the units smaller"
             };
-            ("memory", format!("an allocation was refused at the limit of {limit}: {advice}"))
+            (MEMORY, format!("an allocation was refused at the limit of {limit}: {advice}"))
         });
         let denial = diagnostics.denied_file.as_ref().map(|name| {
             let advice = "`profile = 3` in the job file gives the program a working folder";
             ("file", format!("cannot create `{name}` outside /out and /tmp: {advice}"))
         });
-        let messages = diagnostics.messages.iter().map(|it| (it.kind, it.text.clone()));
+        let messages = diagnostics.messages.iter();
+        self.log_lines
+            .extend(messages.clone().map(|it| format!("manyhands: {}: {}\n", it.kind, it.text)));
+        // The C library reports a refusal too, but does not know the limit.
+        let messages = messages.filter(|it| it.kind != MEMORY || !diagnostics.hit_memory_limit);
+        let messages = messages.map(|it| (it.kind, it.text.clone()));
         for (kind, text) in messages.chain(refusal).chain(denial) {
             if !self.findings.iter().any(|known| known.kind == kind && known.text == text) {
                 self.findings.push(Finding { kind, text, unit });
@@ -58,9 +69,7 @@ impl Findings {
 
     /// Removes from a log the lines that are shown as findings.
     pub(super) fn strip_from(&self, log: &str) -> String {
-        self.findings.iter().fold(log.to_owned(), |log, Finding { kind, text, .. }| {
-            log.replace(&format!("manyhands: {kind}: {text}\n"), "")
-        })
+        self.log_lines.iter().fold(log.to_owned(), |log, line| log.replace(line, ""))
     }
 
     /// Prints the findings, and names the unit of those that `shown_unit` did not have.
