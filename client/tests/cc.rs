@@ -3,6 +3,8 @@
 //! Where there is no compiler for WebAssembly, the stories are reported as ignored, with what is missing.
 #![expect(clippy::unwrap_used, reason = "in a test, what is not there is a failure")]
 
+#[path = "cc/builds.rs"]
+mod builds;
 #[path = "../../proto/tests/lan/trial.rs"]
 mod trial;
 
@@ -12,12 +14,25 @@ use std::process::{Command, ExitCode, Output};
 
 use manyhands::cc::tools::{Surroundings, Tools};
 
+use crate::builds::{
+    a_makefile_that_names_gcc, an_installed_wasm_opt_is_not_run,
+    build_tools_get_inputs_and_keep_outputs, code_that_assumes_a_64_bit_long,
+    code_that_gcc_accepts, stale_native_objects_are_reported, zlib_is_found_once_installed,
+};
+
 fn main() -> ExitCode {
     trial::run!(
         a_c_program,
         a_cxx_program,
         a_fortran_program,
         a_library_in_two_steps,
+        a_makefile_that_names_gcc,
+        an_installed_wasm_opt_is_not_run,
+        build_tools_get_inputs_and_keep_outputs,
+        code_that_gcc_accepts,
+        code_that_assumes_a_64_bit_long,
+        stale_native_objects_are_reported,
+        zlib_is_found_once_installed,
         an_exit_code_that_is_an_answer,
         vector_instructions_as_on_x86,
         what_configure_tries_out_runs_here,
@@ -53,6 +68,26 @@ impl Folder {
     fn manyhands(&self, line: &str) -> String {
         self.run(env!("CARGO_BIN_EXE_manyhands"), line)
     }
+
+    /// Runs a shell script in which `$M` is `manyhands`. Returns its exit code and all its output.
+    fn shell(&self, script: &str) -> (i32, String) {
+        let mut shell = Command::new("sh");
+        shell.args(["-ec", &format!("exec 2>&1\n{script}")]).current_dir(self.0.path());
+        let output = shell.env("M", env!("CARGO_BIN_EXE_manyhands")).output().unwrap();
+        (output.status.code().unwrap(), String::from_utf8_lossy(&output.stdout).into_owned())
+    }
+
+    #[track_caller]
+    fn expect(&self, script: &str, code: i32, text: &str) {
+        let (actual, output) = self.shell(script);
+        assert!(actual == code && output.contains(text), "{script}: {actual}\n{output}");
+    }
+
+    /// Says why the test cannot run, if one of these programs is not installed.
+    fn needs(&self, programs: &str) -> Result<(), String> {
+        let is_missing = |it: &&str| self.shell(&format!("command -v {it}")).0 != 0;
+        programs.split(' ').find(is_missing).map_or(Ok(()), |it| Err(format!("there is no {it}")))
+    }
 }
 
 fn a_c_program() -> Result<(), String> {
@@ -80,7 +115,7 @@ fn a_c_program() -> Result<(), String> {
             return system("ls") == -1 && getpwuid(getuid()) != NULL ? 0 : 3;
         }"#,
     );
-    folder.manyhands("cc -Wall -Werror -o program program.c -lm -lpthread");
+    folder.manyhands("cc -Werror=all -o program program.c -lm -lpthread");
     assert_eq!(folder.manyhands("cc-run program last"), "last 42 -1 0.500\n");
     Ok(())
 }

@@ -101,9 +101,6 @@ const AS_A_WHOLE: [&str; 5] = [
 /// Has each file compiled to its end.
 pub const FILE_BY_FILE: &str = "-fno-lto";
 
-/// What must be linked into a program that is tried out: it begins in the folder whose files are kept.
-const TRIAL: &str = "-Wl,--export=manyhands_begin_in_out";
-
 /// What is to be done for the arguments of a build.
 ///
 /// # Errors
@@ -135,7 +132,6 @@ pub fn plan(language: Language, given: &[OsString], target: Target<'_>) -> Resul
     made.push(joined("@", &target.sysroot.join(WRAPPERS)));
     made.extend(LINKED.map(OsString::from));
     let is_trial = wish.is_trial || target.is_trial;
-    made.extend(is_trial.then(|| TRIAL.into()));
     Ok(Plan { arguments: made, program: Some(wish.output.unwrap_or("a.out").into()), is_trial })
 }
 

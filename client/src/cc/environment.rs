@@ -1,24 +1,30 @@
-//! What `configure`, CMake and Meson must know to build with this compiler: variables and three files.
+//! The variables and files with which Make, Autoconf, CMake and Meson use this compiler.
 
+use std::fmt::Display;
 use std::path::{Path, PathBuf};
-use std::{fs, io};
+use std::{env, fs, io};
 
-use super::tools::Tools;
+use super::library::Store;
+use super::tools::{Surroundings, Tools};
+use super::wrappers::{self, HOST_CC, HOST_CXX, MARKER};
 
-/// A default for `configure`: libtool would make shared libraries for the machine that it runs on.
+/// Defaults for `configure`. Without them libtool would build shared libraries.
 const SITE: &str = "\
 # For configure, by `manyhands cc --print-env`.
 test -n \"$enable_shared\" || enable_shared=no
 ";
 
-/// The files of one compiler.
+/// The build environment of one executable.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Environment {
-    /// How this program is called for C and for C++, without the name of the language.
+    /// This executable.
     pub program: PathBuf,
-    /// Where the files are written.
+    /// Where the files are written. Installed libraries are in its parent.
     pub folder: PathBuf,
 }
+
+/// A variable's name and value.
+pub type Variable = (&'static str, String);
 
 impl Environment {
     /// Writes the files and returns the lines for a shell.
@@ -26,56 +32,143 @@ impl Environment {
     /// # Errors
     /// When a file cannot be written.
     pub fn write(&self, tools: &Tools) -> io::Result<String> {
-        fs::create_dir_all(&self.folder)?;
-        let archiver = tools.archiver.display();
-        let program = self.program.display();
-        let [site, cmake, meson] =
-            ["config.site", "toolchain.cmake", "meson.ini"].map(|name| self.folder.join(name));
-        fs::write(&site, SITE)?;
-        fs::write(&cmake, self.cmake(&tools.archiver))?;
-        fs::write(&meson, self.meson(&tools.archiver))?;
-        let variables = [
+        let files = self.files(tools)?;
+        let variables = self.variables(tools, &files);
+        let lines = variables.iter().map(|(name, it)| format!("export {name}={}\n", quoted(it)));
+        let mut lines = lines.collect::<Vec<_>>().concat();
+        for folder in self.library_programs(tools).filter(|it| it.is_dir()) {
+            lines.extend(["export PATH=", &quoted(folder.display()), ":\"$PATH\"\n"]);
+        }
+        Ok(format!("{lines}# meson setup --cross-file {}\n", files.join("meson.ini").display()))
+    }
+
+    /// Writes the files and returns the variables for a build whose `PATH` starts with wrappers.
+    ///
+    /// # Errors
+    /// When a file cannot be written.
+    pub fn with_wrappers(&self, tools: &Tools) -> io::Result<Vec<Variable>> {
+        let files = self.files(tools)?;
+        let wrappers = files.join("bin");
+        let mut variables = self.variables(tools, &files);
+        for (name, value) in &mut variables {
+            // Single words, which some builds need. Scripts also recognise a compiler by its name.
+            let wrapper = match *name {
+                "CC" => "gcc",
+                "CXX" => "g++",
+                "F77" | "FC" => "f77",
+                "RANLIB" => "ranlib",
+                _ => continue,
+            };
+            wrapper.clone_into(value);
+        }
+        let folders = self.library_programs(tools).chain(Surroundings::detect().path);
+        let path = env::join_paths([wrappers].into_iter().chain(folders));
+        variables.push(("PATH", path.map_err(io::Error::other)?.display().to_string()));
+        Ok(variables)
+    }
+
+    fn store(&self, tools: &Tools) -> Store {
+        Store::of(tools, self.folder.parent().unwrap_or(&self.folder))
+    }
+
+    /// Folders with scripts such as `gsl-config`.
+    fn library_programs(&self, tools: &Tools) -> impl Iterator<Item = PathBuf> {
+        let folders: Vec<_> = self.store(tools).prefixes().map(|it| it.join("bin")).collect();
+        folders.into_iter()
+    }
+
+    /// The libraries' prefixes, each followed by `suffix`.
+    fn prefixes(&self, tools: &Tools, suffix: &str) -> Vec<String> {
+        self.store(tools).prefixes().map(|it| format!("{}{suffix}", it.display())).collect()
+    }
+
+    fn variables(&self, tools: &Tools, files: &Path) -> Vec<Variable> {
+        let (program, archiver) = (self.program.display(), tools.archiver.display());
+        let file = |name| files.join(name).display().to_string();
+        let wrapper = |name| files.join("bin").join(name).display().to_string();
+        // These replace the default folders, whose packages are native.
+        let mut packages = vec![self.folder.join("pkgconfig").display().to_string()];
+        packages.extend(self.prefixes(tools, "/lib/pkgconfig"));
+        vec![
             ("CC", format!("{program} cc")),
             ("CXX", format!("{program} c++")),
             ("F77", format!("{program} f77")),
             ("FC", format!("{program} f77")),
             // Some builds compile tools that they run themselves.
-            ("CC_FOR_BUILD", "cc".to_owned()),
-            ("BUILD_CC", "cc".to_owned()),
+            ("CC_FOR_BUILD", wrapper(HOST_CC)),
+            ("CXX_FOR_BUILD", wrapper(HOST_CXX)),
+            ("BUILD_CC", wrapper(HOST_CC)),
+            ("HOSTCC", wrapper(HOST_CC)),
             ("AR", archiver.to_string()),
             ("RANLIB", format!("{archiver} s")),
-            ("CONFIG_SITE", site.display().to_string()),
-            ("CMAKE_TOOLCHAIN_FILE", cmake.display().to_string()),
-            // What this machine has installed is for this machine.
-            ("PKG_CONFIG_LIBDIR", self.folder.join("pkgconfig").display().to_string()),
-        ];
-        let lines = variables.map(|(name, value)| format!("export {name}={}\n", quoted(&value)));
-        Ok(format!("{}# meson setup --cross-file {}\n", lines.concat(), meson.display()))
+            ("STRIP", wrapper("strip")),
+            ("CONFIG_SITE", file("config.site")),
+            ("CMAKE_TOOLCHAIN_FILE", file("toolchain.cmake")),
+            ("PKG_CONFIG_LIBDIR", packages.join(":")),
+        ]
     }
 
-    fn cmake(&self, archiver: &Path) -> String {
-        let (program, archiver) = (self.program.display(), archiver.display());
+    /// A folder with the files. It is named by its content, so builds that run at once with
+    /// different compilers do not disturb each other.
+    fn files(&self, tools: &Tools) -> io::Result<PathBuf> {
+        let scripts = wrappers::scripts(&self.program, tools, &Surroundings::detect());
+        let files = [
+            ("config.site", SITE.to_owned()),
+            ("toolchain.cmake", self.cmake(tools)),
+            ("meson.ini", self.meson(tools)),
+        ];
+        let digest = blake3::hash(format!("{scripts:?}{files:?}").as_bytes());
+        let folder = self.folder.join(&digest.to_hex()[..16]);
+        if folder.is_dir() {
+            return Ok(folder);
+        }
+        fs::create_dir_all(&self.folder)?;
+        let staged = tempfile::tempdir_in(&self.folder)?;
+        for (name, text) in files {
+            fs::write(staged.path().join(name), text)?;
+        }
+        write_scripts(&staged.path().join("bin"), &scripts)?;
+        match fs::rename(staged.path(), &folder) {
+            Err(error) if !folder.is_dir() => Err(error),
+            _ => Ok(folder),
+        }
+    }
+
+    fn cmake(&self, tools: &Tools) -> String {
+        let (program, archiver) = (self.program.display(), tools.archiver.display());
+        // For `find_library(m)` and the like.
+        let libraries = tools.libraries.display();
+        let prefixes = self.prefixes(tools, "").join(";");
         format!(
             "# For CMake, by `manyhands cc --print-env`.\n\
              set(CMAKE_SYSTEM_NAME Linux)\n\
              set(CMAKE_SYSTEM_PROCESSOR wasm32)\n\
              set(CMAKE_C_COMPILER \"{program}\" cc)\n\
              set(CMAKE_CXX_COMPILER \"{program}\" c++)\n\
+             set(CMAKE_CROSSCOMPILING_EMULATOR \"{program}\" cc-run)\n\
              set(CMAKE_AR \"{archiver}\" CACHE FILEPATH \"\")\n\
+             set(CMAKE_RANLIB \"${{CMAKE_CURRENT_LIST_DIR}}/bin/ranlib\" CACHE FILEPATH \"\")\n\
+             set(CMAKE_STRIP \"${{CMAKE_CURRENT_LIST_DIR}}/bin/strip\" CACHE FILEPATH \"\")\n\
              set(BUILD_SHARED_LIBS OFF CACHE BOOL \"\")\n\
+             list(APPEND CMAKE_PREFIX_PATH \"{prefixes}\")\n\
+             list(APPEND CMAKE_LIBRARY_PATH \"{libraries}\")\n\
+             list(APPEND CMAKE_IGNORE_PATH /usr/include /usr/lib /usr/lib64 /lib /lib64)\n\
              set(CMAKE_FIND_ROOT_PATH_MODE_PROGRAM NEVER)\n\
              set(CMAKE_FIND_USE_CMAKE_SYSTEM_PATH OFF)\n"
         )
     }
 
-    fn meson(&self, archiver: &Path) -> String {
-        let (program, archiver) = (self.program.display(), archiver.display());
+    fn meson(&self, tools: &Tools) -> String {
+        let (program, archiver) = (self.program.display(), tools.archiver.display());
+        let packages = self.prefixes(tools, "/lib/pkgconfig").join("', '");
         format!(
             "# For Meson, by `manyhands cc --print-env`.\n\
              [binaries]\n\
              c = ['{program}', 'cc']\n\
              cpp = ['{program}', 'c++']\n\
              ar = '{archiver}'\n\
+             [properties]\n\
+             pkg_config_libdir = ['{packages}']\n\
              [built-in options]\n\
              default_library = 'static'\n\
              [host_machine]\n\
@@ -87,9 +180,24 @@ impl Environment {
     }
 }
 
-/// A value as a shell reads it back.
-fn quoted(value: &str) -> String {
-    format!("'{}'", value.replace('\'', r"'\''"))
+/// Writes each distinct script once; its other names are hard links.
+fn write_scripts(folder: &Path, scripts: &[(String, String)]) -> io::Result<()> {
+    fs::create_dir(folder)?;
+    fs::write(folder.join(MARKER), "")?;
+    for same in scripts.chunk_by(|one, other| one.1 == other.1) {
+        let first = folder.join(&same[0].0);
+        wrappers::write_script(&first, &same[0].1)?;
+        for name in same[1..].iter().map(|(name, _)| folder.join(name)) {
+            fs::hard_link(&first, &name)
+                .or_else(|_unsupported| fs::copy(&first, name).map(drop))?;
+        }
+    }
+    Ok(())
+}
+
+/// Quotes a value for a POSIX shell.
+pub(super) fn quoted(value: impl Display) -> String {
+    format!("'{}'", value.to_string().replace('\'', r"'\''"))
 }
 
 #[cfg(test)]
@@ -97,7 +205,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_shell_reads_back_what_was_said() {
+    fn values_are_quoted_for_a_shell() {
         assert_eq!(quoted("/bin/manyhands cc"), "'/bin/manyhands cc'");
         assert_eq!(quoted("it's"), r"'it'\''s'");
     }

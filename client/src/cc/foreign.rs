@@ -1,38 +1,13 @@
-//! Options that mean something for other machines only, or something else there.
+//! Translates options that only GCC, x86 or ELF linkers know into those of clang for WebAssembly.
 
-use std::ffi::{OsStr, OsString};
+mod ignored;
+mod linker;
 
-/// How options for the linker begin, which follow between commas.
-const FOR_LINKER: &str = "-Wl,";
+use std::ffi::OsString;
 
-/// Beginnings of options about other processors, about threads, about shared libraries, and about
-/// protection that WebAssembly has of itself.
-const MEANINGLESS: [&str; 24] = [
-    "-mtune=",
-    "-mcpu=",
-    "-mfpmath=",
-    "-mcmodel=",
-    "-mstackrealign",
-    "-mno-red-zone",
-    "-m32",
-    "-m64",
-    "-pthread",
-    "-fopenmp",
-    "-lgomp",
-    "-lomp",
-    "-latomic",
-    "-fPI",
-    "-fpi",
-    "-pie",
-    "-no-pie",
-    "-rdynamic",
-    "-fno-plt",
-    "-fstack-protector",
-    "-fstack-clash-protection",
-    "-fcf-protection",
-    "-fuse-ld=",
-    "-static-lib",
-];
+pub(super) use ignored::is_among;
+use ignored::{host_library, is_dropped};
+use linker::{FOR_LINKER, joined, of_linker};
 
 /// Instruction sets of x86 that `tasks/posix/x86` has for WebAssembly; each includes those before it.
 const X86: [(&str, &str); 5] = [
@@ -43,60 +18,35 @@ const X86: [(&str, &str); 5] = [
     ("-msse4.1", "-D__SSE4_1__=1"),
 ];
 
-/// Options of the linker that wasm-ld does not know, because they are about files of other systems.
-const ELF: [&str; 22] = [
-    "as-needed",
-    "no-as-needed",
-    "no-add-needed",
-    "copy-dt-needed-entries",
-    "no-copy-dt-needed-entries",
-    "start-group",
-    "end-group",
-    "(",
-    ")",
-    "hash-style",
-    "Bsymbolic",
-    "Bsymbolic-functions",
-    "enable-new-dtags",
-    "disable-new-dtags",
-    "no-undefined",
-    "allow-shlib-undefined",
-    "warn-common",
-    "sort-common",
-    "eh-frame-hdr",
-    "no-keep-memory",
-    "exclude-libs",
-    "icf",
-];
+/// Instruction sets that imply SSE4.1 and are not emulated, so their own macros stay undefined.
+const BEYOND_SSE4_1: &str = "-msse4 -msse4.2 -msse4a -mavx* -mfma* -mf16c";
 
-/// Those of them that have a value, and `-z`, of which only the stack's size means something.
-const ELF_WITH_VALUE: [&str; 7] =
-    ["rpath", "rpath-link", "soname", "h", "version-script", "dynamic-list", "z"];
+/// Our library overrides parts of the C and C++ libraries, so it must precede them.
+const OVERRIDES: &str = "-lmanyhands-posix";
 
-/// What clang is told instead of the options of a build.
-pub(super) fn translated(given: &[OsString]) -> Vec<OsString> {
-    let mut made = Vec::new();
-    let mut rest = given.iter().peekable();
-    while let Some(option) = rest.next() {
-        let Some(text) = option.to_str() else {
-            made.push(option.clone());
-            continue;
-        };
-        let mut text = text.to_owned();
-        // libtool puts an option for the linker and its value into two arguments.
-        while text.starts_with(FOR_LINKER)
-            && let Some(more) =
-                rest.next_if(|next| is_for_linker(next)).and_then(|next| next.to_str())
-        {
-            text.extend([",", &more[FOR_LINKER.len()..]]);
-        }
-        made.extend(translated_one(&text).into_iter().map(OsString::from));
-    }
-    made
+/// Whether `option` enables x86 instructions that are not emulated.
+pub(super) fn is_unavailable_instruction_set(option: &str) -> bool {
+    is_among(BEYOND_SSE4_1, option)
+        || is_among("-mmmx -mpopcnt -mabm -mlzcnt -mbmi -mbmi2 -maes -mpclmul -msha -madx", option)
 }
 
-fn is_for_linker(option: &OsStr) -> bool {
-    option.to_str().is_some_and(|text| text.starts_with(FOR_LINKER))
+/// Clang's arguments for those of a build.
+pub(super) fn translated(given: &[OsString]) -> Vec<OsString> {
+    let mut made = Vec::new();
+    for option in joined(given) {
+        match option.to_str() {
+            Some(text) => made.extend(translated_one(text).into_iter().map(OsString::from)),
+            None => made.push(option),
+        }
+    }
+    let has = |names| given.iter().filter_map(|it| it.to_str()).any(|it| is_among(names, it));
+    if has("-lstdc++ -lsupc++") {
+        made.extend([OVERRIDES, "-lc++", "-lc++abi"].map(OsString::from));
+    }
+    if has("-lc") && has("-nostdlib -nodefaultlibs") {
+        made.push("-lc".into());
+    }
+    made
 }
 
 fn translated_one(option: &str) -> Vec<String> {
@@ -105,74 +55,34 @@ fn translated_one(option: &str) -> Vec<String> {
         return if kept.is_empty() { Vec::new() } else { vec![format!("-Wl,{}", kept.join(","))] };
     }
     let best = match option {
-        "-march=x86-64" => "-msse2",
-        // Whatever there is: programs for these machines may have no other way to do it.
-        it if it.starts_with("-march=") => "-msse4.1",
+        "-march=x86-64" | "-march=k8" => "-msse2",
+        it if it.starts_with("-march=") || is_among(BEYOND_SSE4_1, it) => "-msse4.1",
         it => it,
     };
     if let Some(last) = X86.iter().position(|(name, _)| *name == best) {
         return X86[..=last].iter().map(|(_, definition)| (*definition).to_owned()).collect();
     }
-    if option == "-lstdc++" {
-        return ["-lc++", "-lc++abi"].map(str::to_owned).to_vec();
+    // With any other runtime than its own, clang ignores the pragmas.
+    if option.starts_with("-fopenmp=") {
+        return vec!["-fopenmp".to_owned()];
     }
-    if MEANINGLESS.iter().any(|beginning| option.starts_with(beginning)) {
-        return Vec::new();
+    if let Some(name) = host_library(option) {
+        return translated_one(&format!("-l{name}"));
     }
-    vec![option.to_owned()]
-}
-
-/// What wasm-ld understands of options for a linker, which stand between commas.
-fn of_linker(options: &str) -> Vec<&str> {
-    let mut kept = Vec::new();
-    let mut rest = options.split(',');
-    while let Some(option) = rest.next() {
-        let name = option.trim_start_matches('-');
-        let (name, value) = match name.split_once('=') {
-            Some((name, value)) => (name, Some(value)),
-            None => (name, None),
-        };
-        let is_option = option.starts_with('-');
-        if is_option && ELF_WITH_VALUE.contains(&name) {
-            let value = value.or_else(|| rest.next()).unwrap_or_default();
-            if name == "z" && value.starts_with("stack-size") {
-                kept.extend([option, value]);
-            }
-        } else if !is_option || !ELF.contains(&name) {
-            kept.push(option);
-        }
-    }
-    kept
+    let replaced: &[&str] = match option {
+        // With these, clang deletes code that uses an infinity or a NaN; GCC mostly keeps it.
+        "-Ofast" => &["-O3", "-ffast-math", "-fno-finite-math-only"],
+        "-ffast-math" => &["-ffast-math", "-fno-finite-math-only"],
+        "-fsingle-precision-constant" => &["-Xclang", "-cl-single-precision-constant"],
+        // Linked last: see `translated`.
+        "-lc" | "-lstdc++" | "-lsupc++" => &[],
+        // GCC searches it after the build's folders, wherever it is named.
+        "-I/usr/local/include" => &["-idirafter", "/usr/local/include"],
+        it if is_dropped(it) => &[],
+        it => &[it],
+    };
+    replaced.iter().map(|it| (*it).to_owned()).collect()
 }
 
 #[cfg(test)]
-mod tests {
-    use std::ffi::OsString;
-
-    use super::translated;
-
-    #[test]
-    fn what_other_machines_mean() {
-        for (given, made) in [
-            ("-mtune=native", ""),
-            ("-march=x86-64", "-D__SSE__=1 -D__SSE2__=1"),
-            ("-fPIC", ""),
-            ("-pthread", ""),
-            ("-fopenmp", ""),
-            ("-fno-strict-aliasing", "-fno-strict-aliasing"),
-            ("-msse2", "-D__SSE__=1 -D__SSE2__=1"),
-            ("-Wl,--as-needed", ""),
-            ("-Wl,-rpath,/usr/lib,--gc-sections", "-Wl,--gc-sections"),
-            ("-Wl,-rpath=/usr/lib", ""),
-            ("-Wl,-rpath -Wl,/usr/lib -lm", "-lm"),
-            ("-Wl,-z,relro,-z,now", ""),
-            ("-Wl,-z,stack-size=65536", "-Wl,-z,stack-size=65536"),
-            ("-Wl,--version-script=a.map", ""),
-            // Not known here, so clang says what it thinks of it.
-            ("-mavx2", "-mavx2"),
-        ] {
-            let given: Vec<OsString> = given.split(' ').map(OsString::from).collect();
-            assert_eq!(translated(&given).join(" ".as_ref()), made, "{given:?}");
-        }
-    }
-}
+mod tests;

@@ -6,6 +6,8 @@ use std::{env, fs};
 
 use thiserror::Error;
 
+use super::wrappers::MARKER;
+
 /// The newest and the oldest version that a distribution's compiler is looked for by.
 const VERSIONS: std::ops::RangeInclusive<u32> = 13..=40;
 
@@ -40,7 +42,7 @@ pub enum Missing {
     /// No compiler at all, or none with the libraries.
     #[error(
         "no clang for WebAssembly was found: {found}. Install one of these:\n\
-         \x20 Debian, Ubuntu   apt install clang-22 lld-22 wasi-libc libclang-rt-22-dev-wasm32 \
+         \x20 Debian, Ubuntu   apt install clang-22 lld-22 llvm-22 wasi-libc libclang-rt-22-dev-wasm32 \
          libc++-22-dev-wasm32 libc++abi-22-dev-wasm32   (or the newest version that there is)\n\
          \x20 any system       wasi-sdk, unpacked to /opt/wasi-sdk or where WASI_SDK_PATH says"
     )]
@@ -53,7 +55,7 @@ pub enum Missing {
 /// Where to look.
 #[derive(Debug, Clone, Default)]
 pub struct Surroundings {
-    /// The folders of `PATH`.
+    /// The folders of `PATH`, without those of our own wrappers.
     pub path: Vec<PathBuf>,
     /// A clang that was named, by path or as in `PATH`.
     pub clang: Option<PathBuf>,
@@ -68,8 +70,10 @@ impl Surroundings {
     #[must_use]
     pub fn detect() -> Self {
         let folder = |name| env::var_os(name).filter(|it| !it.is_empty()).map(PathBuf::from);
+        let path = env::var_os("PATH");
+        let folders = path.iter().flat_map(env::split_paths);
         Self {
-            path: env::var_os("PATH").iter().flat_map(env::split_paths).collect(),
+            path: folders.filter(|it| !it.join(MARKER).exists()).collect(),
             clang: folder("WASI_CLANG"),
             sdk: folder("WASI_SDK_PATH"),
             libf2c: folder("LIBF2C"),
@@ -82,11 +86,11 @@ impl Surroundings {
         self.path.iter().map(|folder| folder.join(name)).find(|path| path.is_file())
     }
 
-    /// An archiver, best one that knows WebAssembly: older linkers need the index that only those write.
-    /// An `llvm-ar` that is older than clang rejects its bitcode, so plain `ar` comes before that.
+    /// The `llvm-ar` of clang's version, or else the next newer one. An older one rejects clang's
+    /// bitcode, so plain `ar` comes before that; lld 15 and newer need no archive index.
     fn archiver(&self, prefix: &Path, clang_version: u32) -> Option<PathBuf> {
         let own = Some(prefix.join("bin/llvm-ar")).filter(|path| path.is_file());
-        let versions = (clang_version..=*VERSIONS.end()).rev();
+        let versions = clang_version..=*VERSIONS.end();
         let numbered = || versions.filter_map(|it| self.program(format!("llvm-ar-{it}"))).next();
         let named = || self.program("ar").or_else(|| self.program("llvm-ar"));
         own.or_else(numbered).or_else(named)
@@ -142,6 +146,12 @@ impl Tools {
             surroundings.archiver(prefix, version).ok_or("an `ar` (binutils or llvm)")?;
         let (clang, prefix) = (clang.to_path_buf(), prefix.to_path_buf());
         Ok(Self { clang, version, archiver, prefix, triple, headers, libraries })
+    }
+
+    /// The `llvm-nm` that belongs to the archiver. GNU `nm` cannot read our objects.
+    pub(super) fn nm(&self) -> Option<PathBuf> {
+        let suffix = name(&self.archiver).strip_prefix("llvm-ar")?.to_owned();
+        Some(self.archiver.with_file_name(format!("llvm-nm{suffix}"))).filter(|it| it.is_file())
     }
 
     /// The C++ library's headers and archives: the compiler's own, or those beside the C library.
@@ -229,11 +239,16 @@ mod tests {
     }
 
     #[test]
-    fn llvm_ar_older_than_clang_is_not_used() {
+    fn llvm_ar_closest_to_clang_is_used_but_no_older_one() {
         let (sdk, bin) = (sdk("llvm-ar"), tempfile::tempdir().unwrap());
         let (path, sdk) = (vec![bin.path().to_owned()], Some(sdk.path().to_owned()));
         let surroundings = Surroundings { path, sdk, ..Surroundings::default() };
-        let installed = [("ar", "ar"), ("llvm-ar-14", "ar"), ("llvm-ar-21", "llvm-ar-21")];
+        let installed = [
+            ("ar", "ar"),
+            ("llvm-ar-14", "ar"),
+            ("llvm-ar-23", "llvm-ar-23"),
+            ("llvm-ar-21", "llvm-ar-21"),
+        ];
         for (program, chosen) in installed {
             fs::write(bin.path().join(program), "").unwrap();
             assert_eq!(name(&Tools::find(&surroundings).unwrap().archiver), chosen);

@@ -2,37 +2,51 @@
 //!
 //! Builds call them as they would call any compiler, so their arguments are clang's, and never read as ours.
 
+mod build;
+mod clang;
+mod install;
+mod journal;
+mod setup;
 mod trial;
 
 use std::ffi::OsString;
-use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
 use std::process::{Command, ExitCode};
 use std::{env, fs};
 
 use clap::Args;
-use manyhands::cc::arguments::{Exceptions, FILE_BY_FILE, Language, Plan, Refused, Target, plan};
-use manyhands::cc::environment::Environment;
+use manyhands::cc::arguments::{
+    Exceptions, FILE_BY_FILE, Language, Plan, Refused, Target, plan,
+};
+use manyhands::cc::dialect::{self, UnavailableInstructions};
 use manyhands::cc::fortran::{self, FortranError, blocks};
+use manyhands::cc::library::Store;
 use manyhands::cc::sysroot::{self, SysrootError};
 use manyhands::cc::tools::{Missing, Surroundings, Tools};
+use manyhands::cc::{response_file, wrappers};
 
 use crate::cli::Cli;
 use crate::failure::Failure;
 
 const HELP: &str = "--help";
 
-/// Asks for the variables of a build.
-const PRINT_ENV: &str = "--print-env";
-
 /// Compile a C program for the grid; `c++` is the same for C++, `f77` for Fortran 77
 #[derive(Debug, Args)]
 #[command(
     visible_aliases = ["c++", "f77"],
     after_help = "Example: manyhands cc -o program.wasm program.c -lm\n\
-        For a build: eval \"$(manyhands cc --print-env)\" && ./configure && make"
+        For a build: manyhands cc --run make"
 )]
 pub(crate) struct Cc {
+    /// Run a build command, such as `make`, with this compiler in the place of gcc and g++
+    #[arg(long, value_name = "COMMAND", num_args = 1..)]
+    run: Vec<OsString>,
+    /// Build and install libraries for all later builds: zlib, gmp, gsl, fftw
+    #[arg(long, value_name = "LIBRARY", num_args = 1..)]
+    install: Vec<String>,
+    /// With --install: use this source archive instead of downloading it
+    #[arg(long, value_name = "ARCHIVE")]
+    from: Vec<PathBuf>,
     /// Print CC, CXX, AR and what else `configure`, CMake and Meson need, for a shell to `eval`
     #[arg(long)]
     print_env: bool,
@@ -54,6 +68,8 @@ pub(crate) enum Call {
     Compile(Language, Vec<OsString>),
     /// As a compiler of Fortran.
     Fortran(Vec<OsString>),
+    /// To set up or run a build.
+    Setup(setup::Setup),
     /// To learn what the command is, which needs no clang.
     Help,
     /// To run what was compiled in order to be tried out.
@@ -70,6 +86,11 @@ impl Call {
             None => rest.split_first().and_then(|(name, rest)| Some((name.to_str()?, rest)))?,
         };
         let given = arguments.to_vec();
+        if matches!(name, "cc" | "c++" | "f77")
+            && let Some(setup) = setup::Setup::of(arguments)
+        {
+            return Some(Self::Setup(setup));
+        }
         match name {
             // The one question that is about the command itself.
             "cc" | "c++" | "f77" if arguments.iter().any(|it| it == HELP) => Some(Self::Help),
@@ -86,6 +107,7 @@ impl Call {
         match self {
             Self::Compile(language, arguments) => compile(language, &arguments),
             Self::Fortran(arguments) => compile_fortran(&arguments),
+            Self::Setup(setup) => setup.run(),
             Self::Help => {
                 Cli::read(["manyhands", "cc", HELP].into_iter().map(OsString::from));
                 Ok(ExitCode::SUCCESS)
@@ -122,21 +144,26 @@ impl Compiler {
     fn clang(&self) -> Command {
         Command::new(&self.tools.clang)
     }
+
+    /// The plan's arguments, and those that depend on what is installed.
+    fn arguments(&self, plan: &Plan) -> Result<Vec<OsString>, Failure> {
+        let cache = sysroot::cache()?;
+        let mut arguments = plan.arguments.clone();
+        arguments.push("--start-no-unused-arguments".into());
+        arguments.extend(Store::of(&self.tools, &cache).search_options());
+        arguments.push(wrappers::without_wasm_opt(&self.tools, &cache)?);
+        arguments.push("--end-no-unused-arguments".into());
+        Ok(arguments)
+    }
 }
 
 fn compile(language: Language, given: &[OsString]) -> Result<ExitCode, Failure> {
     let compiler = Compiler::find(given)?;
-    if given == [PRINT_ENV] {
-        let (program, folder) = (env::current_exe()?, sysroot::cache()?.join("environment"));
-        let lines = Environment { program, folder }.write(&compiler.tools)?;
-        io::stdout().write_all(lines.as_bytes())?;
-        return Ok(ExitCode::SUCCESS);
-    }
+    let given = &response_file::expanded(given);
+    clang::warn_of_options(given, !given.contains(&"-c".into()));
+    let given = &dialect::as_gcc(language, compiler.tools.version, given)?;
     let plan = plan(language, given, compiler.target())?;
-    if !plan.is_trial {
-        return become_one(compiler.clang().args(plan.arguments));
-    }
-    finish(&plan, run(compiler.clang().args(&plan.arguments))?)
+    finish(given, &plan, clang::run(|| compiler.clang(), &compiler.arguments(&plan)?)?)
 }
 
 fn compile_fortran(given: &[OsString]) -> Result<ExitCode, Failure> {
@@ -146,45 +173,37 @@ fn compile_fortran(given: &[OsString]) -> Result<ExitCode, Failure> {
     // Files do not agree on the types of what they share, such as common blocks.
     given.push(FILE_BY_FILE.into());
     let plan = plan(Language::C, &given, compiler.target())?;
-    let mut code = run(compiler.clang().args(&plan.arguments))?;
+    let arguments = compiler.arguments(&plan)?;
+    let mut code = clang::run(|| compiler.clang(), &arguments)?;
     if let Some(program) = plan.program.as_ref().filter(|_| code == ExitCode::SUCCESS)
         && let Some(widest) = blocks::widest(&fs::read(program)?)
     {
         let first = scratch.path().join("blocks.c");
         fs::write(&first, widest)?;
-        code = run(compiler.clang().arg(first).args(&plan.arguments))?;
+        code = clang::run(|| compiler.clang(), &[vec![first.into()], arguments].concat())?;
     }
-    finish(&plan, code)
+    finish(&given, &plan, code)
 }
 
 /// What is left to do when clang has ended so.
-fn finish(plan: &Plan, code: ExitCode) -> Result<ExitCode, Failure> {
-    if let Some(program) =
-        plan.program.as_ref().filter(|_| plan.is_trial && code == ExitCode::SUCCESS)
-    {
-        trial::make_runnable(program)?;
+fn finish(given: &[OsString], plan: &Plan, code: ExitCode) -> Result<ExitCode, Failure> {
+    // Neither `-###` nor `-o /dev/null` leaves a module.
+    let Some(path) = plan.program.clone().filter(|it| code == ExitCode::SUCCESS && it.is_file()) else {
+        return Ok(code);
+    };
+    if !dialect::is_feature_test(given) {
+        journal::Entry::Linked(std::path::absolute(&path)?).record();
+    }
+    if plan.is_trial {
+        trial::make_runnable(&path)?;
     }
     Ok(code)
 }
 
-/// Lets `command` take the place of this process, so that whoever called it sees no difference.
-#[cfg(unix)]
-fn become_one(command: &mut Command) -> Result<ExitCode, Failure> {
-    use std::os::unix::process::CommandExt as _;
-
-    Err(command.exec().into())
-}
-
-#[cfg(not(unix))]
-fn become_one(command: &mut Command) -> Result<ExitCode, Failure> {
-    run(command)
-}
-
-/// Runs `command`, and returns how it ended.
-fn run(command: &mut Command) -> Result<ExitCode, Failure> {
-    let status = command.status()?;
-    let code = status.code().and_then(|code| u8::try_from(code).ok());
-    Ok(code.map_or(ExitCode::FAILURE, ExitCode::from))
+impl From<UnavailableInstructions> for Failure {
+    fn from(error: UnavailableInstructions) -> Self {
+        Self::failed(error.to_string())
+    }
 }
 
 impl From<Missing> for Failure {

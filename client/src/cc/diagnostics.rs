@@ -1,0 +1,262 @@
+//! Reads clang's diagnostics for faults that are harmless on x86-64 and harmful here, and for
+//! failures with a known remedy.
+
+use std::collections::BTreeSet;
+
+use super::library::Library;
+
+/// Start of a line that `-fdiagnostics-parseable-fixits` prints.
+pub const FIX_IT: &str = "fix-it:\"";
+
+/// C library functions that do not return an `int`, so that an implicitly declared call traps.
+const PROTOTYPES: [&str; 11] = [
+    "long long time(long long *);",
+    "long long clock(void);",
+    "void srand(unsigned);",
+    "void srandom(unsigned);",
+    "void srand48(long);",
+    "void qsort(void *, unsigned long, unsigned long, int (*)(const void *, const void *));",
+    "void perror(const char *);",
+    "void bzero(void *, unsigned long);",
+    "void bcopy(const void *, void *, unsigned long);",
+    "void sync(void);",
+    "void tzset(void);",
+];
+
+/// A replacement for one conversion of a `printf` or `scanf` format, or for the `void` of `main`.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Fix {
+    /// The source file, as clang names it.
+    pub file: String,
+    line: usize,
+    /// First column and the one after the last, counted in bytes from 1.
+    columns: (usize, usize),
+    replacement: String,
+}
+
+/// What the diagnostics of one run of clang say.
+#[derive(Debug, Default, PartialEq, Eq)]
+pub struct Findings {
+    /// Corrections that clang suggests and that give the native behaviour.
+    pub fixes: BTreeSet<Fix>,
+    /// Declarations that the source needs and lacks.
+    pub prototypes: BTreeSet<&'static str>,
+    /// Faults that would corrupt the program's data. The compilation must fail.
+    pub errors: BTreeSet<String>,
+    /// Faults that may change the program's output or end it.
+    pub warnings: BTreeSet<String>,
+    /// What to do if the compilation failed.
+    pub remedies: BTreeSet<String>,
+    /// Whether `main` takes a third parameter.
+    pub has_main_with_environment: bool,
+    /// Whether the fixes of the latest diagnostic are wanted.
+    wants_fix: bool,
+}
+
+impl Findings {
+    /// Takes the next line of clang's standard error.
+    pub fn read(&mut self, line: &str) {
+        let line = without_colour(line.trim_end());
+        if let Some(fix) = line.strip_prefix(FIX_IT) {
+            self.fixes.extend(Fix::parse(fix).filter(|_| self.wants_fix));
+        } else if let Some((place, message)) = line.split_once(": warning: ") {
+            self.wants_fix = is_format_mismatch(message) || message.contains("-Wmain-return-type");
+            self.read_warning(place, message);
+        } else if let Some((_, message)) = line.split_once("error: ") {
+            self.wants_fix = false;
+            self.remedies.extend(remedy(message));
+        }
+    }
+
+    fn read_warning(&mut self, place: &str, message: &str) {
+        if is_format_mismatch(message) {
+            self.warnings.insert(format!(
+                "{place}: this format gives wrong numbers, because `long` has 32 bits here; use \
+                 PRId64 or a cast"
+            ));
+        } else if message.starts_with("incompatible pointer types") && mixes_longs(message) {
+            self.errors.insert(format!(
+                "{place}: a pointer to `long` (32 bits here) is mixed with a pointer to a 64-bit \
+                 integer; declare both with the same type"
+            ));
+        } else if let Some(name) = message.strip_prefix("function signature mismatch: ") {
+            self.has_main_with_environment |= name == "main";
+            self.warnings.insert(format!(
+                "`{name}` is declared differently from its definition, so calling it ends the \
+                 program; include its header"
+            ));
+        } else if message.contains("-Wimplicit-function-declaration") {
+            let call = format!(" {}(", message.split('\'').nth(1).unwrap_or_default());
+            self.prototypes.extend(PROTOTYPES.iter().find(|it| it.contains(&call)));
+        } else {
+            self.remedies.extend(remedy(message));
+        }
+    }
+}
+
+/// The types that a message quotes, with each typedef replaced by its `aka`.
+fn types(message: &str) -> Vec<&str> {
+    let mut types = Vec::new();
+    let mut parts = message.split('\'');
+    while let (Some(before), Some(quoted)) = (parts.next(), parts.next()) {
+        if before.ends_with("(aka ") {
+            types.pop();
+        }
+        types.push(quoted);
+    }
+    types
+}
+
+/// The width in bits of an integer type, or of what a pointer points to.
+fn bits(name: &str) -> Option<u32> {
+    let words = name.split([' ', '*']).filter(|it| !matches!(*it, "" | "const" | "unsigned"));
+    match words.collect::<Vec<_>>()[..] {
+        ["long", "long"] => Some(64),
+        ["long" | "int" | "size_t"] => Some(32),
+        _ => None,
+    }
+}
+
+/// Whether the two types of a message have the same width on x86-64, and not here.
+fn mixes_longs(message: &str) -> bool {
+    let [one, other] = types(message)[..] else { return false };
+    let is_long = |name: &str| name.contains("long");
+    is_long(one) && is_long(other) && bits(one).zip(bits(other)).is_some_and(|(a, b)| a != b)
+}
+
+/// Whether a conversion and its argument differ in width. On x86-64 each argument of `printf` has
+/// 64 bits, so even `%d` with an `int64_t` works there.
+fn is_format_mismatch(message: &str) -> bool {
+    let [expected, given] = types(message)[..] else { return false };
+    let is_by_value = !expected.contains('*') && !given.contains('*');
+    let differs = bits(expected).zip(bits(given)).is_some_and(|(a, b)| a != b);
+    message.starts_with("format specifies type") && (mixes_longs(message) || is_by_value && differs)
+}
+
+fn remedy(message: &str) -> Option<String> {
+    let header = message.strip_suffix("' file not found").and_then(|it| it.strip_prefix('\''));
+    let missing = header.or_else(|| message.strip_prefix("unable to find library "));
+    if let Some(Library { name, .. }) = missing.and_then(Library::providing) {
+        return Some(format!("this build needs {name}: run `manyhands cc --install {name}`"));
+    }
+    let text = if message.contains("unknown file type") || message.contains("neither Wasm object") {
+        "the link includes native objects. If they are from an earlier build, run `make clean` or \
+         build in a fresh copy of the source"
+    } else if message.starts_with("duplicate symbol") {
+        "`-fcommon` is not available: define each global variable in one file, and declare it \
+         `extern` in the others"
+    } else if message.contains("archive has no index") {
+        "this linker needs the index that `llvm-ar` writes: install the llvm package of clang's \
+         version"
+    } else {
+        return None;
+    };
+    Some(text.to_owned())
+}
+
+fn without_colour(line: &str) -> String {
+    let mut parts = line.split("\x1b[");
+    let first = parts.next().unwrap_or_default();
+    let rest = parts.map(|part| part.split_once('m').map_or(part, |(_, text)| text));
+    [first].into_iter().chain(rest).collect()
+}
+
+impl Fix {
+    /// Parses `a.c":{6:76-6:80}:"%5llu"`.
+    fn parse(text: &str) -> Option<Self> {
+        let (file, rest) = text.split_once("\":{")?;
+        let (range, replacement) = rest.split_once("}:\"")?;
+        let numbers: Vec<usize> = range.split([':', '-']).flat_map(str::parse).collect();
+        let [line, start, last_line, end] = numbers[..] else { return None };
+        let replacement = replacement.strip_suffix('"')?.to_owned();
+        (line == last_line && start < end).then(|| Self {
+            file: file.to_owned(),
+            line,
+            columns: (start, end),
+            replacement,
+        })
+    }
+
+    /// Whether both replace the same conversion.
+    #[must_use]
+    pub fn is_at_same_place(&self, other: &Self) -> bool {
+        (&self.file, self.line, self.columns) == (&other.file, other.line, other.columns)
+    }
+
+    /// Applies the fix to `source`. Fixes of one line must be applied from right to left.
+    /// Returns `None` if the source has something else at that place.
+    pub fn apply(&self, source: &mut Vec<u8>) -> Option<()> {
+        let lines = source.split_inclusive(|byte| *byte == b'\n');
+        let offset: usize = lines.take(self.line.checked_sub(1)?).map(<[u8]>::len).sum();
+        let (start, end) = self.columns;
+        let range = offset + start.checked_sub(1)?..offset + end - 1;
+        let mut replacement = self.replacement.clone().into_bytes();
+        match *source.get(range.clone())? {
+            // Clang also corrects the signedness, which would change how a value is printed.
+            [b'%', .., conversion] if self.replacement.contains("ll") => {
+                *replacement.last_mut()? = conversion;
+            }
+            [b'%', ..] | [b'v', b'o', b'i', b'd'] => {}
+            _ => return None,
+        }
+        source.splice(range, replacement);
+        Some(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn findings(text: &str) -> Findings {
+        let mut findings = Findings::default();
+        text.lines().for_each(|line| findings.read(line));
+        findings
+    }
+
+    fn format_warning(expected: &str, given: &str) -> String {
+        format!(
+            "\x1b[1ma.c:2:9: \x1b[0;1;35mwarning: \x1b[0mformat specifies type {expected} but the \
+             argument has type {given} [-Wformat]\nfix-it:\"a.c\":{{2:3-2:7}}:\"%5llu\""
+        )
+    }
+
+    #[test]
+    fn format_fix_changes_the_width_and_keeps_the_conversion() {
+        let found = findings(&format_warning("'long'", "'uint64_t' (aka 'unsigned long long')"));
+        let mut source = b"\n(\"%5ld\")".to_vec();
+        found.fixes.first().unwrap().apply(&mut source).unwrap();
+        assert_eq!(source, b"\n(\"%5lld\")");
+        assert_eq!(found.fixes.first().unwrap().apply(&mut b"\nother text".to_vec()), None);
+    }
+
+    #[test]
+    fn formats_that_behave_as_on_x86_are_left_alone() {
+        for (expected, given) in
+            [("'int'", "'long'"), ("'long'", "'double'"), ("'int *'", "'long long *'")]
+        {
+            assert_eq!(findings(&format_warning(expected, given)), Findings::default());
+        }
+    }
+
+    #[test]
+    fn only_pointers_whose_widths_differ_from_native_are_errors() {
+        let errors = |from: &str| {
+            let to = "'time_t *' (aka 'long long *')";
+            let message = format!("incompatible pointer types passing {from} to parameter {to}");
+            findings(&format!("a.c:1:1: warning: {message}")).errors.len()
+        };
+        assert_eq!(["'long *'", "'char *'", "'unsigned long long *'"].map(errors), [1, 0, 0]);
+    }
+
+    #[test]
+    fn missing_library_names_its_install_command() {
+        for (line, name) in [
+            ("a.c:1:10: fatal error: 'gsl/gsl_rng.h' file not found", "gsl"),
+            ("wasm-ld: error: unable to find library -lz", "zlib"),
+        ] {
+            assert!(findings(line).remedies.first().unwrap().contains(&format!("install {name}")));
+        }
+        assert!(findings("wasm-ld: error: unable to find library -lzstd").remedies.is_empty());
+    }
+}

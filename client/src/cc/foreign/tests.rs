@@ -1,0 +1,65 @@
+use std::ffi::OsString;
+
+use super::translated;
+
+fn check(cases: &[(&str, &str)]) {
+    for (given, made) in cases {
+        let given: Vec<OsString> = given.split(' ').map(OsString::from).collect();
+        assert_eq!(translated(&given).join(" ".as_ref()), *made, "{given:?}");
+    }
+}
+
+#[test]
+fn instruction_sets_define_only_what_is_emulated() {
+    let sse4_1 = "-D__SSE__=1 -D__SSE2__=1 -D__SSE3__=1 -D__SSSE3__=1 -D__SSE4_1__=1";
+    check(&[
+        ("-march=x86-64", "-D__SSE__=1 -D__SSE2__=1"),
+        ("-msse2", "-D__SSE__=1 -D__SSE2__=1"),
+        ("-mavx2", sse4_1),
+        ("-msse4.2", sse4_1),
+        ("-mtune=native -mpopcnt -mbmi2 -m64", ""),
+        ("-mlong-double-64", "-mlong-double-64"),
+    ]);
+}
+
+#[test]
+fn gcc_switches_are_dropped_unless_they_change_the_language() {
+    check(&[
+        ("-fPIC -pthread -pg -fipa-pta -fno-tree-pre -flto=8 -flto=auto", ""),
+        ("--param max-inline-insns-auto=9 a.c", "a.c"),
+        ("-fno-tree-vectorize -flto=thin", "-fno-tree-vectorize -flto=thin"),
+        ("-funsigned-char -fshort-enums", "-funsigned-char -fshort-enums"),
+        ("-fopenmp=libgomp -fopenmp-simd", "-fopenmp -fopenmp-simd"),
+        ("-Ofast", "-O3 -ffast-math -fno-finite-math-only"),
+    ]);
+}
+
+#[test]
+fn elf_linker_options_are_dropped_with_their_values() {
+    check(&[
+        ("-Wl,--as-needed", ""),
+        ("-Wl,-rpath,/usr/lib,--gc-sections", "-Wl,--gc-sections"),
+        ("-Wl,-rpath=/usr/lib -Wl,--version-script=a.map", ""),
+        ("-Wl,-rpath -Wl,/usr/lib -lm", "-lm"),
+        ("-Xlinker -rpath -Xlinker /a -z now -lm", "-lm"),
+        ("-Wl,-z,relro,-z,stack-size=65536", "-Wl,-z,stack-size=65536"),
+        ("-Wl,-Bstatic,--whole-archive -la -Wl,-Bdynamic", "-Wl,--whole-archive -la"),
+    ]);
+}
+
+#[test]
+fn host_folders_do_not_leak_in() {
+    check(&[
+        ("-I/usr/include/ -isystem /usr/include -L /usr/lib/x86_64-linux-gnu", ""),
+        ("-I/usr/include/eigen3 -L lib", "-I/usr/include/eigen3 -Llib"),
+        ("/usr/lib/x86_64-linux-gnu/libz.so lib/libz.a", "-lz lib/libz.a"),
+    ]);
+}
+
+#[test]
+fn standard_libraries_follow_our_overrides() {
+    check(&[
+        ("-lstdc++ -lc -lgcc -la", "-la -lmanyhands-posix -lc++ -lc++abi"),
+        ("-nostdlib -lc a.o", "-nostdlib a.o -lc"),
+    ]);
+}

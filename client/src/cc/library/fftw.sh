@@ -1,0 +1,9 @@
+# shellcheck shell=sh disable=SC2086
+for precision in --disable-float --enable-float; do
+    mkdir "build$precision"
+    cd "build$precision"
+    ../configure $AUTOCONF_OPTIONS $precision --enable-threads --disable-fortran --disable-doc
+    make
+    make install
+    cd ..
+done

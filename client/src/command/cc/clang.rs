@@ -1,0 +1,190 @@
+//! Runs clang and acts on its diagnostics: compiles again with corrections for what only works on
+//! x86-64, and adds advice.
+
+use std::collections::BTreeMap;
+use std::ffi::OsString;
+use std::io::{self, BufRead as _, BufReader, IsTerminal as _, Read as _, Write as _};
+use std::path::{Path, PathBuf};
+use std::process::{Command, ExitCode, ExitStatus, Stdio};
+use std::{env, fs};
+
+use manyhands::cc::diagnostics::{FIX_IT, Findings};
+use manyhands::cc::dialect::{self, is_feature_test};
+
+use super::build;
+use super::journal::Entry;
+use crate::failure::Failure;
+use crate::terminal::Terminal;
+
+/// Diagnostics beyond this many bytes are shown at once instead of being held back.
+const HELD_BYTES_MAX: usize = 16 << 20;
+
+/// A longer line is read in pieces.
+const LINE_BYTES_MAX: u64 = 1 << 20;
+
+/// The start code passes two arguments to `main`. This passes the third. It is also valid C++.
+const MAIN_ADAPTER: &str = r#"
+extern char **environment __asm__("environ");
+int own_main(int, char **, char **) __asm__("main");
+int adapter(int, char **) __asm__("__main_argc_argv");
+int adapter(int count, char **arguments) { return own_main(count, arguments, environment); }
+"#;
+
+/// One run of clang.
+struct Run {
+    status: ExitStatus,
+    findings: Findings,
+    /// Its standard error, held back because a second run may replace it.
+    diagnostics: Vec<u8>,
+}
+
+/// Runs the command that `clang` makes with `arguments`, and returns its exit status.
+pub(super) fn run(
+    clang: impl Fn() -> Command,
+    arguments: &[OsString],
+) -> Result<ExitCode, Failure> {
+    let mut run = Run::of(clang(), arguments)?;
+    let scratch = tempfile::tempdir()?;
+    // Standard input cannot be read twice.
+    if !arguments.iter().any(|it| it == "-") {
+        let corrections = corrections(&run.findings, scratch.path())?;
+        if !corrections.is_empty() {
+            run = Run::of(clang(), &[&corrections, arguments].concat())?;
+        }
+    }
+    io::stderr().write_all(&run.diagnostics)?;
+    run.advise(is_feature_test(arguments));
+    if run.findings.errors.is_empty() || !run.status.success() {
+        return Ok(build::exit_code(run.status));
+    }
+    // Make would take the output of a failed command for up to date.
+    remove_output(arguments);
+    Ok(ExitCode::FAILURE)
+}
+
+/// Warns of options whose effect on a native program's results cannot be reproduced: once at the
+/// end of a build under `--run`, and otherwise when linking.
+pub(super) fn warn_of_options(given: &[OsString], is_link: bool) {
+    for text in dialect::caveats(given).into_iter().map(|it| format!("warning: {it}")) {
+        if !Entry::Warning(text.clone()).record() && is_link {
+            show(&text);
+        }
+    }
+}
+
+fn show(advice: &str) {
+    Terminal::detect().note(&format!("manyhands cc: {advice}"));
+}
+
+impl Run {
+    /// Shows the findings and records them. Feature tests fail and misdeclare functions on purpose.
+    fn advise(&self, is_feature_test: bool) {
+        let Findings { errors, warnings, remedies, .. } = &self.findings;
+        let has_succeeded = self.status.success() && errors.is_empty();
+        for text in warnings.iter().filter(|_| !is_feature_test).map(|it| format!("warning: {it}"))
+        {
+            show(&text);
+            Entry::Warning(text).record();
+        }
+        let hints = remedies.iter().filter(|_| !has_succeeded).map(|it| format!("hint: {it}"));
+        for text in errors.iter().map(|it| format!("error: {it}")).chain(hints) {
+            show(&text);
+            Entry::Remedy(text).record();
+        }
+        Entry::Compiled(has_succeeded || is_feature_test).record();
+    }
+
+    fn of(mut clang: Command, arguments: &[OsString]) -> io::Result<Self> {
+        clang.args(["--start-no-unused-arguments", "-fdiagnostics-parseable-fixits"]);
+        let is_plain =
+            env::var_os("NO_COLOR").is_some() || env::var("TERM").is_ok_and(|it| it == "dumb");
+        if io::stderr().is_terminal() && !is_plain {
+            clang.arg("-fcolor-diagnostics");
+        }
+        clang.arg("--end-no-unused-arguments").args(arguments);
+        let mut child = clang.stderr(Stdio::piped()).spawn()?;
+        let mut lines = BufReader::new(child.stderr.take().ok_or(io::ErrorKind::BrokenPipe)?);
+        let (mut findings, mut diagnostics) = (Findings::default(), Vec::new());
+        let mut line = Vec::new();
+        while lines.by_ref().take(LINE_BYTES_MAX).read_until(b'\n', &mut line)? > 0 {
+            findings.read(&String::from_utf8_lossy(&line));
+            if !line.starts_with(FIX_IT.as_bytes()) {
+                diagnostics.append(&mut line);
+            }
+            line.clear();
+            if diagnostics.len() > HELD_BYTES_MAX {
+                io::stderr().write_all(&std::mem::take(&mut diagnostics))?;
+            }
+        }
+        Ok(Self { status: child.wait()?, findings, diagnostics })
+    }
+}
+
+/// Options that make clang read corrected copies of the sources, which are written to `scratch`.
+fn corrections(findings: &Findings, scratch: &Path) -> io::Result<Vec<OsString>> {
+    let mut sources = BTreeMap::new();
+    let mut fixes: Vec<_> = findings.fixes.iter().rev().collect();
+    // A template gets a fix for each instance. The mismatch that remains is reported.
+    fixes.dedup_by(|one, other| one.is_at_same_place(other));
+    for fix in fixes {
+        let source = sources.entry(&fix.file).or_insert_with(|| fs::read(&fix.file));
+        if let Ok(source) = source {
+            fix.apply(source);
+        }
+    }
+    let mut options: Vec<OsString> = Vec::new();
+    for (number, (file, source)) in sources.into_iter().enumerate() {
+        let (Ok(source), copy) = (source, scratch.join(number.to_string())) else { continue };
+        fs::write(&copy, source)?;
+        let mapping = format!("{file};{}", copy.display());
+        options.extend(["-Xclang", "-remap-file", "-Xclang", &mapping].map(OsString::from));
+    }
+    if !findings.prototypes.is_empty() {
+        options.extend(["-Xclang", "-include", "-Xclang"].map(OsString::from));
+        options.push(prototype_header(findings)?.into());
+    }
+    if findings.has_main_with_environment {
+        let adapter = scratch.join("main-adapter.c");
+        fs::write(&adapter, MAIN_ADAPTER)?;
+        options.push(adapter.into());
+    }
+    Ok(options)
+}
+
+/// A header with the missing declarations. It is kept, because dependency files name it.
+fn prototype_header(findings: &Findings) -> io::Result<PathBuf> {
+    let prototypes: Vec<&str> = findings.prototypes.iter().copied().collect();
+    let text = format!("#ifndef __cplusplus\n{}\n#endif\n", prototypes.join("\n"));
+    let cache = manyhands::cc::sysroot::cache().map_err(io::Error::other)?;
+    let path =
+        cache.join(format!("prototypes-{}.h", &blake3::hash(text.as_bytes()).to_hex()[..16]));
+    if !path.is_file() {
+        let mut staged = tempfile::NamedTempFile::new_in(cache)?;
+        staged.write_all(text.as_bytes())?;
+        staged.persist(&path)?;
+    }
+    Ok(path)
+}
+
+/// Removes the file that `-o` names, or else those that clang named itself.
+fn remove_output(arguments: &[OsString]) {
+    let texts: Vec<&str> = arguments.iter().filter_map(|it| it.to_str()).collect();
+    let named = texts.windows(2).rfind(|it| it[0] == "-o").map(|it| it[1]);
+    let named = named.or_else(|| texts.iter().find_map(|it| it.strip_prefix("-o")));
+    let outputs: Vec<PathBuf> = match named {
+        Some(output) => vec![output.into()],
+        None if texts.contains(&"-c") => {
+            let sources = texts.iter().map(Path::new);
+            let sources = sources.filter(|it| it.extension().is_some_and(|ending| ending == "c"));
+            sources
+                .filter_map(Path::file_name)
+                .map(|it| Path::new(it).with_extension("o"))
+                .collect()
+        }
+        None if texts.contains(&"-S") || texts.contains(&"-fsyntax-only") => Vec::new(),
+        None => vec!["a.out".into()],
+    };
+    for output in outputs.iter().filter(|it| it.is_file()) {
+        drop(fs::remove_file(output));
+    }
+}

@@ -1,0 +1,86 @@
+//! The options of `manyhands cc` that set up or run a build instead of compiling.
+
+use std::env;
+use std::ffi::OsString;
+use std::io::{self, Write as _};
+use std::process::ExitCode;
+
+use manyhands::cc::environment::Environment;
+use manyhands::cc::library::Store;
+use manyhands::cc::sysroot;
+
+use super::{Compiler, build, install};
+use crate::failure::Failure;
+
+const SANITIZE: &str = "MANYHANDS_CC_SANITIZE";
+
+/// One of those options, with the arguments after it.
+#[derive(Debug, PartialEq, Eq)]
+pub(crate) enum Setup {
+    PrintEnv { sanitize: bool },
+    Run { sanitize: bool, command: Vec<OsString> },
+    Install(Vec<OsString>),
+}
+
+impl Setup {
+    /// The option must come first, or after `--sanitize`: other arguments are clang's.
+    pub(super) fn of(arguments: &[OsString]) -> Option<Self> {
+        let sanitize = arguments.first()? == "--sanitize";
+        let (option, rest) = arguments[usize::from(sanitize)..].split_first()?;
+        match option.to_str()? {
+            "--print-env" if rest.is_empty() => Some(Self::PrintEnv { sanitize }),
+            // A later `--help` is the command's.
+            "--run" if rest != [super::HELP] => {
+                Some(Self::Run { sanitize, command: rest.to_vec() })
+            }
+            "--install" | "--from" if !rest.contains(&super::HELP.into()) => {
+                let others = arguments.iter().filter(|it| *it != "--install");
+                Some(Self::Install(others.cloned().collect()))
+            }
+            _ => None,
+        }
+    }
+
+    pub(super) fn run(self) -> Result<ExitCode, Failure> {
+        // This also makes the sysroot, before a parallel build asks for it.
+        let (tools, cache) = (Compiler::find(&[])?.tools, sysroot::cache()?);
+        let environment =
+            Environment { program: env::current_exe()?, folder: cache.join("environment") };
+        match self {
+            Self::PrintEnv { sanitize } => {
+                if sanitize {
+                    writeln!(io::stdout(), "export {}=1", SANITIZE)?;
+                }
+                io::stdout().write_all(environment.write(&tools)?.as_bytes())?;
+                Ok(ExitCode::SUCCESS)
+            }
+            Self::Run { sanitize, command } => {
+                let mut variables = environment.with_wrappers(&tools)?;
+                variables.extend(sanitize.then(|| (SANITIZE, "1".to_owned())));
+                build::run(&command, variables)
+            }
+            Self::Install(arguments) => {
+                let variables = environment.with_wrappers(&tools)?;
+                install::install(&arguments, &Store::of(&tools, &cache), &variables)
+            }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn words(line: &str) -> Vec<OsString> {
+        line.split(' ').map(OsString::from).collect()
+    }
+
+    #[test]
+    fn arguments_after_run_belong_to_the_command() {
+        let expected = Setup::Run { sanitize: true, command: words("./configure --help") };
+        assert_eq!(Setup::of(&words("--sanitize --run ./configure --help")), Some(expected));
+        for line in ["--run --help", "--sanitize", "a.c --run", "--install zlib --help"] {
+            assert_eq!(Setup::of(&words(line)), None, "{line}");
+        }
+    }
+}

@@ -1,0 +1,187 @@
+//! Builds that were written for GCC on x86-64 Linux.
+
+use std::env;
+use std::path::Path;
+
+use crate::Folder;
+
+const MAKEFILE: &str = "\
+CC = gcc
+FLAGS = -O2 -Wall -Werror -mavx2 -mpopcnt -fipa-pta -flto=auto -I/usr/include
+installed: program
+\tstrip program
+\tinstall -s program installed
+program: main.cc libanswer.a
+\tg++ $(FLAGS) main.cc -L. -L/usr/lib/x86_64-linux-gnu -Wl,-Bstatic -lanswer -lrt -static -o $@
+libanswer.a: answer.o
+\tar rc $@ answer.o
+\tranlib $@
+answer.o: answer.c answer.h
+\t$(CC) $(FLAGS) -c answer.c
+answer.h: generate.c
+\t$(CC_FOR_BUILD) generate.c -o generate
+\t./generate | cpp -P -DBASE=34 >$@
+";
+
+pub(crate) fn a_makefile_that_names_gcc() -> Result<(), String> {
+    let folder = Folder::new()?;
+    folder.needs("make cc")?;
+    folder.write("Makefile", MAKEFILE);
+    folder.write(
+        "generate.c",
+        r#"#include <stdio.h>
+        int main(void) { printf("enum { ANSWER = BASE + %zu };\n", sizeof(long)); }"#,
+    );
+    folder.write("answer.c", "#include \"answer.h\"\nint answer(void) { return ANSWER; }");
+    folder.write(
+        "main.cc",
+        "#include <iostream>\nextern \"C\" int answer();\nint main() { std::cout << answer(); }",
+    );
+    folder.expect("$M cc --run g++ -v", 0, "clang version");
+    // Nested, as when a script that uses `--run` is itself run that way.
+    folder.expect("$M cc --run $M cc --run make", 0, "");
+    assert_eq!(folder.manyhands("cc-run installed"), "42");
+    folder.expect("$M cc --sanitize --run sh -c 'echo $MANYHANDS_CC_SANITIZE; exit 7'", 7, "1\n");
+    Ok(())
+}
+
+pub(crate) fn stale_native_objects_are_reported() -> Result<(), String> {
+    let folder = Folder::new()?;
+    folder.needs("make gcc")?;
+    folder.write("Makefile", "program: program.o\n\tgcc program.o -o program\n");
+    folder.write("program.c", "int main(void) { return 0; }");
+    folder.expect("make && $M cc --run make", 0, "nothing was compiled");
+    folder.expect("rm program && $M cc --run make", 2, "make clean");
+    Ok(())
+}
+
+pub(crate) fn an_installed_wasm_opt_is_not_run() -> Result<(), String> {
+    let folder = Folder::new()?;
+    folder.write("wasm-opt", "#!/bin/sh\nexit 1\n");
+    folder.write("program.c", "int main(void) { return 0; }");
+    folder.expect("chmod +x wasm-opt && PATH=$PWD:$PATH $M cc -O2 program.c", 0, "");
+    Ok(())
+}
+
+pub(crate) fn build_tools_get_inputs_and_keep_outputs() -> Result<(), String> {
+    let folder = Folder::new()?;
+    folder.write(
+        "tool.c",
+        r#"#include <stdio.h>
+        #include <sys/stat.h>
+        int main(int count, char **arguments) {
+            mkdir("made", 0777);
+            fputc(fgetc(fopen(arguments[1], "r")), fopen("made/file", "w"));
+            putchar(getchar());
+            return 3;
+        }"#,
+    );
+    folder.write("named", "a");
+    folder.write("redirected", "b");
+    let script = "MANYHANDS_CC_TRIAL=1 $M cc tool.c -o tool
+        ./tool named <redirected || echo $? $(cat made/file)";
+    assert_eq!(folder.shell(script), (0, "b3 a\n".to_owned()));
+    let build = "$M cc --run sh -c 'gcc tool.c -o tool && ./tool named <redirected'";
+    folder.expect(&format!("{build} || exit 9"), 9, "MANYHANDS_CC_TRIAL=1");
+    folder.expect(&format!("MANYHANDS_CC_TRIAL=1 {build} || head -c 4 tool"), 0, "b\0asm");
+    Ok(())
+}
+
+pub(crate) fn code_that_gcc_accepts() -> Result<(), String> {
+    let folder = Folder::new()?;
+    folder.write(
+        "old.c",
+        r#"static count = 2;
+        nothing() { return; }
+        main() {
+            char *pointer = 0L + count;
+            int *other = &pointer;
+            srand(time(0));
+            nothing();
+            printf("%d\n", *other);
+            exit(0);
+        }"#,
+    );
+    folder.manyhands("cc -std=c++11 -fcommon old.c -o old");
+    assert_eq!(folder.manyhands("cc-run old"), "2\n");
+    for main in ["void main(int n, char **a)", "int main(int n, char **a, char **environment)"] {
+        folder.write("main.c", &format!("{main} {{ puts(a[n - 1]); }}"));
+        folder.manyhands("cc -std=gnu89 -w main.c -o main");
+        assert_eq!(folder.manyhands("cc-run main last"), "last\n");
+    }
+    folder.write(
+        "old.cc",
+        r#"#include <algorithm>
+        #include <cinttypes>
+        #include <cstdio>
+        #include <memory>
+        int show(int64_t number) throw(int) { printf("%"PRId64, number); }
+        int main(int count, char **) {
+            char narrow[] = {count, 200};
+            std::auto_ptr<int> owned(new int(4));
+            std::random_shuffle(narrow, narrow + 1);
+            show(*owned);
+            show(narrow[0]);
+        }"#,
+    );
+    folder.manyhands("c++ -fpermissive -Wall -Werror -Wlogical-op old.cc -o old");
+    assert_eq!(folder.manyhands("cc-run old"), "41");
+    Ok(())
+}
+
+pub(crate) fn code_that_assumes_a_64_bit_long() -> Result<(), String> {
+    let folder = Folder::new()?;
+    folder.write("show.h", r#"static void show(int64_t n) { printf("%d|%ld\n", 1, n); }"#);
+    folder.write(
+        "formats.c",
+        r#"#include <stdint.h>
+        #include <stdio.h>
+        #include "show.h"
+        int main(void) {
+            int64_t big = -1;
+            sscanf("5000000000", "%ld", &big);
+            printf("%12ld|%llu|%ld|", big, sizeof(char), (uint64_t)-1);
+            show(big);
+        }"#,
+    );
+    assert_eq!(folder.shell("$M cc -w formats.c -o formats"), (0, String::new()));
+    assert_eq!(folder.manyhands("cc-run formats"), "  5000000000|1|-1|1|5000000000\n");
+    let in_macro = "#define SHOW(n) printf(\"%ld\", n)\nint main(void) { SHOW(1LL); }";
+    folder.write("macro.c", &format!("#include <stdio.h>\n{in_macro}"));
+    folder.expect("$M cc --run sh -c 'gcc -w -c macro.c 2>/dev/null'", 0, "wrong numbers");
+    folder.write("pointer.c", "#include <time.h>\nint main(void) { long now; time(&now); }");
+    folder.expect("$M cc -w -c pointer.c", 1, "pointer to `long`");
+    folder.expect("test -e pointer.o", 1, "");
+    Ok(())
+}
+
+pub(crate) fn zlib_is_found_once_installed() -> Result<(), String> {
+    let folder = Folder::new()?;
+    folder.needs("make")?;
+    let archive = env::var_os("ZLIB_ARCHIVE").filter(|it| Path::new(it).is_file());
+    archive.ok_or("ZLIB_ARCHIVE does not name zlib's source archive")?;
+    folder.write(
+        "program.c",
+        r#"#include <stdio.h>
+        #include <zlib.h>
+        int main(void) {
+            char line[9];
+            gzFile file = gzopen("/tmp/a.gz", "w");
+            gzprintf(file, "%d", 42);
+            gzclose(file);
+            printf("%s %lx", gzgets(gzopen("/tmp/a.gz", "r"), line, 9), crc32(0, (Bytef *)"a", 1));
+        }"#,
+    );
+    // A cache of its own, which shares the compiled sysroots but no installed library.
+    let script = r#"$M cc --version
+        mkdir -p cache/manyhands/cc
+        find "${XDG_CACHE_HOME:-$HOME/.cache}/manyhands/cc" -maxdepth 1 -type d \
+            -name '????????????????' -exec ln -s {} cache/manyhands/cc ';'"#;
+    folder.expect(script, 0, "");
+    let manyhands = |line: &str| format!("XDG_CACHE_HOME=$PWD/cache $M {line}");
+    folder.expect(&manyhands("cc program.c -lz"), 1, "`manyhands cc --install zlib`");
+    folder.expect(&manyhands("cc --install zlib --from \"$ZLIB_ARCHIVE\""), 0, "is installed");
+    folder.expect(&manyhands("cc program.c -lz"), 0, "");
+    assert_eq!(folder.manyhands("cc-run a.out"), "42 e8b7be43");
+    Ok(())
+}
