@@ -157,11 +157,21 @@ static __wasi_timestamp_t await_pipes(const __wasi_subscription_t *asked, size_t
     return timeout_ns;
 }
 
+/* Defined if the program links the thread scheduler. */
+int manyhands_sleep(uint64_t nanoseconds) __attribute__((__weak__));
+
 /* Answers for pipes and closed descriptors here, and asks the sandbox about the rest. */
 result __wrap___wasi_poll_oneoff(const __wasi_subscription_t *asked, __wasi_event_t *events,
                                  size_t count, size_t *event_count) {
     REAL(__wasi_poll_oneoff);
-    if (count == 0 || (count == 1 && asked->u.tag == __WASI_EVENTTYPE_CLOCK)) {
+    bool is_timer = count == 1 && asked->u.tag == __WASI_EVENTTYPE_CLOCK;
+    /* A `select` or `poll` without descriptors is a sleep. The scheduler uses absolute times. */
+    if (is_timer && asked->u.u.clock.flags == 0 && manyhands_sleep != NULL) {
+        *events = (__wasi_event_t){asked->userdata, 0, __WASI_EVENTTYPE_CLOCK};
+        *event_count = 1;
+        return (result)manyhands_sleep(asked->u.u.clock.timeout);
+    }
+    if (count == 0 || is_timer) {
         return __real___wasi_poll_oneoff(asked, events, count, event_count);
     }
     __wasi_timestamp_t timeout_ns = await_pipes(asked, count);

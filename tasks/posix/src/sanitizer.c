@@ -41,7 +41,7 @@ __attribute__((__format__(printf, 2, 3))) static void report(struct check *check
     struct location *at = &check->location;
     if (!is_silent(check)) {
         char text[1024];
-        int length = snprintf(text, sizeof text / 2, "%.400s:%u:%u: ", at->file, at->line, at->column);
+        int length = sprintf(text, "%.400s:%u:%u: ", at->file, at->line, at->column);
         va_list values;
         va_start(values, format);
         vsnprintf(text + length, sizeof text - (size_t)length, format, values);

@@ -20,8 +20,9 @@ use wasmparser::{
 use crate::refusal::{Place, Refusal};
 use crate::shape::{self, Shape};
 
-/// The global with the address of the running thread's variables. The linker makes it constant.
-const TLS_BASE: &str = "__tls_base";
+/// The global with the address of the running thread's variables. The linker makes it constant,
+/// and must be asked to export it.
+pub const TLS_BASE: &str = "__tls_base";
 
 /// The global for the size of these variables, which the linker leaves at 0.
 const TLS_SIZE: &str = "__tls_size";
@@ -30,16 +31,8 @@ const TLS_SIZE: &str = "__tls_size";
 /// destructor runs and no `noexcept` function ends the program.
 const ABANDON: &str = "manyhands_abandon";
 
-/// What the linker must export, if the program has it. [`lower`] removes these exports.
-pub const SYMBOLS: [&str; 7] = [
-    TLS_BASE,
-    TLS_SIZE,
-    ABANDON,
-    openmp::IS_SERIAL,
-    openmp::BARRIER,
-    openmp::THREAD_NUMBER,
-    openmp::TEAM_SIZE,
-];
+/// The exports by which the thread library tells where its parts are. [`lower`] removes them.
+const SYMBOLS: [&str; 4] = [TLS_BASE, TLS_SIZE, ABANDON, openmp::FUNCTIONS];
 
 /// Returns the single-threaded module, or `None` if `wasm` needs no change.
 ///
@@ -99,14 +92,14 @@ fn globals(
     section: GlobalSectionReader<'_>,
 ) -> Result<GlobalSection, Error> {
     let [base, size] = [TLS_BASE, TLS_SIZE].map(|name| shape.export(name, ExternalKind::Global));
-    let given = section.into_iter().collect::<Result<Vec<_>, _>>()?;
-    let address = base.and_then(|index| given.get(index as usize));
-    let address = address.map(|global| constant(&global.init_expr)).transpose()?.flatten();
     let mut made = GlobalSection::new();
-    for (index, global) in (0..).zip(given) {
+    for (index, global) in (0..).zip(section) {
+        let global = global?;
         let ty = RoundtripReencoder.global_type(global.ty)?;
         if Some(index) == size {
-            made.global(ty, &ConstExpr::i32_const(segment_bytes(wasm, address)?));
+            // All thread-local variables are in one segment.
+            let bytes = data_at(wasm, address_of(wasm, shape, TLS_BASE)?)?.len();
+            made.global(ty, &ConstExpr::i32_const(bytes.try_into().unwrap_or(i32::MAX)));
         } else {
             let mutable = ty.mutable || (Some(index) == base && size.is_some());
             let value = RoundtripReencoder.const_expr(global.init_expr)?;
@@ -116,20 +109,39 @@ fn globals(
     Ok(made)
 }
 
-/// The size of the data segment at `address`. All thread-local variables are in one segment.
-fn segment_bytes(wasm: &[u8], address: Option<i32>) -> Result<i32, Error> {
+/// The initial memory from `address` to the end of its data segment.
+fn data_at(wasm: &[u8], address: Option<i32>) -> Result<&[u8], BinaryReaderError> {
     for payload in Parser::new(0).parse_all(wasm) {
         let Payload::DataSection(segments) = payload? else { continue };
         for segment in segments {
             let segment = segment?;
             if let DataKind::Active { offset_expr, .. } = &segment.kind
-                && constant(offset_expr)? == address
+                && let Some((address, start)) = address.zip(constant(offset_expr)?)
+                && let Some(data @ [_, ..]) =
+                    segment.data.get(address.wrapping_sub(start).cast_unsigned() as usize..)
             {
-                return Ok(i32::try_from(segment.data.len()).unwrap_or(i32::MAX));
+                return Ok(data);
             }
         }
     }
-    Ok(0)
+    Ok(&[])
+}
+
+/// The value of an exported global, which for a variable is its address.
+fn address_of(
+    wasm: &[u8],
+    shape: &Shape<'_>,
+    name: &str,
+) -> Result<Option<i32>, BinaryReaderError> {
+    let Some(index) = shape.export(name, ExternalKind::Global) else { return Ok(None) };
+    for payload in Parser::new(0).parse_all(wasm) {
+        if let Payload::GlobalSection(globals) = payload?
+            && let Some(global) = globals.into_iter().nth(index as usize)
+        {
+            return constant(&global?.init_expr);
+        }
+    }
+    Ok(None)
 }
 
 fn constant(expression: &wasmparser::ConstExpr<'_>) -> Result<Option<i32>, BinaryReaderError> {

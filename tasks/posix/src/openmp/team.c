@@ -103,6 +103,10 @@ static void run_next(struct team *team, struct member *parent) {
  * replaces the body after linking: see `worker/prepare/src/serial/openmp.rs`. */
 OURS bool manyhands_omp_is_serial(void (*region)()) { return false; }
 
+void *const manyhands_omp_functions[] = {__kmpc_barrier, omp_get_thread_num, omp_get_num_threads,
+                                         manyhands_omp_is_serial};
+__asm__(".export_name manyhands_omp_functions, manyhands_omp_functions");
+
 OURS void __kmpc_fork_call(void *location, int32_t count, void (*region)(), ...) {
     if (count >= ARGUMENTS_MAX) {
         manyhands_give_up("manyhands: an OpenMP region shares more than 127 variables", "");

@@ -13,6 +13,7 @@ void manyhands_call(struct thread *thread, void (*body)(struct thread *));
 void manyhands_unwind(void);
 __asm__(".globaltype __stack_pointer, i32\n"
         ".globl manyhands_abandon\n"
+        ".export_name manyhands_abandon, manyhands_abandon\n"
         ".tagtype manyhands_abandon\n"
         "manyhands_abandon:\n"
 
@@ -45,8 +46,15 @@ static void manyhands_call(struct thread *thread, void (*body)(struct thread *))
 static void manyhands_unwind(void) {}
 #endif
 
+/* Defined in C++ programs. The thread below must not catch an exception of this one. */
+void *manyhands_call_or_terminate(void *(*start)(void *), void *) __attribute__((__weak__));
+
 static void body(struct thread *thread) {
-    if (setjmp(thread->exit) == 0) thread->value = thread->start(thread->value);
+    if (setjmp(thread->exit) == 0) {
+        thread->value = manyhands_call_or_terminate != NULL
+                            ? manyhands_call_or_terminate(thread->start, thread->value)
+                            : thread->start(thread->value);
+    }
     manyhands_destroy_locals();
     thread->state = THREAD_ENDED;
 }

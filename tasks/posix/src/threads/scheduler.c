@@ -140,6 +140,12 @@ int manyhands_wait(struct wait wait) {
     }
 }
 
+int manyhands_sleep(uint64_t nanoseconds) {
+    struct wait wait = {.call = "sleep", .is_cancellable = true};
+    if (__builtin_add_overflow(nanoseconds, manyhands_now(), &wait.deadline)) wait.deadline = NEVER;
+    return unless_cancelled(manyhands_wait(wait)) == EINTR ? EINTR : 0;
+}
+
 void manyhands_yield(const char *call) {
     if (threads.run == NULL) return;
     manyhands_wait((struct wait){.call = call, .deadline = manyhands_now() + 2 * MILLISECOND});
@@ -148,7 +154,8 @@ void manyhands_yield(const char *call) {
 /* A thread that could still run when the program ends may have had work to do. */
 void manyhands_report_idle_threads(void) {
     for (struct thread *thread = threads.first_new; thread != NULL; thread = thread->next) {
-        if (!thread->is_cancelled) STUB("pthread_create: a thread never ran, as nothing waited for it");
+        if (thread->is_cancelled) continue;
+        STUB("pthread_create: a thread never ran, as nothing waited for it");
     }
     for (struct thread *thread = threads.abandoned; thread != NULL; thread = thread->next) {
         if (is_over(thread)) STUB("pthread_create: a waiting thread was woken, but never resumed");

@@ -69,12 +69,16 @@ extern const bool manyhands_can_wait __attribute__((__weak__));
  * ECANCELED if the caller must call `manyhands_threads.exit`. */
 int manyhands_wait(struct wait wait);
 
+/* Returns 0, or EINTR if an alarm ended the sleep. */
+int manyhands_sleep(uint64_t nanoseconds);
+
 /* Lets other threads run, as a thread does that polls. */
 void manyhands_yield(const char *call);
 
 /* Runs a new thread until it ends or is abandoned. */
 void manyhands_start(struct thread *thread);
 
+/* For the end of the program. */
 void manyhands_report_idle_threads(void);
 
 /* Takes a thread out of the list of abandoned ones. */

@@ -10,14 +10,11 @@ OURS int clock_nanosleep(clockid_t clock, int flags, const struct timespec *time
                          struct timespec *left) {
     (void)clock;
     if (!is_valid_time(time) || time->tv_sec < 0) return EINVAL;
-    int64_t deadline = manyhands_nanoseconds(time);
-    if (!(flags & TIMER_ABSTIME) && __builtin_add_overflow(deadline, manyhands_now(), &deadline)) {
-        deadline = NEVER;
-    }
-    struct wait wait = {.call = "sleep", .deadline = deadline, .is_cancellable = true};
-    if (unless_cancelled(manyhands_wait(wait)) != EINTR) return 0;
+    int64_t start = manyhands_now(), length = manyhands_nanoseconds(time);
+    if (flags & TIMER_ABSTIME) length = length > start ? length - start : 0;
+    if (manyhands_sleep((uint64_t)length) == 0) return 0;
     if (left != NULL && !(flags & TIMER_ABSTIME)) {
-        int64_t rest = deadline - manyhands_now();
+        int64_t rest = length - (manyhands_now() - start);
         *left = rest > 0 ? (struct timespec){rest / SECOND, rest % SECOND} : (struct timespec){0};
     }
     return EINTR;

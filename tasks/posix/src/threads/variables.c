@@ -9,6 +9,7 @@
 
 #ifdef __wasm_atomics__
 __asm__(".globl __tls_size\n"
+        ".export_name __tls_size, __tls_size\n"
         ".globaltype __tls_size, i32, immutable\n"
         "__tls_size:\n");
 

@@ -2,6 +2,7 @@
 // flags: -pthread
 #define _GNU_SOURCE
 #include <errno.h>
+#include <poll.h>
 #include <pthread.h>
 #include <sched.h>
 #include <semaphore.h>
@@ -35,6 +36,11 @@ static void *watchdog(void *unused) {
     exit(1);
 }
 
+static void *polling_watchdog(void *unused) {
+    poll(NULL, 0, 3600000);
+    exit(2);
+}
+
 static void *watchdog_with_cleanup(void *unused) {
     pthread_cleanup_push(say, "cleaned up");
     watchdog(unused);
@@ -58,6 +64,7 @@ static void *nap(void *milliseconds) {
 
 static void watchdogs(void) {
     pthread_detach(start(watchdog, 0));
+    pthread_detach(start(polling_watchdog, 0));
     pthread_t cancelled = start(watchdog, 0);
     printf("nap %ld\n", join(start(nap, 5)));
     pthread_cancel(cancelled);

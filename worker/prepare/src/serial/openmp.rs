@@ -5,19 +5,15 @@
 
 use wasm_encoder::Function;
 use wasmparser::{
-    BinaryReaderError, ElementItems, ElementKind, ExternalKind, FunctionBody, Operator, Parser,
-    Payload,
+    BinaryReaderError, ElementItems, ElementKind, FunctionBody, Operator, Parser, Payload,
 };
 
-use super::constant;
+use super::{address_of, constant, data_at};
 use crate::shape::Shape;
 
-pub(super) const BARRIER: &str = "__kmpc_barrier";
-pub(super) const THREAD_NUMBER: &str = "omp_get_thread_num";
-pub(super) const TEAM_SIZE: &str = "omp_get_num_threads";
-
-/// The runtime's function that takes a region and says whether it gets one thread.
-pub(super) const IS_SERIAL: &str = "manyhands_omp_is_serial";
+/// The runtime's array of pointers to `__kmpc_barrier`, `omp_get_thread_num`,
+/// `omp_get_num_threads` and `manyhands_omp_is_serial`.
+pub(super) const FUNCTIONS: &str = "manyhands_omp_functions";
 
 /// Any number of barriers above one.
 const SEVERAL: u8 = 2;
@@ -38,31 +34,49 @@ impl Summary {
     }
 }
 
-struct Call {
-    callee: usize,
-    is_in_loop: bool,
+/// The instructions that matter for the paths through a function.
+#[derive(Debug, Clone, Copy)]
+enum Step {
+    Block,
+    Loop,
+    End,
+    /// May branch to the label at this depth.
+    Branch(u32),
+    /// Does not go on to the next instruction.
+    Stop,
+    Call(u32),
 }
 
-/// The index of [`IS_SERIAL`] and its body for this program; `None` without the OpenMP runtime.
+/// An enclosing block or loop, with the most barriers on any path; `None` if there is no path.
+enum Label {
+    Block { at_end: Option<u8> },
+    Loop { at_start: Option<u8> },
+}
+
+/// The index of `manyhands_omp_is_serial`, which takes a region and says whether it gets one
+/// thread, and its body for this program. `None` without the OpenMP runtime.
 pub(super) fn is_serial(
     wasm: &[u8],
     shape: &Shape<'_>,
 ) -> Result<Option<(u32, Function)>, BinaryReaderError> {
-    let function = |name| shape.export(name, ExternalKind::Func);
-    let Some(index) = function(IS_SERIAL) else { return Ok(None) };
-    let mut graph: Vec<Vec<Call>> = (0..shape.functions_imported()).map(|_| Vec::new()).collect();
+    let (words, _) = data_at(wasm, address_of(wasm, shape, FUNCTIONS)?)?.as_chunks();
+    let Some(named) = words.first_chunk::<4>() else { return Ok(None) };
+    let mut graph: Vec<Vec<Step>> = (0..shape.functions_imported()).map(|_| Vec::new()).collect();
     let mut table = Vec::new();
     for payload in Parser::new(0).parse_all(wasm) {
         match payload? {
-            Payload::CodeSectionEntry(body) => graph.push(calls(&body)?),
+            Payload::CodeSectionEntry(body) => graph.push(steps(&body)?),
             Payload::ElementSection(section) => table = pointers(section)?,
             _ => {}
         }
     }
+    let [barrier, thread_number, team_size, replaced] = named.map(|pointer| {
+        table.iter().find(|(it, _)| *it == i32::from_le_bytes(pointer)).map(|(_, index)| *index)
+    });
     let summaries = summarise(&graph, |index| {
-        let is = |name| function(name).is_some_and(|it| it as usize == index);
-        let barriers = is(BARRIER).into();
-        Summary { barriers, asks_number: is(THREAD_NUMBER), asks_size: is(TEAM_SIZE) }
+        let is = |function: Option<u32>| function.is_some_and(|it| it as usize == index);
+        let barriers = is(barrier).into();
+        Summary { barriers, asks_number: is(thread_number), asks_size: is(team_size) }
     });
     let mut body = Function::new([]);
     let mut code = body.instructions();
@@ -73,7 +87,7 @@ pub(super) fn is_serial(
         }
     }
     code.end();
-    Ok(Some((index, body)))
+    Ok(replaced.map(|index| (index, body)))
 }
 
 /// Each function pointer of the program, with the index of its function.
@@ -94,66 +108,95 @@ fn pointers(
     Ok(pointers)
 }
 
-fn calls(body: &FunctionBody<'_>) -> Result<Vec<Call>, BinaryReaderError> {
-    let (mut calls, mut blocks, mut loops) = (Vec::new(), Vec::new(), 0_usize);
+fn steps(body: &FunctionBody<'_>) -> Result<Vec<Step>, BinaryReaderError> {
+    let mut steps = Vec::new();
     for operator in body.get_operators_reader()? {
         match operator? {
-            Operator::Block { .. } | Operator::If { .. } | Operator::TryTable { .. } => {
-                blocks.push(false);
+            Operator::Block { .. } | Operator::TryTable { .. } => steps.push(Step::Block),
+            Operator::If { .. } => steps.extend([Step::Block, Step::Branch(0)]),
+            Operator::Loop { .. } => steps.push(Step::Loop),
+            Operator::End => steps.push(Step::End),
+            Operator::BrIf { relative_depth } => steps.push(Step::Branch(relative_depth)),
+            Operator::Br { relative_depth } => {
+                steps.extend([Step::Branch(relative_depth), Step::Stop]);
             }
-            Operator::Loop { .. } => {
-                blocks.push(true);
-                loops += 1;
+            Operator::BrTable { targets } => {
+                steps.extend(targets.targets().flatten().map(Step::Branch));
+                steps.extend([Step::Branch(targets.default()), Step::Stop]);
             }
-            Operator::End => loops -= usize::from(blocks.pop() == Some(true)),
-            Operator::Call { function_index } => {
-                calls.push(Call { callee: function_index as usize, is_in_loop: loops > 0 });
-            }
+            Operator::Return | Operator::Unreachable => steps.push(Step::Stop),
+            Operator::Call { function_index } => steps.push(Step::Call(function_index)),
             _ => {}
         }
     }
-    Ok(calls)
+    Ok(steps)
 }
 
 /// Propagates what each function does itself to its callers, until nothing changes.
-fn summarise(graph: &[Vec<Call>], own: impl Fn(usize) -> Summary) -> Vec<Summary> {
-    let own: Vec<Summary> = (0..graph.len()).map(own).collect();
-    let mut summaries = own.clone();
+fn summarise(graph: &[Vec<Step>], own: impl Fn(usize) -> Summary) -> Vec<Summary> {
+    let mut summaries: Vec<Summary> = (0..graph.len()).map(own).collect();
     let mut is_changed = true;
     while std::mem::take(&mut is_changed) {
-        for (index, calls) in graph.iter().enumerate() {
-            let summary = calls.iter().fold(own[index], |sum, call| {
-                let callee = summaries.get(call.callee).copied().unwrap_or_default();
-                let barriers = callee.barriers * if call.is_in_loop { SEVERAL } else { 1 };
-                Summary {
-                    barriers: (sum.barriers + barriers).min(SEVERAL),
-                    asks_number: sum.asks_number || callee.asks_number,
-                    asks_size: sum.asks_size || callee.asks_size,
-                }
-            });
+        for (index, steps) in graph.iter().enumerate() {
+            let summary = walk(steps, summaries[index], &summaries);
             is_changed |= std::mem::replace(&mut summaries[index], summary) != summary;
         }
     }
     summaries
 }
 
+/// Adds what a function's callees are known to do to its `summary`. The optimiser copies calls into
+/// several branches, so barriers are counted along paths.
+fn walk(steps: &[Step], mut summary: Summary, callees: &[Summary]) -> Summary {
+    let (mut labels, mut passed) = (Vec::new(), Some(0));
+    for step in steps {
+        match *step {
+            Step::Block => labels.push(Label::Block { at_end: None }),
+            Step::Loop => labels.push(Label::Loop { at_start: passed }),
+            Step::End => {
+                if let Some(Label::Block { at_end }) = labels.pop() {
+                    passed = passed.max(at_end);
+                }
+            }
+            Step::Branch(depth) => match labels.iter_mut().nth_back(depth as usize) {
+                Some(Label::Block { at_end }) => *at_end = passed.max(*at_end),
+                Some(Label::Loop { at_start }) if passed > *at_start => summary.barriers = SEVERAL,
+                Some(Label::Loop { .. }) | None => {}
+            },
+            Step::Stop => passed = None,
+            Step::Call(index) => {
+                let callee = callees.get(index as usize).copied().unwrap_or_default();
+                passed = passed.map(|it| (it + callee.barriers).min(SEVERAL));
+                summary.barriers = summary.barriers.max(passed.unwrap_or(0));
+                summary.asks_number |= callee.asks_number;
+                summary.asks_size |= callee.asks_size;
+            }
+        }
+    }
+    summary
+}
+
 #[cfg(test)]
 mod tests {
+    use super::Step::{Block, Branch, Call, End, Loop, Stop};
     use super::*;
 
     #[test]
-    fn barriers_add_up_through_calls_loops_and_recursion() {
-        let call = |callee, is_in_loop| Call { callee, is_in_loop };
-        let graph = [
-            vec![call(1, false), call(1, false)],
-            vec![call(5, false), call(4, true)],
-            vec![call(5, true)],
-            vec![call(5, false), call(3, false)],
-            vec![call(4, true)],
-            vec![],
+    fn barriers_are_counted_along_paths() {
+        const BARRIER: Step = Call(0);
+        let cases = [
+            (vec![], 1),
+            (vec![Call(2), Call(2)], SEVERAL),
+            (vec![Loop, Branch(0), End, BARRIER], 1),
+            (vec![Loop, BARRIER, Branch(0), End], SEVERAL),
+            (vec![BARRIER, Call(4)], SEVERAL),
+            (vec![Block, Block, Branch(0), BARRIER, Branch(1), Stop, End, BARRIER, End], 1),
+            (vec![Block, Branch(0), BARRIER, End, BARRIER], SEVERAL),
+            (vec![Call(7)], 0),
         ];
-        let own = |index| Summary { barriers: u8::from(index == 5), ..Summary::default() };
+        let (graph, expected): (Vec<_>, Vec<_>) = cases.into_iter().unzip();
+        let own = |index| Summary { barriers: u8::from(index == 0), ..Summary::default() };
         let barriers: Vec<u8> = summarise(&graph, own).iter().map(|it| it.barriers).collect();
-        assert_eq!(barriers, [SEVERAL, 1, SEVERAL, SEVERAL, 0, 1]);
+        assert_eq!(barriers, expected);
     }
 }
