@@ -17,7 +17,10 @@ const LEFT_OUT: [(&str, &str); 22] = [
     ("manyhands cc -o program.wasm program.c -lm", "it needs clang; the test `cc` compiles"),
     ("manyhands c++ -o program.wasm *.cc", "it needs clang; the test `cc` compiles"),
     ("manyhands f77 -o program.wasm *.f", "it needs clang; the test `cc` compiles"),
-    ("eval \"$(manyhands cc --print-env)\"", "it needs clang; the test `cc` compiles"),
+    ("manyhands cc --run ./configure", "it needs clang; the test `cc` runs a build"),
+    ("manyhands cc --run make", "it needs clang; the test `cc` runs a build"),
+    ("manyhands cc --sanitize --run make", "it needs clang; the test `cc` runs a build"),
+    ("manyhands check job.toml --native ../native/program", "the test `check` compares builds"),
     ("./configure && make", "it stands for an existing program"),
     ("GOOS=wasip1 GOARCH=wasm go build -o program.wasm .", "it needs Go"),
     (
