@@ -22,7 +22,7 @@ const NEEDED_WARNINGS: &str =
     "-Wformat -Wincompatible-pointer-types -Wimplicit-function-declaration -Wmain-return-type";
 
 /// Options with the first clang that has them. The build's own options come later and win.
-const DEFAULTS: [(u32, &str); 11] = [
+const DEFAULTS: [(u32, &str); 6] = [
     (0, NEEDED_WARNINGS),
     (0, "-Wno-unknown-warning-option"),
     (0, "-fno-strict-aliasing"),
@@ -32,22 +32,15 @@ const DEFAULTS: [(u32, &str); 11] = [
     (0, "-ffp-contract=off"),
     // Clang deletes code that depends on an uninitialised scalar. Arrays would cost time.
     (18, "-ftrivial-auto-var-init=zero -ftrivial-auto-var-init-max-size=8"),
-    // libstdc++ keeps what C++17 removed.
-    (0, "-D_LIBCPP_ENABLE_CXX17_REMOVED_AUTO_PTR"),
-    (0, "-D_LIBCPP_ENABLE_CXX17_REMOVED_BINDERS"),
-    (0, "-D_LIBCPP_ENABLE_CXX17_REMOVED_RANDOM_SHUFFLE"),
-    (0, "-D_LIBCPP_ENABLE_CXX17_REMOVED_UNARY_BINARY_FUNCTION"),
-    (0, "-D_LIBCPP_ENABLE_CXX17_REMOVED_UNEXPECTED_FUNCTIONS"),
 ];
 
 /// The first clang whose default is `gnu++17`, as GCC 12's is.
 const CLANG_WITH_CXX17: u32 = 16;
 
-/// A feature test asks for instructions that are not emulated. Failing it makes the build choose
-/// its portable code.
+/// An option whose effect cannot be reproduced.
 #[derive(Debug, Clone, PartialEq, Eq, Error)]
-#[error("`{0}`: these instructions are not available on the grid")]
-pub struct UnavailableInstructions(String);
+#[error("`{0}` is not supported on the grid")]
+pub struct Unsupported(String);
 
 /// Whether the arguments are those of a feature test by Autoconf, CMake or Meson.
 #[must_use]
@@ -85,17 +78,22 @@ pub fn caveats(given: &[OsString]) -> Vec<String> {
 /// The build's arguments, with the defaults before them and without what only GCC tolerates.
 ///
 /// # Errors
-/// [`UnavailableInstructions`].
+/// [`Unsupported`].
 pub fn as_gcc(
     language: Language,
     clang_version: u32,
     given: &[OsString],
-) -> Result<Vec<OsString>, UnavailableInstructions> {
+) -> Result<Vec<OsString>, Unsupported> {
     let texts = || given.iter().filter_map(|it| it.to_str());
     let has = |patterns| texts().any(|it| is_among(patterns, it));
     let is_test = is_feature_test(given);
+    // Failing a feature test makes the build choose its portable code.
     if let Some(option) = texts().find(|it| is_test && is_unavailable_instruction_set(it)) {
-        return Err(UnavailableInstructions(option.to_owned()));
+        return Err(Unsupported(option.to_owned()));
+    }
+    // Clang would ignore it and compute other numbers.
+    if let Some(option) = texts().find(|it| *it == "-fsingle-precision-constant") {
+        return Err(Unsupported(option.to_owned()));
     }
     let is_c = |it: &str| Path::new(it).extension().is_some_and(|ending| ending == "c");
     // GCC ignores a standard of the other language.
@@ -141,7 +139,7 @@ mod tests {
     use super::*;
 
     /// What follows the defaults.
-    fn kept(language: Language, line: &str) -> Result<String, UnavailableInstructions> {
+    fn kept(language: Language, line: &str) -> Result<String, Unsupported> {
         let given: Vec<OsString> = line.split(' ').map(OsString::from).collect();
         let made = as_gcc(language, 22, &given)?.join(" ".as_ref()).into_string().unwrap();
         Ok(made.split_once("--end-no-unused-arguments ").unwrap().1.to_owned())
@@ -160,6 +158,11 @@ mod tests {
         let count = |option: &str| caveats(&[option.into()]).len();
         assert_eq!(["-march=native", "-mfpmath=387", "-Ofast"].map(count), [1; 3]);
         assert_eq!(["-march=x86-64", "-mfpmath=sse", "-mavx2"].map(count), [0; 3]);
+    }
+
+    #[test]
+    fn option_that_clang_would_wrongly_ignore_is_refused() {
+        assert!(kept(Language::C, "-fsingle-precision-constant a.c").is_err());
     }
 
     #[test]

@@ -64,6 +64,11 @@ impl Environment {
         let folders = self.library_programs(tools).chain(Surroundings::detect().path);
         let path = env::join_paths([wrappers].into_iter().chain(folders));
         variables.push(("PATH", path.map_err(io::Error::other)?.display().to_string()));
+        // The caller's folders may hold native packages of the same names.
+        if let Ok(others) = env::var("PKG_CONFIG_PATH") {
+            let ours = self.prefixes(tools, "/lib/pkgconfig").join(":");
+            variables.push(("PKG_CONFIG_PATH", format!("{ours}:{others}")));
+        }
         Ok(variables)
     }
 

@@ -73,7 +73,6 @@ fn translated_one(option: &str) -> Vec<String> {
         // With these, clang deletes code that uses an infinity or a NaN; GCC mostly keeps it.
         "-Ofast" => &["-O3", "-ffast-math", "-fno-finite-math-only"],
         "-ffast-math" => &["-ffast-math", "-fno-finite-math-only"],
-        "-fsingle-precision-constant" => &["-Xclang", "-cl-single-precision-constant"],
         // Linked last: see `translated`.
         "-lc" | "-lstdc++" | "-lsupc++" => &[],
         // GCC searches it after the build's folders, wherever it is named.

@@ -18,7 +18,7 @@ use clap::Args;
 use manyhands::cc::arguments::{
     Exceptions, FILE_BY_FILE, Language, Plan, Refused, Target, plan,
 };
-use manyhands::cc::dialect::{self, UnavailableInstructions};
+use manyhands::cc::dialect::{self, Unsupported};
 use manyhands::cc::fortran::{self, FortranError, blocks};
 use manyhands::cc::library::Store;
 use manyhands::cc::sysroot::{self, SysrootError};
@@ -200,8 +200,8 @@ fn finish(given: &[OsString], plan: &Plan, code: ExitCode) -> Result<ExitCode, F
     Ok(code)
 }
 
-impl From<UnavailableInstructions> for Failure {
-    fn from(error: UnavailableInstructions) -> Self {
+impl From<Unsupported> for Failure {
+    fn from(error: Unsupported) -> Self {
         Self::failed(error.to_string())
     }
 }

@@ -1,4 +1,4 @@
-# shellcheck shell=sh disable=SC2086
+# shellcheck shell=sh disable=SC2086,SC2103,SC2164
 for precision in --disable-float --enable-float; do
     mkdir "build$precision"
     cd "build$precision"
