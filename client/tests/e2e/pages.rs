@@ -11,7 +11,7 @@ use crate::examples::mersenne;
 use crate::process::{Process, stderr, stdout};
 
 /// Commands that are not run here, and why.
-const LEFT_OUT: [(&str, &str); 22] = [
+const LEFT_OUT: [(&str, &str); 24] = [
     ("cargo run --release -- demo", "it builds the program; `demo` runs it"),
     ("cargo test --workspace", "it would run this test"),
     ("manyhands cc -o program.wasm program.c -lm", "it needs clang; the test `cc` compiles"),
@@ -21,7 +21,6 @@ const LEFT_OUT: [(&str, &str); 22] = [
     ("manyhands cc --run make", "it needs clang; the test `cc` runs a build"),
     ("manyhands cc --sanitize --run make", "it needs clang; the test `cc` runs a build"),
     ("manyhands check job.toml --native ../native/program", "the test `check` compares builds"),
-    ("./configure && make", "it stands for an existing program"),
     ("GOOS=wasip1 GOARCH=wasm go build -o program.wasm .", "it needs Go"),
     (
         "rustup target add wasm32-wasip1 && RUSTFLAGS=\"-C target-feature=+simd128\" cargo build --release --target wasm32-wasip1",
