@@ -31,20 +31,24 @@ unpack() { # into this folder
     fi
 }
 
-# For which machine the next build is; libraries that other programs need are in `prefix`.
-choose() { # native | grid
-    prefix=$work/prefix.$1
+# Runs the current program's `build` function, natively or under `manyhands cc --run`.
+# Libraries without a recipe of `--install` go into `prefix`.
+build_for_machine() {
+    export machine prefix="$work/prefix.$machine"
     export CFLAGS='-O2' CXXFLAGS='-O2' CPPFLAGS="-I$prefix/include" LDFLAGS="-L$prefix/lib"
-    if [ "$1" = grid ]; then eval "$("$manyhands" cc --print-env)"; else export CC=cc CXX=c++; fi
+    set -- sh -uc '. "$1" && build' sh "$here/$name.sh"
+    [ "$machine" = grid ] || exec "$@"
+    [ -z "$libraries" ] || "$manyhands" cc --install $libraries || return
+    "$manyhands" cc --run "$@"
 }
 
 # Builds a program or library twice, and writes the job file of a program.
 make_both() { # name
     name=$1 package=$1
-    about= binary= needs= whole= job= differs=
+    about= binary= needs= libraries= whole= job= differs=
     . "$here/$name.sh"
-    for library in $needs; do
-        (make_both "$library") || return
+    for other in $needs; do
+        (make_both "$other") || return
     done
     fetch "$package"
     for archive in "$work/$package"_*.orig.tar.*; do
@@ -55,7 +59,7 @@ make_both() { # name
         cd "$work/$name/$machine"
         [ ! -f built ] || continue
         unpack >/dev/null
-        (choose $machine && build) >build.log 2>&1 || { echo "$name: no $machine build, see $PWD/build.log" >&2; return 1; }
+        (build_for_machine) >build.log 2>&1 || { echo "$name: no $machine build, see $PWD/build.log" >&2; return 1; }
         touch built
     done
     [ -z "$binary" ] || write_job

@@ -1,8 +1,9 @@
 # shellcheck shell=sh disable=SC2034,SC2154
 about='where pieces of a genome belong in another one'
 binary=minimap2
-needs='zlib hmmer'
-build() { make sse2only=1 CC="$CC" CFLAGS="$CFLAGS $CPPFLAGS" LIBS="$LDFLAGS -lm -lz -lpthread"; }
+needs=hmmer
+libraries=zlib
+build() { make sse2only=1 CFLAGS="$CFLAGS"; }
 # Pieces of 5,000 bases from anywhere in a part of a human chromosome, as a sequencer reads them: with errors.
 input() {
     cp "$work"/hmmer/native/tutorial/dna_target.fa genome.fa

@@ -5,8 +5,7 @@ needs=hmmer
 build() {
     # For other systems than the three that it knows it lacks a function.
     export CPPFLAGS="$CPPFLAGS -Dlinux=1"
-    # Its last command is `strip`, which only knows programs of this machine.
-    make -C src CXX="$CXX" CXXFLAGS="$CXXFLAGS -fopenmp" || [ -s src/Linux/muscle ]
+    make -C src CXXFLAGS="$CXXFLAGS -fopenmp"
 }
 input() { cp "$work"/hmmer/native/tutorial/globins45.fa .; }
 job='

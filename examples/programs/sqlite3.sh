@@ -1,7 +1,7 @@
 # shellcheck shell=sh disable=SC2034,SC2154
 about='a database'
 binary=sqlite3
-build() { ./configure --disable-tcl --disable-readline --disable-threadsafe && make BCC=cc sqlite3; }
+build() { ./configure --disable-tcl --disable-readline --disable-threadsafe && make BCC="${CC_FOR_BUILD:-cc}" sqlite3; }
 input() {
     cat >questions.sql <<'SQL'
 create table numbers(n integer primary key, square integer, name text);
