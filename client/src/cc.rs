@@ -18,6 +18,8 @@ pub mod fortran;
 pub mod library;
 mod posix;
 pub mod response_file;
+pub mod sanitizer;
+mod stack;
 pub mod sysroot;
 pub mod tools;
 mod wish;

@@ -4,11 +4,13 @@
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
+use manyhands_prepare::serial;
 use thiserror::Error;
 
 pub use super::exceptions::Exceptions;
 use super::foreign::translated;
 use super::wish::{Product, Wish};
+use super::{sanitizer, stack};
 
 /// The language that an input without a telling name is in, and whose library is linked.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -73,12 +75,8 @@ pub(super) const FIRST: [&str; 2] = ["include/x86", "include/cxx"];
 /// The sysroot's response file with a `--wrap` option for each function that we intercept.
 pub(super) const WRAPPERS: &str = "wrappers.rsp";
 
-/// The stack is as large as on Linux, where wasm-ld would give 64 KiB, and lies below everything else,
-/// so that an overflow ends the program instead of changing its data.
-const LINKED: [&str; 8] = [
-    "-Wl,-z,stack-size=8388608",
-    "-Wl,--stack-first",
-    // Before the C library, so that what is in both is ours: see `tasks/posix`.
+/// Ours comes before the C library, so that what is in both is ours: see `tasks/posix`.
+const LIBRARIES: [&str; 6] = [
     "-lmanyhands-posix",
     "-lwasi-emulated-signal",
     "-lwasi-emulated-process-clocks",
@@ -117,6 +115,8 @@ pub fn plan(language: Language, given: &[OsString], target: Target<'_>) -> Resul
         made.push("-O2".into());
     }
     if target.exceptions == Exceptions::Caught {
+        // For thread-local variables. `serial::lower` removes the atomics after linking.
+        made.push("-matomics".into());
         made.extend(AS_A_WHOLE.map(OsString::from));
         // Whoever asks for these looks at what comes out.
         let is_looked_at = wish.is_trial || texts.iter().any(|it| matches!(*it, "-S" | "-O0"));
@@ -124,15 +124,30 @@ pub fn plan(language: Language, given: &[OsString], target: Target<'_>) -> Resul
     }
     // An object that is made of others gets no start code: the program's own link brings that.
     made.extend(texts.contains(&"-r").then(|| "-nostdlib".into()));
+    if texts.contains(&sanitizer::OPTION) {
+        made.extend(sanitizer::CHECKS.map(OsString::from));
+    }
     made.push("--end-no-unused-arguments".into());
-    made.extend(translated(given));
+    made.extend(translated(given).into_iter().filter(|it| it != sanitizer::OPTION));
     if wish.product != Product::Program || wish.is_bare {
         return Ok(Plan { arguments: made, program: None, is_trial: false });
     }
     made.push(joined("@", &target.sysroot.join(WRAPPERS)));
-    made.extend(LINKED.map(OsString::from));
+    made.push(stack::option(&texts).into());
+    made.push(format!("-Wl,--export-if-defined={}", serial::TLS_BASE).into());
+    made.extend(LIBRARIES.map(OsString::from));
     let is_trial = wish.is_trial || target.is_trial;
     Ok(Plan { arguments: made, program: Some(wish.output.unwrap_or("a.out").into()), is_trial })
+}
+
+/// The module that a call with these arguments links, with or without our libraries.
+#[must_use]
+pub fn module(given: &[OsString]) -> Option<PathBuf> {
+    let texts: Vec<&str> = given.iter().map(|it| it.to_str().unwrap_or("file")).collect();
+    let wish = Wish::of(&texts);
+    let links = wish.product == Product::Program && !texts.contains(&"-r");
+    let named = given.windows(2).rfind(|pair| pair[0] == "-o").map(|pair| (&pair[1]).into());
+    links.then(|| named.unwrap_or_else(|| wish.output.unwrap_or("a.out").into()))
 }
 
 /// What every call begins with. Clang is not to complain that it needs no options for linking when it
@@ -197,7 +212,7 @@ mod tests {
         assert!(told.contains("--driver-mode=g++"), "{told}");
         let (given, libraries) = told.split_once("a.o -lfoo -o a ").unwrap();
         assert!(!given.contains("-l"), "{given}");
-        assert!(libraries.contains("-Wl,-z,stack-size=8388608"), "{libraries}");
+        assert!(libraries.contains("-Wl,--stack-first,-z,stack-size=8454144"), "{libraries}");
         // The first library that has a name gives it.
         assert!(libraries.contains("-lmanyhands-posix -lwasi-emulated-signal"), "{libraries}");
     }

@@ -51,6 +51,9 @@ pub struct Findings {
     pub has_main_with_environment: bool,
     /// Whether the fixes of the latest diagnostic are wanted.
     wants_fix: bool,
+    /// The latest line, as `file:line`, with a conversion that clang does not know. Clang pairs
+    /// the conversions after it with the wrong arguments.
+    unknown_conversion: Option<String>,
 }
 
 impl Findings {
@@ -60,7 +63,13 @@ impl Findings {
         if let Some(fix) = line.strip_prefix(FIX_IT) {
             self.fixes.extend(Fix::parse(fix).filter(|_| self.wants_fix));
         } else if let Some((place, message)) = line.split_once(": warning: ") {
-            self.wants_fix = is_format_mismatch(message) || message.contains("-Wmain-return-type");
+            let source_line = place.rsplit_once(':').map(|(it, _)| it.to_owned());
+            if message.starts_with("invalid conversion specifier") {
+                self.unknown_conversion.clone_from(&source_line);
+            }
+            let is_paired = source_line.is_none() || source_line != self.unknown_conversion;
+            self.wants_fix =
+                is_format_mismatch(message) && is_paired || message.contains("-Wmain-return-type");
             self.read_warning(place, message);
         } else if let Some((_, message)) = line.split_once("error: ") {
             self.wants_fix = false;

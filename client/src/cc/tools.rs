@@ -157,13 +157,12 @@ impl Tools {
     /// The C++ library's headers and archives: the compiler's own, or those beside the C library.
     #[must_use]
     pub fn cxx(&self) -> Option<(PathBuf, PathBuf)> {
-        let own = (
-            self.prefix.join("include").join(self.triple),
-            self.prefix.join("lib").join(self.triple),
-        );
+        // Debian 13 has them under the platform's older name only.
+        let own = [self.triple].into_iter().chain(TRIPLES).map(|triple| {
+            (self.prefix.join("include").join(triple), self.prefix.join("lib").join(triple))
+        });
         let beside = (self.headers.clone(), self.libraries.clone());
-        let found =
-            [own, beside].into_iter().find(|(headers, _)| headers.join("c++/v1").is_dir())?;
+        let found = own.chain([beside]).find(|(headers, _)| headers.join("c++/v1").is_dir())?;
         Some((found.0.join("c++"), found.1))
     }
 }

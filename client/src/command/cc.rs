@@ -16,14 +16,16 @@ use std::{env, fs};
 
 use clap::Args;
 use manyhands::cc::arguments::{
-    Exceptions, FILE_BY_FILE, Language, Plan, Refused, Target, plan,
+    Exceptions, FILE_BY_FILE, Language, Plan, Refused, Target, module, plan,
 };
 use manyhands::cc::dialect::{self, Unsupported};
 use manyhands::cc::fortran::{self, FortranError, blocks};
 use manyhands::cc::library::Store;
+use manyhands::cc::sanitizer;
 use manyhands::cc::sysroot::{self, SysrootError};
 use manyhands::cc::tools::{Missing, Surroundings, Tools};
 use manyhands::cc::{response_file, wrappers};
+use manyhands_prepare::serial;
 
 use crate::cli::Cli;
 use crate::failure::Failure;
@@ -50,6 +52,9 @@ pub(crate) struct Cc {
     /// Print CC, CXX, AR and what else `configure`, CMake and Meson need, for a shell to `eval`
     #[arg(long)]
     print_env: bool,
+    /// Build so that `check` reports overflows of `long`, bad float casts and null dereferences
+    #[arg(long)]
+    sanitize: bool,
     /// What clang is to do
     #[arg(value_name = "ARGS", trailing_var_arg = true, allow_hyphen_values = true)]
     arguments: Vec<OsString>,
@@ -159,8 +164,10 @@ impl Compiler {
 
 fn compile(language: Language, given: &[OsString]) -> Result<ExitCode, Failure> {
     let compiler = Compiler::find(given)?;
+    let sanitize = env::var_os(sanitizer::VARIABLE).filter(|it| it == "1");
+    let given = &[given, sanitize.map(|_| sanitizer::OPTION.into()).as_slice()].concat();
     let given = &response_file::expanded(given);
-    clang::warn_of_options(given, !given.contains(&"-c".into()));
+    clang::warn_of_options(given, module(given).is_some());
     let given = &dialect::as_gcc(language, compiler.tools.version, given)?;
     let plan = plan(language, given, compiler.target())?;
     finish(given, &plan, clang::run(|| compiler.clang(), &compiler.arguments(&plan)?)?)
@@ -188,9 +195,18 @@ fn compile_fortran(given: &[OsString]) -> Result<ExitCode, Failure> {
 /// What is left to do when clang has ended so.
 fn finish(given: &[OsString], plan: &Plan, code: ExitCode) -> Result<ExitCode, Failure> {
     // Neither `-###` nor `-o /dev/null` leaves a module.
-    let Some(path) = plan.program.clone().filter(|it| code == ExitCode::SUCCESS && it.is_file()) else {
+    let Some(path) = module(given).filter(|it| code == ExitCode::SUCCESS && it.is_file()) else {
         return Ok(code);
     };
+    let linked = fs::read(&path)?;
+    if !linked.starts_with(b"\0asm") {
+        return Ok(code);
+    }
+    match serial::lower(&linked) {
+        Ok(Some(lowered)) => fs::write(&path, lowered)?,
+        Ok(None) => {}
+        Err(refusal) => return Err(Failure::failed(format!("{}: {refusal}", path.display()))),
+    }
     if !dialect::is_feature_test(given) {
         journal::Entry::Linked(std::path::absolute(&path)?).record();
     }

@@ -8,6 +8,7 @@
 #include <sys/time.h>
 #include <sys/vfs.h>
 #include <unistd.h>
+#include <wasi/api.h>
 
 #include "ours.h"
 

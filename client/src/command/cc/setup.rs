@@ -7,12 +7,10 @@ use std::process::ExitCode;
 
 use manyhands::cc::environment::Environment;
 use manyhands::cc::library::Store;
-use manyhands::cc::sysroot;
+use manyhands::cc::{sanitizer, sysroot};
 
 use super::{Compiler, build, install};
 use crate::failure::Failure;
-
-const SANITIZE: &str = "MANYHANDS_CC_SANITIZE";
 
 /// One of those options, with the arguments after it.
 #[derive(Debug, PartialEq, Eq)]
@@ -25,7 +23,7 @@ pub(crate) enum Setup {
 impl Setup {
     /// The option must come first, or after `--sanitize`: other arguments are clang's.
     pub(super) fn of(arguments: &[OsString]) -> Option<Self> {
-        let sanitize = arguments.first()? == "--sanitize";
+        let sanitize = arguments.first()? == sanitizer::OPTION;
         let (option, rest) = arguments[usize::from(sanitize)..].split_first()?;
         match option.to_str()? {
             "--print-env" if rest.is_empty() => Some(Self::PrintEnv { sanitize }),
@@ -49,14 +47,14 @@ impl Setup {
         match self {
             Self::PrintEnv { sanitize } => {
                 if sanitize {
-                    writeln!(io::stdout(), "export {}=1", SANITIZE)?;
+                    writeln!(io::stdout(), "export {}=1", sanitizer::VARIABLE)?;
                 }
                 io::stdout().write_all(environment.write(&tools)?.as_bytes())?;
                 Ok(ExitCode::SUCCESS)
             }
             Self::Run { sanitize, command } => {
                 let mut variables = environment.with_wrappers(&tools)?;
-                variables.extend(sanitize.then(|| (SANITIZE, "1".to_owned())));
+                variables.extend(sanitize.then(|| (sanitizer::VARIABLE, "1".to_owned())));
                 build::run(&command, variables)
             }
             Self::Install(arguments) => {
