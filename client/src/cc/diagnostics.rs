@@ -23,6 +23,10 @@ const PROTOTYPES: [&str; 11] = [
     "void tzset(void);",
 ];
 
+const ASSEMBLY: &str = "\
+    x86 assembly cannot be compiled. Choose the build's portable code: for `configure`, add \
+    `--host=wasm32-unknown-linux-gnu` or an option such as `--disable-asm`";
+
 /// A replacement for one conversion of a `printf` or `scanf` format, or for the `void` of `main`.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Fix {
@@ -41,6 +45,8 @@ pub struct Findings {
     pub fixes: BTreeSet<Fix>,
     /// Declarations that the source needs and lacks.
     pub prototypes: BTreeSet<&'static str>,
+    /// C++ headers that the source lacks and that libstdc++ includes through others.
+    pub headers: BTreeSet<&'static str>,
     /// Faults that would corrupt the program's data. The compilation must fail.
     pub errors: BTreeSet<String>,
     /// Faults that may change the program's output or end it.
@@ -71,8 +77,13 @@ impl Findings {
             self.wants_fix =
                 is_format_mismatch(message) && is_paired || message.contains("-Wmain-return-type");
             self.read_warning(place, message);
-        } else if let Some((_, message)) = line.split_once("error: ") {
+        } else if let Some((place, message)) = line.split_once("error: ") {
             self.wants_fix = false;
+            let undefined = "undefined template 'std::basic_string<";
+            self.headers.extend(message.contains(undefined).then_some("string"));
+            if is_about_assembly(place, message) {
+                self.remedies.insert(ASSEMBLY.to_owned());
+            }
             self.remedies.extend(remedy(message));
         }
     }
@@ -140,6 +151,11 @@ fn is_format_mismatch(message: &str) -> bool {
     let is_by_value = !expected.contains('*') && !given.contains('*');
     let differs = bits(expected).zip(bits(given)).is_some_and(|(a, b)| a != b);
     message.starts_with("format specifies type") && (mixes_longs(message) || is_by_value && differs)
+}
+
+fn is_about_assembly(place: &str, message: &str) -> bool {
+    let is_in_assembly = [".s:", ".S:", "<inline asm>"].iter().any(|it| place.contains(it));
+    is_in_assembly || message.ends_with(" in asm")
 }
 
 fn remedy(message: &str) -> Option<String> {
@@ -256,6 +272,23 @@ mod tests {
             findings(&format!("a.c:1:1: warning: {message}")).errors.len()
         };
         assert_eq!(["'long *'", "'char *'", "'unsigned long long *'"].map(errors), [1, 0, 0]);
+    }
+
+    #[test]
+    fn format_with_an_unknown_conversion_is_not_corrected() {
+        let unknown = "a.c:2:5: warning: invalid conversion specifier 'Z'";
+        let found = findings(&format!("{unknown}\n{}", format_warning("'long'", "'long long'")));
+        assert_eq!((found.fixes.len(), found.warnings.len()), (0, 1));
+    }
+
+    #[test]
+    fn assembly_errors_name_the_portable_build() {
+        for line in [
+            "mul.s:49:7: error: Unexpected token in operand: %",
+            "a.c:3:9: error: invalid output constraint '=a' in asm",
+        ] {
+            assert_eq!(findings(line).remedies, [ASSEMBLY.to_owned()].into());
+        }
     }
 
     #[test]

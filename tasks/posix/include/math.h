@@ -13,6 +13,7 @@ int isinff(float);
 int isinfl(long double);
 int finitel(long double);
 double gamma(double);
+float gammaf(float);
 #ifdef __cplusplus
 }
 #endif

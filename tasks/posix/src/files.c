@@ -96,3 +96,6 @@ OURS ssize_t getrandom(void *into, size_t length, unsigned flags) {
     __wasi_errno_t error = __wasi_random_get(into, length);
     return error != 0 ? refuse(error) : (ssize_t)length;
 }
+
+UNLABELLED(statvfs);
+UNLABELLED(fstatvfs);

@@ -40,6 +40,8 @@ int manyhands_set_mode(ino_t inode, mode_t mode) {
 
 /* Fills in the fields that WASI lacks. */
 static int complete(struct stat *status) {
+    /* There are no sockets: that is the type which our pipes have in WASI. */
+    if (S_ISSOCK(status->st_mode)) status->st_mode = S_IFIFO;
     if (status->st_ino < mode_count && (modes[status->st_ino] & IS_RECORDED)) {
         status->st_mode |= modes[status->st_ino] & 07777;
     } else if (S_ISREG(status->st_mode)) {

@@ -12,6 +12,12 @@ extern "C" {
 
 #define OURS __attribute__((__weak__))
 
+/* Exports a function that its header labels `manyhands_NAME` under its own name, too, for callers
+ * without the header, such as `configure`. */
+#define UNLABELLED(name)                                                                           \
+    __typeof__(name) plain_##name __asm__(#name)                                                   \
+        __attribute__((__weak__, __alias__("manyhands_" #name)))
+
 /* Sets `errno` and fails. */
 static inline int refuse(int error) {
     errno = error;

@@ -30,6 +30,10 @@ OURS int fchmod(int descriptor, mode_t mode) {
     return fstat(descriptor, &status) != 0 ? -1 : manyhands_set_mode(status.st_ino, mode);
 }
 
+UNLABELLED(chmod);
+UNLABELLED(fchmod);
+UNLABELLED(fchmodat);
+
 /* The only user cannot give a file away. -1 keeps the owner. */
 static int change_owner(uid_t user, gid_t group) {
     if (user != (uid_t)-1 && user != USER_ID) return refuse(EPERM);

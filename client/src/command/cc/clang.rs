@@ -139,6 +139,9 @@ fn corrections(findings: &Findings, scratch: &Path) -> io::Result<Vec<OsString>>
         let mapping = format!("{file};{}", copy.display());
         options.extend(["-Xclang", "-remap-file", "-Xclang", &mapping].map(OsString::from));
     }
+    for header in &findings.headers {
+        options.extend(["-Xclang", "-include", "-Xclang", header].map(OsString::from));
+    }
     if !findings.prototypes.is_empty() {
         options.extend(["-Xclang", "-include", "-Xclang"].map(OsString::from));
         options.push(prototype_header(findings)?.into());

@@ -9,9 +9,10 @@ extern "C" {
 int mkdir(const char *, mode_t) __asm__("manyhands_mkdir");
 int mkdirat(int, const char *, mode_t) __asm__("manyhands_mkdirat");
 mode_t umask(mode_t);
-int chmod(const char *, mode_t);
-int fchmod(int, mode_t);
-int fchmodat(int, const char *, mode_t, int);
+/* The labels keep newer C libraries, whose versions always fail, from overriding ours. */
+int chmod(const char *, mode_t) __asm__("manyhands_chmod");
+int fchmod(int, mode_t) __asm__("manyhands_fchmod");
+int fchmodat(int, const char *, mode_t, int) __asm__("manyhands_fchmodat");
 int lchmod(const char *, mode_t);
 int mkfifo(const char *, mode_t);
 int mknod(const char *, mode_t, dev_t);

@@ -13,8 +13,9 @@ struct statvfs {
 };
 #define ST_RDONLY 1
 #define ST_NOSUID 2
-int statvfs(const char *__restrict, struct statvfs *__restrict);
-int fstatvfs(int, struct statvfs *);
+/* The labels keep newer C libraries, whose versions always fail, from overriding ours. */
+int statvfs(const char *__restrict, struct statvfs *__restrict) __asm__("manyhands_statvfs");
+int fstatvfs(int, struct statvfs *) __asm__("manyhands_fstatvfs");
 #ifdef __cplusplus
 }
 #endif

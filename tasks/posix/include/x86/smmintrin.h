@@ -90,4 +90,47 @@ X86_ONE(_mm_ceil_pd, __m128d, __m128d, wasm_f64x2_ceil(X86_WASM(a)))
     }
 X86_ROUND(_mm_round_ps, __m128, f32x4)
 X86_ROUND(_mm_round_pd, __m128d, f64x2)
+
+X86 __m128 _mm_round_ss(__m128 a, __m128 b, int how) { return a[0] = _mm_round_ps(b, how)[0], a; }
+X86 __m128d _mm_round_sd(__m128d a, __m128d b, int how) {
+    return a[0] = _mm_round_pd(b, how)[0], a;
+}
+#define _mm_floor_ss(a, b) _mm_round_ss(a, b, _MM_FROUND_TO_NEG_INF)
+#define _mm_floor_sd(a, b) _mm_round_sd(a, b, _MM_FROUND_TO_NEG_INF)
+#define _mm_ceil_ss(a, b) _mm_round_ss(a, b, _MM_FROUND_TO_POS_INF)
+#define _mm_ceil_sd(a, b) _mm_round_sd(a, b, _MM_FROUND_TO_POS_INF)
+
+X86_ONE(_mm_cvtepi8_epi64, __m128i, x86_i8, ((__m128i){a[0], a[1]}))
+X86_ONE(_mm_cvtepu8_epi64, __m128i, x86_u8, ((__m128i){a[0], a[1]}))
+X86 int _mm_testnzc_si128(__m128i a, __m128i b) {
+    return !_mm_testz_si128(a, b) && !_mm_testc_si128(a, b);
+}
+#define _mm_test_mix_ones_zeros _mm_testnzc_si128
+
+X86 __m128i _mm_minpos_epu16(__m128i vector) {
+    x86_u16 a = (x86_u16)vector, made = {0};
+    int least = 0, lane;
+    for (lane = 1; lane < 8; lane++) least = a[lane] < a[least] ? lane : least;
+    made[0] = a[least], made[1] = (unsigned short)least;
+    return (__m128i)made;
+}
+
+/* The upper half of `mask` selects the products, and the lower half the lanes that get their sum. */
+X86 __m128 _mm_dp_ps(__m128 a, __m128 b, int mask) {
+    x86_i32 bits = {1, 2, 4, 8};
+    __m128 terms = (__m128)((x86_i32)(a * b) & ((bits & (mask >> 4)) != 0));
+    __m128 sum = _mm_set1_ps((terms[0] + terms[1]) + (terms[2] + terms[3]));
+    return (__m128)((x86_i32)sum & ((bits & mask) != 0));
+}
+X86 __m128d _mm_dp_pd(__m128d a, __m128d b, int mask) {
+    __m128d terms = a * b;
+    double sum = (mask & 0x10 ? terms[0] : 0) + (mask & 0x20 ? terms[1] : 0);
+    return _mm_set_pd(mask & 2 ? sum : 0, mask & 1 ? sum : 0);
+}
+
+X86 __m128 _mm_insert_ps(__m128 a, __m128 b, int how) {
+    x86_i32 bits = {1, 2, 4, 8};
+    a[(how >> 4) & 3] = b[(how >> 6) & 3];
+    return (__m128)((x86_i32)a & ((bits & how) == 0));
+}
 #endif
