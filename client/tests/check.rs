@@ -195,15 +195,95 @@ fn one_sided_and_binary_files_differ() {
     Project::writing("outputs = [\"*.dat\"]", &writes, "", script).expect(
         NATIVE,
         1,
-        &["a.dat: only the sandbox", "b.dat: only the native", "at byte offset 2"],
+        &[
+            "a.dat: only the sandbox",
+            "b.dat: only the native",
+            "1 byte differs, first at byte offset 2",
+        ],
     );
 }
 
 #[test]
 fn native_program_that_differs_from_itself_is_recognised() {
     let project = Project::printing("", "at 0\n42\n", "date '+at %s'; echo 42");
-    project.expect(NATIVE, 1, &["differs from itself", "--ignore"]);
-    project.expect(&format!("{NATIVE} --ignore at"), 0, &["apart from ignored lines"]);
+    project.expect(NATIVE, 1, &["differs from itself", "threads race", "--mask", "one thread"]);
+    project.expect(&format!("{NATIVE} --ignore at"), 0, &["apart from ignored text"]);
+}
+
+#[test]
+fn every_unit_and_output_that_differs_is_compared_with_a_second_native_run() {
+    let job = "args = ['{n}']\naxis = [{ name = 'n', values = [0, 1] }]\noutputs = ['a']";
+    let script = "echo 2 >a; if [ $1 = 1 ]; then echo $$; else echo 0; fi";
+    let project = Project::writing(job, &[("1", "0\n"), ("out/a", "1\n")], "", script);
+    let row = project.json(NATIVE);
+    let repeatable = |unit: usize, output: usize| {
+        row["native"]["samples"][unit]["outputs"][output]["native_is_repeatable"].as_bool().unwrap()
+    };
+    assert_eq!([repeatable(0, 1), repeatable(1, 0), repeatable(1, 1)], [true, true, false]);
+    let parts = ["run agrees", "run also differs", "differs from itself", "--sanitize"];
+    project.expect(&format!("{NATIVE} --unit 1"), 1, &parts);
+}
+
+#[test]
+fn difference_after_a_banner_is_shown() {
+    let project = Project::printing("", "a\nb\nc\nd\n", r"printf 'banner\na\nb\nx\nd\n'");
+    project.expect(
+        NATIVE,
+        1,
+        &["2 lines differ", "native   banner", "next at line 3", "native   x"],
+    );
+}
+
+#[test]
+fn outputs_can_be_masked_or_skipped_but_not_all() {
+    let writes = [("1", "7 TIME=0\n"), ("a.txt", "a\n")];
+    let project =
+        Project::writing("outputs = ['*.txt']", &writes, "", "echo 7 TIME=1; echo a >a.txt");
+    project.expect(&format!("{NATIVE} --mask TIME="), 0, &["apart from ignored text"]);
+    project.expect(&format!("{NATIVE} --skip stdout"), 0, &["skipped   stdout", "identical"]);
+    project.expect(&format!("{NATIVE} --skip a.txt"), 1, &["stdout: 1 line differs"]);
+    project.expect(&format!("{NATIVE} --skip stdout --skip *.txt"), 1, &["leaves nothing"]);
+}
+
+#[test]
+fn difference_after_a_stubbed_call_points_to_the_stub() {
+    let writes = [("2", "manyhands: stub: fork: fails\n"), ("1", "1\n")];
+    let text = Project::writing("", &writes, "", "echo 2").expect(NATIVE, 1, &[]);
+    assert!(text.lines().next_back().unwrap().contains("stubbed calls"), "{text}");
+    assert!(!text.contains("--sanitize"), "{text}");
+}
+
+#[test]
+fn fatal_message_of_the_library_is_the_error() {
+    let writes = [("2", "noise\n50%"), ("2", "manyhands: null pointer: written\n")];
+    let parts = ["error: null pointer: written\n", "sandbox  stopped: null pointer"];
+    let text = Project::writing("", &writes, "unreachable", "").expect(NATIVE, 1, &parts);
+    assert!(!text.contains("unreachable"), "{text}");
+    let writes = [("2", "manyhands: stub: fork: fails\n")];
+    Project::writing("", &writes, "unreachable", "").expect("check job.toml", 1, &["unreachable"]);
+}
+
+#[test]
+fn access_out_of_bounds_suggests_a_stack_overflow() {
+    let project = Project::new("", "(i32.store (i32.const -16) (i32.const 0))", "", "");
+    project.expect("check job.toml", 1, &["out of bounds", "stack-size=BYTES", "--sanitize"]);
+}
+
+#[test]
+fn output_with_the_name_of_a_sandbox_folder_is_explained() {
+    for (name, end) in [("out", "(call $exit (i32.const 1))"), ("tmp", ""), ("dev", "")] {
+        let project = Project::new(&format!("outputs = ['{name}']"), end, "", "");
+        project.expect("check job.toml", 1, &[&format!("already has a folder `{name}`")]);
+    }
+}
+
+#[test]
+fn empty_standard_output_is_kept_for_both_sides() {
+    let project = Project::new("", "", "", "");
+    project.expect(&format!("{NATIVE} --keep kept"), 0, &[]);
+    for side in ["sandbox", "native"] {
+        assert_eq!(project.read(&format!("kept/unit-0/{side}/stdout")), "");
+    }
 }
 
 #[test]

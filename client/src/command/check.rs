@@ -1,6 +1,7 @@
 //! `manyhands check`: runs units of a job on this machine as the grid would, and compares them with
 //! the scientist's native build.
 
+mod causes;
 mod compare;
 mod findings;
 mod keep;
@@ -74,6 +75,12 @@ pub(crate) struct Check {
     /// Do not compare lines that contain this text; may be given several times
     #[arg(long, value_name = "TEXT", requires = "native", allow_hyphen_values = true, value_parser = line_part)]
     ignore: Vec<String>,
+    /// Do not compare from this text to the end of its line; may be given several times
+    #[arg(long, value_name = "TEXT", requires = "native", allow_hyphen_values = true, value_parser = line_part)]
+    mask: Vec<String>,
+    /// Do not compare this output, a file or `stdout`; may be given several times
+    #[arg(long, value_name = "NAME", requires = "native")]
+    skip: Vec<String>,
     /// Keep what the program printed and wrote in this folder
     #[arg(long, value_name = "FOLDER")]
     keep: Option<PathBuf>,
@@ -136,7 +143,12 @@ impl Check {
         let mut sampler = Sampler {
             job: &job.manifest,
             program,
-            rules: Rules { tolerance: self.tolerance, ignore: self.ignore.clone() },
+            rules: Rules {
+                tolerance: self.tolerance,
+                ignore: self.ignore.clone(),
+                mask: self.mask.clone(),
+                skip: self.skip.clone(),
+            },
             keep: self.keep.clone(),
             terminal,
             samples: Vec::new(),
@@ -176,17 +188,15 @@ impl Sampler<'_> {
         let native = self.program.run(unit, self.job).await?;
         if let Some(folder) = &self.keep {
             let folder = folder.join(format!("unit-{index}"));
-            keep(&folder.join("sandbox"), &sample::outputs(run), &run.log, self.terminal)?;
+            let outputs = sample::kept_outputs(run, self.job);
+            keep(&folder.join("sandbox"), &outputs, &run.log, self.terminal)?;
             keep(&folder.join("native"), &native.outputs, &native.log, self.terminal)?;
         }
         let mut row = SampleRow::new(index, self.job, run, &native, &self.rules);
-        let has_rerun = self.samples.iter().any(|sample| sample.native_is_repeatable.is_some());
-        if row.agreement == Agreement::Different && row.both_succeeded() && !has_rerun {
+        if row.agreement == Agreement::Different && row.both_succeeded() {
             tokio::time::sleep_until((started + RERUN_GAP).into()).await;
             let second = self.program.run(unit, self.job).await?;
-            let files = sample::compare_outputs(&native.outputs, &second.outputs, &self.rules);
-            row.native_is_repeatable =
-                Some(second.failure.is_none() && sample::worst(&files) != Agreement::Different);
+            row.add_rerun([&native, &second], self.job, &self.rules);
         }
         self.samples.push(row);
         Ok(())

@@ -1,9 +1,12 @@
 //! Compares two outputs: exactly, then line by line with a numeric tolerance. It does no I/O and
 //! takes linear time.
 
+mod align;
 #[cfg(test)]
 mod tests;
 mod tokens;
+
+use std::collections::VecDeque;
 
 use memchr::memmem::Finder;
 use serde::Serialize;
@@ -15,12 +18,16 @@ const EXCERPT_BEFORE_BYTES: usize = 36;
 const EXCERPT_BYTES: usize = 72;
 
 /// Which differences are acceptable.
-#[derive(Debug, Clone)]
+#[derive(Debug, Clone, Default, Serialize)]
 pub(super) struct Rules {
     /// Largest relative difference between two numbers. With 0, no number may differ.
     pub(super) tolerance: f64,
     /// Lines that contain one of these texts are skipped.
     pub(super) ignore: Vec<String>,
+    /// A line is compared only up to the first of these texts.
+    pub(super) mask: Vec<String>,
+    /// Outputs that are not compared, named as in the job file.
+    pub(super) skip: Vec<String>,
 }
 
 /// How well two outputs agree, from best to worst.
@@ -29,7 +36,7 @@ pub(super) struct Rules {
 pub(super) enum Agreement {
     #[default]
     Identical,
-    /// Identical apart from ignored lines.
+    /// Identical apart from ignored or masked lines.
     IgnoredLines,
     WithinTolerance,
     Different,
@@ -40,6 +47,8 @@ pub(super) enum Agreement {
 pub(super) struct Comparison {
     pub(super) agreement: Agreement,
     pub(super) first_difference: Option<Difference>,
+    /// The next difference, if the first one includes lines that only one side has.
+    pub(super) next_difference: Option<Difference>,
     /// Lines that differ beyond the tolerance, or that only one side has.
     pub(super) lines_different: u64,
     pub(super) lines_within_tolerance: u64,
@@ -51,8 +60,15 @@ pub(super) struct Comparison {
 #[derive(Debug, PartialEq, Eq, Serialize)]
 #[serde(untagged)]
 pub(super) enum Difference {
-    Binary { byte_offset: usize },
-    Text { sandbox: Option<Excerpt>, native: Option<Excerpt> },
+    /// Bytes beyond the end of the shorter output count as different.
+    Binary {
+        byte_offset: usize,
+        bytes_different: usize,
+    },
+    Text {
+        sandbox: Option<Excerpt>,
+        native: Option<Excerpt>,
+    },
 }
 
 /// The part of a line around a difference. An output that has ended has none.
@@ -76,33 +92,52 @@ pub(super) fn compare(sandbox: &[u8], native: &[u8], rules: &Rules) -> Compariso
     }
     if is_binary(sandbox) || is_binary(native) {
         let byte_offset = common_prefix(sandbox, native);
+        let equal = sandbox.iter().zip(native).filter(|(a, b)| a == b).count();
+        let bytes_different = sandbox.len().max(native.len()) - equal;
         result.agreement = Agreement::Different;
-        result.first_difference = Some(Difference::Binary { byte_offset });
+        result.first_difference = Some(Difference::Binary { byte_offset, bytes_different });
         return result;
     }
-    let ignore: Vec<Finder<'_>> = rules.ignore.iter().map(Finder::new).collect();
-    let (mut left, mut right) = (lines(sandbox, &ignore), lines(native, &ignore));
+    let (mut sandbox, mut native) = (lines(sandbox, rules), lines(native, rules));
+    let (mut left, mut right) = (VecDeque::new(), VecDeque::new());
+    let mut first_has_extra_lines = false;
     loop {
-        let (a, b) = (left.next(), right.next());
+        align::fill(&mut left, &mut sandbox);
+        align::fill(&mut right, &mut native);
+        let (a, b) = (left.front(), right.front());
         let outcome = match (a, b) {
             (None, None) => break,
-            (Some(a), Some(b)) if a.bytes == b.bytes => continue,
-            (Some(a), Some(b)) => compare_line(a.bytes, b.bytes, rules.tolerance),
+            (Some(a), Some(b)) if a.bytes == b.bytes => Ok(None),
+            (Some(a), Some(b)) => compare_line(a.bytes, b.bytes, rules.tolerance).map(Some),
             _ => Err([0, 0]),
         };
-        match outcome {
-            Ok(relative) => {
+        let [done_left, done_right] = match outcome {
+            Ok(None) => [1, 1],
+            Ok(Some(relative)) => {
                 result.lines_within_tolerance += 1;
                 result.relative_difference_max = result.relative_difference_max.max(relative);
+                [1, 1]
             }
             Err([at_a, at_b]) => {
-                result.lines_different += 1;
-                result.first_difference.get_or_insert_with(|| Difference::Text {
+                let gap = align::gap(&left, &right, |a, b| {
+                    a.bytes == b.bytes || compare_line(a.bytes, b.bytes, rules.tolerance).is_ok()
+                });
+                result.lines_different += gap[0].max(gap[1]) as u64;
+                let difference = || Difference::Text {
                     sandbox: a.map(|line| line.excerpt(at_a)),
                     native: b.map(|line| line.excerpt(at_b)),
-                });
+                };
+                if result.first_difference.is_none() {
+                    result.first_difference = Some(difference());
+                    first_has_extra_lines = gap[0] != gap[1] && a.is_some() && b.is_some();
+                } else if first_has_extra_lines {
+                    result.next_difference.get_or_insert_with(difference);
+                }
+                gap
             }
-        }
+        };
+        left.drain(..done_left);
+        right.drain(..done_right);
     }
     result.agreement = match (result.lines_different, result.lines_within_tolerance) {
         (0, 0) => Agreement::IgnoredLines,
@@ -121,18 +156,23 @@ fn common_prefix(a: &[u8], b: &[u8]) -> usize {
     a.iter().zip(b).take_while(|(a, b)| a == b).count()
 }
 
-/// A line with its terminator.
+/// A line with its terminator, or its part before a mask.
 #[derive(Clone, Copy)]
 struct Line<'a> {
     number: u64,
     bytes: &'a [u8],
 }
 
-fn lines<'a>(text: &'a [u8], ignore: &[Finder<'_>]) -> impl Iterator<Item = Line<'a>> {
+fn lines<'a>(text: &'a [u8], rules: &'a Rules) -> impl Iterator<Item = Line<'a>> {
+    let [ignore, mask] =
+        [&rules.ignore, &rules.mask].map(|texts| texts.iter().map(Finder::new).collect::<Vec<_>>());
     let lines = text.split_inclusive(|&byte| byte == b'\n').zip(1..);
-    lines
-        .filter(|(bytes, _)| ignore.iter().all(|text| text.find(bytes).is_none()))
-        .map(|(bytes, number)| Line { number, bytes })
+    let lines =
+        lines.filter(move |(bytes, _)| ignore.iter().all(|text| text.find(bytes).is_none()));
+    lines.map(move |(bytes, number)| {
+        let end = mask.iter().filter_map(|text| text.find(bytes)).min();
+        Line { number, bytes: &bytes[..end.unwrap_or(bytes.len())] }
+    })
 }
 
 impl Line<'_> {

@@ -67,6 +67,10 @@ impl Findings {
         self.findings.len()
     }
 
+    pub(super) fn has_stub(&self) -> bool {
+        self.findings.iter().any(|finding| finding.kind == STUB)
+    }
+
     /// Removes from a log the lines that are shown as findings.
     pub(super) fn strip_from(&self, log: &str) -> String {
         self.log_lines.iter().fold(log.to_owned(), |log, line| log.replace(line, ""))
@@ -87,7 +91,7 @@ impl Findings {
         if self.findings_truncated {
             terminal.line(&format!("{} further findings were not recorded", label("warning")))?;
         }
-        if self.findings.iter().any(|finding| finding.kind == STUB) {
+        if self.has_stub() {
             terminal.note(
                 "hint: `env = { MANYHANDS_STRICT = \"1\" }` makes any unit on the grid fail at a stubbed call",
             );

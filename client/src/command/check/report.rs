@@ -3,9 +3,10 @@
 use manyhands::job_file::JobFile;
 use manyhands::rehearsal::Rehearsal;
 use manyhands_prepare::{Report, Want, long_double_call, wants};
-use manyhands_worker::sandbox::{AppError, Content, Outcome, RunReport};
+use manyhands_worker::sandbox::{AppError, Content, Outcome, Output, RunReport};
 use serde::Serialize;
 
+use super::causes;
 use super::findings::Findings;
 use super::sample::NativeRow;
 use crate::failure::Failure;
@@ -52,6 +53,10 @@ pub(super) struct CheckRow {
     #[serde(flatten)]
     pub(super) findings: Findings,
     pub(super) native: Option<NativeRow>,
+    #[serde(skip)]
+    trap_hint: Option<&'static str>,
+    #[serde(skip)]
+    collision_hint: Option<String>,
 }
 
 /// A call that computes with `long double`.
@@ -98,8 +103,9 @@ pub(super) fn named(output: &str) -> &str {
 
 /// Fails if the job is not ready for the grid.
 pub(super) fn verdict(row: &CheckRow) -> Result<(), Failure> {
+    let collision_hint = row.collision_hint.as_deref();
     if let Some(message) = &row.message {
-        return Err(Failure::failed(message.clone()));
+        return Err(causes::failure(message.clone(), [row.trap_hint, collision_hint]));
     }
     row.findings.verdict()?;
     if !row.not_written.is_empty() {
@@ -107,15 +113,18 @@ pub(super) fn verdict(row: &CheckRow) -> Result<(), Failure> {
         let written = written.iter().map(|output| &output.name).chain(&row.left);
         let written: Vec<&str> = written.map(String::as_str).collect();
         let written = if written.is_empty() { "nothing".to_owned() } else { written.join(", ") };
+        let hint = causes::collision_hint(&row.not_written).unwrap_or_else(|| {
+            "a file is kept only if `outputs` has its name, or a pattern or folder that stands for it".to_owned()
+        });
         return Err(Failure::failed(format!(
             "the program did not write `{missing}`, which `outputs` names; it wrote {written}"
         ))
-        .hint("a file is kept only if `outputs` has its name, or a pattern or folder that stands for it"));
+        .hint(hint));
     }
     if !row.reproducible {
         return Err(Failure::failed("the two runs differ: no quorum would ever agree"));
     }
-    row.native.as_ref().map_or(Ok(()), NativeRow::verdict)
+    row.native.as_ref().map_or(Ok(()), |it| it.verdict(row.findings.has_stub(), collision_hint))
 }
 
 pub(super) fn row(
@@ -126,23 +135,23 @@ pub(super) fn row(
     native: Option<NativeRow>,
 ) -> CheckRow {
     let draft = job_file.manifest.draft();
-    let RunReport { outcome, usage, state_hash, log, left } = &rehearsal.report.first;
+    let run @ RunReport { outcome, usage, state_hash, log, left } = &rehearsal.report.first;
     let (outcome, message, outputs) = match outcome {
         Outcome::Success(outputs) => ("success", None, outputs.as_slice()),
         Outcome::AppError(error) => {
             let error = AppError { message: findings.strip_from(&error.message), ..error.clone() };
-            ("app_error", Some(error.to_string()), [].as_slice())
+            (
+                "app_error",
+                causes::fatal_message(run).or_else(|| Some(error.to_string())),
+                [].as_slice(),
+            )
         }
         Outcome::HostError(error) => ("host_error", Some(error.to_string()), [].as_slice()),
         Outcome::Drained(_) | Outcome::Halted(_) => {
             ("aborted", Some("the run was stopped".to_owned()), [].as_slice())
         }
     };
-    let printed = match outputs.iter().find(|output| output.name == "stdout").map(|it| &it.content)
-    {
-        Some(Content::Inline(bytes)) => beginning(bytes),
-        Some(Content::File(_)) | None => Vec::new(),
-    };
+    let printed = printed(outputs);
     let outputs = outputs.iter().map(|output| OutputRow {
         name: named(&output.name).to_owned(),
         size_bytes: output.size_bytes,
@@ -187,11 +196,15 @@ pub(super) fn row(
         log: log.clone(),
         findings,
         native,
+        trap_hint: causes::trap_hint(run),
+        collision_hint: causes::collision_hint(&draft.outputs),
     }
 }
 
 /// The first lines of what a program printed, and `…` if there is more.
-fn beginning(bytes: &[u8]) -> Vec<String> {
+fn printed(outputs: &[Output]) -> Vec<String> {
+    let stdout = outputs.iter().find(|output| output.name == "stdout").map(|it| &it.content);
+    let Some(Content::Inline(bytes)) = stdout else { return Vec::new() };
     let text = String::from_utf8_lossy(&bytes[..bytes.len().min(PRINTED_BYTES_MAX)]);
     let has_more = bytes.len() > PRINTED_BYTES_MAX || text.lines().count() > PRINTED_LINES_MAX;
     text.lines().take(PRINTED_LINES_MAX).chain(has_more.then_some("…")).map(str::to_owned).collect()

@@ -7,6 +7,7 @@ use manyhands_core::manifest::Manifest;
 use manyhands_worker::sandbox::{AppErrorKind, Content, Outcome, RunReport};
 use serde::Serialize;
 
+use super::causes;
 use super::compare::{Agreement, Comparison, Rules, compare};
 use super::native::NativeRun;
 use super::report::named;
@@ -16,12 +17,21 @@ use crate::failure::Failure;
 /// Below this CPU time, a native run is mostly process start-up.
 const MEASURABLE: Duration = Duration::from_millis(50);
 
+const UNREPEATABLE_HINT: &str = "the native program differs from itself: it prints times or dates, \
+    seeds from the clock, or its threads race. Leave out such text with `--ignore TEXT`, \
+    `--mask TEXT` or `--skip NAME`, or give the program a fixed seed and one thread";
+const STUB_HINT: &str = "the stubbed calls in the warnings above may cause the difference";
+const SANITIZE_HINT: &str = "`manyhands cc --sanitize` finds overflows of the 32-bit `long`; \
+    `--ignore`, `--mask`, `--skip` and `--tolerance` accept harmless differences";
+const SCRATCH_HINT: &str = "it runs in a scratch folder: `/in` and `/out` work in arguments and \
+    `env`, but not in its source";
+
 /// The result of `--native`.
 #[derive(Debug, Serialize)]
 pub(super) struct NativeRow {
     pub(super) program: String,
-    pub(super) tolerance: f64,
-    pub(super) ignore: Vec<String>,
+    #[serde(flatten)]
+    pub(super) rules: Rules,
     /// The worst of all samples.
     pub(super) agreement: Agreement,
     /// CPU time in the sandbox over native CPU time. `None` if the runs are too short to tell.
@@ -38,7 +48,7 @@ pub(super) struct SampleRow {
     pub(super) native: RunRow,
     /// Empty unless both runs succeeded: the grid keeps no outputs of a failed unit.
     pub(super) outputs: Vec<FileRow>,
-    /// Whether a second native run agreed with the first. Only one unit that differs gets one.
+    /// Whether a second native run agreed with the first. Only units that differ get one.
     pub(super) native_is_repeatable: Option<bool>,
     /// The end of the native program's standard error, if it failed.
     pub(super) native_log: Option<String>,
@@ -51,6 +61,8 @@ pub(super) struct RunRow {
     pub(super) failure: Option<String>,
     pub(super) exit_code: Option<i32>,
     pub(super) cpu_ms: u64,
+    #[serde(skip)]
+    trap_hint: Option<&'static str>,
 }
 
 /// One output, which at least one side wrote.
@@ -60,6 +72,8 @@ pub(super) struct FileRow {
     /// `None` if that side did not write it.
     pub(super) sandbox_bytes: Option<u64>,
     pub(super) native_bytes: Option<u64>,
+    /// Whether a second native run, if there was one and it succeeded, agreed on this output.
+    pub(super) native_is_repeatable: Option<bool>,
     #[serde(flatten)]
     pub(super) comparison: Comparison,
 }
@@ -81,15 +95,33 @@ pub(super) fn outputs(run: &RunReport) -> Outputs {
     inline.collect()
 }
 
-/// Compares every output that either side has.
-pub(super) fn compare_outputs(sandbox: &Outputs, native: &Outputs, rules: &Rules) -> Vec<FileRow> {
-    let names: BTreeSet<&String> = sandbox.keys().chain(native.keys()).collect();
+/// The outputs of a run in the sandbox that a native run has too: the files that the job keeps, and
+/// standard output even if it is empty.
+pub(super) fn kept_outputs(run: &RunReport, job: &Manifest) -> Outputs {
+    let mut kept = outputs(run);
+    kept.retain(|name, _| name == STDOUT || job.keeps(named(name)));
+    if matches!(run.outcome, Outcome::Success(_)) {
+        kept.entry(STDOUT.to_owned()).or_default();
+    }
+    kept
+}
+
+/// Compares every output that either side has and that is not skipped.
+fn compare_outputs(
+    sandbox: &Outputs,
+    native: &Outputs,
+    job: &Manifest,
+    rules: &Rules,
+) -> Vec<FileRow> {
+    let mut names: BTreeSet<&String> = sandbox.keys().chain(native.keys()).collect();
+    names.retain(|name| !rules.skip.iter().any(|skipped| job.stands_for(skipped, named(name))));
     let row = |name: &String| {
         let (a, b) = (sandbox.get(name), native.get(name));
         FileRow {
             name: named(name).to_owned(),
             sandbox_bytes: a.map(|bytes| bytes.len() as u64),
             native_bytes: b.map(|bytes| bytes.len() as u64),
+            native_is_repeatable: None,
             comparison: match a.zip(b) {
                 Some((a, b)) => compare(a, b, rules),
                 None => Comparison { agreement: Agreement::Different, ..Comparison::default() },
@@ -100,7 +132,7 @@ pub(super) fn compare_outputs(sandbox: &Outputs, native: &Outputs, rules: &Rules
 }
 
 /// The worst agreement among `files`.
-pub(super) fn worst(files: &[FileRow]) -> Agreement {
+fn worst(files: &[FileRow]) -> Agreement {
     files.iter().map(|file| file.comparison.agreement).max().unwrap_or_default()
 }
 
@@ -117,12 +149,10 @@ impl SampleRow {
             failure: native_run.failure.clone(),
             exit_code: native_run.exit_code,
             cpu_ms: u64::try_from(native_run.cpu.as_millis()).unwrap_or(u64::MAX),
+            trap_hint: None,
         };
         let (agreement, outputs) = if sandbox.failure.is_none() && native.failure.is_none() {
-            let mut kept = outputs(run);
-            kept.retain(|name, _| name == STDOUT || job.keeps(named(name)));
-            kept.entry(STDOUT.to_owned()).or_default();
-            let files = compare_outputs(&kept, &native_run.outputs, rules);
+            let files = compare_outputs(&kept_outputs(run, job), &native_run.outputs, job, rules);
             (worst(&files), files)
         } else if sandbox.failure == native.failure {
             (Agreement::Identical, Vec::new())
@@ -131,6 +161,31 @@ impl SampleRow {
         };
         let native_log = native.failure.is_some().then(|| native_run.log.clone());
         Self { unit, agreement, sandbox, native, outputs, native_is_repeatable: None, native_log }
+    }
+
+    /// Records which outputs differ between two native runs.
+    pub(super) fn add_rerun(
+        &mut self,
+        [first, second]: [&NativeRun; 2],
+        job: &Manifest,
+        rules: &Rules,
+    ) {
+        if second.failure.is_some() {
+            self.native_is_repeatable = Some(false);
+            return;
+        }
+        let files = compare_outputs(&first.outputs, &second.outputs, job, rules);
+        let different = files.iter().filter(|it| it.comparison.agreement == Agreement::Different);
+        let different: BTreeSet<&String> = different.map(|file| &file.name).collect();
+        self.native_is_repeatable = Some(different.is_empty());
+        for file in &mut self.outputs {
+            file.native_is_repeatable = Some(!different.contains(&file.name));
+        }
+    }
+
+    /// Whether there was nothing to compare.
+    pub(super) fn is_empty(&self) -> bool {
+        self.outputs.iter().all(|file| [file.sandbox_bytes, file.native_bytes] == [Some(0); 2])
     }
 
     pub(super) fn both_succeeded(&self) -> bool {
@@ -144,7 +199,10 @@ impl RunRow {
             Outcome::Success(_) => (None, Some(0)),
             Outcome::AppError(error) => {
                 let text = error.kind.to_string();
-                let failure = text.strip_prefix("the program ").unwrap_or(&text).to_owned();
+                let failure = causes::fatal_message(run).map_or_else(
+                    || text.strip_prefix("the program ").unwrap_or(&text).to_owned(),
+                    |message| format!("stopped: {message}"),
+                );
                 match error.kind {
                     AppErrorKind::Exit(code) => (Some(failure), Some(code.cast_signed())),
                     _ => (Some(failure), None),
@@ -153,7 +211,7 @@ impl RunRow {
             Outcome::HostError(error) => (Some(format!("could not run: {error}")), None),
             Outcome::Drained(_) | Outcome::Halted(_) => (Some("was stopped".to_owned()), None),
         };
-        Self { failure, exit_code, cpu_ms: run.usage.cpu_ms }
+        Self { failure, exit_code, cpu_ms: run.usage.cpu_ms, trap_hint: causes::trap_hint(run) }
     }
 }
 
@@ -166,33 +224,48 @@ impl NativeRow {
         let native: Duration = timed().map(|sample| time(&sample.native)).sum();
         let is_measurable = timed().any(|sample| time(&sample.native) >= MEASURABLE);
         let slowdown = is_measurable.then(|| sandbox.div_duration_f64(native));
-        let Rules { tolerance, ignore } = rules;
-        Self { program, tolerance, ignore, agreement, slowdown, samples }
+        Self { program, rules, agreement, slowdown, samples }
     }
 
     /// Fails unless every sample succeeded both ways and agrees.
-    pub(super) fn verdict(&self) -> Result<(), Failure> {
+    pub(super) fn verdict(
+        &self,
+        has_stub: bool,
+        collision_hint: Option<&str>,
+    ) -> Result<(), Failure> {
         for SampleRow { unit, sandbox, native, .. } in &self.samples {
             if let Some(failure) = &sandbox.failure {
-                return Err(Failure::failed(format!("unit {unit}: the program {failure}"))
-                    .hint(format!("`--unit {unit}` shows its log")));
+                let log_hint = format!("`--unit {unit}` shows its log");
+                let hints = [sandbox.trap_hint, collision_hint, Some(&log_hint)];
+                return Err(causes::failure(format!("unit {unit}: the program {failure}"), hints));
             }
             if let Some(failure) = &native.failure {
-                return Err(Failure::failed(format!("unit {unit}: the native program {failure}"))
-                    .hint("it runs in a scratch folder: `/in` and `/out` work in arguments and `env`, but not in its source"));
+                let message = format!("unit {unit}: the native program {failure}");
+                return Err(causes::failure(message, [collision_hint, Some(SCRATCH_HINT)]));
             }
         }
+        if !self.rules.skip.is_empty() && self.samples.iter().all(SampleRow::is_empty) {
+            return Err(Failure::failed("`--skip` leaves nothing to compare")
+                .hint("`--ignore TEXT` and `--mask TEXT` leave out only parts of an output"));
+        }
+        if self.agreement != Agreement::Different {
+            return Ok(());
+        }
         let different = || self.samples.iter().filter(|it| it.agreement == Agreement::Different);
-        let Some(first) = different().next() else { return Ok(()) };
-        let hint = if first.native_is_repeatable == Some(false) {
-            "give the program a fixed seed, and skip lines with times or dates with `--ignore TEXT`"
-        } else {
-            "`manyhands cc --sanitize` finds overflows of the 32-bit `long`; `--ignore TEXT` and `--tolerance` accept harmless differences"
-        };
+        let is_unrepeatable = different().any(|it| it.native_is_repeatable == Some(false));
+        let has_repeatable_difference = different().flat_map(|it| &it.outputs).any(|file| {
+            file.comparison.agreement == Agreement::Different
+                && file.native_is_repeatable == Some(true)
+        });
+        let hints = [
+            is_unrepeatable.then_some(UNREPEATABLE_HINT),
+            has_stub.then_some(STUB_HINT),
+            (has_repeatable_difference && !has_stub).then_some(SANITIZE_HINT),
+        ];
         let units: Vec<String> = different().map(|sample| sample.unit.to_string()).collect();
         let (plural, units) = (if units.len() == 1 { "" } else { "s" }, units.join(", "));
         let message = format!("the sandbox and the native program differ on unit{plural} {units}");
-        Err(Failure::failed(message).hint(hint))
+        Err(causes::failure(message, hints))
     }
 }
 

@@ -13,7 +13,7 @@ use tempfile::TempDir;
 use super::compare::is_binary;
 
 /// The folders below the sandbox's `/`, which is also the working folder.
-const FOLDERS: [&str; 4] = ["in", "out", "tmp", "home"];
+pub(super) const FOLDERS: [&str; 4] = ["in", "out", "tmp", "home"];
 
 /// The modification time of the inputs. A file that still has it is not an output.
 const INPUT_TIME: Duration = Duration::from_secs(1_577_836_800);

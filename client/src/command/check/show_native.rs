@@ -16,10 +16,17 @@ const LOG_LINE_CHARS_MAX: usize = 200;
 
 pub(super) fn show(terminal: Terminal, row: &NativeRow) -> Result<(), Failure> {
     fact(terminal, "native", &plain(&row.program))?;
+    if !row.rules.skip.is_empty() {
+        fact(terminal, "skipped", &plain(&row.rules.skip.join(", ")))?;
+    }
     for sample in &row.samples {
         let style = if sample.agreement == Agreement::Different { Style::Bad } else { Style::Good };
         let summary = match sample.agreement {
             _ if !sample.both_succeeded() => Style::Bad.paint("failed", terminal),
+            _ if sample.is_empty() && !row.rules.skip.is_empty() => {
+                fact(terminal, &format!("unit {}", sample.unit), "nothing is left to compare")?;
+                continue;
+            }
             agreement => style.paint(in_words(agreement), terminal),
         };
         fact(terminal, &format!("unit {}", sample.unit), &summary)?;
@@ -44,7 +51,7 @@ pub(super) fn show(terminal: Terminal, row: &NativeRow) -> Result<(), Failure> {
 pub(super) fn in_words(agreement: Agreement) -> &'static str {
     match agreement {
         Agreement::Identical => "identical",
-        Agreement::IgnoredLines => "identical apart from ignored lines",
+        Agreement::IgnoredLines => "identical apart from ignored text",
         Agreement::WithinTolerance => "equal within the tolerance",
         Agreement::Different => "different",
     }
@@ -65,24 +72,29 @@ fn failures(sample: &SampleRow) -> Vec<String> {
 
 /// Describes the outputs that decide the sample's agreement.
 fn outputs(sample: &SampleRow) -> Vec<String> {
-    if sample.outputs.iter().all(|file| [file.sandbox_bytes, file.native_bytes] == [Some(0); 2]) {
+    if sample.is_empty() {
         return vec!["neither run wrote anything to compare".to_owned()];
     }
     if sample.agreement < Agreement::WithinTolerance {
         return Vec::new();
     }
     let files = sample.outputs.iter().filter(|it| it.comparison.agreement == sample.agreement);
-    let mut lines: Vec<String> = files.clone().take(FILES_SHOWN_MAX).flat_map(file).collect();
+    let mut lines = Vec::new();
+    for shown in files.clone().take(FILES_SHOWN_MAX) {
+        lines.extend(file(shown));
+        lines.extend(shown.native_is_repeatable.map(|is_repeatable| {
+            let verb = if is_repeatable { "agrees with" } else { "also differs from" };
+            format!("  a second native run {verb} the first")
+        }));
+    }
     if let more @ 1.. = files.count().saturating_sub(FILES_SHOWN_MAX) {
         lines.push(format!("and {more} more; `--json` lists them"));
     }
-    lines.extend(sample.native_is_repeatable.map(|is_repeatable| {
-        if is_repeatable {
-            "a second native run agrees with the first".to_owned()
-        } else {
-            "the native program also differs from itself: it uses a clock or a random seed".into()
-        }
-    }));
+    if sample.native_is_repeatable.is_some()
+        && sample.outputs.iter().all(|file| file.native_is_repeatable.is_none())
+    {
+        lines.push("a second native run failed".to_owned());
+    }
     lines
 }
 
@@ -96,34 +108,44 @@ fn file(file: &FileRow) -> Vec<String> {
     match &file.comparison.first_difference {
         None => vec![format!(
             "{name}: {}, largest relative difference {:.1e}",
-            lines_differ(lines_within_tolerance),
+            differ(lines_within_tolerance, "line"),
             file.comparison.relative_difference_max
         )],
-        Some(Difference::Binary { byte_offset }) => vec![format!(
-            "{name}: binary, first difference at byte offset {byte_offset} (sandbox {}, native {})",
+        Some(Difference::Binary { byte_offset, bytes_different }) => vec![format!(
+            "{name}: binary, {}, first at byte offset {byte_offset} (sandbox {}, native {})",
+            differ(*bytes_different as u64, "byte"),
             Size(sandbox_bytes),
             Size(native_bytes)
         )],
-        Some(Difference::Text { sandbox, native }) => {
-            let Some(at) = sandbox.as_ref().or(native.as_ref()) else { return Vec::new() };
-            let (count, line, column) = (lines_differ(lines_different), at.line, at.column);
-            let text = |side: &Option<Excerpt>| {
-                side.as_ref().map_or_else(|| "(end of file)".to_owned(), |it| it.text.clone())
-            };
-            vec![
-                format!("{name}: {count}, first at line {line}, column {column}"),
-                format!("  native   {}", text(native)),
-                format!("  sandbox  {}", text(sandbox)),
-                format!("           {}^", " ".repeat(at.indent)),
-            ]
+        Some(first) => {
+            let heading = format!("{name}: {}, first", differ(lines_different, "line"));
+            let next = file.comparison.next_difference.iter();
+            let next =
+                next.flat_map(|next| excerpts("  after lines that only one side has, next", next));
+            excerpts(&heading, first).into_iter().chain(next).collect()
         }
     }
 }
 
-fn lines_differ(count: u64) -> String {
+/// Shows both sides of a difference in text.
+fn excerpts(heading: &str, difference: &Difference) -> Vec<String> {
+    let Difference::Text { sandbox, native } = difference else { return Vec::new() };
+    let Some(at) = sandbox.as_ref().or(native.as_ref()) else { return Vec::new() };
+    let text = |side: &Option<Excerpt>| {
+        side.as_ref().map_or_else(|| "(end of file)".to_owned(), |it| it.text.clone())
+    };
+    vec![
+        format!("{heading} at line {}, column {}", at.line, at.column),
+        format!("  native   {}", text(native)),
+        format!("  sandbox  {}", text(sandbox)),
+        format!("           {}^", " ".repeat(at.indent)),
+    ]
+}
+
+fn differ(count: u64, noun: &str) -> String {
     if count == 1 {
-        "1 line differs".to_owned()
+        format!("1 {noun} differs")
     } else {
-        format!("{} lines differ", grouped(count))
+        format!("{} {noun}s differ", grouped(count))
     }
 }

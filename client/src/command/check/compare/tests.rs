@@ -2,7 +2,8 @@ use super::Agreement::{Different, Identical, IgnoredLines, WithinTolerance};
 use super::{Agreement, Comparison, Difference, Excerpt, Rules, compare};
 
 fn rules(tolerance: f64, ignore: &[&str]) -> Rules {
-    Rules { tolerance, ignore: ignore.iter().map(|&text| text.to_owned()).collect() }
+    let ignore = ignore.iter().map(|&text| text.to_owned()).collect();
+    Rules { tolerance, ignore, ..Rules::default() }
 }
 
 fn compared(a: impl AsRef<[u8]>, b: impl AsRef<[u8]>) -> Comparison {
@@ -125,7 +126,40 @@ fn ignored_lines_are_skipped_on_each_side() {
 fn binary_outputs_must_be_identical() {
     assert_eq!(compared("\0 1.2345", "\0 1.2345").agreement, Identical);
     let difference = compared("\0 1.2345", "\0 1.2346").first_difference;
-    assert_eq!(difference, Some(Difference::Binary { byte_offset: 7 }));
+    assert_eq!(difference, Some(Difference::Binary { byte_offset: 7, bytes_different: 1 }));
+    let difference = compared("\0abc", "\0xbyzz").first_difference;
+    assert_eq!(difference, Some(Difference::Binary { byte_offset: 1, bytes_different: 4 }));
+}
+
+#[test]
+fn extra_lines_do_not_shift_the_comparison() {
+    let table = |rows: std::ops::Range<u32>, decimals: &str| {
+        rows.map(|row| format!("row {row} 1.{decimals}\n")).collect::<Vec<_>>().concat()
+    };
+    let (rows, rounded) = (table(0..200, "2345"), table(0..200, "2346"));
+    let banner = |lines| "banner\n".repeat(lines);
+    for (a, b, count) in [
+        (rows.clone(), banner(1) + &rounded, 1),
+        (rows.clone(), banner(32) + &rows, 32),
+        (rows.clone(), rows.clone() + &banner(100), 100),
+        (format!("other\n{rows}"), banner(3) + &rows, 3),
+        (rows.clone(), banner(1) + &rows.replace("row 150", "row x"), 2),
+        (rows.clone(), table(0..200, "9"), 200),
+        ("0\n0\n0\n1\n".to_owned(), "banner\n0\n0\n0\n1\n".to_owned(), 1),
+        ("0\n1\n0\n0\n1\n".to_owned(), "1\n1\n0\n0\n1\n".to_owned(), 1),
+    ] {
+        assert_eq!(compared(&a, &b).lines_different, count, "{b}");
+        assert_eq!(compared(&b, &a).lines_different, count, "{b}");
+    }
+}
+
+#[test]
+fn mask_hides_only_the_rest_of_its_line() {
+    let rules = Rules { mask: vec!["MB=".to_owned(), "TIME=".to_owned()], ..Rules::default() };
+    let agreement = |native: &[u8]| compare(b"7 TIME=1 MB=2\nend\n", native, &rules).agreement;
+    assert_eq!(agreement(b"7 TIME=30 MB=40\nend\n"), IgnoredLines);
+    assert_eq!(agreement(b"8 TIME=1 MB=2\nend\n"), Different);
+    assert_eq!(agreement(b"7 TIME=1 MB=2\nMB=\n"), Different);
 }
 
 /// Draws numbers below a bound, from a fixed seed.
