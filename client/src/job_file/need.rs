@@ -24,7 +24,7 @@ const FOLDERS: [&str; 4] = ["/in/", "/out/", "/in\0", "/out\0"];
 
 /// A text in every program that `manyhands cc` links, and in none from releases that gave a job
 /// without files the first profile. Jobs of those programs thus keep their digests.
-const CC_MARKER: &[u8] = b"manyhands: null pointer";
+const CC_MARKER: &[u8] = b"null pointer: the program wrote through one";
 
 /// What makes a job need more than the first profile, in words that follow "the job has"; `None` if nothing does.
 pub(super) fn need(draft: &Draft, module: &[u8], report: &Report) -> Option<&'static str> {
@@ -94,8 +94,8 @@ mod tests {
         assert_eq!(job("result.txt", &format!("{result}\nargs = [\"--to=/out\"]")), 2);
         assert_eq!(job("result.txt", &format!("{result}\nprofile = 2")), 2);
         assert_eq!(job("hello", ""), 2);
-        assert_eq!(job("manyhands: null pointer", ""), 3);
-        assert_eq!(job("manyhands: null pointer /in/a", ""), 2);
+        assert_eq!(job("null pointer: the program wrote through one", ""), 3);
+        assert_eq!(job("null pointer: the program wrote through one /in/a", ""), 2);
         assert_eq!(job("/tmp/%d", ""), 3);
         assert_eq!(job("/dev/urandom", ""), 3);
         assert_eq!(job("/out/a", "outputs = [\"*.txt\"]"), 3);

@@ -238,7 +238,9 @@ fn the_program_has_every_command_and_flag_that_the_pages_name() {
     let named: BTreeSet<String> = named.filter(|it| it.starts_with("manyhands ")).collect();
     assert!(named.len() > 30, "{named:?}");
     for command in named {
-        let output = reader.shell(&command, "reader", "--help").output().unwrap();
+        // What follows `cc --run` is another program, which would get the `--help`.
+        let command = command.split_inclusive(" --run").next().unwrap();
+        let output = reader.shell(command, "reader", "--help").output().unwrap();
         assert!(output.status.success(), "{command}: {}", stderr(&output));
     }
 }

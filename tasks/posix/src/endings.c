@@ -18,7 +18,7 @@ static void check_end(void) {
     for (size_t i = 0; i < NULL_PAGE_BYTES / sizeof *page; i++) bits |= page[i];
     /* `client/src/job_file/need.rs` recognises our programs by the beginning of this text. */
     if (bits != 0) {
-        manyhands_give_up("manyhands: null pointer: the program wrote through one, or used up its "
+        manyhands_give_up("null pointer: the program wrote through one, or used up its "
                           "stack; on Linux it would have crashed", "");
     }
     if (manyhands_at_end != NULL) manyhands_at_end();

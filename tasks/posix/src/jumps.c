@@ -29,6 +29,6 @@ __asm__(".weak __c_longjmp\n"
 OURS int setjmp(jmp_buf here) { return (void)here, 0; }
 OURS _Noreturn void longjmp(jmp_buf there, int value) {
     (void)there, (void)value;
-    manyhands_give_up("this program gives up: it called `longjmp`, which is not possible yet", "");
+    manyhands_give_up("`longjmp` needs clang 20 or newer", "");
 }
 #endif

@@ -41,6 +41,6 @@ void manyhands_stub(const char *text) {
 }
 
 OURS void manyhands_give_up(const char *sentence, const char *subject) {
-    write_line((const char *[]){sentence, subject, NULL});
+    write_line((const char *[]){"manyhands: ", sentence, subject, NULL});
     __builtin_trap();
 }

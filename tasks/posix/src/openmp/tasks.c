@@ -30,7 +30,7 @@ OURS struct task *__kmpc_omp_task_alloc(void *location, int32_t thread, int32_t 
     size_t padded = (task_bytes + 15) & ~(size_t)15;
     struct header *header =
         aligned_alloc(_Alignof(struct header), sizeof *header + padded + shared_bytes);
-    if (header == NULL) manyhands_give_up("manyhands: no memory is left for an OpenMP task", "");
+    if (header == NULL) manyhands_give_up("no memory is left for an OpenMP task", "");
     *header = (struct header){flags, task_bytes, shared_bytes};
     struct task *task = (struct task *)(header + 1);
     task->shared = (char *)task + padded, task->run = run, task->part = 0;

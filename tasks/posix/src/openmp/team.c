@@ -48,7 +48,7 @@ OURS int omp_get_max_threads(void) {
 }
 
 void manyhands_omp_blocked(const char *construct) {
-    manyhands_give_up("manyhands: OpenMP threads that wait for each other are not supported; let "
+    manyhands_give_up("OpenMP threads that wait for each other are not supported; let "
                       "the program use one thread, or set OMP_THREAD_LIMIT=1. They wait in ",
                       construct);
 }
@@ -109,7 +109,7 @@ __asm__(".export_name manyhands_omp_functions, manyhands_omp_functions");
 
 OURS void __kmpc_fork_call(void *location, int32_t count, void (*region)(), ...) {
     if (count >= ARGUMENTS_MAX) {
-        manyhands_give_up("manyhands: an OpenMP region shares more than 127 variables", "");
+        manyhands_give_up("an OpenMP region shares more than 127 variables", "");
     }
     void *arguments[count + 1];
     va_list rest;
@@ -121,7 +121,7 @@ OURS void __kmpc_fork_call(void *location, int32_t count, void (*region)(), ...)
     int size = clause > 0 ? clause : omp_get_max_threads();
     clause = 0;
     if (size > omp_get_thread_limit()) size = omp_get_thread_limit();
-    if (size > THREADS_MAX) manyhands_give_up("manyhands: more than 4096 OpenMP threads", "");
+    if (size > THREADS_MAX) manyhands_give_up("more than 4096 OpenMP threads", "");
     if (parent->team->active_level > 0 || omp_get_dynamic()) size = 1;
     if (size > 1 && manyhands_omp_is_serial(region)) {
         STUB("OpenMP: a region with several barriers gets one thread, fewer than requested");
@@ -144,7 +144,7 @@ struct serialized {
 
 OURS void __kmpc_serialized_parallel(void *location, int32_t thread) {
     struct serialized *region = malloc(sizeof *region);
-    if (region == NULL) manyhands_give_up("manyhands: no memory is left for a parallel region", "");
+    if (region == NULL) manyhands_give_up("no memory is left for a parallel region", "");
     struct member *parent = manyhands_omp;
     region->team = team_of(parent, 1);
     region->team.started = 1;

@@ -70,7 +70,7 @@ OURS int __cxa_thread_atexit(void (*destroy)(void *), void *object, void *librar
     static bool is_registered;
     if (!is_registered) is_registered = atexit(destroy_objects) == 0;
     struct destructor *added = malloc(sizeof *added);
-    if (added == NULL) manyhands_give_up("manyhands: no memory is left for a thread", "");
+    if (added == NULL) manyhands_give_up("no memory is left for a thread", "");
     *added = (struct destructor){destructors, destroy, object};
     destructors = added;
     return 0;

@@ -61,10 +61,10 @@ static int64_t earliest(struct thread *list, int64_t now, struct thread **which)
 
 static _Noreturn void fail(const struct thread *thread) {
     if (threads.current == &threads.main && threads.abandoned == NULL) {
-        manyhands_give_up("manyhands: the program waits for another thread, and there is none: ",
+        manyhands_give_up("the program waits for another thread, and there is none: ",
                           thread->wait.call);
     }
-    manyhands_give_up("manyhands: threads that wait for each other are not supported. Look for "
+    manyhands_give_up("threads that wait for each other are not supported. Look for "
                       "options that turn off all threads, also those for I/O. A thread is stuck in ",
                       thread->wait.call);
 }

@@ -21,7 +21,7 @@ static void *initial;
 static void *copy_of(const void *locals) {
     size_t size = __builtin_wasm_tls_size();
     void *copy = aligned_alloc(ALIGNMENT, size);
-    if (copy == NULL) manyhands_give_up("manyhands: no memory is left for a thread", "");
+    if (copy == NULL) manyhands_give_up("no memory is left for a thread", "");
     return memcpy(copy, locals, size);
 }
 
