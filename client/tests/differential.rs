@@ -1,4 +1,4 @@
-//! Builds each program of `tasks/posix/tests/{native,loud}` for the grid and runs it in the sandbox.
+//! Builds each program of `tasks/posix/tests/{native,loud}` and runs it in the sandbox.
 //!
 //! A program in `native` must print and exit like its build by GCC with glibc, and report no stub.
 //! A program in `loud` does what the grid cannot do, and its log must say so. Comment lines in a

@@ -34,7 +34,7 @@ long long manyhands_cpu_time_ns(void) {
     return __wasi_clock_time_get(__WASI_CLOCKID_MONOTONIC, 1, &now) == 0 ? now - start : 0;
 }
 
-/* wasi-libc's identifier of a clock, which is an address, or 0. Precompiled libraries pass those. */
+/* wasi-libc's identifier of a clock, an address, or 0. Precompiled libraries pass those. */
 static clockid_t wasi_clock(clockid_t clock) {
     if (clock == CLOCK_REALTIME || clock == CLOCK_REALTIME_COARSE) return (int)&_CLOCK_REALTIME;
     if (clock > CLOCK_REALTIME && clock <= CLOCK_BOOTTIME) return (int)&_CLOCK_MONOTONIC;

@@ -17,8 +17,8 @@
 //! `interface` checks imports, exports, memory and kind; `checkpointable` checks promise 2; `legacy`
 //! turns exceptions in their older encoding into the newer one; `nan`
 //! makes NaNs canonical; `rewrite` writes the result, and `meter` lets it count its work; `refusal` says
-//! what is wrong with a module and where, with the functions' `names`. `clock`, `serial`, `stack` and
-//! `interpreter` are no part of it: they change what a scientist registers.
+//! what is wrong with a module and where, with the functions' `names`. `clock`, `serial`,
+//! `stack` and `interpreter` are no part of it: they change what a scientist registers.
 
 pub mod abi;
 mod checkpointable;

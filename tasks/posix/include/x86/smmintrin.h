@@ -115,7 +115,7 @@ X86 __m128i _mm_minpos_epu16(__m128i vector) {
     return (__m128i)made;
 }
 
-/* The upper half of `mask` selects the products, and the lower half the lanes that get their sum. */
+/* The upper half of `mask` selects the products, and the lower the lanes that get their sum. */
 X86 __m128 _mm_dp_ps(__m128 a, __m128 b, int mask) {
     x86_i32 bits = {1, 2, 4, 8};
     __m128 terms = (__m128)((x86_i32)(a * b) & ((bits & (mask >> 4)) != 0));

@@ -7,8 +7,8 @@
 #define threads manyhands_threads
 
 #ifdef __wasm_exception_handling__
-/* Calls `body(thread)`, and returns early if that calls `manyhands_unwind`. `manyhands cc` lets this
- * tag pass all other handlers, so no destructor runs: the thread is meant to be still waiting. */
+/* Calls `body(thread)`, and returns early if that calls `manyhands_unwind`. `manyhands cc` lets
+ * this tag pass all other handlers, so no destructor runs: the thread counts as still waiting. */
 void manyhands_call(struct thread *thread, void (*body)(struct thread *));
 void manyhands_unwind(void);
 __asm__(".globaltype __stack_pointer, i32\n"

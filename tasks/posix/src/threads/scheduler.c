@@ -64,8 +64,8 @@ static _Noreturn void fail(const struct thread *thread) {
         manyhands_give_up("the program waits for another thread, and there is none: ",
                           thread->wait.call);
     }
-    manyhands_give_up("threads that wait for each other are not supported. Look for "
-                      "options that turn off all threads, also those for I/O. A thread is stuck in ",
+    manyhands_give_up("threads that wait for each other are not supported. Look for options "
+                      "that turn off all threads, also those for I/O. A thread is stuck in ",
                       thread->wait.call);
 }
 

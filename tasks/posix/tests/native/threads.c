@@ -141,7 +141,9 @@ static void *meet(void *unused) {
     return (void *)(long)arrived;
 }
 
-static void *try_lock(void *unused) { return (void *)(long)(pthread_mutex_trylock(&mutex) == EBUSY); }
+static void *try_lock(void *unused) {
+    return (void *)(long)(pthread_mutex_trylock(&mutex) == EBUSY);
+}
 static void *finish(void *unused) { return is_done = 2, NULL; }
 
 static void locks(void) {
@@ -155,7 +157,8 @@ static void locks(void) {
     pthread_mutex_t recursive = PTHREAD_RECURSIVE_MUTEX_INITIALIZER_NP;
     printf("not owner %d\n", pthread_mutex_unlock(&checked) == EPERM);
     pthread_mutex_lock(&checked), pthread_mutex_lock(&recursive);
-    printf("again %d %d\n", pthread_mutex_lock(&checked) == EDEADLK, pthread_mutex_lock(&recursive));
+    printf("again %d %d\n", pthread_mutex_lock(&checked) == EDEADLK,
+           pthread_mutex_lock(&recursive));
     pthread_t polled = start(finish, 0);
     while (is_done != 2) sched_yield();
     join(polled);

@@ -94,7 +94,7 @@ pub(super) struct Number {
 }
 
 impl Number {
-    /// The relative difference of two numbers that are printed differently, if rounding explains it.
+    /// The relative difference of two differently printed numbers, if rounding explains it.
     pub(super) fn difference_within(&self, other: &Self, tolerance: f64) -> Option<f64> {
         if self.mantissa.is_nan() || other.mantissa.is_nan() {
             return (self.mantissa.is_nan() && other.mantissa.is_nan()).then_some(0.0);
