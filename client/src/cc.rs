@@ -9,6 +9,7 @@
 //! - [`fortran`] turns Fortran 77 into C.
 
 pub mod arguments;
+pub mod common_symbols;
 pub mod diagnostics;
 pub mod dialect;
 pub mod environment;

@@ -17,7 +17,8 @@ use manyhands::cc::tools::{Surroundings, Tools};
 use crate::builds::{
     a_makefile_that_names_gcc, an_installed_wasm_opt_is_not_run,
     build_tools_get_inputs_and_keep_outputs, code_that_assumes_a_64_bit_long,
-    code_that_gcc_accepts, stale_native_objects_are_reported, zlib_is_found_once_installed,
+    code_that_gcc_accepts, stale_native_objects_are_reported, tentative_definitions_are_merged,
+    zlib_is_found_once_installed,
 };
 
 fn main() -> ExitCode {
@@ -32,6 +33,7 @@ fn main() -> ExitCode {
         code_that_gcc_accepts,
         code_that_assumes_a_64_bit_long,
         stale_native_objects_are_reported,
+        tentative_definitions_are_merged,
         zlib_is_found_once_installed,
         an_exit_code_that_is_an_answer,
         vector_instructions_as_on_x86,

@@ -37,6 +37,10 @@ pub fn peer_message(bytes: &[u8]) {
 
 /// A program that a scientist registers: what is prepared once stays as it is.
 pub fn module(bytes: &[u8]) {
+    // What `manyhands cc` does after linking must cope with any bytes.
+    if let Ok(Some(lowered)) = manyhands_prepare::serial::lower(bytes) {
+        drop(manyhands_prepare::prepare(&lowered));
+    }
     if let Ok(once) = manyhands_prepare::prepare(bytes) {
         let again = manyhands_prepare::prepare(&once.bytes).map(|again| again.bytes);
         assert_eq!(again, Ok(once.bytes));

@@ -168,8 +168,14 @@ fn remedy(message: &str) -> Option<String> {
         "the link includes native objects. If they are from an earlier build, run `make clean` or \
          build in a fresh copy of the source"
     } else if message.starts_with("duplicate symbol") {
-        "`-fcommon` is not available: define each global variable in one file, and declare it \
-         `extern` in the others"
+        "if old C code defines a global variable in several files, compile each file on its own \
+         with `-fcommon`"
+    } else if ["undeclared identifier '__m128", "unknown type name '__m128"]
+        .iter()
+        .any(|it| message.contains(it))
+    {
+        "`__x86_64__` is not defined here, so the source may have skipped its SSE headers. Choose \
+         the build's portable target, or add `-D__x86_64__` to the compiler's options"
     } else if message.contains("archive has no index") {
         "this linker needs the index that `llvm-ar` writes: install the llvm package of clang's \
          version"

@@ -117,7 +117,7 @@ pub fn as_gcc(
         // Clang warns of other things than GCC, and some of its warnings are needed.
         let hides_or_fails = "-Werror -pedantic-errors -w -Wno-format -Wformat=0 \
             -Wno-incompatible-pointer-types -Wno-implicit-function-declaration -Wno-implicit";
-        // WebAssembly has no common symbols: duplicates fail to link, with advice.
+        // WebAssembly has no common symbols: see `common_symbols`.
         option == "-fcommon"
             || is_among(other_standard, option)
             || !is_test && is_among(hides_or_fails, option)

@@ -168,9 +168,15 @@ fn compile(language: Language, given: &[OsString]) -> Result<ExitCode, Failure> 
     let given = &[given, sanitize.map(|_| sanitizer::OPTION.into()).as_slice()].concat();
     let given = &response_file::expanded(given);
     clang::warn_of_options(given, module(given).is_some());
+    let is_common = given.iter().rfind(|it| *it == "-fcommon" || *it == "-fno-common");
+    let is_common = is_common.is_some_and(|it| it == "-fcommon");
     let given = &dialect::as_gcc(language, compiler.tools.version, given)?;
     let plan = plan(language, given, compiler.target())?;
-    finish(given, &plan, clang::run(|| compiler.clang(), &compiler.arguments(&plan)?)?)
+    let mut arguments = compiler.arguments(&plan)?;
+    if is_common && language == Language::C {
+        arguments.extend(clang::weak_globals(compiler.clang(), &arguments)?);
+    }
+    finish(given, &plan, clang::run(|| compiler.clang(), &arguments)?)
 }
 
 fn compile_fortran(given: &[OsString]) -> Result<ExitCode, Failure> {

@@ -45,6 +45,17 @@ pub(crate) fn a_makefile_that_names_gcc() -> Result<(), String> {
     Ok(())
 }
 
+pub(crate) fn tentative_definitions_are_merged() -> Result<(), String> {
+    let folder = Folder::new()?;
+    folder.write("a.c", r#"int n, m; void set(); int main() { set(); printf("%d %d", n, m); }"#);
+    folder.write("b.c", "int n, m; void set() { m = 7; }");
+    folder.write("c.c", "int n = 42;");
+    folder.expect("for f in a b c; do $M cc -fcommon -c $f.c; done; $M cc a.o b.o c.o", 0, "");
+    assert_eq!(folder.manyhands("cc-run a.out"), "42 7");
+    folder.expect("$M cc a.c b.c", 1, "-fcommon");
+    Ok(())
+}
+
 pub(crate) fn stale_native_objects_are_reported() -> Result<(), String> {
     let folder = Folder::new()?;
     folder.needs("make gcc")?;

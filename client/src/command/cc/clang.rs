@@ -8,6 +8,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, ExitCode, ExitStatus, Stdio};
 use std::{env, fs};
 
+use manyhands::cc::common_symbols;
 use manyhands::cc::diagnostics::{FIX_IT, Findings};
 use manyhands::cc::dialect::{self, is_feature_test};
 
@@ -144,7 +145,9 @@ fn corrections(findings: &Findings, scratch: &Path) -> io::Result<Vec<OsString>>
     }
     if !findings.prototypes.is_empty() {
         options.extend(["-Xclang", "-include", "-Xclang"].map(OsString::from));
-        options.push(prototype_header(findings)?.into());
+        let prototypes: Vec<&str> = findings.prototypes.iter().copied().collect();
+        let text = format!("#ifndef __cplusplus\n{}\n#endif\n", prototypes.join("\n"));
+        options.push(kept_header(&text)?.into());
     }
     if findings.has_main_with_environment {
         let adapter = scratch.join("main-adapter.c");
@@ -154,13 +157,24 @@ fn corrections(findings: &Findings, scratch: &Path) -> io::Result<Vec<OsString>>
     Ok(options)
 }
 
-/// A header with the missing declarations. It is kept, because dependency files name it.
-fn prototype_header(findings: &Findings) -> io::Result<PathBuf> {
-    let prototypes: Vec<&str> = findings.prototypes.iter().copied().collect();
-    let text = format!("#ifndef __cplusplus\n{}\n#endif\n", prototypes.join("\n"));
+/// Options that emulate `-fcommon` for the compilation with these `arguments`.
+pub(super) fn weak_globals(
+    mut clang: Command,
+    arguments: &[OsString],
+) -> io::Result<Vec<OsString>> {
+    // A compilation that fails prints nothing here, and its errors later.
+    let ir = clang.args(arguments).args(common_symbols::PRINT_IR.split(' ')).output()?.stdout;
+    let text = common_symbols::header(&String::from_utf8_lossy(&ir));
+    if text.is_empty() {
+        return Ok(Vec::new());
+    }
+    Ok(vec!["-Xclang".into(), "-include".into(), "-Xclang".into(), kept_header(&text)?.into()])
+}
+
+/// A header with this text. It is kept, because dependency files name it.
+fn kept_header(text: &str) -> io::Result<PathBuf> {
     let cache = manyhands::cc::sysroot::cache().map_err(io::Error::other)?;
-    let path =
-        cache.join(format!("prototypes-{}.h", &blake3::hash(text.as_bytes()).to_hex()[..16]));
+    let path = cache.join(format!("header-{}.h", &blake3::hash(text.as_bytes()).to_hex()[..16]));
     if !path.is_file() {
         let mut staged = tempfile::NamedTempFile::new_in(cache)?;
         staged.write_all(text.as_bytes())?;

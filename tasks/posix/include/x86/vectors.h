@@ -3,7 +3,22 @@
 #ifndef MANYHANDS_X86_VECTORS_H
 #define MANYHANDS_X86_VECTORS_H
 #include <stdint.h>
+
+/* It includes <stdbool.h>, whose names a C program may define for itself. */
+#if defined(__cplusplus) || defined(__bool_true_false_are_defined)
 #include <wasm_simd128.h>
+#else
+#pragma push_macro("bool")
+#pragma push_macro("true")
+#pragma push_macro("false")
+#include <wasm_simd128.h>
+#pragma pop_macro("bool")
+#pragma pop_macro("true")
+#pragma pop_macro("false")
+#undef __bool_true_false_are_defined
+#undef __STDBOOL_H
+#undef _STDBOOL_H
+#endif
 
 #define X86_VECTOR(name, type, bytes) typedef type name __attribute__((__vector_size__(bytes)))
 X86_VECTOR(__m128, float, 16);

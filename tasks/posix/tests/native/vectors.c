@@ -4,6 +4,11 @@
 #include <stdio.h>
 #include <string.h>
 
+/* The vector headers leave these names free, and <stdbool.h> usable. */
+typedef enum { false, true } bool;
+#include <stdbool.h>
+_Static_assert(sizeof(bool) == 1, "it is the standard type now");
+
 #define SHOW(expression)                                                                           \
     do {                                                                                           \
         __typeof__(expression) result = expression;                                                \

@@ -75,7 +75,8 @@ pub(super) fn lower(
     let memory = MemArg { offset, align, memory_index: 0 };
     let (is_wide, bits, load, store) = WIDTHS[index % WIDTHS.len()];
     let (load, store) = (load(memory), store(memory));
-    let [operand, expected, old] = [1, 2, 3].map(|at| scratch + at + 3 * u32::from(is_wide));
+    let [operand, expected, old] =
+        [1, 2, 3].map(|at| scratch.saturating_add(at + 3 * u32::from(is_wide)));
     let (get, set) = (Instruction::LocalGet, Instruction::LocalSet);
     let update = |take: &[Instruction<'static>], new: &[Instruction<'static>]| {
         let read = [Instruction::LocalTee(scratch), get(scratch), load.clone(), set(old)];
