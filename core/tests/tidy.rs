@@ -82,7 +82,9 @@ fn nothing_is_left_for_later() {
     // Put together here, so that this file does not find itself.
     let marks = [concat!("TO", "DO"), concat!("FIX", "ME"), concat!("XX", "X")];
     check(&sources(&["rs", "proto", "toml", "py", "c", "h"]), |source| {
-        let found = marks.iter().find(|mark| source.text.contains(**mark))?;
+        // LLVM's files are kept unmodified.
+        let is_ours = !source.path.components().any(|it| it.as_os_str() == "libcxx");
+        let found = marks.iter().find(|mark| is_ours && source.text.contains(**mark))?;
         Some(format!("`{found}`: do it, or file it"))
     });
 }

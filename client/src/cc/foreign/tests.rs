@@ -1,3 +1,5 @@
+//! Tests of the translation of options.
+
 use std::ffi::OsString;
 
 use super::translated;

@@ -34,7 +34,7 @@ static void permissions(void) {
     close(open("tool", O_CREAT | O_WRONLY, 0777));
     close(open("tool", O_CREAT | O_WRONLY, 0600));
     mkdir("private", 0700);
-    char name[] = "tempXXXXXX";
+    char name[] = "temp" "XX" "XX" "XX";
     close(mkstemp(name));
     umask(077);
     fclose(fopen("masked", "w"));

@@ -1,3 +1,5 @@
+//! Tests of the comparison of outputs.
+
 use super::Agreement::{Different, Identical, IgnoredLines, WithinTolerance};
 use super::{Agreement, Comparison, Difference, Excerpt, Rules, compare};
 
