@@ -104,8 +104,7 @@ pub const FILE_BY_FILE: &str = "-fno-lto";
 /// # Errors
 /// When the build asks for what no program of the grid can have.
 pub fn plan(language: Language, given: &[OsString], target: Target<'_>) -> Result<Plan, Refused> {
-    // What is no text can only be the name of a file.
-    let texts: Vec<&str> = given.iter().map(|it| it.to_str().unwrap_or("file")).collect();
+    let texts = texts(given);
     let wish = Wish::of(&texts);
     if wish.product == Product::Shared {
         return Err(Refused::Shared);
@@ -143,11 +142,21 @@ pub fn plan(language: Language, given: &[OsString], target: Target<'_>) -> Resul
 /// The module that a call with these arguments links, with or without our libraries.
 #[must_use]
 pub fn module(given: &[OsString]) -> Option<PathBuf> {
-    let texts: Vec<&str> = given.iter().map(|it| it.to_str().unwrap_or("file")).collect();
-    let wish = Wish::of(&texts);
-    let links = wish.product == Product::Program && !texts.contains(&"-r");
-    let named = given.windows(2).rfind(|pair| pair[0] == "-o").map(|pair| (&pair[1]).into());
-    links.then(|| named.unwrap_or_else(|| wish.output.unwrap_or("a.out").into()))
+    let texts = texts(given);
+    let links = Wish::of(&texts).product == Product::Program && !texts.contains(&"-r");
+    links.then(|| output(given).unwrap_or_else(|| "a.out".into()))
+}
+
+/// The file that `-o` names.
+#[must_use]
+pub fn output(given: &[OsString]) -> Option<PathBuf> {
+    let separate = given.windows(2).rfind(|pair| pair[0] == "-o").map(|pair| (&pair[1]).into());
+    separate.or_else(|| Wish::of(&texts(given)).output.map(PathBuf::from))
+}
+
+/// An argument that is not UTF-8 can only be the name of a file.
+fn texts(given: &[OsString]) -> Vec<&str> {
+    given.iter().map(|it| it.to_str().unwrap_or("file")).collect()
 }
 
 /// What every call begins with. Clang is not to complain that it needs no options for linking when it
@@ -212,7 +221,8 @@ mod tests {
         assert!(told.contains("--driver-mode=g++"), "{told}");
         let (given, libraries) = told.split_once("a.o -lfoo -o a ").unwrap();
         assert!(!given.contains("-l"), "{given}");
-        assert!(libraries.contains("-Wl,--stack-first,-z,stack-size=8454144"), "{libraries}");
+        let first = "@/s/wrappers.rsp -Wl,--stack-first,-z,stack-size=8454144";
+        assert!(libraries.starts_with(first), "{libraries}");
         // The first library that has a name gives it.
         assert!(libraries.contains("-lmanyhands-posix -lwasi-emulated-signal"), "{libraries}");
     }

@@ -8,6 +8,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, ExitCode, ExitStatus, Stdio};
 use std::{env, fs};
 
+use manyhands::cc::arguments::output;
 use manyhands::cc::common_symbols;
 use manyhands::cc::diagnostics::{FIX_IT, Findings};
 use manyhands::cc::dialect::{self, is_feature_test};
@@ -140,14 +141,11 @@ fn corrections(findings: &Findings, scratch: &Path) -> io::Result<Vec<OsString>>
         let mapping = format!("{file};{}", copy.display());
         options.extend(["-Xclang", "-remap-file", "-Xclang", &mapping].map(OsString::from));
     }
-    for header in &findings.headers {
-        options.extend(["-Xclang", "-include", "-Xclang", header].map(OsString::from));
-    }
+    options.extend(findings.headers.iter().flat_map(included));
     if !findings.prototypes.is_empty() {
-        options.extend(["-Xclang", "-include", "-Xclang"].map(OsString::from));
         let prototypes: Vec<&str> = findings.prototypes.iter().copied().collect();
         let text = format!("#ifndef __cplusplus\n{}\n#endif\n", prototypes.join("\n"));
-        options.push(kept_header(&text)?.into());
+        options.extend(included(kept_header(&text)?));
     }
     if findings.has_main_with_environment {
         let adapter = scratch.join("main-adapter.c");
@@ -168,7 +166,12 @@ pub(super) fn weak_globals(
     if text.is_empty() {
         return Ok(Vec::new());
     }
-    Ok(vec!["-Xclang".into(), "-include".into(), "-Xclang".into(), kept_header(&text)?.into()])
+    Ok(included(kept_header(&text)?).into())
+}
+
+/// The options that include `header` before each source file.
+fn included(header: impl Into<OsString>) -> [OsString; 4] {
+    ["-Xclang".into(), "-include".into(), "-Xclang".into(), header.into()]
 }
 
 /// A header with this text. It is kept, because dependency files name it.
@@ -186,10 +189,8 @@ fn kept_header(text: &str) -> io::Result<PathBuf> {
 /// Removes the file that `-o` names, or else those that clang named itself.
 fn remove_output(arguments: &[OsString]) {
     let texts: Vec<&str> = arguments.iter().filter_map(|it| it.to_str()).collect();
-    let named = texts.windows(2).rfind(|it| it[0] == "-o").map(|it| it[1]);
-    let named = named.or_else(|| texts.iter().find_map(|it| it.strip_prefix("-o")));
-    let outputs: Vec<PathBuf> = match named {
-        Some(output) => vec![output.into()],
+    let outputs: Vec<PathBuf> = match output(arguments) {
+        Some(named) => vec![named],
         None if texts.contains(&"-c") => {
             let sources = texts.iter().map(Path::new);
             let sources = sources.filter(|it| it.extension().is_some_and(|ending| ending == "c"));
