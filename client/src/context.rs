@@ -7,8 +7,8 @@ use manyhands::following::{self, FollowError};
 use manyhands::profile::{Profile, ProfileError};
 use manyhands::session::Session;
 use manyhands_core::private::JobSecret;
+use manyhands_net::link::LinkError;
 use manyhands_proto::identity::Identity;
-use manyhands_proto::link::LinkError;
 use manyhands_proto::version;
 use tonic::{Code, Status};
 

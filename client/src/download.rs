@@ -9,9 +9,10 @@ use std::path::{Path, PathBuf};
 
 use bytes::Bytes;
 use manyhands_core::digest::Digest;
-use manyhands_proto::advice;
+use manyhands_net::link;
+use manyhands_os::advice;
+use manyhands_proto::v1;
 use manyhands_proto::v1::blobs_client::BlobsClient;
-use manyhands_proto::{link, v1};
 use thiserror::Error;
 use tokio::fs::{self, File};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};

@@ -3,7 +3,7 @@
 use std::io;
 use std::process::ExitCode;
 
-use manyhands_proto::advice;
+use manyhands_os::advice;
 
 use crate::terminal::{Style, Terminal};
 

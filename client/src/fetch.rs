@@ -10,7 +10,7 @@ use bytes::Bytes;
 use manyhands_core::manifest::Manifest;
 use manyhands_core::replica::Output;
 use manyhands_core::results::is_kept;
-use manyhands_proto::advice;
+use manyhands_os::advice;
 use manyhands_proto::convert::{
     MANIFEST_BYTES_MAX, WireError, canonical_outputs, decode_manifest, digest,
 };

@@ -11,7 +11,7 @@ use manyhands_core::digest::Digest;
 use manyhands_core::limits::OUTPUTS_MAX;
 use manyhands_core::path;
 use manyhands_core::results::{Results, ResultsDigest};
-use manyhands_proto::advice;
+use manyhands_os::advice;
 use thiserror::Error;
 
 use self::table::{Cells, Table};

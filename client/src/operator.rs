@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 
 use clap::Args;
 use manyhands::session::Session;
-use manyhands_proto::advice;
+use manyhands_os::advice;
 use manyhands_proto::identity::Identity;
 use manyhands_proto::invite::Invite;
 

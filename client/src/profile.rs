@@ -5,12 +5,12 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use manyhands_core::peer::SignedCoordinators;
-use manyhands_proto::advice;
-use manyhands_proto::disk;
+use manyhands_net::link::Endpoint;
+use manyhands_os::advice;
+use manyhands_os::disk;
 use manyhands_proto::document::coordinators::{read_file, write_file};
 use manyhands_proto::identity::{Identity, KeyFileError};
 use manyhands_proto::invite::{Invite, InviteError};
-use manyhands_proto::link::Endpoint;
 use thiserror::Error;
 
 /// The file with the secret key.

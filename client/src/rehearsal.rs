@@ -9,8 +9,8 @@ use std::thread::available_parallelism;
 use bytes::Bytes;
 use manyhands_core::digest::Digest;
 use manyhands_core::manifest::{Artefact, UnitSpec};
+use manyhands_os::advice;
 use manyhands_prepare::{Prepared, Refusal, prepare};
-use manyhands_proto::advice;
 use manyhands_worker::guest;
 use manyhands_worker::sandbox::{
     CheckReport, Diagnostics, HostError, Input, Program, RunReport, Sandbox, SandboxError, Unit,

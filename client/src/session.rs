@@ -1,8 +1,8 @@
 //! A link to the coordinator, with a client for each of its services.
 
+use manyhands_net::link::{self, Endpoint, LinkError};
 use manyhands_proto::document::coordinators::COORDINATORS_BYTES_MAX;
 use manyhands_proto::identity::Identity;
-use manyhands_proto::link::{self, Endpoint, LinkError};
 use manyhands_proto::v1::admin_client::AdminClient;
 use manyhands_proto::v1::blobs_client::BlobsClient;
 use manyhands_proto::v1::jobs_client::JobsClient;
@@ -44,7 +44,7 @@ impl Session {
     /// # Errors
     /// When there is no site.
     pub async fn login(&self) -> Result<String, tonic::Status> {
-        manyhands_proto::pages::login(self.channel.clone()).await
+        manyhands_proto::site::login(self.channel.clone()).await
     }
 
     /// Bytes by their digest.

@@ -3,7 +3,7 @@
 use std::fmt::Display;
 use std::str::FromStr;
 
-use manyhands_proto::advice;
+use manyhands_os::advice;
 
 /// For `value_parser`.
 pub(crate) fn typed<T: FromStr<Err: Display>>(text: &str) -> Result<T, String> {

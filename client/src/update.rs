@@ -12,7 +12,7 @@ pub(crate) mod release;
 pub(crate) mod trial;
 pub(crate) mod watch;
 
-use manyhands_proto::link::Proxy;
+use manyhands_net::link::Proxy;
 use manyhands_worker::config::WrittenUpdate;
 
 use self::place::{Place, PlaceError};

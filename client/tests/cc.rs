@@ -5,7 +5,7 @@
 
 #[path = "cc/builds.rs"]
 mod builds;
-#[path = "../../proto/tests/lan/trial.rs"]
+#[path = "../../net/tests/mdns/trial.rs"]
 mod trial;
 
 use std::fs;

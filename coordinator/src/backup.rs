@@ -15,7 +15,7 @@ use std::fmt;
 use std::path::Path;
 
 use manyhands_core::size::Size;
-use manyhands_proto::disk;
+use manyhands_os::disk;
 
 use self::commit::STAGING;
 pub use self::error::BackupError;

@@ -24,7 +24,7 @@ use std::sync::{Arc, Mutex, PoisonError, RwLock, RwLockReadGuard};
 use std::time::Duration;
 
 use manyhands_core::digest::Digest;
-use manyhands_proto::{advice, disk};
+use manyhands_os::{advice, disk};
 use manyhands_swarm::Blob as Pieces;
 
 pub use incoming::Incoming;

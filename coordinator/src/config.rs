@@ -16,7 +16,7 @@ use manyhands_core::path::at_home;
 use manyhands_core::retention::Retention;
 use manyhands_core::text::{decode, explained};
 use manyhands_core::time::Span;
-use manyhands_proto::advice;
+use manyhands_os::advice;
 pub use network::{Network, NetworkError};
 pub use site::SiteConfig;
 use written::Written;

@@ -19,7 +19,7 @@ use manyhands_core::command::Command;
 use manyhands_core::engine::Engine;
 use manyhands_core::reply::Reply;
 use manyhands_core::store::StoreError;
-use manyhands_proto::advice;
+use manyhands_os::advice;
 use tokio::sync::{mpsc, oneshot};
 
 use crate::hub::Hub;

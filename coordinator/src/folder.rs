@@ -7,7 +7,7 @@ use std::time::Duration;
 
 #[cfg(target_os = "linux")]
 use manyhands_core::disk::network_file_system;
-use manyhands_proto::{advice, disk};
+use manyhands_os::{advice, disk};
 
 /// The identity, the database, and the folders of bytes by digest and of secrets.
 pub(crate) const KEY: &str = "coordinator.key";

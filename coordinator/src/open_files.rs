@@ -1,6 +1,6 @@
 //! The limit of open files. Every connected host takes one.
 
-use manyhands_proto::link::Bounds;
+use manyhands_net::link::Bounds;
 
 use crate::config::Config;
 use crate::site::CONNECTIONS_MAX as SITE_CONNECTIONS_MAX;

@@ -10,8 +10,8 @@ use manyhands_core::peer::{
     Unregistered, Visit,
 };
 use manyhands_core::time::{Span, Timestamp};
+use manyhands_net::link::{Address, Endpoint, connect_within};
 use manyhands_proto::identity::{Identity, PublicKey};
-use manyhands_proto::link::{Address, Endpoint, connect_within};
 use manyhands_proto::peer;
 use manyhands_swarm::Known;
 use tokio::sync::Semaphore;

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use manyhands_core::key::Key;
 use manyhands_core::peer::{Coordinators, CoordinatorsError, SignedCoordinators};
 use manyhands_core::time::Timestamp;
-use manyhands_proto::advice;
+use manyhands_os::advice;
 use manyhands_proto::document::coordinators::{CoordinatorsFileError, read_file, write_file};
 use manyhands_proto::identity::PublicKey;
 

@@ -13,8 +13,8 @@ use std::time::{Duration, UNIX_EPOCH};
 use manyhands_core::digest::Digest;
 use manyhands_core::manifest::Manifest;
 use manyhands_core::private::{InputKey, JobSecret};
+use manyhands_os::disk;
 use manyhands_proto::convert::{MANIFEST_BYTES_MAX, decode_manifest};
-use manyhands_proto::disk;
 
 use crate::blobs::{BlobError, Blobs};
 use crate::clock;

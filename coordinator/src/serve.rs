@@ -6,11 +6,13 @@ use std::io;
 use std::net::SocketAddr;
 use std::sync::Arc;
 
+use manyhands_net::http_server;
+use manyhands_net::link::{self, AddressError, Incoming, NotLoopback, Services};
+use manyhands_net::mdns::{Announcement, Role};
+use manyhands_os::advice;
+use manyhands_proto::DESCRIPTORS;
 use manyhands_proto::identity::{KeyFileError, PublicKey};
 use manyhands_proto::invite::Invite;
-use manyhands_proto::lan::{Announcement, Role};
-use manyhands_proto::link::{self, AddressError, Incoming, NotLoopback, Services};
-use manyhands_proto::{DESCRIPTORS, advice, pages};
 use tokio::net::TcpListener;
 use tonic::service::Routes;
 use tower::Layer as _;
@@ -238,7 +240,7 @@ impl Background {
     ) -> Self {
         let mut tasks = tokio::task::JoinSet::new();
         if let Some(listener) = monitor {
-            tasks.spawn(pages::serve(listener, monitor::router(Arc::clone(shared))));
+            tasks.spawn(http_server::serve(listener, monitor::router(Arc::clone(shared))));
         }
         if let Some(site) = site {
             tasks.spawn(site.serve(Arc::clone(shared)));

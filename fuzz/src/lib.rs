@@ -20,7 +20,7 @@ use manyhands_core::text as saved;
 use manyhands_proto::document::{canonical, ledger, receipt::Receipt};
 use manyhands_proto::identity::{Identity, PublicKey};
 use manyhands_proto::invite::{Invite, Token};
-use manyhands_proto::link::Address;
+use manyhands_proto::identity::endpoint::Address;
 use manyhands_proto::{chosen, convert, peer, statement, v1};
 use prost::Message;
 

@@ -14,8 +14,8 @@ use std::fmt;
 use std::net::SocketAddr;
 use std::str::FromStr;
 
+use crate::identity::endpoint::{Address, AddressError, Endpoint, LoopbackAddr, NotLoopback};
 use crate::identity::{KeyError, PublicKey};
-use crate::link::{Address, AddressError, Endpoint, LoopbackAddr, NotLoopback};
 
 /// Longest invite, in bytes.
 pub const INVITE_BYTES_MAX: usize = 512;
@@ -53,7 +53,7 @@ impl Invite {
         Self { endpoint: Endpoint::Plain(addr), token: None }
     }
 
-    /// What [`crate::link::connect`] dials.
+    /// The endpoint to dial.
     #[must_use]
     pub fn endpoint(&self) -> &Endpoint {
         &self.endpoint

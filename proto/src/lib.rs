@@ -1,7 +1,7 @@
-//! The wire: messages, and the only conversions between them and the domain.
+//! The wire format: messages, signed documents, and the only conversions to and from the domain.
 
 /// Generated messages and services; their documentation is in `proto/**/*.proto`.
-#[expect(
+#[allow(
     missing_docs,
     unused_qualifications,
     clippy::allow_attributes,
@@ -14,35 +14,39 @@
 pub mod generated {
     /// The grid's services, version 1.
     pub mod v1 {
-        tonic::include_proto!("manyhands.v1");
+        include!(concat!(env!("OUT_DIR"), "/manyhands.v1.rs"));
     }
 
     /// Between a worker and the slot processes that it starts.
     pub mod slot {
         /// Version 1.
         pub mod v1 {
-            tonic::include_proto!("manyhands.slot.v1");
+            include!(concat!(env!("OUT_DIR"), "/manyhands.slot.v1.rs"));
         }
     }
 }
 
-pub mod advice;
 pub mod chosen;
+#[cfg(feature = "compat")]
+mod compat;
 pub mod convert;
-pub mod disk;
 pub mod document;
-pub mod identity;
 pub mod invite;
-pub mod lan;
-pub mod link;
-pub mod pages;
 pub mod peer;
 pub mod private;
+#[cfg(feature = "grpc")]
 pub mod pushback;
+#[cfg(feature = "grpc")]
+pub mod site;
 pub mod statement;
+#[cfg(feature = "grpc")]
 pub mod version;
 
+#[cfg(feature = "compat")]
+#[doc(hidden)]
+pub use compat::*;
 pub use generated::{slot, v1};
+pub use manyhands_identity as identity;
 
 /// Descriptors of all services, for gRPC reflection.
 pub const DESCRIPTORS: &[u8] = include_bytes!(concat!(env!("OUT_DIR"), "/descriptors.bin"));

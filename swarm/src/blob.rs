@@ -15,7 +15,7 @@ use bao_tree::io::{DecodeError, EncodeError};
 use bao_tree::{BaoTree, BlockSize, ByteRanges, ChunkRanges};
 use manyhands_core::digest::Digest;
 use manyhands_core::swarm::{GROUP_BYTES, Geometry, GeometryError, Pieces};
-use manyhands_proto::advice;
+use manyhands_os::advice;
 
 /// Groups of 16 KiB: 16 of BLAKE3's chunks.
 const BLOCK: BlockSize = BlockSize::from_chunk_log(4);

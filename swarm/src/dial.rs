@@ -4,8 +4,8 @@ use std::time::Duration;
 
 use manyhands_core::peer::{Dial, Reach, Source};
 use manyhands_core::swarm::Role;
+use manyhands_net::link::{self, Endpoint};
 use manyhands_proto::identity::{Identity, PublicKey};
-use manyhands_proto::link::{self, Endpoint};
 use manyhands_proto::v1::peers_client::PeersClient;
 use tokio::sync::mpsc;
 use tokio::time::timeout;

@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use manyhands_core::digest::Digest;
 use manyhands_core::peer::Reach;
+use manyhands_net::link;
 use manyhands_proto::identity::PublicKey;
-use manyhands_proto::link;
 use manyhands_proto::v1::PeerMessage;
 use tokio::time::timeout;
 use tonic::{Request, Status, Streaming};

@@ -15,8 +15,8 @@ use manyhands_core::peer::{
 };
 use manyhands_core::swarm::Geometry;
 use manyhands_core::time::{Span, Timestamp};
+use manyhands_net::link::{self, Address, Bounds, Endpoint, Incoming};
 use manyhands_proto::identity::{Identity, PublicKey};
-use manyhands_proto::link::{self, Address, Bounds, Endpoint, Incoming};
 use manyhands_proto::peer;
 use manyhands_proto::v1::peer_message::Kind;
 use manyhands_proto::v1::peers_client::PeersClient;

@@ -13,8 +13,8 @@ use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
 
 use manyhands_core::time::Timestamp;
+use manyhands_os::{advice, disk};
 use manyhands_proto::invite::Invite;
-use manyhands_proto::{advice, disk};
 use serde::{Deserialize, Serialize};
 
 use crate::home::{self, Home, HomeError};

@@ -13,10 +13,10 @@ use std::path::Path;
 use std::time::Duration;
 
 use manyhands_core::size::Size;
-use manyhands_proto::advice;
+use manyhands_net::link;
+use manyhands_os::advice;
 use manyhands_proto::identity::Identity;
 use manyhands_proto::invite::Invite;
-use manyhands_proto::link;
 use tempfile::TempDir;
 use tokio::time::timeout;
 

@@ -26,9 +26,9 @@ use std::fs::{File, OpenOptions, TryLockError};
 use std::io;
 use std::path::{Path, PathBuf};
 
+use manyhands_os::{advice, disk};
 use manyhands_proto::identity::PublicKey;
 use manyhands_proto::invite::Invite;
-use manyhands_proto::{advice, disk};
 
 use crate::os;
 

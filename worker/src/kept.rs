@@ -6,8 +6,8 @@ use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
 
+use manyhands_os::{advice, disk};
 use manyhands_proto::identity::Identity;
-use manyhands_proto::{advice, disk};
 
 use crate::consent::{Consents, Record};
 use crate::home::{Home, Keep, is_project_folder};

@@ -39,9 +39,10 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use futures_util::future::BoxFuture;
+use manyhands_os::advice;
 use manyhands_proto::identity::KeyFileError;
 use manyhands_proto::invite::Invite;
-use manyhands_proto::{advice, v1};
+use manyhands_proto::v1;
 pub use manyhands_sandbox as sandbox;
 use tokio::sync::{mpsc, watch};
 use tokio::task::JoinSet;

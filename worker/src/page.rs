@@ -20,7 +20,8 @@ use std::net::{Ipv4Addr, SocketAddr};
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use manyhands_proto::{advice, pages};
+use manyhands_net::http_server;
+use manyhands_os::advice;
 use tokio::net::TcpListener;
 use tokio::sync::Mutex;
 use tokio::task::JoinSet;
@@ -121,8 +122,10 @@ impl Page {
         let address = format!("http://{place}/{token}/");
         let site = Site { desk: self.desk.clone(), preferences };
         let mut server = JoinSet::new();
-        server
-            .spawn(pages::serve(listener, routes::router(site, Guard::new(place.port(), &token))));
+        server.spawn(http_server::serve(
+            listener,
+            routes::router(site, Guard::new(place.port(), &token)),
+        ));
         *running = Some(Running { address: address.clone(), _server: server });
         Ok(address)
     }

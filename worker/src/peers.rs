@@ -29,9 +29,9 @@ use std::time::Duration;
 
 use manyhands_core::key::Key;
 use manyhands_core::peer::{Coordinators, Reach, SignedCoordinators, Table};
+use manyhands_net::link::{Channel, Endpoint};
 use manyhands_proto::identity::{Identity, PublicKey};
 use manyhands_proto::invite::Invite;
-use manyhands_proto::link::{Channel, Endpoint};
 use manyhands_swarm::{Known, Pace, Settings, Swarm};
 use tokio::net::TcpListener;
 use tokio::sync::watch;

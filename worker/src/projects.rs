@@ -6,9 +6,9 @@
 
 use std::sync::Arc;
 
+use manyhands_net::link::Channel;
 use manyhands_proto::identity::{Identity, PublicKey};
 use manyhands_proto::invite::Invite;
-use manyhands_proto::link::Channel;
 use manyhands_proto::v1;
 use manyhands_swarm::Pace;
 use tokio::sync::{mpsc, watch};

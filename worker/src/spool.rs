@@ -15,7 +15,7 @@ use std::thread::JoinHandle;
 
 use manyhands_core::id::ReplicaId;
 use manyhands_core::retained::{Retained, UnitKey};
-use manyhands_proto::advice;
+use manyhands_os::advice;
 use manyhands_proto::v1;
 use tokio::sync::{mpsc, watch};
 

@@ -36,7 +36,7 @@ pub enum FortranError {
     #[error("{}: invalid Fortran 77; the lines above say where", .0.display())]
     Invalid(PathBuf),
     /// A source cannot be read, or what became of it not written.
-    #[error("{}: {}", path.display(), manyhands_proto::advice::file(source))]
+    #[error("{}: {}", path.display(), manyhands_os::advice::file(source))]
     File {
         /// The source.
         path: PathBuf,

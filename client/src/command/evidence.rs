@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use clap::Args;
 use manyhands::session::Session;
 use manyhands_core::statement::{Equivocation, SignedStatement, equivocation};
-use manyhands_proto::advice;
+use manyhands_os::advice;
 use manyhands_proto::{convert, statement, v1};
 
 use self::record::Record;

@@ -9,7 +9,7 @@ use manyhands::fetched::{self, FetchedError};
 use manyhands::layout::INDEX_FILE;
 use manyhands_core::query::Disputes;
 use manyhands_core::results::ResultsDigest;
-use manyhands_proto::advice;
+use manyhands_os::advice;
 use manyhands_proto::document::receipt::{Outputs, Receipt};
 use manyhands_proto::document::{DOCUMENT_BYTES_MAX, Signed};
 use manyhands_proto::identity::PublicKey;

@@ -3,7 +3,7 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use manyhands_proto::advice;
+use manyhands_os::advice;
 use tempfile::TempDir;
 
 use crate::failure::Failure;

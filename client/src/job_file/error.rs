@@ -8,8 +8,8 @@ use std::{fmt, io};
 use manyhands_core::manifest::ManifestError;
 use manyhands_core::quantity::exact_size;
 use manyhands_core::text::NotText;
+use manyhands_os::advice;
 use manyhands_prepare::Refusal;
-use manyhands_proto::advice;
 use manyhands_proto::convert::WireError;
 use thiserror::Error;
 

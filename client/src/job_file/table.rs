@@ -18,7 +18,7 @@ use manyhands_core::manifest::Table;
 use manyhands_core::manifest::table::TableError as Cells;
 use manyhands_core::size::Size;
 use manyhands_core::text::{NotText, decode};
-use manyhands_proto::advice;
+use manyhands_os::advice;
 use manyhands_proto::convert::MANIFEST_BYTES_MAX;
 use thiserror::Error;
 

@@ -5,7 +5,7 @@ use std::io::{self, BufRead as _, BufReader, BufWriter, Read as _, Write as _};
 use std::path::{Path, PathBuf};
 
 use manyhands_core::ledger::{Head, Replay, RowError};
-use manyhands_proto::advice;
+use manyhands_os::advice;
 use manyhands_proto::convert::{WireError, ledger_rows};
 use manyhands_proto::document::ledger::{Line, read_line, row_line};
 use manyhands_proto::document::{DocumentError, Signed};

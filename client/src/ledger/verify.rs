@@ -5,7 +5,7 @@ use std::io::{self, BufRead, BufReader, Read as _};
 use std::path::Path;
 
 use manyhands_core::ledger::{Head, Replay, RowError};
-use manyhands_proto::advice;
+use manyhands_os::advice;
 use manyhands_proto::document::ledger::{LINE_BYTES_MAX, Line, read_line};
 use manyhands_proto::document::{DocumentError, Signed};
 use manyhands_proto::identity::PublicKey;

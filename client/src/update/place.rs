@@ -7,8 +7,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use manyhands_core::path::at_home;
-use manyhands_proto::advice;
-use manyhands_proto::link::Proxy;
+use manyhands_net::link::Proxy;
+use manyhands_os::advice;
 use ureq::tls::{Certificate, RootCerts, TlsConfig};
 
 /// The longest that a file may take. The largest has some 15 MB.

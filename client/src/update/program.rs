@@ -10,7 +10,7 @@ use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
-use manyhands_proto::{advice, disk};
+use manyhands_os::{advice, disk};
 
 use super::release::Version;
 

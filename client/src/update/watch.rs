@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use manyhands_core::time::Span;
-use manyhands_proto::link::Proxy;
+use manyhands_net::link::Proxy;
 use manyhands_worker::config::WrittenUpdate;
 use tokio::task::spawn_blocking;
 

@@ -363,12 +363,12 @@ pub(crate) fn files(dir: &Path) -> BTreeMap<String, Vec<u8>> {
 
 /// Makes a folder with these files, for their owner only.
 pub(crate) fn write_files(dir: &Path, files: &BTreeMap<String, Vec<u8>>) {
-    manyhands_proto::disk::remove(dir).expect("the old folder is removed");
+    manyhands_os::disk::remove(dir).expect("the old folder is removed");
     for (name, bytes) in files {
         let path = dir.join(name);
         fs::create_dir_all(path.parent().expect("a folder")).expect("the folder is made");
         let mut options = fs::File::options();
-        let file = manyhands_proto::disk::private(options.create(true).write(true)).open(path);
+        let file = manyhands_os::disk::private(options.create(true).write(true)).open(path);
         file.and_then(|mut file| file.write_all(bytes)).expect("the file is written");
     }
 }

@@ -3,8 +3,8 @@
 use std::pin::Pin;
 
 use manyhands_core::swarm::{Geometry, Pieces};
+use manyhands_net::link::{Bounds, Incoming, server_config};
 use manyhands_proto::identity::Identity;
-use manyhands_proto::link::{Bounds, Incoming, server_config};
 use manyhands_proto::v1::peer_message::Kind;
 use manyhands_proto::v1::peers_server::{Peers, PeersServer};
 use manyhands_proto::v1::{PeerHolds, PeerMessage, PeerPart};

@@ -2,12 +2,13 @@
 
 use std::fs;
 
+use manyhands_net::link;
 use manyhands_proto::identity::Identity;
 use manyhands_proto::invite::{Invite, Token};
+use manyhands_proto::v1;
 use manyhands_proto::v1::coordinator_message::Message as Told;
 use manyhands_proto::v1::work_client::WorkClient;
 use manyhands_proto::v1::worker_message::Message as Tell;
-use manyhands_proto::{link, v1};
 use tokio::sync::mpsc;
 use tokio_stream::StreamExt as _;
 use tokio_stream::wrappers::ReceiverStream;

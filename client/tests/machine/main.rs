@@ -26,7 +26,7 @@ mod random;
 #[cfg(target_os = "linux")]
 mod service;
 mod site;
-#[path = "../../../proto/tests/lan/trial.rs"]
+#[path = "../../../net/tests/mdns/trial.rs"]
 mod trial;
 
 #[cfg(target_os = "linux")]

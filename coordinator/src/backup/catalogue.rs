@@ -7,7 +7,7 @@ use std::io;
 use std::path::{Component, Path};
 
 use manyhands_core::digest::Digest;
-use manyhands_proto::disk;
+use manyhands_os::disk;
 use serde::{Deserialize, Serialize};
 
 use super::error::{BackupError, at};

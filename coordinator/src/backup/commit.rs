@@ -4,7 +4,7 @@ use std::fs;
 use std::io;
 use std::path::Path;
 
-use manyhands_proto::disk;
+use manyhands_os::disk;
 
 use super::catalogue::{CATALOGUE, Catalogue};
 use super::error::{BackupError, at};

@@ -4,7 +4,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use manyhands_core::digest::Digest;
-use manyhands_proto::advice;
+use manyhands_os::advice;
 
 use super::Copied;
 use crate::blobs::BlobError;

@@ -6,7 +6,7 @@ use std::path::{Component, Path, PathBuf};
 use std::time::UNIX_EPOCH;
 
 use manyhands_core::digest::Digest;
-use manyhands_proto::disk;
+use manyhands_os::disk;
 use manyhands_proto::identity::{Identity, KeyFileError};
 
 use super::catalogue::{CATALOGUE, Catalogue};

@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use manyhands_core::digest::Digest;
-use manyhands_proto::{advice, disk};
+use manyhands_os::{advice, disk};
 
 use super::Copied;
 use super::catalogue::{CATALOGUE, Catalogue};

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use std::sync::PoisonError;
 
 use manyhands_core::digest::Digest;
-use manyhands_proto::disk;
+use manyhands_os::disk;
 
 use super::{BlobError, Blobs, outboard};
 

@@ -7,7 +7,7 @@ use std::sync::PoisonError;
 use std::time::{SystemTime, UNIX_EPOCH};
 
 use manyhands_core::digest::Digest;
-use manyhands_proto::disk;
+use manyhands_os::disk;
 
 use super::{BlobError, BlobStats, Blobs, outboard};
 use crate::clock;

@@ -4,7 +4,7 @@ use std::net::SocketAddr;
 use std::path::PathBuf;
 
 use manyhands_proto::invite::Invite;
-use manyhands_proto::pages::is_link;
+use manyhands_proto::site::is_link;
 use serde::Deserialize;
 use serde::de::{Deserializer, Error};
 

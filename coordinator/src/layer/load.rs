@@ -4,7 +4,7 @@ use std::convert::Infallible;
 use std::time::Duration;
 
 use futures_util::FutureExt as _;
-use manyhands_proto::link::Services;
+use manyhands_net::link::Services;
 use tokio::sync::Semaphore;
 use tonic::Status;
 use tower::load_shed::error::Overloaded;

@@ -10,8 +10,8 @@ use governor::clock::{Clock, MonotonicClock};
 use governor::middleware::NoOpMiddleware;
 use governor::state::keyed::HashMapStateStore;
 use governor::{Quota, RateLimiter};
+use manyhands_net::link::Peer;
 use manyhands_proto::identity::PublicKey;
-use manyhands_proto::link::Peer;
 use tonic::Status;
 use tower::{Layer, Service};
 

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::task::{Context, Poll};
 use std::time::Instant;
 
-use manyhands_proto::link::Peer;
+use manyhands_net::link::Peer;
 use manyhands_proto::version;
 use tonic::{Code, Status};
 use tower::{Layer, Service};

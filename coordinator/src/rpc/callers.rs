@@ -7,8 +7,8 @@ use manyhands_core::host::Host;
 use manyhands_core::key::Key;
 use manyhands_core::rank::Rank;
 use manyhands_core::store::Store as _;
+use manyhands_net::link;
 use manyhands_proto::identity::PublicKey;
-use manyhands_proto::link;
 use tonic::{Request, Status};
 
 use super::status;

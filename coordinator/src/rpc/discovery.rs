@@ -4,7 +4,8 @@ use std::net::IpAddr;
 use std::sync::Arc;
 
 use bytes::Bytes;
-use manyhands_proto::{link, peer, v1};
+use manyhands_net::link;
+use manyhands_proto::{peer, v1};
 use tonic::{Request, Response, Status};
 
 use super::Shared;

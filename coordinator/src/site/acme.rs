@@ -15,8 +15,8 @@ use instant_acme::{
     RetryPolicy,
 };
 use manyhands_core::digest::Digest;
-use manyhands_proto::disk;
-use manyhands_proto::pages::{Certificate, CertificateError};
+use manyhands_net::http_server::{Certificate, CertificateError};
+use manyhands_os::disk;
 use rcgen::{CertificateParams, CustomExtension, KeyPair};
 use rustls::pki_types::PrivatePkcs8KeyDer;
 use rustls::sign::CertifiedKey;

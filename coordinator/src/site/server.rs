@@ -6,10 +6,10 @@ use std::sync::Arc;
 use std::{fs, io};
 
 use futures_util::future::OptionFuture;
+use manyhands_net::http_server::{self, Certificate, CertificateError};
+use manyhands_net::link::Endpoint;
+use manyhands_os::{advice, disk};
 use manyhands_proto::invite::Invite;
-use manyhands_proto::link::Endpoint;
-use manyhands_proto::pages::{self, Certificate, CertificateError};
-use manyhands_proto::{advice, disk};
 use tokio::net::TcpListener;
 
 use super::acme::Acme;
@@ -123,7 +123,7 @@ impl Site {
         let ground = Arc::new(Ground::new(*setup, shared, community));
         let expiry = certificate.clone().map(|it| report_expiry(it, &ground.shared.metrics));
         let serving =
-            pages::serve_to(listener, routes::router(&ground), CONNECTIONS_MAX, certificate);
+            http_server::serve_to(listener, routes::router(&ground), CONNECTIONS_MAX, certificate);
         let renewing = OptionFuture::from(acme.map(|acme| Box::pin(acme.keep_renewed())));
         tokio::join!(
             serving,

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use manyhands_proto::pages::Certificate;
+use manyhands_net::http_server::Certificate;
 use x509_parser::parse_x509_certificate;
 
 use crate::metrics::Metrics;

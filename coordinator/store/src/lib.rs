@@ -25,7 +25,7 @@ use std::io;
 use std::path::Path;
 
 use manyhands_core::store::StoreError;
-use manyhands_proto::advice;
+use manyhands_os::advice;
 use recent::Recent;
 use rusqlite::Connection;
 

@@ -3,9 +3,9 @@
 use std::time::Duration;
 
 use manyhands_core::digest::Digest;
+use manyhands_net::link;
 use manyhands_proto::convert::{MANIFEST_SIGNATURE, encode_manifest};
 use manyhands_proto::identity::Identity;
-use manyhands_proto::link;
 use manyhands_proto::v1;
 use manyhands_proto::v1::worker_message::Message as Out;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};

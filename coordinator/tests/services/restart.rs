@@ -19,8 +19,8 @@ async fn a_restart_in_the_middle_keeps_everything() {
     let key = grid.invite.endpoint().clone();
 
     let grid = grid.restart().await;
-    let manyhands_proto::link::Endpoint::Pinned { key: before, .. } = key else { panic!() };
-    let manyhands_proto::link::Endpoint::Pinned { key: after, .. } = grid.invite.endpoint() else {
+    let manyhands_net::link::Endpoint::Pinned { key: before, .. } = key else { panic!() };
+    let manyhands_net::link::Endpoint::Pinned { key: after, .. } = grid.invite.endpoint() else {
         panic!()
     };
     assert_eq!(before, *after, "the same identity");

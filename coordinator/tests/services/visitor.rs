@@ -3,7 +3,6 @@
 use std::net::SocketAddr;
 
 use manyhands_coordinator::{Config, SiteConfig};
-use manyhands_proto::pages;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::TcpStream;
 
@@ -29,7 +28,8 @@ impl Visitor {
     }
 
     pub(crate) async fn signed_in(grid: &Grid, person: &Person) -> Self {
-        let link = pages::login(grid.connect(&person.identity).await).await.unwrap();
+        let link =
+            manyhands_proto::site::login(grid.connect(&person.identity).await).await.unwrap();
         let (path, visitor) = (&link[link.find("/login").unwrap()..], Self::of(grid));
         assert!(
             !visitor.get(path).await.contains("set-cookie"),

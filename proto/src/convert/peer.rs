@@ -11,7 +11,7 @@ use manyhands_core::time::Timestamp;
 
 use super::error::{Fault, WireError};
 use super::field::{at_most, bounded, key, list, narrow, signature};
-use crate::link::Address;
+use crate::identity::endpoint::Address;
 use crate::v1;
 
 impl From<PeerAddress> for v1::PeerAddress {

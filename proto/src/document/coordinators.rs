@@ -1,9 +1,8 @@
 //! A coordinator record as a file: canonical JSON that a person can read, with the signature that it has
 //! on the wire.
 
-use std::fs;
-use std::io::{self, Read as _};
-use std::path::Path;
+#[cfg(feature = "os")]
+use std::{fs, io, io::Read as _, path::Path};
 
 use bytes::Bytes;
 use manyhands_core::peer::SignedCoordinators;
@@ -13,7 +12,6 @@ use super::{DocumentError, canonical, hex, unhex};
 use crate::identity::PublicKey;
 use crate::peer::{RecordError, open_coordinators};
 use crate::v1;
-use crate::{advice, disk};
 
 /// Largest file: eight coordinators with four addresses each have some 9 KiB.
 pub const COORDINATORS_BYTES_MAX: usize = 16 << 10;
@@ -25,7 +23,8 @@ const DOCUMENT: &str = "manyhands coordinators 1";
 #[derive(Debug, thiserror::Error)]
 pub enum CoordinatorsFileError {
     /// It cannot be read.
-    #[error("{}", advice::file(.0))]
+    #[cfg(feature = "os")]
+    #[error("{}", manyhands_os::advice::file(.0))]
     Read(#[from] io::Error),
     /// It is no document.
     #[error(transparent)]
@@ -117,6 +116,7 @@ pub fn open(bytes: &[u8]) -> Result<SignedCoordinators, CoordinatorsFileError> {
 ///
 /// # Errors
 /// As [`open`], and when it cannot be read.
+#[cfg(feature = "os")]
 pub fn read_file(path: &Path) -> Result<SignedCoordinators, CoordinatorsFileError> {
     let mut bytes = Vec::new();
     fs::File::open(path)?.take(COORDINATORS_BYTES_MAX as u64 + 1).read_to_end(&mut bytes)?;
@@ -127,9 +127,10 @@ pub fn read_file(path: &Path) -> Result<SignedCoordinators, CoordinatorsFileErro
 ///
 /// # Errors
 /// When it cannot be written.
+#[cfg(feature = "os")]
 pub fn write_file(path: &Path, signed: &SignedCoordinators) -> io::Result<()> {
     let text = write(signed).map_err(io::Error::other)?;
-    disk::replace(path, &text)
+    manyhands_os::disk::replace(path, &text)
 }
 
 #[cfg(test)]
@@ -152,6 +153,7 @@ mod tests {
         sign_coordinators(&project, record).unwrap()
     }
 
+    #[cfg(feature = "os")]
     #[test]
     fn a_file_is_read_back_as_it_was_written() {
         let dir = tempfile::tempdir().unwrap();

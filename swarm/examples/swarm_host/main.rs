@@ -26,8 +26,8 @@ use std::{env, fs};
 
 use manyhands_core::digest::Digest;
 use manyhands_core::swarm::UploadLimit;
+use manyhands_net::link::{self, Address, Bounds, Incoming};
 use manyhands_proto::identity::{Identity, PublicKey};
-use manyhands_proto::link::{self, Address, Bounds, Incoming};
 use manyhands_swarm::{Blob, Known, Pace, Settings, Swarm};
 use tokio::net::TcpListener;
 use tonic::transport::Server;

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use manyhands_core::swarm::{Geometry, PART_BYTES_MAX, Pieces};
-use manyhands_proto::link::{self, Address, Endpoint};
+use manyhands_net::link::{self, Address, Endpoint};
 use manyhands_proto::v1::peer_message::Kind;
 use manyhands_proto::v1::peers_client::PeersClient;
 use manyhands_proto::v1::{PeerHolds, PeerMessage, PeerOpen, PeerPart};

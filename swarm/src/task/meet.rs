@@ -7,8 +7,8 @@ use std::time::Instant;
 use manyhands_core::key::Key;
 use manyhands_core::peer::{Asker, Name, Naming, Reach, SignedRecord};
 use manyhands_core::swarm::{Event, NEIGHBOURS_MAX, NEIGHBOURS_MIN, PeerId, Role};
+use manyhands_net::link::Endpoint;
 use manyhands_proto::identity::PublicKey;
-use manyhands_proto::link::Endpoint;
 
 use super::{DIALS_MAX, NEAR_PATIENCE, Neighbour, Newcomer, STALLED_REST, Task, Undialled};
 use crate::dial::{Target, dial};

@@ -16,7 +16,7 @@ use std::fs::{self, File};
 use std::io::{self, BufReader, Read, Write};
 use std::path::{Path, PathBuf};
 
-use manyhands_proto::disk;
+use manyhands_os::disk;
 use thiserror::Error;
 
 pub(crate) use self::background::{Writing, copy};

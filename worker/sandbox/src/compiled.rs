@@ -9,7 +9,7 @@ use std::fs::File;
 use std::io;
 use std::path::{Path, PathBuf};
 
-use manyhands_proto::disk;
+use manyhands_os::disk;
 use thiserror::Error;
 use wasmtime::{Engine, Module};
 

@@ -5,7 +5,7 @@ use std::fs::{self, File, OpenOptions};
 use std::io::{self, Read as _, Write as _};
 use std::path::Path;
 
-use manyhands_proto::disk;
+use manyhands_os::disk;
 
 /// At the end of each file.
 pub const HASH_BYTES: usize = 32;

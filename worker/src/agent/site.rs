@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use manyhands_proto::link::Channel;
-use manyhands_proto::{pages, v1};
+use manyhands_net::link::Channel;
+use manyhands_proto::v1;
 use tokio::sync::oneshot;
 use tokio::task::JoinSet;
 use tokio::time::timeout;
@@ -45,11 +45,15 @@ impl Site {
     pub(super) fn ask_for_link(&mut self, coordinator: Channel, answer: oneshot::Sender<String>) {
         while self.asking.try_join_next().is_some() {}
         self.asking.spawn(async move {
-            drop(answer.send(match timeout(ANSWER_MAX, pages::login(coordinator)).await {
-                Ok(Ok(link)) => link,
-                Ok(Err(status)) => format!("the coordinator gives no link: {}", status.message()),
-                Err(_late) => "the coordinator does not answer: try again later".to_owned(),
-            }));
+            drop(answer.send(
+                match timeout(ANSWER_MAX, manyhands_proto::site::login(coordinator)).await {
+                    Ok(Ok(link)) => link,
+                    Ok(Err(status)) => {
+                        format!("the coordinator gives no link: {}", status.message())
+                    }
+                    Err(_late) => "the coordinator does not answer: try again later".to_owned(),
+                },
+            ));
         });
     }
 }

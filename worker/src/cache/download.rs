@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use manyhands_core::digest::Digest;
 use manyhands_core::swarm::WHOLE_BYTES_MAX;
-use manyhands_proto::link::Channel;
+use manyhands_net::link::Channel;
 use manyhands_proto::v1;
 use manyhands_proto::v1::blobs_client::BlobsClient;
 use tokio::fs;

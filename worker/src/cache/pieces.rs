@@ -11,8 +11,8 @@ use std::time::Duration;
 
 use manyhands_core::digest::Digest;
 use manyhands_core::swarm::WHOLE_BYTES_MAX;
+use manyhands_net::link::{Address, Channel};
 use manyhands_proto::identity::PublicKey;
-use manyhands_proto::link::{Address, Channel};
 use manyhands_swarm::{Blob, BlobError, Swarm};
 use tokio::fs;
 use tokio::io::{AsyncSeekExt as _, AsyncWriteExt as _};

@@ -3,8 +3,8 @@
 use std::collections::VecDeque;
 use std::sync::PoisonError;
 
+use manyhands_net::link::{self, Endpoint};
 use manyhands_proto::identity::Identity;
-use manyhands_proto::link::{self, Endpoint};
 use manyhands_proto::v1;
 use manyhands_proto::v1::blobs_server::{Blobs, BlobsServer};
 use tokio::net::TcpListener;

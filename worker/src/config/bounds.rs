@@ -3,7 +3,7 @@
 use manyhands_core::agent::energy::Power;
 use manyhands_core::limits::NAME_BYTES_MAX;
 use manyhands_core::time::Span;
-use manyhands_proto::link::Endpoint;
+use manyhands_net::link::Endpoint;
 
 use super::{Config, ConfigError, ProjectConfig};
 

@@ -3,7 +3,7 @@
 use std::io;
 use std::path::PathBuf;
 
-use manyhands_proto::advice;
+use manyhands_os::advice;
 
 /// Why settings cannot be used.
 #[derive(Debug, thiserror::Error)]

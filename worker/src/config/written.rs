@@ -10,9 +10,9 @@ use std::str::FromStr;
 use manyhands_core::path::at_home;
 use manyhands_core::text::{decode, explained};
 use manyhands_core::time::Span;
-use manyhands_proto::advice;
+use manyhands_net::link::Proxy;
+use manyhands_os::advice;
 use manyhands_proto::invite::Invite;
-use manyhands_proto::link::Proxy;
 use serde::Deserialize;
 use serde::de::{Deserializer, Error, Visitor};
 

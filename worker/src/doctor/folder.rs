@@ -5,7 +5,7 @@ use std::io;
 use std::path::Path;
 
 use manyhands_core::size::Size;
-use manyhands_proto::advice;
+use manyhands_os::advice;
 
 use super::Finding;
 use crate::os;

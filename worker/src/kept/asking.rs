@@ -5,9 +5,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use manyhands_core::swarm::UploadLimit;
+use manyhands_net::link::{Channel, LinkError};
 use manyhands_proto::identity::PublicKey;
 use manyhands_proto::invite::Invite;
-use manyhands_proto::link::{Channel, LinkError};
 use manyhands_proto::v1;
 use manyhands_proto::v1::work_client::WorkClient;
 use manyhands_swarm::Pace;

@@ -10,11 +10,11 @@ use std::time::Duration;
 use manyhands_core::agent::looking::Looking;
 use manyhands_core::key::Key;
 use manyhands_core::peer::{CoordinatorsError, Place, SignedCoordinators, Whereabouts};
-use manyhands_proto::advice;
+use manyhands_net::link::{self, Channel, Endpoint, LinkError, Linked};
+use manyhands_os::advice;
 use manyhands_proto::document::coordinators::{CoordinatorsFileError, read_file, write_file};
 use manyhands_proto::identity::Identity;
 use manyhands_proto::invite::Invite;
-use manyhands_proto::link::{self, Channel, Endpoint, LinkError, Linked};
 use manyhands_proto::peer::{self, RecordError};
 use manyhands_proto::v1;
 use rand_core::Rng;
@@ -243,7 +243,7 @@ pub(crate) fn kept(path: &Path) -> Option<SignedCoordinators> {
 
 #[cfg(test)]
 mod tests {
-    use manyhands_proto::link::{Bounds, Incoming, server_config};
+    use manyhands_net::link::{Bounds, Incoming, server_config};
     use tokio::net::TcpListener;
     use tokio::task::JoinSet;
     use tokio_stream::StreamExt as _;

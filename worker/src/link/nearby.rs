@@ -5,8 +5,8 @@ use std::collections::BTreeSet;
 
 use manyhands_core::key::Key;
 use manyhands_core::peer::Place;
+use manyhands_net::mdns::{Role, Search};
 use manyhands_proto::identity::PublicKey;
-use manyhands_proto::lan::{Role, Search};
 
 /// Addresses of one announcement that are dialled: anybody on the network can announce some.
 const ADDRESSES_MAX: usize = 8;

@@ -5,7 +5,7 @@ use std::fs::{self, OpenOptions};
 use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
 
-use manyhands_proto::{advice, disk};
+use manyhands_os::{advice, disk};
 use serde::Serialize;
 use tokio::sync::Mutex;
 

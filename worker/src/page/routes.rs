@@ -13,7 +13,7 @@ use axum::response::sse::{Event, KeepAlive, Sse};
 use axum::response::{IntoResponse, Redirect, Response};
 use axum::routing::get;
 use axum::{Router, middleware};
-use manyhands_proto::pages;
+use manyhands_net::http_server;
 use serde::Serialize;
 use tokio::time::timeout;
 use tokio_stream::StreamExt as _;
@@ -48,7 +48,7 @@ const ICON: (&str, &str) = ("image/svg+xml", include_str!("icon.svg"));
 pub(super) fn router(site: Site, guard: Guard) -> Router {
     Router::new()
         .route("/{token}/", get(|| async { file(HTML) }))
-        .route("/{token}/style.css", get(|| async { file((CSS.0, pages::STYLE)) }))
+        .route("/{token}/style.css", get(|| async { file((CSS.0, http_server::STYLE)) }))
         .route("/{token}/page.css", get(|| async { file(CSS) }))
         .route("/{token}/page.js", get(|| async { file(JS) }))
         .route("/{token}/charts.js", get(|| async { file(CHARTS) }))
@@ -95,7 +95,7 @@ async fn visit(
     Path((_token, project)): Path<(String, usize)>,
 ) -> Response {
     match site.desk.ask(Asked::Request(Request::Site { project })).await {
-        Some(link) if pages::is_link(&link) => Redirect::to(&link).into_response(),
+        Some(link) if manyhands_proto::site::is_link(&link) => Redirect::to(&link).into_response(),
         Some(why) => (StatusCode::SERVICE_UNAVAILABLE, why).into_response(),
         None => ending(),
     }

@@ -7,7 +7,7 @@ use std::path::Path;
 
 use super::PageError;
 use crate::os;
-use manyhands_proto::disk;
+use manyhands_os::disk;
 
 /// Name of the file in the data folder.
 const NAME: &str = "page-token";

@@ -8,7 +8,7 @@ use std::sync::Arc;
 use manyhands_core::digest::Digest;
 use manyhands_core::peer::Reach;
 use manyhands_core::swarm::WHOLE_BYTES_MAX;
-use manyhands_proto::link::{self, Bounds, Incoming, Services, server_config};
+use manyhands_net::link::{self, Bounds, Incoming, Services, server_config};
 use manyhands_proto::v1::PeerMessage;
 use manyhands_proto::v1::peers_server::{Peers, PeersServer};
 use manyhands_swarm::{ExchangeStream, MESSAGE_BYTES_MAX, Opening};

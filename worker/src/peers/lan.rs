@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use manyhands_core::peer::{PeerAddress, Reach};
-use manyhands_proto::lan::{Announcement, Found, LanError, Role, Search};
+use manyhands_net::mdns::{Announcement, Found, LanError, Role, Search};
 
 use super::{Shared, key};
 use crate::clock;

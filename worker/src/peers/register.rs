@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use manyhands_core::peer::{PeerAddress, Record};
 use manyhands_core::time::Span;
-use manyhands_proto::link::Channel;
+use manyhands_net::link::Channel;
 use manyhands_proto::peer;
 use manyhands_proto::v1;
 use manyhands_proto::v1::tracker_client::TrackerClient;

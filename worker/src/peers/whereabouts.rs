@@ -6,10 +6,10 @@ use std::time::Duration;
 
 use manyhands_core::key::Key;
 use manyhands_core::peer::{Dial, Name, Reach, SignedCoordinators, Visit};
+use manyhands_net::link::{self, Channel, Endpoint, Peer};
 use manyhands_proto::convert::key;
 use manyhands_proto::document::coordinators::COORDINATORS_BYTES_MAX;
 use manyhands_proto::identity::PublicKey;
-use manyhands_proto::link::{self, Channel, Endpoint, Peer};
 use manyhands_proto::peer;
 use manyhands_proto::v1::whereabouts_client::WhereaboutsClient;
 use manyhands_proto::v1::whereabouts_server::{Whereabouts, WhereaboutsServer};

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use futures_util::SinkExt;
-use manyhands_proto::advice;
+use manyhands_os::advice;
 use manyhands_proto::slot::v1;
 use prost::Message;
 use thiserror::Error;

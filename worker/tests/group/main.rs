@@ -12,7 +12,7 @@ mod ground;
 #[cfg(target_os = "linux")]
 mod session;
 #[cfg(target_os = "linux")]
-#[path = "../../../proto/tests/lan/trial.rs"]
+#[path = "../../../net/tests/mdns/trial.rs"]
 mod trial;
 
 #[cfg(target_os = "linux")]

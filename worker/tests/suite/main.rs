@@ -5,7 +5,7 @@
 #![expect(clippy::unwrap_used, reason = "a test ends at the first surprise")]
 #![expect(clippy::print_stdout, reason = "how many programs passed is asked for")]
 
-#[path = "../../../proto/tests/lan/trial.rs"]
+#[path = "../../../net/tests/mdns/trial.rs"]
 mod trial;
 
 use std::collections::BTreeMap;

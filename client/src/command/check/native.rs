@@ -12,7 +12,7 @@ use std::time::{Duration, Instant};
 use manyhands_core::manifest::Manifest;
 use manyhands_core::size::Size;
 use manyhands_core::time::Span;
-use manyhands_proto::advice;
+use manyhands_os::advice;
 use manyhands_worker::sandbox::{Limits, Unit, environment};
 use tokio::io::AsyncReadExt as _;
 use tokio::process::{Child, ChildStderr, Command};

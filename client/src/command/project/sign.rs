@@ -9,11 +9,11 @@ use manyhands::quantity;
 use manyhands_core::key::Key;
 use manyhands_core::peer::{CoordinatorAt, CoordinatorRecord, Coordinators, SignedCoordinators};
 use manyhands_core::time::Span;
-use manyhands_proto::advice;
+use manyhands_net::link::Endpoint;
+use manyhands_os::advice;
 use manyhands_proto::document::coordinators::{CoordinatorsFileError, read_file, write_file};
 use manyhands_proto::identity::Identity;
 use manyhands_proto::invite::Invite;
-use manyhands_proto::link::Endpoint;
 use manyhands_proto::peer::sign_coordinators;
 
 use super::show;

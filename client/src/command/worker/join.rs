@@ -3,8 +3,8 @@
 use std::str::FromStr;
 use std::time::Duration;
 
+use manyhands_net::mdns::{LanError, Role, Search};
 use manyhands_proto::invite::{Invite, InviteError};
-use manyhands_proto::lan::{LanError, Role, Search};
 
 use crate::failure::Failure;
 use crate::terminal::Terminal;
@@ -73,7 +73,7 @@ impl From<LanError> for Failure {
 
 #[cfg(test)]
 mod tests {
-    use manyhands_proto::link::Endpoint;
+    use manyhands_net::link::Endpoint;
 
     use super::*;
 

@@ -1,7 +1,7 @@
 //! `manyhands worker site`: the volunteer's page on the site of each project.
 
 use clap::Args;
-use manyhands_proto::pages::is_link;
+use manyhands_proto::site::is_link;
 use manyhands_worker::control::{self, Request, Snapshot};
 
 use super::Which;

@@ -7,7 +7,7 @@ use axum::response::sse::{Event, KeepAlive, Sse};
 use axum::response::{IntoResponse as _, Response};
 use http::StatusCode;
 use http::header::{CACHE_CONTROL, CONTENT_TYPE};
-use manyhands_proto::pages::STYLE;
+use manyhands_net::http_server::STYLE;
 use tokio::fs::File;
 use tokio_stream::StreamExt as _;
 use tokio_stream::wrappers::WatchStream;

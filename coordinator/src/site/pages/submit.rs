@@ -10,7 +10,7 @@ use axum::response::IntoResponse as _;
 use http::StatusCode;
 use manyhands_core::path;
 use manyhands_core::size::Size;
-use manyhands_proto::advice;
+use manyhands_os::advice;
 use maud::{Markup, html};
 use multer::{Constraints, Multipart, SizeLimit};
 use tokio::fs::{self, File};

@@ -4,8 +4,8 @@ use std::sync::Mutex;
 
 use manyhands_core::key::Key;
 use manyhands_core::peer::{PeerAddress, Table};
+use manyhands_net::link::{Bounds, Incoming, server_config};
 use manyhands_proto::identity::Identity;
-use manyhands_proto::link::{Bounds, Incoming, server_config};
 use manyhands_swarm::{Known, Settings};
 use tokio::net::TcpListener;
 use tokio::task::JoinSet;

@@ -4,9 +4,9 @@ use std::net::SocketAddr;
 
 use manyhands_core::statement::Class;
 use manyhands_core::swarm::UploadLimit;
+use manyhands_net::link::{Bounds, Incoming, server_config};
 use manyhands_proto::identity::Identity;
 use manyhands_proto::invite::Invite;
-use manyhands_proto::link::{Bounds, Incoming, server_config};
 
 use tempfile::TempDir;
 use tokio::net::TcpListener;

@@ -5,9 +5,9 @@ use std::path::Path;
 
 use manyhands_core::peer::{CoordinatorAt, CoordinatorRecord};
 use manyhands_core::time::Span;
+use manyhands_net::link::{Bounds, Incoming, server_config};
 use manyhands_proto::identity::Identity;
 use manyhands_proto::invite::Invite;
-use manyhands_proto::link::{Bounds, Incoming, server_config};
 use manyhands_proto::v1;
 use tokio::net::TcpListener;
 use tokio::task::JoinSet;

@@ -9,7 +9,7 @@ use std::fs::{self, OpenOptions};
 use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
 
-use manyhands_proto::advice;
+use manyhands_os::advice;
 use nix::unistd::{AccessFlags, access};
 
 use self::plan::Seen;

@@ -5,7 +5,7 @@ use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use manyhands_proto::advice;
+use manyhands_os::advice;
 use tempfile::NamedTempFile;
 
 use super::is_ours;
