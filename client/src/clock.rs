@@ -2,7 +2,7 @@
 
 use std::time::{SystemTime, UNIX_EPOCH};
 
-use manyhands_core::time::Timestamp;
+use manyhands_core::base::time::Timestamp;
 
 /// Now.
 #[expect(clippy::disallowed_methods, reason = "this is the file that may")]

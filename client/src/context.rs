@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use manyhands::following::{self, FollowError};
 use manyhands::profile::{Profile, ProfileError};
 use manyhands::session::Session;
-use manyhands_core::private::JobSecret;
+use manyhands_core::job::private::JobSecret;
 use manyhands_net::link::LinkError;
 use manyhands_proto::identity::Identity;
 use manyhands_proto::version;

@@ -8,7 +8,7 @@ use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
 
 use bytes::Bytes;
-use manyhands_core::digest::Digest;
+use manyhands_core::base::digest::Digest;
 use manyhands_net::link;
 use manyhands_os::advice;
 use manyhands_proto::v1;

@@ -7,9 +7,9 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use bytes::Bytes;
-use manyhands_core::manifest::Manifest;
-use manyhands_core::replica::Output;
-use manyhands_core::results::is_kept;
+use manyhands_core::job::manifest::Manifest;
+use manyhands_core::unit::replica::Output;
+use manyhands_core::unit::results::is_kept;
 use manyhands_os::advice;
 use manyhands_proto::convert::{
     MANIFEST_BYTES_MAX, WireError, canonical_outputs, decode_manifest, digest,

@@ -7,10 +7,10 @@ use std::fs::File;
 use std::io::{self, Read as _};
 use std::path::{Path, PathBuf};
 
-use manyhands_core::digest::Digest;
-use manyhands_core::limits::OUTPUTS_MAX;
-use manyhands_core::path;
-use manyhands_core::results::{Results, ResultsDigest};
+use manyhands_core::base::digest::Digest;
+use manyhands_core::base::limits::OUTPUTS_MAX;
+use manyhands_core::base::path;
+use manyhands_core::unit::results::{Results, ResultsDigest};
 use manyhands_os::advice;
 use thiserror::Error;
 

@@ -4,9 +4,9 @@
 use std::net::SocketAddr;
 use std::time::Duration;
 
-use manyhands_core::key::Key;
-use manyhands_core::peer::{Place, Reach, Whereabouts};
-use manyhands_core::time::Timestamp;
+use manyhands_core::base::key::Key;
+use manyhands_core::base::time::Timestamp;
+use manyhands_core::peer::{DialTarget, Reach, Whereabouts};
 use manyhands_net::link::{self, Endpoint, LinkError, Linked};
 use manyhands_net::mdns::{Found as Announced, Search};
 use manyhands_proto::identity::{Identity, PublicKey};
@@ -104,7 +104,7 @@ pub async fn begin(
 fn whereabouts(invite: &Invite) -> Option<Whereabouts> {
     match invite.endpoint() {
         Endpoint::Pinned { address, key } => {
-            let place = Place { key: Key(*key.as_bytes()), address: address.to_string() };
+            let place = DialTarget { key: Key(*key.as_bytes()), address: address.to_string() };
             Some(Whereabouts::new(place))
         }
         Endpoint::Nearby(key) => Some(Whereabouts::of(Key(*key.as_bytes()))),
@@ -124,12 +124,12 @@ fn is_near(endpoint: &Endpoint) -> bool {
 }
 
 /// Where the first of the coordinators is that announces itself on the local network.
-async fn search(whereabouts: &Whereabouts) -> Vec<Place> {
+async fn search(whereabouts: &Whereabouts) -> Vec<DialTarget> {
     let keys = whereabouts.keys();
     let sought = keys.iter().filter_map(|key| PublicKey::from_bytes(key.as_bytes()).ok());
     let Ok(search) = Search::new() else { return Vec::new() };
     let found = search.coordinator(sought.collect(), SEARCH_MAX).await;
-    let place = |key: PublicKey, at: SocketAddr| Place {
+    let place = |key: PublicKey, at: SocketAddr| DialTarget {
         key: Key(*key.as_bytes()),
         address: at.to_string(),
     };

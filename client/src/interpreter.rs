@@ -3,7 +3,7 @@
 //! Where such a module can be entered was found by looking into it, so each is known by the digest of its file. In `/in` both expect
 //! the module `_guest` with the functions `warm`, which runs once a machine, and `step`, which computes a unit.
 
-use manyhands_core::digest::Digest;
+use manyhands_core::base::digest::Digest;
 use manyhands_prepare::interpreter::{Interpreter, NoInterpreter, Source, warm};
 use manyhands_prepare::stack;
 use thiserror::Error;

@@ -48,10 +48,10 @@ use std::io::Read as _;
 use std::path::Path;
 
 use bytes::Bytes;
-use manyhands_core::digest::Digest;
-use manyhands_core::manifest::{Draft, Manifest, profile};
-use manyhands_core::private::JobSecret;
-use manyhands_core::text::{decode, explained};
+use manyhands_core::base::digest::Digest;
+use manyhands_core::base::text::{decode, explained};
+use manyhands_core::job::manifest::{Draft, Manifest, profile};
+use manyhands_core::job::private::JobSecret;
 use manyhands_proto::convert::encode_manifest;
 use toml::Spanned;
 

@@ -32,4 +32,4 @@ pub mod session;
 pub mod submission;
 pub mod upload;
 
-pub use manyhands_core::layout;
+pub use manyhands_core::job::output_layout as layout;

@@ -22,7 +22,7 @@ use std::ffi::OsString;
 use std::process::ExitCode;
 
 use manyhands_coordinator::Allocator;
-use manyhands_core::path::at_home;
+use manyhands_core::base::path::at_home;
 use tracing_subscriber::EnvFilter;
 
 use crate::cli::{Cli, Command};

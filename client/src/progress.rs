@@ -4,7 +4,7 @@ use std::fmt;
 use std::time::Duration;
 
 use indicatif::{MultiProgress, ProgressBar, ProgressState, ProgressStyle};
-use manyhands_core::time::Span;
+use manyhands_core::base::time::Span;
 use manyhands_proto::v1;
 
 use crate::failure::Failure;

@@ -3,9 +3,9 @@
 use std::fmt;
 use std::str::FromStr;
 
-use manyhands_core::quantity;
+use manyhands_core::base::quantity;
 
-pub use manyhands_core::quantity::{QuantityError, span};
+pub use manyhands_core::base::quantity::{QuantityError, span};
 
 /// A number of bytes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -24,6 +24,6 @@ impl FromStr for Size {
 
 impl fmt::Display for Size {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        manyhands_core::size::Size(self.bytes).fmt(f)
+        manyhands_core::base::size::Size(self.bytes).fmt(f)
     }
 }

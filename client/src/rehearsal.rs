@@ -7,8 +7,8 @@ use std::path::PathBuf;
 use std::thread::available_parallelism;
 
 use bytes::Bytes;
-use manyhands_core::digest::Digest;
-use manyhands_core::manifest::{Artefact, UnitSpec};
+use manyhands_core::base::digest::Digest;
+use manyhands_core::job::manifest::{Artefact, UnitSpec};
 use manyhands_os::advice;
 use manyhands_prepare::{Prepared, Refusal, prepare};
 use manyhands_worker::guest;

@@ -7,8 +7,8 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use bytes::Bytes;
 use futures_util::stream::{self, Stream, StreamExt as _, TryStreamExt as _};
-use manyhands_core::digest::Digest;
-use manyhands_core::private::InputKey;
+use manyhands_core::base::digest::Digest;
+use manyhands_core::job::private::InputKey;
 use manyhands_net::link;
 use manyhands_os::advice;
 use manyhands_proto::private::Cipher;

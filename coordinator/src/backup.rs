@@ -14,7 +14,7 @@ mod snapshot;
 use std::fmt;
 use std::path::Path;
 
-use manyhands_core::size::Size;
+use manyhands_core::base::size::Size;
 use manyhands_os::disk;
 
 use self::commit::STAGING;

@@ -4,7 +4,7 @@ pub(crate) mod engine;
 
 use std::time::{SystemTime, UNIX_EPOCH};
 
-use manyhands_core::time::Timestamp;
+use manyhands_core::base::time::Timestamp;
 
 /// Now, for stamps on files.
 pub(crate) fn file_time() -> SystemTime {

@@ -11,11 +11,11 @@ use std::net::{IpAddr, SocketAddr};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use manyhands_core::block::Block;
-use manyhands_core::path::at_home;
-use manyhands_core::retention::Retention;
-use manyhands_core::text::{decode, explained};
-use manyhands_core::time::Span;
+use manyhands_core::base::address_block::AddressBlock;
+use manyhands_core::base::path::at_home;
+use manyhands_core::base::text::{decode, explained};
+use manyhands_core::base::time::Span;
+use manyhands_core::job::retention::Retention;
 use manyhands_os::advice;
 pub use network::{Network, NetworkError};
 pub use site::SiteConfig;
@@ -189,7 +189,7 @@ impl Config {
     /// The public block of a remote address; none if it is on a network of the operator's own. All
     /// hosts of one block count as one volunteer.
     #[must_use]
-    pub fn block(&self, address: IpAddr) -> Option<Block> {
+    pub fn block(&self, address: IpAddr) -> Option<AddressBlock> {
         network::block(&self.own_networks, address)
     }
 

@@ -3,8 +3,8 @@
 use std::fmt;
 use std::path::{Path, PathBuf};
 
-use manyhands_core::digest::Digest;
-use manyhands_core::id::JobId;
+use manyhands_core::base::digest::Digest;
+use manyhands_core::base::id::JobId;
 
 use crate::blobs::relative_path;
 use crate::folder::{BLOBS, DATABASE, SECRETS};

@@ -15,9 +15,9 @@ use std::io;
 use std::sync::Arc;
 use std::thread::{self, JoinHandle};
 
-use manyhands_core::command::Command;
+use manyhands_core::api::command::Command;
+use manyhands_core::api::reply::Reply;
 use manyhands_core::engine::Engine;
-use manyhands_core::reply::Reply;
 use manyhands_core::store::StoreError;
 use manyhands_os::advice;
 use tokio::sync::{mpsc, oneshot};

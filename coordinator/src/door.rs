@@ -8,7 +8,7 @@ mod notice;
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use manyhands_core::time::{Span, Timestamp};
+use manyhands_core::base::time::{Span, Timestamp};
 use manyhands_proto::identity::PublicKey;
 use tokio::sync::watch;
 use tokio_stream::wrappers::WatchStream;

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 #[cfg(target_os = "linux")]
-use manyhands_core::disk::network_file_system;
+use manyhands_core::base::filesystem::network_file_system;
 use manyhands_os::{advice, disk};
 
 /// The identity, the database, and the folders of bytes by digest and of secrets.

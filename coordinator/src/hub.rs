@@ -10,9 +10,9 @@ mod seat;
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use manyhands_core::effect::Effect;
-use manyhands_core::id::{HostId, JobId};
-use manyhands_core::time::Timestamp;
+use manyhands_core::api::effect::Effect;
+use manyhands_core::base::id::{HostId, JobId};
+use manyhands_core::base::time::Timestamp;
 use tokio::sync::{broadcast, oneshot, watch};
 
 pub(crate) use queue::Offer;

@@ -6,9 +6,9 @@ use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
 
-use manyhands_core::effect::Effect;
+use manyhands_core::api::effect::Effect;
+use manyhands_core::api::reply::{Assimilated, Reply, Reported};
 use manyhands_core::job::{Counts, Job};
-use manyhands_core::reply::{Assimilated, Reply, Reported};
 use prometheus_client::encoding::EncodeLabelSet;
 use prometheus_client::encoding::prometheus_text::encode;
 use prometheus_client::metrics::counter::Counter;

@@ -7,9 +7,9 @@ use axum::extract::State;
 use axum::http::{StatusCode, header};
 use axum::response::IntoResponse;
 use axum::routing::get;
-use manyhands_core::command::Command;
-use manyhands_core::id::JobId;
-use manyhands_core::limits::JOBS_OPEN_MAX;
+use manyhands_core::api::command::Command;
+use manyhands_core::base::id::JobId;
+use manyhands_core::base::limits::JOBS_OPEN_MAX;
 use manyhands_core::store::Store as _;
 use prometheus_client::encoding::prometheus_text;
 

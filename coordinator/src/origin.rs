@@ -7,7 +7,7 @@
 
 use std::sync::Arc;
 
-use manyhands_core::digest::Digest;
+use manyhands_core::base::digest::Digest;
 use manyhands_core::swarm::WHOLE_BYTES_MAX;
 use manyhands_proto::identity::Identity;
 use manyhands_swarm::{ExchangeStream, FetchError, Known, Opening, Pace, Settings, Swarm};

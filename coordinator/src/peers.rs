@@ -4,12 +4,12 @@ use std::net::IpAddr;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use manyhands_core::key::Key;
+use manyhands_core::base::key::Key;
+use manyhands_core::base::time::{Span, Timestamp};
 use manyhands_core::peer::{
     CoordinatorAt, CoordinatorRecord, Name, PeerAddress, SignedCoordinators, SignedRecord, Tracker,
     Unregistered, Visit,
 };
-use manyhands_core::time::{Span, Timestamp};
 use manyhands_net::link::{Address, Endpoint, connect_within};
 use manyhands_proto::identity::{Identity, PublicKey};
 use manyhands_proto::peer;

@@ -3,9 +3,9 @@
 use std::io;
 use std::path::{Path, PathBuf};
 
-use manyhands_core::key::Key;
+use manyhands_core::base::key::Key;
+use manyhands_core::base::time::Timestamp;
 use manyhands_core::peer::{Coordinators, CoordinatorsError, SignedCoordinators};
-use manyhands_core::time::Timestamp;
 use manyhands_os::advice;
 use manyhands_proto::document::coordinators::{CoordinatorsFileError, read_file, write_file};
 use manyhands_proto::identity::PublicKey;
@@ -104,8 +104,8 @@ fn check_named(
 
 #[cfg(test)]
 mod tests {
+    use manyhands_core::base::time::Span;
     use manyhands_core::peer::{CoordinatorAt, CoordinatorRecord};
-    use manyhands_core::time::Span;
     use manyhands_proto::identity::Identity;
     use manyhands_proto::peer::sign_coordinators;
 

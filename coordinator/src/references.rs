@@ -2,15 +2,15 @@
 
 use std::collections::BTreeSet;
 
-use manyhands_core::digest::Digest;
-use manyhands_core::dispute::Dispute;
-use manyhands_core::id::JobId;
+use manyhands_core::base::digest::Digest;
+use manyhands_core::base::id::JobId;
+use manyhands_core::base::limits::PAGE_MAX;
 use manyhands_core::job::Job;
-use manyhands_core::limits::PAGE_MAX;
-use manyhands_core::manifest::{Draft, Source, Values};
-use manyhands_core::replica::Replica;
+use manyhands_core::job::manifest::{Draft, Source, Values};
 use manyhands_core::store::{Store, StoreError};
-use manyhands_core::work_unit::WorkUnit;
+use manyhands_core::unit::WorkUnit;
+use manyhands_core::unit::dispute::Dispute;
+use manyhands_core::unit::replica::Replica;
 use manyhands_proto::convert::{MANIFEST_BYTES_MAX, decode_manifest};
 
 use crate::blobs::{BlobError, Blobs};
@@ -169,9 +169,9 @@ mod tests {
     use std::path::{Path, PathBuf};
     use std::time::Duration;
 
-    use manyhands_core::replica::{CheckpointRef, Output, ReplicaState, Usage, Verdict};
     use manyhands_core::store::Write;
     use manyhands_core::store::conformance::{disputed, rows};
+    use manyhands_core::unit::replica::{CheckpointRef, Output, ReplicaState, Usage, Verdict};
 
     use super::*;
     use crate::blobs::BlobStats;

@@ -9,12 +9,12 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use bytes::Bytes;
-use manyhands_core::command::Command;
-use manyhands_core::digest::Digest;
-use manyhands_core::id::{HostId, JobId, UnitId};
-use manyhands_core::limits::REPAIR_BATCH;
-use manyhands_core::replica::Replica;
+use manyhands_core::api::command::Command;
+use manyhands_core::base::digest::Digest;
+use manyhands_core::base::id::{HostId, JobId, UnitId};
+use manyhands_core::base::limits::REPAIR_BATCH;
 use manyhands_core::store::Store as _;
+use manyhands_core::unit::replica::Replica;
 use manyhands_proto::v1;
 use tokio::sync::watch;
 use tokio::task::spawn_blocking;

@@ -7,10 +7,10 @@ use std::fs;
 use std::path::Path;
 use std::sync::Arc;
 
-use manyhands_core::key::Key;
-use manyhands_core::ledger::Head;
-use manyhands_core::limits::PAGE_MAX;
-use manyhands_core::size::Size;
+use manyhands_core::base::key::Key;
+use manyhands_core::base::limits::PAGE_MAX;
+use manyhands_core::base::size::Size;
+use manyhands_core::credit::ledger::Head;
 use manyhands_core::store::Store;
 use manyhands_proto::document::coordinators::read_file;
 use manyhands_proto::identity::Identity;

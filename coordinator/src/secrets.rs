@@ -10,9 +10,9 @@ use std::path::PathBuf;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, UNIX_EPOCH};
 
-use manyhands_core::digest::Digest;
-use manyhands_core::manifest::Manifest;
-use manyhands_core::private::{InputKey, JobSecret};
+use manyhands_core::base::digest::Digest;
+use manyhands_core::job::manifest::Manifest;
+use manyhands_core::job::private::{InputKey, JobSecret};
 use manyhands_os::disk;
 use manyhands_proto::convert::{MANIFEST_BYTES_MAX, decode_manifest};
 

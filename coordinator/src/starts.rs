@@ -5,7 +5,7 @@ use std::fs;
 use std::io::{self, Write as _};
 use std::path::Path;
 
-use manyhands_core::time::Timestamp;
+use manyhands_core::base::time::Timestamp;
 
 /// Numbers that one start may use: one for each day that it lasts.
 const DAYS_MAX: u64 = 36_500;

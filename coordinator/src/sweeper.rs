@@ -3,11 +3,11 @@
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use manyhands_core::command::{Administer, Command, Delete, ExpiryMark};
-use manyhands_core::id::JobId;
-use manyhands_core::key::Key;
-use manyhands_core::reply::Reply;
-use manyhands_core::retention::Action;
+use manyhands_core::api::command::{Administer, Command, Delete, ExpiryMark};
+use manyhands_core::api::reply::Reply;
+use manyhands_core::base::id::JobId;
+use manyhands_core::base::key::Key;
+use manyhands_core::job::retention::Action;
 use manyhands_core::store::Store as _;
 
 use crate::blobs::{BlobError, BlobStats, Swept};

@@ -3,8 +3,8 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use manyhands_core::command::Command;
-use manyhands_core::time::Span;
+use manyhands_core::api::command::Command;
+use manyhands_core::base::time::Span;
 
 use crate::clock;
 use crate::desk::Desk;
@@ -43,9 +43,9 @@ async fn expire(desk: &Desk, hub: &Hub) {
 
 #[cfg(test)]
 mod tests {
+    use manyhands_core::api::settings::Settings;
+    use manyhands_core::base::time::Timestamp;
     use manyhands_core::engine::Engine;
-    use manyhands_core::settings::Settings;
-    use manyhands_core::time::Timestamp;
 
     use super::*;
     use crate::store::sqlite::SqliteStore;

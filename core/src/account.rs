@@ -1,10 +1,14 @@
-//! A scientist who may submit jobs.
+//! Scientists' accounts, with their [`quota`] and administrative [`rank`], and the [`invite`]s that
+//! admit scientists and hosts.
 
-use crate::key::Key;
-use crate::rank::Rank;
-use crate::refusal::Reached;
-use crate::terms::Terms;
-use crate::time::Timestamp;
+pub mod invite;
+pub mod quota;
+pub mod rank;
+
+use crate::account::quota::{Reached, Terms};
+use crate::account::rank::Rank;
+use crate::base::key::Key;
+use crate::base::time::Timestamp;
 
 /// A scientist who may submit jobs.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -1,4 +1,7 @@
-//! What the work of a replica is worth.
+//! Credit for computed replicas, the [`ledger`] that records it, and each volunteer's [`badge`]s.
+
+pub mod badge;
+pub mod ledger;
 
 use std::fmt;
 

@@ -27,17 +27,17 @@ use self::commands::{
 };
 use self::ground::context::{Context, Decision};
 use self::ground::effects::Effects;
-use crate::command::Command;
-use crate::crowd::Crowd;
-use crate::effect::Effect;
-use crate::estimate::Estimates;
-use crate::id::UnitId;
-use crate::locality::Locality;
-use crate::reply::Reply;
+use crate::api::command::Command;
+use crate::api::effect::Effect;
+use crate::api::reply::Reply;
+use crate::api::settings::Settings;
+use crate::base::id::UnitId;
+use crate::base::time::Timestamp;
 use crate::schedule::Schedule;
-use crate::settings::Settings;
+use crate::schedule::estimate::Estimates;
+use crate::schedule::host_tracker::Crowd;
+use crate::schedule::locality::Locality;
 use crate::store::{Store, StoreError, Write};
-use crate::time::Timestamp;
 
 /// Decides. It remembers nothing that matters: the store does, and a new engine over the same store
 /// goes on where the old one was.

@@ -1,15 +1,21 @@
-//! A machine that a volunteer lends.
+//! Hosts: the machines that [`volunteer`]s lend, with their [`lease`]s, recent [`errors`] and
+//! [`availability`].
+
+pub mod availability;
+pub mod errors;
+pub mod lease;
+pub mod volunteer;
 
 use std::sync::Arc;
 
-use crate::block::Block;
+use crate::base::address_block::Block;
+use crate::base::id::{HostId, JobId, ReplicaId, UnitId, VolunteerId};
+use crate::base::key::Key;
+use crate::base::time::{Span, Timestamp};
 use crate::credit::MicroCredits;
-use crate::host_errors::{Backoff, HostErrors};
-use crate::id::{HostId, JobId, ReplicaId, UnitId, VolunteerId};
-use crate::key::Key;
-use crate::lease::Lease;
-use crate::requirement::Capabilities;
-use crate::time::{Span, Timestamp};
+use crate::host::errors::{Backoff, HostErrors};
+use crate::host::lease::Lease;
+use crate::job::requirement::Capabilities;
 
 /// Of whom nothing was heard for so long, or for two leases, is not called.
 const SILENCE_MAX: Span = Span::hours(1);
@@ -49,7 +55,7 @@ pub struct Host {
     pub pardoned: Option<Box<Decided>>,
     /// That the operator gives it no more work. What it answered counts as it did.
     pub revoked: Option<Box<Decided>>,
-    /// What it computes now, at most [`LEASES_PER_HOST_MAX`](crate::limits::LEASES_PER_HOST_MAX),
+    /// What it computes now, at most [`LEASES_PER_HOST_MAX`](crate::base::limits::LEASES_PER_HOST_MAX),
     /// sorted by replica.
     pub leases: Vec<Lease>,
     /// When it enrolled.

@@ -1,15 +1,32 @@
-//! A job as the engine keeps it: one row, however many units it has.
+//! Jobs: what a scientist submits.
+//!
+//! A [`manifest`] describes every unit of a job, and includes its [`policy`] and [`requirement`].
+//! The engine stores one [`Job`] row, however many units there are. [`reuse`], [`output_layout`]
+//! and [`retention`] deal with a job's results.
 
-use crate::digest::Digest;
-use crate::file_axis::FileAxis;
-use crate::id::{HostId, JobId};
-use crate::key::{Key, Signature};
-use crate::order::Order;
-use crate::policy::Policy;
-use crate::raised_limits::RaisedLimits;
-use crate::requirement::{Kind, Requirement};
-use crate::shape::Shape;
-use crate::time::Timestamp;
+pub mod file_axis;
+pub mod machine_limit;
+pub mod manifest;
+pub mod order;
+pub mod output_layout;
+pub mod policy;
+pub mod private;
+pub mod raised_limits;
+pub mod requirement;
+pub mod retention;
+pub mod reuse;
+pub mod shape;
+
+use crate::base::digest::Digest;
+use crate::base::id::{HostId, JobId};
+use crate::base::key::{Key, Signature};
+use crate::base::time::Timestamp;
+use crate::job::file_axis::FileAxis;
+use crate::job::order::Order;
+use crate::job::policy::Policy;
+use crate::job::raised_limits::RaisedLimits;
+use crate::job::requirement::{Kind, Requirement};
+use crate::job::shape::Shape;
 
 /// What the engine needs to know of a manifest, and how far the job has come.
 ///
@@ -27,7 +44,7 @@ pub struct Job {
     pub signature: Signature,
     /// The manifest's name for people.
     pub name: String,
-    /// How many units it has, 1 to [`UNITS_MAX`](crate::limits::UNITS_MAX).
+    /// How many units it has, 1 to [`UNITS_MAX`](crate::base::limits::UNITS_MAX).
     pub units_total: u32,
     /// What its units need of a host.
     pub requirement: Requirement,
@@ -42,7 +59,7 @@ pub struct Job {
     /// Units that were given before the order came to them, and to which it has not come yet: those that hosts had
     /// chosen themselves, and those that went to a host for their file.
     pub begun_ahead: u32,
-    /// On the word of how many hosts its answers rest: so many [parts](crate::part::Part) are not empty.
+    /// On the word of how many hosts its answers rest: so many [parts](crate::trust::job_stats::Part) are not empty.
     pub parts: u32,
     /// Where it is in its life.
     pub state: JobState,
@@ -70,7 +87,7 @@ pub struct Job {
     pub expiry: Expiry,
 }
 
-/// What [retention](crate::retention) records about an ended job.
+/// What [retention](crate::job::retention) records about an ended job.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Expiry {
     /// The job's `ended_at` when all its results were last fetched. A job that is reopened ends at

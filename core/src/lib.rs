@@ -10,24 +10,30 @@
 //! Query   ──► query::ask(store, query, now)       ──► Answer
 //! ```
 //!
-//! - [`engine`] is the only writer. Each [`Command`](command::Command) is one file there.
-//! - [`store`] is the port to what is remembered, with a memory implementation.
-//! - [`query`] reads; [`agent`] is the pure half of a worker; `invariant` checks a whole store (feature `model`).
-//! - [`peer`] is what a host knows of other hosts, and how news passes between them; [`swarm`] is how they pass blobs on.
-//! - The rest are the nouns ([`job`], [`work_unit`], [`replica`], [`host`], …) and the rules about
-//!   them ([`validate`], [`trust`], [`statement`], [`transition`], [`schedule`], [`credit`], [`ledger`],
-//!   [`backoff`]).
+//! Each module uses only those listed before it:
+//!
+//! - [`base`]: identifiers, time, digests, keys and bounds.
+//! - [`trust`] and [`credit`]: the arithmetic of audits and of credit.
+//! - [`job`], [`host`] and [`unit`](mod@unit): the stored rows and the rules about them.
+//! - [`schedule`]: in-memory state that decides who gets work next.
+//! - [`account`]: scientists, quotas and invites.
+//! - [`api`]: commands, replies and effects.
+//! - [`store`]: the storage trait, an in-memory store, and the invariants of a store.
+//! - [`query`]: read-only questions about a store.
+//! - [`engine`]: the only writer, with one file for each [`Command`](api::command::Command).
+//! - [`peer`] and [`swarm`]: peer discovery, and blob exchange between hosts.
+//! - [`worker`]: the decisions of a worker.
 //!
 //! ```
-//! use manyhands_core::command::{Command, Request};
+//! use manyhands_core::api::command::{Command, Request};
 //! use manyhands_core::engine::Engine;
-//! use manyhands_core::id::HostId;
-//! use manyhands_core::outlook::Outlook;
-//! use manyhands_core::refusal::Refusal;
-//! use manyhands_core::reply::Reply;
-//! use manyhands_core::settings::Settings;
+//! use manyhands_core::base::id::HostId;
+//! use manyhands_core::host::availability::Outlook;
+//! use manyhands_core::api::refusal::Refusal;
+//! use manyhands_core::api::reply::Reply;
+//! use manyhands_core::api::settings::Settings;
 //! use manyhands_core::store::memory::MemoryStore;
-//! use manyhands_core::time::Timestamp;
+//! use manyhands_core::base::time::Timestamp;
 //!
 //! let mut store = MemoryStore::new();
 //! let mut engine = Engine::new(Settings::default(), [0; 32]);
@@ -52,76 +58,22 @@
 #![deny(clippy::wildcard_enum_match_arm)]
 
 pub mod account;
-pub mod act;
-pub mod agent;
-pub mod backoff;
-pub mod badge;
-pub mod block;
-pub mod command;
+pub mod api;
+pub mod base;
+#[doc(hidden)]
+mod compat;
 pub mod credit;
-pub mod crowd;
-pub mod digest;
-pub mod disk;
-pub mod dispute;
-pub mod effect;
-pub mod eligibility;
 pub mod engine;
-pub mod estimate;
-pub mod file_axis;
-pub mod forecast;
-mod hex;
 pub mod host;
-pub mod host_errors;
-pub mod id;
-#[cfg(feature = "model")]
-pub mod invariant;
-pub mod invite;
 pub mod job;
-pub mod key;
-pub mod layout;
-pub mod lease;
-pub mod ledger;
-pub mod limits;
-pub mod locality;
-pub mod machine_limit;
-pub mod raised_limits;
-mod resume;
-
-pub mod manifest;
-pub mod mix;
-pub mod order;
-pub mod outlook;
-pub mod part;
-pub mod party;
-pub mod path;
 pub mod peer;
-pub mod policy;
-pub mod private;
-pub mod quantity;
 pub mod query;
-pub mod rank;
-pub mod refusal;
-pub mod replica;
-pub mod reply;
-pub mod requirement;
-pub mod results;
-pub mod retained;
-pub mod retention;
-pub mod reuse;
 pub mod schedule;
-pub mod settings;
-pub mod shape;
-pub mod size;
-pub mod statement;
 pub mod store;
 pub mod swarm;
-pub mod terms;
-pub mod text;
-pub mod time;
-pub mod transition;
 pub mod trust;
-pub mod unseen;
-pub mod validate;
-pub mod volunteer;
-mod words;
-pub mod work_unit;
+pub mod unit;
+pub mod worker;
+
+#[doc(hidden)]
+pub use self::compat::*;

@@ -37,7 +37,7 @@ pub use self::table::{Asker, Dial, Name, Source, Table, Unheard};
 pub use self::tracker::{Tracker, Unregistered};
 pub use self::whereabouts::{Place, Whereabouts};
 
-use crate::time::Span;
+use crate::base::time::Span;
 
 /// Most addresses of a record.
 pub const ADDRESSES_MAX: usize = 4;

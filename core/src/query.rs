@@ -1,25 +1,25 @@
 //! Reading, without changing anything: what can be asked of a store, and the answers.
 
-use crate::act::Act;
-use crate::digest::Digest;
+use crate::account::invite::Invite;
+use crate::api::audit_log::Act;
+use crate::api::refusal::Refusal;
+use crate::base::digest::Digest;
+use crate::base::id::{HostId, JobId, UnitId};
+use crate::base::key::Key;
+use crate::base::limits::PAGE_MAX;
+use crate::base::time::Timestamp;
+use crate::credit::ledger::LedgerRow;
 use crate::host::Host;
-use crate::id::{HostId, JobId, UnitId};
-use crate::invite::Invite;
 use crate::job::Job;
-use crate::key::Key;
-use crate::ledger::LedgerRow;
-use crate::limits::PAGE_MAX;
-use crate::refusal::Refusal;
-use crate::replica::Output;
-use crate::statement::Equivocation;
 use crate::store::{Store, StoreError};
-use crate::time::Timestamp;
-use crate::work_unit::WorkUnit;
+use crate::trust::statement::Equivocation;
+use crate::unit::WorkUnit;
+use crate::unit::replica::Output;
 
 mod assurance;
 mod disputed;
 mod disputes;
-mod kept;
+mod export;
 mod listed;
 mod receipt;
 mod scientist;
@@ -28,7 +28,7 @@ mod why;
 
 pub use assurance::Assurance;
 pub use disputes::{BrokenEngine, Disputes};
-pub use kept::Kept;
+pub use export::Kept;
 use listed::job;
 pub use listed::jobs_reusing;
 pub use receipt::Receipt;
@@ -179,7 +179,7 @@ pub fn ask(store: &dyn Store, query: &Query, now: Timestamp) -> Result<Answer, S
             host.map_or(Answer::Refused(Refusal::UnknownHost(*id)), Answer::Host)
         }
         Query::Kept(key) => {
-            let kept = kept::read(store, key)?.map(Box::new);
+            let kept = export::read(store, key)?.map(Box::new);
             kept.map_or(Answer::Refused(Refusal::NeverEnrolled(*key)), Answer::Kept)
         }
         Query::Hosts { after, limit } => Answer::Hosts(store.hosts(*after, *limit)?),

@@ -1,27 +1,35 @@
-//! Which job is served next, and where in a job to look for work.
+//! Scheduling state, all of it in memory: a restart begins with equal shares and no estimates.
 //!
-//! Processor time is shared among scientists by weight, by stride scheduling ([`Shares`]). A priority orders the jobs of one
-//! scientist, and equal ones take turns. So nobody gets more by calling their jobs urgent, or by having many.
+//! [`Schedule`] chooses the job that is served next. [`host_tracker`], [`estimate`] and
+//! [`locality`] help to choose the host and the units. [`forecast`] describes a job's expected
+//! progress.
 //!
-//! - A unit is charged when it is leased, by what units of its job usually take, and what it took in truth corrects that.
-//! - Whoever comes with a job begins where the others are: nothing is owed for a time without work.
-//! - Nor is it to those whose jobs are open and cannot be served, since no host fits them, or all that is left is being
-//!   computed. They are first in line all the time, and begin where the others are when they are served at last.
+//! Scientists share processor time by weight, through stride scheduling ([`Shares`]). Priority
+//! orders only the jobs of one scientist, and equal priorities take turns, so neither high
+//! priorities nor many jobs gain a larger share.
 //!
-//! All of it is kept in memory. A restart begins anew with equals.
+//! - A lease is charged its job's usual run time, and the report corrects the charge.
+//! - A scientist earns no credit while they have no work, or none that any host can take. They
+//!   resume level with the others.
+
+pub mod estimate;
+pub mod forecast;
+pub mod host_tracker;
+pub mod locality;
+pub mod share;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::mem;
 
 use rand_core::Rng;
 
-use crate::agent::share::{Charge, Shares};
-use crate::backoff::below;
-use crate::id::JobId;
+use crate::base::backoff::below;
+use crate::base::id::JobId;
+use crate::base::key::Key;
+use crate::base::limits::JOBS_OPEN_MAX;
+use crate::base::time::Span;
 use crate::job::Job;
-use crate::key::Key;
-use crate::limits::JOBS_OPEN_MAX;
-use crate::time::Span;
+use crate::schedule::share::{Charge, Shares};
 
 /// Whoever is in line and was served in none of so many rounds could not be served. A round is as many requests as there are
 /// scientists in line.

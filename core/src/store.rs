@@ -8,23 +8,25 @@
 #[cfg(any(test, feature = "conformance"))]
 pub mod conformance;
 #[cfg(feature = "model")]
+pub mod invariant;
+#[cfg(feature = "model")]
 pub mod memory;
 
 use crate::account::Account;
-use crate::act::Act;
-use crate::digest::Digest;
-use crate::dispute::Dispute;
+use crate::account::invite::Invite;
+use crate::api::audit_log::Act;
+use crate::base::digest::Digest;
+use crate::base::id::{HostId, JobId, UnitId, VolunteerId};
+use crate::base::key::Key;
+use crate::base::time::Timestamp;
+use crate::credit::ledger::{Head, LedgerRow};
 use crate::host::Host;
-use crate::id::{HostId, JobId, UnitId, VolunteerId};
-use crate::invite::Invite;
+use crate::host::volunteer::Volunteer;
 use crate::job::Job;
-use crate::key::Key;
-use crate::ledger::{Head, LedgerRow};
-use crate::part::Part;
-use crate::statement::Equivocation;
-use crate::time::Timestamp;
-use crate::volunteer::Volunteer;
-use crate::work_unit::WorkUnit;
+use crate::trust::job_stats::Part;
+use crate::trust::statement::Equivocation;
+use crate::unit::WorkUnit;
+use crate::unit::dispute::Dispute;
 
 /// One row to be written. A `Put` replaces the row with the same id, or adds it.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -155,10 +157,10 @@ pub trait Store {
     fn units_of_turn(&self, host: HostId, limit: usize) -> Result<Vec<WorkUnit>, StoreError>;
     /// How many of those there are, counted up to `limit`.
     fn turns_of(&self, host: HostId, limit: usize) -> Result<usize, StoreError>;
-    /// Units for which a host is to be drawn, [`draw_at`](crate::work_unit::Turn::draw_at)` <= now`,
+    /// Units for which a host is to be drawn, [`draw_at`](crate::unit::Turn::draw_at)` <= now`,
     /// the earliest first.
     fn units_to_draw(&self, now: Timestamp, limit: usize) -> Result<Vec<UnitId>, StoreError>;
-    /// The earliest [`draw_at`](crate::work_unit::Turn::draw_at) of all units.
+    /// The earliest [`draw_at`](crate::unit::Turn::draw_at) of all units.
     fn next_draw_at(&self) -> Result<Option<Timestamp>, StoreError>;
 
     /// Units that a host ever vouched for by id, from `from` on.
@@ -196,7 +198,7 @@ pub trait Store {
     /// The earliest [`next_deadline_at`](Host::next_deadline_at) of all hosts.
     fn next_deadline_at(&self) -> Result<Option<Timestamp>, StoreError>;
 
-    /// How many [parties](crate::party::Parties) there are of hosts with
+    /// How many [parties](crate::unit::party::Parties) there are of hosts with
     /// [`compared`](crate::host::Standing::compared)` >= compared_min`, seen since `seen_since`; at
     /// most `limit` are counted.
     fn parties_of_standing(

@@ -18,7 +18,7 @@ mod neighbour;
 mod pieces;
 mod uplink;
 
-use crate::time::Span;
+use crate::base::time::Span;
 
 pub use self::event::{Effect, Event, Fault, PeerId, Role};
 pub use self::exchange::{Exchange, Load};

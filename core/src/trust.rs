@@ -1,18 +1,22 @@
-//! How much checking a wished confidence takes: pure arithmetic, in whole numbers.
+//! Result verification: how many audits a requested confidence needs, in integer arithmetic.
 //!
-//! A [`Confidence`] is what a scientist asks for; a [`Plan`] is what follows from it for every host;
-//! a [`dispute`] is how answers that differ are settled. `trust/TRUST.md` derives all three, and
-//! says what is assumed. [`bisect`] finds who is wrong about a step program for the price of one step.
+//! A scientist asks for a [`Confidence`]; a [`Plan`] turns it into audits per host, counted in
+//! [`job_stats`]; a [`dispute`] settles answers that differ. `trust/TRUST.md` derives these and
+//! states the assumptions. [`bisect`] finds who is wrong about a step program by recomputing one
+//! step. A [`statement`] or a [`commitment`] binds a host to its answer.
 
 pub mod bisect;
 mod bound;
+pub mod commitment;
 mod confidence;
 mod cost;
 pub mod dispute;
+mod format;
+pub mod job_stats;
 mod plan;
-mod words;
+pub mod statement;
 
 pub use self::bound::Reached;
 pub use self::confidence::{Confidence, ConfidenceError};
+pub use self::format::scientific;
 pub use self::plan::{Plan, lies_left_ppm};
-pub use self::words::scientific;

@@ -169,6 +169,25 @@ fn no_files_of_the_core_use_each_other_in_a_circle() {
     assert!(circles.is_empty(), "{circles:#?}");
 }
 
+/// The paths in `compat.rs` are for other people's code. Inside the core they would also hide an
+/// import cycle from the test above.
+#[test]
+fn the_core_is_imported_by_its_current_paths() {
+    let lib = fs::read_to_string(root().join("core/src/lib.rs")).unwrap();
+    check(&sources(&["rs"]), |source| {
+        let is_inside = source.path.starts_with("core/src");
+        let name = if is_inside { "crate" } else { "manyhands_core" };
+        let is_old = |module: &&str| !lib.contains(&format!("pub mod {module};"));
+        let prefix = format!("{name}::");
+        let paths = source.text.split(&prefix).skip(1);
+        let mut modules =
+            paths.filter_map(|path| path.split(|c: char| !c.is_alphanumeric() && c != '_').next());
+        let old =
+            modules.find(is_old).filter(|_| !source.path.ends_with("core/tests/compat.rs"))?;
+        Some(format!("`{prefix}{old}` is not a module of `core/src/lib.rs`"))
+    });
+}
+
 #[test]
 fn every_folder_is_on_the_map() {
     let Ok(map) = fs::read_to_string(root().join("ARCHITECTURE.md")) else { return };

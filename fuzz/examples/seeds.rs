@@ -6,17 +6,17 @@ use std::error::Error;
 use std::fs;
 use std::path::Path;
 
-use manyhands_core::agent::selfchosen::Commitment;
+use manyhands_core::worker::selfchosen::Commitment;
 use manyhands_core::credit::MicroCredits;
-use manyhands_core::digest::Digest;
-use manyhands_core::id::{HostId, JobId, VolunteerId};
-use manyhands_core::key::Key;
-use manyhands_core::ledger::{Entry, Head, Kind};
+use manyhands_core::base::digest::Digest;
+use manyhands_core::base::id::{HostId, JobId, VolunteerId};
+use manyhands_core::base::key::Key;
+use manyhands_core::credit::ledger::{Entry, Head, Kind};
 use manyhands_core::peer::{
     CoordinatorAt, CoordinatorRecord, PeerAddress, Record, SignedRecord, Visit,
 };
-use manyhands_core::statement::Class;
-use manyhands_core::time::Timestamp;
+use manyhands_core::trust::statement::Class;
+use manyhands_core::base::time::Timestamp;
 use manyhands_proto::document::{canonical, ledger};
 use manyhands_proto::identity::Identity;
 use manyhands_proto::v1::{self, axis, peer_message, report, signed_statement, source};
@@ -121,7 +121,7 @@ fn checkpoint() -> Option<v1::Checkpoint> {
 
 fn artefact(name: &str) -> v1::Artefact {
     let inline = bytes::Bytes::from_static(b"42\n");
-    let digest = manyhands_core::digest::Digest::of(&inline);
+    let digest = manyhands_core::base::digest::Digest::of(&inline);
     let digest = digest.as_bytes().to_vec().into();
     v1::Artefact {
         name: name.to_owned(),
@@ -202,7 +202,7 @@ fn slot() -> Result<(), Failure> {
     let ready = note::Note::Ready(Ready { isa: "x86_64".to_owned(), walls: vec![wall] });
     say("slot", "ready", &Note { note: Some(ready) })?;
     let content = Some(output::Content::Inline("42\n".into()));
-    let digest = manyhands_core::digest::Digest::of(b"42\n").as_bytes().to_vec().into();
+    let digest = manyhands_core::base::digest::Digest::of(b"42\n").as_bytes().to_vec().into();
     let output = Output { name: "stdout".to_owned(), digest, size_bytes: 3, content };
     let outcome = Some(ended::Outcome::Success(Success { outputs: vec![output] }));
     let ended = note::Note::Ended(Ended { outcome, cpu_ms: 5, steps: 6, ..Ended::default() });
@@ -330,7 +330,7 @@ fn texts() -> Result<(), Failure> {
     write("texts", "key", key.to_string().as_bytes())?;
     write("texts", "unit", b"3/17")?;
     write("texts", "replica", b"3/17/2")?;
-    for (name, rule) in manyhands_core::agent::governor::defaults::DEFAULT_RULES {
+    for (name, rule) in manyhands_core::worker::governor::defaults::DEFAULT_RULES {
         write("texts", name, rule.as_bytes())?;
     }
     Ok(())

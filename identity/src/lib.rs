@@ -13,9 +13,9 @@ mod public_key;
 use std::fmt;
 
 use ed25519_dalek::{Signer, SigningKey};
-use manyhands_core::agent::selfchosen::Salt;
-use manyhands_core::digest::Digest;
-use manyhands_core::private::JobSecret;
+use manyhands_core::base::digest::Digest;
+use manyhands_core::job::private::JobSecret;
+use manyhands_core::worker::selfchosen::Salt;
 
 #[cfg(feature = "os")]
 pub use self::key_file::KeyFileError;

@@ -1,9 +1,9 @@
 //! What hosts have done of their own choice, as they tell each other: signed, so that a host is bound by it to
 //! whoever was told.
 
-use manyhands_core::agent::selfchosen::{CHOSEN_MAX, Commitment};
-use manyhands_core::digest::Digest;
-use manyhands_core::key::{Key, Signature};
+use manyhands_core::base::digest::Digest;
+use manyhands_core::base::key::{Key, Signature};
+use manyhands_core::worker::selfchosen::{CHOSEN_MAX, Commitment};
 
 use crate::convert::{WireError, digest, signature};
 use crate::identity::{Context, Identity, PublicKey};
@@ -82,7 +82,7 @@ pub fn open(
 
 #[cfg(test)]
 mod tests {
-    use manyhands_core::statement::Class;
+    use manyhands_core::trust::statement::Class;
     use prost::Message as _;
 
     use super::*;

@@ -3,7 +3,7 @@
 //! [`open`] and [`open_coordinators`] are the only ways from the wire to what the core keeps, so a
 //! record there is signed by its peer, and by each of its witnesses.
 
-use manyhands_core::key::{Key, Signature};
+use manyhands_core::base::key::{Key, Signature};
 use manyhands_core::peer::{
     CoordinatorRecord, Record, SignedCoordinators, SignedRecord, Visit, Witness,
 };

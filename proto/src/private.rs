@@ -1,13 +1,13 @@
 //! The cipher of private inputs: ChaCha20 with a counter of 64 bits, under a key that is used once.
 //!
-//! [`manyhands_core::private`] says how keys come about, and why nothing but its digest needs to prove a
+//! [`manyhands_core::job::private`] says how keys come about, and why nothing but its digest needs to prove a
 //! ciphertext.
 
 use std::fmt;
 
 use chacha20::ChaCha20Legacy;
 use chacha20::cipher::{KeyIvInit as _, StreamCipher as _};
-use manyhands_core::private::InputKey;
+use manyhands_core::job::private::InputKey;
 
 /// Works through one blob from its beginning, piece by piece.
 pub struct Cipher(ChaCha20Legacy);

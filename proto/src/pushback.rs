@@ -2,7 +2,7 @@
 //!
 //! The name of the entry and its meaning are gRPC's own (proposal A6, server pushback).
 
-use manyhands_core::time::Span;
+use manyhands_core::base::time::Span;
 use tonic::Status;
 use tonic::metadata::MetadataValue;
 

@@ -4,10 +4,10 @@
 //! what it says is refused by itself; if the signature is not the host's, all answers of the batch are.
 
 use bytes::Bytes;
-use manyhands_core::command::{ReplicaReport, Signed};
-use manyhands_core::digest::Digest;
-use manyhands_core::key::Signature;
-use manyhands_core::statement::{Path, Proof, SignedStatement, Statement, paths, root};
+use manyhands_core::api::command::{ReplicaReport, Signed};
+use manyhands_core::base::digest::Digest;
+use manyhands_core::base::key::Signature;
+use manyhands_core::trust::statement::{Path, Proof, SignedStatement, Statement, paths, root};
 
 use crate::convert::{self, WireError};
 use crate::identity::{BadSignature, Context, Identity, PublicKey};
@@ -110,10 +110,10 @@ fn bytes(digest: &Digest) -> Bytes {
 
 #[cfg(test)]
 mod tests {
-    use manyhands_core::command::Outcome;
-    use manyhands_core::id::JobId;
-    use manyhands_core::replica::{Output, Usage};
-    use manyhands_core::statement::equivocation;
+    use manyhands_core::api::command::Outcome;
+    use manyhands_core::base::id::JobId;
+    use manyhands_core::trust::statement::equivocation;
+    use manyhands_core::unit::replica::{Output, Usage};
 
     use super::*;
 
@@ -154,7 +154,7 @@ mod tests {
         let class = report.outcome.class().unwrap();
         let statement = Statement { manifest, replica: report.replica, class };
         SignedStatement {
-            key: manyhands_core::key::Key(*host().public_key().as_bytes()),
+            key: manyhands_core::base::key::Key(*host().public_key().as_bytes()),
             statement,
             proof,
         }

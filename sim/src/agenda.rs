@@ -1,7 +1,7 @@
 //! What happens in a world.
 
-use manyhands_core::id::UnitId;
-use manyhands_core::time::Timestamp;
+use manyhands_core::base::id::UnitId;
+use manyhands_core::base::time::Timestamp;
 
 use crate::message::{Downlink, Envelope, Uplink};
 use crate::timeline::Timeline;

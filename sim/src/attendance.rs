@@ -1,6 +1,6 @@
 //! When each host could compute, as it really was in a run.
 
-use manyhands_core::time::Timestamp;
+use manyhands_core::base::time::Timestamp;
 
 /// What was seen of each host, by place. Only kept where somebody wants to know: a run may have a million hosts.
 #[derive(Clone, Debug, Default)]

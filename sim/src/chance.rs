@@ -6,9 +6,9 @@
 
 use std::convert::Infallible;
 
-use manyhands_core::backoff;
-use manyhands_core::mix::{STEP, mix};
-use manyhands_core::time::Span;
+use manyhands_core::base::backoff;
+use manyhands_core::base::splitmix::{STEP, mix};
+use manyhands_core::base::time::Span;
 use rand_core::{Rng as _, TryRng};
 
 /// A stream of numbers that follows from its seed.

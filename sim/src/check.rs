@@ -1,9 +1,9 @@
 //! What must hold all along, and what must have happened at the end.
 
-use manyhands_core::invariant::{self, Violation};
+use manyhands_core::base::time::Timestamp;
+use manyhands_core::store::invariant::{self, Violation};
 use manyhands_core::store::memory::MemoryStore;
 use manyhands_core::store::{Store as _, StoreError};
-use manyhands_core::time::Timestamp;
 
 /// Something that must never happen happened.
 #[derive(Debug, thiserror::Error)]

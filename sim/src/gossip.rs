@@ -2,10 +2,10 @@
 
 use std::fmt;
 
-use manyhands_core::digest::Digest;
-use manyhands_core::key::{Key, Signature};
+use manyhands_core::base::digest::Digest;
+use manyhands_core::base::key::{Key, Signature};
+use manyhands_core::base::time::{Span, Timestamp};
 use manyhands_core::peer::gossip::{Event, Gossip, Message, News, Send, UNASKED, WANT_MAX};
-use manyhands_core::time::{Span, Timestamp};
 
 use crate::chance::Chance;
 use crate::timeline::Timeline;

@@ -1,6 +1,6 @@
 //! A virtual host: a worker without a machine.
 //!
-//! What it decides is decided by [`manyhands_core::agent`], as in the worker; what it computes is a
+//! What it decides is decided by [`manyhands_core::worker`], as in the worker; what it computes is a
 //! span of time and a [`Variant`](crate::workload::Variant). Liars are hosts whose [`attack`] says
 //! something else at some of the turns.
 
@@ -14,12 +14,12 @@ mod stores;
 mod tell;
 mod work;
 
-use manyhands_core::agent::fetch::RunTime;
-use manyhands_core::agent::retry::Retry;
-use manyhands_core::agent::selfchosen::Choosing;
-use manyhands_core::id::{HostId, ReplicaId};
-use manyhands_core::key::Key;
-use manyhands_core::time::{Span, Timestamp};
+use manyhands_core::base::id::{HostId, ReplicaId};
+use manyhands_core::base::key::Key;
+use manyhands_core::base::time::{Span, Timestamp};
+use manyhands_core::worker::fetch::RunTime;
+use manyhands_core::worker::retry::Retry;
+use manyhands_core::worker::selfchosen::Choosing;
 
 pub use self::chosen::Known;
 pub use self::connect::Link;

@@ -18,7 +18,7 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::ops::Range;
 
-use manyhands_core::time::{Span, Timestamp};
+use manyhands_core::base::time::{Span, Timestamp};
 use serde::Deserialize;
 
 use crate::chance::Chance;

@@ -1,12 +1,12 @@
 //! What hosts and the coordinator say to each other: the messages of the wire, without its bytes.
 
-use manyhands_core::command::{Renewal, ReplicaReport};
-use manyhands_core::digest::Digest;
-use manyhands_core::id::{HostId, JobId, ReplicaId, UnitId};
-use manyhands_core::key::Key;
-use manyhands_core::outlook::Outlook;
-use manyhands_core::reply::LeaseGrant;
-use manyhands_core::time::Span;
+use manyhands_core::api::command::{Renewal, ReplicaReport};
+use manyhands_core::api::reply::LeaseGrant;
+use manyhands_core::base::digest::Digest;
+use manyhands_core::base::id::{HostId, JobId, ReplicaId, UnitId};
+use manyhands_core::base::key::Key;
+use manyhands_core::base::time::Span;
+use manyhands_core::host::availability::Outlook;
 
 /// A message on its way. It is lost if the coordinator dies before it arrives, and ignored if the
 /// connection to which it belongs has ended.

@@ -1,6 +1,6 @@
 //! The network: messages are late, lost, doubled and overtake each other, until all is calm.
 
-use manyhands_core::time::Span;
+use manyhands_core::base::time::Span;
 
 use crate::chance::Chance;
 use crate::scenario::NetworkPlan;

@@ -6,8 +6,8 @@ mod guesses;
 mod lives;
 mod show;
 
+use manyhands_core::base::time::Span;
 use manyhands_core::store::StoreError;
-use manyhands_core::time::Span;
 
 pub use self::audit::Run;
 pub use self::disputed::Disputes;

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use manyhands_core::id::{ReplicaId, UnitId};
+use manyhands_core::base::id::{ReplicaId, UnitId};
 
 use crate::scenario::{Accomplices, Population};
 use crate::workload::Variant;

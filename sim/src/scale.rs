@@ -3,7 +3,7 @@
 use std::fmt;
 use std::fs;
 
-use manyhands_core::time::Span;
+use manyhands_core::base::time::Span;
 
 use crate::scenario::Scenario;
 use crate::world::{Failure, World};

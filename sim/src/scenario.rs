@@ -9,11 +9,11 @@ mod sweep;
 
 pub use check::ScenarioError;
 pub use hosts::{Accomplices, Asked, Attack, Drops, Effort, HostFaults, Lies, Loyal, Population};
-use manyhands_core::limits::DEADLINE_MS_MAX;
-use manyhands_core::policy::Policy;
-use manyhands_core::requirement::Kind;
-use manyhands_core::settings::{Handing, Settings};
-use manyhands_core::time::Span;
+use manyhands_core::api::settings::{Handing, Settings};
+use manyhands_core::base::limits::DEADLINE_MS_MAX;
+use manyhands_core::base::time::Span;
+use manyhands_core::job::policy::Policy;
+use manyhands_core::job::requirement::Kind;
 use manyhands_core::trust::Confidence;
 pub use quantity::{Share, Time};
 use serde::Deserialize;

@@ -6,8 +6,8 @@ use std::cmp::Reverse;
 use std::collections::BinaryHeap;
 use std::fmt;
 
-use manyhands_core::agent::retry::{Retry, return_within};
-use manyhands_core::time::{Span, Timestamp};
+use manyhands_core::base::time::{Span, Timestamp};
+use manyhands_core::worker::retry::{Retry, return_within};
 
 use crate::chance::Chance;
 

@@ -8,7 +8,7 @@ mod outcome;
 mod rule;
 mod show;
 
-use manyhands_core::time::Span;
+use manyhands_core::base::time::Span;
 
 pub use self::outcome::{Outcome, run};
 use self::rule::RULES;

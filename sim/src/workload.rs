@@ -7,15 +7,15 @@
 
 use std::collections::BTreeMap;
 
-use manyhands_core::command::{Outcome, Submit};
+use manyhands_core::api::command::{Outcome, Submit};
+use manyhands_core::base::digest::Digest;
+use manyhands_core::base::id::{JobId, UnitId};
+use manyhands_core::base::key::{Key, Signature};
+use manyhands_core::base::time::Span;
 use manyhands_core::credit;
-use manyhands_core::digest::Digest;
-use manyhands_core::id::{JobId, UnitId};
-use manyhands_core::key::{Key, Signature};
-use manyhands_core::manifest::{AppVersion, Axis, Draft, Manifest, ManifestError, Values};
-use manyhands_core::replica::{CheckpointRef, Output, Replica, Usage};
-use manyhands_core::time::Span;
-use manyhands_core::work_unit::WorkUnit;
+use manyhands_core::job::manifest::{AppVersion, Axis, Draft, Manifest, ManifestError, Values};
+use manyhands_core::unit::WorkUnit;
+use manyhands_core::unit::replica::{CheckpointRef, Output, Replica, Usage};
 
 use crate::chance::{hash, hashed_fraction, scaled};
 use crate::scenario::JobPlan;

@@ -7,9 +7,9 @@ mod deliver;
 mod faults;
 mod watch;
 
+use manyhands_core::base::time::{Span, Timestamp};
 use manyhands_core::store::Store as _;
 use manyhands_core::store::memory::MemoryStore;
-use manyhands_core::time::{Span, Timestamp};
 
 pub use self::watch::Computed;
 use crate::agenda::{Agenda, Event};
@@ -69,7 +69,7 @@ pub enum Failure {
     Scenario(Box<ScenarioError>),
     /// A job's plan makes no manifest.
     #[error("jobs: {0}")]
-    Manifest(#[from] manyhands_core::manifest::ManifestError),
+    Manifest(#[from] manyhands_core::job::manifest::ManifestError),
 }
 
 /// Everything that a run consists of.

@@ -1,7 +1,7 @@
 //! Swarms of virtual hosts stay within what the real ones are held to.
 #![expect(clippy::unwrap_used, reason = "in a test, what is not there is a failure")]
 
-use manyhands_core::time::Span;
+use manyhands_core::base::time::Span;
 use manyhands_sim::swarm::{Outcome, Plan, run};
 
 const MIB: u64 = 1_024 * 1_024;

@@ -13,7 +13,7 @@ use bao_tree::io::round_up_to_chunks;
 use bao_tree::io::sync::{CreateOutboard, decode_ranges, encode_ranges_validated};
 use bao_tree::io::{DecodeError, EncodeError};
 use bao_tree::{BaoTree, BlockSize, ByteRanges, ChunkRanges};
-use manyhands_core::digest::Digest;
+use manyhands_core::base::digest::Digest;
 use manyhands_core::swarm::{GROUP_BYTES, Geometry, GeometryError, Pieces};
 use manyhands_os::advice;
 

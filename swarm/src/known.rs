@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use manyhands_core::key::Key;
+use manyhands_core::base::key::Key;
 use manyhands_core::peer::{Asker, Dial, Name, Reach, SignedRecord, Source, Table, Tracker, Visit};
 use manyhands_proto::identity::{Identity, PublicKey};
 use manyhands_proto::peer;

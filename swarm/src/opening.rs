@@ -3,7 +3,7 @@
 use std::net::IpAddr;
 use std::time::Duration;
 
-use manyhands_core::digest::Digest;
+use manyhands_core::base::digest::Digest;
 use manyhands_core::peer::Reach;
 use manyhands_net::link;
 use manyhands_proto::identity::PublicKey;

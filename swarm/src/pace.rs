@@ -4,8 +4,8 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
+use manyhands_core::base::time::Timestamp;
 use manyhands_core::swarm::{PathId, Uplink, UploadLimit};
-use manyhands_core::time::Timestamp;
 use tokio::time::{Instant, sleep_until};
 
 /// Whoever comes late by so much at most may make up for it, or timers would slow the line down.

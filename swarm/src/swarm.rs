@@ -6,7 +6,7 @@ use std::pin::Pin;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use manyhands_core::digest::Digest;
+use manyhands_core::base::digest::Digest;
 use manyhands_core::peer::{Reach, Source, Subnet};
 use manyhands_core::swarm::{Exchange, Geometry, Load, Role};
 use manyhands_net::link::{Address, Endpoint};

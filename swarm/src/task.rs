@@ -8,9 +8,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use manyhands_core::base::time::Timestamp;
 use manyhands_core::peer::{Candidates, Dial, Naming, Reach, Source};
 use manyhands_core::swarm::{Event, Exchange, PeerId, Role, TICK};
-use manyhands_core::time::Timestamp;
 use manyhands_proto::identity::{Identity, PublicKey};
 use manyhands_proto::v1::PeerMessage;
 use rand_chacha::ChaCha8Rng;

@@ -1,7 +1,7 @@
 //! Between messages on the wire and what they mean. What comes is bounded here, before it is believed.
 
 use bytes::Bytes;
-use manyhands_core::digest::Digest;
+use manyhands_core::base::digest::Digest;
 use manyhands_core::peer::{ANSWER_MAX, SignedRecord};
 use manyhands_core::swarm::{
     Geometry, GeometryError, HAVE_MAX, Message, PART_BYTES_MAX, PART_BYTES_MIN, Pieces, PiecesError,
@@ -193,9 +193,9 @@ fn wrapped(kind: Kind) -> v1::PeerMessage {
 
 #[cfg(test)]
 mod tests {
-    use manyhands_core::key::Key;
+    use manyhands_core::base::key::Key;
+    use manyhands_core::base::time::Timestamp;
     use manyhands_core::peer::{PeerAddress, Record};
-    use manyhands_core::time::Timestamp;
     use manyhands_proto::identity::Identity;
     use proptest::prelude::*;
     use prost::Message as _;

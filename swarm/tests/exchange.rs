@@ -7,14 +7,14 @@ use std::path::PathBuf;
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-use manyhands_core::digest::Digest;
-use manyhands_core::key::Key;
+use manyhands_core::base::digest::Digest;
+use manyhands_core::base::key::Key;
+use manyhands_core::base::time::{Span, Timestamp};
 use manyhands_core::peer::table::Why;
 use manyhands_core::peer::{
     Name, PeerAddress, Record, SignedRecord, Source, Subnet, Table, Tracker, Visit,
 };
 use manyhands_core::swarm::Geometry;
-use manyhands_core::time::{Span, Timestamp};
 use manyhands_net::link::{self, Address, Bounds, Endpoint, Incoming};
 use manyhands_proto::identity::{Identity, PublicKey};
 use manyhands_proto::peer;

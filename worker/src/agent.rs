@@ -37,8 +37,8 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::task::Poll;
 
-use manyhands_core::id::{JobId, ReplicaId};
-use manyhands_core::replica::CheckpointRef;
+use manyhands_core::base::id::{JobId, ReplicaId};
+use manyhands_core::unit::replica::CheckpointRef;
 use tokio::sync::{mpsc, watch};
 use tokio::time::Instant;
 

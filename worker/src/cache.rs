@@ -25,8 +25,8 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::{fs, mem};
 
 use bytes::Bytes;
-use manyhands_core::digest::Digest;
-use manyhands_core::size::Size;
+use manyhands_core::base::digest::Digest;
+use manyhands_core::base::size::Size;
 use manyhands_os::advice;
 use manyhands_os::disk;
 use manyhands_swarm::Swarm;

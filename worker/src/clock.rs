@@ -3,8 +3,8 @@
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use jiff::tz::TimeZone;
-use manyhands_core::agent::governor::hours::{Day, LocalTime};
-use manyhands_core::time::{Span, Timestamp};
+use manyhands_core::base::time::{Span, Timestamp};
+use manyhands_core::worker::governor::hours::{Day, LocalTime};
 use rand_chacha::ChaCha8Rng;
 use rand_core::SeedableRng;
 

@@ -13,9 +13,9 @@ use std::net::SocketAddr;
 use std::num::NonZeroU32;
 use std::path::PathBuf;
 
-use manyhands_core::agent::energy::{CORE_POWER, Power};
-use manyhands_core::agent::selfchosen::AWAY_AFTER;
-use manyhands_core::time::Span;
+use manyhands_core::base::time::Span;
+use manyhands_core::worker::energy::{CORE_POWER, Power};
+use manyhands_core::worker::selfchosen::AWAY_AFTER;
 use serde::Deserialize;
 
 use crate::probe;

@@ -12,7 +12,7 @@ use std::fs::{self, OpenOptions};
 use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
 
-use manyhands_core::time::Timestamp;
+use manyhands_core::base::time::Timestamp;
 use manyhands_os::{advice, disk};
 use manyhands_proto::invite::Invite;
 use serde::{Deserialize, Serialize};

@@ -9,8 +9,8 @@ mod request;
 pub mod snapshot;
 mod socket;
 
-use manyhands_core::agent::governor::reason::Reason;
-use manyhands_core::id::ReplicaId;
+use manyhands_core::base::id::ReplicaId;
+use manyhands_core::worker::governor::reason::Reason;
 
 pub(crate) use self::desk::{Asked, Desk, Question, Snapshots};
 pub use self::request::{DAYS_MAX, Request, RequestError, SNOOZE_MAX};

@@ -23,12 +23,12 @@ use std::io;
 use std::path::PathBuf;
 
 use jiff::civil::Date;
-use manyhands_core::agent::availability::{Availability, Numbers};
-use manyhands_core::agent::energy::Energy;
-use manyhands_core::agent::governor::hours::Day;
-use manyhands_core::agent::governor::tally::{DayTally, Exchanged, Tally, Use};
-use manyhands_core::agent::governor::{Spent, Wish};
-use manyhands_core::time::{Span, Timestamp};
+use manyhands_core::base::time::{Span, Timestamp};
+use manyhands_core::worker::availability::{Availability, Numbers};
+use manyhands_core::worker::energy::Energy;
+use manyhands_core::worker::governor::hours::Day;
+use manyhands_core::worker::governor::tally::{DayTally, Exchanged, Tally, Use};
+use manyhands_core::worker::governor::{Spent, Wish};
 
 use crate::clock;
 
@@ -224,7 +224,7 @@ pub(crate) fn date(day: Day) -> Option<Date> {
 
 #[cfg(test)]
 mod tests {
-    use manyhands_core::agent::governor::reason::Reason;
+    use manyhands_core::worker::governor::reason::Reason;
 
     use super::*;
 

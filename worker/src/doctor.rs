@@ -12,7 +12,7 @@ use std::io;
 use std::path::Path;
 use std::time::Duration;
 
-use manyhands_core::size::Size;
+use manyhands_core::base::size::Size;
 use manyhands_net::link;
 use manyhands_os::advice;
 use manyhands_proto::identity::Identity;

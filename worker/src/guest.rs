@@ -1,9 +1,9 @@
 //! What a guest is given: from a manifest's words to the sandbox's. One place, so that a unit that is
 //! tried at home and one that is computed on the grid are the same run.
 
-use manyhands_core::digest::Digest;
-use manyhands_core::manifest::profile::has_working_folder;
-use manyhands_core::manifest::{Draft, UnitSpec, unit_seed};
+use manyhands_core::base::digest::Digest;
+use manyhands_core::job::manifest::profile::has_working_folder;
+use manyhands_core::job::manifest::{Draft, UnitSpec, unit_seed};
 
 use crate::sandbox::{Furniture, Limits, environment};
 

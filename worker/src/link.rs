@@ -9,9 +9,9 @@ mod finder;
 mod nearby;
 mod session;
 
-use manyhands_core::agent::looking::Looking;
-use manyhands_core::agent::retry::Retry;
-use manyhands_core::time::Span;
+use manyhands_core::base::time::Span;
+use manyhands_core::worker::looking::Looking;
+use manyhands_core::worker::retry::Retry;
 use manyhands_net::link::{Channel, Endpoint};
 use manyhands_proto::identity::Identity;
 use manyhands_proto::invite::Token;

@@ -27,7 +27,7 @@ use std::path::PathBuf;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use manyhands_core::key::Key;
+use manyhands_core::base::key::Key;
 use manyhands_core::peer::{Coordinators, Reach, SignedCoordinators, Table};
 use manyhands_net::link::{Channel, Endpoint};
 use manyhands_proto::identity::{Identity, PublicKey};

@@ -23,7 +23,7 @@ use std::sync::mpsc::{self, Receiver, RecvTimeoutError};
 use std::thread;
 use std::time::Duration;
 
-use manyhands_core::agent::governor::reading::{Name, Readings};
+use manyhands_core::worker::governor::reading::{Name, Readings};
 use sysinfo::{MemoryRefreshKind, RefreshKind, System};
 
 use self::allotment::Allotment;

@@ -13,8 +13,8 @@ use std::io;
 use std::path::Path;
 use std::thread::JoinHandle;
 
-use manyhands_core::id::ReplicaId;
-use manyhands_core::retained::{Retained, UnitKey};
+use manyhands_core::base::id::ReplicaId;
+use manyhands_core::worker::retained::{Retained, UnitKey};
 use manyhands_os::advice;
 use manyhands_proto::v1;
 use tokio::sync::{mpsc, watch};

@@ -9,7 +9,7 @@ use manyhands::job_file::{FileCache, JobFile};
 use manyhands::profile::Profile;
 use manyhands::session::Session;
 use manyhands::{fetch, following, submission};
-use manyhands_core::time::Timestamp;
+use manyhands_core::base::time::Timestamp;
 use manyhands_proto::identity::Identity;
 use manyhands_proto::v1;
 use pyo3::exceptions::PyConnectionError;

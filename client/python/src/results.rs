@@ -3,7 +3,7 @@
 use manyhands::download;
 use manyhands::fetch::FetchError;
 use manyhands::session::Session;
-use manyhands_core::replica::Output;
+use manyhands_core::unit::replica::Output;
 use manyhands_proto::convert::canonical_outputs;
 use manyhands_proto::v1::{self, unit_outputs};
 use tonic::Streaming;

@@ -1,9 +1,9 @@
 //! `manyhands hold`, `release` and `adjust`: change how a submitted job is scheduled.
 
 use clap::{ArgGroup, Args};
-use manyhands_core::limits::{DEADLINE_MS_MAX, LEASE_MS_MIN};
-use manyhands_core::quantity;
-use manyhands_core::time::Span;
+use manyhands_core::base::limits::{DEADLINE_MS_MAX, LEASE_MS_MIN};
+use manyhands_core::base::quantity;
+use manyhands_core::base::time::Span;
 use manyhands_proto::v1;
 
 use crate::context::Context;

@@ -19,8 +19,8 @@ use std::time::{Duration, Instant};
 use clap::Args;
 use manyhands::job_file::JobFile;
 use manyhands::rehearsal::{self, CompiledJob, RehearsalError};
-use manyhands_core::manifest::Manifest;
-use manyhands_core::private::JobSecret;
+use manyhands_core::job::manifest::Manifest;
+use manyhands_core::job::private::JobSecret;
 use manyhands_worker::sandbox::{RunReport, Unit};
 
 use self::compare::{Agreement, Rules};

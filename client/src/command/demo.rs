@@ -4,7 +4,7 @@ use std::time::Instant;
 
 use clap::Args;
 use manyhands::{fetch, receipt};
-use manyhands_core::private::JobSecret;
+use manyhands_core::job::private::JobSecret;
 
 use super::submit::{self, Submitted};
 use crate::context::Context;

@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 
 use clap::Args;
 use manyhands::session::Session;
-use manyhands_core::statement::{Equivocation, SignedStatement, equivocation};
+use manyhands_core::trust::statement::{Equivocation, SignedStatement, equivocation};
 use manyhands_os::advice;
 use manyhands_proto::{convert, statement, v1};
 
@@ -90,10 +90,12 @@ fn verified(of: &Equivocation) -> Result<String, Failure> {
 
 #[cfg(test)]
 mod tests {
-    use manyhands_core::digest::Digest;
-    use manyhands_core::id::JobId;
-    use manyhands_core::replica::Output;
-    use manyhands_core::{command, key, replica, statement as signed};
+    use manyhands_core::api::command;
+    use manyhands_core::base::digest::Digest;
+    use manyhands_core::base::id::JobId;
+    use manyhands_core::base::key;
+    use manyhands_core::trust::statement as signed;
+    use manyhands_core::unit::replica::{self, Output};
     use manyhands_proto::identity::Identity;
 
     use super::*;

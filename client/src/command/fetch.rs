@@ -6,7 +6,7 @@ use clap::Args;
 use indicatif::ProgressBar;
 use manyhands::fetch::{self, FetchError, Fetched, Reason};
 use manyhands::layout::{INDEX_FILE, Layout};
-use manyhands_core::size::Size;
+use manyhands_core::base::size::Size;
 use manyhands_proto::v1;
 
 use crate::context::{Context, shown};

@@ -1,8 +1,8 @@
 //! `manyhands hosts`: the operator's view of all machines.
 
 use clap::Args;
+use manyhands_core::base::time::{Span, Timestamp};
 use manyhands_core::credit::MicroCredits;
-use manyhands_core::time::{Span, Timestamp};
 use manyhands_proto::v1;
 
 use crate::clock;

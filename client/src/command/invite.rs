@@ -3,7 +3,7 @@
 use clap::{Args, ValueEnum};
 use manyhands::quantity;
 use manyhands::session::Session;
-use manyhands_core::time::Span;
+use manyhands_core::base::time::Span;
 use manyhands_net::link::Endpoint;
 use manyhands_proto::invite::{Invite as Pasted, InviteError, Token};
 use manyhands_proto::v1;

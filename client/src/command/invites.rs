@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use clap::Args;
 use manyhands::session::Session;
-use manyhands_core::time::Timestamp;
+use manyhands_core::base::time::Timestamp;
 use manyhands_proto::v1;
 
 use crate::clock;

@@ -2,8 +2,8 @@
 
 use clap::Args;
 use manyhands::session::Session;
+use manyhands_core::base::time::{Span, Timestamp};
 use manyhands_core::query::Disputes;
-use manyhands_core::time::{Span, Timestamp};
 use manyhands_proto::v1;
 
 use crate::clock;

@@ -1,7 +1,7 @@
 //! `manyhands log`: what was decided by those who run the grid.
 
 use clap::Args;
-use manyhands_core::time::Timestamp;
+use manyhands_core::base::time::Timestamp;
 use manyhands_proto::v1;
 
 use crate::clock;

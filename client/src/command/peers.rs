@@ -102,7 +102,7 @@ fn upload(view: &UploadView) -> String {
 
 fn row(peer: &PeerView) -> Vec<String> {
     let answered = match peer.answered_ms_ago {
-        Some(ms) => format!("{} ago", manyhands_core::time::Span(ms / 1_000 * 1_000)),
+        Some(ms) => format!("{} ago", manyhands_core::base::time::Span(ms / 1_000 * 1_000)),
         None => "-".to_owned(),
     };
     let note = match (peer.is_blamed, peer.failures) {

@@ -1,9 +1,9 @@
 //! `manyhands retry`: what has no outputs is computed again.
 
 use clap::Args;
-use manyhands_core::quantity;
-use manyhands_core::raised_limits::RaisedLimits;
-use manyhands_core::time::Span;
+use manyhands_core::base::quantity;
+use manyhands_core::base::time::Span;
+use manyhands_core::job::raised_limits::RaisedLimits;
 use manyhands_proto::v1;
 
 use super::watch;

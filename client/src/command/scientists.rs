@@ -2,7 +2,7 @@
 
 use clap::Args;
 use manyhands::session::Session;
-use manyhands_core::size::Size;
+use manyhands_core::base::size::Size;
 use manyhands_proto::v1;
 
 use crate::context::Context;

@@ -8,7 +8,7 @@ use clap::Args;
 use manyhands::fetched::{self, FetchedError};
 use manyhands::layout::INDEX_FILE;
 use manyhands_core::query::Disputes;
-use manyhands_core::results::ResultsDigest;
+use manyhands_core::unit::results::ResultsDigest;
 use manyhands_os::advice;
 use manyhands_proto::document::receipt::{Outputs, Receipt};
 use manyhands_proto::document::{DOCUMENT_BYTES_MAX, Signed};

@@ -3,7 +3,7 @@
 use std::str::FromStr;
 
 use clap::Args;
-use manyhands_core::id::{HostId, JobId, UnitId};
+use manyhands_core::base::id::{HostId, JobId, UnitId};
 use manyhands_proto::v1::why_request::About;
 use manyhands_proto::v1::{self};
 

@@ -20,7 +20,7 @@ use std::path::{Path, PathBuf};
 
 use clap::{Args, Subcommand};
 use manyhands::quantity;
-use manyhands_core::time::Span;
+use manyhands_core::base::time::Span;
 use manyhands_proto::invite::Invite;
 use manyhands_worker::config::{Config, ConfigError, Mode, ProjectConfig, Slots, Written};
 use manyhands_worker::consent::How;

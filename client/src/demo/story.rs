@@ -5,8 +5,8 @@ use std::path::Path;
 use std::time::Duration;
 
 use manyhands::layout::Layout;
-use manyhands_core::manifest::Manifest;
-use manyhands_core::time::Span;
+use manyhands_core::base::time::Span;
+use manyhands_core::job::manifest::Manifest;
 use manyhands_proto::document::receipt::Receipt;
 use manyhands_proto::v1;
 

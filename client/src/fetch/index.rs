@@ -4,8 +4,8 @@ use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
 
-use manyhands_core::manifest::Manifest;
-use manyhands_core::replica::Output;
+use manyhands_core::job::manifest::Manifest;
+use manyhands_core::unit::replica::Output;
 use tempfile::NamedTempFile;
 
 use super::FetchError;

@@ -4,7 +4,7 @@ use std::fs::{self, File};
 use std::io::{self, Read as _};
 use std::path::Path;
 
-use manyhands_core::manifest::Manifest;
+use manyhands_core::job::manifest::Manifest;
 use manyhands_proto::convert::encode_manifest;
 
 use super::FetchError;

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use manyhands_core::limits::{AXES_MAX, AXIS_VALUES_MAX};
-use manyhands_core::manifest::{Axis, Template, Values};
+use manyhands_core::base::limits::{AXES_MAX, AXIS_VALUES_MAX};
+use manyhands_core::job::manifest::{Axis, Template, Values};
 use toml::{Spanned, Value};
 
 use super::error::{JobFileError, Problem};

@@ -2,7 +2,7 @@
 
 use std::ops::Range;
 
-use manyhands_core::manifest::ManifestError;
+use manyhands_core::job::manifest::ManifestError;
 use toml::Spanned;
 
 use super::inputs::below;

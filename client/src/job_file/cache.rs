@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use std::sync::{Mutex, PoisonError};
 use std::time::SystemTime;
 
-use manyhands_core::digest::Digest;
+use manyhands_core::base::digest::Digest;
 
 use super::module::Program;
 
@@ -85,7 +85,7 @@ impl<T: Clone> Memo<T> {
 mod tests {
     use std::fs;
 
-    use manyhands_core::private::JobSecret;
+    use manyhands_core::job::private::JobSecret;
 
     use super::*;
     use crate::job_file::JobFile;

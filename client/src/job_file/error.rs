@@ -5,9 +5,9 @@ mod wording;
 use std::path::{Path, PathBuf};
 use std::{fmt, io};
 
-use manyhands_core::manifest::ManifestError;
-use manyhands_core::quantity::exact_size;
-use manyhands_core::text::NotText;
+use manyhands_core::base::quantity::exact_size;
+use manyhands_core::base::text::NotText;
+use manyhands_core::job::manifest::ManifestError;
 use manyhands_os::advice;
 use manyhands_prepare::Refusal;
 use manyhands_proto::convert::WireError;

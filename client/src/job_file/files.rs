@@ -6,9 +6,9 @@ use std::io::{self, Read as _};
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 
-use manyhands_core::digest::Digest;
-use manyhands_core::manifest::Artefact;
-use manyhands_core::private::{JobSecret, Salt};
+use manyhands_core::base::digest::Digest;
+use manyhands_core::job::manifest::Artefact;
+use manyhands_core::job::private::{JobSecret, Salt};
 use manyhands_proto::private::Cipher;
 use toml::Spanned;
 

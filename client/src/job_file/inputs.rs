@@ -1,7 +1,7 @@
 //! Inputs and standard input: from what was written to paths and blobs.
 
-use manyhands_core::limits::INPUTS_MAX;
-use manyhands_core::manifest::{Input, Source};
+use manyhands_core::base::limits::INPUTS_MAX;
+use manyhands_core::job::manifest::{Input, Source};
 use toml::Spanned;
 
 use super::error::{JobFileError, Problem};
@@ -43,7 +43,7 @@ fn one(
                 Some(folder) => format!("{folder}/{artefact}"),
                 None => artefact.to_owned(),
             };
-            let input = |artefact: manyhands_core::manifest::Artefact| Input {
+            let input = |artefact: manyhands_core::job::manifest::Artefact| Input {
                 path: placed(&artefact.name),
                 source: Source::Fixed(artefact),
             };

@@ -5,9 +5,9 @@ use std::path::Path;
 use std::{fs, io};
 
 use bytes::Bytes;
-use manyhands_core::digest::Digest;
-use manyhands_core::manifest::{AppVersion, Draft, profile};
-use manyhands_core::requirement;
+use manyhands_core::base::digest::Digest;
+use manyhands_core::job::manifest::{AppVersion, Draft, profile};
+use manyhands_core::job::requirement;
 use manyhands_prepare::{Kind, MODULE_BYTES_MAX, Prepared, Refusal, Report, clock, prepare, stack};
 
 use super::error::{JobFileError, Problem};

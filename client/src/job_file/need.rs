@@ -1,6 +1,6 @@
 //! Which profile a job needs: the lowest one, so that workers of earlier releases compute it, too.
 
-use manyhands_core::manifest::{Draft, profile};
+use manyhands_core::job::manifest::{Draft, profile};
 use manyhands_prepare::{Kind, Report};
 
 /// Functions of WASI that do nothing in the first profile.
@@ -59,7 +59,7 @@ mod tests {
     use std::path::Path;
 
     use crate::job_file::JobFile;
-    use manyhands_core::private::JobSecret;
+    use manyhands_core::job::private::JobSecret;
 
     fn profile(path: &Path) -> u32 {
         JobFile::read(path, JobSecret([0; 32])).unwrap().manifest.draft().app.profile

@@ -1,7 +1,7 @@
 //! Quorum or confidence, and limits: from what was written to a policy.
 
-use manyhands_core::policy::Policy;
-use manyhands_core::time::Span;
+use manyhands_core::base::time::Span;
+use manyhands_core::job::policy::Policy;
 use manyhands_core::trust::Confidence;
 use toml::Spanned;
 

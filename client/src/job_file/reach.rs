@@ -24,7 +24,7 @@ impl Reach {
 mod tests {
     use std::fs;
 
-    use manyhands_core::private::JobSecret;
+    use manyhands_core::job::private::JobSecret;
 
     use crate::job_file::JobFile;
 

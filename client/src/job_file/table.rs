@@ -14,10 +14,10 @@ use std::io::{self, Read as _};
 use std::path::Path;
 
 use csv::{ReaderBuilder, StringRecord, Trim};
-use manyhands_core::manifest::Table;
-use manyhands_core::manifest::table::TableError as Cells;
-use manyhands_core::size::Size;
-use manyhands_core::text::{NotText, decode};
+use manyhands_core::base::size::Size;
+use manyhands_core::base::text::{NotText, decode};
+use manyhands_core::job::manifest::Table;
+use manyhands_core::job::manifest::table::TableError as Cells;
 use manyhands_os::advice;
 use manyhands_proto::convert::MANIFEST_BYTES_MAX;
 use thiserror::Error;

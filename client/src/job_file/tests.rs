@@ -8,10 +8,10 @@ mod saved;
 use std::fs;
 use std::path::Path;
 
-use manyhands_core::manifest::{Source, Values};
-use manyhands_core::private::JobSecret;
-use manyhands_core::requirement::Kind;
-use manyhands_core::time::Span;
+use manyhands_core::base::time::Span;
+use manyhands_core::job::manifest::{Source, Values};
+use manyhands_core::job::private::JobSecret;
+use manyhands_core::job::requirement::Kind;
 use tempfile::TempDir;
 
 use super::{JobFile, JobFileError};

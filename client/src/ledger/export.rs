@@ -4,7 +4,7 @@ use std::fs::File;
 use std::io::{self, BufRead as _, BufReader, BufWriter, Read as _, Write as _};
 use std::path::{Path, PathBuf};
 
-use manyhands_core::ledger::{Head, Replay, RowError};
+use manyhands_core::credit::ledger::{Head, Replay, RowError};
 use manyhands_os::advice;
 use manyhands_proto::convert::{WireError, ledger_rows};
 use manyhands_proto::document::ledger::{Line, read_line, row_line};

@@ -4,7 +4,7 @@ use std::fs::File;
 use std::io::{self, BufRead, BufReader, Read as _};
 use std::path::Path;
 
-use manyhands_core::ledger::{Head, Replay, RowError};
+use manyhands_core::credit::ledger::{Head, Replay, RowError};
 use manyhands_os::advice;
 use manyhands_proto::document::ledger::{LINE_BYTES_MAX, Line, read_line};
 use manyhands_proto::document::{DocumentError, Signed};
@@ -135,10 +135,10 @@ fn next(
 
 #[cfg(test)]
 mod tests {
+    use manyhands_core::base::id::{HostId, JobId, VolunteerId};
+    use manyhands_core::base::time::Timestamp;
     use manyhands_core::credit::MicroCredits;
-    use manyhands_core::id::{HostId, JobId, VolunteerId};
-    use manyhands_core::ledger::{Entry, Kind};
-    use manyhands_core::time::Timestamp;
+    use manyhands_core::credit::ledger::{Entry, Kind};
     use manyhands_proto::document::ledger::{head_line, row_line};
     use manyhands_proto::identity::Identity;
 

@@ -6,7 +6,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
-use manyhands_core::path::at_home;
+use manyhands_core::base::path::at_home;
 use manyhands_net::link::Proxy;
 use manyhands_os::advice;
 use ureq::tls::{Certificate, RootCerts, TlsConfig};

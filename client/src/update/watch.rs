@@ -4,7 +4,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use manyhands_core::time::Span;
+use manyhands_core::base::time::Span;
 use manyhands_net::link::Proxy;
 use manyhands_worker::config::WrittenUpdate;
 use tokio::task::spawn_blocking;

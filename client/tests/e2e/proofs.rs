@@ -131,7 +131,7 @@ fn check_outputs(evidence: &Evidence, auditor: &Auditor<'_>) {
     // With the table forged to match, only the receipt's digest tells.
     let line = whole.lines().find(|line| line.contains(name)).unwrap();
     let (head, _) = line.split_once(name).unwrap();
-    let digest = manyhands_core::digest::Digest::of(b"a better result");
+    let digest = manyhands_core::base::digest::Digest::of(b"a better result");
     fs::write(&table, whole.replace(line, &format!("{head}{name},15,{digest}"))).unwrap();
     refused("these are not the outputs of the receipt");
     fs::write(&output, content).unwrap();

@@ -1,6 +1,6 @@
 //! Seeded choices of a test.
 
-use manyhands_core::mix::{STEP, mix};
+use manyhands_core::base::splitmix::{STEP, mix};
 
 pub(crate) struct Random(pub(crate) u64);
 

@@ -3,17 +3,17 @@
 use std::time::Instant;
 
 use manyhands_coordinator::store::sqlite::SqliteStore;
+use manyhands_core::base::digest::Digest;
+use manyhands_core::base::id::{HostId, JobId, UnitId, VolunteerId};
+use manyhands_core::base::key::Signature;
+use manyhands_core::base::time::Timestamp;
 use manyhands_core::credit::MicroCredits;
-use manyhands_core::digest::Digest;
-use manyhands_core::id::{HostId, JobId, UnitId, VolunteerId};
-use manyhands_core::key::Signature;
-use manyhands_core::ledger::{Entry, Head, Kind};
-use manyhands_core::part::Test;
-use manyhands_core::replica::{Output, Replica, ReplicaState, Usage, Verdict, answer};
-use manyhands_core::statement::{Path, Proof};
+use manyhands_core::credit::ledger::{Entry, Head, Kind};
 use manyhands_core::store::{Store as _, Write};
-use manyhands_core::time::Timestamp;
-use manyhands_core::work_unit::{UnitState, WorkUnit};
+use manyhands_core::trust::job_stats::Test;
+use manyhands_core::trust::statement::{Path, Proof};
+use manyhands_core::unit::replica::{Output, Replica, ReplicaState, Usage, Verdict, answer};
+use manyhands_core::unit::{UnitState, WorkUnit};
 
 /// Lifecycles of one measurement.
 const LIFECYCLES: u32 = 30_000;

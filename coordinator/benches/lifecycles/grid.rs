@@ -6,10 +6,10 @@ use std::path::Path;
 
 use bytes::Bytes;
 use manyhands_coordinator::{Config, Coordinator, SiteConfig};
-use manyhands_core::digest::Digest;
-use manyhands_core::manifest::{AppVersion, Axis, Draft, Manifest, Values};
-use manyhands_core::policy::Policy;
-use manyhands_core::requirement::Kind;
+use manyhands_core::base::digest::Digest;
+use manyhands_core::job::manifest::{AppVersion, Axis, Draft, Manifest, Values};
+use manyhands_core::job::policy::Policy;
+use manyhands_core::job::requirement::Kind;
 use manyhands_net::link::{self, KEY_HEADER};
 use manyhands_proto::convert::{MANIFEST_SIGNATURE, encode_manifest};
 use manyhands_proto::identity::Identity;

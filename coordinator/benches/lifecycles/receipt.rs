@@ -3,8 +3,8 @@
 use std::time::{Duration, Instant};
 
 use manyhands_coordinator::store::sqlite::SqliteStore;
-use manyhands_core::id::JobId;
-use manyhands_core::limits::PAGE_MAX;
+use manyhands_core::base::id::JobId;
+use manyhands_core::base::limits::PAGE_MAX;
 use manyhands_core::query::Survey;
 use manyhands_core::store::{Store as _, Write};
 
@@ -44,7 +44,7 @@ pub(crate) fn survey(units: u32) -> Surveyed {
 /// Reads all units page by page: how long that took, and the longest page.
 fn read(
     store: &SqliteStore,
-    mut each: impl FnMut(&manyhands_core::work_unit::WorkUnit),
+    mut each: impl FnMut(&manyhands_core::unit::WorkUnit),
 ) -> (Duration, Duration) {
     let (began_at, mut from, mut page_max) = (Instant::now(), Some(0), Duration::ZERO);
     while let Some(first) = from {

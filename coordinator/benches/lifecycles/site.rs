@@ -6,14 +6,14 @@ use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
 
 use manyhands_coordinator::store::sqlite::SqliteStore;
+use manyhands_core::base::id::{JobId, VolunteerId};
+use manyhands_core::base::time::Timestamp;
 use manyhands_core::credit::MicroCredits;
+use manyhands_core::credit::ledger::{Entry, Head};
 use manyhands_core::host::Host;
-use manyhands_core::id::{JobId, VolunteerId};
 use manyhands_core::job::{Job, JobState};
-use manyhands_core::ledger::{Entry, Head};
 use manyhands_core::store::conformance::rows;
 use manyhands_core::store::{Store as _, Write};
-use manyhands_core::time::Timestamp;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::TcpStream;
 use tokio::time::sleep;

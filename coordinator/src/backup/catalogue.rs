@@ -6,7 +6,7 @@ use std::fs;
 use std::io;
 use std::path::{Component, Path};
 
-use manyhands_core::digest::Digest;
+use manyhands_core::base::digest::Digest;
 use manyhands_os::disk;
 use serde::{Deserialize, Serialize};
 

@@ -4,7 +4,7 @@ use std::fs::{self, File};
 use std::io::{self, Write as _};
 use std::path::Path;
 
-use manyhands_core::digest::Digest;
+use manyhands_core::base::digest::Digest;
 use tempfile::NamedTempFile;
 
 use super::{BlobError, Blobs};

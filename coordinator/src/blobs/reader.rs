@@ -3,7 +3,7 @@
 use std::fs::File;
 use std::io::{Read as _, Seek as _, SeekFrom};
 
-use manyhands_core::digest::Digest;
+use manyhands_core::base::digest::Digest;
 
 use super::{BlobError, Blobs};
 

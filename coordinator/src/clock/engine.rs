@@ -7,9 +7,9 @@
 use std::sync::{Mutex, PoisonError};
 use std::time::Instant;
 
-use manyhands_core::limits::{JOBS_OPEN_MAX, PAGE_MAX};
+use manyhands_core::base::limits::{JOBS_OPEN_MAX, PAGE_MAX};
+use manyhands_core::base::time::{Span, Timestamp};
 use manyhands_core::store::{Store, StoreError};
-use manyhands_core::time::{Span, Timestamp};
 
 /// Speed of the clock while it is ahead of the system time.
 const SLEW_PERCENT: u64 = 90;

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use manyhands_core::id::{JobId, VolunteerId};
-use manyhands_core::time::Timestamp;
+use manyhands_core::base::id::{JobId, VolunteerId};
+use manyhands_core::base::time::Timestamp;
 use rusqlite::{Connection, Result, Row, params};
 
 use super::database::{count, rows};

@@ -1,6 +1,6 @@
 //! What volunteers want to be called, and their teams. Each name stands in one row, so taking it back there is enough.
 
-use manyhands_core::id::VolunteerId;
+use manyhands_core::base::id::VolunteerId;
 use manyhands_core::store::Store as _;
 use rusqlite::{Connection, Result, params};
 

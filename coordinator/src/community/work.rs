@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 
+use manyhands_core::base::id::{JobId, VolunteerId};
+use manyhands_core::base::time::Timestamp;
 use manyhands_core::credit::MicroCredits;
-use manyhands_core::id::{JobId, VolunteerId};
-use manyhands_core::time::Timestamp;
 use rusqlite::{Connection, Result, Row, params};
 
 use super::database::{count, rows};

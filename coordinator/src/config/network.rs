@@ -4,7 +4,7 @@ use std::net::IpAddr;
 use std::str::FromStr;
 
 use ipnet::IpNet;
-use manyhands_core::block::Block;
+use manyhands_core::base::address_block::Block;
 use serde::Deserialize;
 
 /// A network of the operator's own, in CIDR notation. Its hosts count for themselves, also if their

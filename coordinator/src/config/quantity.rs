@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use manyhands_core::quantity::{self, QuantityError};
+use manyhands_core::base::quantity::{self, QuantityError};
 use serde::Deserialize;
 
 /// A number of bytes.

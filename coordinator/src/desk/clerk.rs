@@ -4,12 +4,12 @@ use std::collections::{BTreeMap, VecDeque};
 use std::mem;
 use std::time::Instant;
 
-use manyhands_core::command::Command;
-use manyhands_core::crowd::Presence;
-use manyhands_core::effect::Effect;
+use manyhands_core::api::command::Command;
+use manyhands_core::api::effect::Effect;
+use manyhands_core::api::reply::Reply;
+use manyhands_core::base::id::HostId;
 use manyhands_core::engine::Engine;
-use manyhands_core::id::HostId;
-use manyhands_core::reply::Reply;
+use manyhands_core::schedule::host_tracker::Presence;
 use manyhands_core::store::StoreError;
 use tokio::sync::mpsc;
 

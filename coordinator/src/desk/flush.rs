@@ -10,8 +10,8 @@ use std::sync::mpsc::{Receiver, SyncSender, sync_channel};
 use std::thread::{self, JoinHandle};
 use std::time::Instant;
 
-use manyhands_core::effect::Effect;
-use manyhands_core::reply::Reply;
+use manyhands_core::api::effect::Effect;
+use manyhands_core::api::reply::Reply;
 use tokio::sync::{oneshot, watch};
 
 use super::{DeskError, news};

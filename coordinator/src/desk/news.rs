@@ -1,7 +1,7 @@
 //! A line in the log for each thing that an operator would ask about.
 
-use manyhands_core::effect::Effect;
-use manyhands_core::reply::Reply;
+use manyhands_core::api::effect::Effect;
+use manyhands_core::api::reply::Reply;
 
 /// Says what was decided, once it is on disk. What hosts do all day is only counted.
 pub(super) fn tell(replies: &[Reply], effects: &[Effect]) {

@@ -1,10 +1,10 @@
 //! Durability as those who ask see it: with a real database, through the desk.
 
-use manyhands_core::digest::Digest;
-use manyhands_core::invite::{Invite, Role};
-use manyhands_core::settings::Settings;
+use manyhands_core::account::invite::{Invite, Role};
+use manyhands_core::api::settings::Settings;
+use manyhands_core::base::digest::Digest;
+use manyhands_core::base::time::Timestamp;
 use manyhands_core::store::Store as _;
-use manyhands_core::time::Timestamp;
 
 use super::*;
 

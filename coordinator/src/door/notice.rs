@@ -1,6 +1,6 @@
 //! Something new, and whose machines tell of it.
 
-use manyhands_core::id::{HostId, JobId};
+use manyhands_core::base::id::{HostId, JobId};
 use manyhands_core::store::StoreError;
 use manyhands_proto::v1;
 

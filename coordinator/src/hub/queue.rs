@@ -7,7 +7,7 @@
 
 use std::collections::BTreeMap;
 
-use manyhands_core::id::HostId;
+use manyhands_core::base::id::HostId;
 
 /// Work that a host may ask for now.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use manyhands_core::id::{HostId, ReplicaId};
+use manyhands_core::base::id::{HostId, ReplicaId};
 use tokio::sync::{mpsc, oneshot};
 use tokio_util::sync::CancellationToken;
 

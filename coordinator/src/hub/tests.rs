@@ -1,6 +1,6 @@
 //! Who is woken by what.
 
-use manyhands_core::effect::Effect;
+use manyhands_core::api::effect::Effect;
 
 use super::*;
 

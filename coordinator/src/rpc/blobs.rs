@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use futures_util::stream::{self, Stream};
-use manyhands_core::digest::Digest;
+use manyhands_core::base::digest::Digest;
 use manyhands_proto::convert;
 use manyhands_proto::v1;
 use tonic::{Request, Response, Status, Streaming};

@@ -3,9 +3,9 @@
 use std::collections::BTreeSet;
 use std::sync::{Mutex, PoisonError};
 
+use manyhands_core::account::rank::Rank;
+use manyhands_core::base::key::Key;
 use manyhands_core::host::Host;
-use manyhands_core::key::Key;
-use manyhands_core::rank::Rank;
 use manyhands_core::store::Store as _;
 use manyhands_net::link;
 use manyhands_proto::identity::PublicKey;

@@ -11,20 +11,20 @@ use std::pin::Pin;
 use std::sync::Arc;
 
 use futures_util::stream::Stream;
-use manyhands_core::command::{
+use manyhands_core::account::rank::Rank;
+use manyhands_core::api::command::{
     Adjust, Administer, Admit, Cancel, Command, Delete, ExpiryMark, Retry,
 };
-use manyhands_core::digest::Digest;
-use manyhands_core::id::JobId;
+use manyhands_core::api::refusal::Refusal;
+use manyhands_core::api::reply::Reply;
+use manyhands_core::base::digest::Digest;
+use manyhands_core::base::id::JobId;
+use manyhands_core::base::key::Key;
+use manyhands_core::base::time::{Span, Timestamp};
 use manyhands_core::job::Job;
-use manyhands_core::key::Key;
+use manyhands_core::job::raised_limits::RaisedLimits;
 use manyhands_core::query::{Answer, Query, Subject};
-use manyhands_core::raised_limits::RaisedLimits;
-use manyhands_core::rank::Rank;
-use manyhands_core::refusal::Refusal;
-use manyhands_core::reply::Reply;
 use manyhands_core::store::Store as _;
-use manyhands_core::time::{Span, Timestamp};
 use manyhands_proto::identity::PublicKey;
 use manyhands_proto::v1;
 pub(crate) use submit::{UNSIGNED, submit_for};

@@ -1,7 +1,7 @@
 //! The one place where what went wrong becomes a gRPC status.
 
-use manyhands_core::refusal::Refusal;
-use manyhands_core::time::Span;
+use manyhands_core::api::refusal::Refusal;
+use manyhands_core::base::time::Span;
 use manyhands_proto::convert::WireError;
 use manyhands_proto::pushback::with_pushback;
 use manyhands_swarm::FetchError;

@@ -12,12 +12,12 @@ use std::pin::Pin;
 use std::sync::Arc;
 
 use futures_util::stream::Stream;
-use manyhands_core::block::Block;
-use manyhands_core::command::{Command, Enrol};
-use manyhands_core::digest::Digest;
-use manyhands_core::key::Key;
-use manyhands_core::reply::Reply;
-use manyhands_core::requirement::Capabilities;
+use manyhands_core::api::command::{Command, Enrol};
+use manyhands_core::api::reply::Reply;
+use manyhands_core::base::address_block::AddressBlock;
+use manyhands_core::base::digest::Digest;
+use manyhands_core::base::key::Key;
+use manyhands_core::job::requirement::Capabilities;
 use manyhands_net::link;
 use manyhands_proto::convert::WireError;
 use manyhands_proto::identity::{COPIED_HOST, PublicKey};
@@ -38,7 +38,7 @@ pub(super) struct Work(pub(super) Arc<Shared>);
 
 impl Work {
     /// The public block from which a call comes. The rest of the address is not kept.
-    fn block<T>(&self, request: &Request<T>) -> Result<Option<Block>, Status> {
+    fn block<T>(&self, request: &Request<T>) -> Result<Option<AddressBlock>, Status> {
         Ok(self.0.config.block(link::peer(request)?.addr.ip()))
     }
 }

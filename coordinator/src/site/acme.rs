@@ -14,7 +14,7 @@ use instant_acme::{
     Account, AuthorizationStatus, ChallengeType, Identifier, NewAccount, NewOrder, OrderStatus,
     RetryPolicy,
 };
-use manyhands_core::digest::Digest;
+use manyhands_core::base::digest::Digest;
 use manyhands_net::http_server::{Certificate, CertificateError};
 use manyhands_os::disk;
 use rcgen::{CertificateParams, CustomExtension, KeyPair};

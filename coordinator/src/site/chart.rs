@@ -1,7 +1,7 @@
 //! Columns for the credit of days, as a picture that needs no script.
 
+use manyhands_core::base::time::Timestamp;
 use manyhands_core::credit::MicroCredits;
-use manyhands_core::time::Timestamp;
 use maud::{Markup, html};
 
 use super::parts::{credits, day};

@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use manyhands_core::limits::JOBS_OPEN_MAX;
+use manyhands_core::base::limits::JOBS_OPEN_MAX;
+use manyhands_core::base::time::Timestamp;
 use manyhands_core::store::Store as _;
-use manyhands_core::time::Timestamp;
 use tokio::time::sleep;
 
 use super::ground::Ground;

@@ -4,9 +4,9 @@ use std::collections::VecDeque;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use manyhands_core::digest::Digest;
-use manyhands_core::manifest::Manifest;
-use manyhands_core::private::JobSecret;
+use manyhands_core::base::digest::Digest;
+use manyhands_core::job::manifest::Manifest;
+use manyhands_core::job::private::JobSecret;
 use manyhands_proto::invite::Invite;
 use tokio::sync::{Mutex, Semaphore, watch};
 use tonic::Status;

@@ -5,7 +5,7 @@ use std::fs;
 use std::path::Path;
 use std::sync::Arc;
 
-use manyhands_core::text;
+use manyhands_core::base::text;
 
 const ENGLISH: &str = "en";
 const GERMAN: &str = include_str!("words.de.toml");

@@ -3,7 +3,7 @@
 use axum::response::{Html, IntoResponse as _, Redirect, Response};
 use http::StatusCode;
 use http::header::CACHE_CONTROL;
-use manyhands_core::rank::Rank;
+use manyhands_core::account::rank::Rank;
 use maud::{DOCTYPE, Markup, html};
 use tonic::{Code, Status};
 

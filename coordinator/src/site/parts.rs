@@ -2,8 +2,8 @@
 
 use std::fmt::Display;
 
+use manyhands_core::base::time::Timestamp;
 use manyhands_core::credit::MicroCredits;
-use manyhands_core::time::Timestamp;
 use maud::{Markup, html};
 
 use super::visit::Visit;

@@ -95,7 +95,7 @@ fn titled(name: &str) -> Option<(&str, &str)> {
 fn read(path: &Path) -> Option<String> {
     let mut bytes = Vec::new();
     File::open(path).ok()?.take(TEXT_BYTES_MAX).read_to_end(&mut bytes).ok()?;
-    manyhands_core::text::decode(bytes).ok()
+    manyhands_core::base::text::decode(bytes).ok()
 }
 
 /// The media type of a file, if its name is that of a picture.

@@ -1,11 +1,11 @@
 //! Between numbers of the engine and of SQLite, and errors of one and the other.
 
-use manyhands_core::block::Block;
-use manyhands_core::digest::Digest;
-use manyhands_core::id::{JobId, UnitId};
-use manyhands_core::key::Key;
+use manyhands_core::base::address_block::Block;
+use manyhands_core::base::digest::Digest;
+use manyhands_core::base::id::{JobId, UnitId};
+use manyhands_core::base::key::Key;
+use manyhands_core::base::time::Timestamp;
 use manyhands_core::store::StoreError;
-use manyhands_core::time::Timestamp;
 
 /// SQLite's integers are signed. An instant or amount beyond them is as good as the largest.
 pub(super) fn signed(number: u64) -> i64 {

@@ -1,9 +1,9 @@
 //! Disputes in the database, with who is called for them.
 
-use manyhands_core::dispute::Dispute;
-use manyhands_core::id::{HostId, UnitId};
+use manyhands_core::base::id::{HostId, UnitId};
+use manyhands_core::base::time::Timestamp;
 use manyhands_core::store::StoreError;
-use manyhands_core::time::Timestamp;
+use manyhands_core::unit::dispute::Dispute;
 use prost::Message as _;
 use rusqlite::params;
 

@@ -1,10 +1,10 @@
 //! The ledger's table: rows in the order of their numbers, each with its place in the chain.
 
+use manyhands_core::base::id::{HostId, VolunteerId};
+use manyhands_core::base::time::Timestamp;
 use manyhands_core::credit::MicroCredits;
-use manyhands_core::id::{HostId, VolunteerId};
-use manyhands_core::ledger::{Entry, Head, Kind, LedgerRow};
+use manyhands_core::credit::ledger::{Entry, Head, Kind, LedgerRow};
 use manyhands_core::store::StoreError;
-use manyhands_core::time::Timestamp;
 use rusqlite::{Connection, Row, params};
 
 use super::codec::{backend, corrupt, digest, narrow, signed, stamp, unit_id, unit_key, unsigned};

@@ -1,22 +1,22 @@
 //! Rows on their way out: the core's port.
 
 use manyhands_core::account::Account;
-use manyhands_core::act::Act;
+use manyhands_core::account::invite::Invite;
+use manyhands_core::api::audit_log::Act;
+use manyhands_core::base::digest::Digest;
+use manyhands_core::base::id::{HostId, JobId, UnitId, VolunteerId};
+use manyhands_core::base::key::Key;
+use manyhands_core::base::time::Timestamp;
 use manyhands_core::credit::MicroCredits;
-use manyhands_core::digest::Digest;
-use manyhands_core::dispute::Dispute;
+use manyhands_core::credit::ledger::{Head, LedgerRow};
 use manyhands_core::host::Host;
-use manyhands_core::id::{HostId, JobId, UnitId, VolunteerId};
-use manyhands_core::invite::Invite;
+use manyhands_core::host::volunteer::Volunteer;
 use manyhands_core::job::Job;
-use manyhands_core::key::Key;
-use manyhands_core::ledger::{Head, LedgerRow};
-use manyhands_core::part::Part;
-use manyhands_core::statement::Equivocation;
 use manyhands_core::store::{LastIds, Store, StoreError, Voucher, Write};
-use manyhands_core::time::Timestamp;
-use manyhands_core::volunteer::Volunteer;
-use manyhands_core::work_unit::WorkUnit;
+use manyhands_core::trust::job_stats::Part;
+use manyhands_core::trust::statement::Equivocation;
+use manyhands_core::unit::WorkUnit;
+use manyhands_core::unit::dispute::Dispute;
 use rusqlite::{Params, Row, params};
 
 use super::codec::{backend, key, narrow, signed, stamp, unit_id, unit_key, unsigned};

@@ -3,7 +3,7 @@
 use std::cell::RefCell;
 
 use manyhands_core::host::Host;
-use manyhands_core::work_unit::WorkUnit;
+use manyhands_core::unit::WorkUnit;
 
 /// Units that are kept. One with two answers takes about 1.5 KiB.
 const UNITS: usize = 32_768;

@@ -1,9 +1,9 @@
 //! What the site asks of the database, and the engine never does.
 
-use manyhands_core::dispute::Dispute;
-use manyhands_core::id::{HostId, JobId, VolunteerId};
+use manyhands_core::base::id::{HostId, JobId, VolunteerId};
+use manyhands_core::base::time::Timestamp;
 use manyhands_core::store::StoreError;
-use manyhands_core::time::Timestamp;
+use manyhands_core::unit::dispute::Dispute;
 
 use super::codec::{signed, unsigned};
 use super::{SqliteStore, disputes};

@@ -3,16 +3,16 @@
 use std::fs;
 
 use manyhands_core::account::Account;
+use manyhands_core::base::id::{HostId, JobId, VolunteerId};
+use manyhands_core::base::key::Key;
+use manyhands_core::base::time::Timestamp;
 use manyhands_core::credit::MicroCredits;
+use manyhands_core::credit::ledger::Replay;
 use manyhands_core::host::{Host, HostState, Reopening, Standing};
-use manyhands_core::id::{HostId, JobId, VolunteerId};
 use manyhands_core::job::Job;
-use manyhands_core::key::Key;
-use manyhands_core::ledger::Replay;
-use manyhands_core::order::Order;
+use manyhands_core::job::order::Order;
 use manyhands_core::store::conformance::{Fixture, rows};
 use manyhands_core::store::{Store, Write};
-use manyhands_core::time::Timestamp;
 use prost::Message as _;
 
 use super::*;

@@ -1,17 +1,17 @@
 //! Rows on their way in.
 
 use manyhands_core::account::Account;
-use manyhands_core::act::Act;
-use manyhands_core::block::Block;
+use manyhands_core::account::invite::Invite;
+use manyhands_core::api::audit_log::Act;
+use manyhands_core::base::address_block::Block;
+use manyhands_core::base::id::{HostId, UnitId};
 use manyhands_core::host::Host;
-use manyhands_core::id::{HostId, UnitId};
-use manyhands_core::invite::Invite;
+use manyhands_core::host::volunteer::Volunteer;
 use manyhands_core::job::Job;
-use manyhands_core::part::Part;
-use manyhands_core::statement::Equivocation;
 use manyhands_core::store::{StoreError, Write};
-use manyhands_core::volunteer::Volunteer;
-use manyhands_core::work_unit::{UnitState, WorkUnit};
+use manyhands_core::trust::job_stats::Part;
+use manyhands_core::trust::statement::Equivocation;
+use manyhands_core::unit::{UnitState, WorkUnit};
 use prost::Message as _;
 use rusqlite::{Params, params};
 

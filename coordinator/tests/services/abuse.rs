@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use manyhands_core::digest::Digest;
+use manyhands_core::base::digest::Digest;
 use manyhands_net::link;
 use manyhands_proto::convert::{MANIFEST_SIGNATURE, encode_manifest};
 use manyhands_proto::identity::Identity;

@@ -1,12 +1,12 @@
 //! Hosts come back with units that they chose themselves while there was no coordinator.
 
-use manyhands_core::agent::selfchosen::{Commitment, Salt};
-use manyhands_core::command::ReplicaReport;
-use manyhands_core::digest::Digest;
-use manyhands_core::key::Key;
-use manyhands_core::manifest::{Draft, Manifest};
-use manyhands_core::policy::Policy;
+use manyhands_core::api::command::ReplicaReport;
+use manyhands_core::base::digest::Digest;
+use manyhands_core::base::key::Key;
+use manyhands_core::job::manifest::{Draft, Manifest};
+use manyhands_core::job::policy::Policy;
 use manyhands_core::trust::Confidence;
+use manyhands_core::worker::selfchosen::{Commitment, Salt};
 use manyhands_proto::convert::encode_manifest;
 use manyhands_proto::v1;
 use manyhands_proto::v1::coordinator_message::Message as Say;

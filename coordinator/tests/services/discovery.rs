@@ -2,9 +2,9 @@
 
 use std::net::SocketAddr;
 
-use manyhands_core::key::Key;
+use manyhands_core::base::key::Key;
+use manyhands_core::base::time::{Span, Timestamp};
 use manyhands_core::peer::{PeerAddress, Record, SignedRecord};
-use manyhands_core::time::{Span, Timestamp};
 use manyhands_net::link::{Bounds, Channel, Endpoint, Incoming, server_config};
 use manyhands_proto::identity::Identity;
 use manyhands_proto::peer;

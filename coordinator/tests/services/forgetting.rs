@@ -3,8 +3,8 @@
 use std::fs;
 use std::path::Path;
 
-use manyhands_core::digest::Digest;
-use manyhands_core::time::Span;
+use manyhands_core::base::digest::Digest;
+use manyhands_core::base::time::Span;
 use manyhands_proto::pushback::pushback;
 use manyhands_proto::v1;
 use tonic::{Code, Status};

@@ -7,10 +7,10 @@ use std::sync::atomic::{AtomicU8, Ordering};
 
 use bytes::Bytes;
 use manyhands_coordinator::{Config, Coordinator, RunError};
-use manyhands_core::digest::Digest;
-use manyhands_core::manifest::{AppVersion, Axis, Draft, Manifest, Values};
-use manyhands_core::policy::Policy;
-use manyhands_core::requirement::Kind;
+use manyhands_core::base::digest::Digest;
+use manyhands_core::job::manifest::{AppVersion, Axis, Draft, Manifest, Values};
+use manyhands_core::job::policy::Policy;
+use manyhands_core::job::requirement::Kind;
 use manyhands_net::link::{self, Channel};
 use manyhands_proto::convert::{MANIFEST_SIGNATURE, encode_manifest};
 use manyhands_proto::document::receipt::Receipt;

@@ -5,8 +5,8 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use manyhands_coordinator::backup::{BackupError, backup, restore};
-use manyhands_core::digest::Digest;
-use manyhands_core::time::Span;
+use manyhands_core::base::digest::Digest;
+use manyhands_core::base::time::Span;
 use manyhands_proto::v1;
 use tonic::Code;
 

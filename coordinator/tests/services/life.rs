@@ -1,7 +1,7 @@
 //! Whole lives: from a submission to its outputs.
 
-use manyhands_core::digest::Digest;
-use manyhands_core::statement::equivocation;
+use manyhands_core::base::digest::Digest;
+use manyhands_core::trust::statement::equivocation;
 use manyhands_proto::v1;
 use manyhands_proto::v1::coordinator_message::Message as In;
 use manyhands_proto::v1::unit_outputs::End;

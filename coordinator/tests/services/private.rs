@@ -1,8 +1,8 @@
 //! Jobs with private inputs: the coordinator wants their secret, keeps it, and leases come with keys.
 
-use manyhands_core::digest::Digest;
-use manyhands_core::manifest::{Artefact, Axis, Draft, Input, Manifest, Source, Values};
-use manyhands_core::private::{JobSecret, Salt};
+use manyhands_core::base::digest::Digest;
+use manyhands_core::job::manifest::{Artefact, Axis, Draft, Input, Manifest, Source, Values};
+use manyhands_core::job::private::{JobSecret, Salt};
 use manyhands_proto::convert::{encode_manifest, input_keys};
 use manyhands_proto::private::Cipher;
 use tonic::Code;

@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex};
 
-use manyhands_core::digest::Digest;
-use manyhands_core::key::Key;
+use manyhands_core::base::digest::Digest;
+use manyhands_core::base::key::Key;
 use manyhands_core::peer::Table;
 use manyhands_net::link::Endpoint;
 use manyhands_proto::identity::Identity;

@@ -4,9 +4,9 @@ use std::collections::BTreeSet;
 use std::fs;
 
 use manyhands_coordinator::backup::{backup, restore};
-use manyhands_core::digest::Digest;
-use manyhands_core::key::Key;
-use manyhands_core::manifest::{Axis, Draft, Manifest, Values};
+use manyhands_core::base::digest::Digest;
+use manyhands_core::base::key::Key;
+use manyhands_core::job::manifest::{Axis, Draft, Manifest, Values};
 use manyhands_proto::v1;
 
 use crate::grid::{Grid, Person, digest_bytes, draft, fresh_identity, manifest};

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, VecDeque};
 
 use bytes::Bytes;
-use manyhands_core::digest::Digest;
+use manyhands_core::base::digest::Digest;
 use manyhands_proto::identity::Identity;
 use manyhands_proto::statement;
 use manyhands_proto::v1::coordinator_message::Message as In;

@@ -2,12 +2,12 @@
 
 pub(super) mod balance;
 pub(super) mod draw;
+pub(super) mod fair_share;
 pub(super) mod fallback;
 pub(super) mod fresh;
 pub(super) mod hold;
-pub(super) mod line;
+pub(super) mod lease_budget;
 mod ready;
 pub(super) mod repair;
 pub(super) mod role;
-pub(super) mod room;
 pub(super) mod search;

@@ -7,7 +7,7 @@ use rand_core::Rng;
 use super::ANSWER_MAX;
 use super::address::{PeerAddress, Reach};
 use super::record::SignedRecord;
-use crate::backoff::below;
+use crate::base::backoff::below;
 
 /// Most records of one public subnet in an answer.
 const ANSWER_SUBNET_MAX: usize = 2;

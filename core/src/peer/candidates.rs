@@ -7,8 +7,8 @@
 
 use std::collections::BTreeMap;
 
-use crate::key::Key;
-use crate::time::{Span, Timestamp};
+use crate::base::key::Key;
+use crate::base::time::{Span, Timestamp};
 
 /// Most hosts that are remembered as taking part in a blob's swarm,
 pub const CANDIDATES_MAX: usize = 256;

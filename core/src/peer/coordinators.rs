@@ -3,9 +3,9 @@
 use std::collections::BTreeSet;
 
 use super::SKEW_MAX;
-use crate::digest::Digest;
-use crate::key::{Key, Signature};
-use crate::time::{Span, Timestamp};
+use crate::base::digest::Digest;
+use crate::base::key::{Key, Signature};
+use crate::base::time::{Span, Timestamp};
 
 /// Most coordinators of a project.
 pub const COORDINATORS_MAX: usize = 8;

@@ -15,10 +15,10 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use rand_core::Rng;
 
-use crate::backoff::below;
-use crate::digest::Digest;
-use crate::key::Key;
-use crate::time::{Span, Timestamp};
+use crate::base::backoff::below;
+use crate::base::digest::Digest;
+use crate::base::key::Key;
+use crate::base::time::{Span, Timestamp};
 
 pub use self::message::{Event, Message, NEWS_BLOBS_MAX, NEWS_LIFE, News, NewsError};
 

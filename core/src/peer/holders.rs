@@ -3,9 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::address::Subnet;
-use crate::digest::Digest;
-use crate::key::Key;
-use crate::time::{Span, Timestamp};
+use crate::base::digest::Digest;
+use crate::base::key::Key;
+use crate::base::time::{Span, Timestamp};
 
 /// Most holders of one blob that are known,
 pub const HOLDERS_MAX: usize = 64;

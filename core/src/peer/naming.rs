@@ -1,6 +1,6 @@
 //! How often one neighbour asks another who else takes part in a blob's swarm, and is told.
 
-use crate::time::{Span, Timestamp};
+use crate::base::time::{Span, Timestamp};
 
 /// A neighbour is told at most once in so long.
 pub const NAMED_EVERY: Span = Span::seconds(5);

@@ -2,9 +2,9 @@
 
 use super::address::{PeerAddress, Reach};
 use super::{ADDRESSES_MAX, RECORD_LIFE_MAX, SKEW_MAX, VISIT_LIFE_MAX, WITNESSES_MAX};
-use crate::digest::Digest;
-use crate::key::{Key, Signature};
-use crate::time::Timestamp;
+use crate::base::digest::Digest;
+use crate::base::key::{Key, Signature};
+use crate::base::time::Timestamp;
 
 /// Where one host of a project takes calls, by its own word.
 ///
@@ -43,10 +43,10 @@ pub enum RecordError {
     Project,
     /// Nobody listens to it any longer.
     #[error("expires_at: is {} in the past", .0)]
-    Expired(crate::time::Span),
+    Expired(crate::base::time::Span),
     /// It would be believed long after its peer has gone.
     #[error("expires_at: is {} ahead where at most {RECORD_LIFE_MAX} is allowed", .0)]
-    LivesTooLong(crate::time::Span),
+    LivesTooLong(crate::base::time::Span),
 }
 
 impl Record {

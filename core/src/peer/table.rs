@@ -1,11 +1,11 @@
 //! The peers that a host knows: what it keeps of all that it hears.
 
+mod capacity;
 mod choice;
 mod entry;
 mod hearing;
 mod memory;
 mod pace;
-mod room;
 mod share;
 mod view;
 
@@ -15,15 +15,15 @@ use self::entry::Entry;
 use self::pace::Pace;
 use super::address::{PeerAddress, Reach};
 use super::record::{SignedRecord, Witness};
-use crate::key::Key;
-use crate::time::Timestamp;
+use crate::base::key::Key;
+use crate::base::time::Timestamp;
 
+pub use self::capacity::{
+    COORDINATOR_MAX, LAN_IP_MAX, LAN_MAX, PEERS_MAX, SOURCE_MAX, SUBNET_MAX, TRIED_MAX,
+};
 pub use self::entry::Source;
 pub use self::hearing::{Heard, Unheard};
 pub use self::memory::Remembered;
-pub use self::room::{
-    COORDINATOR_MAX, LAN_IP_MAX, LAN_MAX, PEERS_MAX, SOURCE_MAX, SUBNET_MAX, TRIED_MAX,
-};
 pub use self::share::Asker;
 pub use self::view::{Acquaintance, Why};
 

@@ -15,9 +15,9 @@ use super::answer::chosen;
 use super::holders::{Holders, NoRoom};
 use super::record::{RecordError, SignedRecord, Witness};
 use super::table::{Asker, Name};
-use crate::digest::Digest;
-use crate::key::Key;
-use crate::time::{Span, Timestamp};
+use crate::base::digest::Digest;
+use crate::base::key::Key;
+use crate::base::time::{Span, Timestamp};
 
 /// A peer is dialled back at most once in so long, whatever it registers.
 const VISIT_PAUSE: Span = Span::minutes(1);

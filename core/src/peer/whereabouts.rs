@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 
 use super::coordinators::{CoordinatorAt, Coordinators, CoordinatorsError, SignedCoordinators};
-use crate::key::Key;
-use crate::time::Timestamp;
+use crate::base::key::Key;
+use crate::base::time::Timestamp;
 
 /// A place to dial, and the key that must be proved there.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]

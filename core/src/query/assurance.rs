@@ -1,6 +1,6 @@
 //! What follows from how a job's units were checked, and under which assumptions.
 
-use crate::policy::Policy;
+use crate::job::policy::Policy;
 use crate::trust::{Confidence, Reached};
 
 /// What a receipt claims, and what has to be so for it to hold.

@@ -3,13 +3,13 @@
 use std::collections::BTreeMap;
 
 use super::disputes;
-use crate::dispute::{Dispute, Ended, UnderWay};
+use crate::base::id::{HostId, JobId, UnitId};
+use crate::base::limits::PAGE_MAX;
+use crate::base::plural::listed;
 use crate::host::Host;
-use crate::id::{HostId, JobId, UnitId};
-use crate::limits::PAGE_MAX;
 use crate::store::{Store, StoreError};
 use crate::trust::bisect::{Finding, Next};
-use crate::words::listed;
+use crate::unit::dispute::{Dispute, Ended, UnderWay};
 
 /// How a dispute that is under way goes on.
 pub(super) fn under_way(unit: UnitId, of: &UnderWay) -> String {

@@ -3,13 +3,13 @@
 use std::collections::BTreeMap;
 use std::fmt;
 
-use crate::dispute::{Dispute, Ended};
+use crate::base::id::{HostId, JobId, VolunteerId};
+use crate::base::limits::{BROKEN_ENGINES_MAX, BROKEN_HOSTS_MAX, PAGE_MAX};
+use crate::base::plural::{counted, listed};
 use crate::host::Host;
-use crate::id::{HostId, JobId, VolunteerId};
-use crate::limits::{BROKEN_ENGINES_MAX, BROKEN_HOSTS_MAX, PAGE_MAX};
 use crate::store::{Store, StoreError};
 use crate::trust::bisect::Finding;
-use crate::words::{counted, listed};
+use crate::unit::dispute::{Dispute, Ended};
 
 /// So many volunteers with one engine that others refuted are no coincidence.
 const VOLUNTEERS_MIN: usize = 2;

@@ -1,9 +1,9 @@
 //! Jobs as those who ask find them.
 
-use crate::id::JobId;
+use crate::api::refusal::Refusal;
+use crate::base::id::JobId;
+use crate::base::limits::JOBS_OPEN_MAX;
 use crate::job::{Job, ReuseCursor};
-use crate::limits::JOBS_OPEN_MAX;
-use crate::refusal::Refusal;
 use crate::store::{Store, StoreError};
 
 /// The job, unless it was deleted.

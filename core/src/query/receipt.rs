@@ -4,12 +4,12 @@ use std::collections::BTreeSet;
 use std::fmt;
 
 use super::Disputes;
-use crate::id::{HostId, JobId, VolunteerId};
+use crate::base::id::{HostId, JobId, VolunteerId};
+use crate::base::limits::{ISAS_MAX, PAGE_MAX, VOUCHERS_MAX};
+use crate::base::plural::{counted, hosts, units};
 use crate::job::{Counts, Job, Tally};
-use crate::limits::{ISAS_MAX, PAGE_MAX, VOUCHERS_MAX};
 use crate::store::{Store, StoreError, Voucher};
 use crate::trust::{Confidence, Reached};
-use crate::words::{counted, hosts, units};
 
 /// How sure a job's results are, and on whose word.
 #[derive(Clone, Debug, PartialEq, Eq)]

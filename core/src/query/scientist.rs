@@ -1,10 +1,10 @@
 //! What the operator sees of scientists, and why their jobs may stand still.
 
 use crate::account::Account;
-use crate::forecast::Wait;
+use crate::base::key::Key;
+use crate::base::limits::JOBS_OPEN_MAX;
 use crate::job::Job;
-use crate::key::Key;
-use crate::limits::JOBS_OPEN_MAX;
+use crate::schedule::forecast::Wait;
 use crate::store::{Store, StoreError};
 
 /// A scientist, and what they have now.

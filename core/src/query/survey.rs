@@ -4,13 +4,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::Disputes;
-use crate::id::{HostId, JobId, VolunteerId};
+use crate::base::id::{HostId, JobId, VolunteerId};
 use crate::job::{Counts, Tally};
-use crate::part::Part;
-use crate::replica::{Replica, Verdict};
-use crate::results::{Results, is_kept};
+use crate::trust::job_stats::Part;
 use crate::trust::{Confidence, Reached};
-use crate::work_unit::{UnitState, WorkUnit};
+use crate::unit::replica::{Replica, Verdict};
+use crate::unit::results::{Results, is_kept};
+use crate::unit::{UnitState, WorkUnit};
 
 /// A job as far as its units were read. Its numbers agree with each other even if the job moved on
 /// meanwhile, since each unit is looked at once.

@@ -2,22 +2,22 @@
 
 use super::listed::job;
 use super::{Disputes, disputed};
-use crate::eligibility::Eligibility;
-use crate::forecast::Wait;
+use crate::api::refusal::Refusal;
+use crate::api::reply::Idle;
+use crate::base::id::{HostId, JobId, UnitId};
+use crate::base::limits::{JOBS_OPEN_MAX, LEASES_PER_HOST_MAX, PAGE_MAX};
+use crate::base::plural::{counted, hosts, units};
+use crate::base::time::{Span, Timestamp};
+use crate::host::errors::one_line;
 use crate::host::{Decided, Host};
-use crate::host_errors::one_line;
-use crate::id::{HostId, JobId, UnitId};
+use crate::job::order::Order;
 use crate::job::{Job, JobState};
-use crate::limits::{JOBS_OPEN_MAX, LEASES_PER_HOST_MAX, PAGE_MAX};
-use crate::order::Order;
 use crate::query::bounded;
-use crate::refusal::Refusal;
-use crate::replica::{Replica, ReplicaState};
-use crate::reply::Idle;
+use crate::schedule::forecast::Wait;
 use crate::store::{Store, StoreError};
-use crate::time::{Span, Timestamp};
-use crate::words::{counted, hosts, units};
-use crate::work_unit::{UnitState, WorkUnit};
+use crate::unit::eligibility::Eligibility;
+use crate::unit::replica::{Replica, ReplicaState};
+use crate::unit::{UnitState, WorkUnit};
 
 /// Ready units that are looked at, to find one for a host: of one job, and of all together.
 const LOOKED_AT_MAX: usize = 256;

@@ -4,7 +4,7 @@ use rand_chacha::ChaCha8Rng;
 use rand_core::SeedableRng;
 
 use super::*;
-use crate::policy::Policy;
+use crate::job::policy::Policy;
 use crate::store::conformance::rows::{self, key};
 
 /// Checks the order of four jobs of one scientist, the third of which is urgent.

@@ -13,22 +13,22 @@ use std::sync::Arc;
 use self::disputes::Disputes;
 use super::{LastIds, Store, StoreError, Voucher, Write};
 use crate::account::Account;
-use crate::act::Act;
-use crate::digest::Digest;
-use crate::dispute::Dispute;
+use crate::account::invite::{Invite, Role};
+use crate::api::audit_log::Act;
+use crate::base::digest::Digest;
+use crate::base::id::{HostId, JobId, UnitId, VolunteerId};
+use crate::base::key::Key;
+use crate::base::time::Timestamp;
+use crate::credit::ledger::{Head, Kind, LedgerRow};
 use crate::host::Host;
-use crate::id::{HostId, JobId, UnitId, VolunteerId};
-use crate::invite::{Invite, Role};
+use crate::host::volunteer::Volunteer;
+use crate::job::requirement::Capabilities;
 use crate::job::{Job, JobState};
-use crate::key::Key;
-use crate::ledger::{Head, Kind, LedgerRow};
-use crate::part::Part;
-use crate::party::Parties;
-use crate::requirement::Capabilities;
-use crate::statement::Equivocation;
-use crate::time::Timestamp;
-use crate::volunteer::Volunteer;
-use crate::work_unit::{UnitState, WorkUnit};
+use crate::trust::job_stats::Part;
+use crate::trust::statement::Equivocation;
+use crate::unit::dispute::Dispute;
+use crate::unit::party::Parties;
+use crate::unit::{UnitState, WorkUnit};
 
 /// Everything that is remembered, in ordered maps. A clone is a snapshot; it shares the rows that do
 /// not change afterwards.

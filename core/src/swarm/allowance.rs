@@ -1,6 +1,6 @@
 //! How much a neighbour may say that helps nobody.
 
-use crate::time::Timestamp;
+use crate::base::time::Timestamp;
 
 /// So much at once.
 const BURST: u64 = 64;

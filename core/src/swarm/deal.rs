@@ -8,7 +8,7 @@ use super::event::{PeerId, Role};
 use super::neighbour::Neighbour;
 use super::pieces::{Pieces, index};
 use super::{DEALS_MAX, Geometry, SPARE_SHARE};
-use crate::backoff::below;
+use crate::base::backoff::below;
 
 /// What an origin still has to deal, and may still give.
 #[derive(Debug)]

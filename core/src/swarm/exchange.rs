@@ -18,7 +18,7 @@ use super::message::Message;
 use super::neighbour::Neighbour;
 use super::pieces::Pieces;
 use super::{UPLOADS_MAX, WANTS_MAX};
-use crate::time::Timestamp;
+use crate::base::time::Timestamp;
 
 /// What a host knows and does about one blob. See `SWARM.md`.
 #[derive(Debug)]

@@ -4,7 +4,7 @@ use super::allowance::Allowance;
 use super::event::{PeerId, Role};
 use super::pieces::Pieces;
 use super::{REST, REST_MAX, UPLOADS_EACH_MAX};
-use crate::time::Timestamp;
+use crate::base::time::Timestamp;
 
 /// A piece on its way from a neighbour to here.
 #[derive(Clone, Copy, Debug)]

@@ -7,7 +7,7 @@ mod path;
 use std::collections::{BTreeMap, VecDeque};
 use std::num::NonZeroU64;
 
-use crate::time::{Span, Timestamp};
+use crate::base::time::{Span, Timestamp};
 
 use self::path::Path;
 

@@ -4,8 +4,8 @@
 //! `BISECTION.md` states what this proves, and what it does not.
 
 use super::dispute::{Opinion, opinion};
-use crate::digest::Digest;
-use crate::statement::Class;
+use crate::base::digest::Digest;
+use crate::trust::statement::Class;
 
 /// How a run stands after so many calls of the step function. Every honest machine says the same.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]

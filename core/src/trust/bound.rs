@@ -3,7 +3,7 @@
 use std::fmt;
 
 use super::{Confidence, Plan, scientific};
-use crate::part::Part;
+use crate::trust::job_stats::Part;
 
 /// What a job with a confidence reached. Made of its parts one by one, in any order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -72,7 +72,7 @@ impl fmt::Display for Reached {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::id::{HostId, JobId};
+    use crate::base::id::{HostId, JobId};
 
     const ASKED: Confidence =
         Confidence { error_ppb: 1_000_000, hostile_ppm: 200_000, colluding_ppm: 200_000 };

@@ -1,7 +1,7 @@
 //! What a confidence means for every host: probation, audits, and the lead that ends a dispute.
 
 use super::confidence::{Confidence, PPM};
-use crate::part::Part;
+use crate::trust::job_stats::Part;
 
 /// A thousand million: the unit of errors.
 const PPB: u128 = 1_000_000_000;
@@ -162,7 +162,7 @@ fn saturated(of: u128) -> u32 {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::id::{HostId, JobId};
+    use crate::base::id::{HostId, JobId};
 
     fn plan(error: f64, hostile: f64, colluding: f64) -> Plan {
         let parts = |share: f64, of: f64| format!("{:.0}", share * of).parse().unwrap();

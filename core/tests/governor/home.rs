@@ -2,14 +2,14 @@
 
 use std::collections::BTreeSet;
 
-use manyhands_core::agent::governor::hours::{Day, LocalTime};
-use manyhands_core::agent::governor::limits::{Limits, Machine};
-use manyhands_core::agent::governor::reading::{Fact, Gauge, Readings};
-use manyhands_core::agent::governor::reason::Reason;
-use manyhands_core::agent::governor::rule::Rule;
-use manyhands_core::agent::governor::tally::Tally;
-use manyhands_core::agent::governor::{Decision, Doing, Governor, Moment, Wish};
-use manyhands_core::time::Span;
+use manyhands_core::base::time::Span;
+use manyhands_core::worker::governor::hours::{Day, LocalTime};
+use manyhands_core::worker::governor::limits::{Limits, Machine};
+use manyhands_core::worker::governor::reading::{Fact, Gauge, Readings};
+use manyhands_core::worker::governor::reason::Reason;
+use manyhands_core::worker::governor::rule::Rule;
+use manyhands_core::worker::governor::tally::Tally;
+use manyhands_core::worker::governor::{Decision, Doing, Governor, Moment, Wish};
 
 pub(crate) const GIBIBYTE: u64 = 1 << 30;
 

@@ -1,16 +1,16 @@
 //! A month of a laptop whose owner works by day: where each second of it went.
 
-use manyhands_core::agent::governor::defaults::DEFAULT_RULES;
-use manyhands_core::agent::governor::hours::Day;
-use manyhands_core::agent::governor::reading::{Fact, Gauge};
-use manyhands_core::agent::governor::reason::Reason;
-use manyhands_core::agent::governor::tally::Use;
-use manyhands_core::time::Span;
+use manyhands_core::base::time::Span;
+use manyhands_core::worker::governor::defaults::DEFAULT_RULES;
+use manyhands_core::worker::governor::hours::Day;
+use manyhands_core::worker::governor::reading::{Fact, Gauge};
+use manyhands_core::worker::governor::reason::Reason;
+use manyhands_core::worker::governor::tally::Use;
 
 use crate::home::{Home, MONDAY};
 
 /// Has the table of this month.
-const GOVERNOR: &str = include_str!("../../src/agent/governor/GOVERNOR.md");
+const GOVERNOR: &str = include_str!("../../src/worker/governor/GOVERNOR.md");
 
 const STEP: Span = Span::seconds(10);
 

@@ -1,11 +1,11 @@
 //! Any order of anything: sensors that come, go and lie, clocks that jump, an owner who changes their mind.
 //! What is forbidden is found out here in another, plainer way than the governor does.
 
-use manyhands_core::agent::governor::hours::Day;
-use manyhands_core::agent::governor::reading::{Fact, Gauge};
-use manyhands_core::agent::governor::reason::Reason;
-use manyhands_core::agent::governor::{Decision, GAP_MAX, Wish};
-use manyhands_core::time::Span;
+use manyhands_core::base::time::Span;
+use manyhands_core::worker::governor::hours::Day;
+use manyhands_core::worker::governor::reading::{Fact, Gauge};
+use manyhands_core::worker::governor::reason::Reason;
+use manyhands_core::worker::governor::{Decision, GAP_MAX, Wish};
 use proptest::prelude::*;
 
 use crate::home::{Home, MACHINE};

@@ -2,14 +2,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use manyhands_core::agent::energy::Power;
-use manyhands_core::agent::governor::defaults::DEFAULT_RULES;
-use manyhands_core::agent::governor::limits::{Allowance, Cores, Limits};
-use manyhands_core::agent::governor::reading::{Fact, Gauge};
-use manyhands_core::agent::governor::reason::Reason;
-use manyhands_core::agent::governor::tally::{Exchanged, Use};
-use manyhands_core::agent::governor::{Memory, Stop, Wish};
-use manyhands_core::time::Span;
+use manyhands_core::base::time::Span;
+use manyhands_core::worker::energy::Power;
+use manyhands_core::worker::governor::defaults::DEFAULT_RULES;
+use manyhands_core::worker::governor::limits::{Allowance, Cores, Limits};
+use manyhands_core::worker::governor::reading::{Fact, Gauge};
+use manyhands_core::worker::governor::reason::Reason;
+use manyhands_core::worker::governor::tally::{Exchanged, Use};
+use manyhands_core::worker::governor::{Memory, Stop, Wish};
 
 use crate::home::{GIBIBYTE, Home, MONDAY, Shown, rule};
 

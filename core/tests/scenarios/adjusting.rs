@@ -1,15 +1,15 @@
 //! Holding and releasing a job, and changing its priority and deadline.
 
-use manyhands_core::command::{Adjust, Allot, Command};
-use manyhands_core::effect::Effect;
-use manyhands_core::id::JobId;
+use manyhands_core::account::quota::Change;
+use manyhands_core::api::command::{Adjust, Allot, Command};
+use manyhands_core::api::effect::Effect;
+use manyhands_core::api::refusal::Refusal;
+use manyhands_core::api::reply::{Idle, Renewed, Reply};
+use manyhands_core::base::id::JobId;
+use manyhands_core::base::key::Key;
+use manyhands_core::base::time::Span;
 use manyhands_core::job::JobState;
-use manyhands_core::key::Key;
-use manyhands_core::policy::Policy;
-use manyhands_core::refusal::Refusal;
-use manyhands_core::reply::{Idle, Renewed, Reply};
-use manyhands_core::terms::Change;
-use manyhands_core::time::Span;
+use manyhands_core::job::policy::Policy;
 
 use crate::confidence;
 use crate::grid::{Grid, SCIENTIST, quorum_of, success};

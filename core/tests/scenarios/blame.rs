@@ -1,9 +1,9 @@
 //! Who is taken for faulty and who for a liar.
 
+use manyhands_core::api::settings::Settings;
+use manyhands_core::base::id::HostId;
+use manyhands_core::base::time::Span;
 use manyhands_core::host::HostState;
-use manyhands_core::id::HostId;
-use manyhands_core::settings::Settings;
-use manyhands_core::time::Span;
 
 use crate::grid::{Grid, as_asked, quorum_of};
 

@@ -1,17 +1,17 @@
 //! No address block dominates: the hosts of one public block count as one volunteer, wherever
 //! different people are wanted.
 
-use manyhands_core::block::Block;
-use manyhands_core::command::Command;
-use manyhands_core::id::HostId;
-use manyhands_core::part::Test;
-use manyhands_core::policy::Policy;
+use manyhands_core::api::command::Command;
+use manyhands_core::api::refusal::Refusal;
+use manyhands_core::api::reply::{Idle, Reply};
+use manyhands_core::base::address_block::Block;
+use manyhands_core::base::id::HostId;
+use manyhands_core::base::time::Span;
+use manyhands_core::job::policy::Policy;
 use manyhands_core::query::{self, Answer, Query, Subject};
-use manyhands_core::refusal::Refusal;
-use manyhands_core::reply::{Idle, Reply};
-use manyhands_core::time::Span;
+use manyhands_core::trust::job_stats::Test;
 use manyhands_core::trust::{Confidence, Plan};
-use manyhands_core::work_unit::UnitState;
+use manyhands_core::unit::UnitState;
 
 use crate::grid::{Grid, draft, quorum_of, submission, success};
 

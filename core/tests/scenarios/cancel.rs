@@ -1,11 +1,11 @@
 //! Jobs that are taken back.
 
-use manyhands_core::command::{Cancel, Command};
+use manyhands_core::api::command::{Cancel, Command};
+use manyhands_core::api::refusal::Refusal;
+use manyhands_core::api::reply::{Idle, Renewed, Reply, Reported};
+use manyhands_core::base::key::Key;
+use manyhands_core::base::time::Span;
 use manyhands_core::job::{Counts, JobState};
-use manyhands_core::key::Key;
-use manyhands_core::refusal::Refusal;
-use manyhands_core::reply::{Idle, Renewed, Reply, Reported};
-use manyhands_core::time::Span;
 
 use crate::grid::{Grid, quorum_of, success};
 

@@ -1,13 +1,13 @@
 //! Step programs that go on from somebody else's checkpoint.
 
-use manyhands_core::command::Outcome;
+use manyhands_core::api::command::Outcome;
+use manyhands_core::api::refusal::Refusal;
+use manyhands_core::api::reply::{Renewed, Reported};
+use manyhands_core::base::id::HostId;
+use manyhands_core::base::time::Span;
 use manyhands_core::host::Counters;
-use manyhands_core::id::HostId;
-use manyhands_core::policy::Policy;
-use manyhands_core::refusal::Refusal;
-use manyhands_core::replica::Verdict;
-use manyhands_core::reply::{Renewed, Reported};
-use manyhands_core::time::Span;
+use manyhands_core::job::policy::Policy;
+use manyhands_core::unit::replica::Verdict;
 
 use crate::grid::{Grid, checkpoint, quorum_of, success};
 

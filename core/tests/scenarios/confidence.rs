@@ -1,20 +1,20 @@
 //! Jobs with a confidence: who is believed, who is compared, who audits whom, and what follows from
 //! a lie.
 
-use manyhands_core::command::{Command, Outcome, ReplicaReport, Report};
-use manyhands_core::effect::Effect;
+use manyhands_core::api::command::{Command, Outcome, ReplicaReport, Report};
+use manyhands_core::api::effect::Effect;
+use manyhands_core::api::refusal::Refusal;
+use manyhands_core::api::reply::{Idle, LeaseGrant, Reply, Reported};
+use manyhands_core::base::id::{HostId, JobId, ReplicaId, UnitId};
+use manyhands_core::base::time::Span;
 use manyhands_core::host::HostState;
-use manyhands_core::id::{HostId, JobId, ReplicaId, UnitId};
 use manyhands_core::job::JobState;
-use manyhands_core::part::Test;
-use manyhands_core::policy::Policy;
-use manyhands_core::refusal::Refusal;
-use manyhands_core::replica::{ReplicaState, Verdict};
-use manyhands_core::reply::{Idle, LeaseGrant, Reply, Reported};
+use manyhands_core::job::policy::Policy;
 use manyhands_core::store::Store;
-use manyhands_core::time::Span;
+use manyhands_core::trust::job_stats::Test;
 use manyhands_core::trust::{Confidence, Plan};
-use manyhands_core::work_unit::UnitState;
+use manyhands_core::unit::UnitState;
+use manyhands_core::unit::replica::{ReplicaState, Verdict};
 
 use crate::grid::{Grid, draft, submission, success};
 

@@ -1,13 +1,13 @@
 //! What work earns.
 
+use manyhands_core::api::refusal::Refusal;
+use manyhands_core::api::reply::Reported;
+use manyhands_core::base::id::{HostId, ReplicaId};
+use manyhands_core::base::time::Span;
+use manyhands_core::credit::ledger::{Entry, Head, Kind};
 use manyhands_core::credit::{MICRO_CREDITS_PER_MS_MAX, MicroCredits, WORK_PER_MICRO_CREDIT};
-use manyhands_core::id::{HostId, ReplicaId};
-use manyhands_core::ledger::{Entry, Head, Kind};
 use manyhands_core::query::{Answer, Query};
-use manyhands_core::refusal::Refusal;
-use manyhands_core::replica::Usage;
-use manyhands_core::reply::Reported;
-use manyhands_core::time::Span;
+use manyhands_core::unit::replica::Usage;
 
 use crate::grid::{Grid, quorum_of, success_with};
 
@@ -86,7 +86,7 @@ fn a_report_cannot_be_sent_again_with_more_work() {
 fn claims_are_bounded_by_the_policy() {
     let mut grid = Grid::new();
     let cpu_ms_max = Span(5_000);
-    grid.job(1, manyhands_core::policy::Policy { cpu_ms_max, ..quorum_of(1) });
+    grid.job(1, manyhands_core::job::policy::Policy { cpu_ms_max, ..quorum_of(1) });
     let host = grid.host();
     report(&mut grid, host, "42", 1, u64::MAX);
     grid.assimilate();

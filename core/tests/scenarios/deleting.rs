@@ -1,14 +1,14 @@
 //! Jobs that are deleted after their end.
 
-use manyhands_core::command::{Command, Delete, Retry};
-use manyhands_core::id::JobId;
-use manyhands_core::key::Key;
+use manyhands_core::api::command::{Command, Delete, Retry};
+use manyhands_core::api::refusal::Refusal;
+use manyhands_core::api::reply::Reply;
+use manyhands_core::base::id::JobId;
+use manyhands_core::base::key::Key;
+use manyhands_core::base::time::Span;
+use manyhands_core::job::raised_limits::RaisedLimits;
 use manyhands_core::query::{Answer, Query, Subject};
-use manyhands_core::raised_limits::RaisedLimits;
-use manyhands_core::refusal::Refusal;
-use manyhands_core::reply::Reply;
 use manyhands_core::store::Store as _;
-use manyhands_core::time::Span;
 
 use crate::grid::{Grid, SCIENTIST, draft, quorum_of, submission};
 

@@ -1,23 +1,23 @@
 //! Two hosts differ about a unit of a step program: both are asked how their runs went, and one step
 //! tells who is wrong.
 
-use manyhands_core::command::{Command, Outcome, ReplicaReport, Report, Signed};
+use manyhands_core::api::command::{Command, Outcome, ReplicaReport, Report, Signed};
+use manyhands_core::api::refusal::Refusal;
+use manyhands_core::api::reply::{Reply, Reported};
+use manyhands_core::base::id::HostId;
+use manyhands_core::base::key::Signature;
+use manyhands_core::base::limits::{QUESTIONS_FROM, STEPS_MAX};
+use manyhands_core::base::time::Span;
 use manyhands_core::host::HostState;
-use manyhands_core::id::HostId;
-use manyhands_core::key::Signature;
-use manyhands_core::lease::Replay;
-use manyhands_core::limits::{QUESTIONS_FROM, STEPS_MAX};
-use manyhands_core::part::Test;
-use manyhands_core::policy::Policy;
+use manyhands_core::host::lease::Replay;
+use manyhands_core::job::policy::Policy;
 use manyhands_core::query::Subject;
-use manyhands_core::refusal::Refusal;
-use manyhands_core::replica::{Usage, Verdict};
-use manyhands_core::reply::{Reply, Reported};
-use manyhands_core::statement::{Path, Proof};
 use manyhands_core::store::Store;
-use manyhands_core::time::Span;
 use manyhands_core::trust::bisect::Finding;
-use manyhands_core::work_unit::UnitState;
+use manyhands_core::trust::job_stats::Test;
+use manyhands_core::trust::statement::{Path, Proof};
+use manyhands_core::unit::UnitState;
+use manyhands_core::unit::replica::{Usage, Verdict};
 
 use crate::grid::{Grid, host_error, success_with};
 use crate::quarrel::{CONFIDENCE, Quarrel, STEPS, WRONG_FROM, replayed, says};

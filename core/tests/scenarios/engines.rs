@@ -2,9 +2,9 @@
 
 use std::sync::Arc;
 
-use manyhands_core::dispute::{Dispute, Ended};
 use manyhands_core::query::{Answer, BrokenEngine, Disputes, Query, Subject};
 use manyhands_core::store::{Store, Write};
+use manyhands_core::unit::dispute::{Dispute, Ended};
 
 use crate::grid::quorum_of;
 use crate::quarrel::Quarrel;

@@ -1,13 +1,13 @@
 //! Hosts that contradict what they signed.
 
-use manyhands_core::command::{Command, ReplicaReport, Report, Signed};
-use manyhands_core::digest::Digest;
-use manyhands_core::id::{HostId, ReplicaId};
-use manyhands_core::key::Signature;
+use manyhands_core::api::command::{Command, ReplicaReport, Report, Signed};
+use manyhands_core::api::refusal::Refusal;
+use manyhands_core::api::reply::{Reply, Reported};
+use manyhands_core::base::digest::Digest;
+use manyhands_core::base::id::{HostId, ReplicaId};
+use manyhands_core::base::key::Signature;
 use manyhands_core::query::{Answer, Query};
-use manyhands_core::refusal::Refusal;
-use manyhands_core::reply::{Reply, Reported};
-use manyhands_core::statement::{Equivocation, Path, Proof, equivocation};
+use manyhands_core::trust::statement::{Equivocation, Path, Proof, equivocation};
 
 use crate::grid::{Grid, quorum_of, success};
 

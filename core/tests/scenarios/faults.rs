@@ -1,13 +1,13 @@
 //! Machines that go away, break, or come late.
 
-use manyhands_core::command::{Command, Outcome, ReplicaReport, Report};
-use manyhands_core::effect::Effect;
-use manyhands_core::policy::Policy;
-use manyhands_core::refusal::Refusal;
-use manyhands_core::replica::Verdict;
-use manyhands_core::reply::{Idle, Renewed, Reply, Reported};
-use manyhands_core::time::Span;
-use manyhands_core::work_unit::{FailReason, UnitState};
+use manyhands_core::api::command::{Command, Outcome, ReplicaReport, Report};
+use manyhands_core::api::effect::Effect;
+use manyhands_core::api::refusal::Refusal;
+use manyhands_core::api::reply::{Idle, Renewed, Reply, Reported};
+use manyhands_core::base::time::Span;
+use manyhands_core::job::policy::Policy;
+use manyhands_core::unit::replica::Verdict;
+use manyhands_core::unit::{FailReason, UnitState};
 
 use crate::grid::{Grid, host_error, quorum_of, success};
 

@@ -2,20 +2,20 @@
 
 use std::sync::Arc;
 
-use manyhands_core::command::{
+use manyhands_core::account::invite::Role;
+use manyhands_core::api::command::{
     Command, Enrol, Forget, Pardon, Renew, Renewal, ReplicaReport, Report,
 };
-use manyhands_core::effect::Effect;
+use manyhands_core::api::effect::Effect;
+use manyhands_core::api::refusal::Refusal;
+use manyhands_core::api::reply::Reply;
+use manyhands_core::base::id::{HostId, ReplicaId};
+use manyhands_core::base::key::Key;
+use manyhands_core::base::time::{Span, Timestamp};
 use manyhands_core::host::{FORGOTTEN, Host, HostState};
-use manyhands_core::id::{HostId, ReplicaId};
-use manyhands_core::invite::Role;
-use manyhands_core::key::Key;
-use manyhands_core::policy::Policy;
+use manyhands_core::job::policy::Policy;
 use manyhands_core::query::{Answer, Query, Subject};
-use manyhands_core::refusal::Refusal;
-use manyhands_core::reply::Reply;
 use manyhands_core::store::Store as _;
-use manyhands_core::time::{Span, Timestamp};
 use manyhands_core::trust::bisect::Finding;
 use manyhands_core::trust::{Confidence, Plan};
 

@@ -4,33 +4,33 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use manyhands_core::block::Block;
-use manyhands_core::command::{
+use manyhands_core::account::invite::{Invite, Role};
+use manyhands_core::api::command::{
     Admit, Cancel, Command, Enrol, Outcome, Renew, Renewal, ReplicaReport, Report, Request, Retry,
     Submit,
 };
-use manyhands_core::digest::Digest;
-use manyhands_core::effect::Effect;
+use manyhands_core::api::effect::Effect;
+use manyhands_core::api::reply::{LeaseGrant, Leased, Renewed, Reply, Reported};
+use manyhands_core::api::settings::{Handing, Settings};
+use manyhands_core::base::address_block::Block;
+use manyhands_core::base::digest::Digest;
+use manyhands_core::base::id::{HostId, JobId, ReplicaId, UnitId};
+use manyhands_core::base::key::{Key, Signature};
+use manyhands_core::base::time::{Span, Timestamp};
 use manyhands_core::engine::Engine;
 use manyhands_core::host::Host;
-use manyhands_core::id::{HostId, JobId, ReplicaId, UnitId};
-use manyhands_core::invariant;
-use manyhands_core::invite::{Invite, Role};
+use manyhands_core::host::availability::Outlook;
 use manyhands_core::job::Job;
-use manyhands_core::key::{Key, Signature};
-use manyhands_core::manifest::{AppVersion, Axis, Draft, Manifest, Values};
-use manyhands_core::outlook::Outlook;
-use manyhands_core::policy::Policy;
+use manyhands_core::job::manifest::{AppVersion, Axis, Draft, Manifest, Values};
+use manyhands_core::job::policy::Policy;
+use manyhands_core::job::raised_limits::RaisedLimits;
+use manyhands_core::job::requirement::{Capabilities, Kind};
 use manyhands_core::query::{self, Answer, Query};
-use manyhands_core::raised_limits::RaisedLimits;
-use manyhands_core::replica::{CheckpointRef, Output, Usage};
-use manyhands_core::reply::{LeaseGrant, Leased, Renewed, Reply, Reported};
-use manyhands_core::requirement::{Capabilities, Kind};
-use manyhands_core::settings::{Handing, Settings};
+use manyhands_core::store::invariant;
 use manyhands_core::store::memory::MemoryStore;
 use manyhands_core::store::{Store, Write};
-use manyhands_core::time::{Span, Timestamp};
-use manyhands_core::work_unit::WorkUnit;
+use manyhands_core::unit::WorkUnit;
+use manyhands_core::unit::replica::{CheckpointRef, Output, Usage};
 
 /// The scientist of every test.
 pub(crate) const SCIENTIST: Key = Key([7; 32]);

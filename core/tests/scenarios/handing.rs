@@ -3,15 +3,15 @@
 
 use std::collections::BTreeSet;
 
-use manyhands_core::command::{Command, Outcome};
-use manyhands_core::crowd::Presence;
-use manyhands_core::effect::Effect;
-use manyhands_core::id::{HostId, JobId, ReplicaId};
-use manyhands_core::policy::Policy;
-use manyhands_core::replica::{ReplicaState, Usage, Verdict};
-use manyhands_core::reply::{Idle, Reply, Reported};
-use manyhands_core::settings::Settings;
-use manyhands_core::time::{Span, Timestamp};
+use manyhands_core::api::command::{Command, Outcome};
+use manyhands_core::api::effect::Effect;
+use manyhands_core::api::reply::{Idle, Reply, Reported};
+use manyhands_core::api::settings::Settings;
+use manyhands_core::base::id::{HostId, JobId, ReplicaId};
+use manyhands_core::base::time::{Span, Timestamp};
+use manyhands_core::job::policy::Policy;
+use manyhands_core::schedule::host_tracker::Presence;
+use manyhands_core::unit::replica::{ReplicaState, Usage, Verdict};
 
 use crate::grid::{Grid, checkpoint, quorum_of, success, success_with};
 

@@ -1,12 +1,12 @@
 //! A broken host backs off, fails no units, and recovers by itself.
 
-use manyhands_core::command::{Command, Enrol};
-use manyhands_core::forecast::Wait;
-use manyhands_core::id::HostId;
-use manyhands_core::policy::Policy;
+use manyhands_core::api::command::{Command, Enrol};
+use manyhands_core::api::reply::{Idle, Reply};
+use manyhands_core::base::id::HostId;
+use manyhands_core::base::time::Span;
+use manyhands_core::job::policy::Policy;
 use manyhands_core::query::{Query, Subject};
-use manyhands_core::reply::{Idle, Reply};
-use manyhands_core::time::Span;
+use manyhands_core::schedule::forecast::Wait;
 
 use crate::grid::{Grid, host_error, quorum_of};
 use crate::retaking::vote;

@@ -1,13 +1,13 @@
 //! Who may join, and as what.
 
-use manyhands_core::command::{Admit, Command, Enrol};
-use manyhands_core::digest::Digest;
-use manyhands_core::invite::Role;
-use manyhands_core::key::Key;
-use manyhands_core::refusal::Refusal;
-use manyhands_core::reply::Reply;
-use manyhands_core::settings::Settings;
-use manyhands_core::time::Span;
+use manyhands_core::account::invite::Role;
+use manyhands_core::api::command::{Admit, Command, Enrol};
+use manyhands_core::api::refusal::Refusal;
+use manyhands_core::api::reply::Reply;
+use manyhands_core::api::settings::Settings;
+use manyhands_core::base::digest::Digest;
+use manyhands_core::base::key::Key;
+use manyhands_core::base::time::Span;
 
 use crate::grid::{Grid, SCIENTIST, capabilities, draft, quorum_of, submission};
 

@@ -1,12 +1,12 @@
 //! The ordinary life of jobs and units.
 
-use manyhands_core::command::Command;
-use manyhands_core::effect::Effect;
+use manyhands_core::api::command::Command;
+use manyhands_core::api::effect::Effect;
+use manyhands_core::api::reply::{Assimilated, Idle, Reply};
+use manyhands_core::base::time::Span;
+use manyhands_core::job::policy::Policy;
 use manyhands_core::job::{Counts, JobState};
-use manyhands_core::policy::Policy;
-use manyhands_core::reply::{Assimilated, Idle, Reply};
-use manyhands_core::time::Span;
-use manyhands_core::work_unit::UnitState;
+use manyhands_core::unit::UnitState;
 
 use crate::grid::{Grid, quorum_of, success};
 
@@ -132,7 +132,10 @@ fn a_restart_loses_nothing() {
     grid.restart();
     grid.wait(Span::minutes(11));
     assert_eq!(grid.take_aborts(), [(host, vec![last])]);
-    assert_eq!(grid.report(host, last, success("2")), manyhands_core::reply::Reported::Accepted);
+    assert_eq!(
+        grid.report(host, last, success("2")),
+        manyhands_core::api::reply::Reported::Accepted
+    );
     assert_eq!(grid.assimilate(), [job.unit(2)]);
     assert_eq!(grid.job_row(job).state, JobState::Finished);
 }

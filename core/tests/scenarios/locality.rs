@@ -2,14 +2,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use manyhands_core::digest::Digest;
-use manyhands_core::id::{HostId, JobId, ReplicaId};
+use manyhands_core::api::reply::Reply;
+use manyhands_core::base::digest::Digest;
+use manyhands_core::base::id::{HostId, JobId, ReplicaId};
+use manyhands_core::base::time::Span;
+use manyhands_core::job::manifest::{Artefact, Axis, Draft, Input, Source, Values};
+use manyhands_core::job::policy::Policy;
 use manyhands_core::job::{Job, JobState};
-use manyhands_core::manifest::{Artefact, Axis, Draft, Input, Source, Values};
-use manyhands_core::policy::Policy;
-use manyhands_core::reply::Reply;
 use manyhands_core::store::{Store, Write};
-use manyhands_core::time::Span;
 use manyhands_core::trust::Confidence;
 use proptest::prelude::*;
 

@@ -1,15 +1,15 @@
 //! CPU time and call depth depend on the machine, so reaching their limits is no vote.
 
-use manyhands_core::command::{Command, Enrol, Outcome, Retry};
+use manyhands_core::api::command::{Command, Enrol, Outcome, Retry};
+use manyhands_core::api::reply::Reported;
+use manyhands_core::base::id::HostId;
+use manyhands_core::base::time::Span;
 use manyhands_core::host::Counters;
-use manyhands_core::id::HostId;
-use manyhands_core::machine_limit::MachineLimit;
-use manyhands_core::raised_limits::RaisedLimits;
-use manyhands_core::replica::{ReplicaState, Usage, Verdict};
-use manyhands_core::reply::Reported;
-use manyhands_core::requirement::Capabilities;
-use manyhands_core::time::Span;
-use manyhands_core::work_unit::{FailReason, UnitState};
+use manyhands_core::job::machine_limit::MachineLimit;
+use manyhands_core::job::raised_limits::RaisedLimits;
+use manyhands_core::job::requirement::Capabilities;
+use manyhands_core::unit::replica::{ReplicaState, Usage, Verdict};
+use manyhands_core::unit::{FailReason, UnitState};
 
 use crate::grid::{Grid, SCIENTIST, app_error, capabilities, draft, quorum_of};
 use crate::retaking::{retake, vote};

@@ -3,20 +3,20 @@
 
 use std::collections::BTreeMap;
 
-use manyhands_core::block::Block;
-use manyhands_core::command::{
+use manyhands_core::api::command::{
     Cancel, Command, Forget, Outcome, Renew, Renewal, ReplicaReport, Report, Retry,
 };
-use manyhands_core::crowd::Presence;
-use manyhands_core::id::{HostId, JobId, ReplicaId};
-use manyhands_core::lease::Replay;
-use manyhands_core::policy::Policy;
-use manyhands_core::raised_limits::RaisedLimits;
-use manyhands_core::replica::{CheckpointRef, Usage};
-use manyhands_core::reply::{Leased, Reply};
-use manyhands_core::settings::Settings;
-use manyhands_core::time::Span;
+use manyhands_core::api::reply::{Leased, Reply};
+use manyhands_core::api::settings::Settings;
+use manyhands_core::base::address_block::Block;
+use manyhands_core::base::id::{HostId, JobId, ReplicaId};
+use manyhands_core::base::time::Span;
+use manyhands_core::host::lease::Replay;
+use manyhands_core::job::policy::Policy;
+use manyhands_core::job::raised_limits::RaisedLimits;
+use manyhands_core::schedule::host_tracker::Presence;
 use manyhands_core::trust::{Confidence, Plan};
+use manyhands_core::unit::replica::{CheckpointRef, Usage};
 use proptest::prelude::*;
 
 use crate::grid::{Grid, SCIENTIST, app_error, checkpoint, host_error, success, success_with};

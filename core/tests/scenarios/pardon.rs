@@ -1,15 +1,15 @@
 //! The operator lets a suspended host on again: it begins anew, and gets back what others confirm.
 
-use manyhands_core::command::{Command, Pardon};
+use manyhands_core::api::command::{Command, Pardon};
+use manyhands_core::api::refusal::Refusal;
+use manyhands_core::api::reply::{Idle, Reply};
+use manyhands_core::base::id::HostId;
+use manyhands_core::base::limits::REASON_BYTES_MAX;
+use manyhands_core::base::time::Span;
 use manyhands_core::credit::MicroCredits;
 use manyhands_core::host::{Decided, HostState};
-use manyhands_core::id::HostId;
-use manyhands_core::limits::REASON_BYTES_MAX;
-use manyhands_core::policy::Policy;
+use manyhands_core::job::policy::Policy;
 use manyhands_core::query::{self, Answer, Query, Subject};
-use manyhands_core::refusal::Refusal;
-use manyhands_core::reply::{Idle, Reply};
-use manyhands_core::time::Span;
 use manyhands_core::trust::{Confidence, Plan};
 
 use crate::grid::{Grid, quorum_of};

@@ -1,20 +1,20 @@
 //! A bed for disputes: a host of standing answers truly, and whoever is drawn to check that lies.
 
-use manyhands_core::command::Outcome;
-use manyhands_core::digest::Digest;
-use manyhands_core::dispute::{Dispute, Ended};
-use manyhands_core::effect::Effect;
-use manyhands_core::id::{HostId, JobId, UnitId};
-use manyhands_core::lease::Replay;
-use manyhands_core::limits::QUESTIONS_FROM;
-use manyhands_core::part::Test;
-use manyhands_core::policy::Policy;
+use manyhands_core::api::command::Outcome;
+use manyhands_core::api::effect::Effect;
+use manyhands_core::api::reply::{LeaseGrant, Reported};
+use manyhands_core::base::digest::Digest;
+use manyhands_core::base::id::{HostId, JobId, UnitId};
+use manyhands_core::base::limits::QUESTIONS_FROM;
+use manyhands_core::base::time::Span;
+use manyhands_core::host::lease::Replay;
+use manyhands_core::job::policy::Policy;
 use manyhands_core::query::{Answer, Query, Subject};
-use manyhands_core::replica::{CheckpointRef, Usage};
-use manyhands_core::reply::{LeaseGrant, Reported};
 use manyhands_core::store::Store;
-use manyhands_core::time::Span;
 use manyhands_core::trust::Confidence;
+use manyhands_core::trust::job_stats::Test;
+use manyhands_core::unit::dispute::{Dispute, Ended};
+use manyhands_core::unit::replica::{CheckpointRef, Usage};
 
 use crate::grid::{Grid, success_with};
 

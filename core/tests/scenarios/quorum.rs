@@ -1,14 +1,14 @@
 //! Whose answer stands, and who may have a say.
 
-use manyhands_core::effect::Effect;
+use manyhands_core::api::effect::Effect;
+use manyhands_core::api::refusal::Refusal;
+use manyhands_core::api::reply::{Idle, Reply, Reported};
+use manyhands_core::base::id::{HostId, JobId};
+use manyhands_core::base::time::Span;
 use manyhands_core::host::HostState;
-use manyhands_core::id::{HostId, JobId};
-use manyhands_core::policy::Policy;
-use manyhands_core::refusal::Refusal;
-use manyhands_core::replica::Verdict;
-use manyhands_core::reply::{Idle, Reply, Reported};
-use manyhands_core::time::Span;
-use manyhands_core::work_unit::{FailReason, UnitState};
+use manyhands_core::job::policy::Policy;
+use manyhands_core::unit::replica::Verdict;
+use manyhands_core::unit::{FailReason, UnitState};
 
 use crate::grid::{Grid, app_error, quorum_of, success};
 

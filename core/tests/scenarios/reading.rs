@@ -1,13 +1,13 @@
 //! What people are told.
 
-use manyhands_core::command::Command;
-use manyhands_core::forecast::Wait;
-use manyhands_core::id::{HostId, JobId};
-use manyhands_core::policy::Policy;
+use manyhands_core::api::command::Command;
+use manyhands_core::api::refusal::Refusal;
+use manyhands_core::api::reply::Reply;
+use manyhands_core::base::id::{HostId, JobId};
+use manyhands_core::base::time::Span;
+use manyhands_core::job::policy::Policy;
 use manyhands_core::query::{Answer, Query, Subject};
-use manyhands_core::refusal::Refusal;
-use manyhands_core::reply::Reply;
-use manyhands_core::time::Span;
+use manyhands_core::schedule::forecast::Wait;
 
 use crate::grid::{Grid, host_error, quorum_of};
 

@@ -1,15 +1,15 @@
 //! Bad input from hosts: each is named, and changes nothing.
 
-use manyhands_core::command::{Command, Outcome, Renew, Renewal, ReplicaReport, Report};
-use manyhands_core::digest::Digest;
-use manyhands_core::id::{HostId, JobId};
-use manyhands_core::limits::BATCH_MAX;
-use manyhands_core::manifest::Draft;
-use manyhands_core::policy::Policy;
-use manyhands_core::refusal::Refusal;
-use manyhands_core::replica::{Output, Usage};
-use manyhands_core::reply::{Idle, Renewed, Reply, Reported};
-use manyhands_core::requirement::Kind;
+use manyhands_core::api::command::{Command, Outcome, Renew, Renewal, ReplicaReport, Report};
+use manyhands_core::api::refusal::Refusal;
+use manyhands_core::api::reply::{Idle, Renewed, Reply, Reported};
+use manyhands_core::base::digest::Digest;
+use manyhands_core::base::id::{HostId, JobId};
+use manyhands_core::base::limits::BATCH_MAX;
+use manyhands_core::job::manifest::Draft;
+use manyhands_core::job::policy::Policy;
+use manyhands_core::job::requirement::Kind;
+use manyhands_core::unit::replica::{Output, Usage};
 
 use crate::grid::{Grid, checkpoint, draft, host_error, quorum_of, submission, success};
 

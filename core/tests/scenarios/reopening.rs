@@ -1,15 +1,15 @@
 //! A liar is suspended: what rested on the liar's word is computed again.
 
-use manyhands_core::command::{Command, Outcome, ReplicaReport, Report};
-use manyhands_core::id::{HostId, JobId};
+use manyhands_core::api::command::{Command, Outcome, ReplicaReport, Report};
+use manyhands_core::api::reply::{Reply, Reported};
+use manyhands_core::base::id::{HostId, JobId};
+use manyhands_core::base::time::Span;
+use manyhands_core::credit::ledger::{Kind, LedgerRow};
 use manyhands_core::job::JobState;
-use manyhands_core::ledger::{Kind, LedgerRow};
-use manyhands_core::policy::Policy;
+use manyhands_core::job::policy::Policy;
 use manyhands_core::query::{Answer, Query};
-use manyhands_core::replica::Verdict;
-use manyhands_core::reply::{Reply, Reported};
-use manyhands_core::time::Span;
-use manyhands_core::work_unit::{FailReason, UnitState};
+use manyhands_core::unit::replica::Verdict;
+use manyhands_core::unit::{FailReason, UnitState};
 
 use crate::grid::{Grid, app_error, checkpoint, quorum_of, success};
 

@@ -1,11 +1,11 @@
 //! Recomputing done units whose outputs were lost.
 
-use manyhands_core::command::{Command, Delete};
-use manyhands_core::id::{HostId, UnitId};
+use manyhands_core::api::command::{Command, Delete};
+use manyhands_core::base::id::{HostId, UnitId};
+use manyhands_core::base::time::Span;
 use manyhands_core::job::JobState;
-use manyhands_core::replica::ReplicaState;
 use manyhands_core::store::{Store as _, Write};
-use manyhands_core::time::Span;
+use manyhands_core::unit::replica::ReplicaState;
 
 use crate::grid::{Grid, SCIENTIST, host_error, quorum_of};
 use crate::retaking::vote;

@@ -1,13 +1,13 @@
 //! One vote per party, but any number of attempts.
 
-use manyhands_core::command::Outcome;
-use manyhands_core::effect::Effect;
-use manyhands_core::id::HostId;
-use manyhands_core::policy::Policy;
-use manyhands_core::refusal::Refusal;
-use manyhands_core::reply::{LeaseGrant, Renewed, Reported};
-use manyhands_core::time::Span;
-use manyhands_core::work_unit::UnitState;
+use manyhands_core::api::command::Outcome;
+use manyhands_core::api::effect::Effect;
+use manyhands_core::api::refusal::Refusal;
+use manyhands_core::api::reply::{LeaseGrant, Renewed, Reported};
+use manyhands_core::base::id::HostId;
+use manyhands_core::base::time::Span;
+use manyhands_core::job::policy::Policy;
+use manyhands_core::unit::UnitState;
 
 use crate::grid::{Grid, checkpoint, quorum_of, success};
 

@@ -1,15 +1,15 @@
 //! What failed or was cancelled is computed again, without the rest.
 
-use manyhands_core::command::{Command, Retry};
+use manyhands_core::api::command::{Command, Retry};
+use manyhands_core::api::refusal::Refusal;
+use manyhands_core::api::reply::Reply;
+use manyhands_core::base::key::Key;
+use manyhands_core::base::time::Span;
 use manyhands_core::credit::MicroCredits;
+use manyhands_core::job::policy::Policy;
+use manyhands_core::job::raised_limits::RaisedLimits;
 use manyhands_core::job::{Counts, JobState};
-use manyhands_core::key::Key;
-use manyhands_core::policy::Policy;
-use manyhands_core::raised_limits::RaisedLimits;
-use manyhands_core::refusal::Refusal;
-use manyhands_core::replica::Usage;
-use manyhands_core::reply::Reply;
-use manyhands_core::time::Span;
+use manyhands_core::unit::replica::Usage;
 
 use crate::grid::{Grid, app_error, host_error, quorum_of, success_with};
 

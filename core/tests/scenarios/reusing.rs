@@ -2,19 +2,19 @@
 
 mod matching;
 
-use manyhands_core::command::{Allot, Command, Delete, Extend, Outcome};
-use manyhands_core::effect::Effect;
-use manyhands_core::id::{HostId, JobId};
+use manyhands_core::account::quota::Change;
+use manyhands_core::api::command::{Allot, Command, Delete, Extend, Outcome};
+use manyhands_core::api::effect::Effect;
+use manyhands_core::api::refusal::Refusal;
+use manyhands_core::api::reply::Reply;
+use manyhands_core::base::id::{HostId, JobId};
+use manyhands_core::base::key::Key;
+use manyhands_core::base::limits::REUSE_BATCH;
+use manyhands_core::base::time::Span;
 use manyhands_core::job::JobState;
-use manyhands_core::key::Key;
-use manyhands_core::limits::REUSE_BATCH;
-use manyhands_core::manifest::{Draft, Manifest, Values};
+use manyhands_core::job::manifest::{Draft, Manifest, Values};
+use manyhands_core::job::reuse::ReuseMap;
 use manyhands_core::query::{Answer, Query};
-use manyhands_core::refusal::Refusal;
-use manyhands_core::reply::Reply;
-use manyhands_core::reuse::ReuseMap;
-use manyhands_core::terms::Change;
-use manyhands_core::time::Span;
 
 use crate::confidence::{self, Crowd};
 use crate::grid::{Grid, SCIENTIST, app_error, checkpoint, draft, quorum_of, submission, success};

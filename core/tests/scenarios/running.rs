@@ -1,17 +1,17 @@
 //! Several people run a grid: what they decide holds, and is written down.
 
-use manyhands_core::act::Act;
-use manyhands_core::command::{Administer, Appoint, Command, Pardon, Revoke};
-use manyhands_core::effect::Effect;
-use manyhands_core::id::HostId;
-use manyhands_core::invite::Role;
-use manyhands_core::key::Key;
+use manyhands_core::account::invite::Role;
+use manyhands_core::account::rank::Rank;
+use manyhands_core::api::audit_log::Act;
+use manyhands_core::api::command::{Administer, Appoint, Command, Pardon, Revoke};
+use manyhands_core::api::effect::Effect;
+use manyhands_core::api::refusal::Refusal;
+use manyhands_core::api::reply::{Idle, Reply};
+use manyhands_core::base::id::HostId;
+use manyhands_core::base::key::Key;
+use manyhands_core::base::time::Span;
 use manyhands_core::query::{Answer, Query, Subject};
-use manyhands_core::rank::Rank;
-use manyhands_core::refusal::Refusal;
-use manyhands_core::reply::{Idle, Reply};
 use manyhands_core::store::Store as _;
-use manyhands_core::time::Span;
 
 use crate::grid::{Grid, SCIENTIST, draft, quorum_of, submission};
 
@@ -79,7 +79,7 @@ fn a_revoked_scientist_submits_nothing_until_they_are_invited_again() {
 
     let admit = |token| {
         let name = "Ada".to_owned();
-        Command::Admit(manyhands_core::command::Admit { key: SCIENTIST, name, token })
+        Command::Admit(manyhands_core::api::command::Admit { key: SCIENTIST, name, token })
     };
     let used = grid.invite(Role::Scientist, 1);
     let taken_back = Command::Revoke(Revoke::Invite(used));

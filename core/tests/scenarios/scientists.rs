@@ -2,22 +2,22 @@
 
 use std::collections::BTreeMap;
 
-use manyhands_core::command::{Allot, Cancel, Command, Submit};
-use manyhands_core::digest::Digest;
-use manyhands_core::effect::Effect;
-use manyhands_core::forecast::Wait;
-use manyhands_core::id::{HostId, JobId};
-use manyhands_core::invite::Role;
+use manyhands_core::account::invite::Role;
+use manyhands_core::account::quota::{Change, Terms};
+use manyhands_core::api::command::{Allot, Cancel, Command, Submit};
+use manyhands_core::api::effect::Effect;
+use manyhands_core::api::refusal::{Reached, Refusal};
+use manyhands_core::api::reply::{Idle, Reply, Reported};
+use manyhands_core::base::digest::Digest;
+use manyhands_core::base::id::{HostId, JobId};
+use manyhands_core::base::key::Key;
+use manyhands_core::base::time::Span;
 use manyhands_core::job::Job;
-use manyhands_core::key::Key;
-use manyhands_core::policy::Policy;
+use manyhands_core::job::policy::Policy;
 use manyhands_core::query::{Answer, Query};
-use manyhands_core::refusal::{Reached, Refusal};
-use manyhands_core::replica::{Output, Usage};
-use manyhands_core::reply::{Idle, Reply, Reported};
+use manyhands_core::schedule::forecast::Wait;
 use manyhands_core::store::{Store as _, Write};
-use manyhands_core::terms::{Change, Terms};
-use manyhands_core::time::Span;
+use manyhands_core::unit::replica::{Output, Usage};
 
 use crate::grid::{Grid, SCIENTIST, draft, quorum_of, submission, success, success_with};
 
@@ -28,7 +28,7 @@ const BOB: Key = Key([8; 32]);
 fn grid() -> Grid {
     let mut grid = Grid::new();
     let token = grid.invite(Role::Scientist, 1);
-    let admit = manyhands_core::command::Admit { key: BOB, name: "Bob".to_owned(), token };
+    let admit = manyhands_core::api::command::Admit { key: BOB, name: "Bob".to_owned(), token };
     assert_eq!(grid.tell(Command::Admit(admit)), Reply::Admitted);
     grid
 }
@@ -144,7 +144,7 @@ fn results_that_are_too_many_hold_the_jobs_back_and_are_kept() {
             Output::blob("a", Digest::of(&unit.to_le_bytes()), 400),
             Output::inline("b", vec![1]),
         ];
-        manyhands_core::command::Outcome::Success { outputs, usage: Usage::default() }
+        manyhands_core::api::command::Outcome::Success { outputs, usage: Usage::default() }
     };
     // Who agrees brings nothing new.
     let same = grid.lease(other, 1)[0];

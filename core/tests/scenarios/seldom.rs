@@ -1,13 +1,13 @@
 //! Machines that are there only now and then get what they are likely to end in time.
 
-use manyhands_core::id::{HostId, JobId};
-use manyhands_core::manifest::{AppVersion, Draft};
-use manyhands_core::outlook::Outlook;
-use manyhands_core::policy::Policy;
-use manyhands_core::replica::Usage;
-use manyhands_core::reply::{Idle, Reply};
-use manyhands_core::requirement::Kind;
-use manyhands_core::time::Span;
+use manyhands_core::api::reply::{Idle, Reply};
+use manyhands_core::base::id::{HostId, JobId};
+use manyhands_core::base::time::Span;
+use manyhands_core::host::availability::Outlook;
+use manyhands_core::job::manifest::{AppVersion, Draft};
+use manyhands_core::job::policy::Policy;
+use manyhands_core::job::requirement::Kind;
+use manyhands_core::unit::replica::Usage;
 
 use crate::grid::{Grid, draft, submission, success_with};
 

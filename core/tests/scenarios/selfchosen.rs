@@ -1,18 +1,18 @@
 //! The coordinator was away. Hosts of standing had chosen units themselves, and come back with their answers.
 
-use manyhands_core::agent::selfchosen::{Commitment, Salt};
-use manyhands_core::command::{Claim, Command, ReplicaReport, Report};
-use manyhands_core::id::{HostId, JobId, ReplicaId, UnitId};
+use manyhands_core::api::command::{Claim, Command, ReplicaReport, Report};
+use manyhands_core::api::refusal::Refusal;
+use manyhands_core::api::reply::{Claimed, Reply, Reported};
+use manyhands_core::base::id::{HostId, JobId, ReplicaId, UnitId};
+use manyhands_core::base::time::Span;
 use manyhands_core::job::JobState;
-use manyhands_core::part::Test;
-use manyhands_core::policy::Policy;
+use manyhands_core::job::policy::Policy;
 use manyhands_core::query::{Answer, Query, Subject};
-use manyhands_core::refusal::Refusal;
-use manyhands_core::reply::{Claimed, Reply, Reported};
-use manyhands_core::statement::Class;
-use manyhands_core::time::Span;
+use manyhands_core::trust::job_stats::Test;
+use manyhands_core::trust::statement::Class;
 use manyhands_core::trust::{Confidence, Plan};
-use manyhands_core::work_unit::UnitState;
+use manyhands_core::unit::UnitState;
+use manyhands_core::worker::selfchosen::{Commitment, Salt};
 
 use crate::grid::{Grid, success};
 

@@ -2,10 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use manyhands_core::id::{HostId, ReplicaId, UnitId};
-use manyhands_core::policy::Policy;
-use manyhands_core::settings::Settings;
-use manyhands_core::time::Span;
+use manyhands_core::api::settings::Settings;
+use manyhands_core::base::id::{HostId, ReplicaId, UnitId};
+use manyhands_core::base::time::Span;
+use manyhands_core::job::policy::Policy;
 use manyhands_core::trust::{Confidence, Plan};
 
 use crate::grid::{Grid, as_asked, quorum_of};

@@ -3,9 +3,9 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
-use manyhands_core::backoff::below;
+use manyhands_core::base::backoff::below;
+use manyhands_core::base::time::Timestamp;
 use manyhands_core::swarm::{Effect, Event, Exchange, Fault, Message, PeerId, Pieces, Role, TICK};
-use manyhands_core::time::Timestamp;
 use rand_chacha::ChaCha8Rng;
 use rand_core::SeedableRng;
 

@@ -1,10 +1,10 @@
 //! Neighbours that say anything at all.
 
+use manyhands_core::base::time::Timestamp;
 use manyhands_core::swarm::{
     Effect, Event, Exchange, Fault, Geometry, HAVE_MAX, Message, NEIGHBOURS_MAX, PIECE_BYTES_MIN,
     PeerId, Pieces, Role,
 };
-use manyhands_core::time::Timestamp;
 use proptest::prelude::*;
 use rand_chacha::ChaCha8Rng;
 use rand_core::SeedableRng;

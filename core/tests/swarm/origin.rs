@@ -1,9 +1,9 @@
 //! Swarms around an origin: it deals each piece once, and makes up for who leaves.
 
+use manyhands_core::base::time::Timestamp;
 use manyhands_core::swarm::{
     Effect, Event, Exchange, Geometry, Message, PIECE_BYTES_MIN, PeerId, Pieces, Role,
 };
-use manyhands_core::time::Timestamp;
 use proptest::prelude::*;
 use rand_chacha::ChaCha8Rng;
 use rand_core::SeedableRng;

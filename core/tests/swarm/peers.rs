@@ -1,9 +1,9 @@
 //! Swarms without an origin: what the peers have together, each of them gets.
 
+use manyhands_core::base::time::Timestamp;
 use manyhands_core::swarm::{
     Effect, Event, Exchange, Fault, Geometry, Message, PIECE_BYTES_MIN, Pieces, Role,
 };
-use manyhands_core::time::Timestamp;
 use proptest::prelude::*;
 use rand_chacha::ChaCha8Rng;
 use rand_core::SeedableRng;

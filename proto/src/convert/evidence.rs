@@ -1,7 +1,9 @@
 //! What a host said twice, differently.
 
 use bytes::Bytes;
-use manyhands_core::statement::{Class, Equivocation, Path, Proof, SignedStatement, Statement};
+use manyhands_core::trust::statement::{
+    Class, Equivocation, Path, Proof, SignedStatement, Statement,
+};
 
 use crate::convert::error::{Fault, WireError};
 use crate::convert::field::{digest, digest_bytes, key, narrow, nested, required, signature};

@@ -1,8 +1,8 @@
 //! Checks that several messages share: presence, lengths, lists.
 
 use bytes::Bytes;
-use manyhands_core::digest::Digest;
-use manyhands_core::key::{Key, Signature};
+use manyhands_core::base::digest::Digest;
+use manyhands_core::base::key::{Key, Signature};
 
 use super::error::{Fault, WireError};
 

@@ -4,13 +4,13 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use bytes::Bytes;
+use manyhands_core::account::invite::Role;
+use manyhands_core::base::limits::{NAME_BYTES_MAX, PROFILES_MAX};
+use manyhands_core::base::time::Span;
+use manyhands_core::host::availability::{ALWAYS_PPM, Outlook};
 use manyhands_core::host::{Host, HostState};
-use manyhands_core::invite::Role;
-use manyhands_core::limits::{NAME_BYTES_MAX, PROFILES_MAX};
-use manyhands_core::outlook::{ALWAYS_PPM, Outlook};
+use manyhands_core::job::requirement::Capabilities;
 use manyhands_core::query::Kept;
-use manyhands_core::requirement::Capabilities;
-use manyhands_core::time::Span;
 
 use super::error::{Fault, WireError};
 use super::field::{at_most, bounded, narrow};

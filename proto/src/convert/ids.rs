@@ -1,6 +1,6 @@
 //! Names of rows.
 
-use manyhands_core::id::{JobId, ReplicaId, UnitId};
+use manyhands_core::base::id::{JobId, ReplicaId, UnitId};
 
 use super::error::WireError;
 use super::field::narrow;

@@ -1,11 +1,13 @@
 //! Jobs as scientists see them: status, outputs, receipt, and why.
 
 use bytes::Bytes;
-use manyhands_core::id::{HostId, JobId, UnitId};
+use manyhands_core::base::id::{HostId, JobId, UnitId};
+use manyhands_core::base::limits::{
+    BROKEN_ENGINES_MAX, BROKEN_HOSTS_MAX, NAME_BYTES_MAX, OUTPUTS_MAX,
+};
 use manyhands_core::job::{Counts, Job, JobState};
-use manyhands_core::limits::{BROKEN_ENGINES_MAX, BROKEN_HOSTS_MAX, NAME_BYTES_MAX, OUTPUTS_MAX};
 use manyhands_core::query::{BrokenEngine, Disputes, Subject};
-use manyhands_core::replica::{self, Output};
+use manyhands_core::unit::replica::{self, Output};
 
 use super::error::{Fault, WireError};
 use super::field::{at_most, bounded, digest, digest_bytes, list, narrow, required};

@@ -1,10 +1,10 @@
 //! Rows of the ledger.
 
+use manyhands_core::base::id::{HostId, VolunteerId};
+use manyhands_core::base::limits::PAGE_MAX;
+use manyhands_core::base::time::Timestamp;
 use manyhands_core::credit::MicroCredits;
-use manyhands_core::id::{HostId, VolunteerId};
-use manyhands_core::ledger::{Entry, Kind, LedgerRow};
-use manyhands_core::limits::PAGE_MAX;
-use manyhands_core::time::Timestamp;
+use manyhands_core::credit::ledger::{Entry, Kind, LedgerRow};
 
 use super::error::{Fault, WireError};
 use super::field::{digest, digest_bytes, list, nested};

@@ -10,12 +10,12 @@ mod policy;
 mod source;
 
 use bytes::Bytes;
-use manyhands_core::digest::Digest;
-use manyhands_core::limits::{
+use manyhands_core::base::digest::Digest;
+use manyhands_core::base::limits::{
     ARGS_MAX, AXES_MAX, AXIS_VALUES_MAX, COLUMNS_MAX, DESCRIPTION_BYTES_MAX, ENV_MAX, INPUTS_MAX,
     NAME_BYTES_MAX, OUTPUTS_MAX,
 };
-use manyhands_core::manifest::{Draft, Manifest};
+use manyhands_core::job::manifest::{Draft, Manifest};
 use prost::Message as _;
 
 use super::error::{Fault, WireError};

@@ -3,11 +3,11 @@
 use std::net::IpAddr;
 
 use bytes::Bytes;
+use manyhands_core::base::time::Timestamp;
 use manyhands_core::peer::{
     ADDRESSES_MAX, CoordinatorAt, CoordinatorRecord, PeerAddress, Record, SignedCoordinators,
     SignedRecord, WITNESSES_MAX, Witness, coordinators,
 };
-use manyhands_core::time::Timestamp;
 
 use super::error::{Fault, WireError};
 use super::field::{at_most, bounded, key, list, narrow, signature};

@@ -3,14 +3,14 @@
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
-use manyhands_core::act::Act;
-use manyhands_core::command::{Allot, Appoint, Revoke};
-use manyhands_core::id::HostId;
-use manyhands_core::invite::{Invite, Role};
-use manyhands_core::key::Key;
+use manyhands_core::account::invite::{Invite, Role};
+use manyhands_core::account::quota::{Change, Terms};
+use manyhands_core::account::rank::Rank;
+use manyhands_core::api::audit_log::Act;
+use manyhands_core::api::command::{Allot, Appoint, Revoke};
+use manyhands_core::base::id::HostId;
+use manyhands_core::base::key::Key;
 use manyhands_core::query::Scientist;
-use manyhands_core::rank::Rank;
-use manyhands_core::terms::{Change, Terms};
 
 use super::error::{Fault, WireError};
 use super::field::{Bounded, digest, key, narrow};

@@ -1,6 +1,6 @@
 //! What a slot says. It may have been taken over by its guest, so a note is bounded before it is decoded.
 
-use manyhands_core::limits::OUTPUTS_MAX;
+use manyhands_core::base::limits::OUTPUTS_MAX;
 use prost::Message as _;
 
 use super::error::WireError;

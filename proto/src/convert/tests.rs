@@ -3,15 +3,15 @@
 mod hostile;
 mod samples;
 
-use manyhands_core::command::{Renewal, ReplicaReport};
-use manyhands_core::id::{HostId, JobId, ReplicaId};
+use manyhands_core::api::command::{Renewal, ReplicaReport};
+use manyhands_core::api::reply::LeaseGrant;
+use manyhands_core::base::id::{HostId, JobId, ReplicaId};
+use manyhands_core::base::time::Span;
+use manyhands_core::host::availability::{ALWAYS_PPM, Outlook};
 use manyhands_core::job::Counts;
-use manyhands_core::manifest::Draft;
-use manyhands_core::outlook::{ALWAYS_PPM, Outlook};
+use manyhands_core::job::manifest::Draft;
+use manyhands_core::job::requirement::Capabilities;
 use manyhands_core::query::Subject;
-use manyhands_core::reply::LeaseGrant;
-use manyhands_core::requirement::Capabilities;
-use manyhands_core::time::Span;
 use proptest::prelude::*;
 
 use super::*;

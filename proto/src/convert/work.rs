@@ -7,8 +7,8 @@ mod outcome;
 mod output;
 mod renewal;
 
-use manyhands_core::command::{Renewal, ReplicaReport};
-use manyhands_core::limits::BATCH_MAX;
+use manyhands_core::api::command::{Renewal, ReplicaReport};
+use manyhands_core::base::limits::BATCH_MAX;
 
 pub use self::claim::{claim, claim_message};
 pub use self::lease::{input_keys, renewed};

@@ -135,9 +135,9 @@ pub fn write_file(path: &Path, signed: &SignedCoordinators) -> io::Result<()> {
 
 #[cfg(test)]
 mod tests {
-    use manyhands_core::key::Key;
+    use manyhands_core::base::key::Key;
+    use manyhands_core::base::time::Timestamp;
     use manyhands_core::peer::{CoordinatorAt, CoordinatorRecord};
-    use manyhands_core::time::Timestamp;
 
     use super::*;
     use crate::identity::Identity;

@@ -1,11 +1,11 @@
 //! A ledger as a file: a line of canonical JSON for each row, and a last one that names and signs
 //! them all.
 
+use manyhands_core::base::digest::Digest;
+use manyhands_core::base::id::{HostId, JobId, VolunteerId};
+use manyhands_core::base::time::Timestamp;
 use manyhands_core::credit::MicroCredits;
-use manyhands_core::digest::Digest;
-use manyhands_core::id::{HostId, JobId, VolunteerId};
-use manyhands_core::ledger::{Entry, Head, Kind, LedgerRow};
-use manyhands_core::time::Timestamp;
+use manyhands_core::credit::ledger::{Entry, Head, Kind, LedgerRow};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
@@ -97,7 +97,7 @@ pub fn head_line(identity: &Identity, head: Head) -> Result<Vec<u8>, DocumentErr
 }
 
 /// Reads a line, and checks its signature if it is a head. Whether a row follows those before it is
-/// for [`Replay`](manyhands_core::ledger::Replay) to say.
+/// for [`Replay`](manyhands_core::credit::ledger::Replay) to say.
 ///
 /// # Errors
 /// When it is neither a row nor a signed head.

@@ -6,11 +6,11 @@ mod reused;
 
 use std::collections::BTreeSet;
 
+use manyhands_core::base::limits::VOUCHERS_MAX;
+use manyhands_core::base::time::Timestamp;
 use manyhands_core::host::Host;
 use manyhands_core::job::{Job, JobState};
-use manyhands_core::limits::VOUCHERS_MAX;
 use manyhands_core::query::{Assurance, Survey, Voice};
-use manyhands_core::time::Timestamp;
 use manyhands_core::trust::{Confidence, Reached};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -200,7 +200,7 @@ pub struct Share {
     pub units: u64,
 }
 
-/// All outputs: [`Results`](manyhands_core::results::Results) says over what the digest is.
+/// All outputs: [`Results`](manyhands_core::unit::results::Results) says over what the digest is.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Outputs {

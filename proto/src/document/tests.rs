@@ -1,9 +1,9 @@
 //! Documents that hold, and every way to spoil one.
 
+use manyhands_core::base::id::{HostId, JobId, VolunteerId};
+use manyhands_core::base::time::Timestamp;
 use manyhands_core::credit::MicroCredits;
-use manyhands_core::id::{HostId, JobId, VolunteerId};
-use manyhands_core::ledger::{Entry, Head, Kind, Replay};
-use manyhands_core::time::Timestamp;
+use manyhands_core::credit::ledger::{Entry, Head, Kind, Replay};
 use proptest::prelude::*;
 use serde_json::json;
 

@@ -1,8 +1,8 @@
 //! Records that travel, and what becomes of those that were touched on the way.
 
 use bytes::Bytes;
+use manyhands_core::base::time::Timestamp;
 use manyhands_core::peer::{CoordinatorAt, PeerAddress};
-use manyhands_core::time::Timestamp;
 use proptest::prelude::*;
 use prost::Message as _;
 

@@ -5,13 +5,13 @@
 use std::collections::BTreeMap;
 use std::num::NonZeroU64;
 
-use manyhands_core::command::{Command, Request};
-use manyhands_core::id::HostId;
-use manyhands_core::outlook::Outlook;
-use manyhands_core::refusal::Refusal;
-use manyhands_core::reply::{Leased, Reply};
-use manyhands_core::time::Timestamp;
-use manyhands_core::unseen::{self, Looking};
+use manyhands_core::api::command::{Command, Request};
+use manyhands_core::api::poll_backoff::{self, Looking};
+use manyhands_core::api::refusal::Refusal;
+use manyhands_core::api::reply::{Leased, Reply};
+use manyhands_core::base::id::HostId;
+use manyhands_core::base::time::Timestamp;
+use manyhands_core::host::availability::Outlook;
 
 use super::{Coordinator, Fault, Outgoing, confused};
 use crate::message::{Downlink, Ending};
@@ -147,7 +147,7 @@ impl Coordinator {
                 Some((host, leased)) => {
                     sum = sum.saturating_add(self.granted(place, &leased));
                     let (has_unseen, is_served) =
-                        (unseen::is_some_left(leased.idle), leased.is_served);
+                        (poll_backoff::is_some_left(leased.idle), leased.is_served);
                     if sum > before {
                         self.send(host, Downlink::Leases(leased.leases));
                     }

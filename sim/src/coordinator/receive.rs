@@ -2,20 +2,20 @@
 
 use std::collections::BTreeSet;
 
-use manyhands_core::command::{
+use manyhands_core::api::command::{
     Claim, Command, Enrol, Outcome, Renew, Renewal, ReplicaReport, Report,
 };
-use manyhands_core::crowd::Presence;
-use manyhands_core::digest::Digest;
-use manyhands_core::id::{HostId, JobId, ReplicaId};
-use manyhands_core::key::Key;
-use manyhands_core::limits::BATCH_MAX;
-use manyhands_core::outlook::Outlook;
-use manyhands_core::refusal::Refusal;
-use manyhands_core::reply::{Claimed, Renewed, Reply, Reported};
-use manyhands_core::requirement::Capabilities;
+use manyhands_core::api::refusal::Refusal;
+use manyhands_core::api::reply::{Claimed, Renewed, Reply, Reported};
+use manyhands_core::base::digest::Digest;
+use manyhands_core::base::id::{HostId, JobId, ReplicaId};
+use manyhands_core::base::key::Key;
+use manyhands_core::base::limits::BATCH_MAX;
+use manyhands_core::base::time::Timestamp;
+use manyhands_core::host::availability::Outlook;
+use manyhands_core::job::requirement::Capabilities;
+use manyhands_core::schedule::host_tracker::Presence;
 use manyhands_core::store::Store as _;
-use manyhands_core::time::Timestamp;
 
 use super::{Coordinator, Fault, Life, Outgoing, Seat, confused, position};
 use crate::message::{Acknowledged, Downlink, Ending, Envelope, Uplink};

@@ -1,7 +1,7 @@
 //! What liars do differently: their answers, and the checkpoints that they leave.
 
-use manyhands_core::command::ReplicaReport;
-use manyhands_core::id::UnitId;
+use manyhands_core::api::command::ReplicaReport;
+use manyhands_core::base::id::UnitId;
 
 use super::work::{End, Fate, Held, Stage};
 use super::{Around, Host};

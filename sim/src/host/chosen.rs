@@ -5,15 +5,15 @@
 
 use std::collections::BTreeSet;
 
-use manyhands_core::agent::selfchosen::{Commitment, Offer, Salt, is_unnumbered, unnumbered};
-use manyhands_core::digest::Digest;
-use manyhands_core::id::{JobId, ReplicaId, UnitId};
-use manyhands_core::key::Key;
-use manyhands_core::limits::BATCH_MAX;
-use manyhands_core::raised_limits::RaisedLimits;
-use manyhands_core::reply::LeaseGrant;
-use manyhands_core::statement::Class;
-use manyhands_core::time::{Span, Timestamp};
+use manyhands_core::api::reply::LeaseGrant;
+use manyhands_core::base::digest::Digest;
+use manyhands_core::base::id::{JobId, ReplicaId, UnitId};
+use manyhands_core::base::key::Key;
+use manyhands_core::base::limits::BATCH_MAX;
+use manyhands_core::base::time::{Span, Timestamp};
+use manyhands_core::job::raised_limits::RaisedLimits;
+use manyhands_core::trust::statement::Class;
+use manyhands_core::worker::selfchosen::{Commitment, Offer, Salt, is_unnumbered, unnumbered};
 
 use super::connect::ANSWER_MS;
 use super::work::{End, Held, Stage};

@@ -1,7 +1,7 @@
 //! The connection to the coordinator: dial, greet, try again.
 
-use manyhands_core::id::HostId;
-use manyhands_core::time::{Span, Timestamp};
+use manyhands_core::base::id::HostId;
+use manyhands_core::base::time::{Span, Timestamp};
 
 use super::power::Power;
 use super::{Around, Host};

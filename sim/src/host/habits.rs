@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use manyhands_core::agent::availability::Availability;
-use manyhands_core::outlook::Outlook;
-use manyhands_core::time::{Span, Timestamp};
+use manyhands_core::base::time::{Span, Timestamp};
+use manyhands_core::host::availability::Outlook;
+use manyhands_core::worker::availability::Availability;
 
 use crate::hours::{Calendar, Presence};
 

@@ -1,6 +1,6 @@
 //! On, off, gone: when the machine is there.
 
-use manyhands_core::time::{Span, Timestamp};
+use manyhands_core::base::time::{Span, Timestamp};
 
 use super::{Around, Host, Link};
 use crate::message::Uplink;

@@ -1,7 +1,7 @@
 //! Whether a machine that is on may compute: not while its owner uses it.
 
-use manyhands_core::id::ReplicaId;
-use manyhands_core::time::Timestamp;
+use manyhands_core::base::id::ReplicaId;
+use manyhands_core::base::time::Timestamp;
 
 use super::power::{NEVER, Power};
 use super::{Around, Host, Link};

@@ -1,8 +1,8 @@
 //! What a host asks for that fills a store by a rule of its own.
 
-use manyhands_core::agent::fetch::HELD_MAX;
-use manyhands_core::id::JobId;
-use manyhands_core::time::Timestamp;
+use manyhands_core::base::id::JobId;
+use manyhands_core::base::time::Timestamp;
+use manyhands_core::worker::fetch::HELD_MAX;
 
 use super::{Around, Host};
 use crate::chance::scaled;

@@ -1,14 +1,14 @@
 //! What a host tells the coordinator: reports, renewals, wishes.
 
-use manyhands_core::agent::checkpoint::is_worth_uploading;
-use manyhands_core::agent::fetch::{self, Situation};
-use manyhands_core::command::{Outcome, Renewal, ReplicaReport};
-use manyhands_core::id::ReplicaId;
-use manyhands_core::limits::BATCH_MAX;
-use manyhands_core::machine_limit::MachineLimit;
-use manyhands_core::replica::{CheckpointRef, Usage};
-use manyhands_core::requirement::Kind;
-use manyhands_core::time::{Span, Timestamp};
+use manyhands_core::api::command::{Outcome, Renewal, ReplicaReport};
+use manyhands_core::base::id::ReplicaId;
+use manyhands_core::base::limits::BATCH_MAX;
+use manyhands_core::base::time::{Span, Timestamp};
+use manyhands_core::job::machine_limit::MachineLimit;
+use manyhands_core::job::requirement::Kind;
+use manyhands_core::unit::replica::{CheckpointRef, Usage};
+use manyhands_core::worker::checkpoint::is_worth_uploading;
+use manyhands_core::worker::fetch::{self, Situation};
 
 use super::connect::ANSWER_MS;
 use super::work::{End, Held, Stage};

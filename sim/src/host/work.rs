@@ -1,9 +1,9 @@
 //! The work itself: replicas in slots, and the time that they take.
 
-use manyhands_core::id::ReplicaId;
-use manyhands_core::reply::LeaseGrant;
-use manyhands_core::requirement::Kind;
-use manyhands_core::time::{Span, Timestamp};
+use manyhands_core::api::reply::LeaseGrant;
+use manyhands_core::base::id::ReplicaId;
+use manyhands_core::base::time::{Span, Timestamp};
+use manyhands_core::job::requirement::Kind;
 
 use super::{Around, Host};
 use crate::chance::scaled;

@@ -1,12 +1,12 @@
 //! Reads the store at the end of a run, with the truth in hand.
 
+use manyhands_core::base::id::{HostId, JobId};
+use manyhands_core::base::limits::PAGE_MAX;
+use manyhands_core::base::time::Timestamp;
 use manyhands_core::host::Host as CoreHost;
-use manyhands_core::id::{HostId, JobId};
-use manyhands_core::limits::PAGE_MAX;
-use manyhands_core::replica::{Replica, Verdict};
 use manyhands_core::store::{Store as _, StoreError};
-use manyhands_core::time::Timestamp;
-use manyhands_core::work_unit::{UnitState, WorkUnit};
+use manyhands_core::unit::replica::{Replica, Verdict};
+use manyhands_core::unit::{UnitState, WorkUnit};
 
 use super::guesses::FirstAnswers;
 use super::lives::Lives;

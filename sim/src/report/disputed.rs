@@ -2,11 +2,11 @@
 
 use std::fmt;
 
-use manyhands_core::dispute::Ended;
-use manyhands_core::id::HostId;
-use manyhands_core::limits::PAGE_MAX;
+use manyhands_core::base::id::HostId;
+use manyhands_core::base::limits::PAGE_MAX;
 use manyhands_core::store::{Store as _, StoreError};
 use manyhands_core::trust::bisect::Finding;
+use manyhands_core::unit::dispute::Ended;
 
 use super::{Report, Run};
 use crate::workload::{Variant, said};

@@ -1,10 +1,10 @@
 //! How well the hostile could have guessed, in a run of the real engine, which of their answers are
 //! audited.
 
-use manyhands_core::id::HostId;
-use manyhands_core::part::Test;
-use manyhands_core::time::Timestamp;
-use manyhands_core::work_unit::WorkUnit;
+use manyhands_core::base::id::HostId;
+use manyhands_core::base::time::Timestamp;
+use manyhands_core::trust::job_stats::Test;
+use manyhands_core::unit::WorkUnit;
 
 use crate::guesser::{FirstAnswer, Guesses, guessed};
 

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use manyhands_core::id::HostId;
-use manyhands_core::work_unit::WorkUnit;
+use manyhands_core::base::id::HostId;
+use manyhands_core::unit::WorkUnit;
 
 use super::PopulationReport;
 use crate::clusters::Clusters;

@@ -2,8 +2,8 @@
 
 use std::num::NonZeroU32;
 
-use manyhands_core::block::Block;
-use manyhands_core::digest::Digest;
+use manyhands_core::base::address_block::Block;
+use manyhands_core::base::digest::Digest;
 use serde::Deserialize;
 
 use super::quantity::{Share, Time};

@@ -1,6 +1,6 @@
 //! Quantities as a scenario writes them: `"90s"`, `"8h"`, and shares from 0 to 1.
 
-use manyhands_core::time::Span;
+use manyhands_core::base::time::Span;
 use serde::Deserialize;
 
 /// A span, written as a number and a unit: `ms`, `s`, `m`, `h` or `d`.

@@ -1,7 +1,7 @@
 //! How much work hosts ask for that go by a rule of their own.
 
-use manyhands_core::agent::fetch::HELD_MAX;
-use manyhands_core::time::Span;
+use manyhands_core::base::time::Span;
+use manyhands_core::worker::fetch::HELD_MAX;
 use serde::Deserialize;
 
 use super::quantity::Time;

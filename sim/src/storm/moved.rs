@@ -3,9 +3,9 @@
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
 
-use manyhands_core::agent::looking::Looking;
-use manyhands_core::agent::retry::{Retry, return_within};
-use manyhands_core::time::Span;
+use manyhands_core::base::time::Span;
+use manyhands_core::worker::looking::Looking;
+use manyhands_core::worker::retry::{Retry, return_within};
 
 use super::{AFTER, AWAY_AT, Contacts, HEARTBEAT, Outcome};
 use crate::chance::Chance;

@@ -1,6 +1,6 @@
 //! What a swarm consists of.
 
-use manyhands_core::time::Span;
+use manyhands_core::base::time::Span;
 
 /// One swarm: a blob, its origin, and peers that all want it at about the same time.
 #[derive(Clone, Copy, Debug, PartialEq)]

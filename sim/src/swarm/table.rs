@@ -2,8 +2,8 @@
 
 use std::fmt;
 
+use manyhands_core::base::time::Span;
 use manyhands_core::swarm::GeometryError;
-use manyhands_core::time::Span;
 
 use super::{Outcome, Plan, run};
 

@@ -3,10 +3,10 @@
 mod links;
 mod transfer;
 
+use manyhands_core::base::time::Timestamp;
 use manyhands_core::swarm::{
     self, Effect, Exchange, Fault, Geometry, GeometryError, Message, PeerId, Pieces, TICK,
 };
-use manyhands_core::time::Timestamp;
 
 use super::agenda::{Agenda, Arrival, At, Event, LinkAt};
 use super::line::Line;

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use manyhands_core::time::{Span, Timestamp};
+use manyhands_core::base::time::{Span, Timestamp};
 
 use crate::attendance::Stay;
 use crate::chance::scaled;

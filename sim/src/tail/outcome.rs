@@ -1,7 +1,7 @@
 //! One run, and how long the last result of its last job took.
 
-use manyhands_core::id::{JobId, UnitId};
-use manyhands_core::time::{Span, Timestamp};
+use manyhands_core::base::id::{JobId, UnitId};
+use manyhands_core::base::time::{Span, Timestamp};
 
 use super::bound::{Shift, bound};
 use crate::scenario::Scenario;

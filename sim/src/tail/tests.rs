@@ -1,6 +1,6 @@
 //! The bound and the figures, on grids of a few hosts.
 
-use manyhands_core::time::Span;
+use manyhands_core::base::time::Span;
 
 use super::*;
 

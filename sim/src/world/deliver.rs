@@ -1,6 +1,6 @@
 //! Messages on their way, and what leaves the coordinator.
 
-use manyhands_core::time::Span;
+use manyhands_core::base::time::Span;
 
 use super::{World, position};
 use crate::agenda::{Assimilation, Event};

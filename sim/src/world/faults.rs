@@ -1,6 +1,6 @@
 //! How a world begins, what breaks in it, and how all is calm again.
 
-use manyhands_core::time::{Span, Timestamp};
+use manyhands_core::base::time::{Span, Timestamp};
 
 use super::World;
 use crate::agenda::Event;

@@ -1,9 +1,9 @@
 //! What somebody sees of a run who watches it.
 
-use manyhands_core::id::JobId;
+use manyhands_core::base::id::JobId;
+use manyhands_core::base::time::Span;
 use manyhands_core::job::Job;
 use manyhands_core::store::{Store as _, StoreError};
-use manyhands_core::time::Span;
 
 use super::World;
 use crate::attendance::Attendance;

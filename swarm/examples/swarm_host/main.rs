@@ -24,7 +24,7 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 use std::{env, fs};
 
-use manyhands_core::digest::Digest;
+use manyhands_core::base::digest::Digest;
 use manyhands_core::swarm::UploadLimit;
 use manyhands_net::link::{self, Address, Bounds, Incoming};
 use manyhands_proto::identity::{Identity, PublicKey};

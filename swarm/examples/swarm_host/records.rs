@@ -4,9 +4,9 @@ use std::collections::BTreeSet;
 use std::net::IpAddr;
 use std::time::{SystemTime, UNIX_EPOCH};
 
-use manyhands_core::key::Key;
+use manyhands_core::base::key::Key;
+use manyhands_core::base::time::{Span, Timestamp};
 use manyhands_core::peer::{Name, PeerAddress, Record, Table, Tracker, Visit};
-use manyhands_core::time::{Span, Timestamp};
 use manyhands_proto::peer;
 
 use super::{Bed, Failure, ORIGIN, PORT, identity};

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Instant;
 
-use manyhands_core::key::Key;
+use manyhands_core::base::key::Key;
 use manyhands_core::peer::{Asker, Name, Naming, Reach, SignedRecord};
 use manyhands_core::swarm::{Event, NEIGHBOURS_MAX, NEIGHBOURS_MIN, PeerId, Role};
 use manyhands_net::link::Endpoint;

@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
+use manyhands_core::base::time::Span;
 use manyhands_core::swarm::{Event, Fault, Message, PART_BYTES_MAX, PeerId};
-use manyhands_core::time::Span;
 use tokio::task::spawn_blocking;
 
 use super::{Note, Task};

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use manyhands_core::size::Size;
+use manyhands_core::base::size::Size;
 use thiserror::Error;
 
 /// The program's own failure. Equal on every machine, so that a quorum can agree on it.

@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::io::{self, Read, Write};
 
 use bytes::Bytes;
-use manyhands_core::limits::OUTPUTS_MAX;
-use manyhands_core::manifest::kept::stands_for;
+use manyhands_core::base::limits::OUTPUTS_MAX;
+use manyhands_core::job::manifest::kept::stands_for;
 
 use crate::codec::{Decoder, Encoder, malformed};
 use crate::descriptors::Descriptors;

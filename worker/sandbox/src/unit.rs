@@ -155,7 +155,7 @@ impl Limits {
             ("output bytes", self.output_bytes, FILE_BYTES_MAX),
             ("scratch bytes", self.scratch_bytes, FILE_BYTES_MAX),
             ("files", self.files.into(), FILES_MAX.into()),
-            ("log bytes", self.log_bytes.into(), manyhands_core::limits::LOG_BYTES_MAX),
+            ("log bytes", self.log_bytes.into(), manyhands_core::base::limits::LOG_BYTES_MAX),
         ] {
             if value > max {
                 return Err(UnitError::Limit { name, value, max });

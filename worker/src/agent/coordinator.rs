@@ -3,9 +3,9 @@
 use std::time::Duration;
 
 use bytes::Bytes;
-use manyhands_core::agent::selfchosen::is_unnumbered;
-use manyhands_core::id::{JobId, ReplicaId};
-use manyhands_core::limits::{BATCH_MAX, INLINE_BYTES_MAX};
+use manyhands_core::base::id::{JobId, ReplicaId};
+use manyhands_core::base::limits::{BATCH_MAX, INLINE_BYTES_MAX};
+use manyhands_core::worker::selfchosen::is_unnumbered;
 use manyhands_proto::v1;
 use manyhands_proto::v1::coordinator_message::Message as Said;
 use tokio::time::{Interval, MissedTickBehavior, interval};

@@ -4,8 +4,8 @@
 //! Nothing of this is needed for safety. If the time runs out, or the coordinator is away, leases and
 //! reports stay in the spool for the next start.
 
-use manyhands_core::agent::governor::Wish;
-use manyhands_core::time::Span;
+use manyhands_core::base::time::Span;
+use manyhands_core::worker::governor::Wish;
 use tokio::time::Instant;
 
 use super::Agent;

@@ -7,12 +7,12 @@ mod pace;
 
 use std::time::Duration;
 
-use manyhands_core::agent::availability::Availability;
-use manyhands_core::agent::governor::limits::Machine;
-use manyhands_core::agent::governor::reason::Reason;
-use manyhands_core::agent::governor::{Decision, Doing, GAP_MAX, Governor, Moment, Spent, Wish};
-use manyhands_core::outlook::Outlook;
-use manyhands_core::time::Span;
+use manyhands_core::base::time::Span;
+use manyhands_core::host::availability::Outlook;
+use manyhands_core::worker::availability::Availability;
+use manyhands_core::worker::governor::limits::Machine;
+use manyhands_core::worker::governor::reason::Reason;
+use manyhands_core::worker::governor::{Decision, Doing, GAP_MAX, Governor, Moment, Spent, Wish};
 use tokio::time::{Instant, Interval, MissedTickBehavior, interval_at};
 
 pub(super) use self::pace::{Pace, Paced};

@@ -27,7 +27,7 @@ mod stale;
 mod start;
 mod want;
 
-use manyhands_core::id::{JobId, ReplicaId};
+use manyhands_core::base::id::{JobId, ReplicaId};
 
 pub(super) use self::blobs::{FetchError, Ready};
 pub(super) use self::board::{Board, Held, Phase};

@@ -2,9 +2,9 @@
 
 use std::path::PathBuf;
 
-use manyhands_core::agent::share::{Charge, Shares};
-use manyhands_core::id::ReplicaId;
-use manyhands_core::time::Span;
+use manyhands_core::base::id::ReplicaId;
+use manyhands_core::base::time::Span;
+use manyhands_core::schedule::share::{Charge, Shares};
 use rand_core::Rng as _;
 use tokio::sync::{mpsc, watch};
 

@@ -1,7 +1,7 @@
 //! Holding back what failed in passing, longer each time.
 
-use manyhands_core::agent::retry::Retry;
-use manyhands_core::time::Span;
+use manyhands_core::base::time::Span;
+use manyhands_core::worker::retry::Retry;
 use rand_chacha::ChaCha8Rng;
 use tokio::time::Instant;
 

@@ -1,6 +1,6 @@
 //! A worker that ends by itself once there has been nothing to compute for long enough.
 
-use manyhands_core::agent::pilot::Idleness;
+use manyhands_core::worker::pilot::Idleness;
 
 use super::Agent;
 use super::project::Project;

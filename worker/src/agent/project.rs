@@ -3,11 +3,11 @@
 
 use std::collections::VecDeque;
 
-use manyhands_core::agent::fetch::RunTime;
-use manyhands_core::id::ReplicaId;
-use manyhands_core::limits::{BATCH_MAX, INLINE_BYTES_MAX};
-use manyhands_core::outlook::Outlook;
-use manyhands_core::retained::RetainedCheckpoints;
+use manyhands_core::base::id::ReplicaId;
+use manyhands_core::base::limits::{BATCH_MAX, INLINE_BYTES_MAX};
+use manyhands_core::host::availability::Outlook;
+use manyhands_core::worker::fetch::RunTime;
+use manyhands_core::worker::retained::RetainedCheckpoints;
 use manyhands_proto::identity::Identity;
 use manyhands_proto::invite::Invite;
 use manyhands_proto::v1;

@@ -1,6 +1,6 @@
 //! Uploads cached blobs that the coordinator has lost.
 
-use manyhands_core::limits::BATCH_MAX;
+use manyhands_core::base::limits::BATCH_MAX;
 use manyhands_proto::{convert, v1};
 
 use super::{Done, Task, Turn};

@@ -6,8 +6,8 @@ mod compiler;
 mod crew;
 mod share;
 
-use manyhands_core::id::ReplicaId;
-use manyhands_core::time::Span;
+use manyhands_core::base::id::ReplicaId;
+use manyhands_core::base::time::Span;
 
 pub(super) use self::compiler::{Module, ToCompiler, Warming};
 pub(super) use self::crew::{Crew, folder};

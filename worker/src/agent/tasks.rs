@@ -5,7 +5,7 @@
 
 use std::collections::BTreeMap;
 
-use manyhands_core::id::{JobId, ReplicaId};
+use manyhands_core::base::id::{JobId, ReplicaId};
 use tokio::task::{AbortHandle, JoinSet};
 
 use super::Done;

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use manyhands_core::id::ReplicaId;
+use manyhands_core::base::id::ReplicaId;
 use manyhands_proto::v1;
 use manyhands_proto::v1::worker_message::Message;
 

@@ -7,7 +7,7 @@ use std::path::Path;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
-use manyhands_core::digest::Digest;
+use manyhands_core::base::digest::Digest;
 use manyhands_core::swarm::WHOLE_BYTES_MAX;
 use manyhands_net::link::Channel;
 use manyhands_proto::v1;

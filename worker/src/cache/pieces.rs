@@ -9,7 +9,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
-use manyhands_core::digest::Digest;
+use manyhands_core::base::digest::Digest;
 use manyhands_core::swarm::WHOLE_BYTES_MAX;
 use manyhands_net::link::{Address, Channel};
 use manyhands_proto::identity::PublicKey;

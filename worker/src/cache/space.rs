@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use manyhands_core::digest::Digest;
-use manyhands_core::manifest::Artefact;
-use manyhands_core::size::Size;
+use manyhands_core::base::digest::Digest;
+use manyhands_core::base::size::Size;
+use manyhands_core::job::manifest::Artefact;
 
 use super::index::State;
 use super::{Cache, CacheError, Pin, Shared};

@@ -1,8 +1,8 @@
 //! Bounds of settings that hold whatever else is set.
 
-use manyhands_core::agent::energy::Power;
-use manyhands_core::limits::NAME_BYTES_MAX;
-use manyhands_core::time::Span;
+use manyhands_core::base::limits::NAME_BYTES_MAX;
+use manyhands_core::base::time::Span;
+use manyhands_core::worker::energy::Power;
 use manyhands_net::link::Endpoint;
 
 use super::{Config, ConfigError, ProjectConfig};

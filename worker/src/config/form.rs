@@ -10,7 +10,7 @@ mod edit;
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use manyhands_core::agent::governor::defaults::DEFAULT_RULES;
+use manyhands_core::worker::governor::defaults::DEFAULT_RULES;
 use serde::Serialize;
 use toml_edit::{Item, Value};
 

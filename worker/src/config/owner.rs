@@ -4,12 +4,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 
-use manyhands_core::agent::governor::defaults::DEFAULT_RULES;
-use manyhands_core::agent::governor::limits::{Allowance, Cores, Limits};
-use manyhands_core::agent::governor::reading::Name;
-use manyhands_core::agent::governor::rule::{RULES_MAX, Rule, RuleError};
-use manyhands_core::limits::NAME_BYTES_MAX;
-use manyhands_core::time::Span;
+use manyhands_core::base::limits::NAME_BYTES_MAX;
+use manyhands_core::base::time::Span;
+use manyhands_core::worker::governor::defaults::DEFAULT_RULES;
+use manyhands_core::worker::governor::limits::{Allowance, Cores, Limits};
+use manyhands_core::worker::governor::reading::Name;
+use manyhands_core::worker::governor::rule::{RULES_MAX, Rule, RuleError};
 use serde::Deserialize;
 use serde::de::{Deserializer, Error, Visitor};
 use toml::Spanned;

@@ -2,7 +2,7 @@
 
 use std::str::FromStr;
 
-use manyhands_core::agent::share::SHARE_MAX;
+use manyhands_core::schedule::share::SHARE_MAX;
 use manyhands_proto::invite::Invite;
 use serde::{Deserialize, Deserializer};
 

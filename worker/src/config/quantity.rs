@@ -2,8 +2,8 @@
 
 use std::fmt;
 
-use manyhands_core::quantity;
-use manyhands_core::time::Span;
+use manyhands_core::base::quantity;
+use manyhands_core::base::time::Span;
 use serde::de::{Deserializer, Error, Visitor};
 
 /// For serde: a size that may be left out.

@@ -3,8 +3,8 @@
 use std::net::SocketAddr;
 use std::num::NonZeroU64;
 
-use manyhands_core::quantity::{self, QuantityError};
-use manyhands_core::size::Size;
+use manyhands_core::base::quantity::{self, QuantityError};
+use manyhands_core::base::size::Size;
 use manyhands_core::swarm::UploadLimit;
 use serde::{Deserialize, Deserializer, Serialize};
 

@@ -4,8 +4,8 @@ use manyhands_core::swarm::UploadLimit;
 use std::num::NonZeroU64;
 use std::path::Path;
 
-use manyhands_core::agent::governor::defaults::DEFAULT_RULES;
-use manyhands_core::agent::governor::limits::Cores;
+use manyhands_core::worker::governor::defaults::DEFAULT_RULES;
+use manyhands_core::worker::governor::limits::Cores;
 
 use super::*;
 

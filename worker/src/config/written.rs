@@ -7,9 +7,9 @@ use std::num::NonZeroU32;
 use std::path::{Path, PathBuf};
 use std::str::FromStr;
 
-use manyhands_core::path::at_home;
-use manyhands_core::text::{decode, explained};
-use manyhands_core::time::Span;
+use manyhands_core::base::path::at_home;
+use manyhands_core::base::text::{decode, explained};
+use manyhands_core::base::time::Span;
 use manyhands_net::link::Proxy;
 use manyhands_os::advice;
 use manyhands_proto::invite::Invite;

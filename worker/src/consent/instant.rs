@@ -1,6 +1,6 @@
 //! Instants as people write them: `2027-02-03T04:05:06Z`.
 
-use manyhands_core::time::Timestamp;
+use manyhands_core::base::time::Timestamp;
 use serde::de::Error as _;
 use serde::ser::Error as _;
 use serde::{Deserialize as _, Deserializer, Serializer};

@@ -3,8 +3,8 @@
 use std::fmt;
 use std::str::FromStr;
 
-use manyhands_core::agent::governor::Wish;
-use manyhands_core::time::Span;
+use manyhands_core::base::time::Span;
+use manyhands_core::worker::governor::Wish;
 
 /// Longest snooze.
 pub const SNOOZE_MAX: Span = Span::hours(31 * 24);

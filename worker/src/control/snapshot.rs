@@ -4,7 +4,7 @@
 //! the worker was told, jobs' names by strangers among them: whoever shows them takes out what would steer a terminal
 //! or a browser. Whatever is unknown is `null` (`None`), never left out and never guessed.
 
-use manyhands_core::agent::governor::reason::Reason;
+use manyhands_core::worker::governor::reason::Reason;
 use serde::{Deserialize, Serialize};
 
 mod days;

@@ -4,7 +4,7 @@ use std::fs::{self, Metadata};
 use std::io;
 use std::path::Path;
 
-use manyhands_core::size::Size;
+use manyhands_core::base::size::Size;
 use manyhands_os::advice;
 
 use super::Finding;

@@ -7,9 +7,9 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use manyhands_core::agent::looking::Looking;
-use manyhands_core::key::Key;
-use manyhands_core::peer::{CoordinatorsError, Place, SignedCoordinators, Whereabouts};
+use manyhands_core::base::key::Key;
+use manyhands_core::peer::{CoordinatorsError, DialTarget, SignedCoordinators, Whereabouts};
+use manyhands_core::worker::looking::Looking;
 use manyhands_net::link::{self, Channel, Endpoint, LinkError, Linked};
 use manyhands_os::advice;
 use manyhands_proto::document::coordinators::{CoordinatorsFileError, read_file, write_file};
@@ -41,7 +41,7 @@ pub(crate) struct Finder {
     path: PathBuf,
     nearby: Nearby,
     /// Where somebody on the local network says that it is.
-    announced: Vec<Place>,
+    announced: Vec<DialTarget>,
     /// Who else wants to know of new records.
     peers: Peers,
 }
@@ -59,7 +59,7 @@ enum Route {
 pub(crate) struct Connected {
     pub(crate) channel: Channel,
     /// Whose key was proved where; none for a coordinator without one.
-    pub(super) place: Option<Place>,
+    pub(super) place: Option<DialTarget>,
     /// Where it was dialled.
     pub(super) endpoint: Endpoint,
 }
@@ -86,7 +86,7 @@ impl Finder {
         };
         let route = match invite.endpoint() {
             Endpoint::Pinned { address, key } => {
-                let place = Place { key: Key(*key.as_bytes()), address: address.to_string() };
+                let place = DialTarget { key: Key(*key.as_bytes()), address: address.to_string() };
                 keyed(Whereabouts::new(place))
             }
             Endpoint::Nearby(key) => keyed(Whereabouts::of(Key(*key.as_bytes()))),
@@ -193,7 +193,7 @@ impl Finder {
     }
 
     /// The coordinator at `place` says where the project's coordinators are.
-    pub(super) async fn hear(&mut self, record: v1::CoordinatorRecord, place: &Place) {
+    pub(super) async fn hear(&mut self, record: v1::CoordinatorRecord, place: &DialTarget) {
         let heard = match peer::open_coordinators(record) {
             Ok(record) => self.try_hear(record, &place.key).await,
             Err(error) => Err(error.into()),
@@ -222,7 +222,7 @@ impl Finder {
 
 /// A link to whoever answers at these places. Anybody may have announced them, so what is wrong there is no reason to give up.
 async fn dial_announced(
-    places: Vec<Place>,
+    places: Vec<DialTarget>,
     identity: &Identity,
 ) -> Option<Result<Linked, LinkError>> {
     link::connect_first(places, identity).await.filter(Result::is_ok)
@@ -278,7 +278,7 @@ mod tests {
             Peers::open((sharing, pace), &identity(2), &invite, None, folder.path().join("peers"));
         let mut finder = Finder::new(&invite, folder.path().join("record"), false, peers);
         let key = Key(*identity(1).public_key().as_bytes());
-        finder.announced = vec![Place { key, address }];
+        finder.announced = vec![DialTarget { key, address }];
         let error = finder.connect(&identity(2)).await.unwrap_err();
         assert!(matches!(error, LinkError::Unannounced), "{error}");
     }

@@ -3,8 +3,8 @@
 
 use std::collections::BTreeSet;
 
-use manyhands_core::key::Key;
-use manyhands_core::peer::Place;
+use manyhands_core::base::key::Key;
+use manyhands_core::peer::DialTarget;
 use manyhands_net::mdns::{Role, Search};
 use manyhands_proto::identity::PublicKey;
 
@@ -25,7 +25,7 @@ impl Nearby {
 
     /// Places that were announced for one of these keys; none if there is no network to ask. Each announcement is told once.
     /// Nobody has proved anything: whoever is dialled there must.
-    pub(super) async fn next(&mut self, keys: &BTreeSet<Key>) -> Option<Vec<Place>> {
+    pub(super) async fn next(&mut self, keys: &BTreeSet<Key>) -> Option<Vec<DialTarget>> {
         loop {
             let Some(found) = self.search(keys)?.next().await else {
                 // It begins anew when somebody asks again.
@@ -35,7 +35,9 @@ impl Nearby {
             if found.role == Role::Coordinator {
                 let key = Key(*found.key.as_bytes());
                 let addresses = found.addresses.iter().take(ADDRESSES_MAX);
-                return Some(addresses.map(|at| Place { key, address: at.to_string() }).collect());
+                return Some(
+                    addresses.map(|at| DialTarget { key, address: at.to_string() }).collect(),
+                );
             }
         }
     }

@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use bytes::Bytes;
-use manyhands_core::agent::retry::Retry;
-use manyhands_core::time::Span;
+use manyhands_core::base::time::Span;
+use manyhands_core::worker::retry::Retry;
 use manyhands_net::link::{Channel, LinkError};
 use manyhands_proto::identity::{COPIED_HOST, Identity};
 use manyhands_proto::invite::Token;

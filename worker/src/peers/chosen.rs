@@ -5,9 +5,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use manyhands_core::agent::selfchosen::{CHOSEN_MAX, Commitment, Done};
-use manyhands_core::digest::Digest;
-use manyhands_core::key::Key;
+use manyhands_core::base::digest::Digest;
+use manyhands_core::base::key::Key;
+use manyhands_core::worker::selfchosen::{CHOSEN_MAX, Commitment, Done};
 use manyhands_net::link::Channel;
 use manyhands_proto::chosen::{self, CHOSEN_BYTES_MAX, SignedCommitment};
 use manyhands_proto::convert::digest;

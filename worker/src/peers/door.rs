@@ -5,7 +5,7 @@
 
 use std::sync::Arc;
 
-use manyhands_core::digest::Digest;
+use manyhands_core::base::digest::Digest;
 use manyhands_core::peer::Reach;
 use manyhands_core::swarm::WHOLE_BYTES_MAX;
 use manyhands_net::link::{self, Bounds, Incoming, Services, server_config};

@@ -12,10 +12,10 @@ use std::io::{self, Read as _};
 use std::net::SocketAddr;
 use std::path::Path;
 
-use manyhands_core::key::Key;
+use manyhands_core::base::key::Key;
+use manyhands_core::base::time::Timestamp;
 use manyhands_core::peer::table::{Remembered, TRIED_MAX};
 use manyhands_core::peer::{PeerAddress, SignedRecord};
-use manyhands_core::time::Timestamp;
 use manyhands_proto::identity::PublicKey;
 use manyhands_proto::peer::{self, RECORD_BYTES_MAX};
 use manyhands_proto::v1;

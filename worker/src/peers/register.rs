@@ -4,8 +4,8 @@ use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
 use std::time::Duration;
 
+use manyhands_core::base::time::Span;
 use manyhands_core::peer::{PeerAddress, Record};
-use manyhands_core::time::Span;
 use manyhands_net::link::Channel;
 use manyhands_proto::peer;
 use manyhands_proto::v1;

@@ -2,11 +2,11 @@
 
 use std::collections::BTreeMap;
 
-use manyhands_core::agent::governor::reason::Reason;
-use manyhands_core::agent::governor::tally::{DayTally, Exchanged, Tally};
 use manyhands_core::peer::table::{Acquaintance, Why};
 use manyhands_core::peer::{Reach, Source};
 use manyhands_core::swarm::Role;
+use manyhands_core::worker::governor::reason::Reason;
+use manyhands_core::worker::governor::tally::{DayTally, Exchanged, Tally};
 use manyhands_proto::identity::PublicKey;
 use manyhands_swarm::{Dealing, Swarm};
 use serde::{Deserialize, Serialize};
@@ -175,10 +175,8 @@ fn peer(of: &PublicKey, known: Option<&Acquaintance>, dealing: Option<&Dealing>)
     let reach = known.map(|it| it.name.reach).or_else(|| dealing.map(|it| it.reach));
     let now = clock::now();
     let holds = dealing.map_or_else(BTreeMap::new, |it| it.holds.clone());
-    let hold = |(digest, (held, pieces)): (manyhands_core::digest::Digest, (u32, u32))| BlobView {
-        digest: digest.to_string(),
-        held,
-        pieces,
+    let hold = |(digest, (held, pieces)): (manyhands_core::base::digest::Digest, (u32, u32))| {
+        BlobView { digest: digest.to_string(), held, pieces }
     };
     PeerView {
         key: of.to_string(),

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
-use manyhands_core::key::Key;
+use manyhands_core::base::key::Key;
 use manyhands_core::peer::{Dial, Name, Reach, SignedCoordinators, Visit};
 use manyhands_net::link::{self, Channel, Endpoint, Peer};
 use manyhands_proto::convert::key;

@@ -6,8 +6,8 @@ use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
-use manyhands_core::agent::governor::reading::Readings;
-use manyhands_core::time::Span;
+use manyhands_core::base::time::Span;
+use manyhands_core::worker::governor::reading::Readings;
 use tokio::sync::Notify;
 
 use super::presence::{Screen, Seat};

@@ -13,7 +13,7 @@ use std::sync::Arc;
 use std::sync::mpsc::Receiver;
 use std::time::Duration;
 
-use manyhands_core::agent::governor::reading::{Fact, Gauge, Readings};
+use manyhands_core::worker::governor::reading::{Fact, Gauge, Readings};
 
 use super::board::Board;
 use super::{Hurry, LEISURE, Thread};
@@ -96,7 +96,7 @@ pub(super) fn thousandths(text: &str) -> Option<i64> {
 
 #[cfg(test)]
 mod tests {
-    use manyhands_core::time::Span;
+    use manyhands_core::base::time::Span;
 
     use super::*;
 

@@ -20,8 +20,8 @@ use std::sync::Arc;
 use std::sync::mpsc::Receiver;
 use std::time::{Duration, Instant};
 
-use manyhands_core::agent::governor::reading::{Fact, Gauge, Readings};
-use manyhands_core::agent::governor::yielded_to;
+use manyhands_core::worker::governor::reading::{Fact, Gauge, Readings};
+use manyhands_core::worker::governor::yielded_to;
 
 use self::load::{Load, Waiting};
 use self::meter::Meter;

@@ -6,8 +6,8 @@ use std::sync::Arc;
 use std::sync::mpsc::Receiver;
 use std::time::Duration;
 
-use manyhands_core::agent::governor::reading::{Fact, Gauge, Readings};
-use manyhands_core::time::Span;
+use manyhands_core::base::time::Span;
+use manyhands_core::worker::governor::reading::{Fact, Gauge, Readings};
 use starship_battery::{Manager, State};
 use sysinfo::{
     MemoryRefreshKind, Pid, Process, ProcessRefreshKind, ProcessesToUpdate, RefreshKind, System,

@@ -6,7 +6,7 @@ use std::io::Read as _;
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use manyhands_core::agent::governor::reading::{Gauge, Name, Readings};
+use manyhands_core::worker::governor::reading::{Gauge, Name, Readings};
 
 use super::faked::thousandths;
 

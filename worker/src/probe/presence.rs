@@ -5,7 +5,7 @@
 
 use std::time::{Duration, Instant};
 
-use manyhands_core::time::Span;
+use manyhands_core::base::time::Span;
 
 /// What was said longer ago is unknown.
 const AGE_MAX: Duration = Duration::from_secs(20);

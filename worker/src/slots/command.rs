@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use bytes::Bytes;
-use manyhands_core::private::InputKey;
+use manyhands_core::job::private::InputKey;
 
 use crate::sandbox::{Furniture, Halt, Limits};
 use crate::slots::priority::Priority;

@@ -8,8 +8,8 @@ use std::io;
 use std::path::Path;
 use std::sync::Arc;
 
-use manyhands_core::digest::Digest;
-use manyhands_core::private::InputKey;
+use manyhands_core::base::digest::Digest;
+use manyhands_core::job::private::InputKey;
 use manyhands_proto::private::Cipher;
 
 use crate::sandbox::{Content, HostError, HostErrorKind, Input, Output, Program, Unit, Warm};

@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 
 use bytes::Bytes;
-use manyhands_core::limits::NAME_BYTES_MAX;
+use manyhands_core::base::limits::NAME_BYTES_MAX;
 use manyhands_proto::convert::slot_note;
 use manyhands_proto::slot::v1;
 

@@ -7,7 +7,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use bytes::Bytes;
-use manyhands_core::private::InputKey;
+use manyhands_core::job::private::InputKey;
 use manyhands_proto::slot::v1;
 
 use crate::os::{path, path_bytes};

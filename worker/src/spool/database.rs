@@ -3,10 +3,10 @@
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use manyhands_core::digest::Digest;
-use manyhands_core::id::{JobId, ReplicaId};
-use manyhands_core::replica::CheckpointRef;
-use manyhands_core::retained::Retained;
+use manyhands_core::base::digest::Digest;
+use manyhands_core::base::id::{JobId, ReplicaId};
+use manyhands_core::unit::replica::CheckpointRef;
+use manyhands_core::worker::retained::Retained;
 use manyhands_proto::v1;
 use prost::Message;
 use rusqlite::{Connection, ErrorCode, OptionalExtension, Row, Transaction, params};

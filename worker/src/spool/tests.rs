@@ -1,6 +1,6 @@
 //! The spool against a real database on disk.
 
-use manyhands_core::id::{JobId, UnitId};
+use manyhands_core::base::id::{JobId, UnitId};
 use rusqlite::Connection;
 use tempfile::TempDir;
 

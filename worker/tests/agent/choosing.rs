@@ -1,10 +1,10 @@
 //! The coordinator is away, and the worker goes on with units that it chooses.
 
-use manyhands_core::agent::selfchosen::{Commitment, is_unnumbered};
-use manyhands_core::digest::Digest;
-use manyhands_core::id::JobId;
-use manyhands_core::key::Key;
-use manyhands_core::time::Span;
+use manyhands_core::base::digest::Digest;
+use manyhands_core::base::id::JobId;
+use manyhands_core::base::key::Key;
+use manyhands_core::base::time::Span;
+use manyhands_core::worker::selfchosen::{Commitment, is_unnumbered};
 use manyhands_proto::identity::Identity;
 use manyhands_proto::v1::coordinator_message::Message as Out;
 use manyhands_proto::v1::worker_message::Message as In;

@@ -2,9 +2,9 @@
 
 use std::path::{Path, PathBuf};
 
-use manyhands_core::agent::governor::Wish;
-use manyhands_core::agent::governor::reason::Reason;
-use manyhands_core::time::Span;
+use manyhands_core::base::time::Span;
+use manyhands_core::worker::governor::Wish;
+use manyhands_core::worker::governor::reason::Reason;
 use manyhands_proto::v1;
 use manyhands_proto::v1::report::Outcome;
 use manyhands_proto::v1::worker_message::Message as In;

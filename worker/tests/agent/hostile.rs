@@ -1,8 +1,8 @@
 //! A coordinator that was broken into, or is confused: nothing wrong is computed, and it is told.
 
 use bytes::Bytes;
-use manyhands_core::digest::Digest;
-use manyhands_core::requirement::Kind;
+use manyhands_core::base::digest::Digest;
+use manyhands_core::job::requirement::Kind;
 use manyhands_proto::v1;
 use manyhands_proto::v1::coordinator_message::Message as Out;
 use manyhands_proto::v1::report::Outcome;

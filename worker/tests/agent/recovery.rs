@@ -77,7 +77,7 @@ async fn a_checkpoint_outlives_the_process() {
             data_dir: Some(dir.path().to_owned()),
             always: Some(true),
             priority: Some(manyhands_worker::slots::Priority::Inherited),
-            checkpoint_interval: Some(manyhands_core::time::Span::seconds(1)),
+            checkpoint_interval: Some(manyhands_core::base::time::Span::seconds(1)),
             ..Default::default()
         };
         manyhands_worker::Config::new(written).unwrap()

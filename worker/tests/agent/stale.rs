@@ -3,7 +3,7 @@
 use std::fs;
 use std::path::Path;
 
-use manyhands_core::time::Span;
+use manyhands_core::base::time::Span;
 use manyhands_proto::v1;
 use manyhands_proto::v1::coordinator_message::Message as Out;
 use manyhands_proto::v1::report::Outcome;

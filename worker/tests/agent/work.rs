@@ -1,6 +1,6 @@
 //! What a worker does for a coordinator that keeps to the contract.
 
-use manyhands_core::digest::Digest;
+use manyhands_core::base::digest::Digest;
 use manyhands_proto::identity::Identity;
 use manyhands_proto::statement;
 use manyhands_proto::v1;

@@ -227,6 +227,6 @@ fn too_many_open_listings() {
 #[test]
 fn largest_log_limit_of_a_job_is_accepted() {
     let mut unit = small();
-    unit.limits.log_bytes = manyhands_core::limits::LOG_BYTES_MAX.try_into().unwrap();
+    unit.limits.log_bytes = manyhands_core::base::limits::LOG_BYTES_MAX.try_into().unwrap();
     assert!(outputs(&run_plain(&command("", ""), unit)).is_empty());
 }

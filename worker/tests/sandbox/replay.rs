@@ -3,10 +3,10 @@
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use manyhands_core::digest::Digest;
-use manyhands_core::replica::{Output as Reported, answer};
-use manyhands_core::statement::Class;
+use manyhands_core::base::digest::Digest;
 use manyhands_core::trust::bisect::{Bisection, Claim, Finding, Moment, Next};
+use manyhands_core::trust::statement::Class;
+use manyhands_core::unit::replica::{Output as Reported, answer};
 use manyhands_worker::sandbox::{
     CheckpointPlan, Content, Control, Halt, Halted, HostErrorKind, Outcome, Program, RunReport, run,
 };

@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use manyhands_core::private::InputKey;
+use manyhands_core::job::private::InputKey;
 use manyhands_proto::private::Cipher;
 use manyhands_worker::sandbox::{Content, Halt, HostErrorKind, Outcome, RunReport};
 use manyhands_worker::slots::{

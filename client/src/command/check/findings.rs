@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use manyhands_core::size::Size;
+use manyhands_core::base::size::Size;
 use manyhands_worker::sandbox::Diagnostics;
 use serde::Serialize;
 

@@ -9,9 +9,9 @@ use std::path::{Path, PathBuf};
 use std::process::{ExitStatus, Stdio};
 use std::time::{Duration, Instant};
 
-use manyhands_core::manifest::Manifest;
-use manyhands_core::size::Size;
-use manyhands_core::time::Span;
+use manyhands_core::base::size::Size;
+use manyhands_core::base::time::Span;
+use manyhands_core::job::manifest::Manifest;
 use manyhands_os::advice;
 use manyhands_worker::sandbox::{Limits, Unit, environment};
 use tokio::io::AsyncReadExt as _;

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use manyhands_core::manifest::Manifest;
+use manyhands_core::job::manifest::Manifest;
 use manyhands_worker::sandbox::{AppErrorKind, Content, Outcome, RunReport};
 use serde::Serialize;
 

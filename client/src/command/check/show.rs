@@ -1,8 +1,8 @@
 //! Prints the result of a check as text.
 
+use manyhands_core::base::size::Size;
+use manyhands_core::base::time::Span;
 use manyhands_core::credit;
-use manyhands_core::size::Size;
-use manyhands_core::time::Span;
 use manyhands_prepare::Kind;
 
 use super::report::{CheckRow, LongDoubleRow, PreparedRow, WantRow, verdict};

@@ -1,7 +1,7 @@
 //! Prints the comparison with the native build.
 
-use manyhands_core::size::Size;
-use manyhands_core::time::Span;
+use manyhands_core::base::size::Size;
+use manyhands_core::base::time::Span;
 
 use super::compare::{Agreement, Comparison, Difference, Excerpt};
 use super::sample::{FileRow, NativeRow, SampleRow};

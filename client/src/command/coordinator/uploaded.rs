@@ -9,7 +9,7 @@ use manyhands::job_file::JobFile;
 use manyhands::upload::{Content, LocalBlob};
 use manyhands_coordinator::UploadedJob;
 use manyhands_coordinator::blobs::Blobs;
-use manyhands_core::private::JobSecret;
+use manyhands_core::job::private::JobSecret;
 use manyhands_proto::private::Cipher;
 
 const PIECE_BYTES: usize = 256 << 10;

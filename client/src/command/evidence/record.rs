@@ -3,8 +3,10 @@
 use std::fmt::Display;
 use std::str::FromStr;
 
-use manyhands_core::key::Signature;
-use manyhands_core::statement::{Class, Equivocation, Path, Proof, SignedStatement, Statement};
+use manyhands_core::base::key::Signature;
+use manyhands_core::trust::statement::{
+    Class, Equivocation, Path, Proof, SignedStatement, Statement,
+};
 use serde::{Deserialize, Serialize};
 
 use crate::listing::hex;

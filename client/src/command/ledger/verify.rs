@@ -5,7 +5,7 @@ use std::path::PathBuf;
 
 use clap::Args;
 use manyhands::ledger::{self, Verified};
-use manyhands_core::ledger::Account;
+use manyhands_core::credit::ledger::Account;
 use manyhands_proto::identity::PublicKey;
 
 use crate::context::{Context, shown};

@@ -3,9 +3,9 @@
 use std::path::PathBuf;
 
 use clap::Args;
-use manyhands_core::key::Key;
+use manyhands_core::base::key::Key;
+use manyhands_core::base::time::Timestamp;
 use manyhands_core::peer::{CoordinatorAt, SignedCoordinators};
-use manyhands_core::time::Timestamp;
 use manyhands_proto::document::coordinators::read_file;
 use manyhands_proto::identity::PublicKey;
 

@@ -6,9 +6,9 @@ use std::path::{Path, PathBuf};
 
 use clap::Args;
 use manyhands::quantity;
-use manyhands_core::key::Key;
+use manyhands_core::base::key::Key;
+use manyhands_core::base::time::Span;
 use manyhands_core::peer::{CoordinatorAt, CoordinatorRecord, Coordinators, SignedCoordinators};
-use manyhands_core::time::Span;
 use manyhands_net::link::Endpoint;
 use manyhands_os::advice;
 use manyhands_proto::document::coordinators::{CoordinatorsFileError, read_file, write_file};

@@ -3,7 +3,7 @@
 use manyhands::fetch;
 use manyhands::job_file::JobFile;
 use manyhands::session::Session;
-use manyhands_core::reuse;
+use manyhands_core::job::reuse;
 use manyhands_proto::identity::Identity;
 use manyhands_proto::v1;
 

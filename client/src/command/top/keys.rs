@@ -1,8 +1,8 @@
 //! What each key means. What cannot be undone is asked for twice.
 
 use crossterm::event::{KeyCode, KeyEvent, KeyEventKind, KeyModifiers};
-use manyhands_core::agent::governor::Wish;
-use manyhands_core::time::Span;
+use manyhands_core::base::time::Span;
+use manyhands_core::worker::governor::Wish;
 
 /// How long `s` snoozes.
 const SNOOZE: Span = Span::hours(1);

@@ -1,6 +1,6 @@
 //! Spans of time and credit, short enough for a cell of a table.
 
-use manyhands_core::time::Span;
+use manyhands_core::base::time::Span;
 
 /// As [`Span::in_words`].
 pub(super) fn span(ms: u64) -> String {

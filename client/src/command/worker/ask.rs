@@ -4,8 +4,8 @@ use std::path::{Path, PathBuf};
 
 use clap::{Args, Subcommand};
 use manyhands::quantity;
-use manyhands_core::agent::governor::Wish;
-use manyhands_core::time::Span;
+use manyhands_core::base::time::Span;
+use manyhands_core::worker::governor::Wish;
 use manyhands_worker::config::Written;
 use manyhands_worker::control::{self, ControlError, DAYS_MAX, Request, SNOOZE_MAX};
 

@@ -6,7 +6,7 @@ mod text;
 use std::io::{self, IsTerminal as _};
 use std::path::Path;
 
-use manyhands_core::time::Timestamp;
+use manyhands_core::base::time::Timestamp;
 use manyhands_worker::SlotProgram;
 use manyhands_worker::config::{Config, ProjectConfig};
 use manyhands_worker::consent::{ConsentError, Consents, Event, How, Record, Standing, project};

@@ -101,7 +101,7 @@ fn coordinator_line(
 
 #[cfg(test)]
 mod tests {
-    use manyhands_core::id::JobId;
+    use manyhands_core::base::id::JobId;
     use manyhands_worker::control::Running;
 
     use super::*;

@@ -1,8 +1,8 @@
 //! Rewords errors of the manifest and the TOML parser with the job file's keys and units.
 
-use manyhands_core::manifest::ManifestError;
-use manyhands_core::quantity::exact_size;
-use manyhands_core::size::Size;
+use manyhands_core::base::quantity::exact_size;
+use manyhands_core::base::size::Size;
+use manyhands_core::job::manifest::ManifestError;
 use manyhands_proto::convert::{Fault, WireError};
 
 /// Manifest fields that have another name in a job file. A message starts with its field.

@@ -5,7 +5,7 @@
 
 use std::fmt::{self, Display, Formatter};
 
-use manyhands_core::manifest::Table;
+use manyhands_core::job::manifest::Table;
 
 /// So many lines are told: one that is meant has others like it.
 const TOLD_MAX: usize = 3;

@@ -2,10 +2,10 @@
 
 use std::sync::Arc;
 
-use manyhands_core::command::Enrol;
-use manyhands_core::key::Key;
-use manyhands_core::requirement::Capabilities;
-use manyhands_core::settings::Settings;
+use manyhands_core::api::command::Enrol;
+use manyhands_core::api::settings::Settings;
+use manyhands_core::base::key::Key;
+use manyhands_core::job::requirement::Capabilities;
 use manyhands_core::store::Store as _;
 use tokio::sync::oneshot;
 

@@ -4,9 +4,9 @@ use std::sync::Arc;
 use std::vec;
 
 use futures_util::stream::{self, Stream};
-use manyhands_core::id::JobId;
+use manyhands_core::base::id::JobId;
 use manyhands_core::store::Store as _;
-use manyhands_core::work_unit::{UnitState, WorkUnit};
+use manyhands_core::unit::{UnitState, WorkUnit};
 use manyhands_proto::convert;
 use manyhands_proto::v1::{self, unit_outputs::End};
 use tonic::Status;

@@ -7,10 +7,10 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use futures_util::stream::{self, Stream, TryStreamExt as _};
+use manyhands_core::base::id::{HostId, JobId};
+use manyhands_core::base::limits::{PAGE_MAX, VOUCHERS_MAX};
 use manyhands_core::host::Host;
-use manyhands_core::id::{HostId, JobId};
 use manyhands_core::job::Job;
-use manyhands_core::limits::{PAGE_MAX, VOUCHERS_MAX};
 use manyhands_core::query::{Answer, Disputes, Query, Survey, Voice};
 use manyhands_core::store::{Store as _, StoreError};
 use manyhands_proto::document::receipt::{Receipt, ReuseFacts};

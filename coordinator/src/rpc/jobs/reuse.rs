@@ -3,12 +3,12 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use manyhands_core::command::{Command, Extend, Submit};
-use manyhands_core::id::JobId;
+use manyhands_core::api::command::{Command, Extend, Submit};
+use manyhands_core::api::refusal::Refusal;
+use manyhands_core::api::reply::Reply;
+use manyhands_core::base::id::JobId;
+use manyhands_core::job::reuse::{self, Mismatch, ReuseMap};
 use manyhands_core::query::jobs_reusing;
-use manyhands_core::refusal::Refusal;
-use manyhands_core::reply::Reply;
-use manyhands_core::reuse::{self, Mismatch, ReuseMap};
 use tonic::Status;
 
 use super::job;

@@ -1,14 +1,14 @@
 //! A job comes in: its manifest is read, its signature and blobs are checked, then it is decided.
 
 use bytes::Bytes;
-use manyhands_core::command::{Command, Submit};
-use manyhands_core::digest::Digest;
-use manyhands_core::forecast::Wait;
-use manyhands_core::id::JobId;
-use manyhands_core::key::Signature;
-use manyhands_core::manifest::Manifest;
-use manyhands_core::private::JobSecret;
-use manyhands_core::reply::Reply;
+use manyhands_core::api::command::{Command, Submit};
+use manyhands_core::api::reply::Reply;
+use manyhands_core::base::digest::Digest;
+use manyhands_core::base::id::JobId;
+use manyhands_core::base::key::Signature;
+use manyhands_core::job::manifest::Manifest;
+use manyhands_core::job::private::JobSecret;
+use manyhands_core::schedule::forecast::Wait;
 use manyhands_proto::convert::{
     self, MANIFEST_BYTES_MAX, MANIFEST_SIGNATURE, WireError, decode_manifest,
 };

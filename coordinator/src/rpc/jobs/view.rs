@@ -2,14 +2,14 @@
 
 use std::time::Duration;
 
-use manyhands_core::command::Command;
-use manyhands_core::forecast::Forecast;
+use manyhands_core::api::command::Command;
+use manyhands_core::api::reply::Reply;
+use manyhands_core::base::id::{HostId, JobId};
+use manyhands_core::base::limits::PAGE_MAX;
 use manyhands_core::host::Host;
-use manyhands_core::id::{HostId, JobId};
 use manyhands_core::job::{Job, JobState};
-use manyhands_core::limits::PAGE_MAX;
 use manyhands_core::query::Disputes;
-use manyhands_core::reply::Reply;
+use manyhands_core::schedule::forecast::Forecast;
 use manyhands_core::store::{Store, StoreError};
 use manyhands_proto::v1;
 use tokio::time::{Instant, timeout_at};

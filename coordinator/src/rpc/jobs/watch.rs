@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::stream::{self, Stream};
-use manyhands_core::id::JobId;
+use manyhands_core::base::id::JobId;
 use manyhands_proto::v1;
 use tokio::sync::broadcast::{self, error::RecvError};
 use tokio::sync::watch;

@@ -3,9 +3,9 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use manyhands_core::command::{Claim, Command};
-use manyhands_core::id::{JobId, ReplicaId};
-use manyhands_core::reply::{Claimed, Leased, Reply};
+use manyhands_core::api::command::{Claim, Command};
+use manyhands_core::api::reply::{Claimed, Leased, Reply};
+use manyhands_core::base::id::{JobId, ReplicaId};
 use manyhands_proto::v1::coordinator_message::Message as Out;
 use manyhands_proto::{convert, v1};
 use tonic::Status;

@@ -1,8 +1,8 @@
 //! What is kept of a host, told and forgotten. Whoever asks has proved the host's key, and hears of no other.
 
-use manyhands_core::command::{Command, Forget};
+use manyhands_core::api::command::{Command, Forget};
+use manyhands_core::api::reply::Reply;
 use manyhands_core::query::{Answer, Query};
-use manyhands_core::reply::Reply;
 use manyhands_core::store::Store as _;
 use manyhands_proto::identity::PublicKey;
 use manyhands_proto::v1;

@@ -3,10 +3,10 @@
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
-use manyhands_core::digest::Digest;
-use manyhands_core::id::{JobId, UnitId};
+use manyhands_core::api::reply::{LeaseGrant, Leased};
+use manyhands_core::base::digest::Digest;
+use manyhands_core::base::id::{JobId, UnitId};
 use manyhands_core::query::{Answer, Query};
-use manyhands_core::reply::{LeaseGrant, Leased};
 use manyhands_core::store::Store as _;
 use manyhands_proto::convert::MANIFEST_SIGNATURE;
 use manyhands_proto::v1;

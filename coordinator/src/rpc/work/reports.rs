@@ -3,13 +3,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
-use manyhands_core::command::{Command, Outcome, Renewal, ReplicaReport, Report};
-use manyhands_core::digest::Digest;
+use manyhands_core::api::command::{Command, Outcome, Renewal, ReplicaReport, Report};
+use manyhands_core::api::reply::Reported;
+use manyhands_core::base::digest::Digest;
+use manyhands_core::base::id::{HostId, ReplicaId};
 use manyhands_core::host::Host;
-use manyhands_core::id::{HostId, ReplicaId};
-use manyhands_core::replica::CheckpointRef;
-use manyhands_core::reply::Reported;
 use manyhands_core::store::Store as _;
+use manyhands_core::unit::replica::CheckpointRef;
 use manyhands_proto::statement;
 use manyhands_proto::v1::coordinator_message::Message as Out;
 use manyhands_proto::v1::{self, report};

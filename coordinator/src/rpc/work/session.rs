@@ -10,14 +10,14 @@ use std::time::Duration;
 
 use futures_util::StreamExt as _;
 use futures_util::stream::FuturesOrdered;
-use manyhands_core::block::Block;
-use manyhands_core::command::{Command, Renewal, Request};
-use manyhands_core::crowd::Presence;
-use manyhands_core::id::{HostId, JobId, ReplicaId};
-use manyhands_core::outlook::Outlook;
-use manyhands_core::refusal::Refusal;
-use manyhands_core::reply::{Reply, Reported};
-use manyhands_core::unseen;
+use manyhands_core::api::command::{Command, Renewal, Request};
+use manyhands_core::api::poll_backoff;
+use manyhands_core::api::refusal::Refusal;
+use manyhands_core::api::reply::{Reply, Reported};
+use manyhands_core::base::address_block::Block;
+use manyhands_core::base::id::{HostId, JobId, ReplicaId};
+use manyhands_core::host::availability::Outlook;
+use manyhands_core::schedule::host_tracker::Presence;
 use manyhands_proto::convert;
 use manyhands_proto::identity::PublicKey;
 use manyhands_proto::v1;
@@ -230,7 +230,8 @@ impl Session {
         match (asked, reply) {
             (Asked::Work { epoch }, Some(Reply::Leased(leased))) => {
                 let granted = u32::try_from(leased.leases.len()).unwrap_or(u32::MAX);
-                let (has_unseen, is_served) = (unseen::is_some_left(leased.idle), leased.is_served);
+                let (has_unseen, is_served) =
+                    (poll_backoff::is_some_left(leased.idle), leased.is_served);
                 self.wishes.granted(&self.seat, granted);
                 self.send_leases(leased).await?;
                 if self.wishes.is_outdated() || (granted > 0 && !is_served) {
@@ -342,7 +343,8 @@ impl Session {
         if renewals.is_empty() {
             return Ok(());
         }
-        let renew = manyhands_core::command::Renew { host: self.host, renewals: renewals.clone() };
+        let renew =
+            manyhands_core::api::command::Renew { host: self.host, renewals: renewals.clone() };
         self.hand_in(Command::Renew(renew), Asked::Renew(renewals)).await
     }
 

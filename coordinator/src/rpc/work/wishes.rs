@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use manyhands_core::unseen::Looking;
+use manyhands_core::api::poll_backoff::Looking;
 use tokio::time::Instant;
 
 use crate::hub::{Offer, Parked, Seat};
@@ -108,8 +108,8 @@ impl Wishes {
 mod tests {
     use std::sync::Arc;
 
-    use manyhands_core::effect::Effect;
-    use manyhands_core::id::{HostId, JobId};
+    use manyhands_core::api::effect::Effect;
+    use manyhands_core::base::id::{HostId, JobId};
 
     use super::*;
     use crate::hub::Hub;

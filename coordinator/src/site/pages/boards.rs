@@ -1,6 +1,6 @@
 //! Who has done the most: volunteers, teams, and the members of one.
 
-use manyhands_core::rank::Rank;
+use manyhands_core::account::rank::Rank;
 use maud::{Markup, html};
 
 use crate::clock;

@@ -1,6 +1,6 @@
 //! What is computed, and how far it is.
 
-use manyhands_core::id::JobId;
+use manyhands_core::base::id::JobId;
 use manyhands_core::job::{Job, JobState};
 use manyhands_core::store::Store as _;
 use maud::{Markup, html};

@@ -1,6 +1,6 @@
 //! The ledger as `manyhands ledger export` writes it, for everybody who has joined.
 
-use manyhands_core::limits::PAGE_MAX;
+use manyhands_core::base::limits::PAGE_MAX;
 use manyhands_core::store::Store as _;
 use manyhands_proto::document::ledger::{head_line, row_line};
 use tokio::runtime::Handle;

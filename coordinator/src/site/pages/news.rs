@@ -2,7 +2,7 @@
 
 use axum::response::IntoResponse as _;
 use http::header::CONTENT_TYPE;
-use manyhands_core::digest::Digest;
+use manyhands_core::base::digest::Digest;
 use maud::{Markup, PreEscaped, html};
 
 use crate::site::texts::News;

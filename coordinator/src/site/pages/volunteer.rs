@@ -2,9 +2,9 @@
 
 mod record;
 
-use manyhands_core::id::VolunteerId;
-use manyhands_core::limits::PAGE_MAX;
-use manyhands_core::rank::Rank;
+use manyhands_core::account::rank::Rank;
+use manyhands_core::base::id::VolunteerId;
+use manyhands_core::base::limits::PAGE_MAX;
 use manyhands_core::store::Store as _;
 use maud::{Markup, html};
 use tonic::Status;

@@ -1,9 +1,9 @@
 //! How far a bisection is.
 
-use manyhands_core::digest::Digest;
-use manyhands_core::statement::Class;
+use manyhands_core::base::digest::Digest;
 use manyhands_core::store::StoreError;
 use manyhands_core::trust::bisect::{Bisection, Claim, Moment};
+use manyhands_core::trust::statement::Class;
 use prost::{Message, Oneof};
 
 use super::dispute::two;

@@ -1,11 +1,11 @@
 //! A unit's disputes.
 
-use manyhands_core::dispute::{Dispute, Ended, Party, Question, Stage, UnderWay};
-use manyhands_core::id::{HostId, UnitId, VolunteerId};
-use manyhands_core::replica::CheckpointRef;
+use manyhands_core::base::id::{HostId, UnitId, VolunteerId};
+use manyhands_core::base::time::Timestamp;
 use manyhands_core::store::StoreError;
-use manyhands_core::time::Timestamp;
 use manyhands_core::trust::bisect::Finding;
+use manyhands_core::unit::dispute::{Dispute, Ended, Party, Question, Stage, UnderWay};
+use manyhands_core::unit::replica::CheckpointRef;
 use prost::{Message, Oneof};
 
 use super::bisection::{BisectionBody, MomentBody};

@@ -2,14 +2,14 @@
 
 use std::sync::Arc;
 
+use manyhands_core::base::id::{HostId, JobId, VolunteerId};
+use manyhands_core::base::time::Timestamp;
 use manyhands_core::credit::MicroCredits;
+use manyhands_core::host::errors::{Backoff, HostErrors};
+use manyhands_core::host::lease::Lease;
 use manyhands_core::host::{Counters, Decided, Host, HostState, Reopening, Standing};
-use manyhands_core::host_errors::{Backoff, HostErrors};
-use manyhands_core::id::{HostId, JobId, VolunteerId};
-use manyhands_core::lease::Lease;
-use manyhands_core::requirement::Capabilities;
+use manyhands_core::job::requirement::Capabilities;
 use manyhands_core::store::StoreError;
-use manyhands_core::time::Timestamp;
 use prost::Message;
 
 use crate::codec::{block, block_bytes, corrupt, key, narrow, unit_id, unit_key, unsigned};

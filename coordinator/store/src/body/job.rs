@@ -1,17 +1,17 @@
 //! A job's row.
 
-use manyhands_core::digest::Digest;
-use manyhands_core::file_axis::FileAxis;
-use manyhands_core::id::{HostId, JobId};
+use manyhands_core::base::digest::Digest;
+use manyhands_core::base::id::{HostId, JobId};
+use manyhands_core::base::key::Signature;
+use manyhands_core::base::time::Timestamp;
+use manyhands_core::job::file_axis::FileAxis;
+use manyhands_core::job::order::Order;
+use manyhands_core::job::policy::Policy;
+use manyhands_core::job::raised_limits::RaisedLimits;
+use manyhands_core::job::requirement::{Kind, Requirement};
+use manyhands_core::job::shape::Shape;
 use manyhands_core::job::{Counts, Expiry, Job, JobState, ReuseCursor, Settling, Tally};
-use manyhands_core::key::Signature;
-use manyhands_core::order::Order;
-use manyhands_core::policy::Policy;
-use manyhands_core::raised_limits::RaisedLimits;
-use manyhands_core::requirement::{Kind, Requirement};
-use manyhands_core::shape::Shape;
 use manyhands_core::store::StoreError;
-use manyhands_core::time::Timestamp;
 use manyhands_proto::v1;
 use prost::Message;
 

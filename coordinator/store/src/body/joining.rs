@@ -1,11 +1,11 @@
 //! Rows of those who join: invites and scientists.
 
 use manyhands_core::account::Account;
-use manyhands_core::invite::{Invite, Role};
-use manyhands_core::rank::Rank;
+use manyhands_core::account::invite::{Invite, Role};
+use manyhands_core::account::quota::Terms;
+use manyhands_core::account::rank::Rank;
+use manyhands_core::base::time::Timestamp;
 use manyhands_core::store::StoreError;
-use manyhands_core::terms::Terms;
-use manyhands_core::time::Timestamp;
 use prost::Message;
 
 use crate::codec::{corrupt, digest, key};

@@ -1,7 +1,7 @@
 //! Raised limits, in the row of a unit or of a job that is being retried.
 
-use manyhands_core::raised_limits::RaisedLimits;
-use manyhands_core::time::Span;
+use manyhands_core::base::time::Span;
+use manyhands_core::job::raised_limits::RaisedLimits;
 use prost::Message;
 
 #[derive(Clone, Copy, PartialEq, Message)]

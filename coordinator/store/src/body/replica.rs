@@ -1,13 +1,13 @@
 //! A replica, inside its unit's row.
 
-use manyhands_core::digest::Digest;
-use manyhands_core::id::{HostId, VolunteerId};
-use manyhands_core::replica::{
+use manyhands_core::base::digest::Digest;
+use manyhands_core::base::id::{HostId, VolunteerId};
+use manyhands_core::base::time::Timestamp;
+use manyhands_core::store::StoreError;
+use manyhands_core::trust::statement::Proof;
+use manyhands_core::unit::replica::{
     CheckpointRef, Failure, Output, Replica, ReplicaState, Usage, Verdict,
 };
-use manyhands_core::statement::Proof;
-use manyhands_core::store::StoreError;
-use manyhands_core::time::Timestamp;
 use prost::{Message, Oneof};
 
 use super::statement::ProofBody;

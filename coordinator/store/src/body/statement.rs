@@ -1,10 +1,12 @@
 //! What hosts signed: the proof inside a replica's row, and contradictions.
 
-use manyhands_core::digest::Digest;
-use manyhands_core::id::JobId;
-use manyhands_core::key::Signature;
-use manyhands_core::statement::{Class, Equivocation, Path, Proof, SignedStatement, Statement};
+use manyhands_core::base::digest::Digest;
+use manyhands_core::base::id::JobId;
+use manyhands_core::base::key::Signature;
 use manyhands_core::store::StoreError;
+use manyhands_core::trust::statement::{
+    Class, Equivocation, Path, Proof, SignedStatement, Statement,
+};
 use prost::Message;
 
 use crate::codec::{corrupt, digest, key, narrow};

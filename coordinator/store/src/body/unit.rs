@@ -1,10 +1,10 @@
 //! A unit's row, with its replicas.
 
-use manyhands_core::id::HostId;
-use manyhands_core::part::Test;
+use manyhands_core::base::id::HostId;
+use manyhands_core::base::time::Timestamp;
 use manyhands_core::store::StoreError;
-use manyhands_core::time::Timestamp;
-use manyhands_core::work_unit::{FailReason, Turn, UnitState, WorkUnit};
+use manyhands_core::trust::job_stats::Test;
+use manyhands_core::unit::{FailReason, Turn, UnitState, WorkUnit};
 use prost::{Message, Oneof};
 
 use super::raised_limits::RaisedBody;

@@ -2,19 +2,19 @@
 
 use std::collections::BTreeSet;
 
-use crate::command::Adjust;
-use crate::dispute::is_question;
+use crate::api::command::Adjust;
+use crate::api::refusal::Refusal;
+use crate::api::reply::Reply;
+use crate::base::id::{HostId, JobId};
+use crate::base::limits::{DEADLINE_MS_MAX, LEASE_MS_MIN};
+use crate::base::time::Span;
 use crate::engine::ground::check;
 use crate::engine::ground::context::{Context, Decision};
 use crate::engine::ground::rows::Rows;
-use crate::id::{HostId, JobId};
+use crate::host::lease::Lease;
 use crate::job::Job;
-use crate::lease::Lease;
-use crate::limits::{DEADLINE_MS_MAX, LEASE_MS_MIN};
-use crate::refusal::Refusal;
-use crate::reply::Reply;
 use crate::store::{Store, StoreError};
-use crate::time::Span;
+use crate::unit::dispute::is_question;
 
 pub(in crate::engine) struct Loaded {
     rows: Rows,

@@ -1,9 +1,9 @@
 //! Somebody who helps to run the grid decides something, and it is written down who and what, together with what follows.
 
-use crate::act::{Act, describe};
-use crate::command::Administer;
+use crate::api::audit_log::{Act, describe};
+use crate::api::command::Administer;
+use crate::api::reply::Reply;
 use crate::engine::ground::context::{Context, Decision};
-use crate::reply::Reply;
 use crate::store::{LastIds, Write};
 
 /// What is to be written down if the command changes anything.

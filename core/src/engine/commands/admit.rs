@@ -1,12 +1,12 @@
 //! A scientist joins. The same key again uses no invite up, and changes the name at most.
 
 use crate::account::Account;
-use crate::command::Admit;
+use crate::account::invite::{Invite, Role};
+use crate::api::command::Admit;
+use crate::api::refusal::Refusal;
+use crate::api::reply::Reply;
 use crate::engine::ground::context::{Context, Decision};
 use crate::engine::ground::{admission, check};
-use crate::invite::{Invite, Role};
-use crate::refusal::Refusal;
-use crate::reply::Reply;
 use crate::store::{Store, StoreError, Write};
 
 pub(in crate::engine) struct Loaded {

@@ -1,15 +1,16 @@
 //! The operator says what a scientist may have.
 
 use crate::account::Account;
-use crate::command::Allot;
+use crate::account::quota::{Change, Terms};
+use crate::api::command::Allot;
+use crate::api::refusal::Refusal;
+use crate::api::reply::Reply;
+use crate::base::limits::JOBS_OPEN_MAX;
 use crate::engine::ground::check;
 use crate::engine::ground::context::{Context, Decision};
 use crate::job::Job;
-use crate::limits::JOBS_OPEN_MAX;
-use crate::refusal::Refusal;
-use crate::reply::Reply;
+use crate::schedule::share::SHARE_MAX;
 use crate::store::{Store, StoreError, Write};
-use crate::terms::{Change, Terms};
 
 pub(in crate::engine) struct Loaded {
     account: Option<Account>,
@@ -45,4 +46,38 @@ pub(in crate::engine) fn decide(loaded: Loaded, allot: &Allot, cx: &mut Context<
 fn changed(terms: Terms, changes: &[Change]) -> Result<Terms, Refusal> {
     check::batch("changes", changes.len())?;
     changes.iter().copied().try_fold(terms, Terms::with)
+}
+
+impl Terms {
+    /// These terms with a change.
+    ///
+    /// # Errors
+    /// If a value is out of its bounds.
+    pub fn with(self, change: Change) -> Result<Self, Refusal> {
+        Ok(match change {
+            Change::Share(share) if share > SHARE_MAX => {
+                let (value, max) = (share.into(), SHARE_MAX.into());
+                return Err(Refusal::OutOfBounds { field: "share", value, min: 0, max });
+            }
+            Change::Share(share) => Self { share, ..self },
+            Change::JobsMax(jobs_max) => Self { jobs_max, ..self },
+            Change::UnitsMax(units_max) => Self { units_max, ..self },
+            Change::StoredBytesMax(stored_bytes_max) => Self { stored_bytes_max, ..self },
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_change_leaves_the_rest_as_it_was() {
+        let terms = Terms::default().with(Change::JobsMax(Some(3))).unwrap();
+        let terms = terms.with(Change::Share(0)).unwrap();
+        assert_eq!(terms, Terms { share: 0, jobs_max: Some(3), ..Terms::default() });
+        assert_eq!(terms.with(Change::JobsMax(None)).unwrap().jobs_max, None);
+        let error = terms.with(Change::Share(SHARE_MAX + 1)).unwrap_err();
+        assert_eq!(error.to_string(), "share is 1000001; it must be between 0 and 1000000");
+    }
 }

@@ -1,10 +1,10 @@
 //! The owner decides who helps to run the grid.
 
 use crate::account::Account;
-use crate::command::Appoint;
+use crate::api::command::Appoint;
+use crate::api::refusal::Refusal;
+use crate::api::reply::Reply;
 use crate::engine::ground::context::Decision;
-use crate::refusal::Refusal;
-use crate::reply::Reply;
 use crate::store::{Store, StoreError, Write};
 
 pub(in crate::engine) fn load(

@@ -1,14 +1,14 @@
 //! The outputs of these units are in their job's hands: the units are done.
 
+use crate::api::reply::{Assimilated, Reply};
+use crate::base::id::UnitId;
+use crate::base::limits::BATCH_MAX;
 use crate::engine::ground::check;
 use crate::engine::ground::context::{Context, Decision};
 use crate::engine::ground::rows::Rows;
 use crate::engine::unit::advance::end_job_if_last;
-use crate::id::UnitId;
-use crate::limits::BATCH_MAX;
-use crate::reply::{Assimilated, Reply};
 use crate::store::{Store, StoreError};
-use crate::work_unit::UnitState;
+use crate::unit::UnitState;
 
 pub(in crate::engine) fn load(store: &dyn Store, units: &[UnitId]) -> Result<Rows, StoreError> {
     let mut rows = Rows::default();

@@ -1,13 +1,13 @@
 //! A scientist takes a job back. Units that nobody ever had are cancelled at once; `Expire` takes
 //! the others back, a bounded number at a time.
 
-use crate::command::Cancel;
+use crate::api::command::Cancel;
+use crate::api::refusal::Refusal;
+use crate::api::reply::Reply;
 use crate::engine::ground::context::{Context, Decision};
 use crate::engine::ground::rows::Rows;
 use crate::engine::unit::advance::end_job_if_last;
 use crate::job::JobState;
-use crate::refusal::Refusal;
-use crate::reply::Reply;
 use crate::store::{Store, StoreError};
 
 pub(in crate::engine) struct Loaded {

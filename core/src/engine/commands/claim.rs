@@ -7,24 +7,24 @@
 use std::collections::BTreeMap;
 
 use super::request::{lease, name};
-use crate::command::{Claim, Request};
-use crate::digest::Digest;
+use crate::api::command::{Claim, Request};
+use crate::api::refusal::Refusal;
+use crate::api::reply::{Claimed, LeaseGrant, Leased, Reply};
+use crate::base::digest::Digest;
+use crate::base::id::{HostId, UnitId};
+use crate::base::limits::{BATCH_MAX, LEASES_PER_HOST_MAX};
 use crate::engine::ground::check;
 use crate::engine::ground::context::{Context, Decision};
 use crate::engine::ground::rows::Rows;
 use crate::engine::work::draw::is_founding;
 use crate::engine::work::role::Role;
 use crate::host::Host;
-use crate::id::{HostId, UnitId};
+use crate::host::availability::Outlook;
+use crate::host::lease::Lease;
 use crate::job::{Job, JobState};
-use crate::lease::Lease;
-use crate::limits::{BATCH_MAX, LEASES_PER_HOST_MAX};
-use crate::outlook::Outlook;
-use crate::refusal::Refusal;
-use crate::reply::{Claimed, LeaseGrant, Leased, Reply};
 use crate::store::{Store, StoreError};
 use crate::trust::Plan;
-use crate::work_unit::WorkUnit;
+use crate::unit::WorkUnit;
 
 pub(in crate::engine) struct Loaded {
     rows: Rows,

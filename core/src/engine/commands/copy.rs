@@ -5,19 +5,19 @@
 
 use std::collections::BTreeSet;
 
-use crate::command::CopyResults;
+use crate::api::command::CopyResults;
+use crate::api::reply::Reply;
+use crate::base::id::UnitId;
+use crate::base::limits::REUSE_BATCH;
 use crate::engine::ground::check;
 use crate::engine::ground::context::{Context, Decision};
 use crate::engine::ground::rows::Rows;
 use crate::engine::unit::advance::end_job_if_last;
-use crate::id::UnitId;
 use crate::job::{JobState, ReuseCursor};
-use crate::limits::REUSE_BATCH;
-use crate::replica::{Replica, ReplicaState, Verdict};
-use crate::reply::Reply;
 use crate::store::{Store, StoreError};
-use crate::transition;
-use crate::work_unit::{UnitState, WorkUnit};
+use crate::unit::replica::{Replica, ReplicaState, Verdict};
+use crate::unit::transition;
+use crate::unit::{UnitState, WorkUnit};
 
 /// `None` if the batch is stale, for example because the job was cancelled.
 pub(in crate::engine) fn load(

@@ -3,14 +3,14 @@
 //! The rows of its units stay, without what was written in them: credit, standing and evidence rest on who answered what.
 //! `Expire` empties them, a bounded number at a time.
 
-use crate::command::Delete;
+use crate::api::command::Delete;
+use crate::api::refusal::Refusal;
+use crate::api::reply::Reply;
+use crate::base::id::JobId;
 use crate::engine::ground::context::{Context, Decision};
 use crate::engine::ground::rows::Rows;
-use crate::id::JobId;
 use crate::job::JobState;
 use crate::query::jobs_reusing;
-use crate::refusal::Refusal;
-use crate::reply::Reply;
 use crate::store::{Store, StoreError};
 
 pub(in crate::engine) struct Loaded {

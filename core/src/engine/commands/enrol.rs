@@ -4,19 +4,19 @@
 
 use std::sync::Arc;
 
-use crate::command::Enrol;
+use crate::account::invite::{Invite, Role};
+use crate::api::command::Enrol;
+use crate::api::refusal::Refusal;
+use crate::api::reply::Reply;
+use crate::base::id::{HostId, VolunteerId};
+use crate::base::limits::{MEMORY_BYTES_MAX, PROFILES_MAX};
 use crate::credit::MicroCredits;
 use crate::engine::ground::context::{Context, Decision};
 use crate::engine::ground::{admission, check};
+use crate::host::volunteer::Volunteer;
 use crate::host::{Counters, Host, HostState, Standing};
-use crate::id::{HostId, VolunteerId};
-use crate::invite::{Invite, Role};
-use crate::limits::{MEMORY_BYTES_MAX, PROFILES_MAX};
-use crate::refusal::Refusal;
-use crate::reply::Reply;
-use crate::requirement::Capabilities;
+use crate::job::requirement::Capabilities;
 use crate::store::{LastIds, Store, StoreError, Write};
-use crate::volunteer::Volunteer;
 
 pub(in crate::engine) struct Loaded {
     host: Option<Host>,

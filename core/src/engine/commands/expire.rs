@@ -5,7 +5,10 @@
 //! at once.
 
 use super::sweep::Sweep;
-use crate::dispute::is_question;
+use crate::api::reply::Reply;
+use crate::base::id::{HostId, JobId, ReplicaId};
+use crate::base::limits::{EXPIRE_BATCH, EXPIRE_HOSTS, JOBS_OPEN_MAX};
+use crate::base::time::Timestamp;
 use crate::engine::ground::context::{Context, Decision};
 use crate::engine::ground::rows::Rows;
 use crate::engine::trust::reopen::{self, Reopening};
@@ -14,12 +17,9 @@ use crate::engine::unit::advance::{advance, announce};
 use crate::engine::work::balance;
 use crate::engine::work::draw::{self, Draws};
 use crate::host::{Host, HostState};
-use crate::id::{HostId, JobId, ReplicaId};
-use crate::limits::{EXPIRE_BATCH, EXPIRE_HOSTS, JOBS_OPEN_MAX};
-use crate::replica::{Failure, ReplicaState};
-use crate::reply::Reply;
 use crate::store::{Store, StoreError};
-use crate::time::Timestamp;
+use crate::unit::dispute::is_question;
+use crate::unit::replica::{Failure, ReplicaState};
 
 pub(in crate::engine) struct Loaded {
     rows: Rows,

@@ -1,11 +1,11 @@
 //! Records that a job's results were fetched, or that its deletion was announced.
 
-use crate::command::ExpiryMark;
+use crate::api::command::ExpiryMark;
+use crate::api::refusal::Refusal;
+use crate::api::reply::Reply;
+use crate::base::id::JobId;
 use crate::engine::ground::context::Decision;
-use crate::id::JobId;
 use crate::job::Job;
-use crate::refusal::Refusal;
-use crate::reply::Reply;
 use crate::store::Write;
 
 pub(in crate::engine) fn decide(job: Option<Job>, id: JobId, mark: ExpiryMark) -> Decision {

@@ -3,11 +3,11 @@
 
 use super::submit;
 use crate::account::Account;
-use crate::command::Extend;
+use crate::api::command::Extend;
+use crate::api::refusal::Refusal;
+use crate::api::reply::Reply;
 use crate::engine::ground::context::{Context, Decision};
 use crate::job::{Job, JobState, ReuseCursor};
-use crate::refusal::Refusal;
-use crate::reply::Reply;
 use crate::store::{Store, StoreError, Write};
 
 pub(in crate::engine) struct Loaded {

@@ -3,23 +3,23 @@
 //! It is asked of the engine, which alone knows who is here and how long units take. It reads a bounded number of rows and
 //! writes none.
 
-use crate::eligibility::Eligibility;
+use crate::api::refusal::Refusal;
+use crate::api::reply::Reply;
+use crate::base::id::{HostId, JobId};
+use crate::base::limits::{JOBS_OPEN_MAX, PAGE_MAX};
+use crate::base::time::Span;
 use crate::engine::ground::context::{Context, Decision};
-use crate::forecast::{Forecast, Wait};
 use crate::host::Host;
-use crate::id::{HostId, JobId};
+use crate::job::requirement::Misfit;
 use crate::job::{Job, JobState};
-use crate::limits::{JOBS_OPEN_MAX, PAGE_MAX};
-use crate::part::Test;
-use crate::party::Parties;
 use crate::query::bounded;
-use crate::refusal::Refusal;
-use crate::reply::Reply;
-use crate::requirement::Misfit;
+use crate::schedule::forecast::{Forecast, Wait};
 use crate::store::{Store, StoreError};
-use crate::time::Span;
-use crate::validate::Rule;
-use crate::work_unit::WorkUnit;
+use crate::trust::job_stats::Test;
+use crate::unit::WorkUnit;
+use crate::unit::eligibility::Eligibility;
+use crate::unit::party::Parties;
+use crate::unit::validate::Rule;
 
 /// Pages of hosts that are looked through.
 const PAGES_MAX: usize = 10;

@@ -1,18 +1,18 @@
 //! A host is forgotten, as its owner asked: whatever describes the machine and who lends it goes, for good, and what
 //! trust needs stays under its number and key. `FORGET.md` says which is which, and why.
 
-use crate::command::Forget;
+use crate::api::command::Forget;
+use crate::api::refusal::Refusal;
+use crate::api::reply::Reply;
+use crate::base::id::{HostId, UnitId};
+use crate::base::limits::DRAW_BATCH;
+use crate::base::time::Timestamp;
 use crate::engine::ground::context::{Context, Decision};
 use crate::engine::ground::rows::Rows;
 use crate::engine::trust::question;
 use crate::engine::work::draw;
-use crate::id::{HostId, UnitId};
-use crate::limits::DRAW_BATCH;
-use crate::refusal::Refusal;
-use crate::reply::Reply;
+use crate::host::volunteer::Volunteer;
 use crate::store::{Store, StoreError, Write};
-use crate::time::Timestamp;
-use crate::volunteer::Volunteer;
 
 #[derive(Default)]
 pub(in crate::engine) struct Loaded {

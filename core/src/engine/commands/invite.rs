@@ -1,10 +1,10 @@
 //! Lets somebody join: the owner of the coordinator makes an invite.
 
+use crate::account::invite::{Invite, Role};
+use crate::api::refusal::Refusal;
+use crate::api::reply::Reply;
 use crate::engine::ground::check;
 use crate::engine::ground::context::{Context, Decision};
-use crate::invite::{Invite, Role};
-use crate::refusal::Refusal;
-use crate::reply::Reply;
 use crate::store::Write;
 
 pub(in crate::engine) fn decide(invite: Invite, cx: &Context<'_>) -> Decision {

@@ -4,16 +4,16 @@
 //! host begins a life without standing. Of the credit that was taken back it gets what the engine can
 //! verify: that of each answer with which others agree.
 
-use crate::command::Pardon;
+use crate::api::command::Pardon;
+use crate::api::refusal::Refusal;
+use crate::api::reply::Reply;
+use crate::base::id::HostId;
+use crate::base::limits::REASON_BYTES_MAX;
 use crate::engine::ground::check;
 use crate::engine::ground::context::{Context, Decision};
 use crate::engine::ground::rows::Rows;
 use crate::engine::unit::blame::let_on;
 use crate::host::Decided;
-use crate::id::HostId;
-use crate::limits::REASON_BYTES_MAX;
-use crate::refusal::Refusal;
-use crate::reply::Reply;
 use crate::store::{Store, StoreError};
 
 pub(in crate::engine) fn load(store: &dyn Store, pardon: &Pardon) -> Result<Rows, StoreError> {

@@ -1,9 +1,9 @@
 //! The operator lets hosts finish what they have, and gives out nothing more for a while. It is not stored: a coordinator that
 //! starts again gives out work.
 
+use crate::api::reply::Reply;
+use crate::base::limits::JOBS_OPEN_MAX;
 use crate::engine::ground::context::{Context, Decision};
-use crate::limits::JOBS_OPEN_MAX;
-use crate::reply::Reply;
 use crate::store::{Store, StoreError};
 
 pub(in crate::engine) fn pause(

@@ -1,11 +1,11 @@
 //! The effects that a crash may have swallowed, derived again from what is stored.
 
-use crate::crowd::Crowd;
-use crate::dispute::Dispute;
-use crate::effect::Effect;
-use crate::limits::{BATCH_MAX, JOBS_OPEN_MAX, PAGE_MAX};
+use crate::api::effect::Effect;
+use crate::base::limits::{BATCH_MAX, JOBS_OPEN_MAX, PAGE_MAX};
+use crate::base::time::Timestamp;
+use crate::schedule::host_tracker::Crowd;
 use crate::store::{Store, StoreError};
-use crate::time::Timestamp;
+use crate::unit::dispute::Dispute;
 
 /// Units to assimilate, parties and judges that are called, and jobs to ask for work of. Lost aborts need nothing: a host that was not
 /// told hears it at its next renewal.

@@ -4,23 +4,23 @@
 //! A lease that expired meanwhile is given again, as long as nobody else took the unit up: when a
 //! network or the coordinator was away for an hour, hours of work are not thrown after it.
 
-use crate::command::{Renew, Renewal};
+use crate::api::command::{Renew, Renewal};
+use crate::api::refusal::Refusal;
+use crate::api::reply::{Renewed, Reply};
+use crate::base::id::{HostId, ReplicaId};
+use crate::base::limits::{BATCH_MAX, CHECKPOINT_BYTES_MAX, LEASES_PER_HOST_MAX};
+use crate::base::time::Timestamp;
 use crate::engine::ground::check;
 use crate::engine::ground::context::{Context, Decision};
 use crate::engine::ground::rows::Rows;
 use crate::engine::unit::advance::advance;
 use crate::engine::unit::late;
 use crate::host::Host;
-use crate::id::{HostId, ReplicaId};
+use crate::host::lease::Lease;
 use crate::job::JobState;
-use crate::lease::Lease;
-use crate::limits::{BATCH_MAX, CHECKPOINT_BYTES_MAX, LEASES_PER_HOST_MAX};
-use crate::refusal::Refusal;
-use crate::replica::{CheckpointRef, ReplicaState};
-use crate::reply::{Renewed, Reply};
-use crate::requirement::Kind;
+use crate::job::requirement::Kind;
 use crate::store::{Store, StoreError};
-use crate::time::Timestamp;
+use crate::unit::replica::{CheckpointRef, ReplicaState};
 
 /// All of it.
 const PROGRESS_PPM_MAX: u64 = 1_000_000;

@@ -1,10 +1,10 @@
 //! Queues done units whose outputs the coordinator has lost. `work/repair.rs` hands them out.
 
+use crate::api::reply::Reply;
+use crate::base::id::UnitId;
+use crate::base::limits::REPAIR_BATCH;
 use crate::engine::ground::context::{Context, Decision};
 use crate::engine::work::repair::is_repairable;
-use crate::id::UnitId;
-use crate::limits::REPAIR_BATCH;
-use crate::reply::Reply;
 use crate::store::{Store, StoreError};
 
 pub(in crate::engine) fn load(

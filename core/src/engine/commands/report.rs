@@ -1,8 +1,10 @@
 //! A host ends leases: outcomes are noted, and units that have a quorum now are validated.
 
-use crate::agent::selfchosen::{Commitment, Salt};
-use crate::command::{Outcome, ReplicaReport, Report, Signed};
-use crate::dispute::is_question;
+use crate::api::command::{Outcome, ReplicaReport, Report, Signed};
+use crate::api::refusal::Refusal;
+use crate::api::reply::{Reply, Reported};
+use crate::base::id::{HostId, JobId, ReplicaId};
+use crate::base::limits::BATCH_MAX;
 use crate::engine::ground::context::{Context, Decision};
 use crate::engine::ground::rows::Rows;
 use crate::engine::ground::{check, outcome};
@@ -11,16 +13,14 @@ use crate::engine::trust::question;
 use crate::engine::trust::reopen::has_answer;
 use crate::engine::unit::advance::{advance, announce};
 use crate::engine::unit::{equivocation, late};
-use crate::engine::work::line;
+use crate::engine::work::fair_share;
 use crate::host::Host;
-use crate::host_errors::HostErrors;
-use crate::id::{HostId, JobId, ReplicaId};
-use crate::limits::BATCH_MAX;
-use crate::refusal::Refusal;
-use crate::replica::{Failure, Replica, ReplicaState, Usage, Verdict, answer};
-use crate::reply::{Reply, Reported};
+use crate::host::errors::HostErrors;
 use crate::store::{Store, StoreError};
-use crate::work_unit::{UnitState, WorkUnit};
+use crate::trust::commitment::{Commitment, Salt};
+use crate::unit::dispute::is_question;
+use crate::unit::replica::{Failure, Replica, ReplicaState, Usage, Verdict, answer};
+use crate::unit::{UnitState, WorkUnit};
 
 pub(in crate::engine) fn load(store: &dyn Store, report: &Report) -> Result<Rows, StoreError> {
     let mut rows = Rows::default();
@@ -91,7 +91,7 @@ fn one(
     if let (Outcome::Success { usage, .. }, None) = (&outcome, &replica.resumed_from) {
         cx.estimates.note(rows.job(id.unit.job), id.unit.index, host, *usage);
     }
-    line::take_in(rows, id, &outcome, cx);
+    fair_share::take_in(rows, id, &outcome, cx);
     end_lease(rows, id, outcome, signed, cx);
     let Some(replica) = rows.unit_mut(id.unit).replica_mut(id.number) else {
         return Ok(Reported::Accepted);
@@ -153,7 +153,8 @@ fn note_health(host: &mut Host, job: JobId, outcome: &Outcome, cx: &mut Context<
     match outcome {
         Outcome::HostError { message } => {
             host.counters.error = host.counters.error.saturating_add(1);
-            let errors = HostErrors::after(host.errors.take(), job, message, cx.settings, cx.now);
+            let pauses = (cx.settings.backoff_base, cx.settings.backoff_max);
+            let errors = HostErrors::after(host.errors.take(), job, message, pauses, cx.now);
             host.errors = Some(Box::new(errors));
         }
         Outcome::Success { .. } | Outcome::AppError { .. } => {
@@ -172,7 +173,7 @@ fn give_back(rows: &mut Rows, id: ReplicaId, cx: &mut Context<'_>) {
     let (host, is_voice) = (replica.host, replica.is_voice);
     let is_newcomers = !is_voice && !replica.is_overtaken;
     replica.give_back();
-    line::undo(rows.job(id.unit.job), cx);
+    fair_share::undo(rows.job(id.unit.job), cx);
     rows.host_mut(host).release(id);
     let tally = &mut rows.job_mut(id.unit.job).tally;
     tally.leased = tally.leased.saturating_sub(1);

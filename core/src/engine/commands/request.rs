@@ -1,30 +1,30 @@
 //! A host asks for work, and gets replicas of different units.
 //!
-//! Whose jobs are served first, `line.rs` says, and what a host gets of each, `search.rs`.
+//! Whose jobs are served first, `fair_share.rs` says, and what a host gets of each, `search.rs`.
 
-use crate::command::Request;
-use crate::crowd::STOCK;
+use crate::api::command::Request;
+use crate::api::refusal::Refusal;
+use crate::api::reply::{Idle, LeaseGrant, Leased, Reply};
+use crate::base::id::{HostId, JobId, UnitId};
+use crate::base::limits::LEASES_PER_HOST_MAX;
+use crate::base::time::{Span, Timestamp};
 use crate::engine::ground::check;
 use crate::engine::ground::context::{Context, Decision};
 use crate::engine::ground::rows::Rows;
 use crate::engine::trust::question;
 use crate::engine::unit::advance::{advance, fail_over_limit};
-use crate::engine::work::line::{self, Line};
+use crate::engine::work::fair_share::{self, Line};
+use crate::engine::work::lease_budget::Room;
 use crate::engine::work::role::Role;
-use crate::engine::work::room::Room;
 use crate::engine::work::search::{Choice, Search};
 use crate::engine::work::{balance, fresh, hold};
 use crate::host::Host;
-use crate::id::{HostId, JobId, UnitId};
-use crate::lease::Lease;
-use crate::limits::LEASES_PER_HOST_MAX;
-use crate::part::Test;
-use crate::refusal::Refusal;
-use crate::replica::{Replica, ReplicaState};
-use crate::reply::{Idle, LeaseGrant, Leased, Reply};
-use crate::resume::resume;
+use crate::host::lease::Lease;
+use crate::schedule::host_tracker::STOCK;
 use crate::store::{Store, StoreError};
-use crate::time::{Span, Timestamp};
+use crate::trust::job_stats::Test;
+use crate::unit::replica::{Replica, ReplicaState};
+use crate::unit::resume::resume;
 
 /// How stale `seen_at` may become: an idle host that asks often is not worth a write each time.
 const SEEN_MS: Span = Span::minutes(1);
@@ -72,7 +72,7 @@ pub(in crate::engine) fn load(
     questions.iter().try_for_each(|unit| rows.find_unit_and_hosts(store, *unit))?;
     cx.crowd.set_outlook(host.id, request.outlook);
     let room = Room::new(&host, wanted - questions.len(), cx);
-    let Line { mut jobs, spare, is_held_back } = line::form(store, cx)?;
+    let Line { mut jobs, spare, is_held_back } = fair_share::form(store, cx)?;
     let mut search = Search::new(store, rows, (host, request.outlook), (room, spare), jobs.len())?;
     search.choose_repairs(cx)?;
     // Whoever was drawn may have been called for this one lease.
@@ -89,7 +89,7 @@ pub(in crate::engine) fn load(
         false => Vec::new(),
     };
 
-    let (idle, room) = (line::idle(search.idle(), is_held_back), Some(search.room));
+    let (idle, room) = (fair_share::idle(search.idle(), is_held_back), Some(search.room));
     Ok(Loaded { rows: search.rows, questions, choices: search.choices, idle, room, paused })
 }
 
@@ -126,7 +126,7 @@ pub(in crate::engine) fn decide(
                 continue;
             }
         };
-        line::begin(rows.job(job), &units, request.host, cx);
+        fair_share::begin(rows.job(job), &units, request.host, cx);
         note_files(&rows, &units, (request.host, role), cx);
         let grants =
             units.into_iter().map(|unit| lease(&mut rows, unit, request, (role, may_share), cx));

@@ -5,21 +5,21 @@
 //! room would soon have nobody left to ask.
 
 use crate::account::Account;
-use crate::command::Retry;
+use crate::api::command::Retry;
+use crate::api::refusal::Refusal;
+use crate::api::reply::Reply;
+use crate::base::id::UnitId;
+use crate::base::limits::JOBS_OPEN_MAX;
 use crate::engine::ground::context::{Context, Decision};
 use crate::engine::ground::rows::Rows;
 use crate::engine::trust::reopen::{leave, look_again};
 use crate::engine::unit::settle::{Answer, account, release};
-use crate::id::UnitId;
+use crate::job::raised_limits::RaisedLimits;
 use crate::job::{Job, JobState};
-use crate::limits::JOBS_OPEN_MAX;
-use crate::raised_limits::RaisedLimits;
-use crate::refusal::Refusal;
-use crate::replica::Failure;
-use crate::reply::Reply;
 use crate::store::{Store, StoreError};
-use crate::transition;
-use crate::work_unit::UnitState;
+use crate::unit::UnitState;
+use crate::unit::replica::Failure;
+use crate::unit::transition;
 
 pub(in crate::engine) struct Loaded {
     rows: Rows,

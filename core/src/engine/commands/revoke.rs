@@ -1,17 +1,17 @@
 //! Whoever runs the grid takes a right back. What was done with it before stays as it is.
 
 use crate::account::Account;
-use crate::command::Revoke;
+use crate::account::invite::Invite;
+use crate::api::command::Revoke;
+use crate::api::refusal::Refusal;
+use crate::api::reply::Reply;
+use crate::base::id::HostId;
+use crate::base::limits::REASON_BYTES_MAX;
 use crate::engine::ground::check;
 use crate::engine::ground::context::{Context, Decision};
 use crate::engine::ground::rows::Rows;
 use crate::engine::unit::blame::take_leases;
 use crate::host::Decided;
-use crate::id::HostId;
-use crate::invite::Invite;
-use crate::limits::REASON_BYTES_MAX;
-use crate::refusal::Refusal;
-use crate::reply::Reply;
 use crate::store::{Store, StoreError, Write};
 
 #[derive(Default)]

@@ -3,19 +3,19 @@
 use rand_core::Rng;
 
 use crate::account::Account;
-use crate::command::Submit;
+use crate::api::command::Submit;
+use crate::api::refusal::Refusal;
+use crate::api::reply::Reply;
+use crate::base::id::JobId;
+use crate::base::limits::{JOBS_OPEN_MAX, PAGE_MAX};
 use crate::engine::ground::context::{Context, Decision};
 use crate::engine::work::draw::STANDING_SEEN;
-use crate::id::JobId;
+use crate::job::order::Order;
+use crate::job::policy::Policy;
 use crate::job::{Counts, Expiry, Job, JobState, Tally};
-use crate::limits::{JOBS_OPEN_MAX, PAGE_MAX};
-use crate::order::Order;
-use crate::party::Parties;
-use crate::policy::Policy;
-use crate::refusal::Refusal;
-use crate::reply::Reply;
 use crate::store::{LastIds, Store, StoreError, Write};
 use crate::trust::Plan;
+use crate::unit::party::Parties;
 
 /// Pages of hosts that are looked through for enough volunteers.
 const PAGES_MAX: usize = 10;

@@ -2,15 +2,15 @@
 //! outputs, or deleted, to forget what they wrote. Each time a bounded number; the job's state says where to go on.
 
 use super::retry;
+use crate::base::id::{JobId, UnitId};
+use crate::base::limits::{EXPIRE_BATCH, JOBS_OPEN_MAX};
 use crate::engine::ground::context::Context;
 use crate::engine::ground::rows::Rows;
 use crate::engine::unit::advance::{cancel, end_job_if_last};
-use crate::id::{JobId, UnitId};
+use crate::job::raised_limits::RaisedLimits;
 use crate::job::{Job, JobState};
-use crate::limits::{EXPIRE_BATCH, JOBS_OPEN_MAX};
-use crate::raised_limits::RaisedLimits;
 use crate::store::{Store, StoreError};
-use crate::work_unit::{UnitState, WorkUnit};
+use crate::unit::{UnitState, WorkUnit};
 
 /// The next units of one job.
 pub(in crate::engine) struct Sweep {

@@ -1,8 +1,8 @@
 //! Whether an invite admits its bearer: shared by the commands that use one up.
 
 use super::context::Context;
-use crate::invite::Invite;
-use crate::refusal::Refusal;
+use crate::account::invite::Invite;
+use crate::api::refusal::Refusal;
 
 /// Uses the invite up by one.
 pub(in crate::engine) fn redeem(

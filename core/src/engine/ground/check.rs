@@ -1,9 +1,9 @@
 //! Bounds that several commands check.
 
+use crate::api::refusal::Refusal;
+use crate::base::limits::{BATCH_MAX, NAME_BYTES_MAX};
+use crate::base::time::Timestamp;
 use crate::host::{Host, HostState};
-use crate::limits::{BATCH_MAX, NAME_BYTES_MAX};
-use crate::refusal::Refusal;
-use crate::time::Timestamp;
 
 /// A batch must have between 1 and [`BATCH_MAX`] items.
 pub(in crate::engine) fn batch(what: &'static str, count: usize) -> Result<(), Refusal> {

@@ -5,15 +5,15 @@ use std::collections::BTreeSet;
 use rand_chacha::ChaCha8Rng;
 
 use super::effects::Effects;
-use crate::crowd::Crowd;
-use crate::estimate::Estimates;
-use crate::id::{HostId, UnitId};
-use crate::locality::Locality;
-use crate::reply::Reply;
+use crate::api::reply::Reply;
+use crate::api::settings::Settings;
+use crate::base::id::{HostId, UnitId};
+use crate::base::time::Timestamp;
 use crate::schedule::Schedule;
-use crate::settings::Settings;
+use crate::schedule::estimate::Estimates;
+use crate::schedule::host_tracker::Crowd;
+use crate::schedule::locality::Locality;
 use crate::store::Write;
-use crate::time::Timestamp;
 
 /// What every decision is given, beside the rows: the time, the settings, chance, and a place for
 /// its effects.
@@ -62,7 +62,7 @@ pub(in crate::engine) struct Decision {
 
 impl Decision {
     /// Says no, and changes nothing.
-    pub(in crate::engine) fn refuse(refusal: crate::refusal::Refusal) -> Self {
+    pub(in crate::engine) fn refuse(refusal: crate::api::refusal::Refusal) -> Self {
         Self { reply: Reply::Refused(refusal), writes: Vec::new() }
     }
 }

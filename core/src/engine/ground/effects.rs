@@ -2,10 +2,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::effect::Effect;
-use crate::id::{HostId, JobId, ReplicaId, UnitId};
-use crate::limits::BATCH_MAX;
-use crate::time::Timestamp;
+use crate::api::effect::Effect;
+use crate::base::id::{HostId, JobId, ReplicaId, UnitId};
+use crate::base::limits::BATCH_MAX;
+use crate::base::time::Timestamp;
 
 /// What one command wants done.
 #[derive(Debug, Default)]

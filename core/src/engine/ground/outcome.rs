@@ -1,13 +1,13 @@
 //! Bounds of what a host says of a lease that it ends.
 
 use super::check::within;
-use crate::command::Outcome;
-use crate::dispute::is_question;
-use crate::id::ReplicaId;
-use crate::limits::{INLINE_BYTES_SUM_MAX, MESSAGE_BYTES_MAX, OUTPUTS_MAX, STEPS_MAX};
-use crate::policy::Policy;
-use crate::refusal::Refusal;
-use crate::replica::{Output, Usage};
+use crate::api::command::Outcome;
+use crate::api::refusal::Refusal;
+use crate::base::id::ReplicaId;
+use crate::base::limits::{INLINE_BYTES_SUM_MAX, MESSAGE_BYTES_MAX, OUTPUTS_MAX, STEPS_MAX};
+use crate::job::policy::Policy;
+use crate::unit::dispute::is_question;
+use crate::unit::replica::{Output, Usage};
 
 /// Whether an outcome may be taken of this lease.
 pub(in crate::engine) fn check(

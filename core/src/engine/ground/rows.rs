@@ -3,15 +3,15 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
-use crate::dispute::Dispute;
+use crate::base::id::{HostId, JobId, UnitId};
+use crate::credit::ledger::{Entry, Head, LedgerRow};
 use crate::host::Host;
-use crate::id::{HostId, JobId, UnitId};
 use crate::job::Job;
-use crate::ledger::{Entry, Head, LedgerRow};
-use crate::part::Part;
-use crate::statement::Equivocation;
 use crate::store::{Store, StoreError, Write};
-use crate::work_unit::WorkUnit;
+use crate::trust::job_stats::Part;
+use crate::trust::statement::Equivocation;
+use crate::unit::WorkUnit;
+use crate::unit::dispute::Dispute;
 
 /// The rows that one command works on.
 #[derive(Debug, Default)]

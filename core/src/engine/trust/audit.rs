@@ -4,16 +4,16 @@
 use rand_core::Rng;
 
 use super::reopen::{has_answer, open_again};
-use crate::backoff::below;
+use crate::base::backoff::below;
+use crate::base::id::{HostId, JobId, UnitId};
+use crate::base::limits::{AUDIT_BATCH, PARTS_BATCH};
 use crate::engine::ground::context::Context;
 use crate::engine::ground::rows::Rows;
-use crate::id::{HostId, JobId, UnitId};
 use crate::job::{JobState, Settling};
-use crate::limits::{AUDIT_BATCH, PARTS_BATCH};
-use crate::part::Test;
 use crate::store::{Store, StoreError};
 use crate::trust::Plan;
-use crate::work_unit::WorkUnit;
+use crate::trust::job_stats::Test;
+use crate::unit::WorkUnit;
 
 /// Some answers of a job that has all of them.
 pub(in crate::engine) struct Page {

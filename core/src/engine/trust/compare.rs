@@ -1,14 +1,14 @@
 //! An answer came that is compared with what stands, and never believed: a newcomer's, or one that came late.
 
 use super::reopen::{has_answer, open_again};
+use crate::base::id::ReplicaId;
 use crate::engine::ground::context::Context;
 use crate::engine::ground::rows::Rows;
 use crate::engine::unit::blame;
 use crate::engine::unit::settle::approve;
-use crate::id::ReplicaId;
-use crate::part::Test;
-use crate::replica::{Replica, Verdict};
-use crate::work_unit::{UnitState, WorkUnit};
+use crate::trust::job_stats::Test;
+use crate::unit::replica::{Replica, Verdict};
+use crate::unit::{UnitState, WorkUnit};
 
 /// Compares the answer. If the unit was opened again meanwhile, the answer gets its verdict with all others.
 pub(in crate::engine) fn compare(rows: &mut Rows, id: ReplicaId, cx: &mut Context<'_>) {

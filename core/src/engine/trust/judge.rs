@@ -6,18 +6,18 @@ use std::collections::btree_map::Entry;
 
 use super::question::lapse_calls;
 use super::ruling;
-use crate::backoff::{self, below};
-use crate::eligibility::Eligibility;
+use crate::base::backoff::{self, below};
+use crate::base::id::{HostId, JobId, UnitId};
+use crate::base::limits::{DRAW_BATCH, JUDGE_DRAWS_MAX, JUDGES_MAX};
 use crate::engine::ground::context::Context;
 use crate::engine::ground::rows::Rows;
 use crate::engine::unit::asking::{call, note_due};
 use crate::engine::work::draw::{self, Candidates};
 use crate::host::Host;
-use crate::id::{HostId, JobId, UnitId};
-use crate::limits::{DRAW_BATCH, JUDGE_DRAWS_MAX, JUDGES_MAX};
 use crate::store::{Store, StoreError};
 use crate::trust::bisect::{Bisection, Moment, Next};
-use crate::validate::Rule;
+use crate::unit::eligibility::Eligibility;
+use crate::unit::validate::Rule;
 
 /// Disputes in which something is due.
 #[derive(Default)]

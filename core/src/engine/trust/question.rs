@@ -3,8 +3,12 @@
 //! any other.
 
 use super::ruling;
-use crate::command::{Outcome, ReplicaReport};
-use crate::dispute::{Question, Stage, UnderWay};
+use crate::api::command::{Outcome, ReplicaReport};
+use crate::api::refusal::Refusal;
+use crate::api::reply::{LeaseGrant, Reported};
+use crate::base::id::{HostId, ReplicaId, UnitId};
+use crate::base::limits::{CHECKPOINT_BYTES_MAX, QUESTION_TRIES_MAX, QUESTIONS_FROM};
+use crate::base::time::Timestamp;
 use crate::engine::ground::context::Context;
 use crate::engine::ground::rows::Rows;
 use crate::engine::ground::{check, outcome};
@@ -12,15 +16,11 @@ use crate::engine::unit::advance::advance;
 use crate::engine::unit::asking::{ask, call, note_due};
 use crate::engine::unit::dispute::goes_on;
 use crate::engine::unit::equivocation;
-use crate::id::{HostId, ReplicaId, UnitId};
-use crate::lease::{Lease, Replay};
-use crate::limits::{CHECKPOINT_BYTES_MAX, QUESTION_TRIES_MAX, QUESTIONS_FROM};
-use crate::refusal::Refusal;
-use crate::replica::{CheckpointRef, Replica};
-use crate::reply::{LeaseGrant, Reported};
-use crate::time::Timestamp;
+use crate::host::lease::{Lease, Replay};
 use crate::trust::bisect::{Moment, Next};
-use crate::validate::Rule;
+use crate::unit::dispute::{Question, Stage, UnderWay};
+use crate::unit::replica::{CheckpointRef, Replica};
+use crate::unit::validate::Rule;
 
 /// Leases the question for which this host was called.
 pub(in crate::engine) fn lease(

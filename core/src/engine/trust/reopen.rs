@@ -6,20 +6,20 @@
 //! A host keeps the place up to which its units were looked at, and `Expire` takes a bounded
 //! number at a time.
 
+use crate::base::id::{HostId, UnitId};
+use crate::base::limits::REOPEN_BATCH;
 use crate::engine::ground::context::Context;
 use crate::engine::ground::rows::Rows;
 use crate::engine::unit::advance::advance;
 use crate::engine::unit::payment;
 use crate::engine::unit::settle::{Answer, account};
 use crate::host::Host;
-use crate::id::{HostId, UnitId};
 use crate::job::{Counts, JobState};
-use crate::limits::REOPEN_BATCH;
-use crate::part::Test;
-use crate::replica::{Replica, Verdict};
 use crate::store::{Store, StoreError};
-use crate::transition;
-use crate::work_unit::{FailReason, UnitState, WorkUnit};
+use crate::trust::job_stats::Test;
+use crate::unit::replica::{Replica, Verdict};
+use crate::unit::transition;
+use crate::unit::{FailReason, UnitState, WorkUnit};
 
 /// Some units that a host vouched for that was suspended.
 #[derive(Debug)]

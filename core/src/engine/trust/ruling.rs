@@ -1,17 +1,17 @@
 //! A dispute ends: what was found of each party, and what follows.
 
 use super::reopen::test_left;
-use crate::dispute::UnderWay;
+use crate::base::id::{HostId, UnitId};
 use crate::engine::ground::context::Context;
 use crate::engine::ground::rows::Rows;
 use crate::engine::unit::advance::advance;
 use crate::engine::unit::blame;
 use crate::engine::unit::dispute::{NOTHING, end};
-use crate::id::{HostId, UnitId};
-use crate::replica::Replica;
 use crate::trust::bisect::{Finding, Moment, Next};
 use crate::trust::dispute::{Opinion, opinion};
-use crate::validate::Rule;
+use crate::unit::dispute::UnderWay;
+use crate::unit::replica::Replica;
+use crate::unit::validate::Rule;
 
 /// Does what follows from what was found about this call.
 pub(in crate::engine) fn rule(

@@ -2,15 +2,15 @@
 
 use super::settle::{release, settle};
 use super::{dispute, sampling};
-use crate::backoff;
+use crate::base::backoff;
+use crate::base::id::{JobId, ReplicaId, UnitId};
+use crate::base::time::Timestamp;
 use crate::engine::ground::context::Context;
 use crate::engine::ground::rows::Rows;
-use crate::id::{JobId, ReplicaId, UnitId};
 use crate::job::{JobState, Settling};
-use crate::replica::{Failure, Replica, ReplicaState};
-use crate::time::Timestamp;
-use crate::transition::{self, Transition};
-use crate::work_unit::WorkUnit;
+use crate::unit::WorkUnit;
+use crate::unit::replica::{Failure, Replica, ReplicaState};
+use crate::unit::transition::{self, Transition};
 
 /// Moves a unit on after one of its replicas changed, with everything that hangs on it. The unit,
 /// its job and the hosts of its replicas must be loaded.

@@ -1,11 +1,11 @@
 //! Hosts are asked how a run stands after some calls: parties of a dispute both at the same time, its
 //! judges as they are drawn.
 
-use crate::dispute::{Question, Stage};
+use crate::base::id::{HostId, UnitId};
 use crate::engine::ground::context::Context;
 use crate::engine::ground::rows::Rows;
-use crate::id::{HostId, UnitId};
 use crate::trust::bisect::Next;
+use crate::unit::dispute::{Question, Stage};
 
 /// Asks whatever is to be asked next: both parties, or judges that are to be drawn.
 pub(in crate::engine) fn ask(rows: &mut Rows, id: UnitId, cx: &mut Context<'_>) {
@@ -51,7 +51,7 @@ pub(in crate::engine) fn take_back(rows: &mut Rows, id: UnitId, cx: &mut Context
 
 /// Has the engine called when something is to be done that no host does.
 pub(in crate::engine) fn note_due(rows: &Rows, id: UnitId, cx: &mut Context<'_>) {
-    if let Some(at) = rows.dispute(id).and_then(crate::dispute::Dispute::due_at) {
+    if let Some(at) = rows.dispute(id).and_then(crate::unit::dispute::Dispute::due_at) {
         cx.effects.due(at);
     }
 }

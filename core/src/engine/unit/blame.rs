@@ -5,14 +5,14 @@
 //! agree: whoever gave it is out for good.
 
 use super::payment;
+use crate::base::id::{HostId, UnitId};
+use crate::base::time::Span;
 use crate::engine::ground::context::Context;
 use crate::engine::ground::rows::Rows;
 use crate::host::{Host, HostState};
-use crate::id::{HostId, UnitId};
-use crate::replica::Replica;
-use crate::statement::Class;
-use crate::time::Span;
-use crate::work_unit::WorkUnit;
+use crate::trust::statement::Class;
+use crate::unit::WorkUnit;
+use crate::unit::replica::Replica;
 
 /// How much longer each rest is than the one before. Each life is audited anew at the others' cost; so a
 /// machine that is wrong again should be mended first.

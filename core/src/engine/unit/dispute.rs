@@ -4,19 +4,19 @@
 //! `asking.rs` asks, `question.rs` hears, `judge.rs` has judges drawn, `ruling.rs` does what follows.
 
 use super::asking::{ask, take_back};
-use crate::dispute::{Ended, Party, UnderWay};
+use crate::base::id::{HostId, UnitId};
+use crate::base::limits::{DISPUTES_MAX, LEASES_PER_HOST_MAX};
+use crate::base::time::Timestamp;
 use crate::engine::ground::context::Context;
 use crate::engine::ground::rows::Rows;
 use crate::host::Host;
-use crate::id::{HostId, UnitId};
 use crate::job::{Job, JobState};
-use crate::limits::{DISPUTES_MAX, LEASES_PER_HOST_MAX};
-use crate::part::Test;
-use crate::replica::{Replica, ReplicaState};
-use crate::time::Timestamp;
-use crate::transition;
 use crate::trust::bisect::{Bisection, Claim, Finding};
-use crate::work_unit::{UnitState, WorkUnit};
+use crate::trust::job_stats::Test;
+use crate::unit::dispute::{Ended, Party, UnderWay};
+use crate::unit::replica::{Replica, ReplicaState};
+use crate::unit::transition;
+use crate::unit::{UnitState, WorkUnit};
 
 /// That neither party was found wrong.
 pub(in crate::engine) const NOTHING: [Finding; 2] = [Finding::Stands; 2];

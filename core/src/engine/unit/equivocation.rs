@@ -1,11 +1,11 @@
 //! What a host signed of its answers: that it is about the job's manifest, and what to keep when it
 //! contradicts itself.
 
-use crate::command::{Outcome, Signed};
+use crate::api::command::{Outcome, Signed};
+use crate::api::refusal::Refusal;
+use crate::base::id::ReplicaId;
 use crate::engine::ground::rows::Rows;
-use crate::id::ReplicaId;
-use crate::refusal::Refusal;
-use crate::statement::{Equivocation, Proof, SignedStatement, Statement, equivocation};
+use crate::trust::statement::{Equivocation, Proof, SignedStatement, Statement, equivocation};
 
 /// A host that signed an answer to another manifest computed something else: the coordinator's numbers
 /// may have been given out twice.

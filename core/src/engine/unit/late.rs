@@ -1,11 +1,11 @@
 //! Whether an expired replica may still be renewed or answered.
 
+use crate::base::id::ReplicaId;
 use crate::engine::ground::context::Context;
 use crate::engine::ground::rows::Rows;
 use crate::engine::unit::settle::release;
-use crate::id::ReplicaId;
-use crate::replica::{Replica, ReplicaState};
-use crate::work_unit::WorkUnit;
+use crate::unit::WorkUnit;
+use crate::unit::replica::{Replica, ReplicaState};
 
 /// Whether an expired replica may get its lease back: its vote has not moved to another replica.
 pub(in crate::engine) fn may_renew(unit: &WorkUnit, late: &Replica) -> bool {

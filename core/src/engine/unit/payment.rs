@@ -4,13 +4,13 @@
 //! A replica is paid while one grant for it stands, and never has two. The amount follows from what
 //! it counted and from its job's policy, so what is taken back is just what was paid.
 
+use crate::base::id::{ReplicaId, UnitId};
+use crate::base::time::Timestamp;
+use crate::credit::ledger::{Entry, Kind};
 use crate::credit::{self, MicroCredits};
 use crate::engine::ground::rows::Rows;
-use crate::id::{ReplicaId, UnitId};
-use crate::ledger::{Entry, Kind};
-use crate::replica::Replica;
-use crate::statement::Class;
-use crate::time::Timestamp;
+use crate::trust::statement::Class;
+use crate::unit::replica::Replica;
 
 /// Pays for a replica, unless it is paid.
 pub(in crate::engine) fn pay(rows: &mut Rows, id: ReplicaId, now: Timestamp) {

@@ -1,14 +1,14 @@
 //! Which answers are checked as soon as they are there. `trust/TRUST.md` says how many and why.
 
-use crate::backoff::below;
+use crate::base::backoff::below;
+use crate::base::id::UnitId;
 use crate::engine::ground::context::Context;
 use crate::engine::ground::rows::Rows;
-use crate::id::UnitId;
-use crate::part::Test;
-use crate::replica::Replica;
-use crate::transition;
 use crate::trust::Plan;
-use crate::work_unit::{UnitState, WorkUnit};
+use crate::trust::job_stats::Test;
+use crate::unit::replica::Replica;
+use crate::unit::transition;
+use crate::unit::{UnitState, WorkUnit};
 
 /// All of something, in millionths.
 const PPM: u64 = 1_000_000;

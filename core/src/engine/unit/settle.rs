@@ -2,14 +2,14 @@
 
 use super::blame;
 use super::payment;
+use crate::base::id::{HostId, UnitId};
+use crate::base::time::Timestamp;
 use crate::engine::ground::context::Context;
 use crate::engine::ground::rows::Rows;
-use crate::id::{HostId, UnitId};
-use crate::part::Test;
-use crate::replica::Replica;
-use crate::time::Timestamp;
-use crate::transition::Settlement;
-use crate::work_unit::WorkUnit;
+use crate::trust::job_stats::Test;
+use crate::unit::WorkUnit;
+use crate::unit::replica::Replica;
+use crate::unit::transition::Settlement;
 
 /// Does everything that follows from the end of a unit but for the count of its state.
 pub(in crate::engine) fn settle(

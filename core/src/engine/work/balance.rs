@@ -4,19 +4,19 @@
 //! A copy is an ordinary replica, given as any other: in a job with a confidence who checks an answer is still drawn. Whose answer
 //! comes first counts, and whoever answers later is paid if they agree.
 
-use crate::crowd::Awaited;
-use crate::eligibility::Eligibility;
+use crate::base::id::{HostId, ReplicaId};
+use crate::base::time::Span;
 use crate::engine::ground::context::Context;
 use crate::engine::ground::rows::Rows;
 use crate::engine::unit::advance::advance;
 use crate::host::Host;
-use crate::id::{HostId, ReplicaId};
 use crate::job::{Job, JobState};
-use crate::replica::{Replica, ReplicaState};
+use crate::schedule::host_tracker::Awaited;
 use crate::store::{Store, StoreError};
-use crate::time::Span;
 use crate::trust::Plan;
-use crate::work_unit::{UnitState, WorkUnit};
+use crate::unit::eligibility::Eligibility;
+use crate::unit::replica::{Replica, ReplicaState};
+use crate::unit::{UnitState, WorkUnit};
 
 /// Replicas that one look considers, at most.
 const LOOKED_AT_MAX: usize = 64;

@@ -8,26 +8,26 @@ use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use crate::backoff::{self, below};
-use crate::eligibility::Eligibility;
+use crate::base::backoff::{self, below};
+use crate::base::id::{HostId, JobId, UnitId};
+use crate::base::limits::{DRAW_BATCH, LEASES_PER_HOST_MAX};
+use crate::base::time::{Span, Timestamp};
+use crate::engine::ground::audit_deadlines::Queues;
 use crate::engine::ground::context::Context;
-use crate::engine::ground::queues::Queues;
 use crate::engine::ground::rows::Rows;
 use crate::engine::unit::advance::{advance, fail_over_limit};
 use crate::engine::work::fallback::Voters;
 use crate::engine::work::hold;
 use crate::host::Host;
-use crate::id::{HostId, JobId, UnitId};
+use crate::job::requirement::Capabilities;
 use crate::job::{Job, JobState};
-use crate::limits::{DRAW_BATCH, LEASES_PER_HOST_MAX};
-use crate::part::Test;
-use crate::replica::{Failure, Replica};
-use crate::requirement::Capabilities;
 use crate::store::{Store, StoreError};
-use crate::time::{Span, Timestamp};
-use crate::transition;
 use crate::trust::Plan;
-use crate::work_unit::{Turn, WorkUnit};
+use crate::trust::job_stats::Test;
+use crate::unit::eligibility::Eligibility;
+use crate::unit::replica::{Failure, Replica};
+use crate::unit::transition;
+use crate::unit::{Turn, WorkUnit};
 
 /// Hosts among which one is drawn: so many by the work that they did, and as many by nothing.
 const CANDIDATES: usize = 16;
@@ -342,16 +342,16 @@ mod tests {
     use rand_core::SeedableRng;
 
     use super::*;
-    use crate::crowd::Crowd;
-    use crate::digest::Digest;
+    use crate::api::settings::Settings;
+    use crate::base::digest::Digest;
     use crate::engine::ground::effects::Effects;
-    use crate::estimate::Estimates;
     use crate::host::Standing;
-    use crate::locality::Locality;
-    use crate::replica::{ReplicaState, Usage, Verdict};
     use crate::schedule::Schedule;
-    use crate::settings::Settings;
+    use crate::schedule::estimate::Estimates;
+    use crate::schedule::host_tracker::Crowd;
+    use crate::schedule::locality::Locality;
     use crate::store::conformance::rows as samples;
+    use crate::unit::replica::{ReplicaState, Usage, Verdict};
 
     /// A job, a unit that host 1 answered and that is to be audited, and hosts of these instruction sets
     /// beside it, from 2 on.

@@ -3,18 +3,18 @@
 
 use std::collections::BTreeSet;
 
-use crate::eligibility::Eligibility;
+use crate::base::id::HostId;
+use crate::base::time::Span;
 use crate::engine::ground::context::Context;
 use crate::host::Host;
-use crate::id::HostId;
 use crate::job::Job;
-use crate::party::Parties;
-use crate::replica::Failure;
-use crate::requirement::Kind;
+use crate::job::requirement::Kind;
 use crate::store::{Store, StoreError};
-use crate::time::Span;
-use crate::validate::Rule;
-use crate::work_unit::WorkUnit;
+use crate::unit::WorkUnit;
+use crate::unit::eligibility::Eligibility;
+use crate::unit::party::Parties;
+use crate::unit::replica::Failure;
+use crate::unit::validate::Rule;
 
 /// Connected hosts that a scan reads first. In a large grid one of them settles the question.
 const CONNECTED_MAX: usize = 16;

@@ -5,18 +5,18 @@
 
 use std::collections::BTreeSet;
 
+use super::lease_budget::Room;
 use super::role::Role;
-use super::room::Room;
+use crate::base::id::{HostId, JobId, UnitId};
 use crate::engine::ground::rows::Rows;
-use crate::estimate::Estimates;
-use crate::file_axis::FileAxis;
-use crate::id::{HostId, JobId, UnitId};
 use crate::job::Job;
-use crate::locality::Locality;
-use crate::order::Order;
-use crate::shape::Band;
+use crate::job::file_axis::FileAxis;
+use crate::job::order::Order;
+use crate::job::shape::Band;
+use crate::schedule::estimate::Estimates;
+use crate::schedule::locality::Locality;
 use crate::store::{Store, StoreError};
-use crate::work_unit::WorkUnit;
+use crate::unit::WorkUnit;
 
 /// Units begun ahead of the order that one request passes over, at most, when it needs those behind them.
 const AHEAD_LOOKED_AT_MAX: u32 = 1_024;

@@ -2,12 +2,12 @@
 //!
 //! Disputes are not postponed: their questions have deadlines, so hosts still get them.
 
+use crate::base::id::{HostId, UnitId};
+use crate::base::limits::DRAW_BATCH;
+use crate::base::time::Span;
 use crate::engine::ground::context::Context;
 use crate::engine::ground::rows::Rows;
-use crate::id::{HostId, UnitId};
-use crate::limits::DRAW_BATCH;
 use crate::store::{Store, StoreError};
-use crate::time::Span;
 
 /// An audit is postponed by the time on hold divided by this, within [`POSTPONED`]. So a long hold
 /// causes few writes, and a release needs no pass over the job's units.

@@ -1,16 +1,16 @@
 //! Finds the units of a job that were begun and want another replica, and sorts them by whether
 //! one host may have them.
 
-use crate::backoff::below;
-use crate::eligibility::Eligibility;
+use crate::base::backoff::below;
+use crate::base::time::{Span, Timestamp};
 use crate::engine::ground::context::Context;
 use crate::host::Host;
 use crate::job::Job;
-use crate::replica::Failure;
 use crate::schedule;
 use crate::store::{Store, StoreError};
-use crate::time::{Span, Timestamp};
-use crate::work_unit::WorkUnit;
+use crate::unit::WorkUnit;
+use crate::unit::eligibility::Eligibility;
+use crate::unit::replica::Failure;
 
 /// One search of so many looks among all units of a job, not only where most begun ones are.
 const SELDOM: u64 = 16;

@@ -3,13 +3,13 @@
 //! The unit stays done and its job stays ended, so receipts remain valid. The new replica has no
 //! vote. Any host may compute it, because the recorded digests verify the result.
 
+use crate::base::limits::REPLICAS_MAX;
+use crate::base::time::Span;
 use crate::engine::ground::context::Context;
 use crate::host::Host;
 use crate::job::Job;
-use crate::limits::REPLICAS_MAX;
-use crate::replica::{Replica, ReplicaState, Verdict};
-use crate::time::Span;
-use crate::work_unit::WorkUnit;
+use crate::unit::WorkUnit;
+use crate::unit::replica::{Replica, ReplicaState, Verdict};
 
 /// How long a host that failed to recompute a unit leaves it to others.
 const RETRY_AFTER: Span = Span::minutes(1);

@@ -5,29 +5,29 @@
 //! Units that a host had before come by their [`Eligibility`].
 
 use super::draw::is_founding;
+use super::fair_share::Spare;
 use super::fresh::{self, Fresh, Purse};
-use super::line::Spare;
+use super::lease_budget::Room;
 use super::repair::{is_repairable, may_repair};
 use super::role::Role;
-use super::room::Room;
-use crate::backoff::below;
-use crate::eligibility::Eligibility;
+use crate::api::reply::Idle;
+use crate::base::backoff::below;
+use crate::base::id::{JobId, UnitId};
+use crate::base::limits::{PROBATION_LEASES_MAX, REPLICAS_MAX};
+use crate::base::time::Span;
 use crate::engine::ground::context::Context;
 use crate::engine::ground::rows::Rows;
 use crate::engine::work::draw::probation;
 use crate::engine::work::fallback::Voters;
 use crate::engine::work::ready::{Ready, ReadySearch};
 use crate::host::Host;
-use crate::id::{JobId, UnitId};
+use crate::host::availability::Outlook;
 use crate::job::Job;
-use crate::limits::{PROBATION_LEASES_MAX, REPLICAS_MAX};
-use crate::outlook::Outlook;
-use crate::reply::Idle;
-use crate::requirement::Kind;
+use crate::job::requirement::Kind;
 use crate::store::{Store, StoreError};
-use crate::time::Span;
 use crate::trust::Plan;
-use crate::work_unit::{UnitState, WorkUnit};
+use crate::unit::eligibility::Eligibility;
+use crate::unit::{UnitState, WorkUnit};
 
 /// Rows of a job that are looked at in vain, at most twice, before fresh units are given instead.
 const LOOKED_AT_IN_VAIN_MAX: usize = 64;

@@ -1,9 +1,9 @@
 //! What hosts tell each other of what is new.
 
-use crate::digest::Digest;
-use crate::key::{Key, Signature};
+use crate::base::digest::Digest;
+use crate::base::key::{Key, Signature};
+use crate::base::time::{Span, Timestamp};
 use crate::peer::SKEW_MAX;
-use crate::time::{Span, Timestamp};
 
 /// Most blobs that one piece of news names.
 pub const NEWS_BLOBS_MAX: usize = 16;

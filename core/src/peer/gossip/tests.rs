@@ -6,7 +6,7 @@ use rand_chacha::ChaCha8Rng;
 use rand_core::SeedableRng;
 
 use super::*;
-use crate::key::Signature;
+use crate::base::key::Signature;
 use crate::peer::SKEW_MAX;
 
 const NOW: Timestamp = Timestamp(1_700_000_000_000);

@@ -3,8 +3,8 @@
 use proptest::prelude::*;
 
 use super::*;
+use crate::base::time::Span;
 use crate::peer::address::PORT_MIN;
-use crate::time::Span;
 
 const PROJECT: Key = Key([9; 32]);
 const NOW: Timestamp = Timestamp(1_700_000_000_000);

@@ -8,9 +8,9 @@ use super::super::address::PeerAddress;
 use super::super::record::Witness;
 use super::entry::{Entry, Linked, Source};
 use super::{Dial, Name, Table};
-use crate::backoff::{below, pause};
-use crate::key::Key;
-use crate::time::{Span, Timestamp};
+use crate::base::backoff::{below, pause};
+use crate::base::key::Key;
+use crate::base::time::{Span, Timestamp};
 
 /// The pause after the first dial in vain, and the longest.
 const DIAL_REST: Span = Span::seconds(30);

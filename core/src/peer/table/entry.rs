@@ -2,7 +2,7 @@
 
 use super::super::address::{PeerAddress, Subnet};
 use super::super::record::SignedRecord;
-use crate::time::{Span, Timestamp};
+use crate::base::time::{Span, Timestamp};
 
 /// A peer that was linked to is worth a try for so long, whatever became of its record.
 pub(super) const TRIED_LIFE: Span = Span::hours(30 * 24);

@@ -2,11 +2,11 @@
 
 use super::super::address::{PeerAddress, Reach};
 use super::super::record::{RecordError, SignedRecord, Witness};
+use super::capacity::SUBNET_MAX;
 use super::entry::{Entry, Source};
-use super::room::SUBNET_MAX;
 use super::{Name, Table};
-use crate::key::Key;
-use crate::time::Timestamp;
+use crate::base::key::Key;
+use crate::base::time::Timestamp;
 
 /// What became of a record that was heard.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

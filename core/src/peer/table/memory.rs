@@ -2,11 +2,11 @@
 
 use super::super::address::PeerAddress;
 use super::super::record::{Record, SignedRecord};
+use super::capacity::TRIED_MAX;
 use super::entry::{Entry, Linked, TRIED_LIFE};
-use super::room::TRIED_MAX;
 use super::{Dial, Name, Table};
-use crate::key::Key;
-use crate::time::Timestamp;
+use crate::base::key::Key;
+use crate::base::time::Timestamp;
 
 /// A peer that has answered, as a host writes it down. Its own experience: nobody's signature is needed.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::super::address::{PeerAddress, Reach, Subnet};
-use crate::time::{Span, Timestamp};
+use crate::base::time::{Span, Timestamp};
 
 /// Dials at once, after a while without any.
 const BURST: u64 = 4;

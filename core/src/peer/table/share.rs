@@ -9,8 +9,8 @@ use super::super::address::Reach;
 use super::super::answer::chosen;
 use super::super::record::SignedRecord;
 use super::Table;
-use crate::key::Key;
-use crate::time::Timestamp;
+use crate::base::key::Key;
+use crate::base::time::Timestamp;
 
 /// Who asks.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

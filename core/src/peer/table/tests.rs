@@ -8,9 +8,9 @@ use rand_chacha::ChaCha8Rng;
 use rand_core::SeedableRng;
 
 use super::*;
-use crate::key::Signature;
+use crate::base::key::Signature;
+use crate::base::time::Span;
 use crate::peer::record::{Record, RecordError};
-use crate::time::Span;
 
 const PROJECT: Key = Key([9; 32]);
 const COORDINATOR: Key = Key([200; 32]);

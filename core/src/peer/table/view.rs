@@ -3,7 +3,7 @@
 use super::super::address::PeerAddress;
 use super::entry::Source;
 use super::{Name, Table};
-use crate::time::Timestamp;
+use crate::base::time::Timestamp;
 
 /// How a host came to know a peer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

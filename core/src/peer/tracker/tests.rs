@@ -4,7 +4,7 @@ use rand_chacha::ChaCha8Rng;
 use rand_core::SeedableRng;
 
 use super::*;
-use crate::key::Signature;
+use crate::base::key::Signature;
 use crate::peer::record::Record;
 use crate::peer::{ANSWER_MAX, SKEW_MAX};
 

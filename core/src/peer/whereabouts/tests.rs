@@ -1,9 +1,9 @@
 //! Stories of hosts whose coordinator is not where it was.
 
 use super::*;
-use crate::key::Signature;
+use crate::base::key::Signature;
+use crate::base::time::Span;
 use crate::peer::CoordinatorRecord;
-use crate::time::Span;
 
 const NOW: Timestamp = Timestamp(1_700_000_000_000);
 const INVITER: Key = Key([1; 32]);

@@ -4,13 +4,13 @@ use super::rows::{
     self, account, digest, grant, host, invites, job, key, part, ready, unit, volunteer,
 };
 use super::{Fixture, story, twin};
+use crate::base::id::{HostId, JobId, UnitId, VolunteerId};
+use crate::base::time::Timestamp;
+use crate::credit::ledger::{Entry, Head, Kind};
 use crate::host::Host;
-use crate::id::{HostId, JobId, UnitId, VolunteerId};
 use crate::job::{Job, JobState};
-use crate::ledger::{Entry, Head, Kind};
 use crate::store::{LastIds, StoreError, Voucher, Write};
-use crate::time::Timestamp;
-use crate::work_unit::{UnitState, WorkUnit};
+use crate::unit::{UnitState, WorkUnit};
 
 type Outcome = Result<(), StoreError>;
 

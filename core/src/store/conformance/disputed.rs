@@ -3,14 +3,14 @@
 
 use super::Fixture;
 use super::rows::digest;
-use crate::dispute::{Dispute, Ended, Party, Question, Stage, UnderWay};
-use crate::id::{HostId, JobId, UnitId, VolunteerId};
-use crate::limits::QUESTIONS_FROM;
-use crate::replica::CheckpointRef;
-use crate::statement::Class;
+use crate::base::id::{HostId, JobId, UnitId, VolunteerId};
+use crate::base::limits::QUESTIONS_FROM;
+use crate::base::time::Timestamp;
 use crate::store::{StoreError, Write};
-use crate::time::Timestamp;
 use crate::trust::bisect::{Bisection, Claim, Finding, Moment};
+use crate::trust::statement::Class;
+use crate::unit::dispute::{Dispute, Ended, Party, Question, Stage, UnderWay};
+use crate::unit::replica::CheckpointRef;
 
 type Outcome = Result<(), StoreError>;
 

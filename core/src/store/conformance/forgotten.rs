@@ -2,9 +2,9 @@
 
 use super::Fixture;
 use super::rows::{forgotten, host, invites, volunteer};
+use crate::account::invite::{Invite, Role};
+use crate::base::id::{HostId, VolunteerId};
 use crate::host::Host;
-use crate::id::{HostId, VolunteerId};
-use crate::invite::{Invite, Role};
 use crate::store::{StoreError, Write};
 
 type Outcome = Result<(), StoreError>;
@@ -49,7 +49,7 @@ pub fn invites_are_dropped_by_name(fixture: &mut dyn Fixture) -> Outcome {
     let store = fixture.store();
     let [ada, nobody, scientist] = [0, 1, 2].map(|nth| invites().swap_remove(nth));
     let role = Role::Host { volunteer: Some("Ada L".to_owned()) };
-    let other = Invite { token: crate::digest::Digest::of(b"other"), role, ..ada.clone() };
+    let other = Invite { token: crate::base::digest::Digest::of(b"other"), role, ..ada.clone() };
     let all = [ada.clone(), nobody.clone(), scientist.clone(), other.clone()];
     store.apply(all.map(Write::PutInvite).to_vec())?;
     store.apply(vec![Write::DropInvites { volunteer: "Ada".to_owned() }])?;

@@ -3,9 +3,9 @@
 use super::Fixture;
 use super::rows::{account, act, invites, job, key};
 use crate::account::Account;
+use crate::account::quota::Terms;
 use crate::job::{Job, JobState};
 use crate::store::{StoreError, Write};
-use crate::terms::Terms;
 
 type Outcome = Result<(), StoreError>;
 

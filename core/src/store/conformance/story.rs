@@ -6,24 +6,24 @@ use std::sync::Arc;
 
 use super::Fixture;
 use super::rows::{digest, host, invites, key};
-use crate::command::{
+use crate::api::command::{
     Admit, Cancel, Command, Enrol, Outcome, ReplicaReport, Report, Request, Submit,
 };
-use crate::effect::Effect;
+use crate::api::effect::Effect;
+use crate::api::reply::{LeaseGrant, Reply, Reported};
+use crate::api::settings::Settings;
+use crate::base::id::{HostId, JobId};
+use crate::base::key::Signature;
+use crate::base::time::{Span, Timestamp};
 use crate::engine::Engine;
-use crate::id::{HostId, JobId};
-use crate::invariant;
+use crate::host::availability::Outlook;
 use crate::job::JobState;
-use crate::key::Signature;
-use crate::manifest::{AppVersion, Axis, Draft, Manifest, Values};
-use crate::outlook::Outlook;
-use crate::policy::Policy;
-use crate::replica::{Output, Usage};
-use crate::reply::{LeaseGrant, Reply, Reported};
-use crate::requirement::Kind;
-use crate::settings::Settings;
+use crate::job::manifest::{AppVersion, Axis, Draft, Manifest, Values};
+use crate::job::policy::Policy;
+use crate::job::requirement::Kind;
 use crate::store::StoreError;
-use crate::time::{Span, Timestamp};
+use crate::store::invariant;
+use crate::unit::replica::{Output, Usage};
 
 /// Two jobs: one is computed to its end, with a host that goes away; one is cancelled half way.
 pub(super) fn compute_a_job(fixture: &mut dyn Fixture) -> Result<(), StoreError> {
@@ -121,7 +121,7 @@ impl Story<'_> {
             secret: None,
         });
         let manifest = manifest.unwrap_or_else(|error| panic!("{error}"));
-        let digest = crate::digest::Digest::of(name.as_bytes());
+        let digest = crate::base::digest::Digest::of(name.as_bytes());
         let signature = Signature([0; 64]);
         let submit = Submit { manifest, digest, submitter: key(1), signature, stored_bytes: 100 };
         let reply = self.tell(Command::Submit(Box::new(submit)))?;

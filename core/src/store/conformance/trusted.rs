@@ -3,12 +3,12 @@
 
 use super::Fixture;
 use super::rows::{host, job, part, turn, unit};
-use crate::block::Block;
+use crate::base::address_block::Block;
+use crate::base::id::{HostId, JobId, UnitId, VolunteerId};
+use crate::base::time::Timestamp;
 use crate::host::{Host, Standing};
-use crate::id::{HostId, JobId, UnitId, VolunteerId};
 use crate::job::{Job, JobState, Settling};
 use crate::store::{StoreError, Write};
-use crate::time::Timestamp;
 
 type Outcome = Result<(), StoreError>;
 
@@ -91,7 +91,7 @@ pub fn parts_are_paged_by_host(fixture: &mut dyn Fixture) -> Outcome {
     assert_eq!(store.parts(JobId(1), HostId(0), 1)?, [part(1, 4)]);
     assert_eq!(store.parts(JobId(1), HostId(4), 9)?, [part(1, 30)]);
     assert_eq!(store.parts(JobId(4), HostId(0), 9)?, []);
-    let newer = crate::part::Part { audited: 10, ..part(1, 4) };
+    let newer = crate::trust::job_stats::Part { audited: 10, ..part(1, 4) };
     store.apply(vec![Write::PutPart(newer)])?;
     assert_eq!(store.part(JobId(1), HostId(4))?, Some(newer));
     Ok(())

@@ -5,16 +5,16 @@ use rand_core::{Rng, SeedableRng};
 
 use super::disputed;
 use super::rows::{self, account, digest, grant, host, invites, job, key, ready, unit, volunteer};
-use crate::backoff::below;
+use crate::base::backoff::below;
+use crate::base::id::{HostId, JobId, VolunteerId};
+use crate::base::time::Timestamp;
+use crate::credit::ledger::{Entry, Head, Kind};
 use crate::host::{Host, Standing};
-use crate::id::{HostId, JobId, VolunteerId};
 use crate::job::{Job, JobState, Settling};
-use crate::ledger::{Entry, Head, Kind};
-use crate::part::Part;
 use crate::store::memory::MemoryStore;
 use crate::store::{Store, StoreError, Write};
-use crate::time::Timestamp;
-use crate::work_unit::{UnitState, WorkUnit};
+use crate::trust::job_stats::Part;
+use crate::unit::{UnitState, WorkUnit};
 
 /// One write of each kind.
 pub(super) fn one_of_each() -> Vec<Write> {

@@ -3,9 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound;
 
-use crate::dispute::Dispute;
-use crate::id::{HostId, JobId, UnitId};
-use crate::time::Timestamp;
+use crate::base::id::{HostId, JobId, UnitId};
+use crate::base::time::Timestamp;
+use crate::unit::dispute::Dispute;
 
 /// All disputes, by unit.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

@@ -3,7 +3,7 @@
 use rand_core::Rng;
 
 use super::{Cx, Effect, Event, Exchange, Fault};
-use crate::time::Timestamp;
+use crate::base::time::Timestamp;
 
 impl Exchange {
     /// Takes note of an event, and says what to do about it.

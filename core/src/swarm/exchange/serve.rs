@@ -3,9 +3,9 @@
 use rand_core::Rng;
 
 use super::{Cx, Effect, Exchange, Message, Neighbour, PeerId};
-use crate::backoff::below;
+use crate::base::backoff::below;
+use crate::base::time::Timestamp;
 use crate::swarm::neighbour::{Kind, Request};
-use crate::time::Timestamp;
 
 impl Exchange {
     /// Begins uploads until all slots are taken or nobody waits.

@@ -3,9 +3,9 @@
 use rand_core::Rng;
 
 use super::{Cx, Effect, Exchange, Fault, Neighbour, PeerId};
+use crate::base::time::Timestamp;
 use crate::swarm::neighbour::Fetch;
 use crate::swarm::{NEIGHBOURS_MIN, PATIENCE, QUEUE_MAX, SEEK_EVERY, STALL_MAX};
-use crate::time::Timestamp;
 
 impl Exchange {
     pub(super) fn tick(&mut self, cx: &mut Cx<'_, impl Rng>) {

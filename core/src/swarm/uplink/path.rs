@@ -2,7 +2,7 @@
 
 use std::collections::VecDeque;
 
-use crate::time::{Span, Timestamp};
+use crate::base::time::{Span, Timestamp};
 
 /// How often the other end is asked how late things are.
 const ASK_EVERY: Span = Span(100);

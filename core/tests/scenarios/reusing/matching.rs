@@ -2,12 +2,12 @@
 
 use std::collections::BTreeSet;
 
-use manyhands_core::digest::Digest;
-use manyhands_core::manifest::{
+use manyhands_core::base::digest::Digest;
+use manyhands_core::base::time::Span;
+use manyhands_core::job::manifest::{
     Artefact, Axis, Draft, Input, Manifest, Source, Table, Values, profile, unit_seed,
 };
-use manyhands_core::reuse::{self, Mismatch, ReuseMap};
-use manyhands_core::time::Span;
+use manyhands_core::job::reuse::{self, Mismatch, ReuseMap};
 use proptest::prelude::*;
 
 use crate::confidence;

@@ -1,7 +1,7 @@
 //! The program of a manifest.
 
-use manyhands_core::manifest::AppVersion;
-use manyhands_core::requirement::Kind;
+use manyhands_core::job::manifest::AppVersion;
+use manyhands_core::job::requirement::Kind;
 
 use crate::convert::error::{Fault, WireError};
 use crate::convert::field::{digest, digest_bytes};

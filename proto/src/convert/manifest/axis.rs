@@ -1,7 +1,7 @@
 //! The grid of a manifest.
 
-use manyhands_core::limits::{AXIS_VALUES_MAX, COLUMNS_MAX, NAME_BYTES_MAX};
-use manyhands_core::manifest::{Axis, Table, Values};
+use manyhands_core::base::limits::{AXIS_VALUES_MAX, COLUMNS_MAX, NAME_BYTES_MAX};
+use manyhands_core::job::manifest::{Axis, Table, Values};
 
 use crate::convert::error::WireError;
 use crate::convert::field::{at_most, bounded, list, required};

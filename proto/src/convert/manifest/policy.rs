@@ -1,7 +1,7 @@
 //! The policy of a manifest.
 
-use manyhands_core::policy::Policy;
-use manyhands_core::time::Span;
+use manyhands_core::base::time::Span;
+use manyhands_core::job::policy::Policy;
 use manyhands_core::trust::{Confidence, ConfidenceError};
 
 use crate::convert::error::{Fault, WireError};

@@ -1,9 +1,9 @@
 //! The blobs that a manifest names.
 
 use bytes::Bytes;
-use manyhands_core::limits::{AXIS_VALUE_BYTES_MAX, NAME_BYTES_MAX, PATH_BYTES_MAX};
-use manyhands_core::manifest::{Artefact, Input, Source};
-use manyhands_core::private::Salt;
+use manyhands_core::base::limits::{AXIS_VALUE_BYTES_MAX, NAME_BYTES_MAX, PATH_BYTES_MAX};
+use manyhands_core::job::manifest::{Artefact, Input, Source};
+use manyhands_core::job::private::Salt;
 
 use crate::convert::error::{Fault, WireError};
 use crate::convert::field::{array, bounded, digest, digest_bytes, if_any, nested, required};

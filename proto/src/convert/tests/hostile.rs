@@ -1,15 +1,15 @@
 //! Messages that lie: each gets an error that names the field and the limit.
 
 use bytes::Bytes;
-use manyhands_core::command::{Renewal, ReplicaReport};
-use manyhands_core::digest::Digest;
-use manyhands_core::id::JobId;
-use manyhands_core::limits::{BATCH_MAX, INLINE_BYTES_MAX, PRIVATE_INPUTS_MAX};
-use manyhands_core::manifest::{AppVersion, Axis, Draft};
-use manyhands_core::private::InputKey;
-use manyhands_core::replica::{CheckpointRef, Output};
-use manyhands_core::requirement::Capabilities;
+use manyhands_core::api::command::{Renewal, ReplicaReport};
+use manyhands_core::base::digest::Digest;
+use manyhands_core::base::id::JobId;
+use manyhands_core::base::limits::{BATCH_MAX, INLINE_BYTES_MAX, PRIVATE_INPUTS_MAX};
+use manyhands_core::job::manifest::{AppVersion, Axis, Draft};
+use manyhands_core::job::private::InputKey;
+use manyhands_core::job::requirement::Capabilities;
 use manyhands_core::trust::Confidence;
+use manyhands_core::unit::replica::{CheckpointRef, Output};
 use proptest::prelude::*;
 use prost::Message as _;
 

@@ -2,23 +2,25 @@
 
 use std::collections::BTreeMap;
 
-use manyhands_core::command::{Outcome, Renewal, ReplicaReport};
-use manyhands_core::digest::Digest;
-use manyhands_core::id::{JobId, ReplicaId};
-use manyhands_core::key::{Key, Signature};
-use manyhands_core::lease::Replay;
-use manyhands_core::manifest::{
+use manyhands_core::api::command::{Outcome, Renewal, ReplicaReport};
+use manyhands_core::api::reply::LeaseGrant;
+use manyhands_core::base::digest::Digest;
+use manyhands_core::base::id::{JobId, ReplicaId};
+use manyhands_core::base::key::{Key, Signature};
+use manyhands_core::base::time::{Span, Timestamp};
+use manyhands_core::host::lease::Replay;
+use manyhands_core::job::manifest::{
     AppVersion, Artefact, Axis, Draft, Input, Manifest, Source, Table, Values,
 };
-use manyhands_core::policy::Policy;
-use manyhands_core::private::Salt;
-use manyhands_core::raised_limits::RaisedLimits;
-use manyhands_core::replica::{CheckpointRef, Output, Usage};
-use manyhands_core::reply::LeaseGrant;
-use manyhands_core::requirement::{Capabilities, Kind};
-use manyhands_core::statement::{Class, Equivocation, Path, Proof, SignedStatement, Statement};
-use manyhands_core::time::{Span, Timestamp};
+use manyhands_core::job::policy::Policy;
+use manyhands_core::job::private::Salt;
+use manyhands_core::job::raised_limits::RaisedLimits;
+use manyhands_core::job::requirement::{Capabilities, Kind};
 use manyhands_core::trust::Confidence;
+use manyhands_core::trust::statement::{
+    Class, Equivocation, Path, Proof, SignedStatement, Statement,
+};
+use manyhands_core::unit::replica::{CheckpointRef, Output, Usage};
 use proptest::collection::{btree_map, btree_set, vec};
 use proptest::option;
 use proptest::prelude::*;

@@ -1,6 +1,6 @@
 //! Checkpoints and usage.
 
-use manyhands_core::replica::{CheckpointRef, Usage};
+use manyhands_core::unit::replica::{CheckpointRef, Usage};
 
 use crate::convert::error::WireError;
 use crate::convert::field::{digest, digest_bytes};

@@ -1,8 +1,8 @@
 //! Units that hosts chose themselves, and what they got of them.
 
-use manyhands_core::digest::Digest;
-use manyhands_core::id::JobId;
-use manyhands_core::limits::BATCH_MAX;
+use manyhands_core::base::digest::Digest;
+use manyhands_core::base::id::JobId;
+use manyhands_core::base::limits::BATCH_MAX;
 
 use crate::convert::error::WireError;
 use crate::convert::field::{at_most, digest, digest_bytes};

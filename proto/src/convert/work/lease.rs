@@ -1,13 +1,13 @@
 //! Leases, and what became of renewing them.
 
-use manyhands_core::command::Renewal;
-use manyhands_core::id::ReplicaId;
-use manyhands_core::lease::Replay;
-use manyhands_core::limits::PRIVATE_INPUTS_MAX;
-use manyhands_core::private::InputKey;
-use manyhands_core::raised_limits::RaisedLimits;
-use manyhands_core::reply::{LeaseGrant, Renewed};
-use manyhands_core::time::{Span, Timestamp};
+use manyhands_core::api::command::Renewal;
+use manyhands_core::api::reply::{LeaseGrant, Renewed};
+use manyhands_core::base::id::ReplicaId;
+use manyhands_core::base::limits::PRIVATE_INPUTS_MAX;
+use manyhands_core::base::time::{Span, Timestamp};
+use manyhands_core::host::lease::Replay;
+use manyhands_core::job::private::InputKey;
+use manyhands_core::job::raised_limits::RaisedLimits;
 
 use crate::convert::error::WireError;
 use crate::convert::field::{array, at_most, nested, optional};

@@ -1,9 +1,9 @@
 //! Reports: how replicas ended.
 
 use bytes::Bytes;
-use manyhands_core::command::{Outcome, ReplicaReport};
-use manyhands_core::limits::{MESSAGE_BYTES_MAX, OUTPUTS_MAX};
-use manyhands_core::replica::Usage;
+use manyhands_core::api::command::{Outcome, ReplicaReport};
+use manyhands_core::base::limits::{MESSAGE_BYTES_MAX, OUTPUTS_MAX};
+use manyhands_core::unit::replica::Usage;
 
 use crate::convert::error::WireError;
 use crate::convert::field::{

@@ -1,8 +1,8 @@
 //! Outputs of replicas.
 
 use bytes::Bytes;
-use manyhands_core::limits::{INLINE_BYTES_MAX, PATH_BYTES_MAX};
-use manyhands_core::replica::Output;
+use manyhands_core::base::limits::{INLINE_BYTES_MAX, PATH_BYTES_MAX};
+use manyhands_core::unit::replica::Output;
 
 use crate::convert::error::WireError;
 use crate::convert::field::{bounded, digest, digest_bytes};

@@ -1,6 +1,6 @@
 //! Renewals.
 
-use manyhands_core::command::Renewal;
+use manyhands_core::api::command::Renewal;
 
 use crate::convert::error::{Fault, WireError};
 use crate::convert::field::{nested, optional};

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use manyhands_core::digest::Digest;
+use manyhands_core::base::digest::Digest;
 
 use super::{DisputeFacts, HostFacts, Receipt, Share};
 

@@ -1,6 +1,6 @@
 //! What a receipt says of disputes about steps.
 
-use manyhands_core::id::HostId;
+use manyhands_core::base::id::HostId;
 use manyhands_core::query::{BrokenEngine, Disputes};
 use serde::{Deserialize, Serialize};
 

@@ -2,19 +2,19 @@
 
 use std::collections::BTreeSet;
 
+use manyhands_core::base::digest::Digest;
+use manyhands_core::base::id::{HostId, JobId, VolunteerId};
+use manyhands_core::base::key::{Key, Signature};
 use manyhands_core::credit::MicroCredits;
-use manyhands_core::digest::Digest;
 use manyhands_core::host::{Counters, HostState, Standing};
-use manyhands_core::id::{HostId, JobId, VolunteerId};
+use manyhands_core::job::order::Order;
+use manyhands_core::job::policy::Policy;
+use manyhands_core::job::requirement::{Capabilities, Kind, Requirement};
+use manyhands_core::job::shape::Shape;
 use manyhands_core::job::{Counts, Expiry, Tally};
-use manyhands_core::key::{Key, Signature};
-use manyhands_core::order::Order;
-use manyhands_core::policy::Policy;
 use manyhands_core::query::Disputes;
-use manyhands_core::replica::{self, Output, Replica, ReplicaState, Usage, Verdict};
-use manyhands_core::requirement::{Capabilities, Kind, Requirement};
-use manyhands_core::shape::Shape;
-use manyhands_core::work_unit::{UnitState, WorkUnit};
+use manyhands_core::unit::replica::{self, Output, Replica, ReplicaState, Usage, Verdict};
+use manyhands_core::unit::{UnitState, WorkUnit};
 use proptest::prelude::*;
 
 use super::*;

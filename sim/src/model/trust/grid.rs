@@ -1,9 +1,9 @@
 //! Units, voices and identities under the rule, one unit after the other.
 
-use manyhands_core::id::{HostId, JobId};
-use manyhands_core::part::{Part, Test};
+use manyhands_core::base::id::{HostId, JobId};
 use manyhands_core::trust::Plan;
 use manyhands_core::trust::dispute::{Opinion, opinion};
+use manyhands_core::trust::job_stats::{Part, Test};
 
 use super::liar::TRUTH;
 use super::{Outcome, Trial};

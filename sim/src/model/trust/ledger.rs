@@ -1,7 +1,7 @@
 //! The end of a job: every identity is audited as often as the plan says.
 
-use manyhands_core::id::{HostId, JobId};
-use manyhands_core::part::{Part, Test};
+use manyhands_core::base::id::{HostId, JobId};
+use manyhands_core::trust::job_stats::{Part, Test};
 
 use super::grid::{Grid, at};
 

@@ -1,8 +1,8 @@
 //! Obeying the governor: what may run runs, what may not stands still, and it is told where the time went.
 
-use manyhands_core::agent::governor::reason::Reason;
-use manyhands_core::agent::governor::{Doing, Memory, Stop, Wish};
-use manyhands_core::requirement::Kind;
+use manyhands_core::job::requirement::Kind;
+use manyhands_core::worker::governor::reason::Reason;
+use manyhands_core::worker::governor::{Doing, Memory, Stop, Wish};
 use tokio::time::Instant;
 
 use super::pace::Pace;

@@ -2,10 +2,10 @@
 
 use std::sync::Arc;
 
-use manyhands_core::digest::Digest;
-use manyhands_core::id::ReplicaId;
-use manyhands_core::manifest::{Artefact, UnitSpec};
-use manyhands_core::replica::CheckpointRef;
+use manyhands_core::base::digest::Digest;
+use manyhands_core::base::id::ReplicaId;
+use manyhands_core::job::manifest::{Artefact, UnitSpec};
+use manyhands_core::unit::replica::CheckpointRef;
 
 use super::job::Job;
 use crate::cache::{self, Cache, DownloadError, Origin, Pin};

@@ -4,11 +4,11 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 
-use manyhands_core::digest::Digest;
-use manyhands_core::id::{JobId, ReplicaId, UnitId};
-use manyhands_core::private::InputKey;
-use manyhands_core::replica::CheckpointRef;
-use manyhands_core::reply::LeaseGrant;
+use manyhands_core::api::reply::LeaseGrant;
+use manyhands_core::base::digest::Digest;
+use manyhands_core::base::id::{JobId, ReplicaId, UnitId};
+use manyhands_core::job::private::InputKey;
+use manyhands_core::unit::replica::CheckpointRef;
 use manyhands_proto::{convert, v1};
 
 use super::blobs::Ready;

@@ -3,11 +3,11 @@
 
 use std::sync::Arc;
 
-use manyhands_core::agent::selfchosen::is_unnumbered;
-use manyhands_core::digest::Digest;
-use manyhands_core::id::ReplicaId;
-use manyhands_core::replica::CheckpointRef;
-use manyhands_core::retained::Retained;
+use manyhands_core::base::digest::Digest;
+use manyhands_core::base::id::ReplicaId;
+use manyhands_core::unit::replica::CheckpointRef;
+use manyhands_core::worker::retained::Retained;
+use manyhands_core::worker::selfchosen::is_unnumbered;
 
 use super::board::{Held, Phase};
 use crate::WorkerError;

@@ -1,5 +1,5 @@
 //! Units of this worker's own choice: when nothing is left to do and no coordinator is there to ask, it goes on with
-//! units that it chooses, and claims them when one is back. `core/src/agent/selfchosen/SELFCHOSEN.md` says
+//! units that it chooses, and claims them when one is back. `core/src/worker/selfchosen/SELFCHOSEN.md` says
 //! what that is worth.
 //!
 //! Until then they are leases without a number of the coordinator's: they take slots, checkpoints and
@@ -8,19 +8,19 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use manyhands_core::agent::governor::Wish;
-use manyhands_core::agent::selfchosen::{
+use manyhands_core::api::command::ReplicaReport;
+use manyhands_core::api::reply::LeaseGrant;
+use manyhands_core::base::digest::Digest;
+use manyhands_core::base::id::{JobId, ReplicaId};
+use manyhands_core::base::key::Key;
+use manyhands_core::base::time::Timestamp;
+use manyhands_core::job::manifest::Source;
+use manyhands_core::job::raised_limits::RaisedLimits;
+use manyhands_core::trust::statement::Class;
+use manyhands_core::worker::governor::Wish;
+use manyhands_core::worker::selfchosen::{
     Choosing, Commitment, Offer, Salt, is_unnumbered, unnumbered,
 };
-use manyhands_core::command::ReplicaReport;
-use manyhands_core::digest::Digest;
-use manyhands_core::id::{JobId, ReplicaId};
-use manyhands_core::key::Key;
-use manyhands_core::manifest::Source;
-use manyhands_core::raised_limits::RaisedLimits;
-use manyhands_core::reply::LeaseGrant;
-use manyhands_core::statement::Class;
-use manyhands_core::time::Timestamp;
 use manyhands_proto::v1::worker_message::Message;
 use manyhands_proto::{convert, v1};
 use tokio::time::Instant;

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use manyhands_core::id::{JobId, ReplicaId};
+use manyhands_core::base::id::{JobId, ReplicaId};
 use manyhands_proto::v1;
 
 use super::blobs::{FetchError, Order, Ready, Source};

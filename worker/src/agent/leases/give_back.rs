@@ -3,10 +3,10 @@
 
 use std::collections::BTreeSet;
 
-use manyhands_core::agent::governor::Wish;
-use manyhands_core::agent::selfchosen::is_unnumbered;
-use manyhands_core::id::ReplicaId;
-use manyhands_core::limits::BATCH_MAX;
+use manyhands_core::base::id::ReplicaId;
+use manyhands_core::base::limits::BATCH_MAX;
+use manyhands_core::worker::governor::Wish;
+use manyhands_core::worker::selfchosen::is_unnumbered;
 use manyhands_proto::v1;
 
 use super::board::Phase;

@@ -1,9 +1,9 @@
 //! What the coordinator grants and takes back.
 
-use manyhands_core::id::ReplicaId;
-use manyhands_core::limits::{BATCH_MAX, LEASES_PER_HOST_MAX};
-use manyhands_core::private::InputKey;
-use manyhands_core::reply::LeaseGrant;
+use manyhands_core::api::reply::LeaseGrant;
+use manyhands_core::base::id::ReplicaId;
+use manyhands_core::base::limits::{BATCH_MAX, LEASES_PER_HOST_MAX};
+use manyhands_core::job::private::InputKey;
 use manyhands_proto::{convert, v1};
 
 use crate::WorkerError;

@@ -4,10 +4,10 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use manyhands_core::digest::Digest;
-use manyhands_core::limits::MODULE_BYTES_MAX;
-use manyhands_core::manifest::{Artefact, Input, Manifest, Source};
-use manyhands_core::requirement::{Kind, Misfit, Requirement};
+use manyhands_core::base::digest::Digest;
+use manyhands_core::base::limits::MODULE_BYTES_MAX;
+use manyhands_core::job::manifest::{Artefact, Input, Manifest, Source};
+use manyhands_core::job::requirement::{Kind, Misfit, Requirement};
 use manyhands_prepare::{PROFILES, Refusal};
 use manyhands_proto::convert::{self, MANIFEST_BYTES_MAX, MANIFEST_SIGNATURE, WireError};
 use manyhands_proto::identity::{BadSignature, KeyError, PublicKey};

@@ -7,10 +7,10 @@ use std::io::{self, Read as _, Take};
 use std::path::{Path, PathBuf};
 
 use bytes::Bytes;
-use manyhands_core::digest::Digest;
-use manyhands_core::limits::MODULE_BYTES_MAX;
-use manyhands_core::manifest::AppVersion;
-use manyhands_core::requirement::Kind;
+use manyhands_core::base::digest::Digest;
+use manyhands_core::base::limits::MODULE_BYTES_MAX;
+use manyhands_core::job::manifest::AppVersion;
+use manyhands_core::job::requirement::Kind;
 use manyhands_prepare::{Kind as Found, Report};
 
 use super::blobs::Source as Blobs;

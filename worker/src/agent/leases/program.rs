@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use manyhands_core::digest::Digest;
-use manyhands_core::manifest::{Input, Manifest, Source};
+use manyhands_core::base::digest::Digest;
+use manyhands_core::job::manifest::{Input, Manifest, Source};
 
 use super::blobs::Source as Blobs;
 use super::job::JobError;

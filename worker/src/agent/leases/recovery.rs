@@ -2,12 +2,12 @@
 
 use std::sync::Arc;
 
-use manyhands_core::agent::selfchosen::is_unnumbered;
-use manyhands_core::id::{JobId, ReplicaId};
-use manyhands_core::raised_limits::RaisedLimits;
-use manyhands_core::replica::CheckpointRef;
-use manyhands_core::reply::LeaseGrant;
-use manyhands_core::time::Timestamp;
+use manyhands_core::api::reply::LeaseGrant;
+use manyhands_core::base::id::{JobId, ReplicaId};
+use manyhands_core::base::time::Timestamp;
+use manyhands_core::job::raised_limits::RaisedLimits;
+use manyhands_core::unit::replica::CheckpointRef;
+use manyhands_core::worker::selfchosen::is_unnumbered;
 use manyhands_proto::convert;
 use manyhands_proto::v1::{self, report};
 

@@ -1,8 +1,8 @@
 //! Renewing: the coordinator hears that leases are still computed, and says until when they are ours.
 
-use manyhands_core::agent::selfchosen::is_unnumbered;
-use manyhands_core::command::Renewal;
-use manyhands_core::reply::LeaseGrant;
+use manyhands_core::api::command::Renewal;
+use manyhands_core::api::reply::LeaseGrant;
+use manyhands_core::worker::selfchosen::is_unnumbered;
 use manyhands_proto::v1;
 use manyhands_proto::v1::worker_message::Message;
 

@@ -3,7 +3,7 @@
 //! A job is identified by its manifest. A coordinator that was restored from a backup gives out
 //! the numbers of lost jobs and replicas again.
 
-use manyhands_core::id::{JobId, ReplicaId};
+use manyhands_core::base::id::{JobId, ReplicaId};
 use manyhands_proto::v1;
 
 use super::board::{JobState, Named};

@@ -4,12 +4,12 @@ use std::path::Path;
 use std::sync::Arc;
 
 use bytes::Bytes;
-use manyhands_core::id::ReplicaId;
-use manyhands_core::lease::Replay;
-use manyhands_core::manifest::{Artefact, UnitSpec};
-use manyhands_core::private::InputKey;
-use manyhands_core::requirement::Kind;
-use manyhands_core::time::Span;
+use manyhands_core::base::id::ReplicaId;
+use manyhands_core::base::time::Span;
+use manyhands_core::host::lease::Replay;
+use manyhands_core::job::manifest::{Artefact, UnitSpec};
+use manyhands_core::job::private::InputKey;
+use manyhands_core::job::requirement::Kind;
 
 use super::blobs::{FetchError, Ready};
 use super::job::Job;

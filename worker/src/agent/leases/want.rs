@@ -1,8 +1,8 @@
 //! Asking for more leases.
 
-use manyhands_core::agent::fetch::{self, Situation};
-use manyhands_core::agent::governor::Decision;
-use manyhands_core::time::Span;
+use manyhands_core::base::time::Span;
+use manyhands_core::worker::fetch::{self, Situation};
+use manyhands_core::worker::governor::Decision;
 use manyhands_proto::v1;
 use manyhands_proto::v1::worker_message::Message;
 

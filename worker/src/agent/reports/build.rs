@@ -5,12 +5,12 @@
 
 use std::fs;
 
-use manyhands_core::command::{Outcome as Reported, ReplicaReport};
-use manyhands_core::digest::Digest;
-use manyhands_core::id::ReplicaId;
-use manyhands_core::limits::MESSAGE_BYTES_MAX;
-use manyhands_core::manifest::Manifest;
-use manyhands_core::replica::{self, CheckpointRef, Usage};
+use manyhands_core::api::command::{Outcome as Reported, ReplicaReport};
+use manyhands_core::base::digest::Digest;
+use manyhands_core::base::id::ReplicaId;
+use manyhands_core::base::limits::MESSAGE_BYTES_MAX;
+use manyhands_core::job::manifest::Manifest;
+use manyhands_core::unit::replica::{self, CheckpointRef, Usage};
 use manyhands_proto::v1;
 
 use crate::agent::leases::JobError;

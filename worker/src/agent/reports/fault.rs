@@ -4,7 +4,7 @@ use std::fs::File;
 use std::io::{self, Read as _, Write as _};
 use std::path::Path;
 
-use manyhands_core::id::UnitId;
+use manyhands_core::base::id::UnitId;
 
 use crate::config::Fault;
 
@@ -42,7 +42,7 @@ fn collude(ring: &Path, unit: UnitId) -> io::Result<bool> {
 
 #[cfg(test)]
 mod tests {
-    use manyhands_core::id::JobId;
+    use manyhands_core::base::id::JobId;
 
     use super::*;
 

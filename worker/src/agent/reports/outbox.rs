@@ -9,8 +9,8 @@
 use std::collections::{BTreeMap, VecDeque};
 
 use bytes::Bytes;
-use manyhands_core::id::ReplicaId;
-use manyhands_core::limits::BATCH_MAX;
+use manyhands_core::base::id::ReplicaId;
+use manyhands_core::base::limits::BATCH_MAX;
 use manyhands_proto::v1;
 use prost::Message;
 
@@ -112,7 +112,7 @@ impl Outbox {
 
 #[cfg(test)]
 mod tests {
-    use manyhands_core::id::JobId;
+    use manyhands_core::base::id::JobId;
 
     use super::*;
 

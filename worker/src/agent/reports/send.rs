@@ -1,6 +1,6 @@
 //! From disk to coordinator: first a report's blobs, then the report, until it is acknowledged.
 
-use manyhands_core::id::ReplicaId;
+use manyhands_core::base::id::ReplicaId;
 use manyhands_proto::v1::worker_message::Message;
 use manyhands_proto::{statement, v1};
 

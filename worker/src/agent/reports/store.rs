@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
-use manyhands_core::agent::selfchosen::is_unnumbered;
-use manyhands_core::id::ReplicaId;
+use manyhands_core::base::id::ReplicaId;
+use manyhands_core::worker::selfchosen::is_unnumbered;
 use manyhands_proto::{convert, statement, v1};
 
 use super::build::{self, Ending, Terms};

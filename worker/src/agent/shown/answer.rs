@@ -1,7 +1,7 @@
 //! Answers to the machine's owner.
 
-use manyhands_core::agent::governor::Wish;
-use manyhands_core::agent::governor::hours::Day;
+use manyhands_core::worker::governor::Wish;
+use manyhands_core::worker::governor::hours::Day;
 
 use crate::agent::Agent;
 use crate::agent::machine::Machine;

@@ -1,6 +1,6 @@
 //! What a project credited this host with.
 
-use manyhands_core::time::Span;
+use manyhands_core::base::time::Span;
 
 use crate::control::snapshot::Credit;
 use crate::diary::Diary;

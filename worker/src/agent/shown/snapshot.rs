@@ -1,8 +1,8 @@
 //! Making snapshots: all that a worker shows of itself, while somebody watches.
 
-use manyhands_core::agent::governor::Wish;
-use manyhands_core::agent::selfchosen::is_unnumbered;
-use manyhands_core::limits::NAME_BYTES_MAX;
+use manyhands_core::base::limits::NAME_BYTES_MAX;
+use manyhands_core::worker::governor::Wish;
+use manyhands_core::worker::selfchosen::is_unnumbered;
 use manyhands_proto::identity::PublicKey;
 use manyhands_proto::v1;
 
@@ -186,7 +186,7 @@ fn why(held: &Lease) -> String {
 
 #[cfg(test)]
 mod tests {
-    use manyhands_core::time::Timestamp;
+    use manyhands_core::base::time::Timestamp;
 
     use super::*;
 
@@ -199,8 +199,8 @@ mod tests {
 
     #[test]
     fn the_reason_for_a_unit_says_no_more_than_a_host_may_know() {
-        let replica = manyhands_core::id::JobId(1).unit(17).replica(1);
-        let grant = manyhands_core::reply::LeaseGrant {
+        let replica = manyhands_core::base::id::JobId(1).unit(17).replica(1);
+        let grant = manyhands_core::api::reply::LeaseGrant {
             replica,
             deadline_at: Timestamp(1),
             hard_deadline_at: Timestamp(2),

@@ -1,6 +1,6 @@
 //! Showing what this worker does.
 
-use manyhands_core::agent::governor::Decision;
+use manyhands_core::worker::governor::Decision;
 
 use crate::agent::Agent;
 use crate::agent::leases::Phase;

@@ -1,9 +1,9 @@
-//! Dividing the slots among the projects: `core/src/agent/share.rs` decides whose turn it is.
+//! Dividing the slots among the projects: `core/src/schedule/share.rs` decides whose turn it is.
 
 use std::collections::BTreeSet;
 
-use manyhands_core::agent::share;
-use manyhands_core::time::Span;
+use manyhands_core::base::time::Span;
+use manyhands_core::schedule::share;
 
 use crate::WorkerError;
 use crate::agent::Agent;

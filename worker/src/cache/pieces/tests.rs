@@ -2,7 +2,7 @@
 
 use std::sync::Mutex;
 
-use manyhands_core::key::Key;
+use manyhands_core::base::key::Key;
 use manyhands_core::peer::{PeerAddress, Table};
 use manyhands_net::link::{Bounds, Incoming, server_config};
 use manyhands_proto::identity::Identity;

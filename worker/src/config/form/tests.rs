@@ -1,6 +1,6 @@
 //! Forms that are filled in well, and badly.
 
-use manyhands_core::agent::governor::limits::Cores;
+use manyhands_core::worker::governor::limits::Cores;
 
 use super::*;
 
@@ -187,7 +187,7 @@ fn a_file_with_which_no_worker_would_start_is_told_of_before_anything_is_changed
 #[test]
 fn a_pilot_keeps_the_machine_for_itself_when_something_else_is_changed() {
     let written = Written {
-        until_idle: Some(manyhands_core::time::Span::minutes(10)),
+        until_idle: Some(manyhands_core::base::time::Span::minutes(10)),
         invite: Some("manyhands+plain://127.0.0.1:7654/".parse().unwrap()),
         data_dir: Some("d".into()),
         ..Written::default()

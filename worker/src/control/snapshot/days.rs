@@ -1,8 +1,8 @@
 //! The last days, as a worker shows them.
 
-use manyhands_core::agent::energy::Energy;
-use manyhands_core::agent::governor::hours::Day;
-use manyhands_core::agent::governor::tally::{DayTally, Tally, Use};
+use manyhands_core::worker::energy::Energy;
+use manyhands_core::worker::governor::hours::Day;
+use manyhands_core::worker::governor::tally::{DayTally, Tally, Use};
 use serde::{Deserialize, Serialize};
 
 use super::Why;
@@ -90,8 +90,8 @@ impl DayShown {
 mod tests {
     use std::sync::Arc;
 
-    use manyhands_core::agent::governor::reason::Reason;
-    use manyhands_core::time::Span;
+    use manyhands_core::base::time::Span;
+    use manyhands_core::worker::governor::reason::Reason;
 
     use super::*;
 

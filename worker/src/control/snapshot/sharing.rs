@@ -2,8 +2,8 @@
 
 use std::fmt;
 
-use manyhands_core::agent::governor::tally;
-use manyhands_core::size::Size;
+use manyhands_core::base::size::Size;
+use manyhands_core::worker::governor::tally;
 use serde::{Deserialize, Serialize};
 
 use super::Why;

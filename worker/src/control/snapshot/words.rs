@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use manyhands_core::time::Span;
+use manyhands_core::base::time::Span;
 
 use super::{Coordinator, Held, ProjectShown, Slot, SlotState, Snapshot, Work};
 

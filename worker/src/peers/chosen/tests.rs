@@ -2,8 +2,8 @@
 
 use std::net::SocketAddr;
 
-use manyhands_core::statement::Class;
 use manyhands_core::swarm::UploadLimit;
+use manyhands_core::trust::statement::Class;
 use manyhands_net::link::{Bounds, Incoming, server_config};
 use manyhands_proto::identity::Identity;
 use manyhands_proto::invite::Invite;

@@ -3,8 +3,8 @@
 use std::net::SocketAddr;
 use std::path::Path;
 
+use manyhands_core::base::time::Span;
 use manyhands_core::peer::{CoordinatorAt, CoordinatorRecord};
-use manyhands_core::time::Span;
 use manyhands_net::link::{Bounds, Incoming, server_config};
 use manyhands_proto::identity::Identity;
 use manyhands_proto::invite::Invite;

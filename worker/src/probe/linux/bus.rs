@@ -5,8 +5,8 @@
 use std::sync::mpsc::Receiver;
 use std::time::Duration;
 
-use manyhands_core::agent::governor::reading::{Fact, Readings};
-use manyhands_core::time::Span;
+use manyhands_core::base::time::Span;
+use manyhands_core::worker::governor::reading::{Fact, Readings};
 use serde::de::DeserializeOwned;
 use zbus::connection::Builder;
 use zbus::zvariant::Type;

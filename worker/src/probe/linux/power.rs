@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use manyhands_core::agent::governor::reading::{Fact, Gauge, Readings};
+use manyhands_core::worker::governor::reading::{Fact, Gauge, Readings};
 
 use super::heat::number;
 

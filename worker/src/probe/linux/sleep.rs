@@ -5,7 +5,7 @@
 use std::num::NonZeroUsize;
 use std::time::Duration;
 
-use manyhands_core::agent::governor::reading::{Fact, Readings};
+use manyhands_core::worker::governor::reading::{Fact, Readings};
 use tokio::time::timeout;
 use tokio_stream::StreamExt as _;
 use zbus::{Connection, MatchRule, MessageStream, OwnedFd};

@@ -7,7 +7,7 @@
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant, UNIX_EPOCH};
 
-use manyhands_core::time::Span;
+use manyhands_core::base::time::Span;
 
 use crate::clock;
 

@@ -3,7 +3,7 @@
 use std::path::Path;
 use std::time::{Duration, Instant};
 
-use manyhands_core::time::Span;
+use manyhands_core::base::time::Span;
 use x11rb::connection::Connection as _;
 use x11rb::protocol::screensaver;
 use x11rb::rust_connection::RustConnection;

@@ -1,6 +1,6 @@
 //! The last days: how much of each was donated, and what it took.
 
-use manyhands_core::agent::energy::Energy;
+use manyhands_core::worker::energy::Energy;
 use manyhands_worker::control::Snapshot;
 use manyhands_worker::control::snapshot::DayShown;
 use ratatui::Frame;

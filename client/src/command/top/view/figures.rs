@@ -1,7 +1,7 @@
 //! Today in figures, what was earned, and what is exchanged with other workers.
 
-use manyhands_core::agent::energy::Energy;
-use manyhands_core::size::Size;
+use manyhands_core::base::size::Size;
+use manyhands_core::worker::energy::Energy;
 use manyhands_worker::config::Mode;
 use manyhands_worker::control::Snapshot;
 use manyhands_worker::control::snapshot::Sharing;

@@ -1,7 +1,7 @@
 //! What a volunteer is told before anything runs: brief enough for one screen of 80 by 24.
 
-use manyhands_core::agent::energy::CORE_POWER;
 use manyhands_core::swarm::UploadLimit;
+use manyhands_core::worker::energy::CORE_POWER;
 use manyhands_worker::config::{Mode, Sharing};
 use manyhands_worker::wall::Wall;
 

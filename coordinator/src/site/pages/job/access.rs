@@ -1,8 +1,8 @@
 //! The job that a request is about, and what the visitor may do with it.
 
-use manyhands_core::id::JobId;
+use manyhands_core::account::rank::Rank;
+use manyhands_core::base::id::JobId;
 use manyhands_core::job::Job;
-use manyhands_core::rank::Rank;
 use manyhands_core::store::Store as _;
 use tonic::Status;
 

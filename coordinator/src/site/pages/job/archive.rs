@@ -4,12 +4,12 @@ use std::io::{self, Seek as _, Write};
 
 use axum::body::Body;
 use futures_util::TryStreamExt as _;
-use manyhands_core::id::JobId;
-use manyhands_core::layout::{INDEX_FILE, LOST, Layout, titles};
-use manyhands_core::manifest::Manifest;
-use manyhands_core::replica::Output;
+use manyhands_core::base::id::JobId;
+use manyhands_core::job::manifest::Manifest;
+use manyhands_core::job::output_layout::{INDEX_FILE, LOST, Layout, titles};
 use manyhands_core::store::Store as _;
-use manyhands_core::work_unit::UnitState;
+use manyhands_core::unit::UnitState;
+use manyhands_core::unit::replica::Output;
 use manyhands_proto::v1;
 use manyhands_proto::v1::jobs_server::Jobs as _;
 use rawzip::ZipArchiveWriter;

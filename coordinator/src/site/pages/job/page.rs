@@ -1,7 +1,7 @@
 //! How far a job is, what it waits for, and what came of it.
 
+use manyhands_core::base::size::Size;
 use manyhands_core::job::Job;
-use manyhands_core::size::Size;
 use manyhands_core::store::Store as _;
 use manyhands_proto::v1::why_request::About;
 use maud::{Markup, html};

@@ -2,12 +2,12 @@
 
 use std::sync::atomic::Ordering;
 
-use manyhands_core::command::Command;
-use manyhands_core::id::JobId;
+use manyhands_core::account::rank::Rank;
+use manyhands_core::api::command::Command;
+use manyhands_core::base::id::JobId;
+use manyhands_core::base::limits::JOBS_OPEN_MAX;
+use manyhands_core::base::size::Size;
 use manyhands_core::job::Job;
-use manyhands_core::limits::JOBS_OPEN_MAX;
-use manyhands_core::rank::Rank;
-use manyhands_core::size::Size;
 use manyhands_core::store::Store as _;
 use manyhands_proto::v1::admin_server::Admin as _;
 use manyhands_proto::v1::{self, why_request::About};

@@ -1,8 +1,8 @@
 //! What has happened: disputes between machines, and what administrators decided.
 
-use manyhands_core::id::{HostId, UnitId};
-use manyhands_core::rank::Rank;
-use manyhands_core::time::Timestamp;
+use manyhands_core::account::rank::Rank;
+use manyhands_core::base::id::{HostId, UnitId};
+use manyhands_core::base::time::Timestamp;
 use manyhands_core::trust::bisect::Finding;
 use manyhands_proto::v1;
 use manyhands_proto::v1::admin_server::Admin as _;

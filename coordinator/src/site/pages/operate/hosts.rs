@@ -1,10 +1,10 @@
 //! Machines: all, those that get no work, and one.
 
+use manyhands_core::account::rank::Rank;
+use manyhands_core::base::id::HostId;
+use manyhands_core::base::limits::PAGE_MAX;
+use manyhands_core::base::size::Size;
 use manyhands_core::host::{Host, HostState};
-use manyhands_core::id::HostId;
-use manyhands_core::limits::PAGE_MAX;
-use manyhands_core::rank::Rank;
-use manyhands_core::size::Size;
 use manyhands_core::store::Store as _;
 use manyhands_proto::v1::admin_server::Admin as _;
 use manyhands_proto::v1::revoke_request::What;

@@ -1,10 +1,10 @@
 //! Invites: those that there are, and new ones.
 
 use bytes::Bytes;
-use manyhands_core::digest::Digest;
-use manyhands_core::quantity;
-use manyhands_core::rank::Rank;
-use manyhands_core::time::Timestamp;
+use manyhands_core::account::rank::Rank;
+use manyhands_core::base::digest::Digest;
+use manyhands_core::base::quantity;
+use manyhands_core::base::time::Timestamp;
 use manyhands_net::link::Endpoint;
 use manyhands_proto::convert;
 use manyhands_proto::invite::Invite;

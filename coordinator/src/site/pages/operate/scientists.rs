@@ -1,10 +1,10 @@
 //! Scientists: their shares, bounds and roles.
 
 use bytes::Bytes;
-use manyhands_core::key::Key;
-use manyhands_core::quantity;
-use manyhands_core::rank::Rank;
-use manyhands_core::size::Size;
+use manyhands_core::account::rank::Rank;
+use manyhands_core::base::key::Key;
+use manyhands_core::base::quantity;
+use manyhands_core::base::size::Size;
 use manyhands_core::store::Store as _;
 use manyhands_proto::convert;
 use manyhands_proto::v1::admin_server::Admin as _;

@@ -1,11 +1,11 @@
 //! What a volunteer has done, and what it was used in.
 
-use manyhands_core::badge::{Badge, Merits};
+use manyhands_core::base::id::VolunteerId;
+use manyhands_core::base::time::Timestamp;
 use manyhands_core::credit::MicroCredits;
-use manyhands_core::id::VolunteerId;
+use manyhands_core::credit::badge::{Badge, Merits};
 use manyhands_core::job::Job;
 use manyhands_core::store::Store as _;
-use manyhands_core::time::Timestamp;
 use maud::{Markup, html};
 use tonic::Status;
 

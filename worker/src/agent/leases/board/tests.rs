@@ -1,6 +1,6 @@
 //! Tests of the lease table.
 
-use manyhands_core::time::Timestamp;
+use manyhands_core::base::time::Timestamp;
 
 use super::*;
 

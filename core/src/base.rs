@@ -1,0 +1,18 @@
+//! Basic values that every other module uses: identifiers, time, digests, keys, bounds and their
+//! text forms.
+
+pub mod address_block;
+pub mod backoff;
+pub mod digest;
+pub mod filesystem;
+mod hex;
+pub mod id;
+pub mod key;
+pub mod limits;
+pub mod path;
+pub(crate) mod plural;
+pub mod quantity;
+pub mod size;
+pub mod splitmix;
+pub mod text;
+pub mod time;

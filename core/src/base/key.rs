@@ -1,0 +1,56 @@
+//! Public keys and signatures.
+
+use std::fmt;
+use std::str::FromStr;
+
+use crate::base::hex;
+
+/// An Ed25519 public key as plain bytes: the identity of a host or a scientist.
+///
+/// The core compares keys and stores them. That the other side holds the private half was proved
+/// to the shell, by the connection or by a signature, before a command is made of it.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub struct Key(pub [u8; 32]);
+
+impl Key {
+    /// The 32 bytes.
+    #[must_use]
+    pub fn as_bytes(&self) -> &[u8; 32] {
+        &self.0
+    }
+}
+
+impl fmt::Display for Key {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        hex::write(&self.0, f)
+    }
+}
+
+impl fmt::Debug for Key {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "Key({self})")
+    }
+}
+
+impl FromStr for Key {
+    type Err = ParseKeyError;
+
+    fn from_str(text: &str) -> Result<Self, ParseKeyError> {
+        hex::read(text).map(Self).ok_or(ParseKeyError)
+    }
+}
+
+/// The text is not a key.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("a key is written as 64 hexadecimal digits")]
+pub struct ParseKeyError;
+
+/// An Ed25519 signature as plain bytes, verified by the shell and kept for anyone to verify again.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub struct Signature(pub [u8; 64]);
+
+impl fmt::Debug for Signature {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("Signature(..)")
+    }
+}

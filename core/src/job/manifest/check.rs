@@ -1,0 +1,256 @@
+//! The checks that turn a draft into a manifest.
+
+use std::collections::BTreeSet;
+
+use super::artefact::Source;
+use super::axis::{Axis, Values};
+use super::draft::Draft;
+use super::error::ManifestError;
+use super::profile;
+use super::table::Table;
+use super::template::Template;
+use crate::base::limits::{
+    ARG_BYTES_MAX, ARGS_MAX, AXES_MAX, AXIS_VALUE_BYTES_MAX, AXIS_VALUES_MAX, COLUMNS_MAX,
+    DESCRIPTION_BYTES_MAX, ENV_MAX, INPUTS_MAX, MEMORY_BYTES_MAX, MODULE_BYTES_MAX, NAME_BYTES_MAX,
+    OUTPUTS_MAX, PRIVATE_INPUTS_MAX, UNITS_MAX,
+};
+use crate::base::path;
+
+/// The name under which standard output is an output of every unit.
+const STDOUT: &str = "stdout";
+
+/// Checks everything that does not depend on the axes.
+pub(super) fn plain_fields(draft: &Draft) -> Result<(), ManifestError> {
+    name("name", &draft.name)?;
+    length("description", &draft.description, DESCRIPTION_BYTES_MAX)?;
+    let app = &draft.app;
+    bounds("app.module_bytes", app.module_bytes, 8, MODULE_BYTES_MAX)?;
+    bounds("app.memory_bytes_max", app.memory_bytes_max, 65_536, MEMORY_BYTES_MAX)?;
+    count("args", draft.args.len(), ARGS_MAX)?;
+    count("inputs", draft.inputs.len(), INPUTS_MAX)?;
+    count("outputs", draft.outputs.len(), OUTPUTS_MAX - 1)?;
+    paths("inputs", draft.inputs.iter().map(|input| input.path.as_str()), &[])?;
+    paths("outputs", draft.outputs.iter().map(String::as_str), &[STDOUT])
+}
+
+/// Checks the axes, and counts the units that they make.
+pub(super) fn grid(axes: &[Axis]) -> Result<u32, ManifestError> {
+    count("axes", axes.len(), AXES_MAX)?;
+    let mut seen = BTreeSet::new();
+    let mut units: u128 = 1;
+    for axis in axes {
+        name("an axis name", &axis.name)?;
+        for title in std::iter::once(axis.name.as_str()).chain(columns(axis)) {
+            if !seen.insert(title) {
+                return Err(ManifestError::Twice { field: "axes", name: title.to_owned() });
+            }
+        }
+        values(axis)?;
+        units = units.saturating_mul(axis.values.count().into());
+    }
+    match u32::try_from(units) {
+        Ok(units) if units <= UNITS_MAX => Ok(units),
+        Ok(_) | Err(_) => Err(ManifestError::TooManyUnits { units, max: UNITS_MAX }),
+    }
+}
+
+/// The names of columns, if the axis has any.
+fn columns(axis: &Axis) -> impl Iterator<Item = &str> {
+    let columns = match &axis.values {
+        Values::Table(table) => table.columns(),
+        Values::List(_) | Values::Range { .. } | Values::Files(_) => &[],
+    };
+    columns.iter().map(String::as_str)
+}
+
+/// So many names are shown to whoever wrote one that does not exist.
+const NAMES_SHOWN: usize = 12;
+
+/// Reads the arguments, and checks that every axis they name is there.
+pub(super) fn args(draft: &Draft) -> Result<Vec<Template>, ManifestError> {
+    let args = draft.args.iter().enumerate();
+    args.map(|(at, text)| template(format!("args[{at}]"), text, &draft.axes)).collect()
+}
+
+/// Reads the environment in the same way.
+pub(super) fn env(draft: &Draft) -> Result<Vec<(String, Template)>, ManifestError> {
+    count("env", draft.env.len(), ENV_MAX)?;
+    let read = |(name, text): (&String, &String)| {
+        let field = format!("env.{name}");
+        if name.is_empty() || name.contains(['=', '\0']) {
+            return Err(ManifestError::Variable { name: name.clone() });
+        }
+        length(&field, name, NAME_BYTES_MAX)?;
+        Ok((name.clone(), template(field, text, &draft.axes)?))
+    };
+    draft.env.iter().map(read).collect()
+}
+
+fn template(field: String, text: &str, axes: &[Axis]) -> Result<Template, ManifestError> {
+    length(&field, text, ARG_BYTES_MAX)?;
+    if text.contains('\0') {
+        return Err(ManifestError::Control { field });
+    }
+    let template = match Template::parse(text) {
+        Ok(template) => template,
+        Err(source) => return Err(ManifestError::Template { field, source }),
+    };
+    let is_known = |name: &str| {
+        axes.iter().any(|axis| axis.name == name || columns(axis).any(|column| column == name))
+    };
+    let unknown = template.axes().find(|name| !is_known(name)).map(str::to_owned);
+    match unknown {
+        Some(axis) => {
+            let known = known(axes.iter().flat_map(Axis::titles));
+            Err(ManifestError::UnknownAxis { field, axis, known })
+        }
+        None => Ok(template),
+    }
+}
+
+/// Checks that workers of the draft's profile know all that it asks for.
+pub(super) fn profile(draft: &Draft) -> Result<(), ManifestError> {
+    let (profile, needed) = (draft.app.profile, profile::FURNISHED);
+    match profile::need(draft) {
+        Some(need) if profile < needed => Err(ManifestError::Profile { profile, need, needed }),
+        Some(_) | None => Ok(()),
+    }
+}
+
+/// Checks that every input and the standard input can be found for every unit.
+pub(super) fn sources(draft: &Draft) -> Result<(), ManifestError> {
+    for input in &draft.inputs {
+        source(&format!("inputs[{:?}]", input.path), &input.source, &draft.axes)?;
+    }
+    draft.stdin.as_ref().map_or(Ok(()), |stdin| source("stdin", stdin, &draft.axes))
+}
+
+/// Checks that private inputs have a secret. A secret without them changes nothing.
+pub(super) fn privacy(draft: &Draft) -> Result<(), ManifestError> {
+    if draft.secret.is_some() {
+        // A lease brings the key of each.
+        return count("private inputs", draft.inputs.len(), PRIVATE_INPUTS_MAX);
+    }
+    let sources = draft.inputs.iter().map(|input| &input.source).chain(&draft.stdin);
+    let fixed = sources.filter_map(|source| match source {
+        Source::Fixed(artefact) => Some(artefact),
+        Source::Axis(_) => None,
+    });
+    let along = draft.axes.iter().flat_map(|axis| match &axis.values {
+        Values::Files(artefacts) => artefacts.as_slice(),
+        Values::List(_) | Values::Range { .. } | Values::Table(_) => &[],
+    });
+    match fixed.chain(along).find(|artefact| artefact.salt.is_some()) {
+        Some(artefact) => Err(ManifestError::NoSecret { name: artefact.name.clone() }),
+        None => Ok(()),
+    }
+}
+
+fn source(field: &str, source: &Source, axes: &[Axis]) -> Result<(), ManifestError> {
+    let name = match source {
+        Source::Fixed(artefact) => return length(field, &artefact.name, NAME_BYTES_MAX * 2),
+        Source::Axis(name) => name,
+    };
+    let (field, axis) = (field.to_owned(), name.clone());
+    match axes.iter().find(|axis| axis.name == *name).map(|axis| &axis.values) {
+        Some(Values::Files(_)) => Ok(()),
+        Some(Values::List(_) | Values::Range { .. } | Values::Table(_)) => {
+            Err(ManifestError::NoFiles { field, axis })
+        }
+        None => {
+            let known = known(axes.iter().map(|axis| axis.name.as_str()));
+            Err(ManifestError::UnknownAxis { field, axis, known })
+        }
+    }
+}
+
+/// The first names that could have been meant.
+fn known<'a>(names: impl Iterator<Item = &'a str>) -> String {
+    let names: Vec<String> = names
+        .filter(|name| !name.is_empty())
+        .take(NAMES_SHOWN)
+        .map(|it| format!("{it:?}"))
+        .collect();
+    if names.is_empty() { "it has none".to_owned() } else { format!("it has {}", names.join(", ")) }
+}
+
+fn values(axis: &Axis) -> Result<(), ManifestError> {
+    let field = format!("axis {:?}", axis.name);
+    if axis.values.count() == 0 {
+        return Err(ManifestError::EmptyAxis { axis: axis.name.clone() });
+    }
+    let texts: Box<dyn Iterator<Item = &str>> = match &axis.values {
+        Values::List(texts) => {
+            count(&field, texts.len(), AXIS_VALUES_MAX)?;
+            Box::new(texts.iter().map(String::as_str))
+        }
+        Values::Files(artefacts) => {
+            count(&field, artefacts.len(), AXIS_VALUES_MAX)?;
+            Box::new(artefacts.iter().map(|artefact| artefact.name.as_str()))
+        }
+        Values::Table(table) => {
+            titles(table)?;
+            Box::new(table.cells().split_terminator('\0'))
+        }
+        Values::Range { .. } => return Ok(()),
+    };
+    for text in texts {
+        length(&field, text, AXIS_VALUE_BYTES_MAX)?;
+        if text.contains('\0') {
+            return Err(ManifestError::Control { field });
+        }
+    }
+    Ok(())
+}
+
+fn titles(table: &Table) -> Result<(), ManifestError> {
+    count("columns", table.columns().len(), COLUMNS_MAX)?;
+    table.columns().iter().try_for_each(|column| name("a column's name", column))
+}
+
+fn paths<'a>(
+    field: &'static str,
+    all: impl Iterator<Item = &'a str>,
+    reserved: &[&'a str],
+) -> Result<(), ManifestError> {
+    let mut seen: BTreeSet<&str> = reserved.iter().copied().collect();
+    for one in all {
+        path::check(one)
+            .map_err(|source| ManifestError::Path { field: field.to_owned(), source })?;
+        if !seen.insert(one) {
+            return Err(ManifestError::Twice { field, name: one.to_owned() });
+        }
+    }
+    Ok(())
+}
+
+fn name(field: &str, text: &str) -> Result<(), ManifestError> {
+    if text.is_empty() {
+        return Err(ManifestError::Empty { field: field.to_owned() });
+    }
+    if text.chars().any(char::is_control) {
+        return Err(ManifestError::Control { field: field.to_owned() });
+    }
+    length(field, text, NAME_BYTES_MAX)
+}
+
+fn length(field: &str, text: &str, max: usize) -> Result<(), ManifestError> {
+    if text.len() <= max {
+        return Ok(());
+    }
+    Err(ManifestError::TooLong { field: field.to_owned(), bytes: text.len(), max })
+}
+
+fn count(field: &str, count: usize, max: usize) -> Result<(), ManifestError> {
+    if count <= max {
+        return Ok(());
+    }
+    Err(ManifestError::TooMany { field: field.to_owned(), count, max })
+}
+
+fn bounds(field: &'static str, value: u64, min: u64, max: u64) -> Result<(), ManifestError> {
+    if (min..=max).contains(&value) {
+        return Ok(());
+    }
+    Err(ManifestError::OutOfBounds { field, value, min, max })
+}

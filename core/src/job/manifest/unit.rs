@@ -1,0 +1,134 @@
+//! What one unit of a manifest is.
+
+use std::collections::BTreeMap;
+
+use super::artefact::{Artefact, Source};
+use super::axis::{Axis, Values};
+use super::draft::Draft;
+use super::template::Template;
+use crate::base::digest::Digest;
+use crate::job::private::Salt;
+
+/// Everything that a worker needs to run one unit, beside the program.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct UnitSpec {
+    /// Its position in the grid.
+    pub index: u32,
+    /// The value on each axis, in the order of the axes; of a table, that in each column.
+    pub values: Vec<(String, String)>,
+    /// The arguments, without the program's name.
+    pub args: Vec<String>,
+    /// Variables of the environment, beside those that every program finds.
+    pub env: Vec<(String, String)>,
+    /// Paths under `/in`, each with its blob.
+    pub inputs: Vec<(String, Artefact)>,
+    /// The standard input, if it is not empty.
+    pub stdin: Option<Artefact>,
+}
+
+impl UnitSpec {
+    /// The salts of its private inputs, in the order of its inputs, that of the standard input last.
+    pub fn salts(&self) -> impl Iterator<Item = Salt> {
+        self.inputs.iter().map(|(_, artefact)| artefact).chain(&self.stdin).filter_map(|it| it.salt)
+    }
+}
+
+/// The seed of all randomness inside a unit: every replica of it sees the same.
+#[must_use]
+pub fn unit_seed(manifest: &Digest, index: u32) -> [u8; 32] {
+    let mut hasher = blake3::Hasher::new_derive_key("manyhands 2026 seed of a work unit v1");
+    hasher.update(manifest.as_bytes()).update(&index.to_le_bytes());
+    hasher.finalize().into()
+}
+
+/// Computes unit `index`, which is there.
+pub(super) fn spec(
+    draft: &Draft,
+    args: &[Template],
+    env: &[(String, Template)],
+    index: u32,
+) -> UnitSpec {
+    let grid = positions(&draft.axes, index);
+    let texts: BTreeMap<&str, String> = texts(&grid);
+    let artefact = |source: &Source| match source {
+        Source::Fixed(artefact) => Some(artefact.clone()),
+        Source::Axis(name) => {
+            let (axis, position) = grid.iter().find(|(axis, _)| axis.name == *name)?;
+            axis.values.artefact(*position).cloned()
+        }
+    };
+    let inputs = draft.inputs.iter();
+    let env = env.iter().map(|(name, value)| (name.clone(), value.fill(&texts)));
+    UnitSpec {
+        index,
+        args: args.iter().map(|template| template.fill(&texts)).collect(),
+        env: env.collect(),
+        inputs: inputs.filter_map(|i| Some((i.path.clone(), artefact(&i.source)?))).collect(),
+        stdin: draft.stdin.as_ref().and_then(artefact),
+        values: named(&draft.axes, &texts),
+    }
+}
+
+/// The first unit that has these values, by the names of axes and columns; an error names the first that no unit has.
+pub(super) fn find<'a>(
+    axes: &[Axis],
+    wanted: &'a [(String, String)],
+) -> Result<u32, &'a (String, String)> {
+    let unknown = |(name, _): &&(String, String)| {
+        !axes.iter().any(|axis| axis.name == *name || axis.titles().any(|title| title == *name))
+    };
+    if let Some(pair) = wanted.iter().find(unknown) {
+        return Err(pair);
+    }
+    let mut index = 0;
+    for axis in axes {
+        let own: Vec<&(String, String)> = wanted
+            .iter()
+            .filter(|(name, _)| axis.name == *name || axis.titles().any(|title| title == *name))
+            .collect();
+        let has = |position: u64, (name, value): &(String, String)| {
+            texts(&[(axis, position)]).get(name.as_str()) == Some(value)
+        };
+        let position = match own.as_slice() {
+            [] => 0,
+            [first, ..] => (0..axis.values.count())
+                .find(|position| own.iter().all(|pair| has(*position, pair)))
+                .ok_or(*first)?,
+        };
+        index = index * axis.values.count() + position;
+    }
+    // A checked manifest has no more units than fit.
+    Ok(u32::try_from(index).unwrap_or(u32::MAX))
+}
+
+/// What placeholders stand for: the value on each axis, and in each column of a table.
+fn texts<'a>(grid: &[(&'a Axis, u64)]) -> BTreeMap<&'a str, String> {
+    let mut texts = BTreeMap::new();
+    for (axis, position) in grid {
+        if let Values::Table(table) = &axis.values {
+            let cells = table.row(*position).map(str::to_owned);
+            texts.extend(table.columns().iter().map(String::as_str).zip(cells));
+        }
+        texts.extend(axis.values.text(*position).map(|text| (axis.name.as_str(), text)));
+    }
+    texts
+}
+
+/// The position of unit `index` on each axis: its digits in the mixed radix of the axes' lengths,
+/// the last axis being the fastest.
+pub(super) fn positions(axes: &[Axis], index: u32) -> Vec<(&Axis, u64)> {
+    let mut rest = u64::from(index);
+    let mut positions: Vec<(&Axis, u64)> = Vec::with_capacity(axes.len());
+    for axis in axes.iter().rev() {
+        let count = axis.values.count().max(1);
+        positions.push((axis, rest % count));
+        rest /= count;
+    }
+    positions.reverse();
+    positions
+}
+
+fn named(axes: &[Axis], texts: &BTreeMap<&str, String>) -> Vec<(String, String)> {
+    let value = |name: &str| (name.to_owned(), texts.get(name).cloned().unwrap_or_default());
+    axes.iter().flat_map(Axis::titles).map(value).collect()
+}

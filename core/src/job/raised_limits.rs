@@ -1,0 +1,78 @@
+//! Limits that `retry` raised for single units. They travel with the lease and leave the manifest
+//! as it is, so the unit keeps its random numbers and the job its finished results.
+
+use crate::base::limits::{DEADLINE_MS_MAX, MEMORY_BYTES_MAX};
+use crate::base::quantity::{exact_size, exact_span};
+use crate::base::time::Span;
+use crate::job::manifest::Draft;
+use crate::job::requirement::{Capabilities, Misfit};
+
+/// Limits that replace the manifest's. The default replaces none.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct RaisedLimits {
+    /// The program's memory.
+    pub memory_bytes: Option<u64>,
+    /// CPU time of one replica.
+    pub cpu_ms: Option<Span>,
+}
+
+/// A limit is below the job's, or above what any job may have.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("`{option}` is {value}; it must be between the job's {min} and {max}")]
+pub struct RaiseError {
+    option: &'static str,
+    value: String,
+    min: String,
+    max: String,
+}
+
+impl RaisedLimits {
+    /// Whether no limit is raised.
+    #[must_use]
+    pub fn is_empty(self) -> bool {
+        self == Self::default()
+    }
+
+    /// These limits, and the earlier ones where these name none.
+    #[must_use]
+    pub fn or(self, earlier: Self) -> Self {
+        Self {
+            memory_bytes: self.memory_bytes.or(earlier.memory_bytes),
+            cpu_ms: self.cpu_ms.or(earlier.cpu_ms),
+        }
+    }
+
+    /// Checks that they lower no limit of the job and stay within bounds.
+    ///
+    /// # Errors
+    /// The first limit that does not.
+    pub fn check(self, job: &Draft) -> Result<(), RaiseError> {
+        let memory = [job.app.memory_bytes_max, MEMORY_BYTES_MAX];
+        within("--memory", self.memory_bytes, memory, exact_size)?;
+        within("--cpu", self.cpu_ms, [job.policy.cpu_ms_max, DEADLINE_MS_MAX], exact_span)
+    }
+
+    /// Whether a host can apply them.
+    ///
+    /// # Errors
+    /// What the host lacks.
+    pub fn fits(self, host: &Capabilities) -> Result<(), Misfit> {
+        match self.memory_bytes {
+            _ if !self.is_empty() && !host.applies_raised_limits => Err(Misfit::RaisedLimits),
+            Some(needed_bytes) if needed_bytes > host.memory_bytes => {
+                Err(Misfit::Memory { needed_bytes, offered_bytes: host.memory_bytes })
+            }
+            Some(_) | None => Ok(()),
+        }
+    }
+}
+
+fn within<T: Ord + Copy>(
+    option: &'static str,
+    value: Option<T>,
+    [min, max]: [T; 2],
+    show: fn(T) -> String,
+) -> Result<(), RaiseError> {
+    let Some(value) = value.filter(|value| !(min..=max).contains(value)) else { return Ok(()) };
+    Err(RaiseError { option, value: show(value), min: show(min), max: show(max) })
+}

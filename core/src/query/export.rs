@@ -1,0 +1,27 @@
+//! Exports the data that is stored about a host, for its owner.
+
+use crate::base::key::Key;
+use crate::host::Host;
+use crate::host::volunteer::Volunteer;
+use crate::store::{Store, StoreError};
+
+/// What is kept of a host, but for its answers, which are in the rows of their units, and its credit, which is in the
+/// ledger.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Kept {
+    /// Its row.
+    pub host: Host,
+    /// Who lends it.
+    pub volunteer: Volunteer,
+    /// Whether there is a proof that it contradicted itself.
+    pub has_contradicted: bool,
+}
+
+/// Reads what is kept of the host with this key, if there ever was one.
+pub(super) fn read(store: &dyn Store, key: &Key) -> Result<Option<Kept>, StoreError> {
+    let Some(host) = store.host_by_key(key)? else { return Ok(None) };
+    let missing = || StoreError::Missing { what: format!("volunteer {}", host.volunteer) };
+    let volunteer = store.volunteer(host.volunteer)?.ok_or_else(missing)?;
+    let has_contradicted = store.evidence(host.id)?.is_some();
+    Ok(Some(Kept { host, volunteer, has_contradicted }))
+}

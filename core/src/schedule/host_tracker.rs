@@ -1,0 +1,262 @@
+//! Tracks which hosts are connected and when their leases are expected to end.
+//!
+//! This state only guides scheduling, so it is not stored. After a restart, hosts announce
+//! themselves again and leases are read from their rows.
+
+mod tracked_host;
+mod wakeups;
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use self::tracked_host::Member;
+pub use self::tracked_host::{Awaited, Presence, STOCK};
+use self::wakeups::Wakeups;
+use crate::base::id::{HostId, JobId, ReplicaId};
+use crate::base::time::{Span, Timestamp};
+use crate::host::Host;
+use crate::host::availability::Outlook;
+
+/// Hosts that one look takes into account, of those with much in store and of those with nothing to do.
+const LOOKED_AT_MAX: usize = 256;
+
+/// Looks at what hosts hold are at least so far apart.
+const LOOKS_APART: Span = Span(100);
+
+/// Looks in vain become rarer, from one to the other of these.
+const LOOK_AGAIN: (Span, Span) = (Span::seconds(1), Span::seconds(30));
+
+/// All hosts that are here or hold something.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Crowd {
+    members: BTreeMap<HostId, Member>,
+    /// Those with slots for which there was nothing.
+    idle: BTreeSet<HostId>,
+    /// Those with something that they have not begun.
+    stocked: BTreeSet<HostId>,
+    /// Slots of all that are here.
+    slots: u32,
+    looked_at: Option<Timestamp>,
+    /// How many looks were in vain since there was one that was not.
+    looks_in_vain: u32,
+    looks_at: Option<Timestamp>,
+    /// When the engine started. No host could be heard before that.
+    started_at: Option<Timestamp>,
+    pub(crate) wakeups: Wakeups,
+}
+
+impl Crowd {
+    /// The hosts of an engine that starts now.
+    pub(crate) fn starting(now: Timestamp) -> Self {
+        Self { started_at: Some(now), ..Self::default() }
+    }
+
+    /// A host is here, with so many slots.
+    pub fn comes(&mut self, presence: Presence, now: Timestamp) {
+        self.change(presence.host, now, |member| member.comes(presence, now));
+    }
+
+    /// A host is not here any more.
+    pub fn goes(&mut self, host: HostId, now: Timestamp) {
+        if self.members.contains_key(&host) {
+            self.change(host, now, |member| member.goes(now));
+        }
+    }
+
+    /// A host was leased something that is likely to take it so long.
+    pub fn leased(&mut self, host: &Host, replica: ReplicaId, run: Span, now: Timestamp) {
+        let slots = host.capabilities.slots;
+        self.change(host.id, now, |member| {
+            member.meet(slots, now);
+            member.take(replica, run);
+        });
+    }
+
+    /// A host asked, and so many of its slots got nothing; whether these are more than before.
+    pub fn lacks(&mut self, host: &Host, slots: usize, now: Timestamp) -> bool {
+        let (usual, slots) = (host.capabilities.slots, u16::try_from(slots).unwrap_or(u16::MAX));
+        self.change(host.id, now, |member| {
+            member.meet(usual, now);
+            std::mem::replace(&mut member.lacks, slots) < slots
+        })
+    }
+
+    /// A host got what it may have now. It is to be told when one of its slots has nothing to do, or less than this is in store.
+    pub fn serve(&mut self, host: HostId, until: Span) {
+        if let Some(member) = self.members.get_mut(&host) {
+            member.served_until = Some(until);
+        }
+    }
+
+    /// Takes up which leases a host holds; whether it was served and may have more now.
+    pub fn keep(&mut self, host: &Host, now: Timestamp) -> bool {
+        if host.leases.is_empty() && !self.members.contains_key(&host.id) {
+            return false;
+        }
+        self.change(host.id, now, |member| member.keep(host, now))
+    }
+
+    fn change<T>(
+        &mut self,
+        host: HostId,
+        now: Timestamp,
+        change: impl FnOnce(&mut Member) -> T,
+    ) -> T {
+        let member = self.members.entry(host).or_insert_with(|| Member::unmet(now));
+        let before = member.present_slots();
+        let changed = change(member);
+        member.begin(now);
+        self.slots = self.slots - u32::from(before) + u32::from(member.present_slots());
+        mark(&mut self.idle, host, member.lacks > 0);
+        mark(&mut self.stocked, host, member.has_stock());
+        if member.is_forgettable() {
+            self.members.remove(&host);
+        }
+        changed
+    }
+
+    /// Slots of all that are here, at least one.
+    #[must_use]
+    pub fn slots(&self) -> usize {
+        self.slots.max(1) as usize
+    }
+
+    /// How many slots a host has, how many of them have nothing to do, and how much work waits behind the others.
+    #[must_use]
+    pub fn room(&self, host: &Host) -> (usize, usize, Span) {
+        let usual = host.capabilities.slots;
+        let unmet = (usize::from(usual), usize::from(usual), Span::ZERO);
+        self.members.get(&host.id).map_or(unmet, |member| member.room(usual))
+    }
+
+    /// Whether the host is here and computes, or would.
+    #[must_use]
+    pub fn is_working(&self, host: HostId) -> bool {
+        self.members.get(&host).is_some_and(|member| member.present_slots() > 0)
+    }
+
+    /// The hosts that are here and compute, or would.
+    pub(crate) fn working(&self) -> impl Iterator<Item = HostId> {
+        self.members.iter().filter(|(_, member)| member.present_slots() > 0).map(|(host, _)| *host)
+    }
+
+    /// Whether the host is likely to come when it is called. An idle host is silent, so its
+    /// `seen_at` alone does not tell.
+    pub(crate) fn is_expected(&self, host: &Host, lease: Span, now: Timestamp) -> bool {
+        self.is_working(host.id) || host.was_seen_lately(lease, now)
+    }
+
+    /// For how long the host has been disconnected and silent while the engine ran.
+    pub(crate) fn absence(&self, host: &Host, now: Timestamp) -> Span {
+        if self.is_working(host.id) || self.is_resting(host.id) {
+            return Span::ZERO;
+        }
+        now.since(self.started_at.map_or(host.seen_at, |at| at.max(host.seen_at)))
+    }
+
+    /// What the host expected of itself when it last asked for work.
+    pub(crate) fn outlook(&self, host: HostId) -> Outlook {
+        self.members.get(&host).map_or(Outlook::ALWAYS, |member| member.outlook)
+    }
+
+    pub(crate) fn set_outlook(&mut self, host: HostId, outlook: Outlook) {
+        if let Some(member) = self.members.get_mut(&host) {
+            member.outlook = outlook;
+        }
+    }
+
+    /// Whether the host is connected, and computes nothing by its owner's will.
+    #[must_use]
+    pub fn is_resting(&self, host: HostId) -> bool {
+        self.members.get(&host).is_some_and(Member::is_resting)
+    }
+
+    /// When what hosts hold is to be looked at, since others idle.
+    #[must_use]
+    pub fn looks_at(&self) -> Option<Timestamp> {
+        self.looks_at
+    }
+
+    /// Another host idles; says when what others hold is looked at.
+    pub fn look_soon(&mut self, now: Timestamp) -> Timestamp {
+        let soon = self.looked_at.map_or(now, |at| at.plus(LOOKS_APART)).max(now);
+        let at = self.looks_at.map_or(soon, |planned| planned.min(soon));
+        self.looks_at = Some(at);
+        at
+    }
+
+    /// What hosts hold was looked at. It is again after a while, as long as others idle.
+    pub fn looked(&mut self, has_found: bool, now: Timestamp) {
+        self.looks_in_vain = if has_found { 0 } else { self.looks_in_vain.saturating_add(1) };
+        let (first, last) = LOOK_AGAIN;
+        let again = now.plus(first.doubled(self.looks_in_vain, last));
+        let is_any = !self.idle.is_empty() && self.members.values().any(Member::holds);
+        (self.looked_at, self.looks_at) = (Some(now), is_any.then_some(again));
+    }
+
+    /// Hosts with slots for which there was nothing, each with how many.
+    pub fn idle(&self) -> impl Iterator<Item = (HostId, usize)> {
+        let idle = self.idle.iter().filter_map(|host| Some((*host, self.members.get(host)?)));
+        idle.map(|(host, member)| (host, member.lacks.into())).take(LOOKED_AT_MAX)
+    }
+
+    /// What hosts that would give it back have not begun: of those first that have most of it in store, and of each the last first.
+    #[must_use]
+    pub fn in_store(&self, now: Timestamp) -> Vec<Awaited> {
+        let members = self.stocked.iter().filter_map(|host| Some((*host, self.members.get(host)?)));
+        let able = members.filter(|(_, member)| member.may_be_called(now)).take(LOOKED_AT_MAX);
+        let mut waiting: Vec<Awaited> =
+            able.flat_map(|(host, member)| member.in_store(host, now)).collect();
+        waiting.sort_by_key(|awaited| std::cmp::Reverse(awaited.left));
+        waiting
+    }
+
+    /// A host was called to give something back: it is not called again before it had time to.
+    pub fn called(&mut self, host: HostId, now: Timestamp) {
+        if let Some(member) = self.members.get_mut(&host) {
+            member.called_at = Some(now);
+        }
+    }
+
+    /// The `most` replicas that are likely to take longest still, the longest first.
+    #[must_use]
+    pub fn slowest(&self, now: Timestamp, most: usize) -> Vec<Awaited> {
+        let all = self.members.iter().flat_map(|(host, member)| member.held(*host, now));
+        let mut slowest: Vec<Awaited> = Vec::new();
+        for awaited in all {
+            let at = slowest.partition_point(|other| other.left >= awaited.left);
+            if at < most {
+                slowest.insert(at, awaited);
+                slowest.truncate(most);
+            }
+        }
+        slowest
+    }
+
+    /// How long the longest replica of a job is likely to take still of those that are computed.
+    #[must_use]
+    pub fn longest(&self, job: JobId, now: Timestamp) -> Option<Span> {
+        let all = self.members.iter().flat_map(|(host, member)| member.held(*host, now));
+        all.filter(|held| held.replica.unit.job == job).map(|held| held.left).max()
+    }
+
+    /// The hosts that hold a lease of the job.
+    pub fn holders(&self, job: JobId, now: Timestamp) -> BTreeSet<HostId> {
+        let all = self.members.iter().flat_map(|(host, member)| member.held(*host, now));
+        all.filter(|held| held.replica.unit.job == job).map(|held| held.host).collect()
+    }
+
+    /// How long a replica is likely to take still.
+    #[must_use]
+    pub fn left(&self, host: HostId, replica: ReplicaId, now: Timestamp) -> Option<Span> {
+        let mut held = self.members.get(&host)?.held(host, now);
+        held.find(|awaited| awaited.replica == replica).map(|awaited| awaited.left)
+    }
+}
+
+fn mark(set: &mut BTreeSet<HostId>, host: HostId, is_in: bool) {
+    if is_in {
+        set.insert(host);
+    } else {
+        set.remove(&host);
+    }
+}
