@@ -5,7 +5,7 @@ pub mod invite;
 pub mod quota;
 pub mod rank;
 
-use crate::account::quota::{Reached, Terms};
+use crate::account::quota::{Quota, Reached};
 use crate::account::rank::Rank;
 use crate::base::key::Key;
 use crate::base::time::Timestamp;
@@ -20,7 +20,7 @@ pub struct Account {
     /// When they were admitted.
     pub admitted_at: Timestamp,
     /// What the operator lets them have.
-    pub terms: Terms,
+    pub terms: Quota,
     /// What they may do if they help to run the grid.
     pub rank: Option<Rank>,
     /// Since when they may submit nothing any more.
@@ -31,7 +31,7 @@ impl Account {
     /// A scientist who joins now.
     #[must_use]
     pub fn new(key: Key, name: String, now: Timestamp) -> Self {
-        let terms = Terms::default();
+        let terms = Quota::default();
         Self { key, name, admitted_at: now, terms, rank: None, revoked_at: None }
     }
 

@@ -35,7 +35,7 @@ use crate::base::id::UnitId;
 use crate::base::time::Timestamp;
 use crate::schedule::Schedule;
 use crate::schedule::estimate::Estimates;
-use crate::schedule::host_tracker::Crowd;
+use crate::schedule::host_tracker::HostTracker;
 use crate::schedule::locality::Locality;
 use crate::store::{Store, StoreError, Write};
 
@@ -50,7 +50,7 @@ pub struct Engine {
     /// How long units take, as far as hosts have said since this engine began.
     estimates: Estimates,
     /// Who is here, and what each is at.
-    crowd: Crowd,
+    crowd: HostTracker,
     /// Which hosts were leased units of which files since this engine began.
     locality: Locality,
     /// Done units that wait for a host to recompute their lost outputs.
@@ -73,7 +73,7 @@ impl Engine {
             rng: ChaCha8Rng::from_seed(seed),
             schedule: Schedule::default(),
             estimates: Estimates::default(),
-            crowd: Crowd::default(),
+            crowd: HostTracker::default(),
             locality: Locality::default(),
             repairs: BTreeSet::new(),
             is_paused: false,

@@ -8,7 +8,7 @@ pub mod volunteer;
 
 use std::sync::Arc;
 
-use crate::base::address_block::Block;
+use crate::base::address_block::AddressBlock;
 use crate::base::id::{HostId, JobId, ReplicaId, UnitId, VolunteerId};
 use crate::base::key::Key;
 use crate::base::time::{Span, Timestamp};
@@ -33,7 +33,7 @@ pub struct Host {
     /// Who lends it.
     pub volunteer: VolunteerId,
     /// From which public block it was last heard; none on the operator's own networks.
-    pub block: Option<Block>,
+    pub block: Option<AddressBlock>,
     /// What it calls itself; the only thing about it that others see.
     pub nickname: String,
     /// What it has to offer. Thousands of machines have the same: a store may share it among them.

@@ -59,7 +59,7 @@ pub struct Job {
     /// Units that were given before the order came to them, and to which it has not come yet: those that hosts had
     /// chosen themselves, and those that went to a host for their file.
     pub begun_ahead: u32,
-    /// On the word of how many hosts its answers rest: so many [parts](crate::trust::job_stats::Part) are not empty.
+    /// On the word of how many hosts its answers rest: so many [parts](crate::trust::job_stats::HostJobStats) are not empty.
     pub parts: u32,
     /// Where it is in its life.
     pub state: JobState,

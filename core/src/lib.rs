@@ -28,7 +28,7 @@
 //! use manyhands_core::api::command::{Command, Request};
 //! use manyhands_core::engine::Engine;
 //! use manyhands_core::base::id::HostId;
-//! use manyhands_core::host::availability::Outlook;
+//! use manyhands_core::host::availability::AvailabilityForecast;
 //! use manyhands_core::api::refusal::Refusal;
 //! use manyhands_core::api::reply::Reply;
 //! use manyhands_core::api::settings::Settings;
@@ -37,7 +37,7 @@
 //!
 //! let mut store = MemoryStore::new();
 //! let mut engine = Engine::new(Settings::default(), [0; 32]);
-//! let outlook = Outlook::ALWAYS;
+//! let outlook = AvailabilityForecast::ALWAYS;
 //! let request = Command::Request(Request { host: HostId(1), count: 4, block: None, outlook });
 //!
 //! let (reply, effects) = engine.handle(&mut store, request, Timestamp(0))?;

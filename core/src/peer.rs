@@ -35,7 +35,7 @@ pub use self::naming::Naming;
 pub use self::record::{Record, RecordError, SignedRecord, Visit, Witness};
 pub use self::table::{Asker, Dial, Name, Source, Table, Unheard};
 pub use self::tracker::{Tracker, Unregistered};
-pub use self::whereabouts::{Place, Whereabouts};
+pub use self::whereabouts::{DialTarget, Whereabouts};
 
 use crate::base::time::Span;
 
@@ -51,3 +51,5 @@ pub const VISIT_LIFE_MAX: Span = Span::hours(24);
 pub const SKEW_MAX: Span = Span::minutes(10);
 /// Most records of one answer.
 pub const ANSWER_MAX: usize = 8;
+#[doc(hidden)]
+pub use self::whereabouts::Place;

@@ -1,7 +1,7 @@
 //! Reading, without changing anything: what can be asked of a store, and the answers.
 
 use crate::account::invite::Invite;
-use crate::api::audit_log::Act;
+use crate::api::audit_log::AuditLogEntry;
 use crate::api::refusal::Refusal;
 use crate::base::digest::Digest;
 use crate::base::id::{HostId, JobId, UnitId};
@@ -28,7 +28,9 @@ mod why;
 
 pub use assurance::Assurance;
 pub use disputes::{BrokenEngine, Disputes};
-pub use export::Kept;
+pub use export::DataExport;
+#[doc(hidden)]
+pub use export::DataExport as Kept;
 use listed::job;
 pub use listed::jobs_reusing;
 pub use receipt::Receipt;
@@ -126,7 +128,7 @@ pub enum Answer {
     /// To `Host`.
     Host(Box<Host>),
     /// To `Kept`.
-    Kept(Box<Kept>),
+    Kept(Box<DataExport>),
     /// To `Hosts`.
     Hosts(Vec<Host>),
     /// To `Scientists`.
@@ -134,7 +136,7 @@ pub enum Answer {
     /// To `Invites`.
     Invites(Vec<Invite>),
     /// To `Acts`.
-    Acts(Vec<Act>),
+    Acts(Vec<AuditLogEntry>),
     /// To `Ledger`.
     Ledger(Vec<LedgerRow>),
     /// To `Evidence`; `None` of a host that never contradicted itself.

@@ -14,7 +14,7 @@ pub mod memory;
 
 use crate::account::Account;
 use crate::account::invite::Invite;
-use crate::api::audit_log::Act;
+use crate::api::audit_log::AuditLogEntry;
 use crate::base::digest::Digest;
 use crate::base::id::{HostId, JobId, UnitId, VolunteerId};
 use crate::base::key::Key;
@@ -23,7 +23,7 @@ use crate::credit::ledger::{Head, LedgerRow};
 use crate::host::Host;
 use crate::host::volunteer::Volunteer;
 use crate::job::Job;
-use crate::trust::job_stats::Part;
+use crate::trust::job_stats::HostJobStats;
 use crate::trust::statement::Equivocation;
 use crate::unit::WorkUnit;
 use crate::unit::dispute::Dispute;
@@ -44,7 +44,7 @@ pub enum Write {
     /// A scientist, by their key.
     PutAccount(Account),
     /// What a host answered of a job, by both.
-    PutPart(Part),
+    PutPart(HostJobStats),
     /// The disputes about a unit, by its id.
     PutDispute(Box<Dispute>),
     /// A row of the ledger: the next one after its head.
@@ -62,7 +62,7 @@ pub enum Write {
         volunteer: String,
     },
     /// What was decided by somebody who runs the grid: the next one after the last.
-    KeepAct(Act),
+    KeepAct(AuditLogEntry),
     /// The proof that a host contradicted itself; the first one of each host stays.
     KeepEvidence {
         /// The host.
@@ -157,10 +157,10 @@ pub trait Store {
     fn units_of_turn(&self, host: HostId, limit: usize) -> Result<Vec<WorkUnit>, StoreError>;
     /// How many of those there are, counted up to `limit`.
     fn turns_of(&self, host: HostId, limit: usize) -> Result<usize, StoreError>;
-    /// Units for which a host is to be drawn, [`draw_at`](crate::unit::Turn::draw_at)` <= now`,
+    /// Units for which a host is to be drawn, [`draw_at`](crate::unit::AuditAssignment::draw_at)` <= now`,
     /// the earliest first.
     fn units_to_draw(&self, now: Timestamp, limit: usize) -> Result<Vec<UnitId>, StoreError>;
-    /// The earliest [`draw_at`](crate::unit::Turn::draw_at) of all units.
+    /// The earliest [`draw_at`](crate::unit::AuditAssignment::draw_at) of all units.
     fn next_draw_at(&self) -> Result<Option<Timestamp>, StoreError>;
 
     /// Units that a host ever vouched for by id, from `from` on.
@@ -209,9 +209,14 @@ pub trait Store {
     ) -> Result<usize, StoreError>;
 
     /// What a host answered of a job.
-    fn part(&self, job: JobId, host: HostId) -> Result<Option<Part>, StoreError>;
+    fn part(&self, job: JobId, host: HostId) -> Result<Option<HostJobStats>, StoreError>;
     /// Parts of a job by host, after `after`.
-    fn parts(&self, job: JobId, after: HostId, limit: usize) -> Result<Vec<Part>, StoreError>;
+    fn parts(
+        &self,
+        job: JobId,
+        after: HostId,
+        limit: usize,
+    ) -> Result<Vec<HostJobStats>, StoreError>;
 
     /// A volunteer.
     fn volunteer(&self, id: VolunteerId) -> Result<Option<Volunteer>, StoreError>;
@@ -222,7 +227,7 @@ pub trait Store {
     /// Invites by the digests of their secrets, after `after`, also those that admit nobody any more.
     fn invites(&self, after: Option<&Digest>, limit: usize) -> Result<Vec<Invite>, StoreError>;
     /// What those decided who run the grid, the newest first, below `before` if given.
-    fn acts(&self, before: Option<u64>, limit: usize) -> Result<Vec<Act>, StoreError>;
+    fn acts(&self, before: Option<u64>, limit: usize) -> Result<Vec<AuditLogEntry>, StoreError>;
     /// A scientist.
     fn account(&self, key: &Key) -> Result<Option<Account>, StoreError>;
     /// Scientists by their keys, after `after`.

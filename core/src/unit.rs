@@ -42,7 +42,7 @@ pub struct WorkUnit {
     /// From when on it wants at least one more replica; `None` if it wants none now.
     pub ready_at: Option<Timestamp>,
     /// Whose turn it is, if the next replica is not for whoever asks first.
-    pub turn: Option<Turn>,
+    pub turn: Option<AuditAssignment>,
     /// How its answer is tested, in a job with a [confidence](Policy::confidence).
     pub test: Test,
     /// All replicas ever leased, in that order but for those that took the place of one that was given back; a
@@ -58,10 +58,10 @@ pub struct WorkUnit {
     pub raised: Option<Box<RaisedLimits>>,
 }
 
-/// The next replica of a unit is for a host that was drawn by lot, so that nobody can choose whom
-/// they audit.
+/// Reserves a unit's next replica for a randomly drawn host, so that nobody chooses whom they
+/// audit.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Turn {
+pub struct AuditAssignment {
     /// Whose turn it is; `None` until one is drawn.
     pub host: Option<HostId>,
     /// When a host is to be drawn, anew if one was that did not come.

@@ -177,7 +177,9 @@ fn the_core_is_imported_by_its_current_paths() {
     check(&sources(&["rs"]), |source| {
         let is_inside = source.path.starts_with("core/src");
         let name = if is_inside { "crate" } else { "manyhands_core" };
-        let is_old = |module: &&str| !lib.contains(&format!("pub mod {module};"));
+        // A macro is exported at the root, wherever it is defined.
+        let is_old =
+            |it: &&str| *it != "store_conformance" && !lib.contains(&format!("pub mod {it};"));
         let prefix = format!("{name}::");
         let paths = source.text.split(&prefix).skip(1);
         let mut modules =

@@ -12,12 +12,12 @@ use manyhands_core::api::effect::Effect;
 use manyhands_core::api::refusal::Refusal;
 use manyhands_core::api::reply::Reply;
 use manyhands_core::api::settings::Settings;
-use manyhands_core::base::address_block::Block;
+use manyhands_core::base::address_block::AddressBlock;
 use manyhands_core::base::digest::Digest;
 use manyhands_core::base::id::{HostId, UnitId};
 use manyhands_core::base::time::{Span, Timestamp};
 use manyhands_core::engine::Engine;
-use manyhands_core::host::availability::Outlook;
+use manyhands_core::host::availability::AvailabilityForecast;
 use manyhands_core::store::StoreError;
 use manyhands_core::store::memory::MemoryStore;
 use rand_core::Rng as _;
@@ -37,7 +37,7 @@ pub struct Coordinator {
     chance: Chance,
     seats: Vec<Seat>,
     /// What those hosts expect of themselves who are not always there, by place.
-    outlooks: BTreeMap<u32, Outlook>,
+    outlooks: BTreeMap<u32, AvailabilityForecast>,
     /// The place of each host, by its id from 1 on.
     places: Vec<u32>,
     line: Line,
@@ -77,7 +77,7 @@ struct Seat {
     /// Who it is.
     host: Option<HostId>,
     /// From which public address block it comes.
-    block: Option<Block>,
+    block: Option<AddressBlock>,
 }
 
 /// What leaves the coordinator.

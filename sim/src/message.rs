@@ -6,7 +6,7 @@ use manyhands_core::base::digest::Digest;
 use manyhands_core::base::id::{HostId, JobId, ReplicaId, UnitId};
 use manyhands_core::base::key::Key;
 use manyhands_core::base::time::Span;
-use manyhands_core::host::availability::Outlook;
+use manyhands_core::host::availability::AvailabilityForecast;
 
 /// A message on its way. It is lost if the coordinator dies before it arrives, and ignored if the
 /// connection to which it belongs has ended.
@@ -33,7 +33,7 @@ pub enum Uplink {
         held: Vec<ReplicaId>,
     },
     /// A standing wish for so many leases, of a machine that expects this of itself.
-    Want(u16, Outlook),
+    Want(u16, AvailabilityForecast),
     /// It computes so many replicas side by side from now on; none while its owner is there.
     Slots(u16),
     /// It still computes these.

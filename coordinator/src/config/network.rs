@@ -4,7 +4,7 @@ use std::net::IpAddr;
 use std::str::FromStr;
 
 use ipnet::IpNet;
-use manyhands_core::base::address_block::Block;
+use manyhands_core::base::address_block::AddressBlock;
 use serde::Deserialize;
 
 /// A network of the operator's own, in CIDR notation. Its hosts count for themselves, also if their
@@ -48,10 +48,10 @@ impl TryFrom<String> for Network {
 }
 
 /// The public block of a remote address; none if it is on a network of the operator's own.
-pub(super) fn block(own: &[Network], address: IpAddr) -> Option<Block> {
+pub(super) fn block(own: &[Network], address: IpAddr) -> Option<AddressBlock> {
     let address = address.to_canonical();
     let is_own = own.iter().any(|network| network.0.contains(&address));
-    if is_own { None } else { Block::of(address) }
+    if is_own { None } else { AddressBlock::of(address) }
 }
 
 #[cfg(test)]
@@ -66,8 +66,8 @@ mod tests {
         assert_eq!(block("130.83.200.1"), None);
         assert_eq!(block("::ffff:130.83.200.1"), None);
         assert_eq!(block("2001:db8:9::1"), None);
-        assert_eq!(block("130.84.0.1"), Some(Block::V4([130, 84, 0])));
-        assert_eq!(block("2001:db9::1"), Some(Block::V6([0x20, 0x01, 0x0d, 0xb9, 0, 0])));
+        assert_eq!(block("130.84.0.1"), Some(AddressBlock::V4([130, 84, 0])));
+        assert_eq!(block("2001:db9::1"), Some(AddressBlock::V6([0x20, 0x01, 0x0d, 0xb9, 0, 0])));
         assert_eq!(block("192.168.0.1"), None);
     }
 

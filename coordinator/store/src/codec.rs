@@ -1,6 +1,6 @@
 //! Between numbers of the engine and of SQLite, and errors of one and the other.
 
-use manyhands_core::base::address_block::Block;
+use manyhands_core::base::address_block::AddressBlock;
 use manyhands_core::base::digest::Digest;
 use manyhands_core::base::id::{JobId, UnitId};
 use manyhands_core::base::key::Key;
@@ -45,16 +45,16 @@ pub(super) fn key(bytes: &[u8]) -> Result<Key, StoreError> {
 }
 
 /// A block's bytes, or none.
-pub(super) fn block_bytes(block: Option<Block>) -> Vec<u8> {
+pub(super) fn block_bytes(block: Option<AddressBlock>) -> Vec<u8> {
     block.map(|block| block.as_bytes().to_vec()).unwrap_or_default()
 }
 
 /// Back from [`block_bytes`].
-pub(super) fn block(bytes: &[u8]) -> Result<Option<Block>, StoreError> {
+pub(super) fn block(bytes: &[u8]) -> Result<Option<AddressBlock>, StoreError> {
     if bytes.is_empty() {
         return Ok(None);
     }
-    let block = Block::from_bytes(bytes).ok_or_else(|| corrupt("block", bytes.len()))?;
+    let block = AddressBlock::from_bytes(bytes).ok_or_else(|| corrupt("block", bytes.len()))?;
     Ok(Some(block))
 }
 

@@ -2,7 +2,7 @@
 
 use manyhands_core::account::Account;
 use manyhands_core::account::invite::Invite;
-use manyhands_core::api::audit_log::Act;
+use manyhands_core::api::audit_log::AuditLogEntry;
 use manyhands_core::base::digest::Digest;
 use manyhands_core::base::id::{HostId, JobId, UnitId, VolunteerId};
 use manyhands_core::base::key::Key;
@@ -13,7 +13,7 @@ use manyhands_core::host::Host;
 use manyhands_core::host::volunteer::Volunteer;
 use manyhands_core::job::Job;
 use manyhands_core::store::{LastIds, Store, StoreError, Voucher, Write};
-use manyhands_core::trust::job_stats::Part;
+use manyhands_core::trust::job_stats::HostJobStats;
 use manyhands_core::trust::statement::Equivocation;
 use manyhands_core::unit::WorkUnit;
 use manyhands_core::unit::dispute::Dispute;
@@ -88,7 +88,7 @@ impl SqliteStore {
         self.list(sql, params, columns, body::host)
     }
 
-    fn parts_where(&self, sql: &str, params: impl Params) -> Result<Vec<Part>, StoreError> {
+    fn parts_where(&self, sql: &str, params: impl Params) -> Result<Vec<HostJobStats>, StoreError> {
         let columns =
             |row: &Row<'_>| Ok([row.get(0)?, row.get(1)?, row.get(2)?, row.get(3)?, row.get(4)?]);
         self.list(sql, params, columns, part)
@@ -372,13 +372,18 @@ impl Store for SqliteStore {
         narrow("parties", self.number(sql, params)?.unwrap_or(0))
     }
 
-    fn part(&self, job: JobId, host: HostId) -> Result<Option<Part>, StoreError> {
+    fn part(&self, job: JobId, host: HostId) -> Result<Option<HostJobStats>, StoreError> {
         let sql =
             "select job, host, believed, sampled, audited from part where job = ?1 and host = ?2";
         Ok(self.parts_where(sql, [signed(job.0), signed(host.0)])?.pop())
     }
 
-    fn parts(&self, job: JobId, after: HostId, limit: usize) -> Result<Vec<Part>, StoreError> {
+    fn parts(
+        &self,
+        job: JobId,
+        after: HostId,
+        limit: usize,
+    ) -> Result<Vec<HostJobStats>, StoreError> {
         self.parts_where(
             "select job, host, believed, sampled, audited from part
              where job = ?1 and host > ?2 order by host limit ?3",
@@ -413,7 +418,7 @@ impl Store for SqliteStore {
         )
     }
 
-    fn acts(&self, before: Option<u64>, limit: usize) -> Result<Vec<Act>, StoreError> {
+    fn acts(&self, before: Option<u64>, limit: usize) -> Result<Vec<AuditLogEntry>, StoreError> {
         self.list(
             "select number, at, \"by\", what, scientist from act
              where number < ?1 order by number desc limit ?2",
@@ -476,15 +481,15 @@ impl Store for SqliteStore {
 /// Number, time, who, what, about whom.
 type ActColumns = (i64, i64, Vec<u8>, String, Option<Vec<u8>>);
 
-fn act((number, at, by, what, scientist): ActColumns) -> Result<Act, StoreError> {
+fn act((number, at, by, what, scientist): ActColumns) -> Result<AuditLogEntry, StoreError> {
     let (number, at) = (unsigned("act", number)?, Timestamp(unsigned("at", at)?));
     let scientist = scientist.map(|scientist| key(&scientist)).transpose()?;
-    Ok(Act { number, at, by: key(&by)?, what, scientist })
+    Ok(AuditLogEntry { number, at, by: key(&by)?, what, scientist })
 }
 
-fn part(columns: [i64; 5]) -> Result<Part, StoreError> {
+fn part(columns: [i64; 5]) -> Result<HostJobStats, StoreError> {
     let [job, host, believed, sampled, audited] = columns;
-    Ok(Part {
+    Ok(HostJobStats {
         job: JobId(unsigned("job id", job)?),
         host: HostId(unsigned("host id", host)?),
         believed: narrow("believed", believed)?,

@@ -2,14 +2,14 @@
 
 use manyhands_core::account::Account;
 use manyhands_core::account::invite::Invite;
-use manyhands_core::api::audit_log::Act;
-use manyhands_core::base::address_block::Block;
+use manyhands_core::api::audit_log::AuditLogEntry;
+use manyhands_core::base::address_block::AddressBlock;
 use manyhands_core::base::id::{HostId, UnitId};
 use manyhands_core::host::Host;
 use manyhands_core::host::volunteer::Volunteer;
 use manyhands_core::job::Job;
 use manyhands_core::store::{StoreError, Write};
-use manyhands_core::trust::job_stats::Part;
+use manyhands_core::trust::job_stats::HostJobStats;
 use manyhands_core::trust::statement::Equivocation;
 use manyhands_core::unit::{UnitState, WorkUnit};
 use prost::Message as _;
@@ -90,7 +90,7 @@ impl SqliteStore {
                 host.standing.compared,
                 stamp(host.seen_at),
                 body,
-                host.block.as_ref().map(Block::as_bytes),
+                host.block.as_ref().map(AddressBlock::as_bytes),
                 host.is_forgotten(),
             ],
         )?;
@@ -98,8 +98,8 @@ impl SqliteStore {
         Ok(())
     }
 
-    fn put_part(&self, part: Part) -> Result<(), StoreError> {
-        let Part { job, host, believed, sampled, audited } = part;
+    fn put_part(&self, part: HostJobStats) -> Result<(), StoreError> {
+        let HostJobStats { job, host, believed, sampled, audited } = part;
         self.execute(
             "insert into part (job, host, believed, sampled, audited) values (?1, ?2, ?3, ?4, ?5)
              on conflict (job, host) do update set believed = ?3, sampled = ?4, audited = ?5",
@@ -152,7 +152,7 @@ impl SqliteStore {
         )
     }
 
-    fn keep_act(&self, act: &Act) -> Result<(), StoreError> {
+    fn keep_act(&self, act: &AuditLogEntry) -> Result<(), StoreError> {
         self.execute(
             "insert into act (number, at, \"by\", what, scientist) values (?1, ?2, ?3, ?4, ?5)
              on conflict (number) do update set at = ?2, \"by\" = ?3, what = ?4, scientist = ?5",

@@ -2,9 +2,9 @@
 
 use crate::base::size::Size;
 
-/// What the operator lets a scientist have: how much of all processor time, and bounds, if there are any.
+/// A scientist's share of processor time, and their optional resource limits.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Terms {
+pub struct Quota {
     /// How much processor time they get beside others who have work: 2 gets twice what 1 gets. 0 to [`SHARE_MAX`](crate::schedule::share::SHARE_MAX); with 0
     /// they are served when nobody else has anything.
     pub share: u32,
@@ -19,17 +19,17 @@ pub struct Terms {
 /// One thing that the operator changes. No bound is `None`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Change {
-    /// Of [`Terms::share`].
+    /// Of [`Quota::share`].
     Share(u32),
-    /// Of [`Terms::jobs_max`].
+    /// Of [`Quota::jobs_max`].
     JobsMax(Option<u32>),
-    /// Of [`Terms::units_max`].
+    /// Of [`Quota::units_max`].
     UnitsMax(Option<u32>),
-    /// Of [`Terms::stored_bytes_max`].
+    /// Of [`Quota::stored_bytes_max`].
     StoredBytesMax(Option<u64>),
 }
 
-impl Default for Terms {
+impl Default for Quota {
     fn default() -> Self {
         Self { share: 1, jobs_max: None, units_max: None, stored_bytes_max: None }
     }

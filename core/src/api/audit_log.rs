@@ -10,9 +10,9 @@ use crate::base::time::Timestamp;
 /// So much of its id tells an invite from the others of a grid.
 const LETTERS: usize = 8;
 
-/// Something that was decided by somebody who helps to run the grid.
+/// One action of an administrator.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Act {
+pub struct AuditLogEntry {
     /// Its place among all of them, from 1.
     pub number: u64,
     /// When.

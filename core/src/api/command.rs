@@ -3,12 +3,12 @@
 use crate::account::invite::Invite;
 use crate::account::quota::Change;
 use crate::account::rank::Rank;
-use crate::base::address_block::Block;
+use crate::base::address_block::AddressBlock;
 use crate::base::digest::Digest;
 use crate::base::id::{HostId, JobId, ReplicaId, UnitId};
 use crate::base::key::{Key, Signature};
 use crate::base::time::{Span, Timestamp};
-use crate::host::availability::Outlook;
+use crate::host::availability::AvailabilityForecast;
 use crate::job::machine_limit::MachineLimit;
 use crate::job::manifest::Manifest;
 use crate::job::raised_limits::RaisedLimits;
@@ -100,7 +100,7 @@ pub struct Enrol {
     /// What it calls itself.
     pub nickname: String,
     /// From which public block it says so; none on the operator's own networks.
-    pub block: Option<Block>,
+    pub block: Option<AddressBlock>,
     /// What it has to offer now.
     pub capabilities: Capabilities,
     /// The digest of its invite's secret; not needed by a host that is already enrolled.
@@ -143,9 +143,9 @@ pub struct Request {
     /// For how many leases, 1 to [`BATCH_MAX`](crate::base::limits::BATCH_MAX).
     pub count: u16,
     /// From which public block it asks; none on the operator's own networks.
-    pub block: Option<Block>,
+    pub block: Option<AddressBlock>,
     /// What it expects of itself: it gets units that it is likely to end in time.
-    pub outlook: Outlook,
+    pub outlook: AvailabilityForecast,
 }
 
 /// A host asks for units that it chose itself, and has computed, while there was no coordinator.
@@ -154,7 +154,7 @@ pub struct Claim {
     /// Who asks.
     pub host: HostId,
     /// From which public block; none on the operator's own networks.
-    pub block: Option<Block>,
+    pub block: Option<AddressBlock>,
     /// Of which job.
     pub job: JobId,
     /// Which units, each with its answer, sealed. At most [`BATCH_MAX`](crate::base::limits::BATCH_MAX).

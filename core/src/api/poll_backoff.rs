@@ -35,11 +35,11 @@ pub fn is_some_left(idle: Option<Idle>) -> bool {
     }
 }
 
-/// How often in a row a host looked in vain.
+/// Counts a host's consecutive empty lease requests.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Looking(u32);
+pub struct PollBackoff(u32);
 
-impl Looking {
+impl PollBackoff {
     /// It got something, or there is nothing to look for.
     pub fn ends(&mut self) {
         self.0 = 0;
@@ -59,7 +59,7 @@ mod tests {
 
     #[test]
     fn the_first_look_is_at_once_and_none_is_later_than_was_waited_before() {
-        let mut looking = Looking::default();
+        let mut looking = PollBackoff::default();
         let waits: Vec<Option<Span>> = (0..20).map(|_| looking.missed()).collect();
         assert_eq!(waits[..3], [None, Some(Span(20)), Some(Span(40))]);
         assert_eq!(waits.last(), Some(&Some(WAIT_MAX)));
@@ -72,7 +72,7 @@ mod tests {
 
     #[test]
     fn who_got_something_begins_anew() {
-        let mut looking = Looking::default();
+        let mut looking = PollBackoff::default();
         assert_eq!((looking.missed(), looking.missed()), (None, Some(Span(20))));
         looking.ends();
         assert_eq!(looking.missed(), None);

@@ -1,6 +1,6 @@
 //! The engine's replies to commands.
 
-use crate::account::quota::Terms;
+use crate::account::quota::Quota;
 use crate::api::refusal::Refusal;
 use crate::base::digest::Digest;
 use crate::base::id::{HostId, JobId, ReplicaId, UnitId, VolunteerId};
@@ -78,7 +78,7 @@ pub enum Reply {
         is_new: bool,
     },
     /// To `Allot`: what holds now.
-    Allotted(Terms),
+    Allotted(Quota),
     /// To `Appoint`.
     Appointed,
     /// To `Revoke`.

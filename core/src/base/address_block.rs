@@ -10,14 +10,14 @@ use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 /// A public block, of a size that one site gets: an IPv4 /24 or an IPv6 /48. It names a place, not a
 /// machine; the rest of the address is not kept.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub enum Block {
+pub enum AddressBlock {
     /// The first 24 bits of an IPv4 address.
     V4([u8; 3]),
     /// The first 48 bits of an IPv6 address.
     V6([u8; 6]),
 }
 
-impl Block {
+impl AddressBlock {
     /// The block of an address from which somebody was heard.
     ///
     /// None for addresses that the Internet does not route: private (RFC 1918), shared by a carrier's
@@ -72,7 +72,7 @@ impl Block {
     }
 }
 
-impl fmt::Display for Block {
+impl fmt::Display for AddressBlock {
     fn fmt(&self, to: &mut fmt::Formatter<'_>) -> fmt::Result {
         match *self {
             Self::V4([a, b, c]) => write!(to, "{}/24", Ipv4Addr::new(a, b, c, 0)),
@@ -92,7 +92,7 @@ mod tests {
     use super::*;
 
     fn block(address: &str) -> Option<String> {
-        Block::of(address.parse().unwrap()).map(|block| block.to_string())
+        AddressBlock::of(address.parse().unwrap()).map(|block| block.to_string())
     }
 
     #[test]
@@ -154,7 +154,7 @@ mod tests {
         fn ipv4_addresses_share_a_block_if_their_first_three_bytes_are_equal(
             a in any::<[u8; 4]>(), last in any::<u8>(), other in any::<[u8; 4]>(),
         ) {
-            let of = |[a, b, c, d]: [u8; 4]| Block::of(Ipv4Addr::new(a, b, c, d).into());
+            let of = |[a, b, c, d]: [u8; 4]| AddressBlock::of(Ipv4Addr::new(a, b, c, d).into());
             prop_assert_eq!(of(a), of([a[0], a[1], a[2], last]));
             if let (Some(one), Some(two)) = (of(a), of(other)) {
                 prop_assert_eq!(one == two, a[..3] == other[..3]);
@@ -171,14 +171,14 @@ mod tests {
                 let mut bytes = [0; 16];
                 bytes[..6].copy_from_slice(&site);
                 bytes[6..].copy_from_slice(&rest);
-                Block::of(Ipv6Addr::from(bytes).into())
+                AddressBlock::of(Ipv6Addr::from(bytes).into())
             };
             prop_assert_eq!(of(rest), of(other));
         }
 
         #[test]
         fn bytes_and_blocks_are_the_same(bytes in prop::collection::vec(any::<u8>(), 0..9)) {
-            let found = Block::from_bytes(&bytes);
+            let found = AddressBlock::from_bytes(&bytes);
             prop_assert_eq!(found.is_some(), bytes.len() == 3 || bytes.len() == 6);
             if let Some(block) = found {
                 prop_assert_eq!(block.as_bytes(), &bytes[..]);

@@ -8,17 +8,17 @@ pub const ALWAYS_PPM: u32 = 1_000_000;
 /// Who is there so much of the time is as good as always there: what it takes on is never judged by its length.
 const NEARLY_ALWAYS_PPM: u32 = 900_000;
 
-/// What a machine expects of itself, as its worker has learned. Nobody checks it: who says too much loses leases as
-/// before, who says too little gets less work.
+/// A worker's forecast of its machine's availability. It is not verified: a host that overstates it
+/// loses leases, and one that understates it gets less work.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Outlook {
+pub struct AvailabilityForecast {
     /// How much of the time it computes, in millionths.
     pub available_ppm: u32,
     /// How long it will compute before it is switched off, as likely as not; none if that is not known.
     pub stretch: Option<Span>,
 }
 
-impl Outlook {
+impl AvailabilityForecast {
     /// Of a machine that is always there, or says nothing.
     pub const ALWAYS: Self = Self { available_ppm: ALWAYS_PPM, stretch: None };
 
@@ -55,18 +55,21 @@ mod tests {
 
     #[test]
     fn a_run_has_to_fit_into_the_time_that_the_machine_is_there() {
-        let half = Outlook { available_ppm: 500_000, stretch: None };
+        let half = AvailabilityForecast { available_ppm: 500_000, stretch: None };
         let day = Span::hours(24);
         assert!(half.can_end(Span::hours(12), day, false));
         assert!(!half.can_end(Span::hours(13), day, true));
-        assert!(Outlook::ALWAYS.can_end(Span::hours(25), day, false), "its deadline judges it");
-        let never = Outlook { available_ppm: 0, stretch: None };
+        assert!(
+            AvailabilityForecast::ALWAYS.can_end(Span::hours(25), day, false),
+            "its deadline judges it"
+        );
+        let never = AvailabilityForecast { available_ppm: 0, stretch: None };
         assert!(!never.can_end(Span(1), day, true));
     }
 
     #[test]
     fn small_differences_are_no_news() {
-        let outlook = |available_ppm, minutes| Outlook {
+        let outlook = |available_ppm, minutes| AvailabilityForecast {
             available_ppm,
             stretch: Some(Span::minutes(minutes)),
         };
@@ -75,13 +78,14 @@ mod tests {
         assert!(outlook(601_000, 100).is_news_after(&before));
         assert!(outlook(500_000, 126).is_news_after(&before));
         assert!(outlook(500_000, 74).is_news_after(&before));
-        assert!(before.is_news_after(&Outlook::ALWAYS));
-        assert!(!Outlook::ALWAYS.is_news_after(&Outlook::ALWAYS));
+        assert!(before.is_news_after(&AvailabilityForecast::ALWAYS));
+        assert!(!AvailabilityForecast::ALWAYS.is_news_after(&AvailabilityForecast::ALWAYS));
     }
 
     #[test]
     fn what_cannot_be_resumed_has_to_fit_into_one_stretch() {
-        let mornings = Outlook { available_ppm: 200_000, stretch: Some(Span::hours(3)) };
+        let mornings =
+            AvailabilityForecast { available_ppm: 200_000, stretch: Some(Span::hours(3)) };
         let week = Span::hours(7 * 24);
         assert!(mornings.can_end(Span::hours(3), week, false));
         assert!(!mornings.can_end(Span::hours(4), week, false));

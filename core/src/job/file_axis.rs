@@ -1,6 +1,6 @@
 //! A formula for which units of a job read the same input file.
 
-use crate::job::shape::{Band, Place};
+use crate::job::shape::{Band, GridAxis};
 
 /// The axis of a grid whose values are the largest files that its units read. Units are numbered with the first axis
 /// changing slowest, so a unit's file is one digit of its index.
@@ -22,7 +22,7 @@ impl FileAxis {
     /// The units that read this file.
     #[must_use]
     pub fn band(self, file: u32) -> Band {
-        let place = Place { stride: self.stride, count: self.files };
+        let place = GridAxis { stride: self.stride, count: self.files };
         Band { place, from: file, to: file.saturating_add(1) }
     }
 }

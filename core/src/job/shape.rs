@@ -6,9 +6,9 @@ use crate::base::limits::AXES_MAX;
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Shape([u32; AXES_MAX]);
 
-/// One axis of a grid.
+/// One axis of a job's parameter grid.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Place {
+pub struct GridAxis {
     /// So many units follow each other with the same value.
     pub stride: u32,
     /// So many values there are.
@@ -31,9 +31,9 @@ impl Shape {
     }
 
     /// The axes, the fastest first.
-    pub fn axes(&self) -> impl Iterator<Item = Place> {
+    pub fn axes(&self) -> impl Iterator<Item = GridAxis> {
         self.lengths().rev().scan(1_u32, |stride, count| {
-            let place = Place { stride: *stride, count };
+            let place = GridAxis { stride: *stride, count };
             *stride = stride.saturating_mul(count);
             Some(place)
         })
@@ -44,7 +44,7 @@ impl Shape {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Band {
     /// The axis.
-    pub place: Place,
+    pub place: GridAxis,
     /// The first of the values.
     pub from: u32,
     /// The first one behind them.
@@ -61,14 +61,14 @@ impl Band {
     /// The index of its `nth` unit; `None` if it is past the largest number.
     #[must_use]
     pub fn unit(self, nth: u32) -> Option<u32> {
-        let Place { stride, count } = self.place;
+        let GridAxis { stride, count } = self.place;
         let width = stride.checked_mul(self.to - self.from)?.max(1);
         let block = (nth / width).checked_mul(stride.checked_mul(count)?)?;
         block.checked_add(self.from.checked_mul(stride)?)?.checked_add(nth % width)
     }
 }
 
-impl Place {
+impl GridAxis {
     /// Which value a unit has.
     #[must_use]
     pub fn value(self, index: u32) -> u32 {

@@ -6,9 +6,12 @@ use super::coordinators::{CoordinatorAt, Coordinators, CoordinatorsError, Signed
 use crate::base::key::Key;
 use crate::base::time::Timestamp;
 
-/// A place to dial, and the key that must be proved there.
+#[doc(hidden)]
+pub type Place = DialTarget;
+
+/// An address to dial, and the key that must be proved there.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub struct Place {
+pub struct DialTarget {
     /// Who must answer.
     pub key: Key,
     /// `host:port`.
@@ -23,14 +26,14 @@ pub struct Whereabouts {
     /// and where; nowhere, if it says only who it is.
     address: Option<String>,
     known: Option<Coordinators>,
-    answered: Option<Place>,
+    answered: Option<DialTarget>,
 }
 
 impl Whereabouts {
     /// Nothing is known but what the invite says.
     #[must_use]
-    pub fn new(invited: Place) -> Self {
-        let Place { key, address } = invited;
+    pub fn new(invited: DialTarget) -> Self {
+        let DialTarget { key, address } = invited;
         Self { invited: key, address: Some(address), known: None, answered: None }
     }
 
@@ -102,7 +105,7 @@ impl Whereabouts {
     }
 
     /// Somebody answered there, and proved the key: the first place to dial the next time.
-    pub fn answered(&mut self, place: Place) {
+    pub fn answered(&mut self, place: DialTarget) {
         self.answered = Some(place);
     }
 
@@ -132,14 +135,14 @@ impl Whereabouts {
     /// The places to dial, one after the other and each once: where somebody answered the last time, where
     /// the invite says, and where the record says. No place of a key that the record leaves out.
     #[must_use]
-    pub fn places(&self) -> Vec<Place> {
+    pub fn places(&self) -> Vec<DialTarget> {
         let places = |at: &CoordinatorAt| {
-            let place = |address: &String| Place { key: at.key, address: address.clone() };
+            let place = |address: &String| DialTarget { key: at.key, address: address.clone() };
             at.addresses.iter().map(place).collect::<Vec<_>>()
         };
-        let invited = |address: &String| Place { key: self.invited, address: address.clone() };
+        let invited = |address: &String| DialTarget { key: self.invited, address: address.clone() };
         let first = self.answered.iter().cloned().chain(self.address.iter().map(invited));
-        let mut found: Vec<Place> = Vec::new();
+        let mut found: Vec<DialTarget> = Vec::new();
         for place in first.chain(self.named().iter().flat_map(places)) {
             if self.is_coordinator(&place.key) && !found.contains(&place) {
                 found.push(place);

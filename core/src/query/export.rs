@@ -5,10 +5,10 @@ use crate::host::Host;
 use crate::host::volunteer::Volunteer;
 use crate::store::{Store, StoreError};
 
-/// What is kept of a host, but for its answers, which are in the rows of their units, and its credit, which is in the
-/// ledger.
+/// The data stored about a host, except its answers (in the rows of their units) and its credit
+/// (in the ledger).
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Kept {
+pub struct DataExport {
     /// Its row.
     pub host: Host,
     /// Who lends it.
@@ -18,10 +18,10 @@ pub struct Kept {
 }
 
 /// Reads what is kept of the host with this key, if there ever was one.
-pub(super) fn read(store: &dyn Store, key: &Key) -> Result<Option<Kept>, StoreError> {
+pub(super) fn read(store: &dyn Store, key: &Key) -> Result<Option<DataExport>, StoreError> {
     let Some(host) = store.host_by_key(key)? else { return Ok(None) };
     let missing = || StoreError::Missing { what: format!("volunteer {}", host.volunteer) };
     let volunteer = store.volunteer(host.volunteer)?.ok_or_else(missing)?;
     let has_contradicted = store.evidence(host.id)?.is_some();
-    Ok(Some(Kept { host, volunteer, has_contradicted }))
+    Ok(Some(DataExport { host, volunteer, has_contradicted }))
 }

@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::Disputes;
 use crate::base::id::{HostId, JobId, VolunteerId};
 use crate::job::{Counts, Tally};
-use crate::trust::job_stats::Part;
+use crate::trust::job_stats::HostJobStats;
 use crate::trust::{Confidence, Reached};
 use crate::unit::replica::{Replica, Verdict};
 use crate::unit::results::{Results, is_kept};
@@ -27,7 +27,7 @@ pub struct Survey {
     /// Hosts that gave an answer which a quorum judged.
     pub voices: BTreeMap<HostId, Voice>,
     /// Of each host, how many answers rest on its word first of all, and how those were tested.
-    pub parts: BTreeMap<HostId, Part>,
+    pub parts: BTreeMap<HostId, HostJobStats>,
     /// The outputs.
     pub results: Results,
     /// What disputes about the units came to. They are rows of their own, which whoever surveys reads too.
@@ -77,7 +77,8 @@ impl Survey {
         self.tally.reopened = self.tally.reopened.saturating_add(unit.reopened.into());
         unit.copies().for_each(|replica| self.hear(replica));
         if let Some(host) = unit.believed() {
-            let part = self.parts.entry(host).or_insert_with(|| Part::new(unit.id.job, host));
+            let part =
+                self.parts.entry(host).or_insert_with(|| HostJobStats::new(unit.id.job, host));
             *part = part.with(unit.test);
         }
         if let Some(canonical) = unit.canonical() {

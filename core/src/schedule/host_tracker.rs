@@ -8,13 +8,13 @@ mod wakeups;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use self::tracked_host::Member;
-pub use self::tracked_host::{Awaited, Presence, STOCK};
+use self::tracked_host::TrackedHost;
+pub use self::tracked_host::{PendingReplica, Presence, STOCK};
 use self::wakeups::Wakeups;
 use crate::base::id::{HostId, JobId, ReplicaId};
 use crate::base::time::{Span, Timestamp};
 use crate::host::Host;
-use crate::host::availability::Outlook;
+use crate::host::availability::AvailabilityForecast;
 
 /// Hosts that one look takes into account, of those with much in store and of those with nothing to do.
 const LOOKED_AT_MAX: usize = 256;
@@ -25,10 +25,10 @@ const LOOKS_APART: Span = Span(100);
 /// Looks in vain become rarer, from one to the other of these.
 const LOOK_AGAIN: (Span, Span) = (Span::seconds(1), Span::seconds(30));
 
-/// All hosts that are here or hold something.
+/// All hosts that are connected or hold a lease.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Crowd {
-    members: BTreeMap<HostId, Member>,
+pub struct HostTracker {
+    members: BTreeMap<HostId, TrackedHost>,
     /// Those with slots for which there was nothing.
     idle: BTreeSet<HostId>,
     /// Those with something that they have not begun.
@@ -44,7 +44,7 @@ pub struct Crowd {
     pub(crate) wakeups: Wakeups,
 }
 
-impl Crowd {
+impl HostTracker {
     /// The hosts of an engine that starts now.
     pub(crate) fn starting(now: Timestamp) -> Self {
         Self { started_at: Some(now), ..Self::default() }
@@ -99,9 +99,9 @@ impl Crowd {
         &mut self,
         host: HostId,
         now: Timestamp,
-        change: impl FnOnce(&mut Member) -> T,
+        change: impl FnOnce(&mut TrackedHost) -> T,
     ) -> T {
-        let member = self.members.entry(host).or_insert_with(|| Member::unmet(now));
+        let member = self.members.entry(host).or_insert_with(|| TrackedHost::unmet(now));
         let before = member.present_slots();
         let changed = change(member);
         member.begin(now);
@@ -154,11 +154,11 @@ impl Crowd {
     }
 
     /// What the host expected of itself when it last asked for work.
-    pub(crate) fn outlook(&self, host: HostId) -> Outlook {
-        self.members.get(&host).map_or(Outlook::ALWAYS, |member| member.outlook)
+    pub(crate) fn outlook(&self, host: HostId) -> AvailabilityForecast {
+        self.members.get(&host).map_or(AvailabilityForecast::ALWAYS, |member| member.outlook)
     }
 
-    pub(crate) fn set_outlook(&mut self, host: HostId, outlook: Outlook) {
+    pub(crate) fn set_outlook(&mut self, host: HostId, outlook: AvailabilityForecast) {
         if let Some(member) = self.members.get_mut(&host) {
             member.outlook = outlook;
         }
@@ -167,7 +167,7 @@ impl Crowd {
     /// Whether the host is connected, and computes nothing by its owner's will.
     #[must_use]
     pub fn is_resting(&self, host: HostId) -> bool {
-        self.members.get(&host).is_some_and(Member::is_resting)
+        self.members.get(&host).is_some_and(TrackedHost::is_resting)
     }
 
     /// When what hosts hold is to be looked at, since others idle.
@@ -189,7 +189,7 @@ impl Crowd {
         self.looks_in_vain = if has_found { 0 } else { self.looks_in_vain.saturating_add(1) };
         let (first, last) = LOOK_AGAIN;
         let again = now.plus(first.doubled(self.looks_in_vain, last));
-        let is_any = !self.idle.is_empty() && self.members.values().any(Member::holds);
+        let is_any = !self.idle.is_empty() && self.members.values().any(TrackedHost::holds);
         (self.looked_at, self.looks_at) = (Some(now), is_any.then_some(again));
     }
 
@@ -201,10 +201,10 @@ impl Crowd {
 
     /// What hosts that would give it back have not begun: of those first that have most of it in store, and of each the last first.
     #[must_use]
-    pub fn in_store(&self, now: Timestamp) -> Vec<Awaited> {
+    pub fn in_store(&self, now: Timestamp) -> Vec<PendingReplica> {
         let members = self.stocked.iter().filter_map(|host| Some((*host, self.members.get(host)?)));
         let able = members.filter(|(_, member)| member.may_be_called(now)).take(LOOKED_AT_MAX);
-        let mut waiting: Vec<Awaited> =
+        let mut waiting: Vec<PendingReplica> =
             able.flat_map(|(host, member)| member.in_store(host, now)).collect();
         waiting.sort_by_key(|awaited| std::cmp::Reverse(awaited.left));
         waiting
@@ -219,9 +219,9 @@ impl Crowd {
 
     /// The `most` replicas that are likely to take longest still, the longest first.
     #[must_use]
-    pub fn slowest(&self, now: Timestamp, most: usize) -> Vec<Awaited> {
+    pub fn slowest(&self, now: Timestamp, most: usize) -> Vec<PendingReplica> {
         let all = self.members.iter().flat_map(|(host, member)| member.held(*host, now));
-        let mut slowest: Vec<Awaited> = Vec::new();
+        let mut slowest: Vec<PendingReplica> = Vec::new();
         for awaited in all {
             let at = slowest.partition_point(|other| other.left >= awaited.left);
             if at < most {

@@ -52,9 +52,9 @@ impl Account {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Charge(pub Span);
 
-/// Where a project is in line.
+/// A project's position in the stride order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub struct Place {
+pub struct QueuePosition {
     has_no_share: bool,
     pass: u128,
 }
@@ -110,9 +110,9 @@ impl<P: Ord + Clone> Shares<P> {
 
     /// Where a project is in line: the least is next.
     #[must_use]
-    pub fn place(&self, project: &P) -> Option<Place> {
+    pub fn place(&self, project: &P) -> Option<QueuePosition> {
         let account = self.projects.get(project)?;
-        Some(Place { has_no_share: account.share == 0, pass: account.pass })
+        Some(QueuePosition { has_no_share: account.share == 0, pass: account.pass })
     }
 
     /// A unit of a project begins, and is expected to take so long.

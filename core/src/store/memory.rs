@@ -14,7 +14,7 @@ use self::disputes::Disputes;
 use super::{LastIds, Store, StoreError, Voucher, Write};
 use crate::account::Account;
 use crate::account::invite::{Invite, Role};
-use crate::api::audit_log::Act;
+use crate::api::audit_log::AuditLogEntry;
 use crate::base::digest::Digest;
 use crate::base::id::{HostId, JobId, UnitId, VolunteerId};
 use crate::base::key::Key;
@@ -24,7 +24,7 @@ use crate::host::Host;
 use crate::host::volunteer::Volunteer;
 use crate::job::requirement::Capabilities;
 use crate::job::{Job, JobState};
-use crate::trust::job_stats::Part;
+use crate::trust::job_stats::HostJobStats;
 use crate::trust::statement::Equivocation;
 use crate::unit::dispute::Dispute;
 use crate::unit::party::Parties;
@@ -52,7 +52,7 @@ pub struct MemoryStore {
     hosts_by_compared: BTreeSet<(u32, HostId)>,
     /// All that hosts ever had to offer, each once.
     capabilities: BTreeSet<Arc<Capabilities>>,
-    parts: BTreeMap<(JobId, HostId), Part>,
+    parts: BTreeMap<(JobId, HostId), HostJobStats>,
     /// Boxed, because nodes of a map that only grows at its end are half empty.
     volunteers: BTreeMap<VolunteerId, Box<Volunteer>>,
     volunteers_by_name: BTreeMap<String, VolunteerId>,
@@ -62,7 +62,7 @@ pub struct MemoryStore {
     vouched: BTreeSet<(HostId, UnitId)>,
     disputes: Disputes,
     evidence: BTreeMap<HostId, Equivocation>,
-    acts: BTreeMap<u64, Act>,
+    acts: BTreeMap<u64, AuditLogEntry>,
 }
 
 impl MemoryStore {
@@ -156,16 +156,10 @@ impl MemoryStore {
             self.units_by_draw_at.insert((turn.draw_at, unit.id));
             turn.host.map(|host| self.units_by_turn.insert((host, unit.id)));
         }
-        match unit.state {
-            UnitState::Validated { .. } => {
-                self.units_validated.insert(unit.id);
-            }
-            UnitState::Open
-            | UnitState::Done { .. }
-            | UnitState::Failed { .. }
-            | UnitState::Cancelled => {
-                self.units_validated.remove(&unit.id);
-            }
+        if matches!(unit.state, UnitState::Validated { .. }) {
+            self.units_validated.insert(unit.id);
+        } else {
+            self.units_validated.remove(&unit.id);
         }
         self.units.insert(unit.id, Arc::new(unit));
     }
@@ -410,11 +404,16 @@ impl Store for MemoryStore {
         Ok(parties.count())
     }
 
-    fn part(&self, job: JobId, host: HostId) -> Result<Option<Part>, StoreError> {
+    fn part(&self, job: JobId, host: HostId) -> Result<Option<HostJobStats>, StoreError> {
         Ok(self.parts.get(&(job, host)).copied())
     }
 
-    fn parts(&self, job: JobId, after: HostId, limit: usize) -> Result<Vec<Part>, StoreError> {
+    fn parts(
+        &self,
+        job: JobId,
+        after: HostId,
+        limit: usize,
+    ) -> Result<Vec<HostJobStats>, StoreError> {
         let first = (Bound::Excluded((job, after)), Bound::Included((job, HostId(u64::MAX))));
         Ok(self.parts.range(first).map(|(_, part)| *part).take(limit).collect())
     }
@@ -439,7 +438,7 @@ impl Store for MemoryStore {
         Ok(invites.map(|(_, invite)| invite.clone()).take(limit).collect())
     }
 
-    fn acts(&self, before: Option<u64>, limit: usize) -> Result<Vec<Act>, StoreError> {
+    fn acts(&self, before: Option<u64>, limit: usize) -> Result<Vec<AuditLogEntry>, StoreError> {
         let end = before.map_or(Bound::Unbounded, Bound::Excluded);
         let acts = self.acts.range((Bound::Unbounded, end)).rev();
         Ok(acts.map(|(_, act)| act.clone()).take(limit).collect())

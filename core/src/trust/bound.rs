@@ -3,7 +3,7 @@
 use std::fmt;
 
 use super::{Confidence, Plan, scientific};
-use crate::trust::job_stats::Part;
+use crate::trust::job_stats::HostJobStats;
 
 /// What a job with a confidence reached. Made of its parts one by one, in any order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -39,7 +39,7 @@ impl Reached {
     /// Takes in the answers of one more host. The hostile share of all work may be spread over the
     /// hosts that were audited least, so the worst part counts for all of it.
     #[must_use]
-    pub fn and(self, part: &Part) -> Self {
+    pub fn and(self, part: &HostJobStats) -> Self {
         let believed = u64::from(part.believed);
         if believed == 0 {
             return self;
@@ -78,8 +78,11 @@ mod tests {
         Confidence { error_ppb: 1_000_000, hostile_ppm: 200_000, colluding_ppm: 200_000 };
 
     fn reached(parts: &[(u32, u32)]) -> Reached {
-        let part =
-            |(believed, audited)| Part { believed, audited, ..Part::new(JobId(1), HostId(1)) };
+        let part = |(believed, audited)| HostJobStats {
+            believed,
+            audited,
+            ..HostJobStats::new(JobId(1), HostId(1))
+        };
         parts.iter().fold(Reached::nothing(ASKED), |all, at| all.and(&part(*at)))
     }
 
@@ -95,13 +98,13 @@ mod tests {
     /// What was checked on the way says nothing about the rest of an identity that came back until nothing was found.
     #[test]
     fn samples_are_no_audits() {
-        let part = |sampled, audited| Part {
+        let part = |sampled, audited| HostJobStats {
             believed: 1_000,
             sampled,
             audited,
-            ..Part::new(JobId(1), HostId(1))
+            ..HostJobStats::new(JobId(1), HostId(1))
         };
-        let bound = |part: Part| Reached::nothing(ASKED).and(&part).error_ppb;
+        let bound = |part: HostJobStats| Reached::nothing(ASKED).and(&part).error_ppb;
         assert!(bound(part(900, 0)).abs_diff(bound(part(0, 0)) / 10) <= 1);
         assert!(bound(part(0, 94)) <= ASKED.error_ppb.into());
         assert!(bound(part(50, 94)) < bound(part(0, 94)));

@@ -60,10 +60,10 @@ impl Test {
     }
 }
 
-/// The part of a job whose answers rest on the word of one host first of all. It follows from the
-/// job's units, and is kept so that they need not be counted.
+/// Counts of the answers in one job that rest on one host. They are derived from the job's units,
+/// and stored to avoid recounting.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Part {
+pub struct HostJobStats {
     /// The job.
     pub job: JobId,
     /// The host.
@@ -76,7 +76,7 @@ pub struct Part {
     pub audited: u32,
 }
 
-impl Part {
+impl HostJobStats {
     /// Of a host that has not answered yet.
     #[must_use]
     pub fn new(job: JobId, host: HostId) -> Self {

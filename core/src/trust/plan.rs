@@ -1,7 +1,7 @@
 //! What a confidence means for every host: probation, audits, and the lead that ends a dispute.
 
 use super::confidence::{Confidence, PPM};
-use crate::trust::job_stats::Part;
+use crate::trust::job_stats::HostJobStats;
 
 /// A thousand million: the unit of errors.
 const PPB: u128 = 1_000_000_000;
@@ -72,7 +72,7 @@ impl Plan {
     /// It is a part of the rate of audits; the whole of it for whoever has had the audits already that were owed; and
     /// all answers where all would be audited anyway, because then it is no secret.
     #[must_use]
-    pub fn sample_ppm(&self, part: &Part, units_per_host: u64) -> u32 {
+    pub fn sample_ppm(&self, part: &HostJobStats, units_per_host: u64) -> u32 {
         let audits = u64::from(self.audits);
         let rate = |audits: u64, of: u64| audits.saturating_mul(PPM.into()) / of.max(1);
         let rate = if audits >= units_per_host {
@@ -87,7 +87,7 @@ impl Plan {
 
     /// How many audits are still owed to an identity when its job has all answers.
     #[must_use]
-    pub fn audits_owed(&self, part: &Part) -> u32 {
+    pub fn audits_owed(&self, part: &HostJobStats) -> u32 {
         self.audits.min(part.alone()).saturating_sub(part.audited)
     }
 
@@ -101,7 +101,7 @@ impl Plan {
     /// How many false answers, in millionths, an identity is expected to have left standing at
     /// most, if its answers were tested so and it was not caught.
     #[must_use]
-    pub fn lies_left_ppm(&self, part: &Part) -> u64 {
+    pub fn lies_left_ppm(&self, part: &HostJobStats) -> u64 {
         let alone = lies_left_ppm(self.accomplice_ppm, part.alone().into(), part.audited.into());
         // Where all were tested, a lie may stand that an accomplice confirmed.
         let tested = u64::from(self.accomplice_ppm).min(u64::from(part.believed) * u64::from(PPM));
@@ -223,8 +223,8 @@ mod tests {
         }
     }
 
-    fn part(believed: u32, sampled: u32, audited: u32) -> Part {
-        Part { believed, sampled, audited, ..Part::new(JobId(1), HostId(1)) }
+    fn part(believed: u32, sampled: u32, audited: u32) -> HostJobStats {
+        HostJobStats { believed, sampled, audited, ..HostJobStats::new(JobId(1), HostId(1)) }
     }
 
     #[test]

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use crate::base::address_block::Block;
+use crate::base::address_block::AddressBlock;
 use crate::base::id::{HostId, VolunteerId};
 use crate::host::Host;
 use crate::unit::replica::Replica;
@@ -14,7 +14,7 @@ pub struct Party {
     /// Who lends the host.
     pub volunteer: VolunteerId,
     /// From which public block it came; none on the operator's own networks, which are no party.
-    pub block: Option<Block>,
+    pub block: Option<AddressBlock>,
 }
 
 impl Party {
@@ -56,7 +56,7 @@ impl Replica {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Parties {
     volunteers: BTreeSet<VolunteerId>,
-    blocks: BTreeSet<Block>,
+    blocks: BTreeSet<AddressBlock>,
     elsewhere: BTreeSet<HostId>,
 }
 
@@ -89,7 +89,7 @@ mod tests {
     use crate::store::conformance::rows;
 
     fn party(volunteer: u64, block: Option<u8>) -> Party {
-        let block = block.map(|last| Block::V4([198, 51, last]));
+        let block = block.map(|last| AddressBlock::V4([198, 51, last]));
         Party { volunteer: VolunteerId(volunteer), block }
     }
 

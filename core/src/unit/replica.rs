@@ -1,6 +1,6 @@
 //! One copy of a work unit for one host, and its outcome.
 
-use crate::base::address_block::Block;
+use crate::base::address_block::AddressBlock;
 use crate::base::digest::Digest;
 use crate::base::id::{HostId, VolunteerId};
 use crate::base::limits::INLINE_BYTES_MAX;
@@ -18,7 +18,7 @@ pub struct Replica {
     /// Who lends that host.
     pub volunteer: VolunteerId,
     /// From which public block the host got it; none on the operator's own networks.
-    pub block: Option<Block>,
+    pub block: Option<AddressBlock>,
     /// In which life the host got it: [`Standing::life`](crate::host::Standing::life).
     pub life: u32,
     /// Whether its answer counts. That of a newcomer, or one that comes after another one stands, is only compared.

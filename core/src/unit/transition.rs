@@ -8,7 +8,7 @@ use crate::trust::job_stats::Test;
 use crate::trust::statement::Class;
 use crate::unit::replica::{Failure, Replica, ReplicaState, Verdict};
 use crate::unit::validate::{Agreement, Rule, agreement};
-use crate::unit::{FailReason, Turn, UnitState, WorkUnit};
+use crate::unit::{AuditAssignment, FailReason, UnitState, WorkUnit};
 
 /// Where a unit went.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -87,7 +87,7 @@ fn want(unit: &mut WorkUnit, rule: Rule, answers: usize, retry_at: Timestamp) ->
     };
     if is_by_turn {
         unit.ready_at = None;
-        let turn = Turn { host: None, draw_at: retry_at, draws: 0 };
+        let turn = AuditAssignment { host: None, draw_at: retry_at, draws: 0 };
         return Transition::WantsByTurn { draw_at: unit.turn.get_or_insert(turn).draw_at };
     }
     unit.turn = None;

@@ -12,7 +12,7 @@
 //! resumed has for itself. Pauses do not end it, since a paused program stays in memory.
 
 use crate::base::time::Span;
-use crate::host::availability::{ALWAYS_PPM, Outlook};
+use crate::host::availability::{ALWAYS_PPM, AvailabilityForecast};
 
 /// The past is forgotten with this time constant.
 pub const MEMORY: Span = Span::hours(10 * 24);
@@ -89,11 +89,11 @@ impl Availability {
 
     /// What is to be expected.
     #[must_use]
-    pub fn outlook(&self) -> Outlook {
+    pub fn outlook(&self) -> AvailabilityForecast {
         if self.seen < SEEN_MIN {
-            return Outlook::ALWAYS;
+            return AvailabilityForecast::ALWAYS;
         }
-        Outlook { available_ppm: self.available_ppm, stretch: self.left() }
+        AvailabilityForecast { available_ppm: self.available_ppm, stretch: self.left() }
     }
 
     /// How much longer the present stretch lasts in at least half of the cases; none if too few are known.
@@ -178,7 +178,7 @@ mod tests {
     fn nothing_is_made_of_little() {
         let mut known = Availability::default();
         known.note(Span::hours(1), false);
-        assert_eq!(known.outlook(), Outlook::ALWAYS);
+        assert_eq!(known.outlook(), AvailabilityForecast::ALWAYS);
         assert_eq!(daily(4, 2).outlook().stretch, None);
     }
 

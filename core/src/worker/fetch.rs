@@ -2,7 +2,7 @@
 //! waits here while another host idles.
 
 use crate::base::time::Span;
-use crate::host::availability::{ALWAYS_PPM, Outlook};
+use crate::host::availability::{ALWAYS_PPM, AvailabilityForecast};
 
 /// Most leases that a worker holds, however short its units are.
 pub const HELD_MAX: usize = 512;
@@ -25,7 +25,7 @@ pub struct Situation {
     /// How long a request takes.
     pub round_trip: Span,
     /// What the machine expects of itself; see [`Availability`](super::availability::Availability).
-    pub outlook: Outlook,
+    pub outlook: AvailabilityForecast,
 }
 
 /// How long a replica takes on this host: a moving average of the last few.
@@ -102,7 +102,7 @@ mod tests {
             run_time.note(Span(ms));
         }
         let round_trip = Span(50);
-        let outlook = Outlook::ALWAYS;
+        let outlook = AvailabilityForecast::ALWAYS;
         let situation = Situation { slots, held, run_time, round_trip, outlook };
         assert_eq!(wanted(&situation), expected, "{situation:?}");
     }
@@ -141,7 +141,7 @@ mod tests {
         let mut run_time = RunTime::default();
         run_time.note(Span::seconds(10));
         let round_trip = Span::seconds(20);
-        let outlook = Outlook::ALWAYS;
+        let outlook = AvailabilityForecast::ALWAYS;
         assert_eq!(wanted(&Situation { slots: 1, held: 0, run_time, round_trip, outlook }), 5);
     }
 
@@ -151,7 +151,7 @@ mod tests {
             let mut run_time = RunTime::default();
             run_time.note(Span::minutes(minutes));
             let round_trip = Span::ZERO;
-            let outlook = Outlook { available_ppm, stretch: None };
+            let outlook = AvailabilityForecast { available_ppm, stretch: None };
             wanted(&Situation { slots: 4, held: 0, run_time, round_trip, outlook })
         };
         assert_eq!(wanted(240, ALWAYS_PPM), 8);
@@ -167,7 +167,8 @@ mod tests {
         let wanted = |minutes| {
             let mut run_time = RunTime::default();
             run_time.note(Span::seconds(2));
-            let outlook = Outlook { stretch: Some(minutes), ..Outlook::ALWAYS };
+            let outlook =
+                AvailabilityForecast { stretch: Some(minutes), ..AvailabilityForecast::ALWAYS };
             wanted(&Situation { slots: 1, held: 0, run_time, round_trip: Span::ZERO, outlook })
         };
         assert_eq!(wanted(Span::minutes(5)), 6);

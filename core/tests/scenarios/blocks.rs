@@ -4,7 +4,7 @@
 use manyhands_core::api::command::Command;
 use manyhands_core::api::refusal::Refusal;
 use manyhands_core::api::reply::{Idle, Reply};
-use manyhands_core::base::address_block::Block;
+use manyhands_core::base::address_block::AddressBlock;
 use manyhands_core::base::id::HostId;
 use manyhands_core::base::time::Span;
 use manyhands_core::job::policy::Policy;
@@ -16,8 +16,8 @@ use manyhands_core::unit::UnitState;
 use crate::grid::{Grid, draft, quorum_of, submission, success};
 
 /// A rented rack, and somebody else's place.
-const RACK: Block = Block::V4([203, 0, 113]);
-const HOME: Block = Block::V4([198, 51, 100]);
+const RACK: AddressBlock = AddressBlock::V4([203, 0, 113]);
+const HOME: AddressBlock = AddressBlock::V4([198, 51, 100]);
 
 /// Audits 4, probation 10, lead 2, founders 8.
 const CONFIDENCE: Confidence =

@@ -12,14 +12,14 @@ use manyhands_core::api::command::{
 use manyhands_core::api::effect::Effect;
 use manyhands_core::api::reply::{LeaseGrant, Leased, Renewed, Reply, Reported};
 use manyhands_core::api::settings::{Handing, Settings};
-use manyhands_core::base::address_block::Block;
+use manyhands_core::base::address_block::AddressBlock;
 use manyhands_core::base::digest::Digest;
 use manyhands_core::base::id::{HostId, JobId, ReplicaId, UnitId};
 use manyhands_core::base::key::{Key, Signature};
 use manyhands_core::base::time::{Span, Timestamp};
 use manyhands_core::engine::Engine;
 use manyhands_core::host::Host;
-use manyhands_core::host::availability::Outlook;
+use manyhands_core::host::availability::AvailabilityForecast;
 use manyhands_core::job::Job;
 use manyhands_core::job::manifest::{AppVersion, Axis, Draft, Manifest, Values};
 use manyhands_core::job::policy::Policy;
@@ -47,7 +47,7 @@ pub(crate) struct Grid {
     timers: BTreeSet<Timestamp>,
     keys: u64,
     /// The public blocks from which hosts ask; all others are on the operator's own network.
-    pub(crate) blocks: BTreeMap<HostId, Block>,
+    pub(crate) blocks: BTreeMap<HostId, AddressBlock>,
 }
 
 impl Grid {
@@ -166,7 +166,7 @@ impl Grid {
     }
 
     /// A new host of a new volunteer, in this public block.
-    pub(crate) fn host_in(&mut self, block: Block) -> HostId {
+    pub(crate) fn host_in(&mut self, block: AddressBlock) -> HostId {
         let enrol = Enrol { block: Some(block), ..self.enrolment(None) };
         let host = self.enrol(enrol);
         self.blocks.insert(host, block);
@@ -225,15 +225,20 @@ impl Grid {
     /// A wish of a host for so many leases, from where it is.
     pub(crate) fn wish(&self, host: HostId, count: u16) -> Command {
         let block = self.blocks.get(&host).copied();
-        Command::Request(Request { host, count, block, outlook: Outlook::ALWAYS })
+        Command::Request(Request { host, count, block, outlook: AvailabilityForecast::ALWAYS })
     }
 
     pub(crate) fn request(&mut self, host: HostId, count: u16) -> Leased {
-        self.request_with(host, count, Outlook::ALWAYS)
+        self.request_with(host, count, AvailabilityForecast::ALWAYS)
     }
 
     /// The same of a host that expects something of itself.
-    pub(crate) fn request_with(&mut self, host: HostId, count: u16, outlook: Outlook) -> Leased {
+    pub(crate) fn request_with(
+        &mut self,
+        host: HostId,
+        count: u16,
+        outlook: AvailabilityForecast,
+    ) -> Leased {
         let block = self.blocks.get(&host).copied();
         match self.tell(Command::Request(Request { host, count, block, outlook })) {
             Reply::Leased(leased) => leased,

@@ -8,7 +8,7 @@ use manyhands_core::api::command::{
 };
 use manyhands_core::api::reply::{Leased, Reply};
 use manyhands_core::api::settings::Settings;
-use manyhands_core::base::address_block::Block;
+use manyhands_core::base::address_block::AddressBlock;
 use manyhands_core::base::id::{HostId, JobId, ReplicaId};
 use manyhands_core::base::time::Span;
 use manyhands_core::host::lease::Replay;
@@ -198,7 +198,7 @@ impl World {
         let Some(host) = pick(&self.hosts, host) else { return };
         match to % 4 {
             0 => self.grid.blocks.remove(&host),
-            block => self.grid.blocks.insert(host, Block::V4([203, 0, block])),
+            block => self.grid.blocks.insert(host, AddressBlock::V4([203, 0, block])),
         };
     }
 

@@ -2,7 +2,7 @@
 
 use manyhands_core::account::invite::Role;
 use manyhands_core::account::rank::Rank;
-use manyhands_core::api::audit_log::Act;
+use manyhands_core::api::audit_log::AuditLogEntry;
 use manyhands_core::api::command::{Administer, Appoint, Command, Pardon, Revoke};
 use manyhands_core::api::effect::Effect;
 use manyhands_core::api::refusal::Refusal;
@@ -25,7 +25,7 @@ fn revoke_host(host: HostId, reason: &str) -> Command {
     Command::Revoke(Revoke::Host { host, reason: reason.to_owned() })
 }
 
-fn acts(grid: &Grid) -> Vec<Act> {
+fn acts(grid: &Grid) -> Vec<AuditLogEntry> {
     match grid.ask(&Query::Acts { before: None, limit: 9 }) {
         Answer::Acts(acts) => acts,
         other => panic!("{other:?}"),

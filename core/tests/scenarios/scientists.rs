@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use manyhands_core::account::invite::Role;
-use manyhands_core::account::quota::{Change, Terms};
+use manyhands_core::account::quota::{Change, Quota};
 use manyhands_core::api::command::{Allot, Cancel, Command, Submit};
 use manyhands_core::api::effect::Effect;
 use manyhands_core::api::refusal::{Reached, Refusal};
@@ -93,7 +93,7 @@ fn urgent_jobs_of_one_scientist_do_not_starve_another_one() {
     assert!(ada.abs_diff(bob) <= 3, "{ada} and {bob} minutes");
 
     // The operator wants Ada to have twice as much.
-    let terms = Terms { share: 2, ..Terms::default() };
+    let terms = Quota { share: 2, ..Quota::default() };
     assert_eq!(allot(&mut grid, SCIENTIST, Change::Share(2)), Reply::Allotted(terms));
     let [ada, bob] = compute(&mut grid, host, 21);
     assert!(ada.abs_diff(2 * bob) <= 3, "{ada} and {bob} minutes");
@@ -213,7 +213,7 @@ fn the_operator_sees_what_scientists_have() {
         .map(|it| (&*it.account.name, it.jobs_open, it.units_begun, it.stored_bytes))
         .collect();
     assert_eq!(seen, [("Ada", 0, 0, 0), ("Bob", 2, 3, 2_000)]);
-    assert_eq!(found[1].account.terms, Terms { units_max: Some(7), ..Terms::default() });
+    assert_eq!(found[1].account.terms, Quota { units_max: Some(7), ..Quota::default() });
 }
 
 #[test]

@@ -3,7 +3,7 @@
 use manyhands_core::api::reply::{Idle, Reply};
 use manyhands_core::base::id::{HostId, JobId};
 use manyhands_core::base::time::Span;
-use manyhands_core::host::availability::Outlook;
+use manyhands_core::host::availability::AvailabilityForecast;
 use manyhands_core::job::manifest::{AppVersion, Draft};
 use manyhands_core::job::policy::Policy;
 use manyhands_core::job::requirement::Kind;
@@ -12,7 +12,8 @@ use manyhands_core::unit::replica::Usage;
 use crate::grid::{Grid, draft, submission, success_with};
 
 /// Three hours of each day, in one go.
-const EVENINGS: Outlook = Outlook { available_ppm: 125_000, stretch: Some(Span::hours(3)) };
+const EVENINGS: AvailabilityForecast =
+    AvailabilityForecast { available_ppm: 125_000, stretch: Some(Span::hours(3)) };
 
 /// Ten units that each have two days.
 fn job(grid: &mut Grid, name: &str, kind: Kind) -> JobId {

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use manyhands_core::peer::Place;
+use manyhands_core::peer::DialTarget;
 use manyhands_identity::{Identity, PublicKey};
 
 use super::{Channel, Endpoint, LinkError, connect};
@@ -13,7 +13,7 @@ pub struct Linked {
     /// The connection.
     pub channel: Channel,
     /// Whose key was proved where.
-    pub place: Place,
+    pub place: DialTarget,
     /// The same, as it was dialled.
     pub endpoint: Endpoint,
 }
@@ -23,7 +23,7 @@ pub struct Linked {
 /// # Errors
 /// What was wrong with the first place, if nobody answers anywhere: [`connect`].
 pub async fn connect_first(
-    places: impl IntoIterator<Item = Place>,
+    places: impl IntoIterator<Item = DialTarget>,
     identity: &Identity,
 ) -> Option<Result<Linked, LinkError>> {
     let mut first_error = None;
@@ -40,7 +40,7 @@ pub async fn connect_first(
     first_error.map(Err)
 }
 
-fn endpoint(place: &Place) -> Option<Endpoint> {
+fn endpoint(place: &DialTarget) -> Option<Endpoint> {
     let key = PublicKey::from_bytes(place.key.as_bytes()).ok()?;
     Some(Endpoint::Pinned { address: place.address.parse().ok()?, key })
 }

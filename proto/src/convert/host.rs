@@ -7,10 +7,10 @@ use bytes::Bytes;
 use manyhands_core::account::invite::Role;
 use manyhands_core::base::limits::{NAME_BYTES_MAX, PROFILES_MAX};
 use manyhands_core::base::time::Span;
-use manyhands_core::host::availability::{ALWAYS_PPM, Outlook};
+use manyhands_core::host::availability::{ALWAYS_PPM, AvailabilityForecast};
 use manyhands_core::host::{Host, HostState};
 use manyhands_core::job::requirement::Capabilities;
-use manyhands_core::query::Kept;
+use manyhands_core::query::DataExport;
 
 use super::error::{Fault, WireError};
 use super::field::{at_most, bounded, narrow};
@@ -51,14 +51,14 @@ impl TryFrom<v1::Capabilities> for Capabilities {
     }
 }
 
-impl From<Outlook> for v1::Outlook {
-    fn from(outlook: Outlook) -> Self {
-        let Outlook { available_ppm, stretch } = outlook;
+impl From<AvailabilityForecast> for v1::Outlook {
+    fn from(outlook: AvailabilityForecast) -> Self {
+        let AvailabilityForecast { available_ppm, stretch } = outlook;
         Self { available_ppm, stretch_ms: stretch.map(|stretch| stretch.0) }
     }
 }
 
-impl TryFrom<v1::Outlook> for Outlook {
+impl TryFrom<v1::Outlook> for AvailabilityForecast {
     type Error = WireError;
 
     fn try_from(wire: v1::Outlook) -> Result<Self, WireError> {
@@ -75,9 +75,9 @@ impl TryFrom<v1::Outlook> for Outlook {
 ///
 /// # Errors
 /// [`Fault::TooLarge`].
-pub fn outlook(wire: Option<v1::Outlook>) -> Result<Outlook, WireError> {
-    let Some(wire) = wire else { return Ok(Outlook::ALWAYS) };
-    Outlook::try_from(wire).map_err(|error| error.within("outlook"))
+pub fn outlook(wire: Option<v1::Outlook>) -> Result<AvailabilityForecast, WireError> {
+    let Some(wire) = wire else { return Ok(AvailabilityForecast::ALWAYS) };
+    AvailabilityForecast::try_from(wire).map_err(|error| error.within("outlook"))
 }
 
 impl From<Host> for v1::Host {
@@ -119,10 +119,10 @@ impl From<Host> for v1::Host {
     }
 }
 
-impl From<Kept> for v1::KeptReply {
+impl From<DataExport> for v1::KeptReply {
     /// What is stored. Whether the host is `connected`, and its `addresses`, only the shell knows.
-    fn from(kept: Kept) -> Self {
-        let Kept { host, volunteer, has_contradicted } = kept;
+    fn from(kept: DataExport) -> Self {
+        let DataExport { host, volunteer, has_contradicted } = kept;
         Self {
             volunteer_name: volunteer.name.unwrap_or_default(),
             block: host.block.map(|block| block.to_string()).unwrap_or_default(),

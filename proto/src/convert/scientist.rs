@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 
 use bytes::Bytes;
 use manyhands_core::account::invite::{Invite, Role};
-use manyhands_core::account::quota::{Change, Terms};
+use manyhands_core::account::quota::{Change, Quota};
 use manyhands_core::account::rank::Rank;
-use manyhands_core::api::audit_log::Act;
+use manyhands_core::api::audit_log::AuditLogEntry;
 use manyhands_core::api::command::{Allot, Appoint, Revoke};
 use manyhands_core::base::id::HostId;
 use manyhands_core::base::key::Key;
@@ -16,9 +16,9 @@ use super::error::{Fault, WireError};
 use super::field::{Bounded, digest, key, narrow};
 use crate::v1;
 
-impl From<Terms> for v1::Terms {
-    fn from(terms: Terms) -> Self {
-        let Terms { share, jobs_max, units_max, stored_bytes_max } = terms;
+impl From<Quota> for v1::Terms {
+    fn from(terms: Quota) -> Self {
+        let Quota { share, jobs_max, units_max, stored_bytes_max } = terms;
         Self { share, jobs_max, units_max, stored_bytes_max }
     }
 }
@@ -96,12 +96,12 @@ impl From<Invite> for v1::Invited {
 
 /// An act, with what the people in it are called.
 #[must_use]
-pub fn act(act: Act, names: &BTreeMap<Key, String>) -> v1::Act {
+pub fn act(act: AuditLogEntry, names: &BTreeMap<Key, String>) -> v1::Act {
     let person = |key: Key| v1::Person {
         key: Bytes::copy_from_slice(key.as_bytes()),
         name: names.get(&key).cloned().unwrap_or_default(),
     };
-    let Act { number, at, by, what, scientist } = act;
+    let AuditLogEntry { number, at, by, what, scientist } = act;
     let (by, scientist) = (Some(person(by)), scientist.map(person));
     v1::Act { number, at_ms: at.0, by, what, scientist }
 }

@@ -7,7 +7,7 @@ use manyhands_core::api::command::{Renewal, ReplicaReport};
 use manyhands_core::api::reply::LeaseGrant;
 use manyhands_core::base::id::{HostId, JobId, ReplicaId};
 use manyhands_core::base::time::Span;
-use manyhands_core::host::availability::{ALWAYS_PPM, Outlook};
+use manyhands_core::host::availability::{ALWAYS_PPM, AvailabilityForecast};
 use manyhands_core::job::Counts;
 use manyhands_core::job::manifest::Draft;
 use manyhands_core::job::requirement::Capabilities;
@@ -57,8 +57,8 @@ proptest! {
 
     #[test]
     fn outlooks_survive(available_ppm in 0..=ALWAYS_PPM, stretch in any::<Option<u64>>()) {
-        let outlook = Outlook { available_ppm, stretch: stretch.map(Span) };
-        prop_assert_eq!(sent::<v1::Outlook, Outlook>(&outlook), outlook);
+        let outlook = AvailabilityForecast { available_ppm, stretch: stretch.map(Span) };
+        prop_assert_eq!(sent::<v1::Outlook, AvailabilityForecast>(&outlook), outlook);
     }
 
     #[test]

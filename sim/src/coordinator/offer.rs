@@ -6,12 +6,12 @@ use std::collections::BTreeMap;
 use std::num::NonZeroU64;
 
 use manyhands_core::api::command::{Command, Request};
-use manyhands_core::api::poll_backoff::{self, Looking};
+use manyhands_core::api::poll_backoff::{self, PollBackoff};
 use manyhands_core::api::refusal::Refusal;
 use manyhands_core::api::reply::{Leased, Reply};
 use manyhands_core::base::id::HostId;
 use manyhands_core::base::time::Timestamp;
-use manyhands_core::host::availability::Outlook;
+use manyhands_core::host::availability::AvailabilityForecast;
 
 use super::{Coordinator, Fault, Outgoing, confused};
 use crate::message::{Downlink, Ending};
@@ -22,7 +22,7 @@ pub struct Looks(BTreeMap<u32, Look>);
 
 #[derive(Clone, Copy, Debug, Default)]
 struct Look {
-    looking: Looking,
+    looking: PollBackoff,
     /// When it looks again.
     at: Option<Timestamp>,
 }
@@ -169,7 +169,7 @@ impl Coordinator {
             return Ok(None);
         };
         self.looks.ask(place);
-        let outlook = self.outlooks.get(&place).copied().unwrap_or(Outlook::ALWAYS);
+        let outlook = self.outlooks.get(&place).copied().unwrap_or(AvailabilityForecast::ALWAYS);
         let request = Request { host, count: seat.want, block: seat.block, outlook };
         let request = Command::Request(request);
         match self.decide(request, now)? {

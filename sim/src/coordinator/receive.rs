@@ -12,7 +12,7 @@ use manyhands_core::base::id::{HostId, JobId, ReplicaId};
 use manyhands_core::base::key::Key;
 use manyhands_core::base::limits::BATCH_MAX;
 use manyhands_core::base::time::Timestamp;
-use manyhands_core::host::availability::Outlook;
+use manyhands_core::host::availability::AvailabilityForecast;
 use manyhands_core::job::requirement::Capabilities;
 use manyhands_core::schedule::host_tracker::Presence;
 use manyhands_core::store::Store as _;
@@ -61,7 +61,7 @@ impl Coordinator {
             Uplink::Want(want, outlook) => {
                 self.leave_line(place);
                 self.seat(place).want = want;
-                if outlook == Outlook::ALWAYS {
+                if outlook == AvailabilityForecast::ALWAYS {
                     self.outlooks.remove(&place);
                 } else {
                     self.outlooks.insert(place, outlook);

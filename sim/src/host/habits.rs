@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use manyhands_core::base::time::{Span, Timestamp};
-use manyhands_core::host::availability::Outlook;
+use manyhands_core::host::availability::AvailabilityForecast;
 use manyhands_core::worker::availability::Availability;
 
 use crate::hours::{Calendar, Presence};
@@ -51,7 +51,7 @@ impl Habits {
     }
 
     /// What a host expects of itself.
-    pub(super) fn outlook(&self, place: u32) -> Outlook {
-        self.0.get(&place).map_or(Outlook::ALWAYS, Availability::outlook)
+    pub(super) fn outlook(&self, place: u32) -> AvailabilityForecast {
+        self.0.get(&place).map_or(AvailabilityForecast::ALWAYS, Availability::outlook)
     }
 }

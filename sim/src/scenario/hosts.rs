@@ -2,7 +2,7 @@
 
 use std::num::NonZeroU32;
 
-use manyhands_core::base::address_block::Block;
+use manyhands_core::base::address_block::AddressBlock;
 use manyhands_core::base::digest::Digest;
 use serde::Deserialize;
 
@@ -244,11 +244,11 @@ impl Population {
     /// The block of the host at a place; none if each is in a place of its own. No two populations share
     /// one.
     #[must_use]
-    pub fn block(&self, place: u32) -> Option<Block> {
+    pub fn block(&self, place: u32) -> Option<AddressBlock> {
         let number = place % self.blocks?;
         let [_, a, b, c] = number.to_be_bytes();
         let Digest(name) = Digest::of(self.name.as_bytes());
-        Some(Block::V6([0x20, name[0], name[1], a, b, c]))
+        Some(AddressBlock::V6([0x20, name[0], name[1], a, b, c]))
     }
 
     /// Whether it does anything to others by will.

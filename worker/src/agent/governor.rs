@@ -8,7 +8,7 @@ mod pace;
 use std::time::Duration;
 
 use manyhands_core::base::time::Span;
-use manyhands_core::host::availability::Outlook;
+use manyhands_core::host::availability::AvailabilityForecast;
 use manyhands_core::worker::availability::Availability;
 use manyhands_core::worker::governor::limits::Machine;
 use manyhands_core::worker::governor::reason::Reason;
@@ -56,7 +56,7 @@ pub(super) struct Governing {
     /// Until when that is known.
     known_until: Span,
     /// What is to be expected of this machine.
-    pub(super) outlook: Outlook,
+    pub(super) outlook: AvailabilityForecast,
     /// Since when nothing may run.
     still_since: Option<Instant>,
     /// What each slot was told.

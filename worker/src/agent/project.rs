@@ -5,7 +5,7 @@ use std::collections::VecDeque;
 
 use manyhands_core::base::id::ReplicaId;
 use manyhands_core::base::limits::{BATCH_MAX, INLINE_BYTES_MAX};
-use manyhands_core::host::availability::Outlook;
+use manyhands_core::host::availability::AvailabilityForecast;
 use manyhands_core::worker::fetch::RunTime;
 use manyhands_core::worker::retained::RetainedCheckpoints;
 use manyhands_proto::identity::Identity;
@@ -70,7 +70,7 @@ pub(super) struct Project {
     /// How many slots it was told of in this stream.
     pub(super) told_slots: Option<u32>,
     /// What it expected of this machine when it was asked.
-    pub(super) told_outlook: Outlook,
+    pub(super) told_outlook: AvailabilityForecast,
     /// Why the coordinator gives this host no work for a while, in its own words.
     pub(super) refused: Option<String>,
     /// Why there is no coordinator now, otherwise.
@@ -152,7 +152,7 @@ impl Project {
             batch_max: BATCH_MAX,
             wished: 0,
             told_slots: None,
-            told_outlook: Outlook::ALWAYS,
+            told_outlook: AvailabilityForecast::ALWAYS,
             refused: None,
             site: Site::default(),
             away: None,

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use manyhands_core::api::command::{Command, Enrol, Outcome, Renewal, ReplicaReport, Report};
 use manyhands_core::api::reply::Reply;
-use manyhands_core::base::address_block::Block;
+use manyhands_core::base::address_block::AddressBlock;
 use manyhands_core::base::id::{HostId, ReplicaId};
 use manyhands_core::base::key::Key;
 use manyhands_core::base::limits::LEASES_PER_HOST_MAX;
@@ -34,7 +34,7 @@ const LET_GO: Duration = Duration::from_secs(5);
 pub(super) async fn seat(
     shared: &Shared,
     key: Key,
-    block: Option<Block>,
+    block: Option<AddressBlock>,
     capabilities: Option<v1::Capabilities>,
     process: Vec<u8>,
 ) -> Result<(Host, Seat), Status> {

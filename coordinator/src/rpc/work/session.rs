@@ -14,9 +14,9 @@ use manyhands_core::api::command::{Command, Renewal, Request};
 use manyhands_core::api::poll_backoff;
 use manyhands_core::api::refusal::Refusal;
 use manyhands_core::api::reply::{Reply, Reported};
-use manyhands_core::base::address_block::Block;
+use manyhands_core::base::address_block::AddressBlock;
 use manyhands_core::base::id::{HostId, JobId, ReplicaId};
-use manyhands_core::host::availability::Outlook;
+use manyhands_core::host::availability::AvailabilityForecast;
 use manyhands_core::schedule::host_tracker::Presence;
 use manyhands_proto::convert;
 use manyhands_proto::identity::PublicKey;
@@ -66,9 +66,9 @@ pub(super) struct Session {
     /// With which it signs.
     pub(super) key: PublicKey,
     /// From which public block its stream comes.
-    pub(super) block: Option<Block>,
+    pub(super) block: Option<AddressBlock>,
     /// What its machine expects of itself.
-    outlook: Outlook,
+    outlook: AvailabilityForecast,
     /// What the engine knows of its being here.
     presence: Presence,
     pub(super) seat: Seat,
@@ -89,7 +89,7 @@ type InFlight =
 /// Serves a stream to its end.
 pub(super) async fn serve(
     shared: Arc<Shared>,
-    (key, block): (PublicKey, Option<Block>),
+    (key, block): (PublicKey, Option<AddressBlock>),
     mut inbound: Streaming<v1::WorkerMessage>,
     outbound: Outbound,
 ) -> Result<(), Status> {
@@ -108,7 +108,7 @@ pub(super) async fn serve(
         host: host.id,
         key,
         block,
-        outlook: Outlook::ALWAYS,
+        outlook: AvailabilityForecast::ALWAYS,
         presence: Presence { host: host.id, slots: host.capabilities.slots, gives_back: false },
         credit: Credit::of(&host),
         seat,

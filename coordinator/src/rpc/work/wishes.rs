@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use manyhands_core::api::poll_backoff::Looking;
+use manyhands_core::api::poll_backoff::PollBackoff;
 use tokio::time::Instant;
 
 use crate::hub::{Offer, Parked, Seat};
@@ -18,7 +18,7 @@ pub(super) struct Wishes {
     is_outdated: bool,
     /// The offer on which the desk is being asked.
     offer: Option<Offer>,
-    looking: Looking,
+    looking: PollBackoff,
     look_at: Option<Instant>,
 }
 

@@ -2,7 +2,7 @@
 
 use manyhands_core::account::Account;
 use manyhands_core::account::invite::{Invite, Role};
-use manyhands_core::account::quota::Terms;
+use manyhands_core::account::quota::Quota;
 use manyhands_core::account::rank::Rank;
 use manyhands_core::base::time::Timestamp;
 use manyhands_core::store::StoreError;
@@ -68,7 +68,7 @@ pub(crate) fn invited_volunteer(invite: &Invite) -> Option<&str> {
 
 impl From<&Account> for AccountBody {
     fn from(account: &Account) -> Self {
-        let Terms { share, jobs_max, units_max, stored_bytes_max } = account.terms;
+        let Quota { share, jobs_max, units_max, stored_bytes_max } = account.terms;
         Self {
             name: account.name.clone(),
             admitted_at: account.admitted_at.0,
@@ -102,8 +102,8 @@ pub(crate) fn invite((token, body): (Vec<u8>, Vec<u8>)) -> Result<Invite, StoreE
 pub(crate) fn account((public_key, body): (Vec<u8>, Vec<u8>)) -> Result<Account, StoreError> {
     let body = AccountBody::decode(&*body).map_err(|error| corrupt("account", error))?;
     let AccountBody { share, jobs_max, units_max, stored_bytes_max, .. } = body;
-    let share = share.unwrap_or_else(|| Terms::default().share);
-    let terms = Terms { share, jobs_max, units_max, stored_bytes_max };
+    let share = share.unwrap_or_else(|| Quota::default().share);
+    let terms = Quota { share, jobs_max, units_max, stored_bytes_max };
     Ok(Account {
         key: key(&public_key)?,
         name: body.name,

@@ -4,7 +4,7 @@ use manyhands_core::base::id::HostId;
 use manyhands_core::base::time::Timestamp;
 use manyhands_core::store::StoreError;
 use manyhands_core::trust::job_stats::Test;
-use manyhands_core::unit::{FailReason, Turn, UnitState, WorkUnit};
+use manyhands_core::unit::{AuditAssignment, FailReason, UnitState, WorkUnit};
 use prost::{Message, Oneof};
 
 use super::raised_limits::RaisedBody;
@@ -160,9 +160,9 @@ pub(crate) fn unit(columns: Columns) -> Result<WorkUnit, StoreError> {
     Ok(unit)
 }
 
-fn turn(host: Option<i64>, draw_at: i64, draws: u32) -> Result<Turn, StoreError> {
+fn turn(host: Option<i64>, draw_at: i64, draws: u32) -> Result<AuditAssignment, StoreError> {
     let host = host.map(|host| unsigned("turn_host", host)).transpose()?.map(HostId);
-    Ok(Turn { host, draw_at: Timestamp(unsigned("draw_at", draw_at)?), draws })
+    Ok(AuditAssignment { host, draw_at: Timestamp(unsigned("draw_at", draw_at)?), draws })
 }
 
 fn test_number(test: Test) -> u32 {

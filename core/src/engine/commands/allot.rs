@@ -1,7 +1,7 @@
 //! The operator says what a scientist may have.
 
 use crate::account::Account;
-use crate::account::quota::{Change, Terms};
+use crate::account::quota::{Change, Quota};
 use crate::api::command::Allot;
 use crate::api::refusal::Refusal;
 use crate::api::reply::Reply;
@@ -43,12 +43,12 @@ pub(in crate::engine) fn decide(loaded: Loaded, allot: &Allot, cx: &mut Context<
     Decision { reply: Reply::Allotted(terms), writes }
 }
 
-fn changed(terms: Terms, changes: &[Change]) -> Result<Terms, Refusal> {
+fn changed(terms: Quota, changes: &[Change]) -> Result<Quota, Refusal> {
     check::batch("changes", changes.len())?;
-    changes.iter().copied().try_fold(terms, Terms::with)
+    changes.iter().copied().try_fold(terms, Quota::with)
 }
 
-impl Terms {
+impl Quota {
     /// These terms with a change.
     ///
     /// # Errors
@@ -73,9 +73,9 @@ mod tests {
 
     #[test]
     fn a_change_leaves_the_rest_as_it_was() {
-        let terms = Terms::default().with(Change::JobsMax(Some(3))).unwrap();
+        let terms = Quota::default().with(Change::JobsMax(Some(3))).unwrap();
         let terms = terms.with(Change::Share(0)).unwrap();
-        assert_eq!(terms, Terms { share: 0, jobs_max: Some(3), ..Terms::default() });
+        assert_eq!(terms, Quota { share: 0, jobs_max: Some(3), ..Quota::default() });
         assert_eq!(terms.with(Change::JobsMax(None)).unwrap().jobs_max, None);
         let error = terms.with(Change::Share(SHARE_MAX + 1)).unwrap_err();
         assert_eq!(error.to_string(), "share is 1000001; it must be between 0 and 1000000");

@@ -19,7 +19,7 @@ use crate::engine::ground::rows::Rows;
 use crate::engine::work::draw::is_founding;
 use crate::engine::work::role::Role;
 use crate::host::Host;
-use crate::host::availability::Outlook;
+use crate::host::availability::AvailabilityForecast;
 use crate::host::lease::Lease;
 use crate::job::{Job, JobState};
 use crate::store::{Store, StoreError};
@@ -60,7 +60,7 @@ pub(in crate::engine) fn decide(loaded: Loaded, claim: &Claim, cx: &mut Context<
     rows.host_mut(claim.host).seen_at = cx.now;
     // What it asks for it has computed already.
     let (host, block) = (claim.host, claim.block);
-    let request = Request { host, count: 1, block, outlook: Outlook::ALWAYS };
+    let request = Request { host, count: 1, block, outlook: AvailabilityForecast::ALWAYS };
     let (mut leased, mut taken) = (Leased::default(), Vec::new());
     for (index, sealed) in claim.units.iter().copied().collect::<BTreeMap<u32, Digest>>() {
         let unit = claim.job.unit(index);

@@ -3,7 +3,7 @@
 use crate::api::effect::Effect;
 use crate::base::limits::{BATCH_MAX, JOBS_OPEN_MAX, PAGE_MAX};
 use crate::base::time::Timestamp;
-use crate::schedule::host_tracker::Crowd;
+use crate::schedule::host_tracker::HostTracker;
 use crate::store::{Store, StoreError};
 use crate::unit::dispute::Dispute;
 
@@ -36,8 +36,11 @@ pub(in crate::engine) fn lost_effects(store: &dyn Store) -> Result<Vec<Effect>, 
 }
 
 /// Who holds something. Nobody is taken to be here before they say so.
-pub(in crate::engine) fn crowd(store: &dyn Store, now: Timestamp) -> Result<Crowd, StoreError> {
-    let mut crowd = Crowd::starting(now);
+pub(in crate::engine) fn crowd(
+    store: &dyn Store,
+    now: Timestamp,
+) -> Result<HostTracker, StoreError> {
+    let mut crowd = HostTracker::starting(now);
     let mut after = None;
     loop {
         let hosts = store.hosts(after, PAGE_MAX)?;

@@ -13,8 +13,8 @@ use crate::engine::ground::context::{Context, Decision};
 use crate::engine::ground::rows::Rows;
 use crate::engine::trust::question;
 use crate::engine::unit::advance::{advance, fail_over_limit};
-use crate::engine::work::fair_share::{self, Line};
-use crate::engine::work::lease_budget::Room;
+use crate::engine::work::fair_share::{self, FairShareQueue};
+use crate::engine::work::lease_budget::LeaseBudget;
 use crate::engine::work::role::Role;
 use crate::engine::work::search::{Choice, Search};
 use crate::engine::work::{balance, fresh, hold};
@@ -38,7 +38,7 @@ pub(in crate::engine) struct Loaded {
     /// Why there is nothing, if there is nothing.
     idle: Idle,
     /// What the host might still have had.
-    room: Option<Room>,
+    room: Option<LeaseBudget>,
     /// Audits of paused jobs that are assigned to the host.
     paused: Vec<UnitId>,
 }
@@ -71,8 +71,8 @@ pub(in crate::engine) fn load(
     let questions = store.disputes_calling(host.id, wanted)?;
     questions.iter().try_for_each(|unit| rows.find_unit_and_hosts(store, *unit))?;
     cx.crowd.set_outlook(host.id, request.outlook);
-    let room = Room::new(&host, wanted - questions.len(), cx);
-    let Line { mut jobs, spare, is_held_back } = fair_share::form(store, cx)?;
+    let room = LeaseBudget::new(&host, wanted - questions.len(), cx);
+    let FairShareQueue { mut jobs, spare, is_held_back } = fair_share::form(store, cx)?;
     let mut search = Search::new(store, rows, (host, request.outlook), (room, spare), jobs.len())?;
     search.choose_repairs(cx)?;
     // Whoever was drawn may have been called for this one lease.
@@ -149,7 +149,7 @@ pub(in crate::engine) fn decide(
 fn serve(
     rows: &Rows,
     host: HostId,
-    (room, is_left_out): (Room, bool),
+    (room, is_left_out): (LeaseBudget, bool),
     cx: &mut Context<'_>,
 ) -> bool {
     // What others hold is not for a host that gets nothing for a reason of its own.

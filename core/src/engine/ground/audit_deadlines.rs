@@ -13,9 +13,9 @@ const QUEUE_MAX: usize = 64;
 
 /// For how many units it is the turn of each host that may be drawn.
 #[derive(Default)]
-pub(in crate::engine) struct Queues(BTreeMap<HostId, u32>);
+pub(in crate::engine) struct AuditDeadlines(BTreeMap<HostId, u32>);
 
-impl Queues {
+impl AuditDeadlines {
     /// Reads how long these hosts' queues are.
     pub(in crate::engine) fn load<'a>(
         &mut self,
@@ -52,7 +52,7 @@ mod tests {
     fn whoever_has_others_to_compute_before_is_waited_for_longer() {
         let mut host = host(1, &[]);
         Arc::make_mut(&mut host.capabilities).slots = 2;
-        let mut queues = Queues::default();
+        let mut queues = AuditDeadlines::default();
         let minutes: Vec<u64> =
             (0..5).map(|_| queues.wait(&host, Span::minutes(10)).0 / 60_000).collect();
         assert_eq!(minutes, [10, 10, 20, 20, 30]);

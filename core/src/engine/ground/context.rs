@@ -11,7 +11,7 @@ use crate::base::id::{HostId, UnitId};
 use crate::base::time::Timestamp;
 use crate::schedule::Schedule;
 use crate::schedule::estimate::Estimates;
-use crate::schedule::host_tracker::Crowd;
+use crate::schedule::host_tracker::HostTracker;
 use crate::schedule::locality::Locality;
 use crate::store::Write;
 
@@ -30,7 +30,7 @@ pub(in crate::engine) struct Context<'a> {
     /// How long units take.
     pub(in crate::engine) estimates: &'a mut Estimates,
     /// Who is here, and what each is at.
-    pub(in crate::engine) crowd: &'a mut Crowd,
+    pub(in crate::engine) crowd: &'a mut HostTracker,
     /// Which hosts have which files.
     pub(in crate::engine) locality: &'a mut Locality,
     /// Done units that wait for a host to recompute their lost outputs.

@@ -8,7 +8,7 @@ use crate::credit::ledger::{Entry, Head, LedgerRow};
 use crate::host::Host;
 use crate::job::Job;
 use crate::store::{Store, StoreError, Write};
-use crate::trust::job_stats::Part;
+use crate::trust::job_stats::HostJobStats;
 use crate::trust::statement::Equivocation;
 use crate::unit::WorkUnit;
 use crate::unit::dispute::Dispute;
@@ -19,7 +19,7 @@ pub(in crate::engine) struct Rows {
     jobs: Table<JobId, Job>,
     units: Table<UnitId, WorkUnit>,
     hosts: Table<HostId, Host>,
-    parts: Table<(JobId, HostId), Part>,
+    parts: Table<(JobId, HostId), HostJobStats>,
     disputes: Table<UnitId, Dispute>,
     /// Where the ledger ends with `ledger` appended; `None` before it was read.
     ledger_head: Option<Head>,
@@ -72,7 +72,8 @@ impl Rows {
     fn load_part(&mut self, store: &dyn Store, job: JobId, host: HostId) -> Result<(), StoreError> {
         let id = (job, host);
         if self.job(job).policy.confidence.is_some() && !self.parts.has(id) {
-            self.parts.add(id, store.part(job, host)?.unwrap_or_else(|| Part::new(job, host)));
+            self.parts
+                .add(id, store.part(job, host)?.unwrap_or_else(|| HostJobStats::new(job, host)));
         }
         Ok(())
     }
@@ -196,12 +197,12 @@ impl Rows {
     }
 
     /// What a host answered of a job; it must be loaded with one of its units.
-    pub(in crate::engine) fn part(&self, job: JobId, host: HostId) -> &Part {
+    pub(in crate::engine) fn part(&self, job: JobId, host: HostId) -> &HostJobStats {
         self.parts.get((job, host))
     }
 
     /// What a host answered of a job, to be changed; it must be loaded with one of its units.
-    pub(in crate::engine) fn part_mut(&mut self, job: JobId, host: HostId) -> &mut Part {
+    pub(in crate::engine) fn part_mut(&mut self, job: JobId, host: HostId) -> &mut HostJobStats {
         self.parts.get_mut((job, host))
     }
 

@@ -11,7 +11,7 @@ use crate::engine::ground::rows::Rows;
 use crate::engine::unit::advance::advance;
 use crate::host::Host;
 use crate::job::{Job, JobState};
-use crate::schedule::host_tracker::Awaited;
+use crate::schedule::host_tracker::PendingReplica;
 use crate::store::{Store, StoreError};
 use crate::trust::Plan;
 use crate::unit::eligibility::Eligibility;
@@ -37,8 +37,8 @@ const SOONER_MIN: Span = Span::seconds(1);
 #[derive(Default)]
 pub(in crate::engine) struct Found {
     is_look: bool,
-    called: Vec<Awaited>,
-    overtaken: Vec<Awaited>,
+    called: Vec<PendingReplica>,
+    overtaken: Vec<PendingReplica>,
 }
 
 /// A host has nothing to do: what others hold is looked at.
@@ -83,7 +83,7 @@ pub(in crate::engine) fn load(
 fn taker(
     store: &dyn Store,
     rows: &mut Rows,
-    awaited: Awaited,
+    awaited: PendingReplica,
     idle: &[HostId],
     cx: &Context<'_>,
 ) -> Result<Option<Span>, StoreError> {
@@ -118,11 +118,11 @@ pub(in crate::engine) fn balance(rows: &mut Rows, found: Found, cx: &mut Context
         return;
     }
     let has_found = !found.called.is_empty() || !found.overtaken.is_empty();
-    for Awaited { host, replica, .. } in found.called {
+    for PendingReplica { host, replica, .. } in found.called {
         cx.effects.call_back(host, replica);
         cx.crowd.called(host, cx.now);
     }
-    for Awaited { host, replica, .. } in found.overtaken {
+    for PendingReplica { host, replica, .. } in found.overtaken {
         overtake(rows, (host, replica), cx);
     }
     cx.crowd.looked(has_found, cx.now);

@@ -12,7 +12,7 @@ use crate::base::backoff::{self, below};
 use crate::base::id::{HostId, JobId, UnitId};
 use crate::base::limits::{DRAW_BATCH, LEASES_PER_HOST_MAX};
 use crate::base::time::{Span, Timestamp};
-use crate::engine::ground::audit_deadlines::Queues;
+use crate::engine::ground::audit_deadlines::AuditDeadlines;
 use crate::engine::ground::context::Context;
 use crate::engine::ground::rows::Rows;
 use crate::engine::unit::advance::{advance, fail_over_limit};
@@ -27,7 +27,7 @@ use crate::trust::job_stats::Test;
 use crate::unit::eligibility::Eligibility;
 use crate::unit::replica::{Failure, Replica};
 use crate::unit::transition;
-use crate::unit::{Turn, WorkUnit};
+use crate::unit::{AuditAssignment, WorkUnit};
 
 /// Hosts among which one is drawn: so many by the work that they did, and as many by nothing.
 const CANDIDATES: usize = 16;
@@ -49,7 +49,7 @@ pub(in crate::engine) struct Draws {
     /// Units that no host of standing can finish within a machine-dependent limit.
     over_limit: BTreeSet<UnitId>,
     candidates: BTreeMap<JobId, Candidates>,
-    queues: Queues,
+    queues: AuditDeadlines,
 }
 
 /// Hosts of which one may be drawn for a unit of a job.
@@ -234,7 +234,13 @@ fn vote(rows: &mut Rows, id: UnitId, cx: &mut Context<'_>) {
     advance(rows, id.replica(last), cx);
 }
 
-fn one(rows: &mut Rows, id: UnitId, all: &Candidates, queues: &mut Queues, cx: &mut Context<'_>) {
+fn one(
+    rows: &mut Rows,
+    id: UnitId,
+    all: &Candidates,
+    queues: &mut AuditDeadlines,
+    cx: &mut Context<'_>,
+) {
     let spoilt = rows.spoilt_chains(id);
     let (unit, job) = rows.unit_in_job(id);
     let counts = |replica: &Replica| !spoilt.contains(&replica.chain);
@@ -259,7 +265,7 @@ fn one(rows: &mut Rows, id: UnitId, all: &Candidates, queues: &mut Queues, cx: &
     };
     let draw_at = cx.now.plus(wait);
     cx.effects.due(draw_at);
-    rows.unit_mut(id).turn = Some(Turn { host: drawn, draw_at, draws });
+    rows.unit_mut(id).turn = Some(AuditAssignment { host: drawn, draw_at, draws });
 }
 
 /// What the audited host offers, if the lot says that its auditor is to be of another instruction set. It
@@ -278,7 +284,7 @@ fn crossed(rows: &Rows, id: UnitId, cx: &mut Context<'_>) -> Option<Arc<Capabili
 fn choose(
     rows: &Rows,
     id: UnitId,
-    turn: Turn,
+    turn: AuditAssignment,
     all: &Candidates,
     cx: &mut Context<'_>,
 ) -> Option<HostId> {
@@ -291,7 +297,7 @@ fn choose(
 fn choose_again(
     rows: &Rows,
     id: UnitId,
-    turn: Turn,
+    turn: AuditAssignment,
     all: &Candidates,
     cx: &mut Context<'_>,
 ) -> Option<HostId> {
@@ -306,7 +312,7 @@ fn choose_again(
 /// One of these who may check the unit, by chance; not the one who did not come.
 fn pick(
     rows: &Rows,
-    (id, turn): (UnitId, Turn),
+    (id, turn): (UnitId, AuditAssignment),
     among: &[HostId],
     worst: Eligibility,
     cx: &mut Context<'_>,
@@ -348,7 +354,7 @@ mod tests {
     use crate::host::Standing;
     use crate::schedule::Schedule;
     use crate::schedule::estimate::Estimates;
-    use crate::schedule::host_tracker::Crowd;
+    use crate::schedule::host_tracker::HostTracker;
     use crate::schedule::locality::Locality;
     use crate::store::conformance::rows as samples;
     use crate::unit::replica::{ReplicaState, Usage, Verdict};
@@ -394,7 +400,7 @@ mod tests {
             rng: &mut ChaCha8Rng::seed_from_u64(7),
             schedule: &mut Schedule::default(),
             estimates: &mut Estimates::default(),
-            crowd: &mut Crowd::default(),
+            crowd: &mut HostTracker::default(),
             locality: &mut Locality::default(),
             repairs: &mut BTreeSet::new(),
             is_paused: &mut false,
@@ -403,8 +409,9 @@ mod tests {
         };
         let mut times = [0; 4];
         for _ in 0..draws {
-            rows.unit_mut(id).turn = Some(Turn { host: None, draw_at: cx.now, draws: 0 });
-            one(&mut rows, id, &all, &mut Queues::default(), &mut cx);
+            rows.unit_mut(id).turn =
+                Some(AuditAssignment { host: None, draw_at: cx.now, draws: 0 });
+            one(&mut rows, id, &all, &mut AuditDeadlines::default(), &mut cx);
             let host = rows.unit(id).and_then(|unit| unit.turn).and_then(|turn| turn.host);
             let Some(HostId(host)) = host else { panic!("nobody was drawn") };
             times[usize::try_from(host - 2).unwrap()] += 1;

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::account::quota::Terms;
+use crate::account::quota::Quota;
 use crate::api::command::Outcome;
 use crate::api::reply::Idle;
 use crate::base::digest::Digest;
@@ -21,8 +21,8 @@ use crate::unit::replica::{Output, Replica};
 /// What a unit is expected to take of whose job nobody has reported one.
 const UNKNOWN: Span = Span::seconds(1);
 
-/// Open jobs that may be given out.
-pub(in crate::engine) struct Line {
+/// Open jobs that may be leased, in fair-share order.
+pub(in crate::engine) struct FairShareQueue {
     /// Those first whose turn it is.
     pub(in crate::engine) jobs: Vec<Job>,
     /// How many more units may be begun of the jobs of those scientists of whom the operator bounds it.
@@ -62,7 +62,10 @@ impl Spare {
 }
 
 /// Reads the open jobs and brings them into line.
-pub(in crate::engine) fn form(store: &dyn Store, cx: &mut Context<'_>) -> Result<Line, StoreError> {
+pub(in crate::engine) fn form(
+    store: &dyn Store,
+    cx: &mut Context<'_>,
+) -> Result<FairShareQueue, StoreError> {
     let mut jobs = store.jobs_open(JOBS_OPEN_MAX)?;
     let scientists: BTreeSet<_> = jobs.iter().map(|job| job.submitter).collect();
     let (mut shares, mut bounds) = (BTreeMap::new(), BTreeMap::new());
@@ -70,7 +73,7 @@ pub(in crate::engine) fn form(store: &dyn Store, cx: &mut Context<'_>) -> Result
         let account = store.account(key)?;
         let is_full = account.as_ref().map_or(Ok(None), |account| overfull(store, account))?;
         if is_full.is_none() {
-            let terms = account.map_or_else(Terms::default, |account| account.terms);
+            let terms = account.map_or_else(Quota::default, |account| account.terms);
             shares.insert(*key, terms.share);
             bounds.extend(terms.units_max.map(|max| (*key, max)));
         }
@@ -78,7 +81,7 @@ pub(in crate::engine) fn form(store: &dyn Store, cx: &mut Context<'_>) -> Result
     jobs.retain(|job| shares.contains_key(&job.submitter));
     let is_held_back = shares.len() < scientists.len();
     let spare = Spare::new(&jobs, &bounds, cx);
-    Ok(Line { jobs: cx.schedule.order(jobs, &shares), spare, is_held_back })
+    Ok(FairShareQueue { jobs: cx.schedule.order(jobs, &shares), spare, is_held_back })
 }
 
 /// Why a host gets nothing, where jobs may be held back.

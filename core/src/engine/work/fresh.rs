@@ -5,7 +5,7 @@
 
 use std::collections::BTreeSet;
 
-use super::lease_budget::Room;
+use super::lease_budget::LeaseBudget;
 use super::role::Role;
 use crate::base::id::{HostId, JobId, UnitId};
 use crate::engine::ground::rows::Rows;
@@ -46,16 +46,16 @@ pub(in crate::engine) struct Fresh {
     pub(in crate::engine) has_unseen: bool,
 }
 
-/// What the host that asks may still get.
-pub(in crate::engine) struct Purse<'a> {
-    pub(in crate::engine) room: &'a mut Room,
+/// What one lease request may still be given.
+pub(in crate::engine) struct AllocationBudget<'a> {
+    pub(in crate::engine) room: &'a mut LeaseBudget,
     /// How many units of the job may be begun.
     pub(in crate::engine) may_begin: usize,
     pub(in crate::engine) estimates: &'a Estimates,
     pub(in crate::engine) host: HostId,
 }
 
-impl Purse<'_> {
+impl AllocationBudget<'_> {
     /// Takes room for a unit of the job, if there is some. One like which none was answered yet may take a thousand times longer than
     /// expected, so that it does not wait behind others.
     fn take(&mut self, job: &Job, index: u32) -> bool {
@@ -81,7 +81,7 @@ pub(in crate::engine) fn find(
     store: &dyn Store,
     job: &Job,
     role: Role,
-    mut purse: Purse<'_>,
+    mut purse: AllocationBudget<'_>,
     locality: &mut Locality,
 ) -> Result<Fresh, StoreError> {
     let mut fresh = Fresh::default();
@@ -124,7 +124,7 @@ pub(in crate::engine) fn begin(rows: &mut Rows, id: JobId, fresh: &Fresh) -> Vec
 fn follow(
     store: &dyn Store,
     job: &Job,
-    purse: &mut Purse<'_>,
+    purse: &mut AllocationBudget<'_>,
     fresh: &mut Fresh,
 ) -> Result<(), StoreError> {
     let ahead = job.begun_ahead.saturating_add(fresh.chosen);
@@ -176,7 +176,7 @@ impl Begun<'_> {
 struct Choosing<'a, 'b> {
     store: &'a dyn Store,
     job: &'a Job,
-    purse: &'a mut Purse<'b>,
+    purse: &'a mut AllocationBudget<'b>,
     /// So many units may still be looked at in vain.
     left: u32,
     found: &'a mut Vec<u32>,

@@ -12,9 +12,9 @@ use crate::schedule::host_tracker::STOCK;
 /// nothing, and whatever waits behind it may be what its job ends with.
 const STORED_MAX: Span = Span::minutes(1);
 
-/// What a host may still get.
+/// How much more work a host may lease.
 #[derive(Clone, Copy, Debug)]
-pub(in crate::engine) struct Room {
+pub(in crate::engine) struct LeaseBudget {
     /// Leases that it asked for and may have.
     leases: usize,
     metered: Option<Metered>,
@@ -34,7 +34,7 @@ struct Metered {
     has_files: bool,
 }
 
-impl Room {
+impl LeaseBudget {
     /// What a host may have that asks for so many leases.
     pub(in crate::engine) fn new(host: &Host, leases: usize, cx: &Context<'_>) -> Self {
         let metered = match cx.settings.handing {

@@ -6,8 +6,8 @@
 
 use super::draw::is_founding;
 use super::fair_share::Spare;
-use super::fresh::{self, Fresh, Purse};
-use super::lease_budget::Room;
+use super::fresh::{self, AllocationBudget, Fresh};
+use super::lease_budget::LeaseBudget;
 use super::repair::{is_repairable, may_repair};
 use super::role::Role;
 use crate::api::reply::Idle;
@@ -21,7 +21,7 @@ use crate::engine::work::draw::probation;
 use crate::engine::work::fallback::Voters;
 use crate::engine::work::ready::{Ready, ReadySearch};
 use crate::host::Host;
-use crate::host::availability::Outlook;
+use crate::host::availability::AvailabilityForecast;
 use crate::job::Job;
 use crate::job::requirement::Kind;
 use crate::store::{Store, StoreError};
@@ -59,9 +59,9 @@ pub(in crate::engine) struct Search<'a> {
     store: &'a dyn Store,
     host: Host,
     /// What the host expects of itself.
-    outlook: Outlook,
+    outlook: AvailabilityForecast,
     /// What it may still get.
-    pub(in crate::engine) room: Room,
+    pub(in crate::engine) room: LeaseBudget,
     /// How many units may be begun of whose jobs.
     spare: Spare,
     /// How many units of the job at hand there is room for.
@@ -91,8 +91,8 @@ impl<'a> Search<'a> {
     pub(in crate::engine) fn new(
         store: &'a dyn Store,
         rows: Rows,
-        (host, outlook): (Host, Outlook),
-        (room, spare): (Room, Spare),
+        (host, outlook): (Host, AvailabilityForecast),
+        (room, spare): (LeaseBudget, Spare),
         jobs: usize,
     ) -> Result<Self, StoreError> {
         let in_vain_max = LOOKED_AT_IN_VAIN_SUM_MAX / jobs.max(1);
@@ -242,7 +242,8 @@ impl<'a> Search<'a> {
         }
         if may_begin > 0 && !self.room.is_full() {
             let host = self.host.id;
-            let purse = Purse { room: &mut self.room, may_begin, estimates: cx.estimates, host };
+            let purse =
+                AllocationBudget { room: &mut self.room, may_begin, estimates: cx.estimates, host };
             let fresh = fresh::find(self.store, &job, role, purse, cx.locality)?;
             self.spare.take(&job, fresh.count());
             self.has_unseen |= fresh.has_unseen;

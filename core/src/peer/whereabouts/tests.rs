@@ -10,8 +10,8 @@ const INVITER: Key = Key([1; 32]);
 const HEIR: Key = Key([2; 32]);
 const PROJECT: Key = Key([9; 32]);
 
-fn place(key: Key, address: &str) -> Place {
-    Place { key, address: address.to_owned() }
+fn place(key: Key, address: &str) -> DialTarget {
+    DialTarget { key, address: address.to_owned() }
 }
 
 fn invited() -> Whereabouts {

@@ -5,7 +5,7 @@
 //! counted moves the factors towards itself, by less the more is known.
 
 use super::log::{DOUBLE, Log};
-use crate::job::shape::{Band, Place, Shape};
+use crate::job::shape::{Band, GridAxis, Shape};
 
 /// An axis is cut into at most so many stretches, each with a factor of its own.
 const STRETCHES_MAX: u32 = 32;
@@ -24,7 +24,7 @@ pub(super) struct Lengths {
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct Axis {
-    place: Place,
+    place: GridAxis,
     stretches: Vec<Stretch>,
 }
 
@@ -38,7 +38,7 @@ impl Lengths {
     /// Nothing is known yet of the units of a grid.
     #[must_use]
     pub(super) fn new(shape: &Shape) -> Self {
-        let axis = |place: Place| {
+        let axis = |place: GridAxis| {
             let stretches = place.count.min(STRETCHES_MAX) as usize;
             Axis { place, stretches: vec![Stretch::default(); stretches] }
         };

@@ -3,7 +3,7 @@
 use crate::base::id::{HostId, ReplicaId};
 use crate::base::time::{Span, Timestamp};
 use crate::host::Host;
-use crate::host::availability::Outlook;
+use crate::host::availability::AvailabilityForecast;
 
 /// Work that a host keeps in store for each slot, beyond what runs: enough that no slot waits for the network.
 pub const STOCK: Span = Span::seconds(10);
@@ -25,9 +25,9 @@ pub struct Presence {
     pub gives_back: bool,
 }
 
-/// What a host holds, with how long it is likely to take still.
+/// A leased replica and its expected remaining time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Awaited {
+pub struct PendingReplica {
     /// What it holds.
     pub replica: ReplicaId,
     /// Who holds it.
@@ -38,9 +38,9 @@ pub struct Awaited {
     pub left: Span,
 }
 
-/// See the module.
+/// The state of one host.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Member {
+pub(super) struct TrackedHost {
     /// Replicas that it computes side by side now.
     slots: u16,
     /// Whether it is connected.
@@ -53,7 +53,7 @@ pub(super) struct Member {
     /// Since when it computes nothing, being away or at rest.
     still_since: Option<Timestamp>,
     pub(super) called_at: Option<Timestamp>,
-    pub(super) outlook: Outlook,
+    pub(super) outlook: AvailabilityForecast,
     held: Vec<Held>,
 }
 
@@ -64,7 +64,7 @@ struct Held {
     begun_at: Option<Timestamp>,
 }
 
-impl Member {
+impl TrackedHost {
     /// A host of which only leases are known, as after a restart: it may be here or not.
     pub(super) fn unmet(now: Timestamp) -> Self {
         Self {
@@ -75,7 +75,7 @@ impl Member {
             served_until: None,
             still_since: Some(now),
             called_at: None,
-            outlook: Outlook::ALWAYS,
+            outlook: AvailabilityForecast::ALWAYS,
             held: Vec::new(),
         }
     }
@@ -196,15 +196,19 @@ impl Member {
     }
 
     /// What it has not begun, the last first, with how long all before that is likely to take.
-    pub(super) fn in_store(&self, host: HostId, now: Timestamp) -> Vec<Awaited> {
+    pub(super) fn in_store(&self, host: HostId, now: Timestamp) -> Vec<PendingReplica> {
         let begun: usize = self.held.len() - self.waiting().count();
-        let mut held: Vec<Awaited> = self.held(host, now).skip(begun).collect();
+        let mut held: Vec<PendingReplica> = self.held(host, now).skip(begun).collect();
         held.reverse();
         held
     }
 
     /// What it holds, in the order in which it comes to it, with how long each is likely to take still.
-    pub(super) fn held(&self, host: HostId, now: Timestamp) -> impl Iterator<Item = Awaited> {
+    pub(super) fn held(
+        &self,
+        host: HostId,
+        now: Timestamp,
+    ) -> impl Iterator<Item = PendingReplica> {
         let away = self.still_since.map_or(Span::ZERO, |since| now.since(since).max(AWAY_MIN));
         let now = self.still_since.unwrap_or(now);
         let slots = u64::from(self.slots.max(1));
@@ -218,7 +222,7 @@ impl Member {
         let next_free = self.held.iter().filter(|held| held.begun_at.is_some());
         let next_free = next_free.map(|held| held.left(now)).min().unwrap_or_default();
         let waiting = waiting.map(move |(held, left)| (held, left.plus(next_free)));
-        running.chain(waiting).map(move |(held, left)| Awaited {
+        running.chain(waiting).map(move |(held, left)| PendingReplica {
             replica: held.replica,
             host,
             run: held.run,

@@ -5,10 +5,10 @@ use std::sync::Arc;
 
 use crate::account::Account;
 use crate::account::invite::{Invite, Role};
-use crate::account::quota::Terms;
+use crate::account::quota::Quota;
 use crate::account::rank::Rank;
-use crate::api::audit_log::Act;
-use crate::base::address_block::Block;
+use crate::api::audit_log::AuditLogEntry;
+use crate::base::address_block::AddressBlock;
 use crate::base::digest::Digest;
 use crate::base::id::{HostId, JobId, ReplicaId, UnitId, VolunteerId};
 use crate::base::key::{Key, Signature};
@@ -27,10 +27,10 @@ use crate::job::requirement::{Capabilities, Kind, Requirement};
 use crate::job::shape::Shape;
 use crate::job::{Counts, Expiry, Job, JobState, ReuseCursor, Settling, Tally};
 use crate::trust::Confidence;
-use crate::trust::job_stats::{Part, Test};
+use crate::trust::job_stats::{HostJobStats, Test};
 use crate::trust::statement::{Class, Equivocation, Path, Proof, SignedStatement, Statement};
 use crate::unit::replica::{CheckpointRef, Failure, Output, Replica, ReplicaState, Usage, Verdict};
-use crate::unit::{FailReason, Turn, UnitState, WorkUnit};
+use crate::unit::{AuditAssignment, FailReason, UnitState, WorkUnit};
 
 /// A digest that is different for each number.
 #[must_use]
@@ -127,7 +127,7 @@ pub fn replica(number: u16) -> Replica {
         number,
         host: HostId(10 + u64::from(number)),
         volunteer: VolunteerId(20 + u64::from(number)),
-        block: Some(Block::V4([198, 51, number.to_le_bytes()[0]])),
+        block: Some(AddressBlock::V4([198, 51, number.to_le_bytes()[0]])),
         life: 0,
         is_voice: true,
         is_overtaken: false,
@@ -159,7 +159,8 @@ pub fn ready(id: UnitId, ready_at: u64) -> WorkUnit {
 /// An open unit whose next replica is for this host, or for one that is drawn then.
 #[must_use]
 pub fn turn(id: UnitId, host: Option<u64>, draw_at: u64) -> WorkUnit {
-    let turn = Turn { host: host.map(HostId), draw_at: Timestamp(draw_at), draws: 70_000 };
+    let turn =
+        AuditAssignment { host: host.map(HostId), draw_at: Timestamp(draw_at), draws: 70_000 };
     WorkUnit { turn: Some(turn), ..unit(id) }
 }
 
@@ -275,7 +276,7 @@ pub fn host(id: u64, deadlines: &[u64]) -> Host {
         id: HostId(id),
         key: key(id),
         volunteer: VolunteerId(id + 100),
-        block: Some(Block::V6([0x20, 0x01, 0x0d, 0xb8, 0, id.to_le_bytes()[0]])),
+        block: Some(AddressBlock::V6([0x20, 0x01, 0x0d, 0xb8, 0, id.to_le_bytes()[0]])),
         nickname: format!("höst-{id}"),
         capabilities: Arc::new(Capabilities {
             slots: u16::MAX,
@@ -345,8 +346,8 @@ pub fn forgotten(id: u64, volunteer: u64) -> Host {
 
 /// What a host answered of a job.
 #[must_use]
-pub fn part(job: u64, host: u64) -> Part {
-    Part { job: JobId(job), host: HostId(host), believed: u32::MAX, sampled: 7, audited: 9 }
+pub fn part(job: u64, host: u64) -> HostJobStats {
+    HostJobStats { job: JobId(job), host: HostId(host), believed: u32::MAX, sampled: 7, audited: 9 }
 }
 
 /// A volunteer, perhaps with a name.
@@ -376,7 +377,7 @@ pub fn invites() -> Vec<Invite> {
 #[must_use]
 pub fn account(number: u64) -> Account {
     let admitted_at = Timestamp(1_700_000_000_700);
-    let terms = Terms {
+    let terms = Quota {
         share: 70_000,
         jobs_max: Some(0),
         units_max: Some(u32::MAX),
@@ -395,10 +396,16 @@ pub fn account(number: u64) -> Account {
 
 /// Something that was decided.
 #[must_use]
-pub fn act(number: u64) -> Act {
+pub fn act(number: u64) -> AuditLogEntry {
     let what = format!("gave host {number} work again: \u{fc}berpr\u{fc}ft");
     let scientist = (number % 2 == 1).then(|| key(number + 1));
-    Act { number, at: Timestamp(1_700_000_000_000 + number), by: key(number), what, scientist }
+    AuditLogEntry {
+        number,
+        at: Timestamp(1_700_000_000_000 + number),
+        by: key(number),
+        what,
+        scientist,
+    }
 }
 
 /// A grant.

@@ -3,7 +3,7 @@
 use super::Fixture;
 use super::rows::{account, act, invites, job, key};
 use crate::account::Account;
-use crate::account::quota::Terms;
+use crate::account::quota::Quota;
 use crate::job::{Job, JobState};
 use crate::store::{StoreError, Write};
 
@@ -14,7 +14,7 @@ pub fn accounts_are_paged_by_key(fixture: &mut dyn Fixture) -> Outcome {
     let store = fixture.store();
     assert_eq!(store.accounts(None, 9)?, []);
     let mut all: Vec<Account> = (1..6).map(account).collect();
-    all[3].terms = Terms::default();
+    all[3].terms = Quota::default();
     store.apply(all.iter().cloned().map(Write::PutAccount).collect())?;
     all.sort_by_key(|account| account.key);
     assert_eq!(store.accounts(None, 9)?, all);

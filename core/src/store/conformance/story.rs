@@ -16,7 +16,7 @@ use crate::base::id::{HostId, JobId};
 use crate::base::key::Signature;
 use crate::base::time::{Span, Timestamp};
 use crate::engine::Engine;
-use crate::host::availability::Outlook;
+use crate::host::availability::AvailabilityForecast;
 use crate::job::JobState;
 use crate::job::manifest::{AppVersion, Axis, Draft, Manifest, Values};
 use crate::job::policy::Policy;
@@ -131,8 +131,12 @@ impl Story<'_> {
 
     fn lease(&mut self, host: HostId, count: u16) -> Result<Vec<LeaseGrant>, StoreError> {
         let block = self.fixture.store().host(host)?.and_then(|host| host.block);
-        let reply =
-            self.tell(Command::Request(Request { host, count, block, outlook: Outlook::ALWAYS }))?;
+        let reply = self.tell(Command::Request(Request {
+            host,
+            count,
+            block,
+            outlook: AvailabilityForecast::ALWAYS,
+        }))?;
         let Reply::Leased(leased) = reply else { panic!("{reply:?}") };
         Ok(leased.leases)
     }

@@ -3,7 +3,7 @@
 
 use super::Fixture;
 use super::rows::{host, job, part, turn, unit};
-use crate::base::address_block::Block;
+use crate::base::address_block::AddressBlock;
 use crate::base::id::{HostId, JobId, UnitId, VolunteerId};
 use crate::base::time::Timestamp;
 use crate::host::{Host, Standing};
@@ -73,11 +73,11 @@ pub fn parties_of_standing_are_counted(fixture: &mut dyn Fixture) -> Outcome {
     assert_eq!(store.parties_of_standing(10, Timestamp(50), 9)?, 1);
     // Of four volunteers two share a block, and on own networks each host is a place.
     let at = |id, block| Host { block, ..of(id, id, 40, 99) };
-    let block = Some(Block::V4([203, 0, 113]));
+    let block = Some(AddressBlock::V4([203, 0, 113]));
     let hosts = [at(6, block), at(7, block), at(8, None), at(9, None)];
     store.apply(hosts.map(Box::new).map(Write::PutHost).to_vec())?;
     assert_eq!(store.parties_of_standing(40, Timestamp(50), 9)?, 3);
-    store.apply(vec![Write::PutHost(Box::new(at(7, Some(Block::V4([203, 0, 114])))))])?;
+    store.apply(vec![Write::PutHost(Box::new(at(7, Some(AddressBlock::V4([203, 0, 114])))))])?;
     assert_eq!(store.parties_of_standing(40, Timestamp(50), 9)?, 4);
     Ok(())
 }
@@ -91,7 +91,7 @@ pub fn parts_are_paged_by_host(fixture: &mut dyn Fixture) -> Outcome {
     assert_eq!(store.parts(JobId(1), HostId(0), 1)?, [part(1, 4)]);
     assert_eq!(store.parts(JobId(1), HostId(4), 9)?, [part(1, 30)]);
     assert_eq!(store.parts(JobId(4), HostId(0), 9)?, []);
-    let newer = crate::trust::job_stats::Part { audited: 10, ..part(1, 4) };
+    let newer = crate::trust::job_stats::HostJobStats { audited: 10, ..part(1, 4) };
     store.apply(vec![Write::PutPart(newer)])?;
     assert_eq!(store.part(JobId(1), HostId(4))?, Some(newer));
     Ok(())

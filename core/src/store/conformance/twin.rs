@@ -13,7 +13,7 @@ use crate::host::{Host, Standing};
 use crate::job::{Job, JobState, Settling};
 use crate::store::memory::MemoryStore;
 use crate::store::{Store, StoreError, Write};
-use crate::trust::job_stats::Part;
+use crate::trust::job_stats::HostJobStats;
 use crate::unit::{UnitState, WorkUnit};
 
 /// One write of each kind.
@@ -88,7 +88,7 @@ fn random_write(head: &mut Head, rng: &mut ChaCha8Rng) -> Write {
             let turn = rows::turn(JobId(id).unit(rng.next_u32() % 9), Some(at), below(8, rng));
             Write::PutUnit(turn)
         }
-        8 => Write::PutPart(Part { audited: rng.next_u32(), ..rows::part(id, at) }),
+        8 => Write::PutPart(HostJobStats { audited: rng.next_u32(), ..rows::part(id, at) }),
         9 => {
             let standing = Standing { compared: rng.next_u32() % 3, ..Standing::default() };
             let volunteer = VolunteerId(at);

@@ -3,7 +3,7 @@
 use manyhands_core::base::id::{HostId, JobId};
 use manyhands_core::trust::Plan;
 use manyhands_core::trust::dispute::{Opinion, opinion};
-use manyhands_core::trust::job_stats::{Part, Test};
+use manyhands_core::trust::job_stats::{HostJobStats, Test};
 
 use super::liar::TRUTH;
 use super::{Outcome, Trial};
@@ -170,8 +170,11 @@ impl<'a> Grid<'a> {
         self.weigh(unit);
         let me = &self.identities[at(identity)];
         // What was sampled of it is nothing to the rate: all that it answered counts.
-        let part =
-            Part { believed: me.believed, audited: me.audited, ..Part::new(JobId(0), HostId(0)) };
+        let part = HostJobStats {
+            believed: me.believed,
+            audited: me.audited,
+            ..HostJobStats::new(JobId(0), HostId(0))
+        };
         let sample_ppm = self.plan.sample_ppm(&part, self.units_per_host);
         let is_sampled = self.chance.happens(f64::from(sample_ppm) / 1e6);
         let me = &mut self.identities[at(identity)];

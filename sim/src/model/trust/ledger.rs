@@ -1,14 +1,14 @@
 //! The end of a job: every identity is audited as often as the plan says.
 
 use manyhands_core::base::id::{HostId, JobId};
-use manyhands_core::trust::job_stats::{Part, Test};
+use manyhands_core::trust::job_stats::{HostJobStats, Test};
 
 use super::grid::{Grid, at};
 
 /// What an identity has answered.
 #[derive(Clone, Debug)]
 struct Account {
-    part: Part,
+    part: HostJobStats,
     untested: Vec<u32>,
 }
 
@@ -53,7 +53,7 @@ impl Grid<'_> {
     }
 
     fn accounts(&self) -> Vec<Account> {
-        let part = Part::new(JobId(0), HostId(0));
+        let part = HostJobStats::new(JobId(0), HostId(0));
         let mut accounts = vec![Account { part, untested: Vec::new() }; self.identities.len()];
         for (number, unit) in (0..).zip(&self.units) {
             let Some(first) = unit.voices.first() else { continue };
