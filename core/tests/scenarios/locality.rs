@@ -222,7 +222,7 @@ impl Shape {
     }
 }
 
-/// The figures of `core/src/engine/LOCALITY.md`. Without the axis in its row, a job is as one of an earlier version.
+/// The figures of `docs/measurements.md`. Without the axis in its row, a job is as one of an earlier version.
 #[test]
 fn files_are_fetched_far_less_often() {
     let figures = [(1, 1), (1, 4), (2, 1), (2, 4)].map(|(quorum, count)| {

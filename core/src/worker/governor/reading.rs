@@ -1,7 +1,7 @@
 //! What is known of the machine at a moment: gauges, which are numbers, and facts, which hold or not.
 //!
 //! What is not in a [`Readings`] is unknown. Nothing here guesses; which way an unknown falls is said
-//! where it is asked for, and all of that is in one table of `GOVERNOR.md`.
+//! where it is asked for, and all of that is listed in `GOVERNOR.md`.
 
 use std::collections::BTreeMap;
 use std::fmt;
