@@ -4,8 +4,8 @@
 //! Everything here is a hint and lives in memory only. A host that connects again says what it
 //! wants again; a watcher looks again.
 
+mod connection;
 mod queue;
-mod seat;
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -15,14 +15,14 @@ use manyhands_core::base::id::{HostId, JobId};
 use manyhands_core::base::time::Timestamp;
 use tokio::sync::{broadcast, oneshot, watch};
 
+use connection::HostConnections;
+pub(crate) use connection::{HostConnection, Parked};
 pub(crate) use queue::Offer;
-use seat::Seats;
-pub(crate) use seat::{Parked, Seat};
 
-/// Shared by the desk, which brings effects, and the services, which wait for them.
+/// Shared by the engine, which brings effects, and the services, which wait for them.
 #[derive(Debug)]
 pub(crate) struct Hub {
-    seats: Mutex<Seats>,
+    connections: Mutex<HostConnections>,
     watched: Mutex<BTreeMap<JobId, watch::Sender<()>>>,
     alarm: watch::Sender<Option<Timestamp>>,
     ended: broadcast::Sender<JobId>,
@@ -42,7 +42,7 @@ impl Hub {
     /// A hub for at most `hosts_max` connected hosts.
     pub(crate) fn new(hosts_max: usize) -> Arc<Self> {
         Arc::new(Self {
-            seats: Mutex::new(Seats::new(hosts_max)),
+            connections: Mutex::new(HostConnections::new(hosts_max)),
             watched: Mutex::default(),
             alarm: watch::Sender::new(None),
             ended: broadcast::Sender::new(ENDED_WAITING_MAX),
@@ -53,13 +53,15 @@ impl Hub {
     pub(crate) fn release(&self, effects: Vec<Effect>) {
         for effect in effects {
             match effect {
-                Effect::WorkReady { job: _, count } => lock(&self.seats).work_ready(count),
-                Effect::Turn { host } => lock(&self.seats).turn(host),
-                Effect::Refill { host } => lock(&self.seats).refill(host),
-                Effect::Abort { host, replicas } => lock(&self.seats).abort(host, replicas),
-                Effect::CallBack { host, replicas } => lock(&self.seats).call_back(host, replicas),
+                Effect::WorkReady { job: _, count } => lock(&self.connections).work_ready(count),
+                Effect::Turn { host } => lock(&self.connections).turn(host),
+                Effect::Refill { host } => lock(&self.connections).refill(host),
+                Effect::Abort { host, replicas } => lock(&self.connections).abort(host, replicas),
+                Effect::CallBack { host, replicas } => {
+                    lock(&self.connections).call_back(host, replicas)
+                }
                 Effect::JobChanged { job } => self.job_changed(job),
-                Effect::Dismiss { host } => lock(&self.seats).dismiss(host),
+                Effect::Dismiss { host } => lock(&self.connections).dismiss(host),
                 // One is for the log, the other for the engine.
                 Effect::Suspended { .. } | Effect::Assimilate { .. } => {}
                 // Nobody has to listen.
@@ -69,27 +71,31 @@ impl Hub {
         }
     }
 
-    /// Gives a host its one seat, and ends the stream that had it before.
+    /// Registers a host's stream, and ends its previous one.
     ///
     /// # Errors
-    /// When there is no seat left.
-    pub(crate) fn sit(self: &Arc<Self>, host: HostId, process: Vec<u8>) -> Result<Seat, HubFull> {
-        Seat::take(self, host, process)
+    /// When too many hosts are connected.
+    pub(crate) fn connect(
+        self: &Arc<Self>,
+        host: HostId,
+        process: Vec<u8>,
+    ) -> Result<HostConnection, HubFull> {
+        HostConnection::register(self, host, process)
     }
 
     /// A sign of life of another process that is here as the same host; none if there is no such one.
     pub(crate) fn rival(&self, host: HostId, process: &[u8]) -> Option<oneshot::Receiver<()>> {
-        lock(&self.seats).rival(host, process)
+        lock(&self.connections).rival(host, process)
     }
 
     /// Whether the host is connected.
     pub(crate) fn is_connected(&self, host: HostId) -> bool {
-        lock(&self.seats).is_taken(host)
+        lock(&self.connections).contains(host)
     }
 
     /// How many hosts are connected.
     pub(crate) fn connected(&self) -> usize {
-        lock(&self.seats).taken()
+        lock(&self.connections).count()
     }
 
     /// Changes of a job from now on; several at once may be seen as one.

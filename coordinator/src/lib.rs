@@ -4,19 +4,20 @@
 //! and to tell the outside.
 //!
 //! ```text
-//! socket ─► layer ─► rpc ─► desk ─► engine + store ─► commit ─► answer
-//!                     ▲                                  └────► effects ─► hub
-//!                     └────────── offers, aborts, changes ◄──────────────────┘
+//! socket ─► layer ─► rpc ─► mailbox ─► engine + store ─► commit ─► answer
+//!                     ▲                                     └────► effects ─► hub
+//!                     └────────── offers, aborts, changes ◄─────────────────────┘
 //! ```
 //!
 //! - `serve` goes from a configuration to a running server and back to rest.
-//! - `layer` bounds calls, `rpc` decodes and encodes them, `desk` has them decided in groups.
+//! - `layer` bounds calls, `rpc` decodes and encodes them, `engine` decides them in batches.
 //! - `hub` brings effects to those who wait for them; `ticker` says when something is due.
 //! - `peers` dials back to hosts that say where they take calls, and signs what it saw.
 //! - `origin` deals large blobs out in pieces, which workers pass on.
 //! - `project` keeps the project's word on where its coordinators are.
 //! - `metrics` counts what happens, and `monitor` tells it.
-//! - `site` are the project's pages, `door` signs people in to them, `community` keeps what they say there.
+//! - `site` are the project's pages, `sessions` signs people in, `community` stores their data.
+//! - `notices` broadcasts the site's notices to workers.
 //! - `secrets` keeps what the keys of private inputs follow from.
 //! - [`Allocator`] gives its process memory.
 //! - [`backup`] copies a data folder while it is used.
@@ -30,13 +31,13 @@ mod clock;
 mod community;
 pub mod config;
 mod damage;
-mod desk;
-mod door;
+mod engine;
 mod folder;
 mod hub;
 mod layer;
 mod metrics;
 mod monitor;
+mod notices;
 mod open_files;
 mod origin;
 mod peers;
@@ -48,6 +49,7 @@ mod rpc;
 pub mod scrub;
 mod secrets;
 mod serve;
+mod sessions;
 mod site;
 mod starts;
 pub mod store;
@@ -57,7 +59,9 @@ mod watermark;
 
 pub use allocator::Allocator;
 pub use config::{Config, ConfigError, Network, NetworkError, SiteConfig};
-pub use desk::OpenDeskError;
+#[doc(hidden)]
+pub use engine::OpenEngineError as OpenDeskError;
+pub use engine::OpenEngineError;
 pub use folder::FolderError;
 pub use project::ProjectError;
 pub use serve::{Coordinator, RunError, run};

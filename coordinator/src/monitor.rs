@@ -41,7 +41,7 @@ async fn ready(State(shared): State<Arc<Shared>>) -> Result<&'static str, Unread
     if shared.draining.is_cancelled() {
         return Err(Unready("it is stopping".to_owned()));
     }
-    let asked = shared.desk.ask(Command::Foresee(JobId(0))).await;
+    let asked = shared.engine.ask(Command::Foresee(JobId(0))).await;
     asked.map(|_answer| "ready\n").map_err(|error| Unready(error.to_string()))
 }
 

@@ -21,7 +21,7 @@ use tokio::task::spawn_blocking;
 use tokio::time::{Instant, sleep};
 
 use crate::damage::{Damage, Lost};
-use crate::desk::DeskError;
+use crate::engine::EngineError;
 use crate::folder::{DATABASE, RESCAN};
 use crate::references::{ReferenceError, References};
 use crate::rpc::{Shared, read_manifest};
@@ -166,7 +166,7 @@ fn ask_workers(shared: &Shared, batch: &[Damage], round: u64) {
 }
 
 /// Forgets what is repaired or deleted, and has the engine recompute the outputs among the rest.
-async fn recompute(shared: &Shared, batch: Vec<Damage>) -> Result<(), DeskError> {
+async fn recompute(shared: &Shared, batch: Vec<Damage>) -> Result<(), EngineError> {
     let (blobs, secrets) = (shared.blobs.clone(), shared.secrets.clone());
     let sorted = shared.reader.read(move |store| {
         let (mut resolved, mut units) = (Vec::new(), Vec::new());
@@ -208,11 +208,11 @@ async fn recompute(shared: &Shared, batch: Vec<Damage>) -> Result<(), DeskError>
     for of_one_job in units.chunk_by(|a, b| a.job == b.job) {
         ready.extend(with_inputs(shared, of_one_job).await?);
     }
-    shared.desk.ask(Command::Repair(ready)).await.map(drop)
+    shared.engine.ask(Command::Repair(ready)).await.map(drop)
 }
 
 /// Those units of one job whose inputs are not lost. Workers would only fail at the others.
-async fn with_inputs(shared: &Shared, units: &[UnitId]) -> Result<Vec<UnitId>, DeskError> {
+async fn with_inputs(shared: &Shared, units: &[UnitId]) -> Result<Vec<UnitId>, EngineError> {
     let Some(id) = units.first().map(|unit| unit.job) else { return Ok(Vec::new()) };
     let lost: Option<BTreeSet<Digest>> = of_job(&shared.repairs.damage(), id)
         .take_while(|damage| damage.unit().is_none())

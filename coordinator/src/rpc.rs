@@ -1,4 +1,4 @@
-//! The services: decode a call, ask the desk, encode the answer. Nothing is decided here.
+//! The services: decode a call, ask the engine, encode the answer. Nothing is decided here.
 
 mod admin;
 mod blobs;
@@ -43,14 +43,15 @@ use crate::blobs::Blobs;
 use crate::clock;
 use crate::community::Community;
 use crate::config::Config;
-use crate::desk::{Desk, Reader};
-use crate::door::Door;
+use crate::engine::{EngineHandle, Reader};
 use crate::hub::Hub;
 use crate::metrics::SharedMetrics;
+use crate::notices::NoticeFeed;
 use crate::origin::Origin;
 use crate::peers::Peers;
 use crate::repair::Repairs;
 use crate::secrets::Secrets;
+use crate::sessions::SessionStore;
 
 /// What all services share.
 #[derive(Debug)]
@@ -58,7 +59,7 @@ pub(crate) struct Shared {
     pub(crate) config: Config,
     /// The coordinator's own key: it signs what others keep.
     pub(crate) identity: Identity,
-    pub(crate) desk: Desk,
+    pub(crate) engine: EngineHandle,
     pub(crate) reader: Reader,
     pub(crate) hub: Arc<Hub>,
     pub(crate) metrics: SharedMetrics,
@@ -71,7 +72,8 @@ pub(crate) struct Shared {
     pub(crate) origin: Option<Origin>,
     /// None if there never was a site.
     pub(crate) community: Option<Community>,
-    pub(crate) door: Door,
+    pub(crate) sessions: SessionStore,
+    pub(crate) notices: NoticeFeed,
     /// Wakes the task that copies reused results.
     pub(crate) reuse_started: Notify,
     /// What the engine was told last, to be shown.

@@ -19,7 +19,7 @@ use tower::Layer as _;
 
 use crate::blobs::BlobError;
 use crate::config::Config;
-use crate::desk::{DeskThread, OpenDeskError};
+use crate::engine::{EngineThread, OpenEngineError};
 use crate::folder::{Folder, FolderError};
 use crate::layer::{RateLimitLayer, TraceLayer, limit_time, shed_load};
 use crate::project::ProjectError;
@@ -32,7 +32,7 @@ use crate::{allocator, monitor, repair, scrub, sweeper, ticker, watermark};
 #[derive(Debug)]
 pub struct Coordinator {
     shared: Arc<Shared>,
-    desk: DeskThread,
+    engine_thread: EngineThread,
     incoming: Incoming,
     /// Where a monitoring system asks, if that is wanted.
     monitor: Option<TcpListener>,
@@ -65,7 +65,7 @@ pub enum RunError {
     Blobs(#[from] BlobError),
     /// The engine cannot take up its work.
     #[error(transparent)]
-    Desk(#[from] OpenDeskError),
+    Desk(#[from] OpenEngineError),
     /// The operating system gives no randomness.
     #[error("the system gives no random bytes: {0}")]
     Entropy(#[from] getrandom::Error),
@@ -164,7 +164,17 @@ impl Coordinator {
     /// # Errors
     /// When the server fails or the database cannot be closed in order.
     pub async fn serve(self, shutdown: impl Future<Output = ()>) -> Result<(), RunError> {
-        let Self { shared, desk, incoming, monitor, site, address, key, invite: _, folder } = self;
+        let Self {
+            shared,
+            engine_thread,
+            incoming,
+            monitor,
+            site,
+            address,
+            key,
+            invite: _,
+            folder,
+        } = self;
         let draining = shared.draining.clone();
         let background = Background::start(&shared, &folder, monitor, site);
         tracing::info!(%address, %key, "serving");
@@ -174,7 +184,7 @@ impl Coordinator {
             let stopping = async {
                 tokio::select! {
                     () = shutdown => false,
-                    () = shared.desk.closed() => true,
+                    () = shared.engine.closed() => true,
                 }
             };
             tokio::pin!(server, stopping);
@@ -199,9 +209,9 @@ impl Coordinator {
         }
         shared.tasks.close();
         shared.tasks.wait().await;
-        // With its last owner gone, the desk decides what is in its mailbox and ends.
+        // With its last owner gone, the engine decides what is in its mailbox and ends.
         drop(shared);
-        let closed = tokio::task::spawn_blocking(move || desk.join()).await;
+        let closed = tokio::task::spawn_blocking(move || engine_thread.join()).await;
         drop(folder);
         served?;
         closed.unwrap_or(Ok(()))?;
@@ -245,7 +255,7 @@ impl Background {
         if let Some(site) = site {
             tasks.spawn(site.serve(Arc::clone(shared)));
         }
-        tasks.spawn(ticker::run(shared.desk.clone(), Arc::clone(&shared.hub)));
+        tasks.spawn(ticker::run(shared.engine.clone(), Arc::clone(&shared.hub)));
         tasks.spawn(rpc::reuse::run(Arc::clone(shared)));
         tasks.spawn(sweeper::run(Arc::clone(shared), folder.database()));
         tasks.spawn(scrub::run(Arc::clone(shared)));

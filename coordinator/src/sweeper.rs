@@ -12,7 +12,7 @@ use manyhands_core::store::Store as _;
 
 use crate::blobs::{BlobError, BlobStats, Swept};
 use crate::clock;
-use crate::desk::DeskError;
+use crate::engine::EngineError;
 use crate::references::{ReferenceError, References, listed};
 use crate::rpc::Shared;
 use crate::store::sqlite::SqliteStore;
@@ -49,14 +49,14 @@ pub(crate) async fn run(shared: Arc<Shared>, database: PathBuf) {
 }
 
 /// Deletes jobs that have ended, as far as the owner wants the disk to have a bound.
-async fn retire(shared: &Shared) -> Result<(), DeskError> {
+async fn retire(shared: &Shared) -> Result<(), EngineError> {
     let (keep, grace) = (shared.config.keep, shared.config.keep_grace);
     let jobs = shared.reader.read(|store| listed(store)).await?;
     for (job, action) in keep.plan(&jobs, grace, clock::engine::now()) {
         match action {
             Action::Delete => delete(shared, job).await?,
             Action::Announce(at) => {
-                shared.desk.ask(Command::MarkExpiry(job, ExpiryMark::Announced(at))).await?;
+                shared.engine.ask(Command::MarkExpiry(job, ExpiryMark::Announced(at))).await?;
                 if at.is_some() {
                     tracing::warn!(%job, %grace, "unfetched results will be deleted after the grace");
                 }
@@ -67,13 +67,13 @@ async fn retire(shared: &Shared) -> Result<(), DeskError> {
 }
 
 /// Deletes a job in the name of the coordinator's owner, so that it is written down.
-async fn delete(shared: &Shared, id: JobId) -> Result<(), DeskError> {
+async fn delete(shared: &Shared, id: JobId) -> Result<(), EngineError> {
     let Some(job) = shared.reader.read(move |store| store.job(id)).await? else { return Ok(()) };
     let command = Command::Delete(Delete { job: id, by: job.submitter });
     let by = Key(*shared.identity.public_key().as_bytes());
     let order = Command::Administer(Box::new(Administer { by, command }));
     // Otherwise it was computed again meanwhile, or deleted by somebody else.
-    if shared.desk.ask(order).await? == Reply::Deleted {
+    if shared.engine.ask(order).await? == Reply::Deleted {
         tracing::info!(job = %id, "a job was deleted: it is kept no longer");
     }
     Ok(())

@@ -7,23 +7,23 @@ use manyhands_core::api::command::Command;
 use manyhands_core::base::time::Span;
 
 use crate::clock;
-use crate::desk::Desk;
+use crate::engine::EngineHandle;
 use crate::hub::Hub;
 
 /// Longest sleep in one piece, so that a step of the machine's clock is noticed.
 const NAP_MAX: Duration = Duration::from_secs(60);
 
-/// How long to leave a desk alone that could not decide.
+/// Delay before a retry after the engine failed to decide.
 const RETRY: Span = Span::seconds(1);
 
 /// Runs until dropped.
-pub(crate) async fn run(desk: Desk, hub: Arc<Hub>) {
+pub(crate) async fn run(engine: EngineHandle, hub: Arc<Hub>) {
     let mut alarm = hub.alarm();
     loop {
         let at = *alarm.borrow_and_update();
         let wait = at.map_or(NAP_MAX, |at| Duration::from_millis(at.since(clock::engine::now()).0));
         if at.is_some() && wait.is_zero() {
-            expire(&desk, &hub).await;
+            expire(&engine, &hub).await;
             continue;
         }
         tokio::select! {
@@ -34,9 +34,9 @@ pub(crate) async fn run(desk: Desk, hub: Arc<Hub>) {
 }
 
 /// What is due next comes back as an effect.
-async fn expire(desk: &Desk, hub: &Hub) {
+async fn expire(engine: &EngineHandle, hub: &Hub) {
     hub.silence();
-    if desk.ask(Command::Expire).await.is_err() {
+    if engine.ask(Command::Expire).await.is_err() {
         hub.ring_at(clock::engine::now().plus(RETRY));
     }
 }
@@ -56,12 +56,12 @@ mod tests {
         let store = SqliteStore::open(&dir.path().join("c.db")).unwrap();
         let hub = Hub::new(1);
         let engine = Engine::new(Settings::default(), [7; 32]);
-        let (desk, _thread) = Desk::open(engine, store, &hub, Arc::default()).unwrap();
+        let (engine, _thread) = EngineHandle::open(engine, store, &hub, Arc::default()).unwrap();
         hub.ring_at(Timestamp(1));
         let mut alarm = hub.alarm();
         let silenced = alarm.wait_for(Option::is_none);
         tokio::select! {
-            () = run(desk, Arc::clone(&hub)) => panic!("the ticker stopped"),
+            () = run(engine, Arc::clone(&hub)) => panic!("the ticker stopped"),
             silenced = silenced => assert!(silenced.is_ok()),
         }
     }

@@ -8,7 +8,7 @@ use rusqlite::{Connection, Params, Row};
 use rusqlite_migration::{M, Migrations};
 use tokio::sync::{Mutex, oneshot};
 
-use crate::desk::DeskError;
+use crate::engine::EngineError;
 use crate::store::sqlite::OpenError;
 
 /// Clones share the connections.
@@ -36,29 +36,29 @@ impl Community {
     pub(crate) async fn read<T: Send + 'static>(
         &self,
         ask: impl FnOnce(&Connection) -> rusqlite::Result<T> + Send + 'static,
-    ) -> Result<T, DeskError> {
+    ) -> Result<T, EngineError> {
         let (answer, answered) = oneshot::channel();
         run(&self.reader, Box::new(|db| ask(db).map(|found| drop(answer.send(found))))).await?;
-        answered.await.map_err(|_gone| DeskError::Closed)
+        answered.await.map_err(|_gone| EngineError::Closed)
     }
 
     /// What was written is on disk when this returns.
     pub(crate) async fn write(
         &self,
         change: impl FnOnce(&Connection) -> rusqlite::Result<()> + Send + 'static,
-    ) -> Result<(), DeskError> {
+    ) -> Result<(), EngineError> {
         run(&self.writer, Box::new(change)).await
     }
 }
 
 type Task = Box<dyn FnOnce(&Connection) -> rusqlite::Result<()> + Send>;
 
-async fn run(connection: &Arc<Mutex<Connection>>, task: Task) -> Result<(), DeskError> {
+async fn run(connection: &Arc<Mutex<Connection>>, task: Task) -> Result<(), EngineError> {
     let connection = Arc::clone(connection).lock_owned().await;
     let done = tokio::task::spawn_blocking(move || task(&connection)).await;
-    done.map_err(|_stopped| DeskError::Closed)?.map_err(|error| {
+    done.map_err(|_stopped| EngineError::Closed)?.map_err(|error| {
         tracing::error!(%error, "the site's database failed");
-        DeskError::Failed
+        EngineError::Failed
     })
 }
 

@@ -5,7 +5,7 @@ use manyhands_core::store::Store as _;
 use rusqlite::{Connection, Result, params};
 
 use super::database::{Community, count, rows};
-use crate::desk::{DeskError, Reader};
+use crate::engine::{EngineError, Reader};
 
 /// What a volunteer has chosen; empty is nothing.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -50,7 +50,7 @@ pub(crate) async fn forget_those_who_left(
     community: &Community,
     reader: &Reader,
     among: Vec<VolunteerId>,
-) -> Result<(), DeskError> {
+) -> Result<(), EngineError> {
     let left = reader.read(move |store| {
         let mut left = Vec::new();
         for volunteer in among {

@@ -9,24 +9,28 @@ fn work(hub: &Hub, count: u32) {
 }
 
 /// A host that waits for `want` leases.
-fn waiting(hub: &Arc<Hub>, host: u64, want: u32) -> Seat {
-    let seat = hub.sit(HostId(host), Vec::new()).unwrap();
-    assert_eq!(seat.park(want, seat.epoch()), Parked::Waiting);
-    seat
+fn waiting(hub: &Arc<Hub>, host: u64, want: u32) -> HostConnection {
+    let connection = hub.connect(HostId(host), Vec::new()).unwrap();
+    assert_eq!(connection.park(want, connection.epoch()), Parked::Waiting);
+    connection
 }
 
-fn share(seat: &mut Seat) -> Option<u32> {
-    seat.offers.try_recv().ok().map(|offer| offer.share)
+fn share(connection: &mut HostConnection) -> Option<u32> {
+    connection.offers.try_recv().ok().map(|offer| offer.share)
 }
 
 #[test]
 fn work_wakes_as_many_as_it_takes_longest_waiting_first() {
     let hub = Hub::new(10);
-    let mut seats = [1, 2, 3].map(|host| waiting(&hub, host, 2));
+    let mut connections = [1, 2, 3].map(|host| waiting(&hub, host, 2));
     work(&hub, 3);
-    assert_eq!(seats.each_mut().map(share), [Some(2), Some(1), None]);
+    assert_eq!(connections.each_mut().map(share), [Some(2), Some(1), None]);
     work(&hub, 9);
-    assert_eq!(seats.each_mut().map(share), [None, None, Some(2)], "the others do not wait now");
+    assert_eq!(
+        connections.each_mut().map(share),
+        [None, None, Some(2)],
+        "the others do not wait now"
+    );
 }
 
 #[test]
@@ -56,17 +60,17 @@ fn an_offer_to_a_host_that_goes_away_is_not_lost() {
 #[test]
 fn work_that_appears_between_asking_and_waiting_is_not_missed() {
     let hub = Hub::new(10);
-    let mut seat = hub.sit(HostId(1), Vec::new()).unwrap();
-    let epoch = seat.epoch();
+    let mut connection = hub.connect(HostId(1), Vec::new()).unwrap();
+    let epoch = connection.epoch();
     work(&hub, 1);
-    assert_eq!(seat.park(1, epoch), Parked::Missed);
-    assert_eq!(seat.park(1, seat.epoch()), Parked::Waiting);
+    assert_eq!(connection.park(1, epoch), Parked::Missed);
+    assert_eq!(connection.park(1, connection.epoch()), Parked::Waiting);
     work(&hub, 1);
-    assert_eq!(share(&mut seat), Some(1), "it waits in line, missed or not");
+    assert_eq!(share(&mut connection), Some(1), "it waits in line, missed or not");
 }
 
 #[test]
-fn a_newer_stream_of_a_host_takes_the_seat() {
+fn a_newer_stream_of_a_host_takes_the_connection() {
     let hub = Hub::new(1);
     let mut older = waiting(&hub, 1, 1);
     let mut newer = waiting(&hub, 1, 1);
@@ -76,19 +80,19 @@ fn a_newer_stream_of_a_host_takes_the_seat() {
     assert_eq!((share(&mut older), share(&mut newer)), (None, Some(1)));
     drop(older);
     assert!(hub.is_connected(HostId(1)), "the older one leaves without taking the newer along");
-    assert_eq!(hub.sit(HostId(2), Vec::new()).unwrap_err(), HubFull { max: 1 });
+    assert_eq!(hub.connect(HostId(2), Vec::new()).unwrap_err(), HubFull { max: 1 });
 }
 
 #[test]
 fn aborts_reach_the_host_and_a_slow_one_bounds_them() {
     let hub = Hub::new(1);
-    let mut seat = hub.sit(HostId(1), Vec::new()).unwrap();
+    let mut connection = hub.connect(HostId(1), Vec::new()).unwrap();
     let abort = |n| {
         let replicas = vec![JobId(1).unit(n).replica(0)];
         hub.release(vec![Effect::Abort { host: HostId(1), replicas }])
     };
     (0..1_000).for_each(abort);
-    assert_eq!(seat.aborts.try_recv().unwrap(), [JobId(1).unit(0).replica(0)]);
+    assert_eq!(connection.aborts.try_recv().unwrap(), [JobId(1).unit(0).replica(0)]);
 }
 
 #[test]
@@ -117,9 +121,11 @@ fn watchers_see_that_something_changed() {
 #[test]
 fn a_turn_reaches_the_host_that_was_drawn() {
     let hub = Hub::new(10);
-    let mut seats = [1, 2].map(|host| hub.sit(HostId(host), Vec::new()).unwrap());
+    let mut connections = [1, 2].map(|host| hub.connect(HostId(host), Vec::new()).unwrap());
     let turns = [2, 3, 2].map(|host| Effect::Turn { host: HostId(host) });
     hub.release(turns.to_vec());
-    let heard = |seat: &mut Seat| std::iter::from_fn(|| seat.turns.try_recv().ok()).count();
-    assert_eq!(seats.each_mut().map(heard), [0, 2]);
+    let heard = |connection: &mut HostConnection| {
+        std::iter::from_fn(|| connection.turns.try_recv().ok()).count()
+    };
+    assert_eq!(connections.each_mut().map(heard), [0, 2]);
 }

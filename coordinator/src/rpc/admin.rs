@@ -34,7 +34,7 @@ impl Admin {
     async fn order(&self, by: PublicKey, command: Command) -> Result<Reply, Status> {
         let (what, scientist) = describe(&command);
         let order = Command::Administer(Box::new(Administer { by: engine_key(by), command }));
-        match self.0.desk.ask(order).await.map_err(status::desk)? {
+        match self.0.engine.ask(order).await.map_err(status::engine)? {
             Reply::Refused(refusal) => Err(status::refused(&refusal)),
             reply => {
                 tracing::info!(%by, what, ?scientist, "an administrator decided");
@@ -77,7 +77,7 @@ impl v1::admin_server::Admin for Admin {
         self.0.callers.require(&request, Rank::Look).await?;
         let v1::HostsRequest { after, limit } = request.into_inner();
         let query = Query::Hosts { after: Some(HostId(after)), limit: page(limit) };
-        let hosts = match self.0.reader.ask(query).await.map_err(status::desk)? {
+        let hosts = match self.0.reader.ask(query).await.map_err(status::engine)? {
             Answer::Hosts(hosts) => hosts,
             Answer::Refused(refusal) => return Err(status::refused(&refusal)),
             _ => return Err(status::confused()),
@@ -86,7 +86,7 @@ impl v1::admin_server::Admin for Admin {
         let names = self.0.reader.read(move |store| {
             names(volunteers, |id| Ok(store.volunteer(id)?.and_then(|volunteer| volunteer.name)))
         });
-        let names = names.await.map_err(status::desk)?;
+        let names = names.await.map_err(status::engine)?;
         let hosts = hosts.into_iter().map(|host| {
             let connected = self.0.hub.is_connected(host.id);
             let volunteer_name = names.get(&host.volunteer).cloned().unwrap_or_default();
@@ -113,7 +113,7 @@ impl v1::admin_server::Admin for Admin {
     ) -> Result<Response<v1::EvidenceReply>, Status> {
         self.0.callers.require(&request, Rank::Look).await?;
         let query = Query::Evidence(HostId(request.into_inner().host));
-        match self.0.reader.ask(query).await.map_err(status::desk)? {
+        match self.0.reader.ask(query).await.map_err(status::engine)? {
             Answer::Evidence(found) => {
                 Ok(Response::new(convert::evidence(found.map(|found| *found))))
             }
@@ -133,7 +133,7 @@ impl v1::admin_server::Admin for Admin {
             _ => Some(convert::key("after", &after).map_err(status::wire)?),
         };
         let query = Query::Scientists { after, limit: page(limit) };
-        match self.0.reader.ask(query).await.map_err(status::desk)? {
+        match self.0.reader.ask(query).await.map_err(status::engine)? {
             Answer::Scientists(found) => {
                 let scientists = found.into_iter().map(Into::into).collect();
                 Ok(Response::new(v1::ScientistsReply { scientists }))
@@ -178,7 +178,7 @@ impl v1::admin_server::Admin for Admin {
             _ => Some(convert::digest("after", &after).map_err(status::wire)?),
         };
         let query = Query::Invites { after, limit: page(limit) };
-        match self.0.reader.ask(query).await.map_err(status::desk)? {
+        match self.0.reader.ask(query).await.map_err(status::engine)? {
             Answer::Invites(found) => {
                 let invites = found.into_iter().map(Into::into).collect();
                 Ok(Response::new(v1::InvitesReply { invites }))
@@ -197,7 +197,7 @@ impl v1::admin_server::Admin for Admin {
         let mut rank = Rank::Operate;
         if let Revoke::Scientist(key) = revoke {
             let account = self.0.reader.read(move |store| store.account(&key));
-            let account = account.await.map_err(status::desk)?;
+            let account = account.await.map_err(status::engine)?;
             rank = account.map_or(rank, |account| account.revoked_by());
         }
         self.0.callers.require(&request, rank).await?;
@@ -232,7 +232,7 @@ impl v1::admin_server::Admin for Admin {
         self.0.callers.require(&request, Rank::Look).await?;
         let v1::ActsRequest { before, limit } = request.into_inner();
         let query = Query::Acts { before: (before > 0).then_some(before), limit: page(limit) };
-        let acts = match self.0.reader.ask(query).await.map_err(status::desk)? {
+        let acts = match self.0.reader.ask(query).await.map_err(status::engine)? {
             Answer::Acts(acts) => acts,
             Answer::Refused(refusal) => return Err(status::refused(&refusal)),
             _ => return Err(status::confused()),
@@ -242,7 +242,7 @@ impl v1::admin_server::Admin for Admin {
         let names = self.0.reader.read(move |store| {
             names(keys, |key| Ok(store.account(&key)?.map(|account| account.name)))
         });
-        let names = names.await.map_err(status::desk)?;
+        let names = names.await.map_err(status::engine)?;
         let acts = acts.into_iter().map(|act| convert::act(act, &names)).collect();
         Ok(Response::new(v1::ActsReply { acts }))
     }
@@ -253,8 +253,8 @@ impl v1::admin_server::Admin for Admin {
     ) -> Result<Response<v1::StatusReply>, Status> {
         self.0.callers.require(&request, Rank::Look).await?;
         let open = self.0.reader.read(|store| Ok(store.jobs_open(JOBS_OPEN_MAX)?.len()));
-        let open = open.await.map_err(status::desk)?;
-        let leases = self.0.reader.read(|store| leases(store)).await.map_err(status::desk)?;
+        let open = open.await.map_err(status::engine)?;
+        let leases = self.0.reader.read(|store| leases(store)).await.map_err(status::engine)?;
         let blobs = self.0.blobs.clone();
         let held = super::blobs::off_runtime(move || blobs.stats()).await?;
         Ok(Response::new(v1::StatusReply {

@@ -12,7 +12,7 @@ use manyhands_proto::identity::PublicKey;
 use tonic::{Request, Status};
 
 use super::status;
-use crate::desk::Reader;
+use crate::engine::Reader;
 
 /// Members remembered, so that a thousand chunks do not ask the database a thousand times.
 const MEMBERS_MAX: usize = 65_536;
@@ -49,7 +49,7 @@ impl Callers {
         }
         let key = engine_key(key);
         let account = self.reader.read(move |store| store.account(&key)).await;
-        Ok(account.map_err(status::desk)?.and_then(|account| account.rank))
+        Ok(account.map_err(status::engine)?.and_then(|account| account.rank))
     }
 
     /// Refuses whoever may not do what somebody of this rank may; gives their key.
@@ -80,7 +80,7 @@ impl Callers {
             let is_scientist = store.account(&key)?.is_some_and(|account| !account.is_revoked());
             Ok(is_scientist || store.host_by_key(&key)?.is_some_and(is_host))
         });
-        if !joined.await.map_err(status::desk)? {
+        if !joined.await.map_err(status::engine)? {
             return Err(Status::permission_denied("join or enrol first"));
         }
         self.remember(public);

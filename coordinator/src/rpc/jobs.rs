@@ -69,12 +69,12 @@ impl v1::jobs_server::Jobs for Jobs {
         let token = Digest::of(token.as_bytes());
         let engine_key = engine_key(key);
         let known = self.0.reader.read(move |store| store.account(&engine_key));
-        let known = known.await.map_err(status::desk)?.map(|account| account.name);
+        let known = known.await.map_err(status::engine)?.map(|account| account.name);
         // Without a name, the key's first letters tell them apart.
         let letters = || key.to_string().chars().take(8).collect();
         let name = if name.is_empty() { known.unwrap_or_else(letters) } else { name };
         let admit = Admit { key: engine_key, name, token };
-        match self.0.desk.ask(Command::Admit(admit)).await.map_err(status::desk)? {
+        match self.0.engine.ask(Command::Admit(admit)).await.map_err(status::engine)? {
             Reply::Admitted => Ok(Response::new(v1::JoinReply {})),
             Reply::Refused(refusal) => Err(status::refused(&refusal)),
             _ => Err(status::confused()),
@@ -110,7 +110,7 @@ impl v1::jobs_server::Jobs for Jobs {
         let priority = priority.map(u8::try_from).transpose().map_err(too_high)?;
         let (id, deadline_ms) = (JobId(id), deadline_ms.map(Span));
         let adjust = |job, by| Command::Adjust(Adjust { job, by, is_held, priority, deadline_ms });
-        match self.0.desk.ask(self.order(key, id, adjust).await?).await.map_err(status::desk)? {
+        match self.0.engine.ask(self.order(key, id, adjust).await?).await.map_err(status::engine)? {
             Reply::Adjusted => {
                 view::message(&self.0, job(&self.0, id).await?).await.map(Response::new)
             }
@@ -127,7 +127,7 @@ impl v1::jobs_server::Jobs for Jobs {
         let v1::ListJobsRequest { before, limit } = request.into_inner();
         let before = (before > 0).then_some(JobId(before));
         let query = Query::Jobs { submitter: None, before, limit: page(limit) };
-        match self.0.reader.ask(query).await.map_err(status::desk)? {
+        match self.0.reader.ask(query).await.map_err(status::engine)? {
             Answer::Jobs(found) => {
                 let (mut jobs, until) = (Vec::with_capacity(found.len()), view::patience());
                 for job in found {
@@ -189,7 +189,11 @@ impl v1::jobs_server::Jobs for Jobs {
         // An administrator's copy is of no use to the scientist.
         if job(&self.0, JobId(id)).await?.submitter == engine_key(key) {
             let mark = ExpiryMark::Fetched(Timestamp(ended_at_ms));
-            self.0.desk.ask(Command::MarkExpiry(JobId(id), mark)).await.map_err(status::desk)?;
+            self.0
+                .engine
+                .ask(Command::MarkExpiry(JobId(id), mark))
+                .await
+                .map_err(status::engine)?;
         }
         Ok(Response::new(v1::ConfirmFetchReply {}))
     }
@@ -201,7 +205,7 @@ impl v1::jobs_server::Jobs for Jobs {
         let key = self.0.callers.key(&request)?;
         let id = JobId(request.into_inner().job);
         let cancel = self.order(key, id, |job, by| Command::Cancel(Cancel { job, by })).await?;
-        match self.0.desk.ask(cancel).await.map_err(status::desk)? {
+        match self.0.engine.ask(cancel).await.map_err(status::engine)? {
             Reply::Cancelling { .. } => {
                 let job = job(&self.0, id).await?;
                 view::message(&self.0, job).await.map(Response::new)
@@ -231,7 +235,7 @@ impl v1::jobs_server::Jobs for Jobs {
                 .check(manifest.draft())
                 .map_err(|it| Status::invalid_argument(it.to_string()))?;
         }
-        match self.0.desk.ask(retry).await.map_err(status::desk)? {
+        match self.0.engine.ask(retry).await.map_err(status::engine)? {
             Reply::Retrying { units } => {
                 Ok(Response::new(v1::RetryReply { units: units.into(), raised: request.raised }))
             }
@@ -247,7 +251,7 @@ impl v1::jobs_server::Jobs for Jobs {
         let key = self.0.callers.key(&request)?;
         let id = JobId(request.into_inner().job);
         let delete = self.order(key, id, |job, by| Command::Delete(Delete { job, by })).await?;
-        match self.0.desk.ask(delete).await.map_err(status::desk)? {
+        match self.0.engine.ask(delete).await.map_err(status::engine)? {
             Reply::Deleted => {
                 tracing::info!(job = %id, by = %key, "a job was deleted");
                 Ok(Response::new(v1::DeleteReply {}))
@@ -263,7 +267,7 @@ impl v1::jobs_server::Jobs for Jobs {
     ) -> Result<Response<v1::WhyReply>, Status> {
         self.0.callers.member(&request).await?;
         let subject = Subject::try_from(request.into_inner()).map_err(status::wire)?;
-        match self.0.reader.ask(Query::Why(subject)).await.map_err(status::desk)? {
+        match self.0.reader.ask(Query::Why(subject)).await.map_err(status::engine)? {
             Answer::Why(mut sentence) => {
                 let mut warnings = Vec::new();
                 match subject {
@@ -298,7 +302,7 @@ impl v1::jobs_server::Jobs for Jobs {
 
 /// A job's row.
 async fn job(shared: &Shared, id: JobId) -> Result<Job, Status> {
-    match shared.reader.ask(Query::Job(id)).await.map_err(status::desk)? {
+    match shared.reader.ask(Query::Job(id)).await.map_err(status::engine)? {
         Answer::Job(job) => Ok(*job),
         Answer::Refused(refusal) => Err(status::refused(&refusal)),
         _ => Err(status::confused()),

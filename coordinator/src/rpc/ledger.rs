@@ -25,7 +25,7 @@ impl v1::ledger_server::Ledger for Ledger {
         self.0.callers.member(&request).await?;
         let v1::LedgerRowsRequest { skip, limit } = request.into_inner();
         let query = Query::Ledger { skip, limit: page(limit) };
-        match self.0.reader.ask(query).await.map_err(status::desk)? {
+        match self.0.reader.ask(query).await.map_err(status::engine)? {
             Answer::Ledger(rows) => {
                 let rows = rows.into_iter().map(v1::LedgerRow::from).collect();
                 Ok(Response::new(v1::LedgerRowsReply { rows }))
@@ -40,7 +40,7 @@ impl v1::ledger_server::Ledger for Ledger {
         request: Request<v1::LedgerHeadRequest>,
     ) -> Result<Response<v1::LedgerHeadReply>, Status> {
         self.0.callers.member(&request).await?;
-        let head = self.0.reader.read(|store| store.ledger_head()).await.map_err(status::desk)?;
+        let head = self.0.reader.read(|store| store.ledger_head()).await.map_err(status::engine)?;
         let line = document::ledger::head_line(&self.0.identity, head);
         let document = line.map_err(|error| Status::internal(error.to_string()))?;
         Ok(Response::new(v1::LedgerHeadReply { document: Bytes::from(document) }))

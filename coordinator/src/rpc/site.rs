@@ -22,8 +22,8 @@ impl v1::site_server::Site for Site {
     ) -> Result<Response<v1::LoginReply>, Status> {
         let key = self.0.callers.member(&request).await?;
         let account = self.0.reader.read(move |store| store.account(&engine_key(key)));
-        let is_invited = account.await.map_err(status::desk)?.is_some();
-        let link = self.0.door.link(key, is_invited, clock::now()).map_err(status::door)?;
+        let is_invited = account.await.map_err(status::engine)?.is_some();
+        let link = self.0.sessions.link(key, is_invited, clock::now()).map_err(status::session)?;
         Ok(Response::new(v1::LoginReply { link }))
     }
 }

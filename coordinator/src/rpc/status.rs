@@ -8,9 +8,9 @@ use manyhands_swarm::FetchError;
 use tonic::{Code, Status};
 
 use crate::blobs::BlobError;
-use crate::desk::DeskError;
-use crate::door::DoorError;
+use crate::engine::EngineError;
 use crate::origin::OriginError;
+use crate::sessions::SessionError;
 
 /// A refused command.
 pub(super) fn refused(refusal: &Refusal) -> Status {
@@ -71,15 +71,15 @@ fn code(refusal: &Refusal) -> Code {
 }
 
 /// A command or question that was not answered.
-pub(crate) fn desk(error: DeskError) -> Status {
+pub(crate) fn engine(error: EngineError) -> Status {
     Status::unavailable(error.to_string())
 }
 
 /// Somebody who is not let into the site.
-pub(crate) fn door(error: DoorError) -> Status {
+pub(crate) fn session(error: SessionError) -> Status {
     let code = match error {
-        DoorError::NoSite => Code::FailedPrecondition,
-        DoorError::Full | DoorError::Entropy(_) => Code::Unavailable,
+        SessionError::NoSite => Code::FailedPrecondition,
+        SessionError::Full | SessionError::Entropy(_) => Code::Unavailable,
     };
     Status::new(code, error.to_string())
 }

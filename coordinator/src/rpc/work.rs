@@ -58,7 +58,7 @@ impl v1::work_server::Work for Work {
         let capabilities = offered(capabilities)?
             .ok_or_else(|| Status::invalid_argument("capabilities: is missing"))?;
         let enrol = Enrol { key, nickname, block, capabilities, token, copied_from };
-        match self.0.desk.ask(Command::Enrol(enrol)).await.map_err(status::desk)? {
+        match self.0.engine.ask(Command::Enrol(enrol)).await.map_err(status::engine)? {
             Reply::Enrolled { host, volunteer } => {
                 Ok(Response::new(v1::EnrolReply { host: host.0, volunteer: volunteer.0 }))
             }

@@ -26,16 +26,17 @@ use crate::blobs::{BlobError, Blobs};
 use crate::clock;
 use crate::community::Community;
 use crate::config::{Config, Suspension};
-use crate::desk::{Desk, DeskError, OpenDeskError, Reader};
-use crate::door::Door;
+use crate::engine::{EngineError, EngineHandle, OpenEngineError, Reader};
 use crate::folder::{COMMUNITY, Folder, FolderError, KEY, had_site};
 use crate::hub::Hub;
 use crate::metrics::SharedMetrics;
+use crate::notices::NoticeFeed;
 use crate::origin::Origin;
 use crate::peers::{Peers, Start};
 use crate::repair::Repairs;
 use crate::rpc::{Callers, Shared};
 use crate::secrets::Secrets;
+use crate::sessions::SessionStore;
 use crate::site::Site;
 use crate::store::sqlite::SqliteStore;
 use crate::watermark::Watermark;
@@ -67,10 +68,10 @@ pub(super) async fn open(config: Config) -> Result<Coordinator, RunError> {
     let hub = Hub::new(hosts_max);
     let metrics = SharedMetrics::default();
     let engine = Engine::new(settings(&config), clock::entropy_seed()?);
-    let (desk, thread) = Desk::open(engine, store, &hub, Arc::clone(&metrics))?;
-    let reader = desk.reader(SqliteStore::open_reader(&folder.database())?);
-    let reader = reader.map_err(OpenDeskError::Thread)?;
-    admit_operator(&desk, &reader, identity.public_key()).await;
+    let (engine, engine_thread) = EngineHandle::open(engine, store, &hub, Arc::clone(&metrics))?;
+    let reader = engine.reader(SqliteStore::open_reader(&folder.database())?);
+    let reader = reader.map_err(OpenEngineError::Thread)?;
+    admit_operator(&engine, &reader, identity.public_key()).await;
 
     let (incoming, address) = listen(&config, &identity).await?;
     let monitor = match config.monitor {
@@ -78,7 +79,7 @@ pub(super) async fn open(config: Config) -> Result<Coordinator, RunError> {
         None => None,
     };
     let invite = invite(&config, address, identity.public_key())?;
-    let (community, site) = site(&config, &folder, &desk, &invite).await?;
+    let (community, site) = site(&config, &folder, &engine, &invite).await?;
     let callers = Callers::new(identity.public_key(), reader.clone());
     let key = identity.public_key();
     let public = public_address(&config, &invite);
@@ -90,7 +91,7 @@ pub(super) async fn open(config: Config) -> Result<Coordinator, RunError> {
     let shared = Arc::new(Shared {
         config,
         identity,
-        desk,
+        engine,
         reader,
         hub,
         metrics,
@@ -101,7 +102,8 @@ pub(super) async fn open(config: Config) -> Result<Coordinator, RunError> {
         peers,
         origin,
         community,
-        door: Door::new(site.as_ref().map(Site::address)),
+        sessions: SessionStore::new(site.as_ref().map(Site::address)),
+        notices: NoticeFeed::default(),
         reuse_started: tokio::sync::Notify::new(),
         is_paused: false.into(),
         started_at,
@@ -109,7 +111,7 @@ pub(super) async fn open(config: Config) -> Result<Coordinator, RunError> {
         tasks: TaskTracker::new(),
     });
     leave_address(&folder, &invite);
-    Ok(Coordinator { shared, desk: thread, incoming, monitor, site, address, key, invite, folder })
+    Ok(Coordinator { shared, engine_thread, incoming, monitor, site, address, key, invite, folder })
 }
 
 fn open_blobs(config: &Config, folder: &Folder) -> Result<Blobs, RunError> {
@@ -134,7 +136,7 @@ fn warn_of_losses(data: &Path, store: &SqliteStore) {
 async fn site(
     config: &Config,
     folder: &Folder,
-    desk: &Desk,
+    engine: &EngineHandle,
     invite: &Invite,
 ) -> Result<(Option<Community>, Option<Site>), RunError> {
     let path = config.data_dir.join(COMMUNITY);
@@ -142,8 +144,8 @@ async fn site(
         return Ok((path.exists().then(|| Community::open(&path)).transpose()?, None));
     };
     // Its own, so that no worker waits behind visitors.
-    let reader = desk.reader(SqliteStore::open_reader(&folder.database())?);
-    let reader = reader.map_err(OpenDeskError::Thread)?;
+    let reader = engine.reader(SqliteStore::open_reader(&folder.database())?);
+    let reader = reader.map_err(OpenEngineError::Thread)?;
     let site = Site::open(site, &config.data_dir, bind(site.listen).await?, invite, reader)?;
     Ok((Some(Community::open(&path)?), Some(site)))
 }
@@ -224,20 +226,20 @@ fn leave_address(folder: &Folder, invite: &Invite) {
 }
 
 /// Lets the operator submit jobs with the coordinator's own key, without an invite.
-async fn admit_operator(desk: &Desk, reader: &Reader, operator: PublicKey) {
-    if let Err(error) = try_admit(desk, reader, Key(*operator.as_bytes())).await {
+async fn admit_operator(engine: &EngineHandle, reader: &Reader, operator: PublicKey) {
+    if let Err(error) = try_admit(engine, reader, Key(*operator.as_bytes())).await {
         tracing::warn!(%error, "the coordinator's own key cannot submit jobs for now");
     }
 }
 
-async fn try_admit(desk: &Desk, reader: &Reader, key: Key) -> Result<(), DeskError> {
+async fn try_admit(engine: &EngineHandle, reader: &Reader, key: Key) -> Result<(), EngineError> {
     if reader.read(move |store| store.account(&key)).await?.is_some() {
         return Ok(());
     }
     // The secret is used here and now, and is known to nobody else.
     let token = Digest::of(&[b"the operator's own invite", key.as_bytes().as_slice()].concat());
     let (role, expires_at) = (invite::Role::Scientist, Timestamp(u64::MAX));
-    desk.ask(Command::Invite(invite::Invite { token, role, uses_left: 1, expires_at })).await?;
+    engine.ask(Command::Invite(invite::Invite { token, role, uses_left: 1, expires_at })).await?;
     let name = "operator".to_owned();
-    desk.ask(Command::Admit(Admit { key, name, token })).await.map(drop)
+    engine.ask(Command::Admit(Admit { key, name, token })).await.map(drop)
 }

@@ -52,15 +52,15 @@ pub(super) fn written(
     write: impl FnOnce(&Ground, &mut dyn Write) -> Written + Send + 'static,
 ) -> Shown {
     let ground = Arc::clone(&v.ground);
-    let seats =
+    let permits =
         if v.account().is_some() { &ground.own_downloads } else { &ground.public_downloads };
-    let seat = Arc::clone(seats).try_acquire_owned().map_err(|_full| busy(v))?;
+    let permit = Arc::clone(permits).try_acquire_owned().map_err(|_full| busy(v))?;
     let (pieces, sent) = mpsc::channel(2);
     let logged = name.to_owned();
     let writing = tokio::task::spawn_blocking(move || -> Written {
         let mut out = BufWriter::with_capacity(PIECE_BYTES, Pieces(pieces));
         let written = write(&ground, &mut out).and_then(|()| Ok(out.flush()?));
-        drop(seat);
+        drop(permit);
         written.inspect_err(|error| match out.get_ref().0.is_closed() {
             true => tracing::debug!(file = logged, "a download was cancelled"),
             false => tracing::warn!(file = logged, %error, "a download broke off"),

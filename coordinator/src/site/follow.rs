@@ -12,8 +12,8 @@ use super::parts::day;
 use crate::clock;
 use crate::community::work::{self, DAY_MS, Sums};
 use crate::community::{papers, people};
-use crate::desk::DeskError;
-use crate::door::Notice;
+use crate::engine::EngineError;
+use crate::notices::Notice;
 
 const EVERY: Duration = Duration::from_secs(3);
 
@@ -37,7 +37,7 @@ pub(super) async fn ledger(ground: &Ground) {
 }
 
 /// The two databases are written one after the other, and either may have been put back from a copy.
-async fn reconcile(ground: &Ground) -> Result<(), DeskError> {
+async fn reconcile(ground: &Ground) -> Result<(), EngineError> {
     let (community, reader) = (&ground.community, &ground.setup.reader);
     if community.read(work::summed).await? > reader.read(|store| store.ledger_head()).await?.rows {
         community.write(work::clear).await?;
@@ -46,7 +46,7 @@ async fn reconcile(ground: &Ground) -> Result<(), DeskError> {
 }
 
 /// Adds new rows, and says how many.
-async fn sum_up(ground: &Ground) -> Result<u64, DeskError> {
+async fn sum_up(ground: &Ground) -> Result<u64, EngineError> {
     let (summed, mut sums) = (ground.community.read(work::summed).await?, Sums::default());
     let mut has_more = true;
     while has_more && sums.rows < ROWS_A_WRITE {
@@ -69,9 +69,9 @@ pub(super) async fn changes(ground: &Ground) {
     let mut seen = None;
     loop {
         let now = clock::now();
-        ground.shared.door.sweep(now);
+        ground.shared.sessions.sweep(now);
         if let Ok(notices) = notices(ground, now).await {
-            ground.shared.door.post(&notices);
+            ground.shared.notices.post(&notices);
         }
         if ground.version.receiver_count() == 0 {
             seen = None;
@@ -85,7 +85,7 @@ pub(super) async fn changes(ground: &Ground) {
 }
 
 /// Numbers of which one changes whenever a page would.
-async fn state(ground: &Ground) -> Result<[u64; 7], DeskError> {
+async fn state(ground: &Ground) -> Result<[u64; 7], EngineError> {
     let (summed, connected) =
         (ground.community.read(work::summed).await?, ground.shared.hub.connected());
     let state = ground.setup.reader.read(move |store| {
@@ -107,7 +107,7 @@ async fn state(ground: &Ground) -> Result<[u64; 7], DeskError> {
     state.await
 }
 
-async fn notices(ground: &Ground, now: Timestamp) -> Result<Vec<Notice>, DeskError> {
+async fn notices(ground: &Ground, now: Timestamp) -> Result<Vec<Notice>, EngineError> {
     let papers = ground.community.read(papers::latest).await?.into_iter().map(|paper| {
         let text = format!("Your work was used in: {}", paper.title);
         Notice { day: day(paper.at), text, job: Some(paper.job) }

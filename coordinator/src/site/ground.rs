@@ -16,7 +16,7 @@ use super::texts::Texts;
 use crate::blobs::Blobs;
 use crate::community::Community;
 use crate::config::SiteConfig;
-use crate::desk::Reader;
+use crate::engine::Reader;
 use crate::rpc::{Shared, read_manifest};
 
 /// Manifests that are kept at hand; one may have many megabytes.

@@ -19,7 +19,7 @@ use super::texts::Texts;
 use super::validity::report_expiry;
 use super::{follow, routes};
 use crate::config::SiteConfig;
-use crate::desk::Reader;
+use crate::engine::Reader;
 use crate::folder::{ACME, SITE, UPLOADS};
 use crate::rpc::Shared;
 

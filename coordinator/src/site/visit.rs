@@ -26,8 +26,8 @@ use tonic::Status;
 use super::ground::Ground;
 use super::language::Words;
 use crate::clock;
-use crate::door::Kind;
 use crate::rpc::{Admin, Jobs, engine_key, status};
+use crate::sessions::Kind;
 use crate::store::sqlite::SqliteStore;
 
 /// Longest form without files, and longest wait for it.
@@ -87,7 +87,7 @@ impl Visit {
     /// Finds out what takes waiting for.
     pub(super) async fn arrive(&mut self) -> Result<(), Status> {
         if let Some(key) =
-            self.ground.shared.door.holder(Kind::Session, self.cookie("session"), clock::now())
+            self.ground.shared.sessions.holder(Kind::Session, self.cookie("session"), clock::now())
         {
             self.who = self.identify(key).await?;
         }
@@ -269,7 +269,7 @@ impl Visit {
         &self,
         rows: impl FnOnce(&SqliteStore) -> Result<T, StoreError> + Send + 'static,
     ) -> Result<T, Status> {
-        self.ground.setup.reader.read(rows).await.map_err(status::desk)
+        self.ground.setup.reader.read(rows).await.map_err(status::engine)
     }
 
     /// Reads the site's own.
@@ -277,7 +277,7 @@ impl Visit {
         &self,
         rows: impl FnOnce(&Connection) -> rusqlite::Result<T> + Send + 'static,
     ) -> Result<T, Status> {
-        self.ground.community.read(rows).await.map_err(status::desk)
+        self.ground.community.read(rows).await.map_err(status::engine)
     }
 
     /// Changes them.
@@ -285,6 +285,6 @@ impl Visit {
         &self,
         rows: impl FnOnce(&Connection) -> rusqlite::Result<()> + Send + 'static,
     ) -> Result<(), Status> {
-        self.ground.community.write(rows).await.map_err(status::desk)
+        self.ground.community.write(rows).await.map_err(status::engine)
     }
 }

@@ -1,26 +1,26 @@
-//! Rows that were written last, as they were: most are asked for again before long, and need not be decoded then.
+//! Caches recently written rows, which are usually read again soon, to avoid decoding them.
 
 use std::cell::RefCell;
 
 use manyhands_core::host::Host;
 use manyhands_core::unit::WorkUnit;
 
-/// Units that are kept. One with two answers takes about 1.5 KiB.
+/// Slots for units. One with two answers takes about 1.5 KiB.
 const UNITS: usize = 32_768;
 
-/// Hosts that are kept.
+/// Slots for hosts.
 const HOSTS: usize = 1_024;
 
 /// What the database has, for those who ask soon. Valid only beside the one connection that writes.
 #[derive(Debug)]
 pub(super) struct Recent {
-    pub(super) units: Kept<WorkUnit>,
-    pub(super) hosts: Kept<Host>,
+    pub(super) units: RowCache<WorkUnit>,
+    pub(super) hosts: RowCache<Host>,
 }
 
 impl Default for Recent {
     fn default() -> Self {
-        Self { units: Kept::new(UNITS), hosts: Kept::new(HOSTS) }
+        Self { units: RowCache::new(UNITS), hosts: RowCache::new(HOSTS) }
     }
 }
 
@@ -32,29 +32,29 @@ impl Recent {
     }
 }
 
-/// Rows, each in the one place that its key allows: a newer one takes the place of an older one.
+/// A direct-mapped cache: a key has one slot, and a newer row evicts the older one there.
 #[derive(Debug)]
-pub(super) struct Kept<Row>(RefCell<Box<[Place<Row>]>>);
+pub(super) struct RowCache<Row>(RefCell<Box<[Slot<Row>]>>);
 
-type Place<Row> = Option<(i64, Row)>;
+type Slot<Row> = Option<(i64, Row)>;
 
-impl<Row> Kept<Row> {
-    fn new(places: usize) -> Self {
-        Self(RefCell::new((0..places).map(|_| None).collect()))
+impl<Row> RowCache<Row> {
+    fn new(slots: usize) -> Self {
+        Self(RefCell::new((0..slots).map(|_| None).collect()))
     }
 
-    /// Keeps a row that was just written.
+    /// Caches a row that was just written.
     pub(super) fn put(&self, key: i64, row: Row) {
-        let mut places = self.0.borrow_mut();
-        let at = place(key, places.len());
-        places[at] = Some((key, row));
+        let mut slots = self.0.borrow_mut();
+        let at = slot(key, slots.len());
+        slots[at] = Some((key, row));
     }
 
     /// Hands out a row. Whoever changes it will write it, and whoever does not asks the database next time.
     pub(super) fn take(&self, key: i64) -> Option<Row> {
-        let mut places = self.0.borrow_mut();
-        let at = place(key, places.len());
-        places[at].take_if(|(kept, _)| *kept == key).map(|(_, row)| row)
+        let mut slots = self.0.borrow_mut();
+        let at = slot(key, slots.len());
+        slots[at].take_if(|(cached, _)| *cached == key).map(|(_, row)| row)
     }
 
     fn clear(&self) {
@@ -62,6 +62,6 @@ impl<Row> Kept<Row> {
     }
 }
 
-fn place(key: i64, places: usize) -> usize {
-    usize::try_from(key.unsigned_abs() % places as u64).unwrap_or(0)
+fn slot(key: i64, slots: usize) -> usize {
+    usize::try_from(key.unsigned_abs() % slots as u64).unwrap_or(0)
 }

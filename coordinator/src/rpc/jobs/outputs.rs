@@ -42,7 +42,7 @@ async fn next(mut cursor: Cursor) -> Result<Option<(v1::UnitOutputs, Cursor)>, S
         }
         let (job, Some(from)) = (cursor.job, cursor.from) else { return Ok(None) };
         let units = cursor.shared.reader.read(move |store| store.units(job, from, PAGE));
-        let units = units.await.map_err(status::desk)?;
+        let units = units.await.map_err(status::engine)?;
         let last = units.last().map(|unit| unit.id.index);
         cursor.from = last.filter(|_| units.len() == PAGE).and_then(|last| last.checked_add(1));
         let ended: Vec<_> = units.iter().filter_map(message).collect();

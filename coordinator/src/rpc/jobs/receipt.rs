@@ -62,7 +62,7 @@ async fn document(shared: &Shared, id: JobId) -> Result<Bytes, Status> {
 }
 
 async fn summary(shared: &Shared, id: JobId) -> Result<String, Status> {
-    match shared.reader.ask(Query::Receipt(id)).await.map_err(status::desk)? {
+    match shared.reader.ask(Query::Receipt(id)).await.map_err(status::engine)? {
         Answer::Receipt(receipt) => Ok(receipt.to_string()),
         Answer::Refused(refusal) => Err(status::refused(&refusal)),
         _ => Err(status::confused()),
@@ -78,7 +78,7 @@ async fn survey(shared: &Shared, job: &Job) -> Result<Survey, Status> {
             let last = page.last().filter(|_| page.len() == PAGE_MAX);
             Ok((survey, last.and_then(|unit| unit.id.index.checked_add(1))))
         });
-        let (read, next) = page.await.map_err(status::desk)?;
+        let (read, next) = page.await.map_err(status::engine)?;
         survey = read;
         match next {
             Some(next) => from = next,
@@ -86,7 +86,7 @@ async fn survey(shared: &Shared, job: &Job) -> Result<Survey, Status> {
         }
     }
     let disputes = shared.reader.read(move |store| Disputes::of(store, id)).await;
-    Ok(Survey { disputes: disputes.map_err(status::desk)?, ..survey })
+    Ok(Survey { disputes: disputes.map_err(status::engine)?, ..survey })
 }
 
 /// The first hosts of the survey, as they are now.
@@ -103,7 +103,7 @@ async fn hosts(shared: &Shared, survey: &Survey) -> Result<Vec<(Host, Voice)>, S
             };
             page.into_iter().map(host).collect::<Result<Vec<_>, _>>()
         });
-        hosts.extend(found.await.map_err(status::desk)?);
+        hosts.extend(found.await.map_err(status::engine)?);
     }
     Ok(hosts)
 }
@@ -114,7 +114,7 @@ async fn sources(shared: &Shared, survey: &Survey) -> Result<Vec<ReuseFacts>, St
     for (&id, &reused) in &survey.reused {
         let missing = move || StoreError::Missing { what: format!("job {id}") };
         let source = shared.reader.read(move |store| store.job(id)?.ok_or_else(missing)).await;
-        sources.push(ReuseFacts::new(&source.map_err(status::desk)?, reused));
+        sources.push(ReuseFacts::new(&source.map_err(status::engine)?, reused));
     }
     Ok(sources)
 }

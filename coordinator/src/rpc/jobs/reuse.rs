@@ -31,9 +31,9 @@ pub(super) async fn extend(
     }
     let checked = reuse::check(&read_manifest(shared, row.manifest).await?, &submit.manifest);
     checked.map_err(|mismatch| refused(source, mismatch))?;
-    let reply = shared.desk.ask(Command::Extend(Box::new(Extend { submit, source }))).await;
+    let reply = shared.engine.ask(Command::Extend(Box::new(Extend { submit, source }))).await;
     shared.reuse_started.notify_one();
-    reply.map_err(status::desk)
+    reply.map_err(status::engine)
 }
 
 /// Copies results for every job with a stored cursor, also after a restart. Runs until dropped.
@@ -61,7 +61,7 @@ async fn copy(shared: &Shared, id: JobId, source: JobId) -> Result<(), Status> {
     while let Some(cursor) = job(shared, id).await?.reusing.filter(|it| it.source == source) {
         let map = Arc::clone(&map);
         let batch = off_runtime(move || Ok(map.batch(id, cursor))).await?;
-        let reply = shared.desk.ask(Command::CopyResults(batch)).await.map_err(status::desk)?;
+        let reply = shared.engine.ask(Command::CopyResults(batch)).await.map_err(status::engine)?;
         if reply != Reply::Copied {
             return Err(status::confused());
         }

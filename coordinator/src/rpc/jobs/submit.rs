@@ -76,7 +76,9 @@ async fn take(
     let submit = Submit { manifest, digest, submitter, signature, stored_bytes: read.bytes };
     let reply = match source {
         Some(source) => reuse::extend(shared, submit, source).await?,
-        None => shared.desk.ask(Command::Submit(Box::new(submit))).await.map_err(status::desk)?,
+        None => {
+            shared.engine.ask(Command::Submit(Box::new(submit))).await.map_err(status::engine)?
+        }
     };
     match reply {
         Reply::Submitted { job, is_new } => {

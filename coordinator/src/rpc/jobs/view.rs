@@ -30,7 +30,7 @@ pub(super) fn patience() -> Instant {
 pub(super) async fn message(shared: &Shared, job: Job) -> Result<v1::Job, Status> {
     let id = job.id;
     let extra = shared.reader.read(move |store| Ok((store.credit_of(id)?, leased(store, id)?)));
-    let (credit, replicas_leased) = extra.await.map_err(status::desk)?;
+    let (credit, replicas_leased) = extra.await.map_err(status::engine)?;
     let message = foreseen(shared, job, patience()).await?;
     Ok(v1::Job { credit_micro: credit.0, replicas_leased, ..message })
 }
@@ -64,7 +64,7 @@ pub(super) fn warnings(shared: &Shared, job: &Job) -> Vec<String> {
 
 /// What is to be expected of a job: the engine knows who is here.
 pub(super) async fn forecast(shared: &Shared, id: JobId) -> Result<Forecast, Status> {
-    match shared.desk.ask(Command::Foresee(id)).await.map_err(status::desk)? {
+    match shared.engine.ask(Command::Foresee(id)).await.map_err(status::engine)? {
         Reply::Foreseen(forecast) => Ok(forecast),
         Reply::Refused(refusal) => Err(status::refused(&refusal)),
         _ => Err(status::confused()),
@@ -78,7 +78,7 @@ pub(super) async fn disputes(shared: &Shared, job: &Job) -> Result<Option<v1::Di
     }
     let id = job.id;
     let disputes = shared.reader.read(move |store| Disputes::of(store, id)).await;
-    disputes.map(|all| Some(all.into())).map_err(status::desk)
+    disputes.map(|all| Some(all.into())).map_err(status::engine)
 }
 
 /// Replicas of the job under a lease now.

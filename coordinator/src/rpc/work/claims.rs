@@ -30,7 +30,8 @@ pub(super) async fn greet(
     }
     for wire in claims {
         let claim = session.claim(&wire)?;
-        let reply = session.shared.desk.ask(Command::Claim(claim)).await.map_err(status::desk)?;
+        let reply =
+            session.shared.engine.ask(Command::Claim(claim)).await.map_err(status::engine)?;
         let claimed = claimed(reply, &wire)?;
         held.extend(claimed.leased.leases.iter().map(|grant| grant.replica));
         session.send_claimed(wire.job, claimed).await?;

@@ -15,7 +15,7 @@ use crate::rpc::{Shared, status};
 /// What is kept of the host with this key.
 pub(super) async fn kept(shared: &Shared, key: PublicKey) -> Result<v1::KeptReply, Status> {
     let query = Query::Kept(engine_key(key));
-    let kept = match shared.reader.ask(query).await.map_err(status::desk)? {
+    let kept = match shared.reader.ask(query).await.map_err(status::engine)? {
         Answer::Kept(kept) => *kept,
         Answer::Refused(refusal) => return Err(status::refused(&refusal)),
         _ => return Err(status::confused()),
@@ -28,7 +28,7 @@ pub(super) async fn kept(shared: &Shared, key: PublicKey) -> Result<v1::KeptRepl
     }
     if let Some(community) = &shared.community {
         let profile =
-            community.read(move |db| people::profile(db, owner)).await.map_err(status::desk)?;
+            community.read(move |db| people::profile(db, owner)).await.map_err(status::engine)?;
         (reply.site_name, reply.team) = (profile.name, profile.team);
     }
     Ok(reply)
@@ -37,7 +37,7 @@ pub(super) async fn kept(shared: &Shared, key: PublicKey) -> Result<v1::KeptRepl
 /// Forgets the host with this key, and what is known of it in memory only.
 pub(super) async fn forget(shared: &Shared, key: PublicKey) -> Result<v1::ForgetReply, Status> {
     let forget = Command::Forget(Forget { key: engine_key(key) });
-    match shared.desk.ask(forget).await.map_err(status::desk)? {
+    match shared.engine.ask(forget).await.map_err(status::engine)? {
         Reply::Forgotten { host, is_new } => {
             shared.callers.forget(key);
             shared.peers.leave(key);
@@ -46,11 +46,11 @@ pub(super) async fn forget(shared: &Shared, key: PublicKey) -> Result<v1::Forget
                     .reader
                     .read(move |store| store.host(host))
                     .await
-                    .map_err(status::desk)?;
+                    .map_err(status::engine)?;
                 let owner = lent.map(|host| host.volunteer).into_iter().collect();
                 people::forget_those_who_left(community, &shared.reader, owner)
                     .await
-                    .map_err(status::desk)?;
+                    .map_err(status::engine)?;
             }
             if is_new {
                 tracing::info!(%host, "a host is forgotten, as its owner asked");

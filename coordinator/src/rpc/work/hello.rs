@@ -20,7 +20,7 @@ use tonic::Status;
 
 use super::claims;
 use super::session::Session;
-use crate::hub::Seat;
+use crate::hub::HostConnection;
 use crate::rpc::{Shared, status};
 
 /// How long another process of the same host may take to show that it is alive.
@@ -29,15 +29,15 @@ const SIGN_OF_LIFE: Duration = Duration::from_secs(5);
 /// How long an older stream of the same host may take to let go.
 const LET_GO: Duration = Duration::from_secs(5);
 
-/// Gives an enrolled host its seat, and tells the engine what it offers now. The row that is
+/// Registers an enrolled host with the hub, and tells the engine what it offers now. The row that is
 /// returned holds every lease that an older stream ever got.
-pub(super) async fn seat(
+pub(super) async fn register(
     shared: &Shared,
     key: Key,
     block: Option<AddressBlock>,
     capabilities: Option<v1::Capabilities>,
     process: Vec<u8>,
-) -> Result<(Host, Seat), Status> {
+) -> Result<(Host, HostConnection), Status> {
     let host = stored(shared, key).await?;
     if let Some(sign) = shared.hub.rival(host.id, &process)
         && let Ok(Ok(())) = tokio::time::timeout(SIGN_OF_LIFE, sign).await
@@ -47,9 +47,9 @@ pub(super) async fn seat(
             "another machine is here with the same key: this folder was copied, and needs a key of its own",
         ));
     }
-    let sat = shared.hub.sit(host.id, process);
-    let mut seat = sat.map_err(|full| Status::resource_exhausted(full.to_string()))?;
-    if let Some(predecessor) = seat.predecessor.take() {
+    let connected = shared.hub.connect(host.id, process);
+    let mut connection = connected.map_err(|full| Status::resource_exhausted(full.to_string()))?;
+    if let Some(predecessor) = connection.predecessor.take() {
         let let_go = tokio::time::timeout(LET_GO, predecessor.cancelled()).await;
         let_go.map_err(|_late| Status::aborted("an older stream is still ending: try again"))?;
     }
@@ -58,8 +58,8 @@ pub(super) async fn seat(
     // This command is decided after all that the older stream may have handed in.
     let enrol =
         Enrol { key, nickname: host.nickname, block, capabilities, token: None, copied_from: None };
-    match shared.desk.ask(Command::Enrol(enrol)).await.map_err(status::desk)? {
-        Reply::Enrolled { .. } => Ok((stored(shared, key).await?, seat)),
+    match shared.engine.ask(Command::Enrol(enrol)).await.map_err(status::engine)? {
+        Reply::Enrolled { .. } => Ok((stored(shared, key).await?, connection)),
         Reply::Refused(refusal) => Err(status::refused(&refusal)),
         _ => Err(status::confused()),
     }
@@ -67,7 +67,7 @@ pub(super) async fn seat(
 
 async fn stored(shared: &Shared, key: Key) -> Result<Host, Status> {
     let host = shared.reader.read(move |store| store.host_by_key(&key)).await;
-    host.map_err(status::desk)?
+    host.map_err(status::engine)?
         .ok_or_else(|| Status::failed_precondition("this key is not enrolled: enrol first"))
 }
 
@@ -88,7 +88,8 @@ pub(super) async fn welcome(
     let heartbeat = session.shared.config.heartbeat.as_millis();
     let heartbeat = Span(u64::try_from(heartbeat).unwrap_or(u64::MAX));
     // Those who are not connected now may be when this coordinator goes away, most of all after a start.
-    let last = session.shared.reader.read(|store| store.last_ids()).await.map_err(status::desk)?;
+    let last =
+        session.shared.reader.read(|store| store.last_ids()).await.map_err(status::engine)?;
     let welcome = v1::Welcome {
         host: host.id.0,
         heartbeat_ms: heartbeat.0,
@@ -108,7 +109,7 @@ pub(super) async fn welcome(
 /// distrusted if it does not come.
 pub(super) async fn is_called(shared: &Shared, host: HostId) -> Result<bool, Status> {
     let calling = shared.reader.read(move |store| store.disputes_calling(host, 1)).await;
-    calling.map(|units| !units.is_empty()).map_err(status::desk)
+    calling.map(|units| !units.is_empty()).map_err(status::engine)
 }
 
 async fn reconcile(
@@ -121,7 +122,7 @@ async fn reconcile(
         forgotten.map(|lease| ReplicaReport::unsigned(lease.replica, Outcome::Returned)).collect();
     if !given_back.is_empty() {
         let report = Report { host: host.id, reports: given_back };
-        session.shared.desk.ask(Command::Report(report)).await.map_err(status::desk)?;
+        session.shared.engine.ask(Command::Report(report)).await.map_err(status::engine)?;
     }
     // Renewing answers for each whether it is still this host's to compute.
     let progress = |replica| host.lease(replica).map_or(0, |lease| lease.progress_ppm);

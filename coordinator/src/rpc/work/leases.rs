@@ -20,7 +20,7 @@ use crate::rpc::{Shared, status};
 use crate::secrets::Private;
 
 impl Session {
-    /// Sends what the desk granted, if it is anything.
+    /// Sends what the engine granted, if it is anything.
     pub(super) async fn send_leases(&mut self, leased: Leased) -> Result<(), Status> {
         if leased.leases.is_empty() {
             return Ok(());
@@ -67,14 +67,14 @@ async fn private(shared: &Shared, manifest: Digest) -> Result<Private, Status> {
 
 /// What a worker needs to know of a job to fetch and check its manifest.
 async fn describe(shared: &Shared, id: JobId, manifest: Digest) -> Result<v1::LeasedJob, Status> {
-    let job = match shared.reader.ask(Query::Job(id)).await.map_err(status::desk)? {
+    let job = match shared.reader.ask(Query::Job(id)).await.map_err(status::engine)? {
         Answer::Job(job) => job,
         Answer::Refused(refusal) => return Err(status::refused(&refusal)),
         _ => return Err(status::confused()),
     };
     let submitter = job.submitter;
     let account = shared.reader.read(move |store| store.account(&submitter)).await;
-    let account = account.map_err(status::desk)?;
+    let account = account.map_err(status::engine)?;
     let blobs = shared.blobs.clone();
     let size = off_runtime(move || Ok(blobs.held(&[manifest])?.into_values().sum())).await?;
     let (signer, signature) = if job.signature == UNSIGNED {

@@ -37,7 +37,7 @@ impl Credit {
     pub(super) async fn micro(&mut self, shared: &Shared, id: HostId) -> Result<u64, Status> {
         if self.read_at.elapsed() >= CREDIT_AGE {
             let host = shared.reader.read(move |store| store.host(id)).await;
-            *self = Self::of(&host.map_err(status::desk)?.ok_or_else(status::confused)?);
+            *self = Self::of(&host.map_err(status::engine)?.ok_or_else(status::confused)?);
         }
         Ok(self.micro)
     }
@@ -46,9 +46,9 @@ impl Credit {
 /// A batch of which the answer is awaited.
 pub(super) struct Batch {
     number: u64,
-    /// Those that the desk decides, in this order.
+    /// Those that the engine decides, in this order.
     decided: Vec<ReplicaId>,
-    /// Those that never came to the desk.
+    /// Those that never came to the engine.
     refused: Vec<v1::RefusedReport>,
 }
 
@@ -69,7 +69,7 @@ impl Batch {
     }
 }
 
-/// Hands a batch to the desk, after the checkpoints that come with replicas given back.
+/// Hands a batch to the engine, after the checkpoints that come with replicas given back.
 pub(super) async fn take(session: &mut Session, wire: v1::Reports) -> Result<(), Status> {
     let mut batch = Batch { number: wire.batch, decided: Vec::new(), refused: Vec::new() };
     let (mut reports, mut checkpoints) = (Vec::new(), Vec::new());

@@ -1,6 +1,6 @@
 //! A worker's stream, from its Hello to its end.
 //!
-//! Each of the worker's messages becomes a command that is handed to the desk at once; answers
+//! Each of the worker's messages becomes a command that is handed to the engine at once; answers
 //! come back in the same order. So a worker may send reports and its next wish together, and both
 //! are made durable by the same flush.
 
@@ -29,9 +29,9 @@ use tonic::{Status, Streaming};
 use super::reports::{Batch, Credit};
 use super::wishes::Wishes;
 use super::{claims, hello, reports};
-use crate::desk::{DeskError, Pending};
-use crate::door::Notice;
-use crate::hub::{Offer, Seat};
+use crate::engine::{EngineError, Pending};
+use crate::hub::{HostConnection, Offer};
+use crate::notices::Notice;
 use crate::rpc::callers::engine_key;
 use crate::rpc::{Shared, status};
 
@@ -71,7 +71,7 @@ pub(super) struct Session {
     outlook: AvailabilityForecast,
     /// What the engine knows of its being here.
     presence: Presence,
-    pub(super) seat: Seat,
+    pub(super) connection: HostConnection,
     credit: Credit,
     outbound: Outbound,
     in_flight: FuturesOrdered<InFlight>,
@@ -84,7 +84,7 @@ pub(super) struct Session {
 }
 
 type InFlight =
-    std::pin::Pin<Box<dyn Future<Output = (Asked, Result<Option<Reply>, DeskError>)> + Send>>;
+    std::pin::Pin<Box<dyn Future<Output = (Asked, Result<Option<Reply>, EngineError>)> + Send>>;
 
 /// Serves a stream to its end.
 pub(super) async fn serve(
@@ -100,8 +100,8 @@ pub(super) async fn serve(
         return Err(Status::failed_precondition("hello: must be the first message"));
     };
     let process = greeting.process.iter().copied().take(PROCESS_BYTES).collect();
-    let (host, seat) =
-        hello::seat(&shared, engine_key(key), block, greeting.capabilities, process).await?;
+    let (host, connection) =
+        hello::register(&shared, engine_key(key), block, greeting.capabilities, process).await?;
     let ended = shared.hub.ended();
     let mut session = Session {
         shared,
@@ -111,7 +111,7 @@ pub(super) async fn serve(
         outlook: AvailabilityForecast::ALWAYS,
         presence: Presence { host: host.id, slots: host.capabilities.slots, gives_back: false },
         credit: Credit::of(&host),
-        seat,
+        connection,
         outbound,
         in_flight: FuturesOrdered::new(),
         wishes: Wishes::default(),
@@ -124,11 +124,12 @@ pub(super) async fn serve(
     if hello::is_called(&session.shared, session.host).await? {
         session.take_turn().await?;
     }
-    let (desk, superseded) = (session.shared.desk.clone(), session.seat.superseded.clone());
+    let (engine, superseded) =
+        (session.shared.engine.clone(), session.connection.superseded.clone());
     let ended = session.run(inbound).await;
     if !superseded.is_cancelled() {
         // A coordinator that stops forgets who is here anyway.
-        drop(desk.send(Command::Go(host.id)).await);
+        drop(engine.send(Command::Go(host.id)).await);
     }
     ended
 }
@@ -136,11 +137,11 @@ pub(super) async fn serve(
 impl Session {
     async fn run(mut self, mut inbound: Streaming<v1::WorkerMessage>) -> Result<(), Status> {
         let draining = self.shared.draining.clone();
-        let superseded = self.seat.superseded.clone();
-        let dismissed = self.seat.dismissed.clone();
+        let superseded = self.connection.superseded.clone();
+        let dismissed = self.connection.dismissed.clone();
         let forgotten = Refusal::HostForgotten(self.host);
         let mut is_drained = false;
-        let mut notices = self.shared.door.notices();
+        let mut notices = self.shared.notices.subscribe();
         let mut lost_blobs = self.shared.repairs.requests();
         loop {
             let has_room = self.in_flight.len() < IN_FLIGHT_MAX;
@@ -153,12 +154,12 @@ impl Session {
                     None => break,
                 },
                 Some((asked, answer)) = self.in_flight.next() => self.answered(asked, answer).await?,
-                Some(offer) = self.seat.offers.recv() => self.offered(offer).await?,
-                Some(()) = self.seat.turns.recv(), if has_room => self.take_turn().await?,
+                Some(offer) = self.connection.offers.recv() => self.offered(offer).await?,
+                Some(()) = self.connection.turns.recv(), if has_room => self.take_turn().await?,
                 // Of those that it missed it is not told: it is a hint.
                 Ok(job) = self.ended.recv() => self.job_ended(job).await?,
-                Some(replicas) = self.seat.aborts.recv() => self.abort(replicas).await?,
-                Some(told) = self.seat.probes.recv() => {
+                Some(replicas) = self.connection.aborts.recv() => self.abort(replicas).await?,
+                Some(told) = self.connection.probes.recv() => {
                     self.probed_by = Some(told);
                     self.send(Out::Probe(v1::Probe {})).await?;
                 }
@@ -169,7 +170,7 @@ impl Session {
                         self.send(Out::LostBlobs(request)).await?;
                     }
                 }
-                Some(replicas) = self.seat.calls.recv() => self.call_back(replicas).await?,
+                Some(replicas) = self.connection.calls.recv() => self.call_back(replicas).await?,
                 () = self.wishes.another_look() => self.ask().await?,
                 () = draining.cancelled(), if !is_drained => {
                     is_drained = true;
@@ -219,9 +220,9 @@ impl Session {
     async fn answered(
         &mut self,
         asked: Asked,
-        answer: Result<Option<Reply>, DeskError>,
+        answer: Result<Option<Reply>, EngineError>,
     ) -> Result<(), Status> {
-        let reply = match (&asked, answer.map_err(status::desk)?) {
+        let reply = match (&asked, answer.map_err(status::engine)?) {
             // It is as if others had all of its units.
             (Asked::Claim(_), reply) => reply,
             (_, Some(Reply::Refused(refusal))) => return Err(status::refused(&refusal)),
@@ -232,7 +233,7 @@ impl Session {
                 let granted = u32::try_from(leased.leases.len()).unwrap_or(u32::MAX);
                 let (has_unseen, is_served) =
                     (poll_backoff::is_some_left(leased.idle), leased.is_served);
-                self.wishes.granted(&self.seat, granted);
+                self.wishes.granted(&self.connection, granted);
                 self.send_leases(leased).await?;
                 if self.wishes.is_outdated() || (granted > 0 && !is_served) {
                     self.ask().await
@@ -290,7 +291,7 @@ impl Session {
     /// Tells the engine that the host is here. There is no answer to wait for.
     async fn come(&mut self) -> Result<(), Status> {
         let command = Command::Come(self.presence);
-        self.shared.desk.send(command).await.map(drop).map_err(status::desk)
+        self.shared.engine.send(command).await.map(drop).map_err(status::engine)
     }
 
     /// The worker would take so many leases from now on.
@@ -298,26 +299,30 @@ impl Session {
         let most = self.shared.config.limits.batch_max;
         self.wishes.want = if self.shared.draining.is_cancelled() { 0 } else { want.min(most) };
         if self.wishes.want == 0 {
-            self.seat.unpark();
+            self.connection.unpark();
         }
         self.ask().await
     }
 
-    /// Asks the desk for what is wished, unless that is done already.
+    /// Asks the engine for what is wished, unless that is done already.
     async fn ask(&mut self) -> Result<(), Status> {
         let Some(count) = self.wishes.ask() else { return Ok(()) };
-        let epoch = self.seat.epoch();
+        let epoch = self.connection.epoch();
         let request = self.request(count);
         self.hand_in(request, Asked::Work { epoch }).await
     }
 
     /// There was no work at `epoch`: waits in line, or asks again if there is some since, or may be.
     async fn wait(&mut self, epoch: u64, has_unseen: bool) -> Result<(), Status> {
-        if self.wishes.wait(&self.seat, epoch, has_unseen) { self.ask().await } else { Ok(()) }
+        if self.wishes.wait(&self.connection, epoch, has_unseen) {
+            self.ask().await
+        } else {
+            Ok(())
+        }
     }
 
     async fn offered(&mut self, offer: Offer) -> Result<(), Status> {
-        self.wishes.take_up(&self.seat, offer);
+        self.wishes.take_up(&self.connection, offer);
         self.ask().await
     }
 
@@ -349,7 +354,7 @@ impl Session {
     }
 
     pub(super) async fn hand_in(&mut self, command: Command, asked: Asked) -> Result<(), Status> {
-        let pending: Pending = self.shared.desk.send(command).await.map_err(status::desk)?;
+        let pending: Pending = self.shared.engine.send(command).await.map_err(status::engine)?;
         let answer = async move { (asked, pending.answer().await.map(Some)) };
         self.in_flight.push_back(Box::pin(answer));
         Ok(())
@@ -374,7 +379,7 @@ impl Session {
     async fn notify(&mut self, all: Arc<[Notice]>) -> Result<(), Status> {
         let host = self.host;
         let notices = self.shared.reader.read(move |store| Notice::for_host(&all, host, store));
-        let notices = notices.await.map_err(status::desk)?;
+        let notices = notices.await.map_err(status::engine)?;
         self.send(Out::Notices(v1::Notices { notices })).await
     }
 
@@ -408,6 +413,6 @@ fn superseded_status() -> Status {
 
 impl Drop for Session {
     fn drop(&mut self) {
-        self.wishes.give_up(&self.seat);
+        self.wishes.give_up(&self.connection);
     }
 }

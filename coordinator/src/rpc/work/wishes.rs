@@ -1,29 +1,29 @@
-//! What a worker still wants, and when to ask the desk for it.
+//! What a worker still wants, and when to ask the engine for it.
 
 use std::time::Duration;
 
 use manyhands_core::api::poll_backoff::PollBackoff;
 use tokio::time::Instant;
 
-use crate::hub::{Offer, Parked, Seat};
+use crate::hub::{HostConnection, Offer, Parked};
 
 /// A worker's standing wish.
 #[derive(Debug, Default)]
 pub(super) struct Wishes {
     /// Leases that the worker would still take.
     pub(super) want: u32,
-    /// Whether the desk is being asked.
+    /// Whether the engine is being asked.
     is_asking: bool,
-    /// Whether it may have more than when the desk was asked: the answer under way does not know of it.
+    /// Whether it may have more than when the engine was asked: the answer under way does not know of it.
     is_outdated: bool,
-    /// The offer on which the desk is being asked.
+    /// The offer on which the engine is being asked.
     offer: Option<Offer>,
     looking: PollBackoff,
     look_at: Option<Instant>,
 }
 
 impl Wishes {
-    /// How many leases to ask the desk for, if it is to be asked now.
+    /// How many leases to ask the engine for, if it is to be asked now.
     pub(super) fn ask(&mut self) -> Option<u16> {
         self.look_at = None;
         if !self.may_ask() {
@@ -33,7 +33,7 @@ impl Wishes {
         Some(u16::try_from(self.want).unwrap_or(u16::MAX))
     }
 
-    /// Whether there is something to ask for, and the desk is not being asked.
+    /// Whether there is something to ask for, and the engine is not being asked.
     pub(super) fn may_ask(&self) -> bool {
         self.want > 0 && !self.is_asking
     }
@@ -43,43 +43,48 @@ impl Wishes {
         self.is_outdated = self.is_asking;
     }
 
-    /// Whether the desk is to be asked again whatever it answered.
+    /// Whether the engine is to be asked again whatever it answered.
     pub(super) fn is_outdated(&self) -> bool {
         self.is_outdated
     }
 
-    /// The desk granted so many.
-    pub(super) fn granted(&mut self, seat: &Seat, granted: u32) {
+    /// The engine granted so many.
+    pub(super) fn granted(&mut self, connection: &HostConnection, granted: u32) {
         self.is_asking = false;
         self.want = self.want.saturating_sub(granted);
         if granted > 0 {
             self.looking.ends();
         }
         if let Some(offer) = self.offer.take() {
-            seat.pass_on(offer, granted);
+            connection.pass_on(offer, granted);
         }
     }
 
     /// Work is offered: it is taken up, or passed on by a host that can do nothing with it.
-    pub(super) fn take_up(&mut self, seat: &Seat, offer: Offer) {
+    pub(super) fn take_up(&mut self, connection: &HostConnection, offer: Offer) {
         if !self.may_ask() {
             self.may_have_more();
-            seat.pass_on(offer, 0);
+            connection.pass_on(offer, 0);
         } else {
             self.offer = Some(offer);
         }
     }
 
-    /// There was no work at `epoch`: waits in line. True if the desk is to be asked again at once,
+    /// There was no work at `epoch`: waits in line. True if the engine is to be asked again at once,
     /// because some appeared since, or because there is some that it could not look at or may not give yet
     /// (`has_unseen`): nobody will call for work that is there already.
     ///
     /// Where work for others appears all the time, that would be true all the time; so looks become rarer.
-    pub(super) fn wait(&mut self, seat: &Seat, epoch: u64, has_unseen: bool) -> bool {
+    pub(super) fn wait(
+        &mut self,
+        connection: &HostConnection,
+        epoch: u64,
+        has_unseen: bool,
+    ) -> bool {
         if self.want == 0 {
             return false;
         }
-        if seat.park(self.want, epoch) == Parked::Waiting && !has_unseen {
+        if connection.park(self.want, epoch) == Parked::Waiting && !has_unseen {
             self.looking.ends();
             return false;
         }
@@ -97,9 +102,9 @@ impl Wishes {
     }
 
     /// The worker goes away: what it was offered is for others.
-    pub(super) fn give_up(&mut self, seat: &Seat) {
+    pub(super) fn give_up(&mut self, connection: &HostConnection) {
         if let Some(offer) = self.offer.take() {
-            seat.pass_on(offer, 0);
+            connection.pass_on(offer, 0);
         }
     }
 }
@@ -121,51 +126,53 @@ mod tests {
     #[test]
     fn a_host_for_which_no_work_fits_asks_ever_more_rarely() {
         let hub = Hub::new(1);
-        let seat = hub.sit(HostId(1), Vec::new()).unwrap();
+        let connection = hub.connect(HostId(1), Vec::new()).unwrap();
         let mut wishes = Wishes { want: 1, ..Wishes::default() };
         assert_eq!((wishes.ask(), wishes.ask()), (Some(1), None));
-        let before = seat.epoch();
+        let before = connection.epoch();
         work(&hub);
-        wishes.granted(&seat, 0);
-        assert!(wishes.wait(&seat, before, false), "the first miss is made good at once");
+        wishes.granted(&connection, 0);
+        assert!(wishes.wait(&connection, before, false), "the first miss is made good at once");
         assert_eq!(wishes.ask(), Some(1));
-        wishes.granted(&seat, 0);
-        assert!(!wishes.wait(&seat, before, false) && wishes.look_at.is_some());
+        wishes.granted(&connection, 0);
+        assert!(!wishes.wait(&connection, before, false) && wishes.look_at.is_some());
         assert_eq!(wishes.ask(), Some(1));
-        wishes.granted(&seat, 0);
-        assert!(!wishes.wait(&seat, seat.epoch(), false) && wishes.look_at.is_none());
+        wishes.granted(&connection, 0);
+        assert!(!wishes.wait(&connection, connection.epoch(), false) && wishes.look_at.is_none());
     }
 
     /// Nobody calls for work that was there before and was not seen.
     #[test]
     fn a_host_whose_look_was_cut_short_looks_again() {
         let hub = Hub::new(1);
-        let seat = hub.sit(HostId(1), Vec::new()).unwrap();
+        let connection = hub.connect(HostId(1), Vec::new()).unwrap();
         let mut wishes = Wishes { want: 1, ..Wishes::default() };
         assert_eq!(wishes.ask(), Some(1));
-        wishes.granted(&seat, 0);
-        assert!(wishes.wait(&seat, seat.epoch(), true), "once at once");
+        wishes.granted(&connection, 0);
+        assert!(wishes.wait(&connection, connection.epoch(), true), "once at once");
         for _ in 0..20 {
             assert_eq!(wishes.ask(), Some(1));
-            wishes.granted(&seat, 0);
-            assert!(!wishes.wait(&seat, seat.epoch(), true) && wishes.look_at.is_some());
+            wishes.granted(&connection, 0);
+            assert!(
+                !wishes.wait(&connection, connection.epoch(), true) && wishes.look_at.is_some()
+            );
         }
         assert_eq!(wishes.ask(), Some(1));
-        wishes.granted(&seat, 0);
-        assert!(!wishes.wait(&seat, seat.epoch(), false) && wishes.look_at.is_none());
+        wishes.granted(&connection, 0);
+        assert!(!wishes.wait(&connection, connection.epoch(), false) && wishes.look_at.is_none());
     }
 
     /// Else it would wait for ever for a call that it had already.
     #[test]
     fn who_is_called_while_it_asks_asks_again() {
         let hub = Hub::new(1);
-        let mut seat = hub.sit(HostId(1), Vec::new()).unwrap();
+        let mut connection = hub.connect(HostId(1), Vec::new()).unwrap();
         let mut wishes = Wishes { want: 2, ..Wishes::default() };
         assert_eq!(wishes.ask(), Some(2));
         hub.release(vec![Effect::Refill { host: HostId(1) }]);
-        let offer = seat.offers.try_recv().unwrap();
-        wishes.take_up(&seat, offer);
-        wishes.granted(&seat, 1);
+        let offer = connection.offers.try_recv().unwrap();
+        wishes.take_up(&connection, offer);
+        wishes.granted(&connection, 1);
         assert!(wishes.is_outdated());
         assert_eq!((wishes.ask(), wishes.is_outdated()), (Some(1), false));
     }
@@ -173,7 +180,8 @@ mod tests {
     #[test]
     fn an_offer_that_came_to_nothing_is_passed_on() {
         let hub = Hub::new(2);
-        let [mut first, mut second] = [1, 2].map(|host| hub.sit(HostId(host), Vec::new()).unwrap());
+        let [mut first, mut second] =
+            [1, 2].map(|host| hub.connect(HostId(host), Vec::new()).unwrap());
         first.park(1, first.epoch());
         second.park(1, second.epoch());
         work(&hub);

@@ -6,8 +6,8 @@ use maud::html;
 use tonic::Status;
 
 use crate::clock;
-use crate::door::Kind;
 use crate::rpc::status;
+use crate::sessions::Kind;
 use crate::site::layout;
 use crate::site::parts::command;
 use crate::site::visit::{Shown, Visit, Who};
@@ -24,8 +24,9 @@ pub(in crate::site) async fn how(v: &Visit) -> Shown {
 
 /// A link by itself does nothing: another site could send the browser to one of its own, and previews follow links, too.
 pub(in crate::site) async fn ask(v: &Visit) -> Shown {
-    let who = holder(v, v.ground.shared.door.holder(Kind::Ticket, v.field("ticket"), clock::now()))
-        .await?;
+    let who =
+        holder(v, v.ground.shared.sessions.holder(Kind::Ticket, v.field("ticket"), clock::now()))
+            .await?;
     let name = who.account.map(|account| account.name).or_else(|| Some(who.machine?.1));
     let content = html! {
         h1 { (v.t("Sign in as")) " " bdi { (name.unwrap_or_default()) } }
@@ -36,10 +37,10 @@ pub(in crate::site) async fn ask(v: &Visit) -> Shown {
 }
 
 pub(in crate::site) async fn enter(v: &Visit) -> Shown {
-    let (door, now) = (&v.ground.shared.door, clock::now());
-    let who = holder(v, door.take(Kind::Ticket, v.field("ticket"), now)).await?;
-    door.take(Kind::Session, v.cookie("session"), now);
-    let session = door.issue(Kind::Session, who.key, now).map_err(status::door)?;
+    let (sessions, now) = (&v.ground.shared.sessions, clock::now());
+    let who = holder(v, sessions.take(Kind::Ticket, v.field("ticket"), now)).await?;
+    sessions.take(Kind::Session, v.cookie("session"), now);
+    let session = sessions.issue(Kind::Session, who.key, now).map_err(status::session)?;
     let first = match who.account.map(|account| account.rank) {
         Some(Some(_rank)) => "/operate",
         Some(None) => "/jobs?of=me",
@@ -49,7 +50,7 @@ pub(in crate::site) async fn enter(v: &Visit) -> Shown {
 }
 
 pub(in crate::site) async fn leave(v: &Visit) -> Shown {
-    v.ground.shared.door.take(Kind::Session, v.cookie("session"), clock::now());
+    v.ground.shared.sessions.take(Kind::Session, v.cookie("session"), clock::now());
     Ok((v.set_cookie("session", ""), Redirect::to("/")).into_response())
 }
 

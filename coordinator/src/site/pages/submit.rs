@@ -101,7 +101,7 @@ pub(in crate::site) async fn take(v: &Visit) -> Shown {
 async fn upload(v: &Visit, body: &mut BodyDataStream) -> Result<UploadedJob, Status> {
     let (setup, shared) = (&v.ground.setup, &v.ground.shared);
     let read = setup.job_reader.ok_or_else(|| v.missing())?;
-    let seat = Arc::clone(&v.ground.uploads).try_acquire_owned().map_err(|_full| busy(v))?;
+    let permit = Arc::clone(&v.ground.uploads).try_acquire_owned().map_err(|_full| busy(v))?;
     let folder = tempfile::tempdir_in(&setup.scratch)?;
     let (names, skipped) = timeout(TIME_MAX, receive(v, body, folder.path()))
         .await
@@ -120,7 +120,7 @@ async fn upload(v: &Visit, body: &mut BodyDataStream) -> Result<UploadedJob, Sta
         let own = |text: &String| {
             text.replace(&format!("{here}{MAIN_SEPARATOR}"), "").replace(&here, ".")
         };
-        drop((folder, seat));
+        drop((folder, permit));
         Ok(job
             .map(|job| UploadedJob { doubts: job.doubts.iter().map(own).collect(), ..job })
             .map_err(|why| own(&why)))

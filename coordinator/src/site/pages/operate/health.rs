@@ -27,7 +27,7 @@ pub(in crate::site) async fn page(v: &Visit) -> Shown {
     v.require(v.may(Rank::Look))?;
     let shared = &v.ground.shared;
     // A question that changes nothing goes all the way to the disk.
-    let failure = shared.desk.ask(Command::Foresee(JobId(0))).await.err();
+    let failure = shared.engine.ask(Command::Foresee(JobId(0))).await.err();
     let (open, last, ledger) = v
         .grid(|store| {
             Ok((store.jobs_open(JOBS_OPEN_MAX)?, store.last_ids()?, store.ledger_head()?))

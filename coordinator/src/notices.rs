@@ -1,8 +1,12 @@
-//! Something new, and whose machines tell of it.
+//! The site's notices for volunteers, broadcast to connected workers.
+
+use std::sync::Arc;
 
 use manyhands_core::base::id::{HostId, JobId};
 use manyhands_core::store::StoreError;
 use manyhands_proto::v1;
+use tokio::sync::watch;
+use tokio_stream::wrappers::WatchStream;
 
 use crate::store::sqlite::SqliteStore;
 
@@ -34,5 +38,24 @@ impl Notice {
             }
         }
         Ok(told)
+    }
+}
+
+/// The current notices. There are none without a site.
+#[derive(Debug, Default)]
+pub(crate) struct NoticeFeed(watch::Sender<Option<Arc<[Notice]>>>);
+
+impl NoticeFeed {
+    /// Yields the current notices, if any were posted, and then each change.
+    pub(crate) fn subscribe(&self) -> WatchStream<Option<Arc<[Notice]>>> {
+        let notices = self.0.subscribe();
+        let is_posted = notices.borrow().is_some();
+        if is_posted { WatchStream::new(notices) } else { WatchStream::from_changes(notices) }
+    }
+
+    /// Replaces the notices, and wakes subscribers if they changed.
+    pub(crate) fn post(&self, notices: &[Notice]) {
+        self.0
+            .send_if_modified(|posted| posted.replace(notices.into()).as_deref() != Some(notices));
     }
 }

@@ -1,4 +1,4 @@
-//! A connected host's place: where its offers and aborts arrive.
+//! Connected hosts, and the channels that carry offers and aborts to their streams.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -20,19 +20,20 @@ const CALLS_MAX: usize = 16;
 /// Turns of a host that may wait for a slow stream; of more, others are drawn after a while.
 const TURNS_MAX: usize = 16;
 
-/// All seats.
+/// All connected hosts, and the queue of those that wait for work.
 #[derive(Debug)]
-pub(super) struct Seats {
+pub(super) struct HostConnections {
     hosts_max: usize,
-    taken: BTreeMap<HostId, Taken>,
+    hosts: BTreeMap<HostId, Entry>,
     queue: Queue,
     next_serial: u64,
     /// Counts how often work appeared.
     epoch: u64,
 }
 
+/// The hub's side of a [`HostConnection`].
 #[derive(Debug)]
-struct Taken {
+struct Entry {
     serial: u64,
     /// Of a host that waits for work.
     ticket: Option<u64>,
@@ -49,9 +50,9 @@ struct Taken {
     gone: CancellationToken,
 }
 
-/// A host's place in the hub, given up when dropped.
+/// A host stream's registration with the hub. Dropping it unregisters the host.
 #[derive(Debug)]
-pub(crate) struct Seat {
+pub(crate) struct HostConnection {
     hub: Arc<Hub>,
     host: HostId,
     serial: u64,
@@ -83,18 +84,18 @@ pub(crate) enum Parked {
     Missed,
 }
 
-impl Seats {
+impl HostConnections {
     pub(super) fn new(hosts_max: usize) -> Self {
-        let (taken, queue) = (BTreeMap::new(), Queue::default());
-        Self { hosts_max, taken, queue, next_serial: 0, epoch: 0 }
+        let (hosts, queue) = (BTreeMap::new(), Queue::default());
+        Self { hosts_max, hosts, queue, next_serial: 0, epoch: 0 }
     }
 
-    pub(super) fn is_taken(&self, host: HostId) -> bool {
-        self.taken.contains_key(&host)
+    pub(super) fn contains(&self, host: HostId) -> bool {
+        self.hosts.contains_key(&host)
     }
 
-    pub(super) fn taken(&self) -> usize {
-        self.taken.len()
+    pub(super) fn count(&self) -> usize {
+        self.hosts.len()
     }
 
     pub(super) fn work_ready(&mut self, count: u32) {
@@ -104,16 +105,16 @@ impl Seats {
     }
 
     pub(super) fn abort(&self, host: HostId, replicas: Vec<ReplicaId>) {
-        if let Some(taken) = self.taken.get(&host)
-            && taken.aborts.try_send(replicas).is_err()
+        if let Some(entry) = self.hosts.get(&host)
+            && entry.aborts.try_send(replicas).is_err()
         {
             tracing::debug!(%host, "aborts dropped for a slow stream");
         }
     }
 
     pub(super) fn call_back(&self, host: HostId, replicas: Vec<ReplicaId>) {
-        if let Some(taken) = self.taken.get(&host)
-            && taken.calls.try_send(replicas).is_err()
+        if let Some(entry) = self.hosts.get(&host)
+            && entry.calls.try_send(replicas).is_err()
         {
             tracing::debug!(%host, "replicas are not called back from a slow stream");
         }
@@ -121,16 +122,16 @@ impl Seats {
 
     /// The host may ask again for what it wishes.
     pub(super) fn refill(&self, host: HostId) {
-        if let Some(taken) = self.taken.get(&host)
-            && taken.offers.try_send(Offer::FOR_ONE).is_err()
+        if let Some(entry) = self.hosts.get(&host)
+            && entry.offers.try_send(Offer::FOR_ONE).is_err()
         {
             tracing::trace!(%host, "an offer waits already");
         }
     }
 
     pub(super) fn turn(&self, host: HostId) {
-        if let Some(taken) = self.taken.get(&host)
-            && taken.turns.try_send(()).is_err()
+        if let Some(entry) = self.hosts.get(&host)
+            && entry.turns.try_send(()).is_err()
         {
             tracing::debug!(%host, "a turn dropped for a slow stream");
         }
@@ -138,23 +139,23 @@ impl Seats {
 
     /// A sign of life of another process that is here as the same host; none if there is no such one.
     pub(super) fn rival(&self, host: HostId, process: &[u8]) -> Option<oneshot::Receiver<()>> {
-        let taken = self.taken.get(&host)?;
-        let is_other = !taken.process.is_empty() && !process.is_empty() && taken.process != process;
+        let entry = self.hosts.get(&host)?;
+        let is_other = !entry.process.is_empty() && !process.is_empty() && entry.process != process;
         let (told, sign) = oneshot::channel();
-        (is_other && taken.probes.try_send(told).is_ok()).then_some(sign)
+        (is_other && entry.probes.try_send(told).is_ok()).then_some(sign)
     }
 
     pub(super) fn dismiss(&self, host: HostId) {
-        if let Some(taken) = self.taken.get(&host) {
-            taken.dismissed.cancel();
+        if let Some(entry) = self.hosts.get(&host) {
+            entry.dismissed.cancel();
         }
     }
 
     fn hand_out(&mut self, mut offer: Offer) {
         while let Some((host, part, rest)) = self.queue.next(offer) {
-            let reached = self.taken.get_mut(&host).is_some_and(|taken| {
-                taken.ticket = None;
-                taken.offers.try_send(part).is_ok()
+            let reached = self.hosts.get_mut(&host).is_some_and(|entry| {
+                entry.ticket = None;
+                entry.offers.try_send(part).is_ok()
             });
             if reached {
                 offer = rest;
@@ -163,40 +164,44 @@ impl Seats {
     }
 
     fn leave(&mut self, host: HostId, serial: u64) {
-        if self.taken.get(&host).is_some_and(|taken| taken.serial == serial)
-            && let Some(Taken { ticket: Some(ticket), .. }) = self.taken.remove(&host)
+        if self.hosts.get(&host).is_some_and(|entry| entry.serial == serial)
+            && let Some(Entry { ticket: Some(ticket), .. }) = self.hosts.remove(&host)
         {
             self.queue.leave(ticket);
         }
     }
 
-    /// The host's place, if that stream still has it.
-    fn of(&mut self, host: HostId, serial: u64) -> Option<&mut Taken> {
-        self.taken.get_mut(&host).filter(|taken| taken.serial == serial)
+    /// The host's entry, unless a newer stream has replaced it.
+    fn of(&mut self, host: HostId, serial: u64) -> Option<&mut Entry> {
+        self.hosts.get_mut(&host).filter(|entry| entry.serial == serial)
     }
 }
 
-impl Seat {
-    pub(super) fn take(hub: &Arc<Hub>, host: HostId, process: Vec<u8>) -> Result<Self, HubFull> {
-        let mut seats = lock(&hub.seats);
-        let older = seats.taken.remove(&host);
-        if older.is_none() && seats.taken.len() >= seats.hosts_max {
-            return Err(HubFull { max: seats.hosts_max });
+impl HostConnection {
+    pub(super) fn register(
+        hub: &Arc<Hub>,
+        host: HostId,
+        process: Vec<u8>,
+    ) -> Result<Self, HubFull> {
+        let mut all = lock(&hub.connections);
+        let older = all.hosts.remove(&host);
+        if older.is_none() && all.hosts.len() >= all.hosts_max {
+            return Err(HubFull { max: all.hosts_max });
         }
         let predecessor = older.map(|older| {
             older.superseded.cancel();
-            older.ticket.into_iter().for_each(|ticket| seats.queue.leave(ticket));
+            older.ticket.into_iter().for_each(|ticket| all.queue.leave(ticket));
             older.gone
         });
-        let serial = seats.next_serial;
-        seats.next_serial += 1;
+        let serial = all.next_serial;
+        all.next_serial += 1;
         let (offers, offered) = mpsc::channel(1);
         let (aborts, aborted) = mpsc::channel(ABORTS_MAX);
         let (calls, called) = mpsc::channel(CALLS_MAX);
         let (turns, turned) = mpsc::channel(TURNS_MAX);
         let (probes, probed) = mpsc::channel(1);
         let [superseded, dismissed, gone] = std::array::from_fn(|_| CancellationToken::new());
-        let taken = Taken {
+        let entry = Entry {
             serial,
             ticket: None,
             offers,
@@ -209,8 +214,8 @@ impl Seat {
             dismissed: dismissed.clone(),
             gone: gone.clone(),
         };
-        seats.taken.insert(host, taken);
-        drop(seats);
+        all.hosts.insert(host, entry);
+        drop(all);
         Ok(Self {
             hub: Arc::clone(hub),
             host,
@@ -229,45 +234,44 @@ impl Seat {
 
     /// A mark of now, to be read before the engine is asked for work.
     pub(crate) fn epoch(&self) -> u64 {
-        lock(&self.hub.seats).epoch
+        lock(&self.hub.connections).epoch
     }
 
     /// Waits in line for `want` leases, and says whether work appeared since `epoch`.
     pub(crate) fn park(&self, want: u32, epoch: u64) -> Parked {
-        let mut seats = lock(&self.hub.seats);
-        let seats = &mut *seats;
-        if let Some(taken) = seats.taken.get_mut(&self.host)
-            && taken.serial == self.serial
+        let mut all = lock(&self.hub.connections);
+        let all = &mut *all;
+        if let Some(entry) = all.hosts.get_mut(&self.host)
+            && entry.serial == self.serial
         {
-            taken.ticket.into_iter().for_each(|ticket| seats.queue.leave(ticket));
-            taken.ticket = Some(seats.queue.join(self.host, want));
+            entry.ticket.into_iter().for_each(|ticket| all.queue.leave(ticket));
+            entry.ticket = Some(all.queue.join(self.host, want));
         }
-        if seats.epoch == epoch { Parked::Waiting } else { Parked::Missed }
+        if all.epoch == epoch { Parked::Waiting } else { Parked::Missed }
     }
 
     /// Leaves the line, if it is in it.
     pub(crate) fn unpark(&self) {
-        let mut seats = lock(&self.hub.seats);
-        if let Some(ticket) = seats.of(self.host, self.serial).and_then(|taken| taken.ticket.take())
-        {
-            seats.queue.leave(ticket);
+        let mut all = lock(&self.hub.connections);
+        if let Some(ticket) = all.of(self.host, self.serial).and_then(|entry| entry.ticket.take()) {
+            all.queue.leave(ticket);
         }
     }
 
     /// Passes on what this host could not use of an offer.
     pub(crate) fn pass_on(&self, offer: Offer, used: u32) {
         let share = offer.share.saturating_sub(used);
-        lock(&self.hub.seats).hand_out(Offer { share, ..offer });
+        lock(&self.hub.connections).hand_out(Offer { share, ..offer });
     }
 }
 
-impl Drop for Seat {
+impl Drop for HostConnection {
     fn drop(&mut self) {
         // An offer that nobody will take up any more belongs to the next in line.
         if let Ok(offer) = self.offers.try_recv() {
             self.pass_on(offer, 0);
         }
-        lock(&self.hub.seats).leave(self.host, self.serial);
+        lock(&self.hub.connections).leave(self.host, self.serial);
         self.gone.cancel();
     }
 }

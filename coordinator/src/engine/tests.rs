@@ -1,4 +1,4 @@
-//! Durability as those who ask see it: with a real database, through the desk.
+//! Durability as callers see it, with a real database.
 
 use manyhands_core::account::invite::{Invite, Role};
 use manyhands_core::api::settings::Settings;
@@ -8,18 +8,19 @@ use manyhands_core::store::Store as _;
 
 use super::*;
 
-struct Office {
+struct Fixture {
     dir: tempfile::TempDir,
-    desk: Desk,
-    thread: DeskThread,
+    engine: EngineHandle,
+    thread: EngineThread,
 }
 
-impl Office {
+impl Fixture {
     fn open(dir: tempfile::TempDir) -> Self {
         let store = SqliteStore::open(&dir.path().join("c.db")).unwrap();
         let engine = Engine::new(Settings::default(), [7; 32]);
-        let (desk, thread) = Desk::open(engine, store, &Hub::new(10), Arc::default()).unwrap();
-        Self { dir, desk, thread }
+        let (engine, thread) =
+            EngineHandle::open(engine, store, &Hub::new(10), Arc::default()).unwrap();
+        Self { dir, engine, thread }
     }
 
     fn reader(&self) -> SqliteStore {
@@ -27,7 +28,7 @@ impl Office {
     }
 
     fn close(self) -> tempfile::TempDir {
-        drop(self.desk);
+        drop(self.engine);
         self.thread.join().unwrap();
         self.dir
     }
@@ -41,29 +42,29 @@ fn invite(n: u32) -> Command {
 
 #[tokio::test]
 async fn what_was_answered_is_there_for_readers_at_once_and_after_a_restart() {
-    let office = Office::open(tempfile::tempdir().unwrap());
+    let fixture = Fixture::open(tempfile::tempdir().unwrap());
     let mut pending = Vec::new();
     for n in 0..300 {
-        pending.push(office.desk.send(invite(n)).await.unwrap());
+        pending.push(fixture.engine.send(invite(n)).await.unwrap());
     }
     for (n, answer) in (0_u32..).zip(pending) {
         assert_eq!(answer.answer().await.unwrap(), Reply::Invited);
-        assert!(office.reader().invite(&Digest::of(&n.to_le_bytes())).unwrap().is_some());
+        assert!(fixture.reader().invite(&Digest::of(&n.to_le_bytes())).unwrap().is_some());
     }
-    let office = Office::open(office.close());
+    let fixture = Fixture::open(fixture.close());
     let last = Digest::of(&299_u32.to_le_bytes());
-    assert!(office.reader().invite(&last).unwrap().is_some());
+    assert!(fixture.reader().invite(&last).unwrap().is_some());
 }
 
 #[tokio::test]
 async fn what_was_answered_survives_a_kill() {
-    let office = Office::open(tempfile::tempdir().unwrap());
-    assert_eq!(office.desk.ask(invite(1)).await.unwrap(), Reply::Invited);
+    let fixture = Fixture::open(tempfile::tempdir().unwrap());
+    assert_eq!(fixture.engine.ask(invite(1)).await.unwrap(), Reply::Invited);
     // What a killed process leaves behind: its files as they are, nothing closed.
     let left = tempfile::tempdir().unwrap();
     for name in ["c.db", "c.db-wal"] {
-        std::fs::copy(office.dir.path().join(name), left.path().join(name)).unwrap();
+        std::fs::copy(fixture.dir.path().join(name), left.path().join(name)).unwrap();
     }
-    let next = Office::open(left);
+    let next = Fixture::open(left);
     assert!(next.reader().invite(&Digest::of(&1_u32.to_le_bytes())).unwrap().is_some());
 }

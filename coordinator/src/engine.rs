@@ -1,12 +1,11 @@
-//! The one place where commands are decided: a bounded mailbox in front of the engine's thread.
+//! Runs the engine on its own thread, behind a bounded mailbox, with group commit.
 //!
-//! The thread takes what is waiting and decides all of it in one transaction. Another one makes it
-//! durable with one flush to disk, and only then answers and lets the effects out. The busier they are,
-//! the more commands share a flush; an idle desk answers each at once. If the group cannot be
-//! written, none of it happened and everyone is told so. If the disk fails to flush, the desk ends: after that, only
-//! opening the database again tells what is in it.
+//! The thread takes all waiting commands and decides them in one transaction. A second thread
+//! flushes it to disk, and only then sends the replies and releases the effects. Under load, many
+//! commands share one flush. If a batch cannot be written, none of it takes effect and every caller
+//! gets an error. If a flush fails, the engine stops: only reopening the database shows its state.
 
-mod clerk;
+mod committer;
 mod flush;
 mod news;
 mod reader;
@@ -25,7 +24,7 @@ use tokio::sync::{mpsc, oneshot};
 use crate::hub::Hub;
 use crate::metrics::SharedMetrics;
 use crate::store::sqlite::{SqliteStore, TransactionError};
-use clerk::Clerk;
+use committer::BatchCommitter;
 use flush::{Flusher, OnDisk};
 pub(crate) use reader::Reader;
 
@@ -35,12 +34,12 @@ const MAILBOX_MAX: usize = 1_024;
 /// A command and where its answer goes.
 struct Ask {
     command: Command,
-    answer: oneshot::Sender<Result<Reply, DeskError>>,
+    answer: oneshot::Sender<Result<Reply, EngineError>>,
 }
 
 /// Why a command was not decided. It changed nothing and may be repeated.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
-pub(crate) enum DeskError {
+pub(crate) enum EngineError {
     /// The disk is full.
     #[error("the coordinator's disk is full: nothing was changed, try again later")]
     Full,
@@ -52,20 +51,20 @@ pub(crate) enum DeskError {
     Closed,
 }
 
-/// Where commands are handed in; clones share the mailbox.
+/// Sends commands to the engine's thread. Clones share the mailbox.
 #[derive(Debug, Clone)]
-pub(crate) struct Desk {
+pub(crate) struct EngineHandle {
     mailbox: mpsc::Sender<Ask>,
     on_disk: OnDisk,
 }
 
-/// The engine's thread. It ends when the last [`Desk`] is gone and the mailbox is empty.
+/// The engine's thread. It ends when the last [`EngineHandle`] is gone and the mailbox is empty.
 #[derive(Debug)]
-pub(crate) struct DeskThread(JoinHandle<Result<(), TransactionError>>);
+pub(crate) struct EngineThread(JoinHandle<Result<(), TransactionError>>);
 
 /// An answer on its way.
 #[derive(Debug)]
-pub(crate) struct Pending(oneshot::Receiver<Result<Reply, DeskError>>);
+pub(crate) struct Pending(oneshot::Receiver<Result<Reply, EngineError>>);
 
 impl std::fmt::Debug for Ask {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
@@ -73,7 +72,7 @@ impl std::fmt::Debug for Ask {
     }
 }
 
-impl Desk {
+impl EngineHandle {
     /// Starts the engine's thread. The effects that an earlier stop may have swallowed are let
     /// out before this returns.
     ///
@@ -84,14 +83,14 @@ impl Desk {
         store: SqliteStore,
         hub: &Arc<Hub>,
         metrics: SharedMetrics,
-    ) -> Result<(Self, DeskThread), OpenDeskError> {
+    ) -> Result<(Self, EngineThread), OpenEngineError> {
         crate::clock::engine::resume(&store)?;
         let (mailbox, asks) = mpsc::channel(MAILBOX_MAX);
         let (flusher, on_disk) = Flusher::start(store.log()?, Arc::clone(hub), metrics)?;
-        let mut clerk = Clerk::new(engine, store, asks, flusher);
-        hub.release(clerk.recover()?);
-        let thread = thread::Builder::new().name("engine".to_owned()).spawn(|| clerk.run())?;
-        Ok((Self { mailbox, on_disk }, DeskThread(thread)))
+        let mut committer = BatchCommitter::new(engine, store, asks, flusher);
+        hub.release(committer.recover()?);
+        let thread = thread::Builder::new().name("engine".to_owned()).spawn(|| committer.run())?;
+        Ok((Self { mailbox, on_disk }, EngineThread(thread)))
     }
 
     /// Starts a thread for questions about what was decided, over a connection that only reads.
@@ -111,18 +110,18 @@ impl Desk {
     /// in the order in which they were handed in.
     ///
     /// # Errors
-    /// When the desk is closed.
-    pub(crate) async fn send(&self, command: Command) -> Result<Pending, DeskError> {
+    /// When the engine has stopped.
+    pub(crate) async fn send(&self, command: Command) -> Result<Pending, EngineError> {
         let (answer, pending) = oneshot::channel();
         let sent = self.mailbox.send(Ask { command, answer }).await;
-        sent.map(|()| Pending(pending)).map_err(|_unsent| DeskError::Closed)
+        sent.map(|()| Pending(pending)).map_err(|_unsent| EngineError::Closed)
     }
 
     /// Hands a command in and waits until its outcome is durable.
     ///
     /// # Errors
     /// When it was not decided.
-    pub(crate) async fn ask(&self, command: Command) -> Result<Reply, DeskError> {
+    pub(crate) async fn ask(&self, command: Command) -> Result<Reply, EngineError> {
         self.send(command).await?.answer().await
     }
 }
@@ -132,12 +131,12 @@ impl Pending {
     ///
     /// # Errors
     /// When the command was not decided.
-    pub(crate) async fn answer(self) -> Result<Reply, DeskError> {
-        self.0.await.unwrap_or(Err(DeskError::Closed))
+    pub(crate) async fn answer(self) -> Result<Reply, EngineError> {
+        self.0.await.unwrap_or(Err(EngineError::Closed))
     }
 }
 
-impl DeskThread {
+impl EngineThread {
     /// Waits for the thread to end and the database to be closed. Blocks.
     ///
     /// # Errors
@@ -148,9 +147,9 @@ impl DeskThread {
     }
 }
 
-/// Why a desk cannot open.
+/// Why the engine's thread cannot start.
 #[derive(Debug, thiserror::Error)]
-pub enum OpenDeskError {
+pub enum OpenEngineError {
     /// The store cannot be read.
     #[error("cannot take up the work where it was left: {0}")]
     Recover(#[from] StoreError),

@@ -1,4 +1,4 @@
-//! A line in the log for each thing that an operator would ask about.
+//! Logs the events that matter to an operator.
 
 use manyhands_core::api::effect::Effect;
 use manyhands_core::api::reply::Reply;

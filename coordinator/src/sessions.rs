@@ -1,19 +1,14 @@
-//! Between the services and the site: who is signed in, and what workers are to be told.
+//! Login tickets and browser sessions for the site, held in memory.
 //!
-//! Whoever proves a key gets a link with a ticket, which a browser trades for a session. Both are kept in memory only. They say
-//! whose key it was and no more: what that key may do is looked up at each request.
-
-mod notice;
+//! A caller that proves its key gets a link with a ticket, which a browser exchanges for a session.
+//! Both only identify the key: its permissions are looked up on each request.
 
 use std::collections::{BTreeMap, VecDeque};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use manyhands_core::base::time::{Span, Timestamp};
 use manyhands_proto::identity::PublicKey;
-use tokio::sync::watch;
-use tokio_stream::wrappers::WatchStream;
 
-pub(crate) use self::notice::Notice;
 use crate::clock;
 
 /// Tickets and sessions of one key; the oldest one makes room.
@@ -22,13 +17,12 @@ const PASSES_MAX: usize = 16;
 /// With so many keys signed in, no more hosts are. Scientists are: nobody becomes one without an invite.
 const KEYS_MAX: usize = 20_000;
 
-/// See the module.
+/// Login tickets and browser sessions, by key.
 #[derive(Debug)]
-pub(crate) struct Door {
+pub(crate) struct SessionStore {
     /// Of the site, if there is one.
     address: Option<String>,
     passes: Mutex<BTreeMap<PublicKey, VecDeque<Pass>>>,
-    notices: watch::Sender<Option<Arc<[Notice]>>>,
 }
 
 /// What a secret is good for.
@@ -46,9 +40,9 @@ struct Pass {
     until: Timestamp,
 }
 
-/// Why somebody is not let in.
+/// Why no ticket or session can be issued.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-pub(crate) enum DoorError {
+pub(crate) enum SessionError {
     #[error(
         "this project has no site; its operator can start one with `manyhands coordinator --site`"
     )]
@@ -68,9 +62,9 @@ impl Kind {
     }
 }
 
-impl Door {
+impl SessionStore {
     pub(crate) fn new(address: Option<String>) -> Self {
-        Self { address, passes: Mutex::default(), notices: watch::Sender::new(None) }
+        Self { address, passes: Mutex::default() }
     }
 
     /// A link with a new ticket.
@@ -79,10 +73,10 @@ impl Door {
         key: PublicKey,
         is_invited: bool,
         now: Timestamp,
-    ) -> Result<String, DoorError> {
-        let address = self.address.as_ref().ok_or(DoorError::NoSite)?;
+    ) -> Result<String, SessionError> {
+        let address = self.address.as_ref().ok_or(SessionError::NoSite)?;
         if !is_invited && self.passes().len() >= KEYS_MAX {
-            return Err(DoorError::Full);
+            return Err(SessionError::Full);
         }
         Ok(format!("{address}/login/{}", self.issue(Kind::Ticket, key, now)?))
     }
@@ -93,7 +87,7 @@ impl Door {
         kind: Kind,
         key: PublicKey,
         now: Timestamp,
-    ) -> Result<String, DoorError> {
+    ) -> Result<String, SessionError> {
         let text = format!("{key}.{}", clock::fresh_token()?);
         let mut all = self.passes();
         let passes = all.entry(key).or_default();
@@ -123,19 +117,6 @@ impl Door {
         self.passes().retain(|_key, passes| passes.iter().any(|pass| now < pass.until));
     }
 
-    /// What is new, now and whenever that changes; nothing without a site.
-    pub(crate) fn notices(&self) -> WatchStream<Option<Arc<[Notice]>>> {
-        let notices = self.notices.subscribe();
-        let is_posted = notices.borrow().is_some();
-        if is_posted { WatchStream::new(notices) } else { WatchStream::from_changes(notices) }
-    }
-
-    /// Says what is new. Workers hear of it if it is not what was said before.
-    pub(crate) fn post(&self, notices: &[Notice]) {
-        self.notices
-            .send_if_modified(|posted| posted.replace(notices.into()).as_deref() != Some(notices));
-    }
-
     fn passes(&self) -> MutexGuard<'_, BTreeMap<PublicKey, VecDeque<Pass>>> {
         self.passes.lock().unwrap_or_else(PoisonError::into_inner)
     }
@@ -161,21 +142,21 @@ mod tests {
     #[test]
     fn a_secret_is_good_for_one_thing_one_key_and_a_while() {
         let [ada, eve] = [1, 2].map(|seed| Identity::from_seed(&[seed; 32]).public_key());
-        let (door, now) = (Door::new(None), Timestamp(7));
-        assert_eq!(door.link(ada, true, now), Err(DoorError::NoSite));
-        let [ticket, of_eve] = [ada, eve].map(|key| door.issue(Kind::Ticket, key, now).unwrap());
+        let (store, now) = (SessionStore::new(None), Timestamp(7));
+        assert_eq!(store.link(ada, true, now), Err(SessionError::NoSite));
+        let [ticket, of_eve] = [ada, eve].map(|key| store.issue(Kind::Ticket, key, now).unwrap());
         let forged = of_eve.replace(&eve.to_string(), &ada.to_string());
-        assert_eq!(door.holder(Kind::Ticket, &forged, now), None);
-        assert_eq!(door.holder(Kind::Session, &ticket, now), None);
-        assert_eq!(door.holder(Kind::Ticket, &ticket, now.plus(Span::minutes(5))), None);
-        assert_eq!([(); 2].map(|()| door.take(Kind::Ticket, &ticket, now)), [Some(ada), None]);
+        assert_eq!(store.holder(Kind::Ticket, &forged, now), None);
+        assert_eq!(store.holder(Kind::Session, &ticket, now), None);
+        assert_eq!(store.holder(Kind::Ticket, &ticket, now.plus(Span::minutes(5))), None);
+        assert_eq!([(); 2].map(|()| store.take(Kind::Ticket, &ticket, now)), [Some(ada), None]);
 
-        let sessions = [(); PASSES_MAX + 1].map(|()| door.issue(Kind::Session, ada, now).unwrap());
+        let sessions = [(); PASSES_MAX + 1].map(|()| store.issue(Kind::Session, ada, now).unwrap());
         assert_eq!(
-            [0, 1].map(|at| door.holder(Kind::Session, &sessions[at], now)),
+            [0, 1].map(|at| store.holder(Kind::Session, &sessions[at], now)),
             [None, Some(ada)]
         );
-        door.sweep(now.plus(Span::hours(1)));
-        assert!(door.passes().keys().eq([&ada]));
+        store.sweep(now.plus(Span::hours(1)));
+        assert!(store.passes().keys().eq([&ada]));
     }
 }

@@ -1,4 +1,4 @@
-//! What the engine's thread does: take a group, decide it, write it, and hand on what became of it.
+//! The engine's thread: decides a batch of commands in one transaction and passes it to the flusher.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::mem;
@@ -14,7 +14,7 @@ use manyhands_core::store::StoreError;
 use tokio::sync::mpsc;
 
 use super::flush::{Answer, Ended, Flusher, Settled};
-use super::{Ask, DeskError};
+use super::{Ask, EngineError};
 use crate::clock;
 use crate::store::sqlite::{SqliteStore, TransactionError, is_full};
 
@@ -22,8 +22,8 @@ use crate::store::sqlite::{SqliteStore, TransactionError, is_full};
 /// long an answer waits for its neighbours: about 20 ms here.
 const GROUP_ITEMS_MAX: usize = 2_000;
 
-/// Owner of the engine and of the connection that writes.
-pub(super) struct Clerk {
+/// Owns the engine and the writing database connection, and commits commands in batches.
+pub(super) struct BatchCommitter {
     engine: Engine,
     store: SqliteStore,
     asks: mpsc::Receiver<Ask>,
@@ -42,7 +42,7 @@ impl From<Ask> for (Command, Answer) {
     }
 }
 
-impl Clerk {
+impl BatchCommitter {
     pub(super) fn new(
         engine: Engine,
         store: SqliteStore,
@@ -236,11 +236,11 @@ enum Failure {
 
 impl Failure {
     /// What those who asked are told.
-    fn told(&self) -> DeskError {
+    fn told(&self) -> EngineError {
         match self {
-            Self::Store(error) if is_full(error) => DeskError::Full,
-            Self::Transaction(TransactionError::Full) => DeskError::Full,
-            Self::Store(_) | Self::Transaction(_) => DeskError::Failed,
+            Self::Store(error) if is_full(error) => EngineError::Full,
+            Self::Transaction(TransactionError::Full) => EngineError::Full,
+            Self::Store(_) | Self::Transaction(_) => EngineError::Failed,
         }
     }
 }

@@ -1,4 +1,4 @@
-//! Questions that change nothing: answered beside the engine, from what is durable.
+//! Answers read-only queries from durable state, on a thread of its own.
 
 use std::io;
 use std::thread;
@@ -7,7 +7,7 @@ use manyhands_core::query::{self, Answer, Query};
 use manyhands_core::store::StoreError;
 use tokio::sync::{mpsc, oneshot};
 
-use super::DeskError;
+use super::EngineError;
 use super::flush::OnDisk;
 use crate::clock;
 use crate::store::sqlite::SqliteStore;
@@ -18,7 +18,7 @@ const QUESTIONS_MAX: usize = 1_024;
 type Question = Box<dyn FnOnce(&SqliteStore) + Send>;
 
 /// Where questions are asked; clones share one connection that only reads. Whoever got a
-/// command's answer from the desk finds its outcome here.
+/// command's answer from the engine finds its outcome here.
 #[derive(Debug, Clone)]
 pub(crate) struct Reader {
     questions: mpsc::Sender<Question>,
@@ -42,7 +42,7 @@ impl Reader {
     ///
     /// # Errors
     /// When the store fails or is closed.
-    pub(crate) async fn ask(&self, query: Query) -> Result<Answer, DeskError> {
+    pub(crate) async fn ask(&self, query: Query) -> Result<Answer, EngineError> {
         self.read(move |store| query::ask(store, &query, clock::engine::now())).await
     }
 
@@ -53,15 +53,15 @@ impl Reader {
     pub(crate) async fn read<T: Send + 'static>(
         &self,
         rows: impl FnOnce(&SqliteStore) -> Result<T, StoreError> + Send + 'static,
-    ) -> Result<T, DeskError> {
+    ) -> Result<T, EngineError> {
         let (answer, answered) = oneshot::channel();
         let question: Question = Box::new(move |store| drop(answer.send(rows(store))));
-        self.questions.send(question).await.map_err(|_unsent| DeskError::Closed)?;
-        let found = answered.await.map_err(|_gone| DeskError::Closed)?;
+        self.questions.send(question).await.map_err(|_unsent| EngineError::Closed)?;
+        let found = answered.await.map_err(|_gone| EngineError::Closed)?;
         self.on_disk.reached().await?;
         found.map_err(|error| {
             tracing::error!(%error, "a question could not be answered");
-            DeskError::Failed
+            EngineError::Failed
         })
     }
 }

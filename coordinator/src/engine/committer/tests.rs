@@ -38,14 +38,17 @@ fn enrol(n: u32) -> Command {
 }
 
 /// Settles a group of enrolments and returns what each was told.
-fn settle(clerk: &mut Clerk, group: std::ops::Range<u32>) -> Vec<Result<Reply, DeskError>> {
+fn settle(
+    committer: &mut BatchCommitter,
+    group: std::ops::Range<u32>,
+) -> Vec<Result<Reply, EngineError>> {
     let (asks, answers): (Vec<_>, Vec<_>) = group
         .map(|n| {
             let (answer, told) = oneshot::channel();
             ((enrol(n), Some(answer)), told)
         })
         .unzip();
-    clerk.settle(asks).unwrap();
+    committer.settle(asks).unwrap();
     answers.into_iter().map(|told| told.blocking_recv().unwrap()).collect()
 }
 
@@ -57,33 +60,33 @@ fn nothing_is_acknowledged_on_a_full_disk_and_service_continues_with_space() {
     let (_mailbox, asks) = mpsc::channel(1);
     let (flusher, _on_disk) =
         Flusher::start(store.log().unwrap(), Hub::new(1), Arc::default()).unwrap();
-    let mut clerk = Clerk::new(Engine::new(settings, [7; 32]), store, asks, flusher);
-    assert!(settle(&mut clerk, 0..3).iter().all(Result::is_ok));
+    let mut committer = BatchCommitter::new(Engine::new(settings, [7; 32]), store, asks, flusher);
+    assert!(settle(&mut committer, 0..3).iter().all(Result::is_ok));
 
     // The first enrolments of the group would still fit; its last ones do not.
-    clerk.store.limit_pages(30);
-    let told = settle(&mut clerk, 3..1_000);
-    assert!(told.iter().all(|told| matches!(told, Err(DeskError::Full))), "{:?}", told[0]);
-    assert_eq!(clerk.store.last_ids().unwrap().host, 3, "none of the group happened");
-    assert!(clerk.is_behind);
+    committer.store.limit_pages(30);
+    let told = settle(&mut committer, 3..1_000);
+    assert!(told.iter().all(|told| matches!(told, Err(EngineError::Full))), "{:?}", told[0]);
+    assert_eq!(committer.store.last_ids().unwrap().host, 3, "none of the group happened");
+    assert!(committer.is_behind);
 
-    clerk.store.limit_pages(PLENTY);
-    assert!(settle(&mut clerk, 3..1_000).iter().all(Result::is_ok));
-    assert_eq!(clerk.store.last_ids().unwrap().host, 1_000);
-    assert!(!clerk.is_behind, "effects that were swallowed have been derived again");
+    committer.store.limit_pages(PLENTY);
+    assert!(settle(&mut committer, 3..1_000).iter().all(Result::is_ok));
+    assert_eq!(committer.store.last_ids().unwrap().host, 1_000);
+    assert!(!committer.is_behind, "effects that were swallowed have been derived again");
 }
 
 /// No disk at all: it cannot be flushed.
 #[cfg(target_os = "linux")]
 #[test]
-fn nothing_is_acknowledged_that_the_disk_did_not_take_and_the_desk_ends() {
+fn nothing_is_acknowledged_that_the_disk_did_not_take_and_the_engine_ends() {
     let dir = tempfile::tempdir().unwrap();
     let store = SqliteStore::open(&dir.path().join("c.db")).unwrap();
     let settings = Settings { open_enrolment: true, ..Settings::default() };
     let log = std::fs::File::options().write(true).open("/dev/null").unwrap();
     let (flusher, on_disk) = Flusher::start(log, Hub::new(1), Arc::default()).unwrap();
     let (mailbox, asks) = mpsc::channel(10);
-    let clerk = Clerk::new(Engine::new(settings, [7; 32]), store, asks, flusher);
+    let committer = BatchCommitter::new(Engine::new(settings, [7; 32]), store, asks, flusher);
     let told = (0..10).map(|n| {
         let (answer, told) = oneshot::channel();
         mailbox.blocking_send(Ask { command: enrol(n), answer }).unwrap();
@@ -91,8 +94,8 @@ fn nothing_is_acknowledged_that_the_disk_did_not_take_and_the_desk_ends() {
     });
     let told: Vec<_> = told.collect();
     drop(mailbox);
-    assert!(matches!(clerk.run(), Err(TransactionError::Flush(_))));
+    assert!(matches!(committer.run(), Err(TransactionError::Flush(_))));
     assert!(told.into_iter().all(|told| told.blocking_recv().is_err()), "nobody was answered");
     let runtime = tokio::runtime::Builder::new_current_thread().build().unwrap();
-    assert_eq!(runtime.block_on(on_disk.reached()), Err(DeskError::Closed));
+    assert_eq!(runtime.block_on(on_disk.reached()), Err(EngineError::Closed));
 }

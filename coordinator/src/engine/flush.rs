@@ -1,4 +1,4 @@
-//! What the desk's second thread does: bring to disk what the engine's thread has written, and only then answer.
+//! The flusher thread: syncs committed batches to disk, then sends replies and releases effects.
 //!
 //! Meanwhile the engine decides the next group. One flush serves all groups that were written before it began.
 
@@ -14,7 +14,7 @@ use manyhands_core::api::effect::Effect;
 use manyhands_core::api::reply::Reply;
 use tokio::sync::{oneshot, watch};
 
-use super::{DeskError, news};
+use super::{EngineError, news};
 use crate::hub::Hub;
 use crate::metrics::SharedMetrics;
 
@@ -22,13 +22,13 @@ use crate::metrics::SharedMetrics;
 const GROUPS_MAX: usize = 1;
 
 /// Where a decided command's answer goes; nowhere for the engine's own.
-pub(super) type Answer = Option<oneshot::Sender<Result<Reply, DeskError>>>;
+pub(super) type Answer = Option<oneshot::Sender<Result<Reply, EngineError>>>;
 
 /// What became of a group of commands, on its way to those who asked.
 #[derive(Debug)]
 pub(super) struct Settled {
     pub(super) answers: Vec<Answer>,
-    pub(super) outcome: Result<(Vec<Reply>, Vec<Effect>), DeskError>,
+    pub(super) outcome: Result<(Vec<Reply>, Vec<Effect>), EngineError>,
     pub(super) began_at: Instant,
 }
 
@@ -50,7 +50,7 @@ pub(crate) struct OnDisk {
     flushed: watch::Receiver<u64>,
 }
 
-/// The flusher has ended, because the disk failed or the desk is closed.
+/// The flusher has ended, because the disk failed or the engine is closed.
 #[derive(Debug)]
 pub(super) struct Ended;
 
@@ -129,7 +129,7 @@ impl Settled {
 }
 
 /// Whoever asked may have gone away; what was decided stays decided.
-fn tell(answer: Answer, outcome: Result<Reply, DeskError>) {
+fn tell(answer: Answer, outcome: Result<Reply, EngineError>) {
     if let Some(answer) = answer {
         drop(answer.send(outcome));
     }
@@ -140,10 +140,10 @@ impl OnDisk {
     ///
     /// # Errors
     /// When it never will be.
-    pub(super) async fn reached(&self) -> Result<(), DeskError> {
+    pub(super) async fn reached(&self) -> Result<(), EngineError> {
         let seen = self.written.load(Ordering::SeqCst);
         let mut flushed = self.flushed.clone();
         let reached = flushed.wait_for(|group| *group >= seen).await;
-        reached.map(drop).map_err(|_ended| DeskError::Closed)
+        reached.map(drop).map_err(|_ended| EngineError::Closed)
     }
 }
