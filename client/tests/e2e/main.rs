@@ -8,8 +8,6 @@
 mod away;
 mod backups;
 mod bad_input;
-#[expect(dead_code, reason = "the tests in `machine` use the rest")]
-mod browser;
 mod colluders;
 mod consent;
 mod coordinator_crash;
@@ -22,11 +20,7 @@ mod examples;
 mod failing_programs;
 mod forgetting;
 mod furnished;
-mod governed;
-#[expect(dead_code, reason = "the tests in `machine` use the rest")]
-mod grid;
 mod handing;
-mod http;
 mod killed;
 mod mistakes;
 mod overwriting;
@@ -37,10 +31,8 @@ mod pictures;
 mod pilots;
 mod poison;
 mod private;
-mod process;
 mod projects;
 mod proofs;
-mod random;
 mod released;
 mod resumption;
 mod scientists;
@@ -49,3 +41,5 @@ mod sharing;
 mod standing;
 mod updating;
 mod volunteers;
+
+use manyhands_test_support::{browser, governed, grid, http, process, random};

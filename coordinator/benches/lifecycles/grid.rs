@@ -1,28 +1,22 @@
 //! A coordinator in this process, and what it takes to talk to it.
 
-use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::path::Path;
 
 use bytes::Bytes;
 use manyhands_coordinator::{Config, Coordinator, SiteConfig};
 use manyhands_core::base::digest::Digest;
-use manyhands_core::job::manifest::{AppVersion, Axis, Draft, Manifest, Values};
-use manyhands_core::job::policy::Policy;
-use manyhands_core::job::requirement::Kind;
 use manyhands_net::link::{self, KEY_HEADER};
 use manyhands_proto::convert::{MANIFEST_SIGNATURE, encode_manifest};
 use manyhands_proto::identity::Identity;
 use manyhands_proto::v1;
 use manyhands_proto::v1::blobs_client::BlobsClient;
 use manyhands_proto::v1::jobs_client::JobsClient;
+use manyhands_test_support::job::{MODULE, digest_bytes, manifest};
 use tokio::sync::oneshot;
 use tokio::task::JoinSet;
 use tonic::Request;
 use tonic::transport::{Channel, Endpoint};
-
-/// The program of all jobs here; nobody runs it.
-const MODULE: &[u8] = b"\0asm\x01\0\0\0";
 
 /// A running coordinator.
 pub(crate) struct Grid {
@@ -83,7 +77,7 @@ impl Grid {
     /// Submits a job of so many units, as the operator.
     pub(crate) async fn submit(&self, units: u32) -> u64 {
         let (operator, channel) = self.operator().await;
-        let (manifest, digest) = encode_manifest(&manifest(units)).unwrap();
+        let (manifest, digest) = encode_manifest(&manifest("lifecycles", units)).unwrap();
         let mut blobs = BlobsClient::new(channel.clone());
         for bytes in [Bytes::from_static(MODULE), manifest] {
             let (digest, size_bytes) = (digest_bytes(Digest::of(&bytes)), bytes.len() as u64);
@@ -106,35 +100,6 @@ fn config(dir: &Path) -> Config {
     config.plain = true;
     config.open_enrolment = true;
     config
-}
-
-/// Two replicas of each unit must agree.
-fn manifest(units: u32) -> Manifest {
-    let values = Values::Range { start: 1, end: units.into(), step: 1 };
-    let draft = Draft {
-        name: "lifecycles".to_owned(),
-        description: "a benchmark".to_owned(),
-        app: AppVersion {
-            module: Digest::of(MODULE),
-            module_bytes: MODULE.len() as u64,
-            kind: Kind::Command,
-            memory_bytes_max: 1 << 20,
-            profile: 1,
-        },
-        args: vec!["{n}".to_owned()],
-        env: BTreeMap::new(),
-        inputs: Vec::new(),
-        stdin: None,
-        outputs: Vec::new(),
-        axes: vec![Axis { name: "n".to_owned(), values }],
-        policy: Policy::default(),
-        secret: None,
-    };
-    Manifest::new(draft).unwrap()
-}
-
-pub(crate) fn digest_bytes(digest: Digest) -> Bytes {
-    Bytes::copy_from_slice(&digest.0)
 }
 
 /// Who host number `host` is.

@@ -12,13 +12,14 @@ use manyhands_proto::v1::coordinator_message::Message as In;
 use manyhands_proto::v1::work_client::WorkClient;
 use manyhands_proto::v1::worker_message::Message as Out;
 use manyhands_proto::v1::{self, report};
+use manyhands_test_support::job::digest_bytes;
 use tokio::sync::{Barrier, mpsc};
 use tokio::task::JoinSet;
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::Streaming;
 use tonic::transport::Channel;
 
-use crate::grid::{Grid, as_host, digest_bytes, identity};
+use crate::grid::{Grid, as_host, identity};
 use crate::{HOSTS, LENGTH, PATIENCE, UNITS_MAX};
 
 /// Streams of one connection; servers allow 200.

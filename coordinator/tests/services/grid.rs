@@ -1,6 +1,5 @@
 //! A coordinator in a temporary folder, and the people around it.
 
-use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::path::Path;
 use std::sync::atomic::{AtomicU8, Ordering};
@@ -8,9 +7,7 @@ use std::sync::atomic::{AtomicU8, Ordering};
 use bytes::Bytes;
 use manyhands_coordinator::{Config, Coordinator, RunError};
 use manyhands_core::base::digest::Digest;
-use manyhands_core::job::manifest::{AppVersion, Axis, Draft, Manifest, Values};
-use manyhands_core::job::policy::Policy;
-use manyhands_core::job::requirement::Kind;
+use manyhands_core::job::manifest::Manifest;
 use manyhands_net::link::{self, Channel};
 use manyhands_proto::convert::{MANIFEST_SIGNATURE, encode_manifest};
 use manyhands_proto::document::receipt::Receipt;
@@ -21,6 +18,7 @@ use manyhands_proto::v1::admin_client::AdminClient;
 use manyhands_proto::v1::blobs_client::BlobsClient;
 use manyhands_proto::v1::jobs_client::JobsClient;
 use manyhands_proto::v1::work_client::WorkClient;
+pub(crate) use manyhands_test_support::job::{MODULE, digest_bytes, draft, manifest};
 use tempfile::TempDir;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::TcpStream;
@@ -243,37 +241,6 @@ impl Person {
         }
         Receipt::open(&document).unwrap().body
     }
-}
-
-/// The program of all jobs here; nobody runs it.
-pub(crate) const MODULE: &[u8] = b"\0asm\x01\0\0\0";
-
-/// A job of `units` units, two of whose replicas must agree.
-pub(crate) fn manifest(name: &str, units: u32) -> Manifest {
-    Manifest::new(draft(name, units)).unwrap()
-}
-
-pub(crate) fn draft(name: &str, units: u32) -> Draft {
-    let module = Digest::of(MODULE);
-    let (module_bytes, memory_bytes_max) = (MODULE.len() as u64, 1 << 20);
-    let values = Values::Range { start: 1, end: units.into(), step: 1 };
-    Draft {
-        name: name.to_owned(),
-        description: "a test".to_owned(),
-        app: AppVersion { module, module_bytes, kind: Kind::Command, memory_bytes_max, profile: 1 },
-        args: vec!["{n}".to_owned()],
-        env: BTreeMap::new(),
-        inputs: Vec::new(),
-        stdin: None,
-        outputs: Vec::new(),
-        axes: vec![Axis { name: "n".to_owned(), values }],
-        policy: Policy::default(),
-        secret: None,
-    }
-}
-
-pub(crate) fn digest_bytes(digest: Digest) -> Bytes {
-    Bytes::copy_from_slice(&digest.0)
 }
 
 /// What a browser would get: the whole answer, headers included.

@@ -2,19 +2,17 @@
 
 mod others;
 
-use std::fs;
 use std::path::Path;
 use std::sync::mpsc;
-use std::thread;
 use std::time::{Duration, Instant};
+use std::{fs, thread};
 
 use bytes::Bytes;
-use manyhands_prepare::prepare;
+use manyhands_test_support::slots::{command, run_spec};
 use manyhands_worker::sandbox::{
-    Control, GUEST_THREAD_STACK_BYTES, Limits, Outcome, Program, RunEvent, Sandbox, Unit, run_here,
+    Control, GUEST_THREAD_STACK_BYTES, Outcome, Program, RunEvent, Sandbox, Unit, run_here,
 };
-use manyhands_worker::slots::{Priority, RunSpec, Slot, SlotCommand, SlotEvent};
-use manyhands_worker::wall::Room;
+use manyhands_worker::slots::{RunSpec, Slot, SlotEvent};
 
 use super::{Failure, build};
 
@@ -58,17 +56,6 @@ async fn round(folder: &Path, spec: &RunSpec) -> Result<Times, Failure> {
         times.push(start(&mut slot, spec).await?);
     }
     Ok(Times::of(times.split_off(WARM_UP)))
-}
-
-fn command(folder: &Path) -> SlotCommand {
-    SlotCommand {
-        program: env!("CARGO_BIN_EXE_manyhands-slot").into(),
-        args: Vec::new(),
-        compiled_folder: folder.join("compiled"),
-        room: Room { readable: vec![folder.to_owned()], writable: vec![folder.to_owned()] },
-        priority: Priority::Lowest,
-        group: None,
-    }
 }
 
 /// What a round showed, in µs.
@@ -153,25 +140,6 @@ async fn start(slot: &mut Slot, spec: &RunSpec) -> Result<Duration, Failure> {
 
 /// A Lucas-Lehmer test of 2^`p` − 1: takes longer the larger `p` is.
 fn spec(folder: &Path, p: &str) -> Result<RunSpec, Failure> {
-    let prepared = prepare(&fs::read(build::tasks().join("wasm/mersenne.wasm"))?)?;
-    let module_path = folder.join("mersenne.wasm");
-    fs::write(&module_path, prepared.bytes)?;
-    Ok(RunSpec {
-        furniture: None,
-        module_path,
-        module_digest: prepared.digest,
-        args: vec!["mersenne".to_owned(), p.to_owned()],
-        stdin: Bytes::new(),
-        inputs: Vec::new(),
-        seed: [1; 32],
-        limits: Limits::default(),
-        resume: None,
-        checkpoint_folder: None,
-        checkpoint_interval: RunSpec::CHECKPOINT_INTERVAL,
-        output_folder: folder.to_owned(),
-        wants_state_hash: false,
-        halt: None,
-        compile: None,
-        image: None,
-    })
+    let wasm = fs::read(build::tasks().join("wasm/mersenne.wasm"))?;
+    Ok(RunSpec { args: vec!["mersenne".to_owned(), p.to_owned()], ..run_spec(folder, &wasm) })
 }

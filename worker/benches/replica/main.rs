@@ -4,22 +4,20 @@
 
 #![expect(clippy::print_stdout, reason = "a benchmark prints its table")]
 
-#[path = "../grid/grid.rs"]
-mod grid;
 mod trivial;
 
 use std::error::Error;
 use std::fs;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::time::{Duration, Instant};
 
 use bytes::Bytes;
 use manyhands_prepare::prepare;
+use manyhands_test_support::slots::{command, run_spec};
 use manyhands_worker::sandbox::{
     Control, GUEST_THREAD_STACK_BYTES, Limits, Outcome, RunReport, Sandbox, Unit, run_here,
 };
-use manyhands_worker::slots::{Priority, RunSpec, Slot, SlotCommand, SlotEvent};
-use manyhands_worker::wall::Room;
+use manyhands_worker::slots::{RunSpec, Slot, SlotEvent};
 
 /// Runs before counting, so that modules are compiled and pages are mapped.
 const WARM_UP: usize = 50;
@@ -94,14 +92,7 @@ fn in_process(wasm: &[u8]) -> Result<Vec<Duration>, Failure> {
 
 fn in_slot(folder: &Path, wasm: &[u8]) -> Result<Vec<Duration>, Failure> {
     let spec = spec(folder, wasm)?;
-    let mut slot = Slot::new(SlotCommand {
-        program: env!("CARGO_BIN_EXE_manyhands-slot").into(),
-        args: Vec::new(),
-        compiled_folder: folder.join("compiled"),
-        room: Room { readable: vec![folder.to_owned()], writable: vec![folder.to_owned()] },
-        priority: Priority::Lowest,
-        group: None,
-    });
+    let mut slot = Slot::new(command(folder));
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
     runtime.block_on(async {
         let mut times = Vec::with_capacity(RUNS);
@@ -123,9 +114,6 @@ fn in_slot(folder: &Path, wasm: &[u8]) -> Result<Vec<Duration>, Failure> {
 }
 
 fn spec(folder: &Path, wasm: &[u8]) -> Result<RunSpec, Failure> {
-    let prepared = prepare(wasm)?;
-    let module_path: PathBuf = folder.join("module.wasm");
-    fs::write(&module_path, prepared.bytes)?;
     let blob = folder.join("numbers");
     fs::write(&blob, "3 1 2")?;
     let input = manyhands_worker::slots::InputFile {
@@ -135,24 +123,7 @@ fn spec(folder: &Path, wasm: &[u8]) -> Result<RunSpec, Failure> {
         key: None,
         is_common: false,
     };
-    Ok(RunSpec {
-        furniture: None,
-        module_path,
-        module_digest: prepared.digest,
-        args: vec!["program".to_owned()],
-        stdin: Bytes::new(),
-        inputs: vec![input],
-        seed: [1; 32],
-        limits: Limits::default(),
-        resume: None,
-        checkpoint_folder: None,
-        checkpoint_interval: RunSpec::CHECKPOINT_INTERVAL,
-        output_folder: folder.to_owned(),
-        wants_state_hash: false,
-        halt: None,
-        compile: None,
-        image: None,
-    })
+    Ok(RunSpec { inputs: vec![input], ..run_spec(folder, wasm) })
 }
 
 fn check(report: &RunReport) -> Result<(), Failure> {

@@ -5,8 +5,9 @@ use std::fs;
 use std::path::Path;
 use std::time::Instant;
 
+use manyhands_test_support::bench_grid::Grid;
+
 use super::Failure;
-use super::grid::Grid;
 
 /// Units of the measured job.
 const UNITS: u32 = 20_000;

@@ -5,10 +5,10 @@
 use std::time::{Duration, Instant};
 use std::{fs, thread};
 
-use super::Failure;
-use super::grid::Grid;
+use manyhands_test_support::bench_grid::Grid;
+
 use super::neighbour::{self, ENDLESS, computing};
-use super::process;
+use super::{Failure, process};
 
 /// A worker's slots have ended when nothing was in them for a minute, or when a pause was as long as the settings
 /// below say.

@@ -10,8 +10,6 @@
 mod boinc;
 mod compile;
 mod foreground;
-#[path = "../grid/grid.rs"]
-mod grid;
 mod idle;
 mod latency;
 mod neighbour;

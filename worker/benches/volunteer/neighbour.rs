@@ -1,17 +1,15 @@
 //! What runs beside the owner's programs: nothing, a worker, or something else that gives way to them.
 
-use std::fs;
 use std::path::Path;
 use std::process::{Child, Command, Stdio};
-use std::thread;
 use std::time::{Duration, Instant};
+use std::{fs, thread};
 
+use manyhands_test_support::bench_grid::Grid;
 use nix::sys::signal::Signal;
 
-use super::Failure;
 use super::boinc::Boinc;
-use super::grid::Grid;
-use super::process;
+use super::{Failure, process};
 
 /// So long anything may take that is waited for.
 pub(super) const PATIENCE: Duration = Duration::from_secs(60);

@@ -4,10 +4,10 @@
 use std::time::{Duration, Instant};
 use std::{fs, thread};
 
-use super::Failure;
-use super::grid::Grid;
+use manyhands_test_support::bench_grid::Grid;
+
 use super::neighbour::{self, ENDLESS, PATIENCE, computing};
-use super::{median, process};
+use super::{Failure, median, process};
 
 const LEFT_ALONE: &str = "idle = 600 s\n";
 const TOUCHED: &str = "idle = 0 s\n";

@@ -6,9 +6,9 @@ use std::os::unix::fs::symlink;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use super::Failure;
-use super::grid::Grid;
-use super::process;
+use manyhands_test_support::bench_grid::Grid;
+
+use super::{Failure, process};
 
 const EXAMPLES: [&str; 5] =
     ["mersenne/job", "mersenne/job-large", "geng/job", "geng/job-large", "dedoppler/job"];

@@ -4,9 +4,10 @@
 use std::fs;
 use std::os::unix::process::ExitStatusExt as _;
 
+use manyhands_test_support::slots::warm_slot;
 use manyhands_worker::slots::{Division, Obstacle, Priority, Share, Whole, look_at};
 
-use crate::ground::{Ground, Process, group_of, slot};
+use crate::ground::{Ground, Process, group_of};
 
 const SHARE: Share = Share { priority: Priority::Lowest, memory_bytes: 8 << 30 };
 
@@ -23,7 +24,7 @@ pub(crate) async fn slots_are_in_a_group_of_their_own() -> Result<(), String> {
     let worker = Process::start();
     let division = divide(&ground, &worker);
     // Whatever else runs here must not decide how long this takes.
-    let (slot, _folder) = slot(Priority::Inherited, Some(division.slots())).await;
+    let (slot, _folder) = warm_slot(Priority::Inherited, Some(division.slots())).await;
     let id = slot.process_id().unwrap();
     let name = division.slots().file_name().unwrap().to_str().unwrap();
     for thread in fs::read_dir(format!("/proc/{id}/task")).unwrap() {

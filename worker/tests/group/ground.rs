@@ -6,11 +6,9 @@ use std::process::{Child, Command, ExitStatus, Stdio};
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::{Duration, Instant};
 
-use manyhands_worker::slots::{Division, Obstacle, Priority, Slot, SlotCommand, look};
-use manyhands_worker::wall::Room;
+use manyhands_worker::slots::{Division, Obstacle, look};
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
-use tempfile::TempDir;
 
 /// The longest that an end is waited for.
 const PATIENCE: Duration = Duration::from_secs(30);
@@ -123,19 +121,4 @@ impl Drop for Process {
 pub(crate) fn group_of(about: &Path) -> String {
     let groups = fs::read_to_string(about.join("cgroup")).unwrap();
     groups.lines().find_map(|line| line.strip_prefix("0::")).unwrap().to_owned()
-}
-
-/// A slot that is ready, and its folder.
-pub(crate) async fn slot(priority: Priority, group: Option<&Path>) -> (Slot, TempDir) {
-    let folder = tempfile::tempdir().unwrap();
-    let mut slot = Slot::new(SlotCommand {
-        program: env!("CARGO_BIN_EXE_manyhands-slot").into(),
-        args: Vec::new(),
-        compiled_folder: folder.path().join("compiled"),
-        room: Room::default(),
-        priority,
-        group: group.map(Path::to_owned),
-    });
-    slot.warm_up().await.unwrap();
-    (slot, folder)
 }

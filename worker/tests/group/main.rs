@@ -11,13 +11,10 @@ mod division;
 mod ground;
 #[cfg(target_os = "linux")]
 mod session;
-#[cfg(target_os = "linux")]
-#[path = "../../../net/tests/mdns/trial.rs"]
-mod trial;
 
 #[cfg(target_os = "linux")]
 fn main() -> std::process::ExitCode {
-    trial::run!(
+    manyhands_test_support::run_trials!(
         division::slots_are_in_a_group_of_their_own,
         division::what_runs_in_it_ends_with_the_worker,
         division::a_group_with_other_programs_is_left_alone,

@@ -2,9 +2,8 @@
 
 use std::fs;
 
+use manyhands_test_support::slots::warm_slot;
 use manyhands_worker::slots::{Priority, Slot};
-
-use crate::ground::slot;
 
 /// Which session the scheduler counts a process to, and how nice that is.
 fn autogroup(process: &str) -> Result<(String, i32), String> {
@@ -22,13 +21,13 @@ fn of(slot: &Slot) -> (String, i32) {
 #[tokio::main(flavor = "current_thread")]
 pub(crate) async fn a_slots_steps_back_and_the_persons_does_not() -> Result<(), String> {
     let own = autogroup("self")?;
-    let (lowest, _folder) = slot(Priority::Lowest, None).await;
+    let (lowest, _folder) = warm_slot(Priority::Lowest, None).await;
     let (group, nice) = of(&lowest);
     assert_eq!(nice, 19);
     // This process did not begin its session: it is somebody else's, and left as it was.
     assert_ne!(group, own.0);
     assert_eq!(autogroup("self")?, own);
-    let (inherited, _folder) = slot(Priority::Inherited, None).await;
+    let (inherited, _folder) = warm_slot(Priority::Inherited, None).await;
     assert_eq!(of(&inherited), own);
     Ok(())
 }

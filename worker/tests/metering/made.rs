@@ -1,9 +1,9 @@
 //! Modules that nobody would write: both counters agree on every one that returns.
 
 use manyhands_prepare::prepare;
+use manyhands_test_support::smith;
 use wasm_smith::Config;
 
-use crate::smith;
 use crate::twins::twins_of;
 
 const SEEDS: u64 = 1_600;

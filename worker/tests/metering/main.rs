@@ -8,6 +8,4 @@ mod loops;
 mod made;
 mod naive;
 mod random;
-#[path = "../guests/smith.rs"]
-mod smith;
 mod twins;

@@ -12,7 +12,5 @@ mod limits;
 mod nan;
 mod programs;
 mod replay;
-#[path = "../guests/smith.rs"]
-mod smith;
 mod warm;
 mod workbench;

@@ -11,7 +11,7 @@ use std::thread;
 
 use manyhands_proto::slot::v1;
 use manyhands_worker::sandbox::{AppErrorKind, HostErrorKind, Limit, Outcome};
-use manyhands_worker::slots::{Priority, RunSpec, Slot, SlotCommand, SlotError, SlotEvent};
+use manyhands_worker::slots::{RunSpec, Slot, SlotCommand, SlotError, SlotEvent};
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 use prost::Message;
@@ -209,14 +209,8 @@ async fn a_process_that_talks_nonsense() {
     for (program, args) in
         [("/bin/echo", vec!["\0\0\0\x01nonsense".replace('\0', " ")]), ("/bin/false", vec![])]
     {
-        let mut slot = Slot::new(SlotCommand {
-            program: program.into(),
-            args: args.into_iter().map(Into::into).collect(),
-            compiled_folder: bench.path("compiled"),
-            room: bench.room(),
-            priority: Priority::Inherited,
-            group: None,
-        });
+        let (program, args) = (program.into(), args.into_iter().map(Into::into).collect());
+        let mut slot = Slot::new(SlotCommand { program, args, ..bench.command() });
         let error = slot.start(&bench.spec(WALK)).await.unwrap_err();
         assert!(matches!(error, SlotError::NotReady { .. }), "{error}");
         assert_eq!(slot.process_id(), None);

@@ -6,7 +6,7 @@ use manyhands_core::job::private::InputKey;
 use manyhands_proto::private::Cipher;
 use manyhands_worker::sandbox::{Content, Halt, HostErrorKind, Outcome, RunReport};
 use manyhands_worker::slots::{
-    FRAME_BYTES_MAX, InputFile, Priority, RunSpec, SlotError, SlotEvent,
+    FRAME_BYTES_MAX, InputFile, RunSpec, Slot, SlotCommand, SlotError, SlotEvent,
 };
 
 use crate::workbench::{
@@ -135,14 +135,7 @@ async fn a_slot_that_says_what_it_is() {
 #[tokio::test]
 async fn a_program_that_is_not_there() {
     let bench = Bench::new();
-    let mut slot = manyhands_worker::slots::Slot::new(manyhands_worker::slots::SlotCommand {
-        program: bench.path("nothing"),
-        args: Vec::new(),
-        compiled_folder: bench.path("compiled"),
-        room: bench.room(),
-        priority: Priority::Inherited,
-        group: None,
-    });
+    let mut slot = Slot::new(SlotCommand { program: bench.path("nothing"), ..bench.command() });
     let error = slot.start(&bench.spec(WALK)).await.unwrap_err();
     assert!(matches!(error, SlotError::Start { .. }), "{error}");
 }

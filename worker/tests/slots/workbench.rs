@@ -4,8 +4,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use bytes::Bytes;
-use manyhands_prepare::prepare;
+use manyhands_test_support::slots::{command, run_spec};
 use manyhands_worker::sandbox::{Limits, RunReport};
 use manyhands_worker::slots::{Priority, Run, RunSpec, Slot, SlotCommand, SlotEvent};
 use manyhands_worker::wall::Room;
@@ -64,14 +63,12 @@ impl Bench {
     }
 
     pub(crate) fn slot(&self) -> Slot {
-        Slot::new(SlotCommand {
-            program: env!("CARGO_BIN_EXE_manyhands-slot").into(),
-            args: Vec::new(),
-            compiled_folder: self.path("compiled"),
-            room: self.room(),
-            priority: Priority::Inherited,
-            group: None,
-        })
+        Slot::new(self.command())
+    }
+
+    pub(crate) fn command(&self) -> SlotCommand {
+        let (room, priority) = (self.room(), Priority::Inherited);
+        SlotCommand { room, priority, ..command(self.folder.path()) }
     }
 
     /// All that a slot may touch: it reads anything here, and writes outputs and checkpoints.
@@ -87,26 +84,13 @@ impl Bench {
     }
 
     pub(crate) fn spec(&self, wasm: &[u8]) -> RunSpec {
-        let prepared = prepare(wasm).unwrap();
-        let module_path = self.path("module.wasm");
-        fs::write(&module_path, prepared.bytes).unwrap();
         RunSpec {
-            module_path,
-            module_digest: prepared.digest,
-            args: vec!["program".to_owned()],
-            stdin: Bytes::new(),
-            inputs: Vec::new(),
             seed: [3; 32],
             limits: Limits { memory_bytes: 64 << 20, ..Limits::default() },
-            furniture: None,
-            resume: None,
             checkpoint_folder: Some(self.path("checkpoints")),
-            checkpoint_interval: RunSpec::CHECKPOINT_INTERVAL,
             output_folder: self.path("out"),
             wants_state_hash: true,
-            halt: None,
-            compile: None,
-            image: None,
+            ..run_spec(self.folder.path(), wasm)
         }
     }
 }

@@ -5,9 +5,6 @@
 #![expect(clippy::unwrap_used, reason = "a test ends at the first surprise")]
 #![expect(clippy::print_stdout, reason = "how many programs passed is asked for")]
 
-#[path = "../../../net/tests/mdns/trial.rs"]
-mod trial;
-
 use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -35,7 +32,7 @@ struct Expected {
 }
 
 fn main() -> ExitCode {
-    trial::run!(every_program_passes)
+    manyhands_test_support::run_trials!(every_program_passes)
 }
 
 fn every_program_passes() -> Result<(), String> {

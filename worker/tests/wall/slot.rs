@@ -5,27 +5,13 @@ use std::fs;
 use std::io::{self, Read as _};
 use std::path::PathBuf;
 
-use manyhands_worker::slots::{Priority, Slot, SlotCommand};
-use manyhands_worker::wall::Room;
+use manyhands_test_support::slots::warm_slot;
+use manyhands_worker::slots::{Priority, Slot};
 use nix::fcntl::{FcntlArg, FdFlag, fcntl};
 
 /// A slot that is ready, and its folder.
 async fn slot() -> (Slot, tempfile::TempDir) {
-    slot_with(Priority::Lowest).await
-}
-
-async fn slot_with(priority: Priority) -> (Slot, tempfile::TempDir) {
-    let folder = tempfile::tempdir().unwrap();
-    let mut slot = Slot::new(SlotCommand {
-        program: env!("CARGO_BIN_EXE_manyhands-slot").into(),
-        args: Vec::new(),
-        compiled_folder: folder.path().join("compiled"),
-        room: Room::default(),
-        priority,
-        group: None,
-    });
-    slot.warm_up().await.unwrap();
-    (slot, folder)
+    warm_slot(Priority::Lowest, None).await
 }
 
 fn about(slot: &Slot, what: &str) -> PathBuf {
@@ -89,7 +75,7 @@ async fn every_thread_takes_what_nobody_else_wants() {
     let (slot, _folder) = slot().await;
     assert_eq!(shares_of(about(&slot, "task")), [(19, nix::libc::SCHED_IDLE)].into());
     let own = shares_of("/proc/self/task".into());
-    let (other, _folder) = slot_with(Priority::Inherited).await;
+    let (other, _folder) = warm_slot(Priority::Inherited, None).await;
     let inherited = shares_of(about(&other, "task"));
     assert!(inherited.is_subset(&own), "{inherited:?} of {own:?}");
 }

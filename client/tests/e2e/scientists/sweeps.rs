@@ -8,7 +8,7 @@ use crate::process::{run, stderr};
 
 /// Writes a job file with two axes, and returns its path.
 fn dice(grid: &Grid, keys: &str, inner: &str) -> String {
-    fs::write(grid.path("dice.wasm"), wat::parse_str(include_str!("dice.wat")).unwrap()).unwrap();
+    fs::write(grid.path("dice.wasm"), wat::parse_str(crate::grid::DICE).unwrap()).unwrap();
     let text = format!(
         "name = 'dice'\nmodule = 'dice.wasm'\nmemory = '1 MiB'\n{keys}\n\
          axis = [{{ name = 'a', values = [1, 2] }}, {{ name = 'b', values = {inner} }}]"

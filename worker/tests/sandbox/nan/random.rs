@@ -1,10 +1,10 @@
 //! Modules that nobody would write.
 
 use manyhands_prepare::prepare;
+use manyhands_test_support::smith;
 use wasm_smith::Config;
 
 use super::check_prepared;
-use crate::smith;
 
 /// Seeds tried; `MANYHANDS_NAN_SEEDS` tries more.
 const SEEDS: u64 = 200;

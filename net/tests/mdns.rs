@@ -5,8 +5,6 @@
 
 #![expect(clippy::unwrap_used, reason = "a test that cannot go on fails here")]
 
-mod trial;
-
 use std::collections::BTreeSet;
 use std::env;
 use std::io::{BufRead as _, BufReader};
@@ -62,7 +60,7 @@ fn main() -> ExitCode {
         host(own.parse().unwrap());
         return ExitCode::SUCCESS;
     }
-    trial::run!(hosts_of_a_lan_find_each_other_without_any_set_up)
+    manyhands_test_support::run_trials!(hosts_of_a_lan_find_each_other_without_any_set_up)
 }
 
 fn hosts_of_a_lan_find_each_other_without_any_set_up() -> Result<(), String> {

@@ -1,4 +1,4 @@
-//! Guests that nobody would write, from `wasm-smith`: what those of all tests have in common.
+//! Generates random guest modules with `wasm-smith`.
 
 use arbitrary::Unstructured;
 use rand_chacha::ChaCha8Rng;
@@ -7,7 +7,7 @@ use wasm_smith::{Config, Module};
 
 /// Commands that export a memory and these globals, import nothing, and are made of what preparation
 /// accepts.
-pub(crate) fn config(seed: u64, globals: &str) -> Config {
+pub fn config(seed: u64, globals: &str) -> Config {
     let exports =
         format!(r#"(module (memory (export "memory") 1) (func (export "_start")) {globals})"#);
     Config {
@@ -35,7 +35,7 @@ pub(crate) fn config(seed: u64, globals: &str) -> Config {
 
 /// The module that a seed stands for, made from so many random bytes; it traps after so many turns of loops
 /// and calls. `None` if these bytes make none.
-pub(crate) fn module(config: Config, seed: u64, bytes: usize, turns_max: u32) -> Option<Vec<u8>> {
+pub fn module(config: Config, seed: u64, bytes: usize, turns_max: u32) -> Option<Vec<u8>> {
     let mut bytes = vec![0; bytes];
     ChaCha8Rng::seed_from_u64(seed).fill_bytes(&mut bytes);
     let mut module = Module::new(config, &mut Unstructured::new(&bytes)).ok()?;

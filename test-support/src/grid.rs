@@ -1,4 +1,4 @@
-//! A grid of processes in a temporary folder.
+//! A coordinator and its workers as real processes in a temporary folder.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -12,8 +12,11 @@ use tempfile::TempDir;
 
 use crate::process::{Environment, PATIENCE, Process, run, stderr, stdout};
 
+/// A guest that prints the time and 20,000 random bytes.
+pub const DICE: &str = include_str!("dice.wat");
+
 /// A coordinator, its workers, and a scientist's profile.
-pub(crate) struct Grid {
+pub struct Grid {
     dir: TempDir,
     coordinator: Option<Process>,
     workers: BTreeMap<String, Process>,
@@ -24,16 +27,16 @@ pub(crate) struct Grid {
 
 /// A job that a test submitted.
 #[derive(Clone, Copy)]
-pub(crate) struct JobNumber(pub(crate) u64);
+pub struct JobNumber(pub u64);
 
 impl Grid {
     /// A coordinator that listens, and a scientist who joined it.
-    pub(crate) fn start() -> Self {
+    pub fn start() -> Self {
         Self::start_with("")
     }
 
     /// The same, with more settings of the coordinator.
-    pub(crate) fn start_with(settings: &str) -> Self {
+    pub fn start_with(settings: &str) -> Self {
         let mut grid = Self::stopped(settings);
         grid.start_coordinator();
         grid.join_as_scientist();
@@ -41,7 +44,7 @@ impl Grid {
     }
 
     /// A folder with the settings of a coordinator that has not started yet.
-    pub(crate) fn stopped(settings: &str) -> Self {
+    pub fn stopped(settings: &str) -> Self {
         let dir = tempfile::tempdir().expect("a folder");
         let config = format!("listen = \"127.0.0.1:0\"\nheartbeat = \"1 s\"\n{settings}");
         fs::write(dir.path().join("coordinator.toml"), config).expect("the settings are written");
@@ -53,12 +56,12 @@ impl Grid {
         Self { dir, coordinator: None, workers, port: "0".into(), environments }
     }
 
-    pub(crate) fn join_as_scientist(&self) {
+    pub fn join_as_scientist(&self) {
         self.ok(&["join", &self.invite(&["--role", "scientist"])]);
     }
 
     /// Sets variables for later starts of `coordinator` or of a worker.
-    pub(crate) fn set_environment(&mut self, name: &str, environment: Environment) {
+    pub fn set_environment(&mut self, name: &str, environment: Environment) {
         self.environments.insert(name.to_owned(), environment);
     }
 
@@ -69,14 +72,14 @@ impl Grid {
     }
 
     /// The coordinator of which a folder has the settings, and maybe more.
-    pub(crate) fn open(dir: TempDir) -> Self {
+    pub fn open(dir: TempDir) -> Self {
         let mut grid = Self::in_folder(dir);
         grid.start_coordinator();
         grid
     }
 
     /// A grid with workers of different volunteers.
-    pub(crate) fn with_workers(names: &[&str]) -> Self {
+    pub fn with_workers(names: &[&str]) -> Self {
         let mut grid = Self::start();
         for name in names {
             grid.add_worker(name, name, "");
@@ -84,20 +87,20 @@ impl Grid {
         grid
     }
 
-    pub(crate) fn path(&self, name: &str) -> PathBuf {
+    pub fn path(&self, name: &str) -> PathBuf {
         self.dir.path().join(name)
     }
 
-    pub(crate) fn text(&self, name: &str) -> String {
+    pub fn text(&self, name: &str) -> String {
         self.path(name).to_string_lossy().into_owned()
     }
 
-    pub(crate) fn start_coordinator(&mut self) {
+    pub fn start_coordinator(&mut self) {
         self.start_coordinator_at("127.0.0.1");
     }
 
     /// Starts the coordinator at an address of this machine, with the port that it had.
-    pub(crate) fn start_coordinator_at(&mut self, ip: &str) {
+    pub fn start_coordinator_at(&mut self, ip: &str) {
         let (config, data) = (self.text("coordinator.toml"), self.text("coordinator"));
         let listen = format!("{ip}:{}", self.port);
         let args = ["coordinator", "--config", &config, "--data", &data, "--listen", &listen];
@@ -109,12 +112,12 @@ impl Grid {
     }
 
     /// The port on which the coordinator listens.
-    pub(crate) fn port(&self) -> &str {
+    pub fn port(&self) -> &str {
         &self.port
     }
 
     /// Adds a line to the coordinator's settings, for its next start.
-    pub(crate) fn set(&self, line: &str) {
+    pub fn set(&self, line: &str) {
         let path = self.path("coordinator.toml");
         let text = fs::read_to_string(&path).expect("settings");
         fs::write(&path, format!("{line}{text}")).expect("the settings are written");
@@ -125,36 +128,36 @@ impl Grid {
         clippy::disallowed_methods,
         reason = "to be compared with times that a coordinator tells"
     )]
-    pub(crate) fn stop_coordinator(&mut self) -> u64 {
+    pub fn stop_coordinator(&mut self) -> u64 {
         self.coordinator.take().expect("a coordinator runs").kill();
         let since = SystemTime::now().duration_since(UNIX_EPOCH).expect("a clock");
         u64::try_from(since.as_millis()).expect("a time")
     }
 
-    pub(crate) fn coordinator(&self) -> &Process {
+    pub fn coordinator(&self) -> &Process {
         self.coordinator.as_ref().expect("a coordinator runs")
     }
 
     /// Stops the coordinator as its owner would.
-    pub(crate) fn terminate_coordinator(&mut self) {
+    pub fn terminate_coordinator(&mut self) {
         assert_eq!(self.coordinator.take().expect("a coordinator runs").terminate(), Some(0));
     }
 
     /// A job that had ended by then shows nothing of what came later.
-    pub(crate) fn assert_ended_after(&self, job: JobNumber, time_ms: u64) {
+    pub fn assert_ended_after(&self, job: JobNumber, time_ms: u64) {
         let job = self.job(job);
         let ended_at_ms = job["ended_at_ms"].as_u64().expect("a job that has ended");
         assert!(ended_at_ms > time_ms, "it had ended at {time_ms} already: {job}");
     }
 
     /// Kills the coordinator, as a power cut would, and starts it again where it was.
-    pub(crate) fn crash_coordinator(&mut self) {
+    pub fn crash_coordinator(&mut self) {
         self.coordinator.take().expect("a coordinator runs").kill();
         self.start_coordinator();
     }
 
     /// The invite that the coordinator's owner makes with these flags.
-    pub(crate) fn invite(&self, flags: &[&str]) -> String {
+    pub fn invite(&self, flags: &[&str]) -> String {
         let data = self.text("coordinator");
         let args: Vec<&str> =
             ["invite", "--data", &data].into_iter().chain(flags.iter().copied()).collect();
@@ -162,19 +165,19 @@ impl Grid {
     }
 
     /// Starts a worker that computes whatever this machine does, and waits until it is connected.
-    pub(crate) fn add_worker(&mut self, name: &str, volunteer: &str, settings: &str) {
+    pub fn add_worker(&mut self, name: &str, volunteer: &str, settings: &str) {
         self.add_governed_worker(name, volunteer, &format!("always = true\n{settings}"));
     }
 
     /// Starts a worker and waits until it is connected.
-    pub(crate) fn add_governed_worker(&mut self, name: &str, volunteer: &str, settings: &str) {
+    pub fn add_governed_worker(&mut self, name: &str, volunteer: &str, settings: &str) {
         let invite = self.invite(&["--role", "worker", "--volunteer", volunteer]);
         let connected = |line: &str| line.starts_with("connected");
         self.start_worker(name, &invite, settings).wait_for(connected);
     }
 
     /// Starts a worker with an invite, and does not wait.
-    pub(crate) fn start_worker(&mut self, name: &str, invite: &str, settings: &str) -> &Process {
+    pub fn start_worker(&mut self, name: &str, invite: &str, settings: &str) -> &Process {
         let config = self.text(&format!("{name}.toml"));
         let data = self.text(name);
         // Whatever else runs here must not decide how long a test takes.
@@ -187,7 +190,7 @@ impl Grid {
     }
 
     /// Starts a worker where an earlier one ended, and does not wait.
-    pub(crate) fn restart_worker(&mut self, name: &str) -> &Process {
+    pub fn restart_worker(&mut self, name: &str) -> &Process {
         let config = self.text(&format!("{name}.toml"));
         let process = self.spawn(name, &["worker", "--yes", "--config", &config]);
         self.workers.insert(name.to_owned(), process);
@@ -195,52 +198,52 @@ impl Grid {
     }
 
     /// A worker that runs.
-    pub(crate) fn worker(&self, name: &str) -> &Process {
+    pub fn worker(&self, name: &str) -> &Process {
         self.workers.get(name).expect("the worker runs")
     }
 
     /// Kills a worker, as a power cut would.
-    pub(crate) fn crash_worker(&mut self, name: &str) {
+    pub fn crash_worker(&mut self, name: &str) {
         self.workers.remove(name).expect("the worker runs").kill();
     }
 
     /// Waits until a worker has ended by itself, and gives its exit code.
-    pub(crate) fn end_of_worker(&mut self, name: &str) -> Option<i32> {
+    pub fn end_of_worker(&mut self, name: &str) -> Option<i32> {
         self.workers.remove(name).expect("the worker runs").end()
     }
 
     /// Stops a worker as its owner would.
-    pub(crate) fn stop_worker(&mut self, name: &str) {
+    pub fn stop_worker(&mut self, name: &str) {
         let code = self.workers.remove(name).expect("the worker runs").terminate();
         assert_eq!(code, Some(0), "a worker that is told to stop ends well");
     }
 
     /// Runs a command as the scientist.
-    pub(crate) fn run(&self, args: &[&str]) -> Output {
+    pub fn run(&self, args: &[&str]) -> Output {
         run(&self.path("profile"), args)
     }
 
     /// What a command prints that must succeed.
-    pub(crate) fn ok(&self, args: &[&str]) -> String {
+    pub fn ok(&self, args: &[&str]) -> String {
         let output = self.run(args);
         assert!(output.status.success(), "{args:?}: {}", stderr(&output));
         stdout(&output)
     }
 
     /// What a command complains about that must fail with this exit code.
-    pub(crate) fn fails(&self, code: i32, args: &[&str]) -> String {
+    pub fn fails(&self, code: i32, args: &[&str]) -> String {
         let output = self.run(args);
         assert_eq!(output.status.code(), Some(code), "{args:?}: {output:?}");
         stderr(&output)
     }
 
     /// The JSON that a command prints that must succeed.
-    pub(crate) fn json(&self, args: &[&str]) -> Value {
+    pub fn json(&self, args: &[&str]) -> Value {
         serde_json::from_str(&self.ok(args)).expect("JSON")
     }
 
     /// A job file that asks for one unit: whether 2 to this power, less 1, is prime.
-    pub(crate) fn mersenne(&self, exponent: u32) -> PathBuf {
+    pub fn mersenne(&self, exponent: u32) -> PathBuf {
         let module = concat!(env!("CARGO_MANIFEST_DIR"), "/../tasks/wasm/mersenne.wasm");
         let text = format!(
             "name = \"mersenne {exponent}\"\nmodule = {module:?}\nargs = [\"{exponent}\"]\noutputs = [\"result.txt\"]\n\
@@ -252,8 +255,8 @@ impl Grid {
     }
 
     /// A job file whose units print 20,008 bytes each, which is too much to be stored inline.
-    pub(crate) fn dice(&self, units: u32, keys: &str) -> PathBuf {
-        let module = wat::parse_str(include_str!("scientists/dice.wat")).expect("a program");
+    pub fn dice(&self, units: u32, keys: &str) -> PathBuf {
+        let module = wat::parse_str(DICE).expect("a program");
         fs::write(self.path("dice.wasm"), module).expect("the program is written");
         let text = format!(
             "name = 'dice'\nmodule = 'dice.wasm'\nmemory = '1 MiB'\nquorum.size = 1\n{keys}\n\
@@ -264,29 +267,29 @@ impl Grid {
     }
 
     /// The coordinator's file for a blob with these bytes.
-    pub(crate) fn blob(&self, bytes: &[u8]) -> PathBuf {
+    pub fn blob(&self, bytes: &[u8]) -> PathBuf {
         let name = blake3::hash(bytes).to_hex();
         self.path(&format!("coordinator/blobs/{}/{}", &name[..2], &name[2..]))
     }
 
-    pub(crate) fn submit(&self, job_file: &Path) -> JobNumber {
+    pub fn submit(&self, job_file: &Path) -> JobNumber {
         let submitted = self.json(&["submit", &job_file.to_string_lossy(), "--json"]);
         JobNumber(submitted["job"].as_u64().expect("a job number"))
     }
 
     /// A process that tells of the job until it has ended.
-    pub(crate) fn watch(&self, job: JobNumber) -> Process {
+    pub fn watch(&self, job: JobNumber) -> Process {
         let (profile, job) = (self.text("profile"), job.0.to_string());
         Process::start(&["--profile", &profile, "watch", &job])
     }
 
     /// Waits until `wanted` units of the job have ended.
-    pub(crate) fn wait_until_ended(&self, job: JobNumber, wanted: u64) {
+    pub fn wait_until_ended(&self, job: JobNumber, wanted: u64) {
         self.watch(job).wait_for(|line| ended(line).is_some_and(|ended| ended >= wanted));
     }
 
     /// Waits until something is so that no event tells of.
-    pub(crate) fn wait_until(&self, is_so: impl Fn(&Self) -> bool) {
+    pub fn wait_until(&self, is_so: impl Fn(&Self) -> bool) {
         let end = Instant::now() + PATIENCE;
         while !is_so(self) {
             assert!(Instant::now() < end, "it did not become so in time");
@@ -295,29 +298,29 @@ impl Grid {
     }
 
     /// Waits until the job has ended, and gives its outputs by file name.
-    pub(crate) fn finish(&self, job: JobNumber) -> BTreeMap<String, Vec<u8>> {
+    pub fn finish(&self, job: JobNumber) -> BTreeMap<String, Vec<u8>> {
         self.watch(job).wait_for(|line| line.contains("is finished"));
         self.fetch(job)
     }
 
     /// What the job has by now, by file name.
-    pub(crate) fn fetch(&self, job: JobNumber) -> BTreeMap<String, Vec<u8>> {
+    pub fn fetch(&self, job: JobNumber) -> BTreeMap<String, Vec<u8>> {
         let (dir, job) = (self.path(&format!("results-{}", job.0)), job.0.to_string());
         self.ok(&["fetch", &job, "--to", &dir.to_string_lossy()]);
         // But for whose they are.
         files(&dir).into_iter().filter(|(name, _)| !name.starts_with('.')).collect()
     }
 
-    pub(crate) fn job(&self, job: JobNumber) -> Value {
+    pub fn job(&self, job: JobNumber) -> Value {
         self.json(&["jobs", &job.0.to_string(), "--json"])
     }
 
-    pub(crate) fn receipt(&self, job: JobNumber) -> Value {
+    pub fn receipt(&self, job: JobNumber) -> Value {
         self.json(&["receipt", &job.0.to_string(), "--json"])
     }
 
     /// How many of a job's replicas were paid for: a ledger that pays one twice is none.
-    pub(crate) fn paid(&self, job: JobNumber) -> u64 {
+    pub fn paid(&self, job: JobNumber) -> u64 {
         let ledger = self.text("ledger.jsonl");
         self.ok(&["ledger", "export", &ledger]);
         let said = self.ok(&["ledger", "verify", &ledger]);
@@ -327,13 +330,13 @@ impl Grid {
         rows.lines().filter(|row| row.contains(&grant)).count() as u64
     }
 
-    pub(crate) fn hosts(&self) -> Value {
+    pub fn hosts(&self) -> Value {
         self.json(&["hosts", "--data", &self.text("coordinator"), "--json"])
     }
 }
 
 /// A job file of the repository's examples.
-pub(crate) fn example(name: &str) -> PathBuf {
+pub fn example(name: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("../examples").join(name)
 }
 
@@ -344,7 +347,7 @@ fn ended(line: &str) -> Option<u64> {
 }
 
 /// All files below a folder, by their path in it.
-pub(crate) fn files(dir: &Path) -> BTreeMap<String, Vec<u8>> {
+pub fn files(dir: &Path) -> BTreeMap<String, Vec<u8>> {
     let mut found = BTreeMap::new();
     let mut folders = vec![dir.to_owned()];
     while let Some(folder) = folders.pop() {
@@ -362,7 +365,7 @@ pub(crate) fn files(dir: &Path) -> BTreeMap<String, Vec<u8>> {
 }
 
 /// Makes a folder with these files, for their owner only.
-pub(crate) fn write_files(dir: &Path, files: &BTreeMap<String, Vec<u8>>) {
+pub fn write_files(dir: &Path, files: &BTreeMap<String, Vec<u8>>) {
     manyhands_os::disk::remove(dir).expect("the old folder is removed");
     for (name, bytes) in files {
         let path = dir.join(name);

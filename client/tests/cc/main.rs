@@ -3,10 +3,7 @@
 //! Where there is no compiler for WebAssembly, the stories are reported as ignored, with what is missing.
 #![expect(clippy::unwrap_used, reason = "in a test, what is not there is a failure")]
 
-#[path = "cc/builds.rs"]
 mod builds;
-#[path = "../../net/tests/mdns/trial.rs"]
-mod trial;
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -22,7 +19,7 @@ use crate::builds::{
 };
 
 fn main() -> ExitCode {
-    trial::run!(
+    manyhands_test_support::run_trials!(
         a_c_program,
         a_cxx_program,
         a_fortran_program,

@@ -1,4 +1,4 @@
-//! Requests to a worker's page, as any program on the machine could make them.
+//! A minimal HTTP client for a worker's web page.
 
 use std::io::{Read as _, Write as _};
 use std::net::TcpStream;
@@ -9,43 +9,43 @@ use crate::process::PATIENCE;
 
 /// The address of a page.
 #[derive(Clone, Debug)]
-pub(crate) struct Address {
+pub struct Address {
     /// `127.0.0.1:7655`.
-    pub(crate) place: String,
-    pub(crate) token: String,
+    pub place: String,
+    pub token: String,
 }
 
 /// What was answered.
 #[derive(Debug)]
-pub(crate) struct Answer {
-    pub(crate) status: u16,
-    pub(crate) head: String,
-    pub(crate) body: String,
+pub struct Answer {
+    pub status: u16,
+    pub head: String,
+    pub body: String,
 }
 
 impl Address {
     /// Of `http://127.0.0.1:7655/TOKEN/`.
-    pub(crate) fn of(printed: &str) -> Self {
+    pub fn of(printed: &str) -> Self {
         let rest = printed.trim().strip_prefix("http://").expect("an address of a page");
         let (place, token) = rest.split_once('/').expect("an address with a token");
         let token = token.strip_suffix('/').expect("a folder").to_owned();
         Self { place: place.to_owned(), token }
     }
 
-    pub(crate) fn url(&self) -> String {
+    pub fn url(&self) -> String {
         format!("http://{}/{}/", self.place, self.token)
     }
 
-    pub(crate) fn get(&self, name: &str) -> Answer {
+    pub fn get(&self, name: &str) -> Answer {
         self.ask("GET", &format!("/{}/{name}", self.token), "", "")
     }
 
-    pub(crate) fn post(&self, name: &str, body: &str) -> Answer {
+    pub fn post(&self, name: &str, body: &str) -> Answer {
         self.ask("POST", &format!("/{}/{name}", self.token), "", body)
     }
 
     /// With more lines in the head, each ended by `\r\n`; a host among them replaces the right one.
-    pub(crate) fn ask(&self, method: &str, path: &str, lines: &str, body: &str) -> Answer {
+    pub fn ask(&self, method: &str, path: &str, lines: &str, body: &str) -> Answer {
         let mut stream = TcpStream::connect(&self.place).expect("the page listens");
         stream.set_read_timeout(Some(PATIENCE)).expect("a bound");
         let host = if lines.contains("Host:") {
@@ -69,7 +69,7 @@ impl Address {
 }
 
 impl Answer {
-    pub(crate) fn json(&self) -> Value {
+    pub fn json(&self) -> Value {
         serde_json::from_str(&self.body).expect("JSON")
     }
 }

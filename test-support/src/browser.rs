@@ -1,11 +1,10 @@
-//! A real browser, driven through its DevTools protocol: JSON over two pipes, each message ended by a zero byte.
+//! Drives a real browser through the DevTools protocol: zero-terminated JSON over two pipes.
 
-use std::fs;
 use std::io::{BufRead as _, BufReader, Write as _};
 use std::path::{Path, PathBuf};
 use std::process::{Child, ChildStdin, Command, Stdio};
 use std::sync::mpsc::{Receiver, channel};
-use std::thread;
+use std::{fs, thread};
 
 use serde_json::{Value, json};
 use tempfile::TempDir;
@@ -20,7 +19,7 @@ const WORDS: &str = "const find = (at) => document.querySelector(at);\
                      const text = (at) => find(at)?.textContent ?? '';";
 
 /// A browser with one page. Dropped, it is killed.
-pub(crate) struct Browser {
+pub struct Browser {
     child: Child,
     to: ChildStdin,
     from: Receiver<Value>,
@@ -32,7 +31,7 @@ pub(crate) struct Browser {
 
 impl Browser {
     /// Starts one, or says that there is none on this machine.
-    pub(crate) fn start() -> Result<Self, String> {
+    pub fn start() -> Result<Self, String> {
         let path = std::env::var_os("PATH").unwrap_or_default();
         let is_there =
             |name: &&&str| std::env::split_paths(&path).any(|dir| dir.join(name).exists());
@@ -114,21 +113,21 @@ impl Browser {
         }
     }
 
-    pub(crate) fn complaints(&self) -> Vec<String> {
+    pub fn complaints(&self) -> Vec<String> {
         self.complaints.clone()
     }
 
-    pub(crate) fn open(&mut self, url: &str) {
+    pub fn open(&mut self, url: &str) {
         self.ask("Page.navigate", &json!({ "url": url }));
     }
 
     /// Opens a page, and waits until it is there.
-    pub(crate) fn visit(&mut self, url: &str) {
+    pub fn visit(&mut self, url: &str) {
         self.leave_by(|browser| browser.open(url));
     }
 
     /// Goes to a link or a button and presses Enter, and waits for the page that it leads to.
-    pub(crate) fn follow(&mut self, at: &str) {
+    pub fn follow(&mut self, at: &str) {
         self.leave_by(|browser| browser.press(at));
     }
 
@@ -139,7 +138,7 @@ impl Browser {
     }
 
     /// Presses Enter on an element.
-    pub(crate) fn press(&mut self, at: &str) {
+    pub fn press(&mut self, at: &str) {
         self.wait_for(&format!("find({at:?})?.focus(); document.activeElement === find({at:?})"));
         let enter =
             json!({ "type": "keyDown", "key": "Enter", "text": "\r", "windowsVirtualKeyCode": 13 });
@@ -147,7 +146,7 @@ impl Browser {
     }
 
     /// Chooses files for a field.
-    pub(crate) fn attach(&mut self, at: &str, files: &[PathBuf]) {
+    pub fn attach(&mut self, at: &str, files: &[PathBuf]) {
         let field = self.ask(
             "Runtime.evaluate",
             &json!({ "expression": format!("document.querySelector({at:?})") }),
@@ -159,7 +158,7 @@ impl Browser {
     }
 
     /// Says where downloads go.
-    pub(crate) fn save_in(&mut self, folder: &Path) {
+    pub fn save_in(&mut self, folder: &Path) {
         self.ask(
             "Browser.setDownloadBehavior",
             &json!({ "behavior": "allow", "downloadPath": folder }),
@@ -167,7 +166,7 @@ impl Browser {
     }
 
     /// The value of an expression; nothing while the page is being replaced by another one.
-    pub(crate) fn value(&mut self, expression: &str) -> Value {
+    pub fn value(&mut self, expression: &str) -> Value {
         let expression = format!("{{ {WORDS} {expression} }}");
         let params = json!({ "expression": expression, "returnByValue": true });
         let said = self.answer("Runtime.evaluate", &params);
@@ -180,7 +179,7 @@ impl Browser {
     }
 
     /// Waits until an expression is true.
-    pub(crate) fn wait_for(&mut self, expression: &str) {
+    pub fn wait_for(&mut self, expression: &str) {
         let end = std::time::Instant::now() + PATIENCE;
         while self.value(expression) != json!(true) {
             let shown = "document.body?.innerText";
@@ -194,7 +193,7 @@ impl Browser {
     }
 
     /// Clicks as a mouse would, in the middle of an element.
-    pub(crate) fn click(&mut self, at: &str) {
+    pub fn click(&mut self, at: &str) {
         self.wait_for(&format!("find({at:?}) !== null"));
         let place = self.value(&format!(
             "find({at:?}).scrollIntoView({{ block: 'center' }}); const box = find({at:?}).getBoundingClientRect();\
@@ -208,21 +207,21 @@ impl Browser {
     }
 
     /// Replaces what stands in a field, as by typing.
-    pub(crate) fn write(&mut self, at: &str, text: &str) {
+    pub fn write(&mut self, at: &str, text: &str) {
         self.wait_for(&format!("find({at:?}) !== null"));
         self.value(&format!("find({at:?}).focus(); find({at:?}).select()"));
         self.ask("Input.insertText", &json!({ "text": text }));
     }
 
     /// Chooses one of few values.
-    pub(crate) fn choose(&mut self, at: &str, value: &str) {
+    pub fn choose(&mut self, at: &str, value: &str) {
         self.wait_for(&format!("find({at:?}) !== null"));
         self.value(&format!("find({at:?}).value = {value:?}"));
         self.wait_for(&format!("find({at:?}).value === {value:?}"));
     }
 
     /// Keeps a picture of the whole page as a PNG, as it is on a screen of this width.
-    pub(crate) fn picture(&mut self, width: u32, scheme: &str, path: &Path) {
+    pub fn picture(&mut self, width: u32, scheme: &str, path: &Path) {
         let scheme = json!({ "features": [{ "name": "prefers-color-scheme", "value": scheme }] });
         self.ask("Emulation.setEmulatedMedia", &scheme);
         let size = |height: &Value| json!({ "width": width, "height": height, "deviceScaleFactor": 1, "mobile": false });

@@ -1,20 +1,20 @@
-//! Runs tests of what not every machine has. One that lacks something is reported as ignored, with the reason.
+//! A test harness that reports a test as ignored if the machine lacks what it needs.
 
 use std::process::ExitCode;
 
 use libtest_mimic::{Arguments, Completion, Trial};
 
 /// Ends well, or says what this machine lacks for it. What is wrong panics.
-pub(crate) type Test = fn() -> Result<(), String>;
+pub type Test = fn() -> Result<(), String>;
 
 /// Runs tests by their names.
-macro_rules! run {
+#[macro_export]
+macro_rules! run_trials {
     ($($test:path),+ $(,)?) => { $crate::trial::all(&[$((stringify!($test), $test)),+]) };
 }
-pub(crate) use run;
 
 /// Runs them as `cargo test` runs others, with the same options.
-pub(crate) fn all(tests: &[(&str, Test)]) -> ExitCode {
+pub fn all(tests: &[(&str, Test)]) -> ExitCode {
     let trial = |&(name, test): &(&str, Test)| {
         let ended =
             move || test().map_or_else(Completion::ignored_with, |()| Completion::Completed);

@@ -1,0 +1,30 @@
+//! Fixtures that several test suites and benchmarks share. Only for `[dev-dependencies]`.
+#![expect(missing_docs, missing_debug_implementations, reason = "only tests use this crate")]
+#![expect(clippy::unwrap_used, reason = "a fixture that fails ends its test")]
+
+#[cfg(unix)]
+pub mod bench_grid;
+#[cfg(unix)]
+pub mod browser;
+#[cfg(unix)]
+pub mod governed;
+#[cfg(unix)]
+pub mod grid;
+#[cfg(unix)]
+pub mod http;
+pub mod job;
+#[cfg(unix)]
+pub mod process;
+pub mod random;
+#[cfg(feature = "worker")]
+pub mod slots;
+#[cfg(feature = "worker")]
+pub mod smith;
+pub mod trial;
+
+/// The path of a program of the workspace that Cargo has built for this test or benchmark.
+pub fn program(name: &str) -> std::path::PathBuf {
+    // Tests are in the folder `deps`, beside the programs.
+    let built = || std::env::current_exe().unwrap().ancestors().nth(2).unwrap().join(name);
+    std::env::var_os(format!("CARGO_BIN_EXE_{name}")).map_or_else(built, Into::into)
+}
