@@ -6,10 +6,10 @@
 //! anywhere but in functions. A `start`
 //! function would run again when a checkpoint is resumed, on a memory that it does not expect.
 
-use wasmparser::{AbstractHeapType, HeapType, Operator, Parser, Payload, RefType, ValType};
+use wasmparser::{AbstractHeapType, HeapType, Operator, RefType, ValType};
 
 use crate::features;
-use crate::refusal::{Place, Refusal};
+use crate::refusal::{Location, Refusal};
 use crate::shape::{Shape, malformed};
 
 const TABLES: &str = "tables must stay as they are at the start; keep the state in memory";
@@ -20,14 +20,14 @@ const EXCEPTIONS: &str = "an exception has no bytes to save; catch it in the ste
 const START: &str = "it would run again at each resume; export it as `_initialize` instead";
 
 /// Accepts a step module whose whole state a checkpoint can hold.
-pub(crate) fn check(wasm: &[u8], shape: &Shape<'_>) -> Result<(), Refusal> {
+pub(crate) fn check(shape: &Shape<'_>) -> Result<(), Refusal> {
     if let Some(offset) = shape.start {
-        return Err(refuse("the start section", Place::at(offset), START));
+        return Err(refuse("the start section", Location::at(offset), START));
     }
     for (_, ty, offset) in shape.mutable_globals() {
         if matches!(ty.content_type, ValType::Ref(_)) {
             let what = "a mutable global that holds a reference";
-            return Err(refuse(what, Place::at(offset), REFERENCES));
+            return Err(refuse(what, Location::at(offset), REFERENCES));
         }
     }
     let tables = shape.tables.iter().map(|(ty, offset)| (ty.element_type, offset));
@@ -39,31 +39,28 @@ pub(crate) fn check(wasm: &[u8], shape: &Shape<'_>) -> Result<(), Refusal> {
         if is_exception(ty) {
             return Err(refuse(
                 "an exception outside of functions",
-                Place::at(*offset),
+                Location::at(*offset),
                 EXCEPTIONS,
             ));
         }
     }
-    check_code(wasm, shape.functions_imported())
+    check_code(shape)
 }
 
 fn is_exception(ty: RefType) -> bool {
     matches!(ty.heap_type(), HeapType::Abstract { ty: AbstractHeapType::Exn, .. })
 }
 
-fn check_code(wasm: &[u8], functions_imported: u32) -> Result<(), Refusal> {
-    let mut function = functions_imported;
-    for payload in Parser::new(0).parse_all(wasm) {
-        let Payload::CodeSectionEntry(body) = payload.map_err(|e| malformed(&e))? else { continue };
+fn check_code(shape: &Shape<'_>) -> Result<(), Refusal> {
+    for (function, body) in shape.own_functions() {
         let mut operators = body.get_operators_reader().map_err(|e| malformed(&e))?;
         while !operators.eof() {
             let (operator, offset) = operators.read_with_offset().map_err(|e| malformed(&e))?;
             if let Some(advice) = advice_against(&operator) {
                 let what = features::name(&operator);
-                return Err(refuse(&what, Place::inside(function, offset), advice));
+                return Err(refuse(&what, Location::inside(function, offset), advice));
             }
         }
-        function += 1;
     }
     Ok(())
 }
@@ -80,6 +77,6 @@ fn advice_against(operator: &Operator<'_>) -> Option<&'static str> {
     }
 }
 
-fn refuse(what: &str, place: Place, advice: &'static str) -> Refusal {
+fn refuse(what: &str, place: Location, advice: &'static str) -> Refusal {
     Refusal::NotCheckpointable { what: what.to_owned(), place, advice }
 }

@@ -1,25 +1,16 @@
-//! Gives each unit of a job its own time.
+//! Gives each unit of a job a different clock.
 //!
-//! A unit's clock begins where every other one's does, or machines would disagree. So a program that seeds its random numbers
-//! from the clock, as `srand(time(NULL))` does, throws the same dice in all units of a sweep. [`scatter`] puts a clock in front
-//! of the sandbox's that is ahead by some years: how far, it draws from the unit's own randomness, which all replicas share. As
-//! it is in the module, every sandbox runs it, also one that was built before there was such a thing.
+//! The sandbox's clock starts at the same time in every unit, so `srand(time(NULL))` would give all
+//! units of a sweep the same random numbers. [`scatter`] wraps the clock and adds an offset of some
+//! years, drawn from the unit's random stream, which all replicas share. The wrapper is part of the
+//! module, so it also works in older sandboxes.
 
-use std::convert::Infallible;
-
-use wasm_encoder::reencode::{Error, Reencode, utils};
-use wasm_encoder::{
-    BlockType, CodeSection, ConstExpr, EntityType, Function, FunctionSection, GlobalSection,
-    GlobalType, ImportSection, MemArg, Module, SectionId, TypeSection, ValType,
-};
-use wasmparser::Parser;
+use wasm_encoder::{BlockType, ConstExpr, Function, GlobalType, ValType};
 
 use crate::features;
-use crate::refusal::{Place, Refusal};
-use crate::shape::{self, Shape};
-
-/// WASI's names are in this module.
-const WASI: &str = "wasi_snapshot_preview1";
+use crate::reencode::{Edits, Pass, reencode, unaligned};
+use crate::refusal::Refusal;
+use crate::shape::{self, Shape, count};
 
 /// A clock is ahead by less than this: 17 years, so that the time fits into 32 bits of seconds.
 const AHEAD_NS_MAX: i64 = 17 * 365 * 86_400 * 1_000_000_000;
@@ -44,16 +35,13 @@ const SET_BACK: i32 = 1 << 15;
 pub fn scatter(wasm: &[u8]) -> Result<Option<Vec<u8>>, Refusal> {
     features::validate(wasm)?;
     let shape = shape::read(wasm)?;
-    let Some(mut scattering) = Scattering::of(&shape) else { return Ok(None) };
-    let mut module = Module::new();
-    match scattering.parse_core_module(&mut module, Parser::new(0), wasm) {
-        Ok(()) => Ok(Some(module.finish())),
-        Err(error) => Err(Refusal::Invalid { place: Place::at(0), message: error.to_string() }),
-    }
+    let Some(mut pass) = ClockOffset::of(&shape) else { return Ok(None) };
+    let edits = pass.edits();
+    reencode(wasm, &shape, &mut pass, edits).map(Some)
 }
 
-/// Which functions a module imports, and which it gets.
-struct Scattering {
+/// The pass that redirects calls of the clock to wrappers.
+struct ClockOffset {
     clock: Import,
     poll: Option<Import>,
     /// The sandbox's source of randomness, which is imported for this if it was not.
@@ -65,7 +53,6 @@ struct Scattering {
     functions: u32,
     types: u32,
     globals: u32,
-    has_global: bool,
 }
 
 /// A function of WASI.
@@ -75,12 +62,11 @@ struct Import {
     ty: u32,
 }
 
-impl Scattering {
+impl ClockOffset {
     fn of(shape: &Shape<'_>) -> Option<Self> {
         let (clock, poll) = (import(shape, "clock_time_get")?, import(shape, "poll_oneoff"));
         let random = import(shape, "random_get").map(|it| it.index);
         let imported = shape.functions_imported();
-        let count = |length: usize| u32::try_from(length).unwrap_or(u32::MAX);
         Some(Self {
             clock,
             poll,
@@ -90,7 +76,6 @@ impl Scattering {
             functions: count(shape.functions.len()) + u32::from(random.is_none()),
             types: count(shape.types.len()),
             globals: count(shape.globals.len()),
-            has_global: false,
         })
     }
 
@@ -122,12 +107,16 @@ impl Scattering {
         code.global_get(self.ahead()).i64_eqz().if_(BlockType::Empty);
         code.local_get(time).i32_const(8).call(self.random);
         code.local_tee(errno).if_(BlockType::Empty).local_get(errno).return_().end();
-        code.local_get(time).i64_load(at(0)).i64_const(AHEAD_NS_MAX).i64_rem_u();
+        code.local_get(time).i64_load(unaligned(0)).i64_const(AHEAD_NS_MAX).i64_rem_u();
         code.i64_const(1).i64_or().global_set(self.ahead()).end();
         code.local_get(clock).local_get(precision).local_get(time).call(self.clock.index);
         code.local_tee(errno).if_(BlockType::Empty).local_get(errno).return_().end();
-        code.local_get(time).local_get(time).i64_load(at(0)).global_get(self.ahead()).i64_add();
-        code.i64_store(at(0)).i32_const(0).end();
+        code.local_get(time)
+            .local_get(time)
+            .i64_load(unaligned(0))
+            .global_get(self.ahead())
+            .i64_add();
+        code.i64_store(unaligned(0)).i32_const(0).end();
         body
     }
 
@@ -150,25 +139,28 @@ impl Scattering {
         let mut code = body.instructions();
         let move_time = |code: &mut wasm_encoder::InstructionSink<'_>, is_back: bool| {
             code.local_get(at_one).local_get(flags).i32_const(SET_BACK).i32_xor();
-            code.i32_store16(at(FLAGS)).local_get(at_one).local_get(at_one).i64_load(at(TIME));
+            code.i32_store16(unaligned(FLAGS))
+                .local_get(at_one)
+                .local_get(at_one)
+                .i64_load(unaligned(TIME));
             code.global_get(self.ahead());
             if is_back {
                 code.i64_sub()
             } else {
                 code.i64_add()
             };
-            code.i64_store(at(TIME));
+            code.i64_store(unaligned(TIME));
         };
         code.global_get(self.ahead()).i64_eqz().if_(BlockType::Empty).return_().end();
         code.block(BlockType::Empty).loop_(BlockType::Empty);
         code.local_get(left).i32_eqz().br_if(1);
-        code.local_get(at_one).i32_load8_u(at(TAG)).i32_eqz().if_(BlockType::Empty);
-        code.local_get(at_one).i32_load16_u(at(FLAGS)).local_tee(flags);
+        code.local_get(at_one).i32_load8_u(unaligned(TAG)).i32_eqz().if_(BlockType::Empty);
+        code.local_get(at_one).i32_load16_u(unaligned(FLAGS)).local_tee(flags);
         code.i32_const(SET_BACK).i32_and().if_(BlockType::Empty);
         move_time(&mut code, false);
         code.else_().local_get(flags).i32_const(ABSOLUTE).i32_and();
         // A time before all clocks is over on each of them.
-        code.local_get(at_one).i64_load(at(TIME)).global_get(self.ahead()).i64_ge_u();
+        code.local_get(at_one).i64_load(unaligned(TIME)).global_get(self.ahead()).i64_ge_u();
         code.i32_and().if_(BlockType::Empty);
         move_time(&mut code, true);
         code.end().end().end();
@@ -177,126 +169,33 @@ impl Scattering {
         body
     }
 
-    fn add_global(&mut self, globals: &mut GlobalSection) {
-        let ty = GlobalType { val_type: ValType::I64, mutable: true, shared: false };
-        globals.global(ty, &ConstExpr::i64_const(0));
-        self.has_global = true;
+    fn edits(&self) -> Edits {
+        let mut appended = vec![(self.clock.ty, self.clock_body())];
+        if let Some(poll) = self.poll {
+            appended.extend([(poll.ty, self.poll_body(poll)), (self.types + 1, self.turn_body())]);
+        }
+        let offset = GlobalType { val_type: ValType::I64, mutable: true, shared: false };
+        Edits {
+            types: &[(&[ValType::I32; 2], &[ValType::I32]), (&[ValType::I32; 2], &[])],
+            import: (!self.imports_random).then_some(("random_get", self.types)),
+            appended,
+            global: Some((offset, ConstExpr::i64_const(0))),
+            ..Edits::default()
+        }
     }
 }
 
-impl Reencode for Scattering {
-    type Error = Infallible;
-
-    fn function_index(&mut self, index: u32) -> Result<u32, Error> {
-        Ok(match self.poll {
+impl Pass for ClockOffset {
+    fn function_index(&self, index: u32) -> u32 {
+        match self.poll {
             _ if index == self.clock.index => self.own_clock(),
             Some(poll) if index == poll.index => self.own_poll(),
             _ if index < self.imported => index,
             _ => index + u32::from(!self.imports_random),
-        })
-    }
-
-    fn parse_type_section(
-        &mut self,
-        types: &mut TypeSection,
-        section: wasmparser::TypeSectionReader<'_>,
-    ) -> Result<(), Error> {
-        utils::parse_type_section(self, types, section)?;
-        types.ty().function([ValType::I32; 2], [ValType::I32]);
-        types.ty().function([ValType::I32; 2], []);
-        Ok(())
-    }
-
-    fn parse_import_section(
-        &mut self,
-        imports: &mut ImportSection,
-        section: wasmparser::ImportSectionReader<'_>,
-    ) -> Result<(), Error> {
-        utils::parse_import_section(self, imports, section)?;
-        if !self.imports_random {
-            imports.import(WASI, "random_get", EntityType::Function(self.types));
         }
-        Ok(())
-    }
-
-    fn parse_function_section(
-        &mut self,
-        functions: &mut FunctionSection,
-        section: wasmparser::FunctionSectionReader<'_>,
-    ) -> Result<(), Error> {
-        utils::parse_function_section(self, functions, section)?;
-        functions.function(self.clock.ty);
-        if let Some(poll) = self.poll {
-            functions.function(poll.ty).function(self.types + 1);
-        }
-        Ok(())
-    }
-
-    fn parse_global_section(
-        &mut self,
-        globals: &mut GlobalSection,
-        section: wasmparser::GlobalSectionReader<'_>,
-    ) -> Result<(), Error> {
-        utils::parse_global_section(self, globals, section)?;
-        self.add_global(globals);
-        Ok(())
-    }
-
-    /// A module without globals gets a section for its first one.
-    fn intersperse_section_hook(
-        &mut self,
-        module: &mut Module,
-        _after: Option<SectionId>,
-        before: Option<SectionId>,
-    ) -> Result<(), Error> {
-        let is_past = match before {
-            Some(
-                SectionId::Custom
-                | SectionId::Type
-                | SectionId::Import
-                | SectionId::Function
-                | SectionId::Table
-                | SectionId::Memory
-                | SectionId::Tag
-                | SectionId::Global,
-            ) => false,
-            Some(
-                SectionId::Export
-                | SectionId::Start
-                | SectionId::Element
-                | SectionId::DataCount
-                | SectionId::Code
-                | SectionId::Data,
-            )
-            | None => true,
-        };
-        if is_past && !self.has_global {
-            let mut globals = GlobalSection::new();
-            self.add_global(&mut globals);
-            module.section(&globals);
-        }
-        Ok(())
-    }
-
-    fn parse_code_section(
-        &mut self,
-        code: &mut CodeSection,
-        section: wasmparser::CodeSectionReader<'_>,
-    ) -> Result<(), Error> {
-        utils::parse_code_section(self, code, section)?;
-        code.function(&self.clock_body());
-        if let Some(poll) = self.poll {
-            code.function(&self.poll_body(poll)).function(&self.turn_body());
-        }
-        Ok(())
     }
 }
 
 fn import(shape: &Shape<'_>, name: &str) -> Option<Import> {
     shape.imported(name).map(|(index, ty)| Import { index, ty })
-}
-
-/// An unaligned place in the module's memory.
-fn at(offset: u64) -> MemArg {
-    MemArg { offset, align: 0, memory_index: 0 }
 }

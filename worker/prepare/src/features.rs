@@ -6,7 +6,7 @@
 
 use wasmparser::{BinaryReaderError, Operator, Parser, Payload, Validator, WasmFeatures};
 
-use crate::refusal::{Place, Refusal};
+use crate::refusal::{Location, Refusal};
 
 /// What a guest may use: WebAssembly 2.0 without `externref`, whose values belong to the host, and
 /// exceptions.
@@ -122,7 +122,7 @@ fn first_error(wasm: &[u8], features: WasmFeatures) -> Option<BinaryReaderError>
 }
 
 fn explain(wasm: &[u8], error: &BinaryReaderError) -> Refusal {
-    let place = place_of(wasm, error.offset());
+    let place = location_of(wasm, error.offset());
     let gets_past = |features: WasmFeatures| match first_error(wasm, GIVEN.union(features)) {
         Some(later) => later.offset() > error.offset(),
         None => true,
@@ -138,10 +138,10 @@ fn explain(wasm: &[u8], error: &BinaryReaderError) -> Refusal {
 }
 
 /// Names the function, if any, whose body contains `offset`.
-fn place_of(wasm: &[u8], offset: usize) -> Place {
+fn location_of(wasm: &[u8], offset: usize) -> Location {
     match body_at(wasm, offset) {
-        Some((function, _)) => Place::inside(function, offset),
-        None => Place::at(offset),
+        Some((function, _)) => Location::inside(function, offset),
+        None => Location::at(offset),
     }
 }
 

@@ -4,7 +4,7 @@ use wasmparser::{ExternalKind, FuncType, TypeRef, ValType};
 
 use crate::Kind;
 use crate::abi::{self, Value};
-use crate::refusal::{Place, Refusal};
+use crate::refusal::{Location, Refusal};
 use crate::shape::{Import, Shape};
 
 /// Accepts a module that fits the sandbox and says how it is driven.
@@ -24,7 +24,7 @@ fn check_import(shape: &Shape<'_>, import: &Import<'_>) -> Result<(), Refusal> {
         module: import.module.to_owned(),
         name: import.name.to_owned(),
         found: found.to_owned(),
-        place: Place::at(import.offset),
+        place: Location::at(import.offset),
     };
     let type_index = match import.ty {
         TypeRef::Func(index) | TypeRef::FuncExact(index) => index,
@@ -43,7 +43,7 @@ fn check_import(shape: &Shape<'_>, import: &Import<'_>) -> Result<(), Refusal> {
         name: import.name.to_owned(),
         found: found_type(found),
         expected: signature,
-        place: Place::at(import.offset),
+        place: Location::at(import.offset),
     })
 }
 
@@ -69,7 +69,7 @@ fn check_reserved_names(shape: &Shape<'_>) -> Result<(), Refusal> {
             && shape.globals.get(export.index as usize).is_some_and(|(ty, _)| ty.mutable)
             && shape.export(abi::ENTRY_STEP, ExternalKind::Func).is_some();
         if !own {
-            let place = Place::at(export.offset);
+            let place = Location::at(export.offset);
             return Err(Refusal::ReservedName { name: export.name.to_owned(), place });
         }
     }
@@ -97,9 +97,9 @@ fn entry(
     name: &'static str,
     results: &[Value],
     expected: &'static str,
-) -> Result<Option<Place>, Refusal> {
+) -> Result<Option<Location>, Refusal> {
     let Some(export) = shape.exports.iter().find(|e| e.name == name) else { return Ok(None) };
-    let place = Place::at(export.offset);
+    let place = Location::at(export.offset);
     let wrong = |found| Refusal::EntryType { name, found, expected, place: place.clone() };
     if export.kind != ExternalKind::Func {
         return Err(wrong("not a function".to_owned()));

@@ -6,16 +6,18 @@
 //! as it is. Where it can be entered differs from build to build: [`Interpreter`] says it.
 
 mod entries;
-mod reencoded;
+mod imports;
 
 use thiserror::Error;
-use wasmparser::{ExternalKind, ValType};
+use wasm_encoder::{ExportKind, ExportSection, InstructionSink};
+use wasmparser::{ExternalKind, Operator, ValType};
 
 use crate::abi;
 use crate::interpreter::entries::{Calls, Entries};
-use crate::interpreter::reencoded::Imports;
+use crate::interpreter::imports::Imports;
+use crate::reencode::{Edits, Pass, Site, reencode};
 use crate::refusal::Refusal;
-use crate::shape::{self, Shape};
+use crate::shape::{self, Shape, count};
 
 /// Where an interpreter's module can be entered.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -68,12 +70,64 @@ pub fn warm(
     if shape.export("memory", ExternalKind::Memory) != Some(0) {
         return Err(NoInterpreter::Lacks("export `memory`"));
     }
-    let imports = Imports::of(&shape)?;
+    let imports = Imports::of(&shape)
+        .ok_or(NoInterpreter::Lacks("status that an unknown import could answer"))?;
     let (exit, _) =
         shape.imported("proc_exit").ok_or(NoInterpreter::Lacks("import `proc_exit`"))?;
-    let entries =
-        Entries { calls: calls(&shape, interpreter)?, exit: imports.number(exit), source };
-    reencoded::write(wasm, &shape, imports, entries)
+    let calls = calls(&shape, interpreter)?;
+    let edits = edits(&shape, &imports, &Entries { calls, exit: imports.index(exit), source });
+    let mut pass = EarlyReturn { imports, calls, is_inserted: false };
+    let module = reencode(wasm, &shape, &mut pass, edits)?;
+    if matches!(calls, Calls::Program { .. }) && !pass.is_inserted {
+        return Err(NoInterpreter::Lacks("place in `_start` where it could end"));
+    }
+    Ok(module)
+}
+
+/// Adds the stubs and the entry points, which replace all exports but the memory.
+fn edits(shape: &Shape<'_>, imports: &Imports, entries: &Entries<'_>) -> Edits {
+    let mut exports = ExportSection::new();
+    exports.export("memory", ExportKind::Memory, 0);
+    let names = [abi::ENTRY_INITIALIZE, abi::ENTRY_WARM, abi::ENTRY_STEP];
+    for (name, index) in names.into_iter().zip(count(shape.functions.len())..) {
+        exports.export(name, ExportKind::Func, index);
+    }
+    let ty = count(shape.types.len());
+    Edits {
+        types: &[(&[], &[]), (&[], &[wasm_encoder::ValType::I32])],
+        prepended: imports.stubs(),
+        appended: vec![(ty, entries.initialize()), (ty, entries.warm()), (ty + 1, entries.step())],
+        exports: Some(exports),
+        drops_custom_sections: true,
+        ..Edits::default()
+    }
+}
+
+/// The pass that makes a program's `_start` return before it calls `main`, and applies [`Imports`].
+struct EarlyReturn {
+    imports: Imports,
+    calls: Calls,
+    is_inserted: bool,
+}
+
+impl Pass for EarlyReturn {
+    fn function_index(&self, index: u32) -> u32 {
+        self.imports.index(index)
+    }
+
+    fn keeps_import(&self, module: &str, name: &str) -> bool {
+        abi::find(module, name).is_some()
+    }
+
+    fn before(&mut self, operator: &Operator<'_>, site: Site, code: &mut InstructionSink<'_>) {
+        if let Calls::Program { start, main, .. } = self.calls
+            && site.function == start
+            && *operator == (Operator::Call { function_index: main })
+        {
+            code.return_();
+            self.is_inserted = true;
+        }
+    }
 }
 
 /// Looks for what the entries call, and whether it is of the expected type.
@@ -94,8 +148,7 @@ fn calls(shape: &Shape<'_>, interpreter: Interpreter) -> Result<Calls, NoInterpr
             turn: exported("turn", "export `turn`", &[I32; 2], &[I32])?,
         },
         Interpreter::Program { main, run } => {
-            let pointer = shape.globals.first().map(|(ty, _)| *ty);
-            if !pointer.is_some_and(|ty| ty.mutable && ty.content_type == I32) {
+            if !shape.has_stack_pointer() {
                 return Err(NoInterpreter::Lacks("stack pointer"));
             }
             if !own(run, &[I32; 2], &[I32]) {

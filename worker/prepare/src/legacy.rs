@@ -27,12 +27,12 @@ mod plan;
 mod types;
 mod write;
 
-use wasm_encoder::{CodeSection, Module, RawSection, SectionId};
-use wasmparser::{Parser, Payload};
+use wasm_encoder::CodeSection;
 
 use self::types::Types;
 use crate::refusal::Refusal;
 use crate::shape::{Shape, malformed};
+use crate::splice;
 
 /// Returns `wasm`, a valid module that declares `shape`, with all exceptions in the newer encoding; `None` if
 /// they are already.
@@ -43,39 +43,14 @@ pub(crate) fn convert(wasm: &[u8], shape: &Shape<'_>) -> Result<Option<Vec<u8>>,
     let mut types = Types::new(shape);
     let mut code = CodeSection::new();
     let mut is_changed = false;
-    let mut function = shape.functions_imported();
-    for payload in Parser::new(0).parse_all(wasm) {
-        let Payload::CodeSectionEntry(body) = payload.map_err(|e| malformed(&e))? else { continue };
-        match plan::read(&body).map_err(|e| malformed(&e))? {
+    for (function, body) in shape.own_functions() {
+        match plan::read(body).map_err(|e| malformed(&e))? {
             Some(plan) => {
                 is_changed = true;
-                code.raw(&write::write(wasm, shape, (function, &body), &plan, &mut types)?);
+                code.raw(&write::write(wasm, shape, (function, body), &plan, &mut types)?);
             }
             None => drop(code.raw(body.as_bytes())),
         }
-        function += 1;
     }
-    if is_changed { assemble(wasm, &types, &code).map(Some) } else { Ok(None) }
-}
-
-/// `wasm` with other types and other code.
-fn assemble(wasm: &[u8], types: &Types<'_>, code: &CodeSection) -> Result<Vec<u8>, Refusal> {
-    let mut module = Module::new();
-    for payload in Parser::new(0).parse_all(wasm) {
-        let payload = payload.map_err(|e| malformed(&e))?;
-        match &payload {
-            Payload::TypeSection(section) => {
-                let given = &wasm[section.original_position()..section.range().end];
-                let data = types.section(given);
-                module.section(&RawSection { id: SectionId::Type.into(), data: &data });
-            }
-            Payload::CodeSectionStart { .. } => drop(module.section(code)),
-            _ => {
-                if let Some((id, range)) = payload.as_section() {
-                    module.section(&RawSection { id, data: &wasm[range] });
-                }
-            }
-        }
-    }
-    Ok(module.finish())
+    is_changed.then(|| splice::replace(wasm, &[&types.section(wasm), &code])).transpose()
 }

@@ -19,8 +19,10 @@
 //! makes NaNs canonical; `rewrite` writes the result, and `meter` lets it count its work; `refusal` says
 //! what is wrong with a module and where, with the functions' `names`. `clock`, `serial`,
 //! `stack` and `interpreter` are no part of it: they change what a scientist registers.
+//! Passes write their output with `splice` (copies bytes) or `reencode` (renumbers functions).
 
 pub mod abi;
+mod call_graph;
 mod checkpointable;
 pub mod clock;
 mod features;
@@ -31,10 +33,12 @@ mod long_double;
 mod meter;
 mod names;
 mod nan;
+mod reencode;
 mod refusal;
 mod rewrite;
 pub mod serial;
 mod shape;
+mod splice;
 pub mod stack;
 mod wants;
 
@@ -48,9 +52,12 @@ pub use crate::long_double::{LongDoubleCall, long_double_call};
 use crate::meter::Metered;
 pub use crate::meter::{CALLED, work_of};
 pub use crate::nan::branches::with_branches;
-pub use crate::refusal::{Place, Refusal};
+pub use crate::refusal::{Location, Refusal};
 use crate::shape::Shape;
 pub use crate::wants::{Want, wants};
+
+#[doc(hidden)]
+pub type Place = Location;
 
 /// The numbers of the rules that this crate applies, lowest first; a job records one of them.
 ///
@@ -156,7 +163,7 @@ fn prepare_unmetered(wasm: &[u8]) -> Result<Prepared, Refusal> {
     let shape = shape::read(wasm)?;
     let kind = interface::check(&shape)?;
     if kind == Kind::Step {
-        checkpointable::check(wasm, &shape)?;
+        checkpointable::check(&shape)?;
     }
     let converted = match exceptions {
         Exceptions::None => None,
@@ -164,7 +171,7 @@ fn prepare_unmetered(wasm: &[u8]) -> Result<Prepared, Refusal> {
     };
     let Some(converted) = converted else { return write(wasm, &shape, kind) };
     features::validate_prepared(&converted).map_err(no_room)?;
-    // Places are those of the module as it was given.
+    // Locations are those of the module as it was given.
     let bodies = shape.bodies;
     let prepared = write(&converted, &Shape { bodies, ..shape::read(&converted)? }, kind)?;
     Ok(Prepared { report: Report { given_bytes: wasm.len(), ..prepared.report }, ..prepared })

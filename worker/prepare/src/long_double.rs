@@ -3,11 +3,10 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
-use wasmparser::{
-    ElementItems, ExternalKind, FunctionBody, KnownCustom, Name, Operator, Parser, Payload, TypeRef,
-};
+use wasmparser::ExternalKind;
 
-use crate::{abi, names};
+use crate::call_graph::{self, Step};
+use crate::{abi, names, shape};
 
 /// The compiler's binary128 arithmetic. Conversions and comparisons are cheap and exact.
 const ARITHMETIC: [&str; 6] =
@@ -49,20 +48,27 @@ pub struct LongDoubleCall {
 /// the C library's number conversions. A module without function names has none.
 #[must_use]
 pub fn long_double_call(wasm: &[u8]) -> Option<LongDoubleCall> {
-    let CallGraph { names, mut bodies, mut roots } = CallGraph::read(wasm);
+    let names: BTreeMap<u32, &str> = names::functions(wasm).collect();
     let name = |index: u32| names.get(&index).copied().unwrap_or_default();
     if !names.values().any(|name| is_long_double(name)) {
         return None;
+    }
+    let shape = shape::read_partial(wasm);
+    let mut bodies: BTreeMap<_, _> = shape.own_functions().collect();
+    let exported = shape.exports.iter().filter(|export| export.kind == ExternalKind::Func);
+    let mut roots: VecDeque<u32> = exported.map(|export| export.index).collect();
+    for element in shape.elements().map_while(Result::ok) {
+        roots.extend(call_graph::functions_in(element).map_while(Result::ok));
     }
     while let Some(caller) = roots.pop_front() {
         let Some(body) = bodies.remove(&caller) else { continue };
         if is_library(name(caller)) {
             continue;
         }
-        for called in callees(&body) {
+        for step in call_graph::readable_steps(body) {
+            let (Step::Call(called) | Step::TailCall(called)) = step else { continue };
             if is_long_double(name(called)) {
-                let caller = names::of_function(wasm, caller)
-                    .map_or_else(|| format!("function {caller}"), String::from);
+                let caller = names::describe(wasm, caller);
                 return Some(LongDoubleCall { called: name(called).to_owned(), caller });
             }
             roots.push_back(called);
@@ -83,71 +89,6 @@ fn is_library(name: &str) -> bool {
     is_long_double(name)
         || name.starts_with("manyhands_") && !is_entry
         || CONVERSIONS.iter().any(|part| name.contains(part))
-}
-
-fn callees(body: &FunctionBody<'_>) -> impl Iterator<Item = u32> {
-    let operators = body.get_operators_reader().into_iter().flatten().map_while(Result::ok);
-    operators.filter_map(|operator| match operator {
-        Operator::Call { function_index } | Operator::ReturnCall { function_index } => {
-            Some(function_index)
-        }
-        _ => None,
-    })
-}
-
-#[derive(Default)]
-struct CallGraph<'a> {
-    names: BTreeMap<u32, &'a str>,
-    bodies: BTreeMap<u32, FunctionBody<'a>>,
-    /// Functions that are exported or can be called through a pointer.
-    roots: VecDeque<u32>,
-}
-
-impl<'a> CallGraph<'a> {
-    fn read(wasm: &'a [u8]) -> Self {
-        let mut graph = Self::default();
-        let mut index = 0;
-        for payload in Parser::new(0).parse_all(wasm).map_while(Result::ok) {
-            match payload {
-                Payload::ImportSection(imports) => {
-                    let imports = imports.into_imports().map_while(Result::ok);
-                    index = imports.map(|it| u32::from(matches!(it.ty, TypeRef::Func(_)))).sum();
-                }
-                Payload::ExportSection(exports) => {
-                    let exports = exports.into_iter().map_while(Result::ok);
-                    let functions = exports.filter(|export| export.kind == ExternalKind::Func);
-                    graph.roots.extend(functions.map(|export| export.index));
-                }
-                Payload::ElementSection(elements) => {
-                    elements
-                        .into_iter()
-                        .map_while(Result::ok)
-                        .for_each(|it| graph.add_roots(it.items));
-                }
-                Payload::CodeSectionEntry(body) => {
-                    graph.bodies.insert(index, body);
-                    index += 1;
-                }
-                Payload::CustomSection(section) => {
-                    let KnownCustom::Name(names) = section.as_known() else { continue };
-                    names.into_iter().map_while(Result::ok).for_each(|it| graph.add_names(it));
-                }
-                _ => {}
-            }
-        }
-        graph
-    }
-
-    fn add_roots(&mut self, items: ElementItems<'_>) {
-        let ElementItems::Functions(functions) = items else { return };
-        self.roots.extend(functions.into_iter().map_while(Result::ok));
-    }
-
-    fn add_names(&mut self, names: Name<'a>) {
-        let Name::Function(functions) = names else { return };
-        self.names
-            .extend(functions.into_iter().map_while(Result::ok).map(|it| (it.index, it.name)));
-    }
 }
 
 #[cfg(test)]

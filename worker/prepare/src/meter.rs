@@ -16,18 +16,16 @@ mod throwers;
 mod weave;
 mod weight;
 
-use wasm_encoder::{
-    CodeSection, ConstExpr, Encode, ExportKind, GlobalSection, GlobalType, Module, RawSection,
-    SectionId, ValType,
-};
-use wasmparser::{BinaryReaderError, ExternalKind, Parser, Payload};
+use wasm_encoder::{CodeSection, ConstExpr, Encode, ExportKind, GlobalType, SectionId, ValType};
+use wasmparser::{ExternalKind, Payload};
 
 use self::throwers::Throwers;
 pub use self::weight::{CALLED, work_of};
 use crate::abi;
 use crate::nan::FUNCTION_BYTES_MAX;
-use crate::refusal::{Place, Refusal};
-use crate::shape::{self, Shape, malformed};
+use crate::refusal::{Location, Refusal};
+use crate::shape::{self, Shape, count, malformed};
+use crate::splice::{self, RawEntries, splice};
 
 /// A module that counts its work.
 #[derive(Debug)]
@@ -45,43 +43,17 @@ pub(crate) struct Metered {
 /// If a function becomes too large; `given` says where it is in the module as it was given.
 pub(crate) fn instrument(wasm: &[u8], given: &Shape<'_>) -> Result<Metered, Refusal> {
     let shape = shape::read(wasm)?;
-    let mut code = Code::default();
-    let total = u32::try_from(shape.globals.len()).unwrap_or(u32::MAX);
-    let mut has_globals = false;
-    let mut module = Module::new();
-    for payload in Parser::new(0).parse_all(wasm) {
-        match payload.map_err(|e| malformed(&e))? {
-            Payload::GlobalSection(globals) => {
-                has_globals = true;
-                let mut data = Vec::new();
-                (total + 1).encode(&mut data);
-                data.extend_from_slice(&wasm[globals.original_position()..globals.range().end]);
-                data.extend_from_slice(&counter());
-                module.section(&RawSection { id: SectionId::Global.into(), data: &data });
-            }
-            Payload::ExportSection(exports) => {
-                if !has_globals {
-                    let mut section = GlobalSection::new();
-                    section.raw(&counter());
-                    module.section(&section);
-                }
-                let mut data = Vec::new();
-                (exports.count() + 1).encode(&mut data);
-                data.extend_from_slice(&wasm[exports.original_position()..exports.range().end]);
-                abi::WORK.encode(&mut data);
-                ExportKind::Global.encode(&mut data);
-                total.encode(&mut data);
-                module.section(&RawSection { id: SectionId::Export.into(), data: &data });
-            }
-            Payload::CodeSectionStart { .. } => {
-                code = counted(wasm, &shape, given, total)?;
-                module.section(&code.section);
-            }
-            payload => copy(&mut module, wasm, &payload),
-        }
-    }
-    let Code { loops, loops_settled, .. } = code;
-    Ok(Metered { bytes: module.finish(), loops, loops_settled })
+    let total = count(shape.globals.len());
+    let Code { section, loops, loops_settled } = counted(wasm, &shape, given, total)?;
+    let mut export = Vec::new();
+    abi::WORK.encode(&mut export);
+    ExportKind::Global.encode(&mut export);
+    total.encode(&mut export);
+    let globals = RawEntries::of(wasm, SectionId::Global, shape.global_section.as_ref());
+    let exports = RawEntries::of(wasm, SectionId::Export, shape.export_section.as_ref());
+    let (globals, exports) = (globals.with(1, &counter()), exports.with(1, &export));
+    let bytes = splice::replace(wasm, &[&globals, &exports, &section])?;
+    Ok(Metered { bytes, loops, loops_settled })
 }
 
 /// The reserved global: a mutable `i64`, zero at first.
@@ -102,16 +74,14 @@ struct Code {
 
 fn counted(wasm: &[u8], shape: &Shape<'_>, given: &Shape<'_>, total: u32) -> Result<Code, Refusal> {
     let imported = shape.functions_imported();
-    let throwers = &Throwers::of(wasm, shape).map_err(|e| malformed(&e))?;
+    let throwers = &Throwers::of(shape).map_err(|e| malformed(&e))?;
     let module = weave::Module { wasm, types: &shape.types, imported, total, throwers };
     let mut code = Code::default();
-    let mut index = imported;
-    for payload in Parser::new(0).parse_all(wasm) {
-        let Payload::CodeSectionEntry(body) = payload.map_err(|e| malformed(&e))? else { continue };
+    for (index, body) in shape.own_functions() {
         if let Some(ty) = shape.function_type(index) {
-            let woven = weave::weave(module, &body, ty)?;
+            let woven = weave::weave(module, body, ty)?;
             if woven.body.len() > FUNCTION_BYTES_MAX {
-                let (place, bytes) = (given.place_of(index), woven.body.len());
+                let (place, bytes) = (given.location_of(index), woven.body.len());
                 let bytes_max = FUNCTION_BYTES_MAX;
                 return Err(Refusal::FunctionTooLarge { place, bytes, bytes_max });
             }
@@ -119,7 +89,6 @@ fn counted(wasm: &[u8], shape: &Shape<'_>, given: &Shape<'_>, total: u32) -> Res
             code.loops = code.loops.saturating_add(woven.loops);
             code.loops_settled = code.loops_settled.saturating_add(woven.loops_settled);
         }
-        index += 1;
     }
     Ok(code)
 }
@@ -132,85 +101,35 @@ pub(crate) fn strip(wasm: &[u8], shape: &Shape<'_>) -> Result<Option<Vec<u8>>, R
     if !shape.exports.iter().any(|export| export.name == abi::WORK) {
         return Ok(None);
     }
-    let stripped = strip_module(wasm, shape).map_err(|e| malformed(&e))?;
-    stripped.map(Some).ok_or_else(|| reserved(shape))
+    strip_module(wasm, shape)?.map(Some).ok_or_else(|| reserved(shape))
 }
 
 /// The reserved name is used by something that is not metering.
 pub(crate) fn reserved(shape: &Shape<'_>) -> Refusal {
     let offset = shape.exports.iter().find(|export| export.name == abi::WORK).map(|e| e.offset);
-    let place = Place::at(offset.unwrap_or_default());
+    let place = Location::at(offset.unwrap_or_default());
     Refusal::ReservedName { name: abi::WORK.to_owned(), place }
 }
 
-fn strip_module(wasm: &[u8], shape: &Shape<'_>) -> Result<Option<Vec<u8>>, BinaryReaderError> {
-    let Some(total) = shape.globals.len().checked_sub(1) else { return Ok(None) };
-    let total = u32::try_from(total).unwrap_or(u32::MAX);
-    let is_last = shape
-        .exports
-        .last()
-        .is_some_and(|e| e.name == abi::WORK && e.kind == ExternalKind::Global && e.index == total);
-    if !is_last {
+fn strip_module(wasm: &[u8], shape: &Shape<'_>) -> Result<Option<Vec<u8>>, Refusal> {
+    let globals = shape.global_section.as_ref().zip(shape.globals.last());
+    let exports = shape.export_section.as_ref().zip(shape.exports.last());
+    let (Some((globals, (_, counter))), Some((exports, export))) = (globals, exports) else {
+        return Ok(None);
+    };
+    let total = globals.count() - 1;
+    if (export.name, export.kind, export.index) != (abi::WORK, ExternalKind::Global, total) {
         return Ok(None);
     }
-    let mut module = Module::new();
-    for payload in Parser::new(0).parse_all(wasm) {
-        match payload? {
-            Payload::GlobalSection(globals) if total > 0 => {
-                let begin = globals.original_position();
-                let last = globals.into_iter_with_offsets().last().transpose()?;
-                let end = last.map_or(begin, |(offset, _)| offset);
-                let data = counted_prefix(total, &wasm[begin..end]);
-                module.section(&RawSection { id: SectionId::Global.into(), data: &data });
-            }
-            Payload::GlobalSection(_) => {}
-            Payload::ExportSection(exports) => {
-                let (begin, kept) = (exports.original_position(), exports.count() - 1);
-                let last = exports.into_iter_with_offsets().last().transpose()?;
-                let end = last.map_or(begin, |(offset, _)| offset);
-                let data = counted_prefix(kept, &wasm[begin..end]);
-                module.section(&RawSection { id: SectionId::Export.into(), data: &data });
-            }
-            Payload::CodeSectionStart { .. } => match uncounted(wasm, shape, total)? {
-                Some(code) => drop(module.section(&code)),
-                None => return Ok(None),
-            },
-            payload => copy(&mut module, wasm, &payload),
-        }
-    }
-    Ok(Some(module.finish()))
-}
-
-fn counted_prefix(count: u32, items: &[u8]) -> Vec<u8> {
-    let mut data = Vec::new();
-    count.encode(&mut data);
-    data.extend_from_slice(items);
-    data
-}
-
-fn uncounted(
-    wasm: &[u8],
-    shape: &Shape<'_>,
-    total: u32,
-) -> Result<Option<CodeSection>, BinaryReaderError> {
     let mut code = CodeSection::new();
-    let mut index = shape.functions_imported();
-    for payload in Parser::new(0).parse_all(wasm) {
-        if let Payload::CodeSectionEntry(body) = payload? {
-            let Some(ty) = shape.function_type(index) else { return Ok(None) };
-            match strip::strip(wasm, &body, ty, total)? {
-                Some(body) => drop(code.raw(&body)),
-                None => return Ok(None),
-            }
-            index += 1;
-        }
+    for (index, body) in shape.own_functions() {
+        let Some(ty) = shape.function_type(index) else { return Ok(None) };
+        let stripped = strip::strip(wasm, body, ty, total).map_err(|e| malformed(&e))?;
+        let Some(stripped) = stripped else { return Ok(None) };
+        code.raw(&stripped);
     }
-    Ok(Some(code))
-}
-
-/// Copies a section; the entries of the code section, which was written as a whole, are no sections.
-pub(crate) fn copy(module: &mut Module, wasm: &[u8], payload: &Payload<'_>) {
-    if let Some((id, range)) = payload.as_section() {
-        module.section(&RawSection { id, data: &wasm[range] });
-    }
+    let globals = RawEntries::without_last(wasm, SectionId::Global, globals, *counter);
+    let exports = RawEntries::without_last(wasm, SectionId::Export, exports, export.offset);
+    let is_empty = |it: &Payload<'_>| total == 0 && matches!(it, Payload::GlobalSection(_));
+    splice(wasm, &[&globals, &exports, &code], is_empty).map(Some)
 }

@@ -1,41 +1,43 @@
-//! What a module calls its functions, for people who are told about one of them.
+//! Reads function names from a module, which may be damaged.
 
-use wasmparser::{ExternalKind, KnownCustom, Name, NameSectionReader, Parser, Payload};
+use wasmparser::{ExternalKind, KnownCustom, Name, Parser, Payload};
 
 /// Longest name that is told, in characters; compilers write very long ones.
 const NAME_CHARS_MAX: usize = 100;
 
-/// The name of function `index`: the one for debuggers, or else one under which it is exported. The module
-/// may be damaged. What would steer a terminal is escaped.
-pub(crate) fn of_function(wasm: &[u8], index: u32) -> Option<Box<str>> {
-    let mut exported = None;
-    for payload in Parser::new(0).parse_all(wasm).map_while(Result::ok) {
-        match payload {
-            Payload::ExportSection(exports) => {
-                let mut exports = exports.into_iter().map_while(Result::ok);
-                exported = exports
-                    .find(|export| export.kind == ExternalKind::Func && export.index == index)
-                    .map(|export| shown(export.name));
-            }
-            Payload::CustomSection(section) => {
-                let KnownCustom::Name(names) = section.as_known() else { continue };
-                if let Some(name) = in_names(names, index) {
-                    return Some(name);
-                }
-            }
-            _ => {}
-        }
-    }
-    exported
+/// Index and name of each function in the name section.
+pub(crate) fn functions(wasm: &[u8]) -> impl Iterator<Item = (u32, &str)> {
+    let sections = payloads(wasm).filter_map(|payload| {
+        let Payload::CustomSection(section) = payload else { return None };
+        let KnownCustom::Name(names) = section.as_known() else { return None };
+        Some(names.map_while(Result::ok))
+    });
+    let maps = sections.flatten().filter_map(|names| match names {
+        Name::Function(map) => Some(map.into_iter().map_while(Result::ok)),
+        _ => None,
+    });
+    maps.flatten().map(|naming| (naming.index, naming.name))
 }
 
-fn in_names(names: NameSectionReader<'_>, index: u32) -> Option<Box<str>> {
-    for names in names.into_iter().map_while(Result::ok) {
-        let Name::Function(functions) = names else { continue };
-        let mut functions = functions.into_iter().map_while(Result::ok);
-        return functions.find(|naming| naming.index == index).map(|naming| shown(naming.name));
-    }
-    None
+/// The name of function `index` from the name section, or else from the exports, with control
+/// characters escaped.
+pub(crate) fn of_function(wasm: &[u8], index: u32) -> Option<Box<str>> {
+    let exports = payloads(wasm).filter_map(|payload| match payload {
+        Payload::ExportSection(exports) => Some(exports.into_iter().map_while(Result::ok)),
+        _ => None,
+    });
+    let exported = exports.flatten().filter(|export| export.kind == ExternalKind::Func);
+    let mut names = functions(wasm).chain(exported.map(|export| (export.index, export.name)));
+    names.find(|(it, _)| *it == index).map(|(_, name)| shown(name))
+}
+
+/// The name of function `index`, or its number if it has none.
+pub(crate) fn describe(wasm: &[u8], index: u32) -> String {
+    of_function(wasm, index).map_or_else(|| format!("function {index}"), String::from)
+}
+
+fn payloads(wasm: &[u8]) -> impl Iterator<Item = Payload<'_>> {
+    Parser::new(0).parse_all(wasm).map_while(Result::ok)
 }
 
 fn shown(name: &str) -> Box<str> {

@@ -20,8 +20,8 @@ mod taint;
 mod transfer;
 mod walk;
 
-use wasm_encoder::{CodeSection, Module, RawSection};
-use wasmparser::{BinaryReaderError, FunctionBody, Parser, Payload};
+use wasm_encoder::CodeSection;
+use wasmparser::{BinaryReaderError, FunctionBody};
 
 use self::emit::{Insertion, Scratch};
 use self::locals::Locals;
@@ -29,6 +29,7 @@ use self::pattern::Pattern;
 use self::taint::Taint;
 use crate::refusal::Refusal;
 use crate::shape::{Shape, malformed};
+use crate::splice;
 
 /// Most locals of a function, parameters counted; every engine has this limit.
 const LOCALS_MAX: u32 = 50_000;
@@ -51,16 +52,13 @@ pub(crate) fn canonicalise(wasm: &[u8], shape: &Shape<'_>) -> Result<Canonical, 
     let mut code = CodeSection::new();
     let mut points = 0u32;
     let mut is_changed = false;
-    let mut function = shape.functions_imported();
-    for payload in Parser::new(0).parse_all(wasm) {
-        let Payload::CodeSectionEntry(body) = payload.map_err(|e| malformed(&e))? else { continue };
-        let written = write_function(wasm, shape, function, &body)?;
+    for (function, body) in shape.own_functions() {
+        let written = write_function(wasm, shape, function, body)?;
         points = points.saturating_add(written.points);
         is_changed |= written.body.is_some();
         code.raw(written.body.as_deref().unwrap_or_else(|| body.as_bytes()));
-        function += 1;
     }
-    let bytes = if is_changed { with_code(wasm, &code)? } else { wasm.to_vec() };
+    let bytes = if is_changed { splice::replace(wasm, &[&code])? } else { wasm.to_vec() };
     Ok(Canonical { bytes, points })
 }
 
@@ -84,12 +82,12 @@ fn write_function(
     let scratch = Scratch::new(&locals, &insertions);
     let (count, added) = (locals.count(), scratch.count());
     if count + added > LOCALS_MAX {
-        let place = shape.place_of(function);
+        let place = shape.location_of(function);
         return Err(Refusal::TooManyLocals { place, count, added, count_max: LOCALS_MAX });
     }
     let bytes = emit::emit(wasm, body, &scratch, &insertions).map_err(|e| malformed(&e))?;
     if bytes.len() > FUNCTION_BYTES_MAX {
-        let (place, bytes) = (shape.place_of(function), bytes.len());
+        let (place, bytes) = (shape.location_of(function), bytes.len());
         return Err(Refusal::FunctionTooLarge { place, bytes, bytes_max: FUNCTION_BYTES_MAX });
     }
     let points = found.saturating_add(u32::try_from(insertions.len()).unwrap_or(u32::MAX));
@@ -115,18 +113,4 @@ fn analyse(
     }
     insertions.sort_unstable_by_key(|(offset, _)| *offset);
     Ok((locals, insertions, drawn.patterns))
-}
-
-/// `wasm` with another code section.
-fn with_code(wasm: &[u8], code: &CodeSection) -> Result<Vec<u8>, Refusal> {
-    let mut module = Module::new();
-    for payload in Parser::new(0).parse_all(wasm) {
-        let payload = payload.map_err(|e| malformed(&e))?;
-        if matches!(payload, Payload::CodeSectionStart { .. }) {
-            module.section(code);
-        } else if let Some((id, range)) = payload.as_section() {
-            module.section(&RawSection { id, data: &wasm[range] });
-        }
-    }
-    Ok(module.finish())
 }

@@ -6,9 +6,9 @@ use thiserror::Error;
 
 use crate::{abi, names};
 
-/// Where in a module something was found.
+/// A location in a module: a byte offset, and the function that contains it.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Place {
+pub struct Location {
     /// Index of the function, imports counted first; `None` outside functions.
     pub function: Option<u32>,
     /// What the module itself calls that function, if it does.
@@ -17,7 +17,7 @@ pub struct Place {
     pub offset: usize,
 }
 
-impl Place {
+impl Location {
     /// Somewhere outside of functions.
     pub(crate) const fn at(offset: usize) -> Self {
         Self { function: None, name: None, offset }
@@ -29,7 +29,7 @@ impl Place {
     }
 }
 
-impl fmt::Display for Place {
+impl fmt::Display for Location {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match (self.function, &self.name) {
             (Some(index), Some(name)) => write!(f, "in function {index} (`{name}`) ")?,
@@ -65,13 +65,13 @@ pub enum Refusal {
     #[error("the module ends in the middle, {place}; the file is incomplete")]
     Truncated {
         /// Where what is not there to its end begins.
-        place: Place,
+        place: Location,
     },
     /// The module breaks the rules of WebAssembly itself.
     #[error("the module is not valid WebAssembly {place}: {message}")]
     Invalid {
         /// Where.
-        place: Place,
+        place: Location,
         /// The validator's words.
         message: String,
     },
@@ -83,7 +83,7 @@ pub enum Refusal {
         /// The offending instruction or section.
         what: String,
         /// Where.
-        place: Place,
+        place: Location,
         /// How to build without it.
         advice: &'static str,
     },
@@ -97,7 +97,7 @@ pub enum Refusal {
         /// What kind of thing is imported.
         found: String,
         /// Where.
-        place: Place,
+        place: Location,
     },
     /// The module imports a function that exists with another type.
     #[error("the module imports `{module}.{name}` as {found} {place}, but it is {expected}")]
@@ -111,7 +111,7 @@ pub enum Refusal {
         /// Type here.
         expected: &'static abi::Signature,
         /// Where it is imported.
-        place: Place,
+        place: Location,
     },
     /// There is no memory that the sandbox can reach.
     #[error("the module must define one memory and export it as `memory`")]
@@ -127,7 +127,7 @@ pub enum Refusal {
     )]
     TwoEntries {
         /// Where `manyhands_step` is exported.
-        place: Place,
+        place: Location,
     },
     /// An entry point has the wrong type.
     #[error("the export `{name}` {place} is {found}, but it must be {expected}")]
@@ -139,7 +139,7 @@ pub enum Refusal {
         /// What it must be.
         expected: &'static str,
         /// Where it is exported.
-        place: Place,
+        place: Location,
     },
     /// An export bears a name that only preparation gives.
     #[error("the export `{name}` {place} has a reserved name; names that begin with `{prefix}` are given by preparation", prefix = abi::RESERVED_PREFIX)]
@@ -147,7 +147,7 @@ pub enum Refusal {
         /// The export.
         name: String,
         /// Where it is exported.
-        place: Place,
+        place: Location,
     },
     /// A function has no room for the locals that preparation adds.
     #[error(
@@ -155,7 +155,7 @@ pub enum Refusal {
     )]
     TooManyLocals {
         /// The function, and where its body begins.
-        place: Place,
+        place: Location,
         /// Locals found, parameters counted.
         count: u32,
         /// Locals that preparation adds.
@@ -169,7 +169,7 @@ pub enum Refusal {
     )]
     FunctionTooLarge {
         /// The function, and where its body begins.
-        place: Place,
+        place: Location,
         /// Size when prepared.
         bytes: usize,
         /// Size allowed.
@@ -181,7 +181,7 @@ pub enum Refusal {
         /// The offending instruction or declaration.
         what: String,
         /// Where.
-        place: Place,
+        place: Location,
         /// What to do instead.
         advice: &'static str,
     },
@@ -191,7 +191,7 @@ pub enum Refusal {
     )]
     NotConvertible {
         /// Where.
-        place: Place,
+        place: Location,
     },
     /// The module has no room for what preparation adds.
     #[error("the module has no room for what preparation adds: {message}")]
@@ -205,7 +205,7 @@ impl Refusal {
     /// Where in the module as given; `None` if it is about the module as a whole, or about something that
     /// is missing.
     #[must_use]
-    pub const fn place(&self) -> Option<&Place> {
+    pub const fn place(&self) -> Option<&Location> {
         match self {
             Self::NotWasm
             | Self::Component

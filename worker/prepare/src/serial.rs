@@ -9,16 +9,17 @@ mod openmp;
 
 use wasm_encoder::reencode::{Error, Reencode as _, RoundtripReencoder};
 use wasm_encoder::{
-    BlockType, Catch, CodeSection, ConstExpr, ExportSection, Function, GlobalSection, GlobalType,
-    Instruction, Module, RawSection,
+    BlockType, Catch, CodeSection, ConstExpr, Function, GlobalSection, GlobalType, Instruction,
+    Section,
 };
 use wasmparser::{
-    BinaryReaderError, DataKind, ExportSectionReader, ExternalKind, FuncType, FunctionBody,
-    GlobalSectionReader, Operator, Parser, Payload,
+    BinaryReaderError, DataKind, ExternalKind, FuncType, FunctionBody, Operator, Payload,
 };
 
-use crate::refusal::{Place, Refusal};
-use crate::shape::{self, Shape};
+use crate::reencode::{invalid, with_scratch};
+use crate::refusal::Refusal;
+use crate::shape::{self, Shape, constant};
+use crate::splice::{self, splice};
 
 /// The global with the address of the running thread's variables. The linker makes it constant,
 /// and must be asked to export it.
@@ -31,74 +32,67 @@ const TLS_SIZE: &str = "__tls_size";
 /// destructor runs and no `noexcept` function ends the program.
 const ABANDON: &str = "manyhands_abandon";
 
+/// The OpenMP runtime's array of the function pointers that [`openmp::is_serial`] needs.
+const OPENMP_FUNCTIONS: &str = "manyhands_omp_functions";
+
 /// The exports by which the thread library tells where its parts are. [`lower`] removes them.
-const SYMBOLS: [&str; 4] = [TLS_BASE, TLS_SIZE, ABANDON, openmp::FUNCTIONS];
+const SYMBOLS: [&str; 4] = [TLS_BASE, TLS_SIZE, ABANDON, OPENMP_FUNCTIONS];
 
 /// Returns the single-threaded module, or `None` if `wasm` needs no change.
 ///
 /// # Errors
 /// A [`Refusal`] if this is no module.
 pub fn lower(wasm: &[u8]) -> Result<Option<Vec<u8>>, Refusal> {
-    rewrite(wasm, &shape::read(wasm)?)
-        .map_err(|error| Refusal::Invalid { place: Place::at(0), message: error.to_string() })
+    let shape = shape::read(wasm)?;
+    let lowered = lowered_sections(wasm, &shape).map_err(|error| invalid(&error))?;
+    let Some((globals, code)) = lowered else { return Ok(None) };
+    let exports = splice::exports(&shape, |name| !SYMBOLS.contains(&name));
+    let mut sections: Vec<&dyn Section> = vec![&exports, &code];
+    if shape.global_section.is_some() {
+        sections.push(&globals);
+    }
+    let drops = |payload: &Payload<'_>| match payload {
+        // DWARF refers to offsets in the code, which have moved.
+        Payload::CustomSection(section) => section.name().starts_with(".debug_"),
+        other => matches!(other, Payload::CodeSectionStart { count: 0, .. }),
+    };
+    splice(wasm, &sections, drops).map(Some)
 }
 
-fn rewrite(wasm: &[u8], shape: &Shape<'_>) -> Result<Option<Vec<u8>>, Error> {
+/// The new globals and code; `None` if the module needs no change.
+fn lowered_sections(
+    wasm: &[u8],
+    shape: &Shape<'_>,
+) -> Result<Option<(GlobalSection, CodeSection)>, Error> {
     let abandon = shape.export(ABANDON, ExternalKind::Tag);
     let mut is_changed = shape.exports.iter().any(|export| SYMBOLS.contains(&export.name));
-    let mut is_serial = openmp::is_serial(wasm, shape)?;
-    let (mut module, mut code) = (Module::new(), CodeSection::new());
-    for payload in Parser::new(0).parse_all(wasm) {
-        match payload? {
-            Payload::GlobalSection(section) => {
-                module.section(&globals(wasm, shape, section)?);
-            }
-            Payload::ExportSection(section) => {
-                module.section(&exports(section)?);
-            }
-            Payload::CodeSectionStart { .. } => {}
-            Payload::CodeSectionEntry(body) => {
-                let index = shape.functions_imported() + code.len();
-                let ty = shape.function_type(index).ok_or(Error::InvalidCodeSectionSize)?;
-                let lowered = match is_serial.take_if(|(replaced, _)| *replaced == index) {
-                    Some((_, replacement)) => Some(replacement),
-                    None => function(wasm, &body, ty, abandon)?,
-                };
-                is_changed |= lowered.is_some();
-                match lowered {
-                    Some(lowered) => code.function(&lowered),
-                    None => code.raw(body.as_bytes()),
-                };
-                if code.len() == shape.functions_defined() {
-                    module.section(&code);
-                }
-            }
-            // DWARF refers to offsets in the code, which have moved.
-            Payload::CustomSection(section) if section.name().starts_with(".debug_") => {}
-            other => {
-                if let Some((id, range)) = other.as_section() {
-                    module.section(&RawSection { id, data: &wasm[range] });
-                }
-            }
-        }
+    let mut is_serial = openmp::is_serial(shape, variable(shape, OPENMP_FUNCTIONS)?)?;
+    let (globals, mut code) = (globals(shape)?, CodeSection::new());
+    for (index, body) in shape.own_functions() {
+        let ty = shape.function_type(index).ok_or(Error::InvalidCodeSectionSize)?;
+        let lowered = match is_serial.take_if(|(replaced, _)| *replaced == index) {
+            Some((_, replacement)) => Some(replacement),
+            None => function(wasm, body, ty, abandon)?,
+        };
+        is_changed |= lowered.is_some();
+        match lowered {
+            Some(lowered) => code.function(&lowered),
+            None => code.raw(body.as_bytes()),
+        };
     }
-    Ok(is_changed.then(|| module.finish()))
+    Ok(is_changed.then_some((globals, code)))
 }
 
 /// Lets the thread library switch between copies of the thread-local variables, if it is linked.
-fn globals(
-    wasm: &[u8],
-    shape: &Shape<'_>,
-    section: GlobalSectionReader<'_>,
-) -> Result<GlobalSection, Error> {
+fn globals(shape: &Shape<'_>) -> Result<GlobalSection, Error> {
     let [base, size] = [TLS_BASE, TLS_SIZE].map(|name| shape.export(name, ExternalKind::Global));
     let mut made = GlobalSection::new();
-    for (index, global) in (0..).zip(section) {
+    for (index, global) in (0..).zip(shape.own_globals()) {
         let global = global?;
         let ty = RoundtripReencoder.global_type(global.ty)?;
         if Some(index) == size {
             // All thread-local variables are in one segment.
-            let bytes = data_at(wasm, address_of(wasm, shape, TLS_BASE)?)?.len();
+            let bytes = variable(shape, TLS_BASE)?.len();
             made.global(ty, &ConstExpr::i32_const(bytes.try_into().unwrap_or(i32::MAX)));
         } else {
             let mutable = ty.mutable || (Some(index) == base && size.is_some());
@@ -109,57 +103,21 @@ fn globals(
     Ok(made)
 }
 
-/// The initial memory from `address` to the end of its data segment.
-fn data_at(wasm: &[u8], address: Option<i32>) -> Result<&[u8], BinaryReaderError> {
-    for payload in Parser::new(0).parse_all(wasm) {
-        let Payload::DataSection(segments) = payload? else { continue };
-        for segment in segments {
-            let segment = segment?;
-            if let DataKind::Active { offset_expr, .. } = &segment.kind
-                && let Some((address, start)) = address.zip(constant(offset_expr)?)
-                && let Some(data @ [_, ..]) =
-                    segment.data.get(address.wrapping_sub(start).cast_unsigned() as usize..)
-            {
-                return Ok(data);
-            }
+/// The initial memory from the address in the exported global `name` to the end of its data segment.
+fn variable<'a>(shape: &Shape<'a>, name: &str) -> Result<&'a [u8], BinaryReaderError> {
+    let global = shape.export(name, ExternalKind::Global);
+    let address = global.map_or(Ok(None), |index| shape.global_value(index))?;
+    for segment in shape.data() {
+        let segment = segment?;
+        if let DataKind::Active { offset_expr, .. } = &segment.kind
+            && let Some((address, start)) = address.zip(constant(offset_expr)?)
+            && let Some(data @ [_, ..]) =
+                segment.data.get(address.wrapping_sub(start).cast_unsigned() as usize..)
+        {
+            return Ok(data);
         }
     }
     Ok(&[])
-}
-
-/// The value of an exported global, which for a variable is its address.
-fn address_of(
-    wasm: &[u8],
-    shape: &Shape<'_>,
-    name: &str,
-) -> Result<Option<i32>, BinaryReaderError> {
-    let Some(index) = shape.export(name, ExternalKind::Global) else { return Ok(None) };
-    for payload in Parser::new(0).parse_all(wasm) {
-        if let Payload::GlobalSection(globals) = payload?
-            && let Some(global) = globals.into_iter().nth(index as usize)
-        {
-            return constant(&global?.init_expr);
-        }
-    }
-    Ok(None)
-}
-
-fn constant(expression: &wasmparser::ConstExpr<'_>) -> Result<Option<i32>, BinaryReaderError> {
-    Ok(match expression.get_operators_reader().read()? {
-        Operator::I32Const { value } => Some(value),
-        _ => None,
-    })
-}
-
-fn exports(section: ExportSectionReader<'_>) -> Result<ExportSection, Error> {
-    let mut made = ExportSection::new();
-    for export in section {
-        let export = export?;
-        if !SYMBOLS.contains(&export.name) {
-            RoundtripReencoder.parse_export(&mut made, export)?;
-        }
-    }
-    Ok(made)
 }
 
 /// The function without atomics and with a way for `abandon` past its handlers; `None` if it has
@@ -177,15 +135,7 @@ fn function(
     if abandon.is_none() && !operators.iter().any(|(_, at)| wasm[*at] == atomics::PREFIX) {
         return Ok(None);
     }
-    let mut locals = Vec::new();
-    for group in body.get_locals_reader()? {
-        let (count, ty) = group?;
-        locals.push((count, RoundtripReencoder.val_type(ty)?));
-    }
-    let params = u32::try_from(ty.params().len()).unwrap_or(u32::MAX);
-    let scratch = locals.iter().fold(params, |sum, (count, _)| sum.saturating_add(*count));
-    locals.extend(atomics::SCRATCH);
-    let mut made = Function::new(locals);
+    let (mut made, scratch) = with_scratch(body, ty.params().len(), &atomics::SCRATCH)?;
     if abandon.is_some() {
         // The inner block takes the place of the function's own label, so no branch changes.
         let result = ty.results().first().map(|it| RoundtripReencoder.val_type(*it)).transpose()?;

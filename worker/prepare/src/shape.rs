@@ -1,12 +1,17 @@
 //! What a validated module declares, in the words of its sections.
 
 use wasmparser::{
-    BinaryReaderError, CompositeInnerType, ExternalKind, FuncType, GlobalType, MemoryType, Parser,
-    Payload, TableType, TypeRef,
+    BinaryReaderError, CompositeInnerType, ConstExpr, Data, DataSectionReader, Element,
+    ElementSectionReader, ExportSectionReader, ExternalKind, FuncType, FunctionBody, Global,
+    GlobalSectionReader, GlobalType, MemoryType, Operator, Parser, Payload, TableType, TypeRef,
+    TypeSectionReader, ValType,
 };
 
 use crate::abi::WASI;
-use crate::refusal::{Place, Refusal};
+use crate::refusal::{Location, Refusal};
+
+/// The global in which compilers keep the stack pointer.
+pub(crate) const STACK_POINTER: u32 = 0;
 
 /// One import.
 #[derive(Debug)]
@@ -42,21 +47,55 @@ pub(crate) struct Shape<'a> {
     /// Type and place of each global, imports excluded because they are refused.
     pub(crate) globals: Vec<(GlobalType, usize)>,
     pub(crate) exports: Vec<Export<'a>>,
-    /// Place of the `start` section.
+    /// Offset of the `start` section.
     pub(crate) start: Option<usize>,
     /// Where the body of each own function begins.
     pub(crate) bodies: Vec<usize>,
+    pub(crate) code: Vec<FunctionBody<'a>>,
+    pub(crate) type_section: Option<TypeSectionReader<'a>>,
+    pub(crate) global_section: Option<GlobalSectionReader<'a>>,
+    pub(crate) export_section: Option<ExportSectionReader<'a>>,
+    pub(crate) element_section: Option<ElementSectionReader<'a>>,
+    pub(crate) data_section: Option<DataSectionReader<'a>>,
 }
 
-impl Shape<'_> {
+impl<'a> Shape<'a> {
+    /// Index and body of each own function.
+    pub(crate) fn own_functions(&self) -> impl Iterator<Item = (u32, &FunctionBody<'a>)> {
+        (self.functions_imported()..).zip(&self.code)
+    }
+
+    pub(crate) fn own_globals(
+        &self,
+    ) -> impl Iterator<Item = Result<Global<'a>, BinaryReaderError>> {
+        self.global_section.clone().into_iter().flatten()
+    }
+
+    pub(crate) fn elements(&self) -> impl Iterator<Item = Result<Element<'a>, BinaryReaderError>> {
+        self.element_section.clone().into_iter().flatten()
+    }
+
+    pub(crate) fn data(&self) -> impl Iterator<Item = Result<Data<'a>, BinaryReaderError>> {
+        self.data_section.clone().into_iter().flatten()
+    }
+
+    /// The initial value of own global `index`, if it is an `i32` constant.
+    pub(crate) fn global_value(&self, index: u32) -> Result<Option<i32>, BinaryReaderError> {
+        self.own_globals().nth(index as usize).map_or(Ok(None), |it| constant(&it?.init_expr))
+    }
+
+    /// Whether the first global can be [`STACK_POINTER`].
+    pub(crate) fn has_stack_pointer(&self) -> bool {
+        self.globals.first().is_some_and(|(ty, _)| ty.mutable && ty.content_type == ValType::I32)
+    }
+
     pub(crate) fn function_type(&self, index: u32) -> Option<&FuncType> {
         let type_index = *self.functions.get(index as usize)?;
         self.types.get(type_index as usize)
     }
 
     pub(crate) fn functions_imported(&self) -> u32 {
-        let count = self.imports.iter().filter(|i| matches!(i.ty, TypeRef::Func(_))).count();
-        u32::try_from(count).unwrap_or(u32::MAX)
+        count(self.imports.iter().filter(|i| matches!(i.ty, TypeRef::Func(_))).count())
     }
 
     /// Index and type of a function of WASI, if the module imports it.
@@ -70,14 +109,13 @@ impl Shape<'_> {
     }
 
     pub(crate) fn functions_defined(&self) -> u32 {
-        let all = u32::try_from(self.functions.len()).unwrap_or(u32::MAX);
-        all.saturating_sub(self.functions_imported())
+        count(self.functions.len()).saturating_sub(self.functions_imported())
     }
 
     /// Where the body of function `index` begins.
-    pub(crate) fn place_of(&self, index: u32) -> Place {
+    pub(crate) fn location_of(&self, index: u32) -> Location {
         let own = index.saturating_sub(self.functions_imported()) as usize;
-        Place::inside(index, self.bodies.get(own).copied().unwrap_or_default())
+        Location::inside(index, self.bodies.get(own).copied().unwrap_or_default())
     }
 
     pub(crate) fn export(&self, name: &str, kind: ExternalKind) -> Option<u32> {
@@ -103,9 +141,19 @@ pub(crate) fn read(wasm: &[u8]) -> Result<Shape<'_>, Refusal> {
     Ok(shape)
 }
 
+/// Reads as much as can be decoded of a module that may be damaged.
+pub(crate) fn read_partial(wasm: &[u8]) -> Shape<'_> {
+    let mut shape = Shape::default();
+    for payload in Parser::new(0).parse_all(wasm).map_while(Result::ok) {
+        drop(read_payload(payload, &mut shape));
+    }
+    shape
+}
+
 fn read_payload<'a>(payload: Payload<'a>, shape: &mut Shape<'a>) -> Result<(), BinaryReaderError> {
     match payload {
         Payload::TypeSection(groups) => {
+            shape.type_section = Some(groups.clone());
             for group in groups {
                 for sub_type in group?.into_types() {
                     if let CompositeInnerType::Func(ty) = sub_type.composite_type.inner {
@@ -145,26 +193,46 @@ fn read_payload<'a>(payload: Payload<'a>, shape: &mut Shape<'a>) -> Result<(), B
             }
         }
         Payload::GlobalSection(globals) => {
+            shape.global_section = Some(globals.clone());
             for global in globals.into_iter_with_offsets() {
                 let (offset, global) = global?;
                 shape.globals.push((global.ty, offset));
             }
         }
         Payload::ExportSection(exports) => {
+            shape.export_section = Some(exports.clone());
             for export in exports.into_iter_with_offsets() {
                 let (offset, wasmparser::Export { name, kind, index }) = export?;
                 shape.exports.push(Export { name, kind, index, offset });
             }
         }
         Payload::StartSection { range, .. } => shape.start = Some(range.start),
-        Payload::CodeSectionEntry(body) => shape.bodies.push(body.range().start),
+        Payload::ElementSection(elements) => shape.element_section = Some(elements),
+        Payload::DataSection(data) => shape.data_section = Some(data),
+        Payload::CodeSectionEntry(body) => {
+            shape.bodies.push(body.range().start);
+            shape.code.push(body);
+        }
         _ => {}
     }
     Ok(())
 }
 
+/// The value of a constant expression, if it is an `i32` constant.
+pub(crate) fn constant(expression: &ConstExpr<'_>) -> Result<Option<i32>, BinaryReaderError> {
+    Ok(match expression.get_operators_reader().read()? {
+        Operator::I32Const { value } => Some(value),
+        _ => None,
+    })
+}
+
+/// A length as WebAssembly counts it.
+pub(crate) fn count(length: usize) -> u32 {
+    u32::try_from(length).unwrap_or(u32::MAX)
+}
+
 /// A module that the validator took but that cannot be read again: said rather than assumed away.
 pub(crate) fn malformed(error: &BinaryReaderError) -> Refusal {
-    let place = Place::at(error.offset());
+    let place = Location::at(error.offset());
     Refusal::Invalid { place, message: error.message().to_owned() }
 }

@@ -1,27 +1,21 @@
-//! Lets a program end where its stack is full.
+//! Makes a program trap on stack overflow.
 //!
-//! Compilers keep variables whose address is taken on a stack of their own in memory, and many put it right above the program's
-//! data: 64 KiB, if nobody asks for more. A function with a large array then writes over that data, and the program goes on with
-//! wrong numbers. [`guard`] has it end instead, with a message that says what to do. As it is in the module, every sandbox does so.
+//! Compilers keep a shadow stack in linear memory, often directly above the program's data and only
+//! 64 KiB large. An overflow then silently corrupts that data. [`guard`] adds a check that prints
+//! advice and traps instead. The check is part of the module, so it works in every sandbox.
 //!
 //! [`enlarge`] gives a larger stack to a program that cannot be linked again.
 
-use std::convert::Infallible;
-
-use wasm_encoder::reencode::{Error, Reencode, utils};
 use wasm_encoder::{
-    BlockType, CodeSection, ConstExpr, CustomSection, Function, FunctionSection, GlobalSection,
-    MemArg, MemorySection, MemoryType, Module, TypeSection, ValType,
+    BlockType, ConstExpr, CustomSection, Function, InstructionSink, Section as _, ValType,
 };
 use wasmparser::{BinaryReaderError, DataKind, FunctionBody, Operator, Parser, Payload};
 
 use crate::abi::PAGE_BYTES;
 use crate::features;
-use crate::refusal::{Place, Refusal};
-use crate::shape::{self, Shape, malformed};
-
-/// The global in which compilers keep the end of the stack in use.
-const POINTER: u32 = 0;
+use crate::reencode::{Edits, Pass, Site, reencode, unaligned};
+use crate::refusal::Refusal;
+use crate::shape::{self, STACK_POINTER, Shape, constant, count, malformed};
 
 /// The last words of a program whose stack is full; as many bytes as whole numbers have.
 const MESSAGE: &[u8; 80] =
@@ -44,7 +38,7 @@ pub fn guard(wasm: &[u8]) -> Result<Option<Vec<u8>>, Refusal> {
     let Some(lowest) = lowest(wasm, &shape).map_err(|error| malformed(&error))? else {
         return Ok(None);
     };
-    rewrite(wasm, &shape, lowest, None).map(|module| Some(module.finish()))
+    rewrite(wasm, &shape, lowest, None).map(Some)
 }
 
 /// Returns the module with a guarded stack of `pages` pages, appended to its initial memory.
@@ -58,7 +52,7 @@ pub fn guard(wasm: &[u8]) -> Result<Option<Vec<u8>>, Refusal> {
 pub fn enlarge(wasm: &[u8], pages: u16) -> Result<Option<Vec<u8>>, Refusal> {
     features::validate(wasm)?;
     let shape = shape::read(wasm)?;
-    let Some(memory) = shape.memories.first().filter(|_| has_pointer(&shape)) else {
+    let Some(memory) = shape.memories.first().filter(|_| shape.has_stack_pointer()) else {
         return Ok(None);
     };
     // Leaf functions use memory below the pointer without moving it, so one page stays free.
@@ -70,8 +64,8 @@ pub fn enlarge(wasm: &[u8], pages: u16) -> Result<Option<Vec<u8>>, Refusal> {
         return Ok(None);
     };
     let mut module = rewrite(wasm, &shape, lowest, Some(top))?;
-    module.section(&CustomSection { name: GUARDED.into(), data: [].as_slice().into() });
-    Ok(Some(module.finish()))
+    CustomSection { name: GUARDED.into(), data: [].as_slice().into() }.append_to(&mut module);
+    Ok(Some(module))
 }
 
 /// Adds the checks against `lowest`, and moves the stack if `top` is given.
@@ -80,75 +74,42 @@ fn rewrite(
     shape: &Shape<'_>,
     lowest: u32,
     top: Option<u32>,
-) -> Result<Module, Refusal> {
-    let count = |length: usize| u32::try_from(length).unwrap_or(u32::MAX);
-    let functions = count(shape.functions.len());
-    let own = shape.functions_imported()..functions;
-    let params =
-        own.map(|index| shape.function_type(index).map_or(0, |ty| count(ty.params().len())));
-    let mut guarding = Guarding {
-        lowest,
-        top,
-        write: shape.imported("fd_write").map(|(index, _)| index),
-        types: count(shape.types.len()),
-        functions,
-        params: params.collect::<Vec<_>>().into_iter(),
+) -> Result<Vec<u8>, Refusal> {
+    let message = if top.is_some() { MESSAGE_ENLARGED } else { MESSAGE };
+    let edits = Edits {
+        types: &[(&[], &[])],
+        appended: vec![(count(shape.types.len()), overflow_handler(shape, message))],
+        first_global: top.map(|top| ConstExpr::i32_const(top.cast_signed())),
+        memory_pages: top.map(|top| u64::from(top) / PAGE_BYTES),
+        ..Edits::default()
     };
-    let mut module = Module::new();
-    match guarding.parse_core_module(&mut module, Parser::new(0), wasm) {
-        Ok(()) => Ok(module),
-        Err(error) => Err(Refusal::Invalid { place: Place::at(0), message: error.to_string() }),
-    }
-}
-
-fn has_pointer(shape: &Shape<'_>) -> bool {
-    let first = shape.globals.first();
-    first.is_some_and(|(ty, _)| ty.mutable && ty.content_type == wasmparser::ValType::I32)
+    reencode(wasm, shape, &mut StackCheck { lowest, handler: count(shape.functions.len()) }, edits)
 }
 
 /// The lowest place that the stack may reach: above all data that the module is seen to have below it. None if there is no such
 /// data, since then a stack that is full leaves the memory, which is the end anyway.
 fn lowest(wasm: &[u8], shape: &Shape<'_>) -> Result<Option<u32>, BinaryReaderError> {
-    if !has_pointer(shape) {
+    let is_mark = |it| matches!(it, Ok(Payload::CustomSection(it)) if it.name() == GUARDED);
+    if !shape.has_stack_pointer() || Parser::new(0).parse_all(wasm).any(is_mark) {
         return Ok(None);
     }
-    let (mut top, mut data_end, mut is_moved) = (0, 0, false);
-    for payload in Parser::new(0).parse_all(wasm) {
-        match payload? {
-            Payload::CustomSection(section) if section.name() == GUARDED => return Ok(None),
-            Payload::GlobalSection(globals) => {
-                if let Some(first) = globals.into_iter().next().transpose()? {
-                    top = constant(&first.init_expr)?.unwrap_or(0);
-                }
-            }
-            Payload::CodeSectionEntry(body) => {
-                let (end, moves) = addresses(&body, top)?;
-                data_end = data_end.max(end);
-                is_moved |= moves;
-            }
-            Payload::DataSection(segments) => {
-                for segment in segments {
-                    let segment = segment?;
-                    let DataKind::Active { offset_expr, .. } = &segment.kind else { continue };
-                    let Some(begin) = constant(offset_expr)?.filter(|begin| *begin < top) else {
-                        continue;
-                    };
-                    let length = u32::try_from(segment.data.len()).unwrap_or(u32::MAX);
-                    data_end = data_end.max(begin.saturating_add(length));
-                }
-            }
-            _ => {}
+    let top = shape.global_value(STACK_POINTER)?.unwrap_or(0).cast_unsigned();
+    let (mut data_end, mut is_moved) = (0, false);
+    for body in &shape.code {
+        let (end, moves) = addresses(body, top)?;
+        data_end = data_end.max(end);
+        is_moved |= moves;
+    }
+    for segment in shape.data() {
+        let segment = segment?;
+        if let DataKind::Active { offset_expr, .. } = &segment.kind
+            && let Some(begin) = constant(offset_expr)?.map(i32::cast_unsigned)
+            && begin < top
+        {
+            data_end = data_end.max(begin.saturating_add(count(segment.data.len())));
         }
     }
     Ok((is_moved && data_end > 0 && data_end < top).then_some(data_end))
-}
-
-/// The number that a constant expression is.
-fn constant(expression: &wasmparser::ConstExpr<'_>) -> Result<Option<u32>, BinaryReaderError> {
-    Ok(match expression.get_operators_reader().read()? {
-        Operator::I32Const { value } => Some(value.cast_unsigned()),
-        _ => None,
-    })
 }
 
 /// The end of what a function loads from fixed places below `top`, and whether it moves the pointer.
@@ -156,7 +117,7 @@ fn addresses(body: &FunctionBody<'_>, top: u32) -> Result<(u32, bool), BinaryRea
     let (mut end, mut is_moved, mut base) = (0, false, None);
     for operator in body.get_operators_reader()? {
         let operator = operator?;
-        is_moved |= matches!(operator, Operator::GlobalSet { global_index: POINTER });
+        is_moved |= matches!(operator, Operator::GlobalSet { global_index: STACK_POINTER });
         let loaded = match &operator {
             Operator::I32Load { memarg }
             | Operator::I64Load { memarg }
@@ -180,130 +141,38 @@ fn addresses(body: &FunctionBody<'_>, top: u32) -> Result<(u32, bool), BinaryRea
     Ok((end, is_moved))
 }
 
-/// Puts a look at the stack before each move of its pointer.
-struct Guarding {
+/// Prints `message`, if the program can print, and traps. It overwrites the start of memory.
+fn overflow_handler(shape: &Shape<'_>, message: &[u8; 80]) -> Function {
+    let mut body = Function::new([]);
+    let mut code = body.instructions();
+    if let Some((write, _)) = shape.imported("fd_write") {
+        let (words, _) = message.as_chunks::<8>();
+        for (at, word) in (16_u64..).step_by(8).zip(words) {
+            code.i32_const(0).i64_const(i64::from_le_bytes(*word)).i64_store(unaligned(at));
+        }
+        code.i32_const(0).i32_const(16).i32_store(unaligned(0));
+        code.i32_const(0).i32_const(80).i32_store(unaligned(4));
+        code.i32_const(2).i32_const(0).i32_const(1).i32_const(8).call(write).drop();
+    }
+    code.unreachable().end();
+    body
+}
+
+/// The pass that checks each new value of the stack pointer.
+struct StackCheck {
     lowest: u32,
-    /// The new start of the stack and end of the initial memory, if the stack moves.
-    top: Option<u32>,
-    /// The function by which the program prints, if it does.
-    write: Option<u32>,
-    types: u32,
-    functions: u32,
-    /// How many parameters each own function has that is still to come.
-    params: std::vec::IntoIter<u32>,
+    handler: u32,
 }
 
-impl Guarding {
-    /// Says why, and ends the program. Its memory is not needed any more.
-    fn end(&self) -> Function {
-        let mut body = Function::new([]);
-        let mut code = body.instructions();
-        if let Some(write) = self.write {
-            let message = if self.top.is_some() { MESSAGE_ENLARGED } else { MESSAGE };
-            let (words, _) = message.as_chunks::<8>();
-            for (at, word) in (16_u64..).step_by(8).zip(words) {
-                let word = i64::from_le_bytes(*word);
-                code.i32_const(0).i64_const(word).i64_store(memory(at));
-            }
-            code.i32_const(0).i32_const(16).i32_store(memory(0));
-            code.i32_const(0).i32_const(80).i32_store(memory(4));
-            code.i32_const(2).i32_const(0).i32_const(1).i32_const(8).call(write).drop();
+impl Pass for StackCheck {
+    const SCRATCH: &[(u32, ValType)] = &[(1, ValType::I32)];
+
+    fn before(&mut self, operator: &Operator<'_>, site: Site, code: &mut InstructionSink<'_>) {
+        if matches!(operator, Operator::GlobalSet { global_index: STACK_POINTER }) {
+            code.local_tee(site.scratch).i32_const(self.lowest.cast_signed()).i32_lt_u();
+            code.if_(BlockType::Empty).call(self.handler).end().local_get(site.scratch);
         }
-        code.unreachable().end();
-        body
     }
-}
-
-impl Reencode for Guarding {
-    type Error = Infallible;
-
-    fn parse_memory_section(
-        &mut self,
-        memories: &mut MemorySection,
-        section: wasmparser::MemorySectionReader<'_>,
-    ) -> Result<(), Error> {
-        for memory in section {
-            let memory = self.memory_type(memory?)?;
-            let minimum = self.top.map_or(memory.minimum, |top| u64::from(top) / PAGE_BYTES);
-            memories.memory(MemoryType { minimum, ..memory });
-        }
-        Ok(())
-    }
-
-    fn parse_global(
-        &mut self,
-        globals: &mut GlobalSection,
-        global: wasmparser::Global<'_>,
-    ) -> Result<(), Error> {
-        let Some(top) = self.top.filter(|_| globals.len() == POINTER) else {
-            return utils::parse_global(self, globals, global);
-        };
-        globals.global(self.global_type(global.ty)?, &ConstExpr::i32_const(top.cast_signed()));
-        Ok(())
-    }
-
-    fn parse_type_section(
-        &mut self,
-        types: &mut TypeSection,
-        section: wasmparser::TypeSectionReader<'_>,
-    ) -> Result<(), Error> {
-        utils::parse_type_section(self, types, section)?;
-        types.ty().function([], []);
-        Ok(())
-    }
-
-    fn parse_function_section(
-        &mut self,
-        functions: &mut FunctionSection,
-        section: wasmparser::FunctionSectionReader<'_>,
-    ) -> Result<(), Error> {
-        utils::parse_function_section(self, functions, section)?;
-        functions.function(self.types);
-        Ok(())
-    }
-
-    fn parse_code_section(
-        &mut self,
-        code: &mut CodeSection,
-        section: wasmparser::CodeSectionReader<'_>,
-    ) -> Result<(), Error> {
-        utils::parse_code_section(self, code, section)?;
-        code.function(&self.end());
-        Ok(())
-    }
-
-    fn parse_function_body(
-        &mut self,
-        code: &mut CodeSection,
-        body: FunctionBody<'_>,
-    ) -> Result<(), Error> {
-        let mut locals = Vec::new();
-        let mut pointer = self.params.next().unwrap_or(0);
-        for group in body.get_locals_reader()? {
-            let (count, ty) = group?;
-            pointer = pointer.saturating_add(count);
-            locals.push((count, self.val_type(ty)?));
-        }
-        locals.push((1, ValType::I32));
-        let mut function = Function::new(locals);
-        let mut operators = body.get_operators_reader()?;
-        while !operators.eof() {
-            let operator = operators.read()?;
-            if matches!(operator, Operator::GlobalSet { global_index: POINTER }) {
-                let mut code = function.instructions();
-                code.local_tee(pointer).i32_const(self.lowest.cast_signed()).i32_lt_u();
-                code.if_(BlockType::Empty).call(self.functions).end().local_get(pointer);
-            }
-            function.instruction(&self.instruction(operator)?);
-        }
-        code.function(&function);
-        Ok(())
-    }
-}
-
-/// A place in the module's memory.
-fn memory(offset: u64) -> MemArg {
-    MemArg { offset, align: 0, memory_index: 0 }
 }
 
 #[cfg(test)]

@@ -3,9 +3,11 @@
 
 use std::collections::BTreeMap;
 
-use wasmparser::{KnownCustom, Name, Operator, Parser, Payload, TypeRef};
+use wasmparser::TypeRef;
 
+use crate::call_graph::{self, Step};
 use crate::names;
+use crate::shape::{self, Shape};
 
 const THREADS: &str = "threads";
 
@@ -50,40 +52,19 @@ pub struct Want {
 /// Finds such calls by the names in a module; of one without names, only those of WASI. Each function is told once.
 #[must_use]
 pub fn wants(wasm: &[u8]) -> Vec<Want> {
-    let mut foreign = foreign(wasm);
+    let shape = shape::read_partial(wasm);
+    let mut foreign = foreign(wasm, &shape);
     if foreign.values().any(|(_, what)| *what == THREADS) && is_linked_by_cc(wasm) {
         foreign.retain(|_, (_, what)| *what != THREADS);
     }
     let mut found: BTreeMap<&str, Want> = BTreeMap::new();
-    let mut index = 0;
-    for payload in Parser::new(0).parse_all(wasm).map_while(Result::ok) {
-        match payload {
-            Payload::ImportSection(imports) => {
-                let imports = imports.into_imports().map_while(Result::ok);
-                index = imports.filter(|import| matches!(import.ty, TypeRef::Func(_))).count();
-            }
-            Payload::CodeSectionEntry(body) => {
-                let caller = u32::try_from(index).unwrap_or(u32::MAX);
-                index += 1;
-                // One of them may call another; who calls the first is told.
-                if foreign.contains_key(&caller) {
-                    continue;
-                }
-                let Ok(operators) = body.get_operators_reader() else { continue };
-                for operator in operators.into_iter().map_while(Result::ok) {
-                    let Operator::Call { function_index } = operator else { continue };
-                    let Some((called, what)) = foreign.get(&function_index).copied() else {
-                        continue;
-                    };
-                    found.entry(called).or_insert_with(|| {
-                        let name = names::of_function(wasm, caller);
-                        let caller =
-                            name.map_or_else(|| format!("function {caller}"), String::from);
-                        Want { what, called, caller }
-                    });
-                }
-            }
-            _ => {}
+    // One of them may call another; only the outermost call is reported.
+    for (caller, body) in shape.own_functions().filter(|(it, _)| !foreign.contains_key(it)) {
+        for step in call_graph::readable_steps(body) {
+            let Step::Call(index) = step else { continue };
+            let Some((called, what)) = foreign.get(&index).copied() else { continue };
+            let want = || Want { what, called, caller: names::describe(wasm, caller) };
+            found.entry(called).or_insert_with(want);
         }
     }
     found.into_values().collect()
@@ -95,30 +76,11 @@ fn is_linked_by_cc(wasm: &[u8]) -> bool {
 }
 
 /// The functions of [`FOREIGN`] that a module has, by their index.
-fn foreign(wasm: &[u8]) -> BTreeMap<u32, (&'static str, &'static str)> {
+fn foreign(wasm: &[u8], shape: &Shape<'_>) -> BTreeMap<u32, (&'static str, &'static str)> {
     let known = |name: &str| FOREIGN.into_iter().find(|(known, _)| *known == name);
-    let mut found = BTreeMap::new();
-    for payload in Parser::new(0).parse_all(wasm).map_while(Result::ok) {
-        match payload {
-            Payload::ImportSection(imports) => {
-                let imports = imports.into_imports().map_while(Result::ok);
-                let functions = imports.filter(|import| matches!(import.ty, TypeRef::Func(_)));
-                found.extend(
-                    (0..).zip(functions).filter_map(|(at, it)| Some((at, known(it.name)?))),
-                );
-            }
-            Payload::CustomSection(section) => {
-                let KnownCustom::Name(names) = section.as_known() else { continue };
-                for names in names.into_iter().map_while(Result::ok) {
-                    let Name::Function(functions) = names else { continue };
-                    let functions = functions.into_iter().map_while(Result::ok);
-                    found.extend(functions.filter_map(|it| Some((it.index, known(it.name)?))));
-                }
-            }
-            _ => {}
-        }
-    }
-    found
+    let imports = shape.imports.iter().filter(|import| matches!(import.ty, TypeRef::Func(_)));
+    let names = (0..).zip(imports.map(|import| import.name)).chain(names::functions(wasm));
+    names.filter_map(|(index, name)| Some((index, known(name)?))).collect()
 }
 
 #[cfg(test)]

@@ -1,11 +1,10 @@
 //! The entry points that an interpreter's module gets, and the functions behind them.
 
-use wasm_encoder::{BlockType, Function, InstructionSink, MemArg, ValType};
+use wasm_encoder::{BlockType, Function, InstructionSink, ValType};
 
 use crate::interpreter::Source;
-
-/// The global in which compilers keep the end of the stack in use.
-const POINTER: u32 = 0;
+use crate::reencode::unaligned;
+use crate::shape::STACK_POINTER;
 
 /// A stack pointer is a multiple of this.
 const STACK_ALIGN: usize = 16;
@@ -37,8 +36,8 @@ impl Entries<'_> {
             Calls::Library { initialize, .. } => code.call(initialize),
             // It ends in the middle, where its variables are still on the stack.
             Calls::Program { start, .. } => {
-                code.global_get(POINTER).local_set(pointer).call(start);
-                code.local_get(pointer).global_set(POINTER)
+                code.global_get(STACK_POINTER).local_set(pointer).call(start);
+                code.local_get(pointer).global_set(STACK_POINTER)
             }
         };
         code.end();
@@ -74,14 +73,14 @@ impl Entries<'_> {
             Calls::Program { run, .. } => {
                 // One more, for the zero byte at the end.
                 let room = length((source.len() + 1).next_multiple_of(STACK_ALIGN));
-                code.global_get(POINTER)
+                code.global_get(STACK_POINTER)
                     .i32_const(room)
                     .i32_sub()
                     .local_tee(at)
-                    .global_set(POINTER);
+                    .global_set(STACK_POINTER);
                 write(&mut code, at, source);
                 code.local_get(at).i32_const(0).call(run);
-                code.local_get(at).i32_const(room).i32_add().global_set(POINTER);
+                code.local_get(at).i32_const(room).i32_add().global_set(STACK_POINTER);
             }
         }
         // The interpreter has written to standard error what was wrong.
@@ -93,8 +92,7 @@ impl Entries<'_> {
 /// Writes a text and a zero byte to the address in a local variable.
 fn write(code: &mut InstructionSink<'_>, at: u32, text: &str) {
     for (offset, byte) in (0..).zip(text.bytes().chain([0])) {
-        let place = MemArg { offset, align: 0, memory_index: 0 };
-        code.local_get(at).i32_const(i32::from(byte)).i32_store8(place);
+        code.local_get(at).i32_const(i32::from(byte)).i32_store8(unaligned(offset));
     }
 }
 

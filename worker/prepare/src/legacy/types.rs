@@ -2,11 +2,12 @@
 
 use std::collections::BTreeMap;
 
-use wasm_encoder::{BlockType, Encode, ValType};
+use wasm_encoder::{BlockType, Encode, SectionId, ValType};
 use wasmparser::{BlockType as Given, FuncType, ValType as GivenValue};
 
-use crate::refusal::{Place, Refusal};
+use crate::refusal::{Location, Refusal};
 use crate::shape::Shape;
+use crate::splice::RawEntries;
 
 /// Most values in all types that are added. Real modules add some dozens: only blocks with parameters need
 /// a type for each pair of block and tag.
@@ -48,7 +49,7 @@ impl<'a> Types<'a> {
         like: Given,
         tag: Option<u32>,
         has_exception: bool,
-        place: &Place,
+        place: &Location,
     ) -> Result<BlockType, Refusal> {
         let (params, operands) = (self.params(like), self.operands(tag));
         match (params, operands, has_exception) {
@@ -81,13 +82,10 @@ impl<'a> Types<'a> {
         Ok(BlockType::FunctionType(index))
     }
 
-    /// The section of all types, without its length; `given` are those of the module, without their number.
-    pub(super) fn section(&self, given: &[u8]) -> Vec<u8> {
-        let mut section = Vec::with_capacity(given.len() + self.bytes.len() + 5);
-        self.next().encode(&mut section);
-        section.extend_from_slice(given);
-        section.extend_from_slice(&self.bytes);
-        section
+    /// The type section of `wasm` with the added types.
+    pub(super) fn section(&self, wasm: &[u8]) -> RawEntries {
+        RawEntries::of(wasm, SectionId::Type, self.shape.type_section.as_ref())
+            .with(self.added.len(), &self.bytes)
     }
 
     fn next(&self) -> u32 {

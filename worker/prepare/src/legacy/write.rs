@@ -5,7 +5,7 @@ use wasmparser::{BlockType as Given, FunctionBody, Operator};
 
 use super::plan::{Number, Plan, Try};
 use super::types::Types;
-use crate::refusal::{Place, Refusal};
+use crate::refusal::{Location, Refusal};
 use crate::shape::{Shape, malformed};
 
 /// Where the block begins whose exceptions go to the caller: it is around everything.
@@ -32,7 +32,7 @@ pub(super) fn write(
     while !operators.eof() {
         let (operator, at) = operators.read_with_offset().map_err(|e| malformed(&e))?;
         let raw = &wasm[at..operators.original_position()];
-        writer.write(&operator, raw, &Place::inside(function, at))?;
+        writer.write(&operator, raw, &Location::inside(function, at))?;
     }
     let mut out = Vec::with_capacity(end - begin + writer.code.len() + 8);
     (groups + u32::from(writer.kept_max > 0)).encode(&mut out);
@@ -103,7 +103,12 @@ impl<'a, 'b> Writer<'a, 'b> {
         writer
     }
 
-    fn write(&mut self, operator: &Operator<'_>, raw: &[u8], place: &Place) -> Result<(), Refusal> {
+    fn write(
+        &mut self,
+        operator: &Operator<'_>,
+        raw: &[u8],
+        place: &Location,
+    ) -> Result<(), Refusal> {
         match operator {
             Operator::Try { blockty } => return self.enter(*blockty, place),
             Operator::Catch { .. } | Operator::CatchAll => self.clause(),
@@ -187,7 +192,7 @@ impl<'a, 'b> Writer<'a, 'b> {
         }
     }
 
-    fn enter(&mut self, ty: Given, place: &Place) -> Result<(), Refusal> {
+    fn enter(&mut self, ty: Given, place: &Location) -> Result<(), Refusal> {
         let (plan, number) = (self.plan, self.tries);
         self.tries += 1;
         let Try { clauses, delegates, is_target, handler } = &plan.tries[number];

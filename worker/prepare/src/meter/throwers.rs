@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use wasmparser::{
     BinaryReaderError, ConstExpr, ElementItems, ElementSectionReader, FuncType, FunctionBody,
-    Operator, Parser, Payload,
+    Operator,
 };
 
 use crate::shape::Shape;
@@ -24,26 +24,19 @@ pub(super) struct Throwers {
 
 impl Throwers {
     /// Reads the module once. What metering adds throws only in functions that are in the set anyway.
-    pub(super) fn of(wasm: &[u8], shape: &Shape<'_>) -> Result<Self, BinaryReaderError> {
+    pub(super) fn of(shape: &Shape<'_>) -> Result<Self, BinaryReaderError> {
         if shape.tags.is_empty() {
             return Ok(Self::default());
         }
         let mut calls = Calls::new(shape);
-        let mut index = shape.functions_imported();
-        for payload in Parser::new(0).parse_all(wasm) {
-            match payload? {
-                Payload::ElementSection(elements) => calls.read_elements(elements)?,
-                Payload::GlobalSection(globals) => {
-                    for global in globals {
-                        calls.read_constant(&global?.init_expr)?;
-                    }
-                }
-                Payload::CodeSectionEntry(body) => {
-                    calls.read(index, &body)?;
-                    index += 1;
-                }
-                _ => {}
-            }
+        for global in shape.own_globals() {
+            calls.read_constant(&global?.init_expr)?;
+        }
+        if let Some(elements) = shape.element_section.clone() {
+            calls.read_elements(elements)?;
+        }
+        for (index, body) in shape.own_functions() {
+            calls.read(index, body)?;
         }
         Ok(calls.throwers(shape.functions.len() + shape.types.len()))
     }

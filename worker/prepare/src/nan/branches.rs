@@ -17,17 +17,15 @@
 //! A vector is asked whether any lane is a NaN, and only then goes through its pattern. Stack and `s` end up as they did, and work was
 //! counted before: nobody can tell the two modules apart. So this one has no name, and never leaves the machine.
 
-use wasm_encoder::{BlockType, CodeSection, Encode as _, InstructionSink, Module};
-use wasmparser::{
-    BinaryReaderError, FunctionBody, Operator, OperatorsReader, Parser, Payload, ValType,
-};
+use wasm_encoder::{BlockType, CodeSection, Encode as _, InstructionSink};
+use wasmparser::{BinaryReaderError, FunctionBody, Operator, OperatorsReader, ValType};
 
 use super::FUNCTION_BYTES_MAX;
 use super::pattern::{self, Pattern};
 use super::taint::Lane;
-use crate::meter::copy;
 use crate::refusal::Refusal;
 use crate::shape::{self, malformed};
+use crate::splice;
 
 /// Patterns of one function that become branches: the compiler's time grows faster than the number of blocks.
 const BRANCHES_MAX: usize = 1_000;
@@ -37,25 +35,12 @@ const BRANCHES_MAX: usize = 1_000;
 /// # Errors
 /// A [`Refusal`] if this is no module.
 pub fn with_branches(prepared: &[u8]) -> Result<Vec<u8>, Refusal> {
-    shape::read(prepared)?;
-    rewritten(prepared).map_err(|e| malformed(&e))
-}
-
-fn rewritten(wasm: &[u8]) -> Result<Vec<u8>, BinaryReaderError> {
     let mut code = CodeSection::new();
-    for payload in Parser::new(0).parse_all(wasm) {
-        let Payload::CodeSectionEntry(body) = payload? else { continue };
-        let bytes = function(wasm, &body)?;
+    for body in &shape::read(prepared)?.code {
+        let bytes = function(prepared, body).map_err(|e| malformed(&e))?;
         code.raw(if bytes.len() > FUNCTION_BYTES_MAX { body.as_bytes() } else { &bytes });
     }
-    let mut module = Module::new();
-    for payload in Parser::new(0).parse_all(wasm) {
-        match payload? {
-            Payload::CodeSectionStart { .. } => drop(module.section(&code)),
-            payload => copy(&mut module, wasm, &payload),
-        }
-    }
-    Ok(module.finish())
+    splice::replace(prepared, &[&code])
 }
 
 fn function(wasm: &[u8], body: &FunctionBody<'_>) -> Result<Vec<u8>, BinaryReaderError> {
@@ -119,6 +104,8 @@ fn branch(pattern: Pattern, scratch: u32, out: &mut Vec<u8>) {
 
 #[cfg(test)]
 mod tests {
+    use wasmparser::{Parser, Payload};
+
     use super::*;
     use crate::prepare;
 

@@ -4,16 +4,10 @@
 //! has to know of further ones before it starts the team, so they are counted in the call graph.
 
 use wasm_encoder::Function;
-use wasmparser::{
-    BinaryReaderError, ElementItems, ElementKind, FunctionBody, Operator, Parser, Payload,
-};
+use wasmparser::{BinaryReaderError, ElementKind};
 
-use super::{address_of, constant, data_at};
-use crate::shape::Shape;
-
-/// The runtime's array of pointers to `__kmpc_barrier`, `omp_get_thread_num`,
-/// `omp_get_num_threads` and `manyhands_omp_is_serial`.
-pub(super) const FUNCTIONS: &str = "manyhands_omp_functions";
+use crate::call_graph::{self, Step};
+use crate::shape::{Shape, constant};
 
 /// Any number of barriers above one.
 const SEVERAL: u8 = 2;
@@ -34,19 +28,6 @@ impl Summary {
     }
 }
 
-/// The instructions that matter for the paths through a function.
-#[derive(Debug, Clone, Copy)]
-enum Step {
-    Block,
-    Loop,
-    End,
-    /// May branch to the label at this depth.
-    Branch(u32),
-    /// Does not go on to the next instruction.
-    Stop,
-    Call(u32),
-}
-
 /// An enclosing block or loop, with the most barriers on any path; `None` if there is no path.
 enum Label {
     Block { at_end: Option<u8> },
@@ -55,20 +36,19 @@ enum Label {
 
 /// The index of `manyhands_omp_is_serial`, which takes a region and says whether it gets one
 /// thread, and its body for this program. `None` without the OpenMP runtime.
+///
+/// `functions` begins with pointers to `__kmpc_barrier`, `omp_get_thread_num`, `omp_get_num_threads`
+/// and `manyhands_omp_is_serial`.
 pub(super) fn is_serial(
-    wasm: &[u8],
     shape: &Shape<'_>,
+    functions: &[u8],
 ) -> Result<Option<(u32, Function)>, BinaryReaderError> {
-    let (words, _) = data_at(wasm, address_of(wasm, shape, FUNCTIONS)?)?.as_chunks();
-    let Some(named) = words.first_chunk::<4>() else { return Ok(None) };
-    let mut graph: Vec<Vec<Step>> = (0..shape.functions_imported()).map(|_| Vec::new()).collect();
-    let mut table = Vec::new();
-    for payload in Parser::new(0).parse_all(wasm) {
-        match payload? {
-            Payload::CodeSectionEntry(body) => graph.push(steps(&body)?),
-            Payload::ElementSection(section) => table = pointers(section)?,
-            _ => {}
-        }
+    let Some(named) = functions.as_chunks().0.first_chunk::<4>() else { return Ok(None) };
+    let table = pointers(shape)?;
+    let mut graph = vec![Vec::new(); shape.functions.len()];
+    for (steps, body) in graph.iter_mut().skip(shape.functions_imported() as usize).zip(&shape.code)
+    {
+        call_graph::read_steps(body, steps)?;
     }
     let [barrier, thread_number, team_size, replaced] = named.map(|pointer| {
         table.iter().find(|(it, _)| *it == i32::from_le_bytes(pointer)).map(|(_, index)| *index)
@@ -91,45 +71,18 @@ pub(super) fn is_serial(
 }
 
 /// Each function pointer of the program, with the index of its function.
-fn pointers(
-    section: wasmparser::ElementSectionReader<'_>,
-) -> Result<Vec<(i32, u32)>, BinaryReaderError> {
+fn pointers(shape: &Shape<'_>) -> Result<Vec<(i32, u32)>, BinaryReaderError> {
     let mut pointers = Vec::new();
-    for element in section {
+    for element in shape.elements() {
         let element = element?;
         if let ElementKind::Active { offset_expr, .. } = &element.kind
-            && let ElementItems::Functions(functions) = element.items
             && let Some(first) = constant(offset_expr)?
         {
-            let functions = functions.into_iter().collect::<Result<Vec<_>, _>>()?;
+            let functions = call_graph::functions_in(element).collect::<Result<Vec<_>, _>>()?;
             pointers.extend((first..=i32::MAX).zip(functions));
         }
     }
     Ok(pointers)
-}
-
-fn steps(body: &FunctionBody<'_>) -> Result<Vec<Step>, BinaryReaderError> {
-    let mut steps = Vec::new();
-    for operator in body.get_operators_reader()? {
-        match operator? {
-            Operator::Block { .. } | Operator::TryTable { .. } => steps.push(Step::Block),
-            Operator::If { .. } => steps.extend([Step::Block, Step::Branch(0)]),
-            Operator::Loop { .. } => steps.push(Step::Loop),
-            Operator::End => steps.push(Step::End),
-            Operator::BrIf { relative_depth } => steps.push(Step::Branch(relative_depth)),
-            Operator::Br { relative_depth } => {
-                steps.extend([Step::Branch(relative_depth), Step::Stop]);
-            }
-            Operator::BrTable { targets } => {
-                steps.extend(targets.targets().flatten().map(Step::Branch));
-                steps.extend([Step::Branch(targets.default()), Step::Stop]);
-            }
-            Operator::Return | Operator::Unreachable => steps.push(Step::Stop),
-            Operator::Call { function_index } => steps.push(Step::Call(function_index)),
-            _ => {}
-        }
-    }
-    Ok(steps)
 }
 
 /// Propagates what each function does itself to its callers, until nothing changes.
@@ -164,6 +117,7 @@ fn walk(steps: &[Step], mut summary: Summary, callees: &[Summary]) -> Summary {
                 Some(Label::Loop { .. }) | None => {}
             },
             Step::Stop => passed = None,
+            Step::TailCall(_) => {}
             Step::Call(index) => {
                 let callee = callees.get(index as usize).copied().unwrap_or_default();
                 passed = passed.map(|it| (it + callee.barriers).min(SEVERAL));
