@@ -1,11 +1,8 @@
 //! How a command ends when it does not succeed: one sentence, a hint, an exit code.
 
 use std::io;
-use std::process::ExitCode;
 
 use manyhands_os::advice;
-
-use crate::terminal::{Style, Terminal};
 
 /// Exit code of a command that could not do its work.
 const FAILED: u8 = 1;
@@ -15,9 +12,9 @@ const BAD_INPUT: u8 = 2;
 /// Why a command ends without success.
 #[derive(Debug)]
 pub(crate) struct Failure {
-    exit: u8,
+    pub(crate) exit: u8,
     message: String,
-    hint: Option<String>,
+    pub(crate) hint: Option<String>,
 }
 
 impl Failure {
@@ -40,18 +37,6 @@ impl Failure {
     /// What went wrong, for a log.
     pub(crate) fn message(&self) -> &str {
         &self.message
-    }
-
-    /// Shows the failure and gives the code to exit with.
-    pub(crate) fn report(&self, terminal: Terminal) -> ExitCode {
-        if self.exit == 0 {
-            return ExitCode::SUCCESS;
-        }
-        terminal.note(&format!("{} {}", Style::Bad.paint("error:", terminal), self.message));
-        if let Some(hint) = &self.hint {
-            terminal.note(&format!("{} {hint}", Style::Faint.paint("hint:", terminal)));
-        }
-        ExitCode::from(self.exit)
     }
 }
 

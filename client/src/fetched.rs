@@ -1,6 +1,7 @@
 //! A folder of fetched outputs, checked without a coordinator: every file against the table beside
 //! them, and the table as a whole by one digest.
 
+mod error;
 mod table;
 
 use std::fs::File;
@@ -11,40 +12,13 @@ use manyhands_core::base::digest::Digest;
 use manyhands_core::base::limits::OUTPUTS_MAX;
 use manyhands_core::base::path;
 use manyhands_core::unit::results::{Results, ResultsDigest};
-use manyhands_os::advice;
-use thiserror::Error;
 
+pub use self::error::FetchedError;
 use self::table::{Cells, Table};
 use crate::layout::INDEX_FILE;
 
 /// Bytes read at once while a file is hashed.
 const READ_BYTES: usize = 256 * 1024;
-
-/// Why a folder is not what a fetch leaves.
-#[derive(Debug, Error)]
-pub enum FetchedError {
-    /// The table or a file cannot be read.
-    #[error("{}: {}", path.display(), advice::file(error))]
-    Io {
-        /// Which one.
-        path: PathBuf,
-        /// Why.
-        error: io::Error,
-    },
-    /// A line of the table is none that a fetch writes.
-    #[error("{}:{line}: {what}", path.display())]
-    Table {
-        /// The table.
-        path: PathBuf,
-        /// The line on which the record ends, from 1.
-        line: u64,
-        /// What is wrong.
-        what: String,
-    },
-    /// A file is not what the table says.
-    #[error("{}: the content differs from what {INDEX_FILE} says: the file was changed; fetch it again", .0.display())]
-    Changed(PathBuf),
-}
 
 /// Hashes all files that the table in `dir` names; what is beside them is not looked at. Blocks.
 ///

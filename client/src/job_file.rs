@@ -175,7 +175,8 @@ fn describe(
     let mut files = Files::new(source, secret, reach, cache);
     let stdin = written.stdin.as_ref();
     let mut doubts = Vec::new();
-    let program = module::Program::read(source, &files, written)?;
+    let program = files.program(&written.module)?;
+    program.check_kind(source, written)?;
     let mut draft = Draft {
         name: written.name.get_ref().clone(),
         description: written

@@ -21,6 +21,7 @@ mod update;
 use std::ffi::OsString;
 use std::process::ExitCode;
 
+use clap::CommandFactory as _;
 use manyhands_coordinator::Allocator;
 use manyhands_core::base::path::at_home;
 use tracing_subscriber::EnvFilter;
@@ -37,7 +38,9 @@ static ALLOCATOR: Allocator = Allocator;
 fn main() -> ExitCode {
     let arguments: Vec<OsString> = std::env::args_os().collect();
     if let Some(call) = Call::of(&arguments) {
-        return call.run().unwrap_or_else(|failure| failure.report(Terminal::detect()));
+        return call
+            .run(Cli::command)
+            .unwrap_or_else(|failure| Terminal::detect().report(&failure));
     }
     let cli = Cli::read(arguments.into_iter().map(with_home));
     // A slot is a process for guests: it gets no runtime, no log and no terminal.
@@ -48,7 +51,7 @@ fn main() -> ExitCode {
     let context = Context { terminal, profile_dir: cli.profile };
     match run(cli.command, &context) {
         Ok(()) => ExitCode::SUCCESS,
-        Err(failure) => failure.report(terminal),
+        Err(failure) => terminal.report(&failure),
     }
 }
 
@@ -78,7 +81,7 @@ async fn dispatch(command: Command, context: &Context) -> Result<(), Failure> {
         Command::Cancel(it) => it.run(context).await,
         Command::Cc(_) => Err(Failure::failed("compilers start without a runtime")),
         Command::Check(it) => it.run(context).await,
-        Command::Completions(it) => it.run(),
+        Command::Completions(it) => it.run(Cli::command()),
         Command::Coordinator(it) => it.run(context).await,
         Command::Demo(it) => it.run(context).await,
         Command::Evidence(it) => it.run(context).await,

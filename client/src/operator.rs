@@ -9,7 +9,9 @@ use clap::Args;
 use manyhands::session::Session;
 use manyhands_os::advice;
 use manyhands_proto::identity::Identity;
-use manyhands_proto::invite::Invite;
+use manyhands_proto::invite::{Invite, InviteError, Token};
+use manyhands_proto::link::Endpoint;
+use manyhands_proto::v1;
 
 use crate::context::Context;
 use crate::failure::Failure;
@@ -93,5 +95,25 @@ fn is_left(data: &Path) -> bool {
     match lock.try_lock_shared() {
         Ok(()) => true,
         Err(TryLockError::WouldBlock | TryLockError::Error(_)) => false,
+    }
+}
+
+/// Asks the coordinator at `address` for an invite.
+pub(crate) async fn invite(
+    session: &Session,
+    address: &Invite,
+    request: v1::InviteRequest,
+) -> Result<Invite, Failure> {
+    let reply = session.admin().invite(request).await?.into_inner();
+    let token: Token = reply.token.parse().map_err(|error: InviteError| {
+        Failure::failed(format!("the coordinator's answer: {error}"))
+    })?;
+    match address.endpoint() {
+        Endpoint::Pinned { address, key } => Ok(Invite::new(address.clone(), *key, Some(token))),
+        // A coordinator writes down where it listens.
+        Endpoint::Plain(_) | Endpoint::Nearby(_) => {
+            Err(Failure::failed("a plain-text coordinator has no invites")
+                .hint("start it with TLS, or let anyone enrol with `open_enrolment = true`"))
+        }
     }
 }

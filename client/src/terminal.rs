@@ -1,6 +1,7 @@
 //! What people see: lines, tables and JSON on stdout, notes on stderr.
 
 use std::io::{self, IsTerminal as _, Write as _};
+use std::process::ExitCode;
 
 use serde::Serialize;
 
@@ -78,6 +79,18 @@ impl Terminal {
     pub(crate) fn note(self, text: &str) {
         // A closed stderr leaves nowhere to complain to.
         drop(writeln!(io::stderr().lock(), "{text}"));
+    }
+
+    /// Prints a failure and returns its exit code.
+    pub(crate) fn report(self, failure: &Failure) -> ExitCode {
+        if failure.exit == 0 {
+            return ExitCode::SUCCESS;
+        }
+        self.note(&format!("{} {}", Style::Bad.paint("error:", self), failure.message()));
+        if let Some(hint) = &failure.hint {
+            self.note(&format!("{} {hint}", Style::Faint.paint("hint:", self)));
+        }
+        ExitCode::from(failure.exit)
     }
 
     /// A table with aligned columns.

@@ -139,6 +139,21 @@ pub fn plan(language: Language, given: &[OsString], target: Target<'_>) -> Resul
     Ok(Plan { arguments: made, program: Some(wish.output.unwrap_or("a.out").into()), is_trial })
 }
 
+/// Clang's options for this way of handling exceptions.
+fn exception_options(exceptions: Exceptions, language: Language) -> &'static [&'static str] {
+    const FINAL_FORM: &str = "-wasm-use-legacy-eh=false";
+    const JUMPS: &str = "-wasm-enable-sjlj";
+    match (exceptions, language) {
+        (Exceptions::Fatal, _) => &[],
+        (Exceptions::Caught, Language::C) => {
+            &["-mexception-handling", "-mllvm", JUMPS, "-mllvm", FINAL_FORM]
+        }
+        (Exceptions::Caught, Language::Cxx) => {
+            &["-fwasm-exceptions", "-mllvm", JUMPS, "-mllvm", FINAL_FORM]
+        }
+    }
+}
+
 /// The module that a call with these arguments links, with or without our libraries.
 #[must_use]
 pub fn module(given: &[OsString]) -> Option<PathBuf> {
@@ -175,7 +190,7 @@ fn platform(language: Language, target: Target<'_>) -> Vec<OsString> {
         made.extend(["-isystem".into(), target.sysroot.join(first).into_os_string()]);
     }
     made.extend(DEFINITIONS.map(OsString::from));
-    made.extend(target.exceptions.options(language).iter().map(OsString::from));
+    made.extend(exception_options(target.exceptions, language).iter().map(OsString::from));
     made
 }
 

@@ -1,12 +1,12 @@
 //! The variables and files with which Make, Autoconf, CMake and Meson use this compiler.
 
-use std::fmt::Display;
 use std::path::{Path, PathBuf};
 use std::{env, fs, io};
 
 use super::library::Store;
-use super::tools::{Surroundings, Tools};
-use super::wrappers::{self, HOST_CC, HOST_CXX, MARKER};
+use super::staging::create_once;
+use super::tools::{MARKER, Surroundings, Tools};
+use super::wrappers::{self, HOST_CC, HOST_CXX, quoted};
 
 /// Defaults for `configure`. Without them libtool would build shared libraries.
 const SITE: &str = "\
@@ -124,19 +124,12 @@ impl Environment {
         ];
         let digest = blake3::hash(format!("{scripts:?}{files:?}").as_bytes());
         let folder = self.folder.join(&digest.to_hex()[..16]);
-        if folder.is_dir() {
-            return Ok(folder);
-        }
-        fs::create_dir_all(&self.folder)?;
-        let staged = tempfile::tempdir_in(&self.folder)?;
-        for (name, text) in files {
-            fs::write(staged.path().join(name), text)?;
-        }
-        write_scripts(&staged.path().join("bin"), &scripts)?;
-        match fs::rename(staged.path(), &folder) {
-            Err(error) if !folder.is_dir() => Err(error),
-            _ => Ok(folder),
-        }
+        create_once(folder, |_, error| error, |staged| {
+            for (name, text) in files {
+                fs::write(staged.join(name), text)?;
+            }
+            write_scripts(&staged.join("bin"), &scripts).map(|()| staged.to_owned())
+        })
     }
 
     fn cmake(&self, tools: &Tools) -> String {
@@ -198,20 +191,4 @@ fn write_scripts(folder: &Path, scripts: &[(String, String)]) -> io::Result<()> 
         }
     }
     Ok(())
-}
-
-/// Quotes a value for a POSIX shell.
-pub(super) fn quoted(value: impl Display) -> String {
-    format!("'{}'", value.to_string().replace('\'', r"'\''"))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn values_are_quoted_for_a_shell() {
-        assert_eq!(quoted("/bin/manyhands cc"), "'/bin/manyhands cc'");
-        assert_eq!(quoted("it's"), r"'it'\''s'");
-    }
 }

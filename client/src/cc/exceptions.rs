@@ -1,7 +1,5 @@
 //! What becomes of a C++ exception and of `longjmp`: the one place that decides it.
 
-use super::arguments::Language;
-
 /// What a `throw` and a `longjmp` do.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Exceptions {
@@ -35,21 +33,6 @@ impl Exceptions {
     /// The best that a clang of this version and the grid can do together.
     pub fn best(clang: u32, does_grid_take: impl FnOnce(&[u8]) -> bool) -> Self {
         if clang >= CLANG_MIN && does_grid_take(THROWS) { Self::Caught } else { Self::Fatal }
-    }
-
-    /// What clang must be told of it.
-    pub(super) fn options(self, language: Language) -> &'static [&'static str] {
-        const FINAL_FORM: &str = "-wasm-use-legacy-eh=false";
-        const JUMPS: &str = "-wasm-enable-sjlj";
-        match (self, language) {
-            (Self::Fatal, _) => &[],
-            (Self::Caught, Language::C) => {
-                &["-mexception-handling", "-mllvm", JUMPS, "-mllvm", FINAL_FORM]
-            }
-            (Self::Caught, Language::Cxx) => {
-                &["-fwasm-exceptions", "-mllvm", JUMPS, "-mllvm", FINAL_FORM]
-            }
-        }
     }
 }
 

@@ -3,6 +3,7 @@
 //! Flang has no target for WebAssembly. `library` compiles what such programs call; `blocks` does for `COMMON` what the linker cannot.
 
 pub mod blocks;
+mod error;
 mod library;
 
 use std::ffi::OsString;
@@ -10,43 +11,10 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::{fs, io};
 
-use thiserror::Error;
-
+pub use self::error::FortranError;
 use super::arguments::Target;
-use super::sysroot::SysrootError;
 use super::tools::{Surroundings, Tools};
 use super::wish::{Product, Wish};
-
-/// Why Fortran cannot be compiled.
-#[derive(Debug, Error)]
-pub enum FortranError {
-    /// There is no translator.
-    #[error("Fortran needs the program `f2c`. On Debian and Ubuntu: apt install f2c")]
-    NoTranslator,
-    /// The library is not compiled yet, and its source is not known.
-    #[error(
-        "Fortran needs the source of f2c's library, once. Unpack https://netlib.org/f2c/libf2c.zip, or run \
-         `apt-get source libf2c2`. Then name the folder with `f2c.h0` in LIBF2C"
-    )]
-    NoLibrary,
-    /// A source of Fortran 90 or later.
-    #[error("{}: only Fortran 77 can be compiled for the grid", .0.display())]
-    Modern(PathBuf),
-    /// The translator has said what is wrong.
-    #[error("{}: invalid Fortran 77; the lines above say where", .0.display())]
-    Invalid(PathBuf),
-    /// A source cannot be read, or what became of it not written.
-    #[error("{}: {}", path.display(), manyhands_os::advice::file(source))]
-    File {
-        /// The source.
-        path: PathBuf,
-        /// What the system said.
-        source: io::Error,
-    },
-    /// The library cannot be compiled.
-    #[error(transparent)]
-    Library(#[from] SysrootError),
-}
 
 /// Options of gfortran by their beginnings, and what `f2c` is told for them. The first that fits counts.
 const OPTIONS: [(&str, Option<&str>); 13] = [

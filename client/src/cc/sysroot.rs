@@ -14,6 +14,7 @@ use thiserror::Error;
 
 use super::arguments::{Exceptions, FILE_BY_FILE, FIRST, Language, Target, WRAPPERS, plan};
 use super::posix::{self, FILES};
+use super::staging::create_once;
 use super::tools::Tools;
 use crate::cached;
 
@@ -66,26 +67,8 @@ pub(super) fn once<E: From<SysrootError>>(
     name: &str,
     fill: impl FnOnce(&Path) -> Result<(), E>,
 ) -> Result<PathBuf, E> {
-    let folder = cache.join(name);
-    if folder.is_dir() {
-        return Ok(folder);
-    }
-    // Made aside and named when it is whole, since builds call many compilers at once.
-    create(cache)?;
-    // The lock only saves duplicate work, so a file system without locks is no error.
-    let lock = fs::File::create(cache.join(format!("{name}.lock")));
-    if lock.as_ref().is_ok_and(|file| file.lock().is_ok()) && folder.is_dir() {
-        return Ok(folder);
-    }
-    let aside = tempfile::tempdir_in(cache)
-        .map_err(|source| SysrootError::Write { path: cache.to_path_buf(), source })?;
-    fill(aside.path())?;
-    match fs::rename(aside.path(), &folder) {
-        // Another call was faster: its folder is as good.
-        Err(_) if folder.is_dir() => Ok(folder),
-        Err(source) => Err(SysrootError::Write { path: folder, source }.into()),
-        Ok(()) => Ok(folder),
-    }
+    let io_error = |path: &Path, source| SysrootError::Write { path: path.into(), source }.into();
+    create_once(cache.join(name), io_error, |staged| fill(staged).map(|()| staged.to_owned()))
 }
 
 /// A name that changes with our library and with the tools.

@@ -6,7 +6,8 @@ use std::{env, fs};
 
 use thiserror::Error;
 
-use super::wrappers::MARKER;
+/// A file that marks a folder of wrappers, so that our own search for tools skips it.
+pub(super) const MARKER: &str = ".manyhands-wrappers";
 
 /// The newest and the oldest version that a distribution's compiler is looked for by.
 const VERSIONS: std::ops::RangeInclusive<u32> = 13..=40;

@@ -1,15 +1,12 @@
 //! Shell scripts that stand in for the host's compilers and binary tools.
 
 use std::ffi::OsString;
+use std::fmt::Display;
 use std::path::Path;
 use std::{env, fs, io};
 
-use super::environment::quoted;
 use super::sysroot::{self, SysrootError};
 use super::tools::{Surroundings, Tools};
-
-/// A file that marks a folder of wrappers, so that our own search for tools skips it.
-pub(super) const MARKER: &str = ".manyhands-wrappers";
 
 /// The wrappers of the host's own C and C++ compilers.
 pub(super) const HOST_CC: &str = "host-cc";
@@ -105,4 +102,20 @@ fn aliases(name: &str) -> Vec<String> {
     }
     let prefixed = |triple| names.iter().map(move |name| format!("{triple}{name}"));
     TRIPLES.into_iter().chain([""]).flat_map(prefixed).collect()
+}
+
+/// Quotes a value for a POSIX shell.
+pub(super) fn quoted(value: impl Display) -> String {
+    format!("'{}'", value.to_string().replace('\'', r"'\''"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn values_are_quoted_for_a_shell() {
+        assert_eq!(quoted("/bin/manyhands cc"), "'/bin/manyhands cc'");
+        assert_eq!(quoted("it's"), r"'it'\''s'");
+    }
 }

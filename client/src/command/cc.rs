@@ -4,6 +4,7 @@
 
 mod build;
 mod clang;
+mod compiler;
 mod install;
 mod journal;
 mod setup;
@@ -11,26 +12,24 @@ mod trial;
 
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
-use std::process::{Command, ExitCode};
+use std::process::ExitCode;
 use std::{env, fs};
 
 use clap::Args;
 use manyhands::cc::arguments::{
-    Exceptions, FILE_BY_FILE, Language, Plan, Refused, Target, module, plan,
+    FILE_BY_FILE, Language, Plan, Refused, module, plan,
 };
 use manyhands::cc::dialect::{self, Unsupported};
 use manyhands::cc::fortran::{self, FortranError, blocks};
-use manyhands::cc::library::Store;
 use manyhands::cc::sanitizer;
-use manyhands::cc::sysroot::{self, SysrootError};
-use manyhands::cc::tools::{Missing, Surroundings, Tools};
-use manyhands::cc::{response_file, wrappers};
+use manyhands::cc::sysroot::SysrootError;
+use manyhands::cc::tools::{Missing, Surroundings};
+use manyhands::cc::response_file;
 use manyhands_prepare::serial;
 
-use crate::cli::Cli;
+use self::compiler::Compiler;
+use self::setup::HELP;
 use crate::failure::Failure;
-
-const HELP: &str = "--help";
 
 /// Compile a C program for the grid; `c++` is the same for C++, `f77` for Fortran 77
 #[derive(Debug, Args)]
@@ -59,12 +58,6 @@ pub(crate) struct Cc {
     #[arg(value_name = "ARGS", trailing_var_arg = true, allow_hyphen_values = true)]
     arguments: Vec<OsString>,
 }
-
-/// Asks clang for exceptions, whether or not the grid takes them.
-const EXCEPTIONS: &str = "-fwasm-exceptions";
-
-/// Says that this machine is to run what is linked, for builds that try out programs in ways of their own.
-const TRIAL: &str = "MANYHANDS_CC_TRIAL";
 
 /// A call by a build, which knows nothing of our command line.
 #[derive(Debug, PartialEq, Eq)]
@@ -107,58 +100,18 @@ impl Call {
         }
     }
 
-    /// Does it; ends as clang or the program does.
-    pub(crate) fn run(self) -> Result<ExitCode, Failure> {
+    /// Does it; ends as clang or the program does. `cli` builds the parser that prints the help.
+    pub(crate) fn run(self, cli: fn() -> clap::Command) -> Result<ExitCode, Failure> {
         match self {
             Self::Compile(language, arguments) => compile(language, &arguments),
             Self::Fortran(arguments) => compile_fortran(&arguments),
             Self::Setup(setup) => setup.run(),
             Self::Help => {
-                Cli::read(["manyhands", "cc", HELP].into_iter().map(OsString::from));
+                cli().get_matches_from(["manyhands", "cc", HELP]);
                 Ok(ExitCode::SUCCESS)
             }
             Self::Try(arguments) => trial::run_trial(&arguments),
         }
-    }
-}
-
-/// Clang, and what it compiles against.
-struct Compiler {
-    tools: Tools,
-    exceptions: Exceptions,
-    sysroot: PathBuf,
-}
-
-impl Compiler {
-    fn find(given: &[OsString]) -> Result<Self, Failure> {
-        let tools = Tools::find(&Surroundings::detect())?;
-        let is_asked = given.iter().any(|it| it == EXCEPTIONS);
-        let does_grid_take =
-            |program: &[u8]| is_asked || manyhands_prepare::prepare(program).is_ok();
-        let exceptions = Exceptions::best(tools.version, does_grid_take);
-        let sysroot = sysroot::made(&tools, exceptions, &sysroot::cache()?)?;
-        Ok(Self { tools, exceptions, sysroot })
-    }
-
-    fn target(&self) -> Target<'_> {
-        let Self { tools, exceptions, sysroot } = self;
-        let is_trial = env::var_os(TRIAL).is_some();
-        Target { triple: tools.triple, sysroot, exceptions: *exceptions, is_trial }
-    }
-
-    fn clang(&self) -> Command {
-        Command::new(&self.tools.clang)
-    }
-
-    /// The plan's arguments, and those that depend on what is installed.
-    fn arguments(&self, plan: &Plan) -> Result<Vec<OsString>, Failure> {
-        let cache = sysroot::cache()?;
-        let mut arguments = plan.arguments.clone();
-        arguments.push("--start-no-unused-arguments".into());
-        arguments.extend(Store::of(&self.tools, &cache).search_options());
-        arguments.push(wrappers::without_wasm_opt(&self.tools, &cache)?);
-        arguments.push("--end-no-unused-arguments".into());
-        Ok(arguments)
     }
 }
 

@@ -4,6 +4,7 @@
 mod causes;
 mod compare;
 mod findings;
+mod format;
 mod keep;
 mod native;
 mod report;

@@ -2,10 +2,9 @@
 
 use std::io::{self, Write as _};
 
-use clap::{Args, CommandFactory as _};
+use clap::Args;
 use clap_complete::Shell;
 
-use crate::cli::Cli;
 use crate::failure::Failure;
 
 /// Print a completion script for your shell
@@ -19,10 +18,10 @@ pub(crate) struct Completions {
 }
 
 impl Completions {
-    pub(crate) fn run(&self) -> Result<(), Failure> {
+    pub(crate) fn run(&self, mut cli: clap::Command) -> Result<(), Failure> {
         // Generated in memory, because the generator panics when a pipe closes.
         let mut script = Vec::new();
-        clap_complete::generate(self.shell, &mut Cli::command(), "manyhands", &mut script);
+        clap_complete::generate(self.shell, &mut cli, "manyhands", &mut script);
         Ok(io::stdout().write_all(&script)?)
     }
 }

@@ -2,16 +2,15 @@
 
 use clap::{Args, ValueEnum};
 use manyhands::quantity;
-use manyhands::session::Session;
 use manyhands_core::base::time::Span;
 use manyhands_net::link::Endpoint;
-use manyhands_proto::invite::{Invite as Pasted, InviteError, Token};
+use manyhands_proto::invite::Invite as Pasted;
 use manyhands_proto::v1;
 
 use crate::clock;
 use crate::context::Context;
 use crate::failure::Failure;
-use crate::operator::Grid;
+use crate::operator::{Grid, invite};
 
 /// Make an invite for a volunteer or a scientist
 #[derive(Debug, Args)]
@@ -77,26 +76,6 @@ fn is_local(invite: &Pasted) -> bool {
         Endpoint::Plain(_) | Endpoint::Nearby(_) => true,
         Endpoint::Pinned { address, .. } => {
             address.socket_addr().is_some_and(|addr| addr.ip().is_loopback())
-        }
-    }
-}
-
-/// Asks the coordinator at `address` for an invite.
-pub(crate) async fn invite(
-    session: &Session,
-    address: &Pasted,
-    request: v1::InviteRequest,
-) -> Result<Pasted, Failure> {
-    let reply = session.admin().invite(request).await?.into_inner();
-    let token: Token = reply.token.parse().map_err(|error: InviteError| {
-        Failure::failed(format!("the coordinator's answer: {error}"))
-    })?;
-    match address.endpoint() {
-        Endpoint::Pinned { address, key } => Ok(Pasted::new(address.clone(), *key, Some(token))),
-        // A coordinator writes down where it listens.
-        Endpoint::Plain(_) | Endpoint::Nearby(_) => {
-            Err(Failure::failed("a plain-text coordinator has no invites")
-                .hint("start it with TLS, or let anyone enrol with `open_enrolment = true`"))
         }
     }
 }

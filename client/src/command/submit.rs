@@ -92,7 +92,7 @@ impl Submit {
             return context.terminal.json(&submitted);
         }
         tell(context, &submitted)?;
-        reuse::tell(context, &submitted, has_seed, earlier)?;
+        tell_reuse(context, &submitted, has_seed, earlier)?;
         if let Some(wait) = &submitted.cannot_end {
             context.terminal.note(&format!("the job cannot end for now: {wait}"));
         }
@@ -180,6 +180,29 @@ fn tell(context: &Context, submitted: &Submitted) -> Result<(), Failure> {
     }
     let (blobs, bytes) = (submitted.uploaded_blobs, Size(submitted.uploaded_bytes));
     context.terminal.note(&format!("uploaded {blobs} blobs, {bytes}"));
+    Ok(())
+}
+
+fn tell_reuse(
+    context: &Context,
+    submitted: &Submitted,
+    has_seed: bool,
+    earlier: Option<u64>,
+) -> Result<(), Failure> {
+    if let Some(job) = earlier.filter(|_| !submitted.existed) {
+        context.terminal.note(&format!(
+            "job {job} ran the same program: submit again with `--reuse {job}` to take the results \
+             of equal units from it"
+        ));
+    }
+    let Some(reused) = submitted.reused else { return Ok(()) };
+    context.terminal.line(&format!("{reused} of {} units are reused", submitted.units))?;
+    if reused > 0 && !has_seed {
+        context.terminal.note(
+            "the job has no `seed`: if the program draws random numbers, reused units keep those \
+             of the earlier job",
+        );
+    }
     Ok(())
 }
 

@@ -2,6 +2,7 @@
 
 mod keys;
 mod screen;
+mod theme;
 mod view;
 mod words;
 
@@ -14,7 +15,8 @@ use manyhands_worker::control::{self, Request, Snapshot, Watched};
 
 use self::keys::{Action, Keys};
 use self::screen::Screen;
-use self::view::{Theme, View};
+use self::theme::Theme;
+use self::view::View;
 use crate::command::worker::Which;
 use crate::context::Context;
 use crate::failure::Failure;

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use clap::Args;
 use manyhands_worker::config::{Written, WrittenUpdate};
 
-use super::worker::own_settings;
+use super::worker::settings::own_settings;
 use crate::context::Context;
 use crate::failure::Failure;
 use crate::update::program::Installed;

@@ -9,7 +9,6 @@ use manyhands_proto::v1;
 
 use super::child::Child;
 use super::cleanup::Workplace;
-use crate::command::invite::invite;
 use crate::failure::Failure;
 use crate::operator;
 
@@ -47,7 +46,7 @@ impl Grid {
                 uses_max: 1,
                 expires_at_ms: 0,
             };
-            let invite = invite(&session, &address, request).await?;
+            let invite = operator::invite(&session, &address, request).await?;
             let config = place.put(
                 &format!("{name}.toml"),
                 settings(name, honest, &invite, &place.state(name)).as_bytes(),
@@ -76,7 +75,7 @@ impl Grid {
             expires_at_ms: 0,
         };
         let operator = self.operator().await?;
-        let invite = invite(&operator, &operator::address(&self.data)?, request).await?;
+        let invite = operator::invite(&operator, &operator::address(&self.data)?, request).await?;
         let identity = Identity::generate()
             .map_err(|error| Failure::failed(format!("no key could be made: {error}")))?;
         let session = Session::open(invite.endpoint(), &identity).await?;

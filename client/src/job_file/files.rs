@@ -14,6 +14,7 @@ use toml::Spanned;
 
 use super::cache::FileCache;
 use super::error::{JobFileError, Problem};
+use super::module::Program;
 use super::reach::Reach;
 use super::source::SourceText;
 use super::written::Patterns;
@@ -29,7 +30,7 @@ pub(super) struct Files<'a> {
     /// If the files are private.
     secret: Option<JobSecret>,
     reach: Reach,
-    pub(super) cache: &'a FileCache,
+    cache: &'a FileCache,
     blobs: BTreeMap<Digest, LocalBlob>,
 }
 
@@ -53,6 +54,13 @@ impl<'a> Files<'a> {
     /// All blobs, each once.
     pub(super) fn into_blobs(self) -> Vec<LocalBlob> {
         self.blobs.into_values().collect()
+    }
+
+    /// The checked module at the path `written`.
+    pub(super) fn program(&self, written: &Spanned<String>) -> Result<Program, JobFileError> {
+        let path = self.resolve(written)?;
+        let program = self.cache.programs.get(&path, || Program::load(&path));
+        program.map_err(|problem| self.source.error(written.span(), problem))
     }
 
     /// The folder that relative paths start from, joined with `written`.

@@ -11,7 +11,6 @@ use manyhands_core::job::requirement;
 use manyhands_prepare::{Kind, MODULE_BYTES_MAX, Prepared, Refusal, Report, clock, prepare, stack};
 
 use super::error::{JobFileError, Problem};
-use super::files::Files;
 use super::known::Known;
 use super::need;
 use super::policy::size_bytes;
@@ -40,19 +39,7 @@ pub(super) struct Program {
 
 impl Program {
     /// Reads and checks the module.
-    pub(super) fn read(
-        source: &SourceText,
-        files: &Files<'_>,
-        written: &Written,
-    ) -> Result<Self, JobFileError> {
-        let path = files.resolve(&written.module)?;
-        let fail = |problem| source.error(written.module.span(), problem);
-        let program = files.cache.programs.get(&path, || Self::load(&path)).map_err(fail)?;
-        check_kind(source, written, &program.report)?;
-        Ok(program)
-    }
-
-    fn load(path: &Path) -> Result<Self, Problem> {
+    pub(super) fn load(path: &Path) -> Result<Self, Problem> {
         // A program that is known need not be in memory twice.
         let file = path.is_file().then(|| open(path).ok()).flatten();
         if let Some((given, report)) = file.and_then(|file| Known::of(file)?.get()) {
@@ -90,6 +77,23 @@ impl Program {
         // Refused as it is, so that places in it are those of the file.
         let report = prepare(&given)?.report;
         Ok(Self::of(given, report))
+    }
+
+    /// Refuses a job file that names another kind than the module has.
+    pub(super) fn check_kind(
+        &self,
+        source: &SourceText,
+        file: &Written,
+    ) -> Result<(), JobFileError> {
+        let Some(kind) = &file.kind else { return Ok(()) };
+        let written = match kind.get_ref() {
+            written::Kind::Command => Kind::Command,
+            written::Kind::Step => Kind::Step,
+        };
+        if written == self.report.kind {
+            return Ok(());
+        }
+        Err(source.error(kind.span(), Problem::Kind { written, found: self.report.kind }))
     }
 
     /// The module for the manifest, as it is.
@@ -135,18 +139,6 @@ fn read(path: &Path) -> io::Result<Vec<u8>> {
     let mut bytes = Vec::new();
     open(path)?.read_to_end(&mut bytes)?;
     Ok(bytes)
-}
-
-fn check_kind(source: &SourceText, file: &Written, report: &Report) -> Result<(), JobFileError> {
-    let Some(kind) = &file.kind else { return Ok(()) };
-    let written = match kind.get_ref() {
-        written::Kind::Command => Kind::Command,
-        written::Kind::Step => Kind::Step,
-    };
-    if written == report.kind {
-        return Ok(());
-    }
-    Err(source.error(kind.span(), Problem::Kind { written, found: report.kind }))
 }
 
 fn memory(source: &SourceText, written: &Written, report: &Report) -> Result<u64, JobFileError> {

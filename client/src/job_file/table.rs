@@ -25,9 +25,6 @@ use thiserror::Error;
 use self::doubt::{Doubt, Why};
 use self::header::Start;
 
-/// What may stand between cells.
-const SEPARATORS: [u8; 4] = [b',', b';', b'\t', b'|'];
-
 /// How a spreadsheet's own format begins.
 const SPREADSHEETS: [&[u8]; 2] = [b"PK\x03\x04", b"\xd0\xcf\x11\xe0"];
 

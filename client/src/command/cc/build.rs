@@ -10,6 +10,7 @@ use std::process::{Command, ExitCode, ExitStatus};
 
 use manyhands::cc::environment::Variable;
 
+use super::compiler::TRIAL;
 use super::journal::{self, Entry};
 use super::trial;
 use crate::failure::Failure;
@@ -58,12 +59,11 @@ fn advice(entries: &BTreeSet<Entry>, has_succeeded: bool) -> Vec<String> {
         lines.splice(..more, [format!("{more} more warnings are in the build's output")]);
     }
     let has_linked = entries.iter().any(|it| matches!(it, Entry::Linked(_)));
-    let is_trial = env::var_os(super::TRIAL).is_some();
+    let is_trial = env::var_os(TRIAL).is_some();
     if !has_succeeded && has_linked && !is_trial && !entries.contains(&Entry::Compiled(false)) {
         lines.push(format!(
             "hint: if the build runs a program that it has just compiled, delete that program and \
-             build again with {}=1",
-            super::TRIAL
+             build again with {TRIAL}=1"
         ));
     }
     if entries.is_empty()

@@ -3,13 +3,14 @@
 use std::ffi::OsString;
 use std::fs::{self, File};
 use std::num::NonZero;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::process::{Command, ExitCode, Stdio};
 use std::{env, thread};
 
 use data_encoding::HEXLOWER;
 use manyhands::cc::environment::Variable;
 use manyhands::cc::library::{LIBRARIES, Library, Source, Store};
+use manyhands::cc::staging::create_once;
 use sha2::{Digest as _, Sha256};
 
 use crate::failure::Failure;
@@ -34,21 +35,17 @@ pub(super) fn install(
 ) -> Result<ExitCode, Failure> {
     let (libraries, archives) = parse(arguments)?;
     let terminal = Terminal::detect();
-    fs::create_dir_all(store.folder())?;
     for library in libraries {
         let Library { name, version, .. } = library;
-        // The lock only saves duplicate work, so a file system without locks is no error.
-        let lock = File::create(store.folder().join(format!("{name}.lock")))?;
-        drop(lock.lock());
-        if !store.prefix(library).is_dir() {
+        let fill = |staging: &Path| {
             let archive = match archives.as_slice() {
                 [] => download(library, terminal)?,
                 archives => read_matching(library, archives)?,
             };
             terminal.note(&format!("building {name} {version}"));
-            build(library, &archive, store, variables)?;
-        }
-        let prefix = store.prefix(library);
+            build(library, &archive, store, variables, staging)
+        };
+        let prefix = create_once(store.prefix(library), |_, error| error.into(), fill)?;
         terminal.note(&format!("{name} {version} is installed in {}", prefix.display()));
     }
     Ok(ExitCode::SUCCESS)
@@ -114,16 +111,16 @@ fn read_matching(library: &Library, archives: &[&Path]) -> Result<Vec<u8>, Failu
         .hint(format!("the archive is {} or {}", sources[0].url, sources[1].url)))
 }
 
-/// Builds in a staging folder and renames the result, so that a prefix is complete or absent.
+/// Builds in `staging`, and returns the folder in it that is to become the prefix.
 fn build(
     library: &Library,
     archive: &[u8],
     store: &Store,
     variables: &[Variable],
-) -> Result<(), Failure> {
-    let staging = tempfile::tempdir_in(store.folder())?;
-    let (prefix, root) = (store.prefix(library), staging.path().join("root"));
-    fs::write(staging.path().join("archive"), archive)?;
+    staging: &Path,
+) -> Result<PathBuf, Failure> {
+    let (prefix, root) = (store.prefix(library), staging.join("root"));
+    fs::write(staging.join("archive"), archive)?;
     let log_path = store.folder().join(format!("{}.log", library.name));
     let log = File::create(&log_path)?;
     let unpack = "mkdir source\ncd source\ntar -xf ../archive --strip-components=1";
@@ -134,7 +131,7 @@ fn build(
         prefix.display()
     );
     let mut shell = Command::new("sh");
-    shell.args(["-exc", &format!("{unpack}\n{}", library.recipe)]).current_dir(staging.path());
+    shell.args(["-exc", &format!("{unpack}\n{}", library.recipe)]).current_dir(staging);
     for name in CLEARED.split_whitespace() {
         shell.env_remove(name);
     }
@@ -154,10 +151,7 @@ fn build(
             fs::remove_file(path)?;
         }
     }
-    match fs::rename(staged, &prefix) {
-        Err(error) if !prefix.is_dir() => Err(error.into()),
-        _ => Ok(()),
-    }
+    Ok(staged)
 }
 
 #[cfg(test)]

@@ -9,8 +9,11 @@ use manyhands::cc::environment::Environment;
 use manyhands::cc::library::Store;
 use manyhands::cc::{sanitizer, sysroot};
 
-use super::{Compiler, build, install};
+use super::compiler::Compiler;
+use super::{build, install};
 use crate::failure::Failure;
+
+pub(super) const HELP: &str = "--help";
 
 /// One of those options, with the arguments after it.
 #[derive(Debug, PartialEq, Eq)]
@@ -28,10 +31,10 @@ impl Setup {
         match option.to_str()? {
             "--print-env" if rest.is_empty() => Some(Self::PrintEnv { sanitize }),
             // A later `--help` is the command's.
-            "--run" if rest != [super::HELP] => {
+            "--run" if rest != [HELP] => {
                 Some(Self::Run { sanitize, command: rest.to_vec() })
             }
-            "--install" | "--from" if !rest.contains(&super::HELP.into()) => {
+            "--install" | "--from" if !rest.contains(&HELP.into()) => {
                 let others = arguments.iter().filter(|it| *it != "--install");
                 Some(Self::Install(others.cloned().collect()))
             }

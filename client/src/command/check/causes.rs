@@ -3,7 +3,7 @@
 use manyhands_worker::sandbox::{AppErrorKind, Outcome, RunReport, Trap};
 
 use super::scratch::FOLDERS;
-use super::show::safe;
+use super::format::safe;
 use crate::failure::Failure;
 
 fn trap(run: &RunReport) -> Option<Trap> {

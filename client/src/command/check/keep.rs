@@ -5,8 +5,7 @@ use std::path::Path;
 
 use manyhands::overwrite::set_aside;
 
-use super::report::named;
-use super::scratch::Outputs;
+use super::scratch::{Outputs, named};
 use crate::failure::Failure;
 use crate::terminal::Terminal;
 

@@ -9,6 +9,7 @@ use serde::Serialize;
 use super::causes;
 use super::findings::Findings;
 use super::sample::NativeRow;
+use super::scratch::named;
 use crate::failure::Failure;
 use crate::listing::hex;
 
@@ -94,11 +95,6 @@ pub(super) struct OutputRow {
     pub(super) name: String,
     pub(super) size_bytes: u64,
     pub(super) blake3: String,
-}
-
-/// Jobs name their files without the folder that programs see them in.
-pub(super) fn named(output: &str) -> &str {
-    output.strip_prefix("out/").unwrap_or(output)
 }
 
 /// Fails if the job is not ready for the grid.

@@ -10,8 +10,7 @@ use serde::Serialize;
 use super::causes;
 use super::compare::{Agreement, Comparison, Rules, compare};
 use super::native::NativeRun;
-use super::report::named;
-use super::scratch::{Outputs, STDOUT};
+use super::scratch::{Outputs, STDOUT, named};
 use crate::failure::Failure;
 
 /// Below this CPU time, a native run is mostly process start-up.

@@ -22,6 +22,11 @@ const INPUT_TIME: Duration = Duration::from_secs(1_577_836_800);
 pub(super) type Outputs = BTreeMap<String, Bytes>;
 pub(super) const STDOUT: &str = "stdout";
 
+/// Jobs name their files without the folder that programs see them in.
+pub(super) fn named(output: &str) -> &str {
+    output.strip_prefix("out/").unwrap_or(output)
+}
+
 /// Holds copies of a unit's inputs. It is deleted when dropped.
 pub(super) struct Scratch {
     /// Contains `root` and the files behind standard input and output.

@@ -5,10 +5,11 @@ use manyhands_core::base::time::Span;
 use manyhands_core::credit;
 use manyhands_prepare::Kind;
 
+use super::format::{fact, grouped, safe};
 use super::report::{CheckRow, LongDoubleRow, PreparedRow, WantRow, verdict};
 use super::show_native;
 use crate::failure::Failure;
-use crate::terminal::{Style, Terminal, plain};
+use crate::terminal::{Style, Terminal};
 
 /// A step longer than this loses more work to a crash than people expect.
 const STEP_MS_LONG: u64 = 10_000;
@@ -37,18 +38,6 @@ pub(super) fn show(terminal: Terminal, row: &CheckRow) -> Result<(), Failure> {
         terminal.note("hint: `--native PROGRAM` compares the results with your native build's");
     }
     Ok(())
-}
-
-/// Prints a line with a label.
-pub(super) fn fact(terminal: Terminal, label: &str, text: &str) -> Result<(), Failure> {
-    terminal.line(&format!("{} {text}", Style::Faint.paint(&format!("{label:<9}"), terminal)))
-}
-
-/// A line that a program wrote, without control characters. Of a line that was redrawn with
-/// carriage returns, such as a progress bar, only the last state remains.
-pub(super) fn safe(line: &str) -> String {
-    let line = line.rsplit('\r').find(|part| !part.is_empty()).unwrap_or_default();
-    plain(&line.replace('\t', " "))
 }
 
 fn show_run(terminal: Terminal, row: &CheckRow) -> Result<(), Failure> {
@@ -121,19 +110,6 @@ fn counting(prepared: &PreparedRow) -> String {
     format!("{functions} functions, {loops} loops; {settled} of these need no counting inside")
 }
 
-/// A number in groups of three digits.
-pub(super) fn grouped(number: u64) -> String {
-    let digits = number.to_string();
-    let mut grouped = String::new();
-    for (index, digit) in digits.chars().enumerate() {
-        if index > 0 && (digits.len() - index).is_multiple_of(3) {
-            grouped.push(',');
-        }
-        grouped.push(digit);
-    }
-    grouped
-}
-
 /// What both runs counted, and what it earns.
 fn work([first, second]: [u64; 2]) -> String {
     let credit = credit::claim(first, u64::MAX);
@@ -148,18 +124,4 @@ fn work([first, second]: [u64; 2]) -> String {
 /// A short time, as people read it.
 fn micros(us: u64) -> String {
     if us < 1_000 { format!("{us} µs") } else { Span(us / 1_000).to_string() }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::grouped;
-
-    #[test]
-    fn numbers_in_groups() {
-        for (number, shown) in
-            [(0, "0"), (999, "999"), (1_000, "1,000"), (113_559_788, "113,559,788")]
-        {
-            assert_eq!(grouped(number), shown);
-        }
-    }
 }

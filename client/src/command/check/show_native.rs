@@ -4,8 +4,8 @@ use manyhands_core::base::size::Size;
 use manyhands_core::base::time::Span;
 
 use super::compare::{Agreement, Comparison, Difference, Excerpt};
+use super::format::{fact, grouped, safe};
 use super::sample::{FileRow, NativeRow, SampleRow};
-use super::show::{fact, grouped, safe};
 use crate::failure::Failure;
 use crate::terminal::{Style, Terminal, plain};
 

@@ -1,4 +1,4 @@
-//! What `manyhands submit` reports about reused results.
+//! Asks the coordinator about results that `manyhands submit` can reuse.
 
 use manyhands::fetch;
 use manyhands::job_file::JobFile;
@@ -7,8 +7,6 @@ use manyhands_core::job::reuse;
 use manyhands_proto::identity::Identity;
 use manyhands_proto::v1;
 
-use super::Submitted;
-use crate::context::Context;
 use crate::failure::Failure;
 
 /// How many of the newest jobs are searched for an earlier version of a job file.
@@ -44,27 +42,4 @@ pub(super) async fn until_copied(session: &Session, job: u64) -> Result<u64, Fai
     }
     Err(Failure::failed(format!("job {job} was submitted, but the connection was lost"))
         .hint(format!("the job continues: see `manyhands watch {job}`")))
-}
-
-pub(super) fn tell(
-    context: &Context,
-    submitted: &Submitted,
-    has_seed: bool,
-    earlier: Option<u64>,
-) -> Result<(), Failure> {
-    if let Some(job) = earlier.filter(|_| !submitted.existed) {
-        context.terminal.note(&format!(
-            "job {job} ran the same program: submit again with `--reuse {job}` to take the results \
-             of equal units from it"
-        ));
-    }
-    let Some(reused) = submitted.reused else { return Ok(()) };
-    context.terminal.line(&format!("{reused} of {} units are reused", submitted.units))?;
-    if reused > 0 && !has_seed {
-        context.terminal.note(
-            "the job has no `seed`: if the program draws random numbers, reused units keep those \
-             of the earlier job",
-        );
-    }
-    Ok(())
 }

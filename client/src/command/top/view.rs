@@ -11,10 +11,10 @@ mod tests;
 use manyhands_worker::control::Snapshot;
 use ratatui::Frame;
 use ratatui::layout::{Constraint, Layout, Rect};
-use ratatui::style::{Color, Modifier, Style};
 use ratatui::text::{Line, Span};
-use ratatui::widgets::{Block, Paragraph, Wrap};
+use ratatui::widgets::{Paragraph, Wrap};
 
+use super::theme::Theme;
 use crate::terminal::plain;
 
 /// From this width on, three panels stand beside each other.
@@ -29,39 +29,6 @@ const NOTICE: u8 = 6;
 /// Keys and their meanings, for the last line.
 const KEYS: [(&str, &str); 5] =
     [("p", "pause"), ("r", "resume"), ("s", "snooze 1 h"), ("f", "finish"), ("q", "quit")];
-
-/// How things look.
-#[derive(Clone, Copy, Debug)]
-pub(super) struct Theme {
-    pub(super) has_colour: bool,
-}
-
-impl Theme {
-    fn coloured(self, colour: Color) -> Style {
-        if self.has_colour { Style::new().fg(colour) } else { Style::new() }
-    }
-
-    pub(super) fn good(self) -> Style {
-        self.coloured(Color::Green)
-    }
-
-    /// Without colours, what is bad is bold.
-    pub(super) fn bad(self) -> Style {
-        if self.has_colour { self.coloured(Color::Yellow) } else { Self::strong() }
-    }
-
-    pub(super) fn accent(self) -> Style {
-        self.coloured(Color::Cyan)
-    }
-
-    pub(super) fn faint(self) -> Style {
-        self.coloured(Color::DarkGray)
-    }
-
-    pub(super) fn strong() -> Style {
-        Style::new().add_modifier(Modifier::BOLD)
-    }
-}
 
 /// What is on the screen.
 #[derive(Debug)]
@@ -191,11 +158,4 @@ impl View {
         });
         frame.render_widget(Line::from_iter(keys), area);
     }
-}
-
-/// The frame of a panel.
-pub(super) fn panel(title: &str, theme: Theme) -> Block<'_> {
-    Block::bordered()
-        .border_style(theme.faint())
-        .title(Span::styled(format!(" {title} "), Theme::strong()))
 }

@@ -9,6 +9,7 @@ use manyhands_worker::config::Written;
 use manyhands_worker::doctor::{self, Finding};
 use serde::Serialize;
 
+use super::settings;
 use crate::context::Context;
 use crate::failure::Failure;
 use crate::terminal::{Style, plain};
@@ -51,9 +52,9 @@ impl Doctor {
             Some(path) => Written::read(path)?,
             None => Written::default(),
         };
-        super::reach(&written);
-        let data_dir = super::data_dir(self.data, &written, context)?;
-        let slots = super::slot_program(&self.slot_command)?;
+        settings::reach(&written);
+        let data_dir = settings::data_dir(self.data, &written, context)?;
+        let slots = settings::slot_program(&self.slot_command)?;
         let invites = self.join.map_or_else(|| written.invites(), |invite| vec![invite]);
         let priority = written.priority.unwrap_or_default();
         let findings = doctor::examine(slots, priority, &data_dir, &invites).await;

@@ -7,9 +7,10 @@ use clap::Args;
 use manyhands_proto::invite::Invite;
 use manyhands_worker::config::{Config, Written};
 
-use super::consent;
+use super::{consent, settings};
 use super::service::files::{self, Planned};
-use super::service::{MARK, Parts, Scope, Service, inside_home};
+use super::service::Scope;
+use super::service::definition::{MARK, Parts, Service, inside_home};
 use crate::context::Context;
 use crate::failure::Failure;
 use crate::unseen::unseen;
@@ -63,7 +64,7 @@ impl Install {
             return plan.print(self.no_start, context);
         }
         self.check(&plan)?;
-        let slots = super::slot_program(&self.slot_command)?;
+        let slots = settings::slot_program(&self.slot_command)?;
         if self.scope.system {
             // The service has a user of its own, and keeps the record itself at its first start.
             for project in &plan.config.projects {
@@ -91,7 +92,7 @@ impl Install {
     }
 
     fn plan(&self, context: &Context) -> Result<Plan, Failure> {
-        let service = Service::here(self.scope)?;
+        let service = self.scope.service()?;
         let mut written = match &self.config {
             Some(path) => Written::read(path)?,
             None => Written { nickname: self.nickname.clone(), ..Written::default() },
@@ -99,7 +100,7 @@ impl Install {
         written.join(self.join.clone());
         let data = match &service.data {
             Some(folder) => folder.clone(),
-            None => super::data_dir(self.data.clone(), &written, context)?,
+            None => settings::data_dir(self.data.clone(), &written, context)?,
         };
         let data = std::path::absolute(data)?;
         written.data_dir = Some(data.clone());

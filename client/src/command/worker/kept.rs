@@ -7,6 +7,7 @@ use manyhands_proto::invite::Invite;
 use manyhands_worker::config::Written;
 use manyhands_worker::kept::{Folder, KeptError, Way};
 
+use super::settings;
 use crate::context::Context;
 use crate::failure::Failure;
 use crate::unseen::unseen;
@@ -45,12 +46,12 @@ impl Whose {
         let named = self.config.as_ref().map(|path| Written::read(path)).transpose()?;
         let is_named = named.is_some();
         let mut written = named.unwrap_or_default();
-        let path = super::data_dir(self.data, &written, context)?;
+        let path = settings::data_dir(self.data, &written, context)?;
         if !is_named {
             // What is wrong in there must not keep the folder from being erased.
-            written = super::own_settings(&path).unwrap_or_default();
+            written = settings::own_settings(&path).unwrap_or_default();
         }
-        super::reach(&written);
+        settings::reach(&written);
         written.join(self.join.into_iter().collect());
         let way = Way { invites: written.invites(), lan: written.lan.unwrap_or(true) };
         let folder = Folder::open(&path)?;

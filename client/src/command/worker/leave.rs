@@ -6,7 +6,7 @@ use clap::Args;
 use manyhands_worker::config::Written;
 use manyhands_worker::consent::{self as consents, Consents};
 
-use super::consent;
+use super::{consent, settings};
 use crate::context::Context;
 use crate::failure::Failure;
 
@@ -33,7 +33,7 @@ impl Leave {
             Some(path) => Written::read(path)?,
             None => Written::default(),
         };
-        let data_dir = super::data_dir(self.data, &written, context)?;
+        let data_dir = settings::data_dir(self.data, &written, context)?;
         let mut consents = Consents::read(&data_dir)?;
         if consents.records().is_empty() {
             let nobody =

@@ -7,7 +7,8 @@ use std::path::{Path, PathBuf};
 use clap::Args;
 
 use super::service::files::{self, check_ours};
-use super::service::{Scope, Service, data_of};
+use super::service::Scope;
+use super::service::definition::data_of;
 use crate::context::Context;
 use crate::failure::Failure;
 
@@ -27,7 +28,7 @@ pub(crate) struct Uninstall {
 
 impl Uninstall {
     pub(crate) fn run(self, context: &Context) -> Result<(), Failure> {
-        let service = Service::here(self.scope)?;
+        let service = self.scope.service()?;
         let text = match fs::read_to_string(&service.file) {
             Ok(text) => text,
             Err(error) if error.kind() == io::ErrorKind::NotFound => {

@@ -5,7 +5,8 @@
 
 use std::collections::BTreeSet;
 
-use super::SEPARATORS;
+/// What may stand between cells.
+const SEPARATORS: [u8; 4] = [b',', b';', b'\t', b'|'];
 
 /// The header is among this many non-empty lines.
 const SEARCH_LINES_MAX: usize = 100;

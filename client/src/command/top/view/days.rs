@@ -8,8 +8,8 @@ use ratatui::layout::Rect;
 use ratatui::text::{Line, Span};
 use ratatui::widgets::Paragraph;
 
+use super::super::theme::{Theme, panel};
 use super::super::words::span;
-use super::{Theme, panel};
 
 const DAY_MS: u64 = 24 * 3_600_000;
 

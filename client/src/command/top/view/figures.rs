@@ -10,8 +10,8 @@ use ratatui::layout::{Constraint, Rect};
 use ratatui::text::Span;
 use ratatui::widgets::{Row, Table};
 
+use super::super::theme::{Theme, panel};
 use super::super::words::{credit, span};
-use super::{Theme, panel};
 use crate::terminal::plain;
 
 pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, snapshot: &Snapshot, theme: Theme) {

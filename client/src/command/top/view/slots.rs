@@ -8,7 +8,7 @@ use ratatui::text::{Line, Span};
 use ratatui::widgets::Paragraph;
 
 use super::super::words;
-use super::{Theme, panel};
+use super::super::theme::{Theme, panel};
 use crate::terminal::plain;
 
 /// Characters of a full bar.

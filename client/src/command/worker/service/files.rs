@@ -8,7 +8,7 @@ use std::process::Command;
 use manyhands_os::advice;
 use tempfile::NamedTempFile;
 
-use super::is_ours;
+use super::definition::is_ours;
 use crate::failure::Failure;
 
 /// A file to be written.

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use super::{DATA_MARK, MARK, Parts, Service, command, text_of};
+use super::definition::{DATA_MARK, MARK, Parts, Service, command, text_of};
 use crate::failure::Failure;
 
 const LABEL: &str = "org.manyhands.worker";
@@ -57,6 +57,7 @@ fn agent(parts: &Parts<'_>) -> Result<String, Failure> {
 
 #[cfg(test)]
 mod tests {
+    use super::super::definition;
     use super::*;
 
     #[test]
@@ -68,8 +69,8 @@ mod tests {
         };
         let text = agent(&parts).unwrap();
         assert!(text.contains("<string>/opt/a&amp;b/manyhands</string>"), "{text}");
-        assert!(super::super::is_ours(&text));
-        assert_eq!(super::super::data_of(&text), Some("/Users/ada/data"));
+        assert!(definition::is_ours(&text));
+        assert_eq!(definition::data_of(&text), Some("/Users/ada/data"));
     }
 
     #[test]

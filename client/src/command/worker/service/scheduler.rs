@@ -5,7 +5,7 @@
 
 use std::path::Path;
 
-use super::{DATA_MARK, MARK, Parts, Service, command, escaped, text_of};
+use super::definition::{DATA_MARK, MARK, Parts, Service, command, escaped, text_of};
 use crate::failure::Failure;
 
 const NAME: &str = "Manyhands worker";
@@ -89,6 +89,7 @@ fn user(variable: impl Fn(&str) -> Option<String>) -> Result<String, Failure> {
 
 #[cfg(test)]
 mod tests {
+    use super::super::definition;
     use super::*;
 
     #[test]
@@ -102,8 +103,8 @@ mod tests {
         assert_eq!(text.matches(r"<UserId>R&amp;D\Ada</UserId>").count(), 2, "{text}");
         assert!(text.contains(r"<Command>C:\a&amp;b\manyhands.exe</Command>"), "{text}");
         assert!(text.contains(r#"--config "C:\Users\Ada L\w.toml""#), "{text}");
-        assert!(super::super::is_ours(&text));
-        assert_eq!(super::super::data_of(&text), Some(r"C:\Users\Ada L\data"));
+        assert!(definition::is_ours(&text));
+        assert_eq!(definition::data_of(&text), Some(r"C:\Users\Ada L\data"));
     }
 
     #[test]

@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use super::{DATA_MARK, MARK, Parts, Service, command, inside_home, text_of};
+use super::definition::{DATA_MARK, MARK, Parts, Service, command, inside_home, text_of};
 use crate::failure::Failure;
 
 /// The unit of the system's service; a user's has fewer of its paragraphs.
@@ -104,6 +104,7 @@ fn quoted_at_home(path: &Path, home: Option<&Path>) -> Result<String, Failure> {
 
 #[cfg(test)]
 mod tests {
+    use super::super::definition;
     use super::*;
 
     const PARTS: fn(&'static str) -> Parts<'static> = |program| Parts {
@@ -170,7 +171,7 @@ mod tests {
     #[test]
     fn a_unit_says_that_it_is_ours_and_where_the_data_is() {
         let unit = user_unit(&PARTS("/bin/manyhands")).unwrap();
-        assert!(super::super::is_ours(&unit) && !super::super::is_ours(UNIT));
-        assert_eq!(super::super::data_of(&unit), Some("/home/ada/100%"));
+        assert!(definition::is_ours(&unit) && !definition::is_ours(UNIT));
+        assert_eq!(definition::data_of(&unit), Some("/home/ada/100%"));
     }
 }
