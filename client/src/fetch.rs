@@ -5,21 +5,18 @@ mod outcome;
 mod owner;
 
 use std::collections::BTreeSet;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use bytes::Bytes;
 use manyhands_core::job::manifest::Manifest;
 use manyhands_core::unit::replica::Output;
 use manyhands_core::unit::results::is_kept;
-use manyhands_proto::convert::{
-    MANIFEST_BYTES_MAX, WireError, canonical_outputs, decode_manifest, digest,
-};
+use manyhands_proto::convert::{MANIFEST_BYTES_MAX, canonical_outputs, decode_manifest, digest};
 use manyhands_proto::v1::{self, unit_outputs};
-use tonic::Status;
 
 use self::index::Index;
 pub use self::outcome::{CHANGES_NAMED_MAX, FetchError, Fetched, REASONS_MAX, Reason};
-use crate::download::{self, DownloadError, Got, Wanted};
+use crate::download::{self, Got, Wanted};
 use crate::layout::{INDEX_FILE, Layout};
 use crate::session::Session;
 

@@ -5,8 +5,8 @@ mod error;
 mod table;
 
 use std::fs::File;
-use std::io::{self, Read as _};
-use std::path::{Path, PathBuf};
+use std::io::Read as _;
+use std::path::Path;
 
 use manyhands_core::base::digest::Digest;
 use manyhands_core::base::limits::OUTPUTS_MAX;

@@ -57,7 +57,7 @@ use toml::Spanned;
 
 pub use self::cache::FileCache;
 pub use self::confidence::ConfidenceTextError;
-pub use self::error::{JobFileError, Place, Problem};
+pub use self::error::{JobFileError, Location, Problem};
 use self::files::Files;
 pub use self::module::Module;
 use self::reach::Reach;
@@ -65,6 +65,9 @@ use self::source::SourceText;
 pub use self::table::TableError;
 use self::written::Written;
 use crate::upload::{Content, LocalBlob};
+
+#[doc(hidden)]
+pub type Place = Location;
 
 /// Largest job file.
 const JOB_FILE_BYTES_MAX: u64 = 16 * 1024 * 1024;

@@ -6,7 +6,7 @@
 //! - `program` puts a program in the place of another one, and back.
 //! - `watch` looks for one from time to time while a worker runs, and `trial` lets it take over, with this process watching.
 
-pub(crate) mod place;
+pub(crate) mod mirror;
 pub(crate) mod program;
 pub(crate) mod release;
 pub(crate) mod trial;
@@ -15,7 +15,7 @@ pub(crate) mod watch;
 use manyhands_net::link::Proxy;
 use manyhands_worker::config::WrittenUpdate;
 
-use self::place::{Place, PlaceError};
+use self::mirror::{Mirror, MirrorError};
 use self::program::ProgramError;
 use self::release::{Key, Release, ReleaseError, Version};
 use crate::failure::Failure;
@@ -23,7 +23,7 @@ use crate::failure::Failure;
 /// Where releases are, and whose signature counts.
 #[derive(Clone, Debug)]
 pub(crate) struct Releases {
-    place: Place,
+    mirror: Mirror,
     key: Key,
 }
 
@@ -36,7 +36,7 @@ impl Releases {
         match (&written.from, &written.key) {
             (None, None) => Ok(None),
             (Some(from), Some(key)) => {
-                Ok(Some(Self { place: Place::new(from, proxy), key: key.parse()? }))
+                Ok(Some(Self { mirror: Mirror::new(from, proxy), key: key.parse()? }))
             }
             (Some(_), None) | (None, Some(_)) => Err(Failure::bad_input(
                 "updates need both: where releases are (`from`) and who signs them (`key`)",
@@ -46,15 +46,15 @@ impl Releases {
 
     /// The program for this machine, if it is newer than `than`. Blocks.
     pub(crate) fn newer(&self, than: Version) -> Result<Option<Release>, Failure> {
-        let list = self.place.read(release::LIST, release::LIST_BYTES_MAX)?;
-        let signature = self.place.read(release::SIGNATURE, release::LIST_BYTES_MAX)?;
+        let list = self.mirror.read(release::LIST, release::LIST_BYTES_MAX)?;
+        let signature = self.mirror.read(release::SIGNATURE, release::LIST_BYTES_MAX)?;
         let found = release::newest(&list, &signature, &self.key)?.ok_or(ReleaseError::NoBuild)?;
         Ok(Some(found).filter(|release| release.version > than))
     }
 
     /// The program itself. Blocks.
     pub(crate) fn program(&self, release: &Release) -> Result<Vec<u8>, Failure> {
-        let packed = self.place.read(&release.file, release::PACKED_BYTES_MAX)?;
+        let packed = self.mirror.read(&release.file, release::PACKED_BYTES_MAX)?;
         Ok(release.unpack(&packed)?)
     }
 }
@@ -70,8 +70,8 @@ impl From<ReleaseError> for Failure {
     }
 }
 
-impl From<PlaceError> for Failure {
-    fn from(error: PlaceError) -> Self {
+impl From<MirrorError> for Failure {
+    fn from(error: MirrorError) -> Self {
         Self::failed(error.to_string())
     }
 }

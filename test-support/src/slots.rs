@@ -7,7 +7,7 @@ use bytes::Bytes;
 use manyhands_prepare::prepare;
 use manyhands_worker::sandbox::Limits;
 use manyhands_worker::slots::{Priority, RunSpec, Slot, SlotCommand};
-use manyhands_worker::wall::Room;
+use manyhands_worker::wall::AllowedPaths;
 use tempfile::TempDir;
 
 /// Starts a slot at the lowest priority that may read and write `folder`.
@@ -16,7 +16,7 @@ pub fn command(folder: &Path) -> SlotCommand {
         program: crate::program("manyhands-slot"),
         args: Vec::new(),
         compiled_folder: folder.join("compiled"),
-        room: Room { readable: vec![folder.to_owned()], writable: vec![folder.to_owned()] },
+        room: AllowedPaths { readable: vec![folder.to_owned()], writable: vec![folder.to_owned()] },
         priority: Priority::Lowest,
         group: None,
     }
@@ -25,7 +25,7 @@ pub fn command(folder: &Path) -> SlotCommand {
 /// A started slot that may access only its compiled modules, and its folder.
 pub async fn warm_slot(priority: Priority, group: Option<&Path>) -> (Slot, TempDir) {
     let folder = tempfile::tempdir().unwrap();
-    let (room, group) = (Room::default(), group.map(Path::to_owned));
+    let (room, group) = (AllowedPaths::default(), group.map(Path::to_owned));
     let mut slot = Slot::new(SlotCommand { room, priority, group, ..command(folder.path()) });
     slot.warm_up().await.unwrap();
     (slot, folder)

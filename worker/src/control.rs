@@ -4,7 +4,7 @@
 //! in a line, one answer in text, and the connection ends. Who watches gets a [`Snapshot`] in each line instead,
 //! once a second.
 
-mod desk;
+mod handle;
 mod request;
 pub mod snapshot;
 mod socket;
@@ -12,7 +12,7 @@ mod socket;
 use manyhands_core::base::id::ReplicaId;
 use manyhands_core::worker::governor::reason::Reason;
 
-pub(crate) use self::desk::{Asked, Desk, Question, Snapshots};
+pub(crate) use self::handle::{AgentHandle, Asked, Question, Snapshots};
 pub use self::request::{DAYS_MAX, Request, RequestError, SNOOZE_MAX};
 pub use self::snapshot::Snapshot;
 pub(crate) use self::socket::Socket;

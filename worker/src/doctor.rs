@@ -21,7 +21,7 @@ use tempfile::TempDir;
 use tokio::time::timeout;
 
 use crate::slots::{Priority, Slot, SlotCommand};
-use crate::wall::{Room, Wall};
+use crate::wall::{AllowedPaths, Wall};
 use crate::{SlotProgram, probe};
 
 /// Longest wait for a coordinator.
@@ -103,7 +103,7 @@ async fn started(
         io::Error::other(format!("no folder for a slot: {}", advice::file(&error)))
     })?;
     let compiled_folder = folder.path().join("compiled");
-    let room = Room::default();
+    let room = AllowedPaths::default();
     let command = SlotCommand { program, args, compiled_folder, room, priority, group: None };
     let mut slot = Slot::new(command);
     slot.warm_up().await.map_err(io::Error::other)?;

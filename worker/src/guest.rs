@@ -5,7 +5,7 @@ use manyhands_core::base::digest::Digest;
 use manyhands_core::job::manifest::profile::has_working_folder;
 use manyhands_core::job::manifest::{Draft, UnitSpec, unit_seed};
 
-use crate::sandbox::{Furniture, Limits, environment};
+use crate::sandbox::{GuestEnvironment, Limits, environment};
 
 /// What every program finds as its own name.
 pub const PROGRAM_NAME: &str = "program";
@@ -30,10 +30,10 @@ pub fn seed(manifest: &Digest, index: u32) -> [u8; 32] {
 
 /// What a unit finds around it beyond what the first profile has.
 #[must_use]
-pub fn furniture(draft: &Draft, unit: &UnitSpec) -> Option<Furniture> {
+pub fn furniture(draft: &Draft, unit: &UnitSpec) -> Option<GuestEnvironment> {
     has_working_folder(draft.app.profile).then(|| {
         let own = unit.env.iter().map(|(name, value)| (name.as_str(), value.as_str()));
-        Furniture { env: environment(own), outputs: draft.outputs.clone() }
+        GuestEnvironment { env: environment(own), outputs: draft.outputs.clone() }
     })
 }
 

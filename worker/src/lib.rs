@@ -22,16 +22,23 @@ mod diary;
 pub mod doctor;
 pub mod guest;
 mod home;
-pub mod kept;
 mod link;
 mod os;
 mod page;
 mod peers;
+pub mod personal_data;
 mod probe;
 mod projects;
 pub mod slots;
 mod spool;
 pub mod wall;
+
+#[doc(hidden)]
+pub mod kept {
+    pub use crate::personal_data::{
+        DataError as KeptError, DataExport as Kept, HostIdentity as KeptHost, *,
+    };
+}
 
 use std::ffi::OsString;
 use std::io;
@@ -50,7 +57,7 @@ use tokio::task::JoinSet;
 use self::agent::{Agent, Parts};
 pub use self::cache::CacheError;
 pub use self::config::Config;
-use self::control::{Desk, Socket, Status};
+use self::control::{AgentHandle, Socket, Status};
 use self::diary::Diary;
 pub use self::home::HomeError;
 use self::home::{Home, Keep};
@@ -63,7 +70,7 @@ use self::projects::Opened;
 pub use self::slots::SlotError;
 use self::slots::{Division, Obstacle, Share, Slot, SlotCommand};
 pub use self::spool::{DatabaseError, SpoolError, SpoolStopped};
-use self::wall::Room;
+use self::wall::AllowedPaths;
 
 /// Questions of the owner that may wait for the agent.
 const QUESTIONS_MAX: usize = 4;
@@ -190,15 +197,15 @@ async fn run_as(
     let SlotProgram { program, args } = slot_program;
     let priority = config.priority;
     let readable = opened.iter().map(|project| project.home.blobs()).collect();
-    let room = Room { readable, writable: Vec::new() };
+    let room = AllowedPaths { readable, writable: Vec::new() };
     let group = division.as_ref().map(|division| division.slots().to_owned());
     let slot_command =
         SlotCommand { program, args, compiled_folder: home.modules(), room, priority, group };
     let capabilities = capabilities(&config, isa(&slot_command).await?);
     let (asking, questions) = mpsc::channel(QUESTIONS_MAX);
     let snapshots = Arc::new(watch::channel(Arc::from("")).0);
-    let desk = Desk::new(asking, Arc::clone(&snapshots));
-    let page = Page::new(&config, home.root().to_owned(), desk.clone());
+    let handle = AgentHandle::new(asking, Arc::clone(&snapshots));
+    let page = Page::new(&config, home.root().to_owned(), handle.clone());
     let (links, parts): (Vec<_>, Vec<_>) =
         opened.into_iter().map(|project| project.connect(&config, &capabilities)).unzip();
     let agent = Agent::open(Parts {
@@ -216,7 +223,7 @@ async fn run_as(
     let peers: Vec<Peers> = links.into_iter().map(|link| link.start(&mut jobs)).collect();
     page.open_if_wanted().await;
     match Socket::open(home.root()) {
-        Ok(socket) => drop(jobs.spawn(socket.serve(desk, page))),
+        Ok(socket) => drop(jobs.spawn(socket.serve(handle, page))),
         Err(error) => tracing::warn!(%error, "this worker cannot be asked while it runs"),
     }
     let ended = agent.run(stop).await;
@@ -282,7 +289,7 @@ fn prepare_folders(home: &Home, config: &Config) -> Result<(), WorkerError> {
         std::fs::create_dir_all(path).map_err(failed)
     };
     let slots = home.slots();
-    let cleared = kept::remove_own(&slots, "slots");
+    let cleared = personal_data::remove_own(&slots, "slots");
     cleared.map_err(|source| WorkerError::Folder { path: slots.clone(), source })?;
     // One more than slots: the compiler's.
     for slot in 0..=config.slots.get() {

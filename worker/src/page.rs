@@ -31,7 +31,7 @@ use self::preferences::Preferences;
 pub use self::preferences::prefer;
 use self::routes::Site;
 use crate::config::Config;
-use crate::control::Desk;
+use crate::control::AgentHandle;
 
 /// Port of choice of a worker that was told none: any that is free.
 const ANYWHERE: SocketAddr = SocketAddr::new(std::net::IpAddr::V4(Ipv4Addr::LOCALHOST), 0);
@@ -42,7 +42,7 @@ pub(crate) struct Page {
     /// Has the token's file.
     folder: PathBuf,
     listen: Option<SocketAddr>,
-    desk: Desk,
+    handle: AgentHandle,
     preferences: Option<Arc<Preferences>>,
     running: Mutex<Option<Running>>,
 }
@@ -83,16 +83,22 @@ pub(crate) enum PageError {
 
 impl Page {
     /// A page of the worker with this configuration, not open yet.
-    pub(crate) fn new(config: &Config, folder: PathBuf, desk: Desk) -> Arc<Self> {
+    pub(crate) fn new(config: &Config, folder: PathBuf, handle: AgentHandle) -> Arc<Self> {
         let preferences = Some(Arc::new(Preferences::new(config.clone())));
-        Arc::new(Self { folder, listen: config.page, desk, preferences, running: Mutex::default() })
+        Arc::new(Self {
+            folder,
+            listen: config.page,
+            handle,
+            preferences,
+            running: Mutex::default(),
+        })
     }
 
     /// A page that is never open.
     #[cfg(test)]
-    pub(crate) fn closed(desk: Desk, folder: &std::path::Path) -> Arc<Self> {
+    pub(crate) fn closed(handle: AgentHandle, folder: &std::path::Path) -> Arc<Self> {
         let (listen, running) = (None, Mutex::default());
-        Arc::new(Self { folder: folder.to_owned(), listen, desk, preferences: None, running })
+        Arc::new(Self { folder: folder.to_owned(), listen, handle, preferences: None, running })
     }
 
     /// Opens it if the settings say where.
@@ -120,7 +126,7 @@ impl Page {
         let listener = TcpListener::bind(listen).await.map_err(failed)?;
         let place = listener.local_addr().map_err(failed)?;
         let address = format!("http://{place}/{token}/");
-        let site = Site { desk: self.desk.clone(), preferences };
+        let site = Site { handle: self.handle.clone(), preferences };
         let mut server = JoinSet::new();
         server.spawn(http_server::serve(
             listener,

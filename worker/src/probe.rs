@@ -5,7 +5,6 @@
 //! libraries tell of macOS and Windows.
 
 mod allotment;
-mod board;
 mod faked;
 #[cfg(target_os = "linux")]
 mod linux;
@@ -13,6 +12,7 @@ mod linux;
 mod other;
 mod owned;
 mod presence;
+mod readings;
 
 use std::collections::BTreeMap;
 use std::num::NonZeroU32;
@@ -27,7 +27,7 @@ use manyhands_core::worker::governor::reading::{Name, Readings};
 use sysinfo::{MemoryRefreshKind, RefreshKind, System};
 
 use self::allotment::Allotment;
-use self::board::Board;
+use self::readings::SensorReadings;
 
 /// Cores that this process may use, of those that it is bound to, its control groups leave it, and a cluster's
 /// scheduler gave it; 1 if the system does not say.
@@ -78,7 +78,7 @@ pub(crate) struct Asked {
 /// The sensors of this machine, while this lives.
 #[derive(Debug)]
 pub(crate) struct Probe {
-    board: Arc<Board>,
+    sensors: Arc<SensorReadings>,
     asked: Arc<Asked>,
     hurry: Arc<Hurry>,
     /// Dropped, their threads end.
@@ -105,13 +105,13 @@ const LEISURE: Duration = Duration::from_secs(2);
 impl Probe {
     /// Begins to read.
     pub(crate) fn start(asked: Asked) -> Self {
-        let (board, asked) = (Arc::new(Board::default()), Arc::new(asked));
+        let (sensors, asked) = (Arc::new(SensorReadings::default()), Arc::new(asked));
         let hurry = Arc::default();
         let threads = match &asked.faked {
-            None => start(&board, &asked, &hurry),
-            Some(path) => faked::start(path, &board, &hurry),
+            None => start(&sensors, &asked, &hurry),
+            Some(path) => faked::start(path, &sensors, &hurry),
         };
-        Self { board, asked, hurry, threads }
+        Self { sensors, asked, hurry, threads }
     }
 
     /// Says whether programs run. When they begin to, sensors are read at once.
@@ -129,25 +129,25 @@ impl Probe {
     /// What is known now.
     pub(crate) fn readings(&self) -> Readings {
         match &self.asked.faked {
-            None => self.board.readings(),
+            None => self.sensors.readings(),
             Some(path) => faked::read(path),
         }
     }
 
     /// Waits until a person touches the machine.
     pub(crate) async fn touched(&self) {
-        self.board.touched().await;
+        self.sensors.touched().await;
     }
 }
 
 #[cfg(target_os = "linux")]
-fn start(board: &Arc<Board>, asked: &Arc<Asked>, hurry: &Arc<Hurry>) -> Vec<Thread> {
-    linux::start(board, asked, hurry)
+fn start(sensors: &Arc<SensorReadings>, asked: &Arc<Asked>, hurry: &Arc<Hurry>) -> Vec<Thread> {
+    linux::start(sensors, asked, hurry)
 }
 
 #[cfg(not(target_os = "linux"))]
-fn start(board: &Arc<Board>, asked: &Arc<Asked>, hurry: &Arc<Hurry>) -> Vec<Thread> {
-    other::start(board, asked, hurry)
+fn start(sensors: &Arc<SensorReadings>, asked: &Arc<Asked>, hurry: &Arc<Hurry>) -> Vec<Thread> {
+    other::start(sensors, asked, hurry)
 }
 
 /// Starts a thread that ends when what is returned is dropped; `None` if there can be no more threads.

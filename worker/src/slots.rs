@@ -5,20 +5,20 @@
 //! costs little more than a message there and one back.
 //!
 //! Map: `slot` and `run` are the worker's side ([`Slot`], [`Run`]), `child` the process's ([`slot_main`]),
-//! with the `ear` that hears wishes; `setup` is how the two begin; `command` is what the worker says, `wire` its form in messages, `frame` the messages in a pipe;
-//! `kept` is what a process need not read or do again for the next unit of a job;
+//! with its `control_channel`; `setup` is how the two begin; `command` is what the worker says, `wire` its form in messages, `frame` the messages in a pipe;
+//! `cache` is what a process need not read or do again for the next unit of a job;
 //! `claim` is which files a slot's word is taken for;
 //! `priority` how it shares the processor, `autogroup` with whom, `group` how the system counts all slots as one; `process` is all that is asked of the operating system.
 
 #[cfg(target_os = "linux")]
 mod autogroup;
+mod cache;
 mod child;
 mod claim;
 mod command;
-mod ear;
+mod control_channel;
 mod frame;
 mod group;
-mod kept;
 mod priority;
 mod process;
 mod run;

@@ -20,14 +20,17 @@ use self::linux as system;
 #[cfg(not(target_os = "linux"))]
 use self::other as system;
 
-/// What there is in the room: nothing but these folders.
+/// The only folders that an isolated process may access.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct Room {
+pub struct AllowedPaths {
     /// Folders below which files may be read.
     pub readable: Vec<PathBuf>,
     /// Folders below which files may also be made, written, renamed and removed.
     pub writable: Vec<PathBuf>,
 }
+
+#[doc(hidden)]
+pub type Room = AllowedPaths;
 
 /// One of the things between a slot and the machine, or its absence.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -60,21 +63,21 @@ impl fmt::Display for Wall {
     }
 }
 
-/// Shuts this thread, and all that it starts from now on, into `room`, as far as the system can, and says
+/// Shuts this thread, and all that it starts from now on, into `allowed`, as far as the system can, and says
 /// what stands. To be called while the process has one thread: others would stay outside.
 ///
 /// # Errors
-/// If a folder of the room cannot be opened, or the system has a wall but does not raise it. What was
+/// If an allowed folder cannot be opened, or the system has a wall but does not raise it. What was
 /// raised until then stays.
-pub fn raise(room: &Room) -> io::Result<Vec<Wall>> {
-    system::raise(room)
+pub fn raise(allowed: &AllowedPaths) -> io::Result<Vec<Wall>> {
+    system::raise(allowed)
 }
 
-/// Shuts this thread, and all that it starts from now on, into a smaller room, behind a wall that was raised. The other
+/// Shuts this thread, and all that it starts from now on, into fewer folders, behind a wall that was raised. The other
 /// threads of the process stay where they are: each has to do the same. What was missing is missing still.
 ///
 /// # Errors
 /// As [`raise`].
-pub fn narrow(room: &Room) -> io::Result<()> {
-    system::narrow(room)
+pub fn narrow(allowed: &AllowedPaths) -> io::Result<()> {
+    system::narrow(allowed)
 }

@@ -9,7 +9,7 @@ use thiserror::Error;
 
 pub use super::exceptions::Exceptions;
 use super::foreign::translated;
-use super::wish::{Product, Wish};
+use super::invocation::{Invocation, Product};
 use super::{sanitizer, stack};
 
 /// The language that an input without a telling name is in, and whose library is linked.
@@ -105,12 +105,12 @@ pub const FILE_BY_FILE: &str = "-fno-lto";
 /// When the build asks for what no program of the grid can have.
 pub fn plan(language: Language, given: &[OsString], target: Target<'_>) -> Result<Plan, Refused> {
     let texts = texts(given);
-    let wish = Wish::of(&texts);
-    if wish.product == Product::Shared {
+    let invocation = Invocation::of(&texts);
+    if invocation.product == Product::Shared {
         return Err(Refused::Shared);
     }
     let mut made = platform(language, target);
-    if !wish.says_optimisation {
+    if !invocation.says_optimisation {
         made.push("-O2".into());
     }
     if target.exceptions == Exceptions::Caught {
@@ -118,7 +118,8 @@ pub fn plan(language: Language, given: &[OsString], target: Target<'_>) -> Resul
         made.push("-matomics".into());
         made.extend(AS_A_WHOLE.map(OsString::from));
         // Whoever asks for these looks at what comes out.
-        let is_looked_at = wish.is_trial || texts.iter().any(|it| matches!(*it, "-S" | "-O0"));
+        let is_looked_at =
+            invocation.is_trial || texts.iter().any(|it| matches!(*it, "-S" | "-O0"));
         made.extend(is_looked_at.then(|| FILE_BY_FILE.into()));
     }
     // An object that is made of others gets no start code: the program's own link brings that.
@@ -128,15 +129,19 @@ pub fn plan(language: Language, given: &[OsString], target: Target<'_>) -> Resul
     }
     made.push("--end-no-unused-arguments".into());
     made.extend(translated(given).into_iter().filter(|it| it != sanitizer::OPTION));
-    if wish.product != Product::Program || wish.is_bare {
+    if invocation.product != Product::Program || invocation.is_bare {
         return Ok(Plan { arguments: made, program: None, is_trial: false });
     }
     made.push(joined("@", &target.sysroot.join(WRAPPERS)));
     made.push(stack::option(&texts).into());
     made.push(format!("-Wl,--export-if-defined={}", serial::TLS_BASE).into());
     made.extend(LIBRARIES.map(OsString::from));
-    let is_trial = wish.is_trial || target.is_trial;
-    Ok(Plan { arguments: made, program: Some(wish.output.unwrap_or("a.out").into()), is_trial })
+    let is_trial = invocation.is_trial || target.is_trial;
+    Ok(Plan {
+        arguments: made,
+        program: Some(invocation.output.unwrap_or("a.out").into()),
+        is_trial,
+    })
 }
 
 /// Clang's options for this way of handling exceptions.
@@ -158,7 +163,7 @@ fn exception_options(exceptions: Exceptions, language: Language) -> &'static [&'
 #[must_use]
 pub fn module(given: &[OsString]) -> Option<PathBuf> {
     let texts = texts(given);
-    let links = Wish::of(&texts).product == Product::Program && !texts.contains(&"-r");
+    let links = Invocation::of(&texts).product == Product::Program && !texts.contains(&"-r");
     links.then(|| output(given).unwrap_or_else(|| "a.out".into()))
 }
 
@@ -166,7 +171,7 @@ pub fn module(given: &[OsString]) -> Option<PathBuf> {
 #[must_use]
 pub fn output(given: &[OsString]) -> Option<PathBuf> {
     let separate = given.windows(2).rfind(|pair| pair[0] == "-o").map(|pair| (&pair[1]).into());
-    separate.or_else(|| Wish::of(&texts(given)).output.map(PathBuf::from))
+    separate.or_else(|| Invocation::of(&texts(given)).output.map(PathBuf::from))
 }
 
 /// An argument that is not UTF-8 can only be the name of a file.

@@ -124,12 +124,16 @@ impl Environment {
         ];
         let digest = blake3::hash(format!("{scripts:?}{files:?}").as_bytes());
         let folder = self.folder.join(&digest.to_hex()[..16]);
-        create_once(folder, |_, error| error, |staged| {
-            for (name, text) in files {
-                fs::write(staged.join(name), text)?;
-            }
-            write_scripts(&staged.join("bin"), &scripts).map(|()| staged.to_owned())
-        })
+        create_once(
+            folder,
+            |_, error| error,
+            |staged| {
+                for (name, text) in files {
+                    fs::write(staged.join(name), text)?;
+                }
+                write_scripts(&staged.join("bin"), &scripts).map(|()| staged.to_owned())
+            },
+        )
     }
 
     fn cmake(&self, tools: &Tools) -> String {

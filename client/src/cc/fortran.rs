@@ -13,8 +13,8 @@ use std::{fs, io};
 
 pub use self::error::FortranError;
 use super::arguments::Target;
+use super::invocation::{Invocation, Product};
 use super::tools::{Surroundings, Tools};
-use super::wish::{Product, Wish};
 
 /// Options of gfortran by their beginnings, and what `f2c` is told for them. The first that fits counts.
 const OPTIONS: [(&str, Option<&str>); 13] = [
@@ -74,7 +74,7 @@ pub fn in_c(
     }
     made.extend(COMPILING.map(OsString::from));
     made.extend(["-I".into(), library.clone().into()]);
-    if Wish::of(&texts).product == Product::Program {
+    if Invocation::of(&texts).product == Product::Program {
         made.push(library.join(library::ARCHIVE).into());
     }
     Ok(made)

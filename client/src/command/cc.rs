@@ -16,15 +16,13 @@ use std::process::ExitCode;
 use std::{env, fs};
 
 use clap::Args;
-use manyhands::cc::arguments::{
-    FILE_BY_FILE, Language, Plan, Refused, module, plan,
-};
+use manyhands::cc::arguments::{FILE_BY_FILE, Language, Plan, Refused, module, plan};
 use manyhands::cc::dialect::{self, Unsupported};
 use manyhands::cc::fortran::{self, FortranError, blocks};
+use manyhands::cc::response_file;
 use manyhands::cc::sanitizer;
 use manyhands::cc::sysroot::SysrootError;
 use manyhands::cc::tools::{Missing, Surroundings};
-use manyhands::cc::response_file;
 use manyhands_prepare::serial;
 
 use self::compiler::Compiler;

@@ -22,21 +22,21 @@ use crate::quantity::QuantityError;
 #[error("{place}: {problem}")]
 pub struct JobFileError {
     /// Where.
-    pub place: Place,
+    pub place: Location,
     /// What.
     pub problem: Box<Problem>,
 }
 
 /// A line of a job file.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Place {
+pub struct Location {
     /// The job file.
     pub file: PathBuf,
     /// The line, from 1; `None` when it is about the whole file.
     pub line: Option<usize>,
 }
 
-impl fmt::Display for Place {
+impl fmt::Display for Location {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}", self.file.display())?;
         self.line.map_or(Ok(()), |line| write!(f, ":{line}"))
@@ -220,7 +220,7 @@ pub enum Problem {
 impl JobFileError {
     /// A problem with the whole of `file`.
     pub(super) fn whole(file: &Path, problem: Problem) -> Self {
-        let place = Place { file: file.to_owned(), line: None };
+        let place = Location { file: file.to_owned(), line: None };
         Self { place, problem: Box::new(problem) }
     }
 }

@@ -3,7 +3,7 @@
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 
-use super::error::{JobFileError, Place, Problem};
+use super::error::{JobFileError, Location, Problem};
 
 /// A job file's text with its path.
 #[derive(Debug)]
@@ -39,7 +39,7 @@ impl SourceText {
     pub(super) fn error(&self, span: Range<usize>, problem: Problem) -> JobFileError {
         let before = self.text.get(..span.start).unwrap_or(&self.text);
         let line = before.matches('\n').count() + 1;
-        let place = Place { file: self.path.clone(), line: Some(line) };
+        let place = Location { file: self.path.clone(), line: Some(line) };
         JobFileError { place, problem: Box::new(problem) }
     }
 

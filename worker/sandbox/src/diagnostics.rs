@@ -1,7 +1,7 @@
 //! What `manyhands check` records about a run beside its outcome. The guest cannot observe the
 //! recording, it is in no checkpoint or digest, and workers do not turn it on.
 
-use crate::files::{Place, ROOT};
+use crate::files::{ROOT, ResolvedPath};
 use crate::host::Host;
 use crate::wasi::memory::GuestMemory;
 
@@ -73,10 +73,10 @@ impl Host {
     }
 
     /// Inspects an attempt to create a file or folder.
-    pub(crate) fn diagnose_create(&mut self, place: &Place) {
+    pub(crate) fn diagnose_create(&mut self, resolved: &ResolvedPath) {
         if let Some(diagnostics) = &mut self.diagnostics
             && !self.files.is_furnished()
-            && let (Some((ROOT, name)), None) = (&place.slot, place.node)
+            && let (Some((ROOT, name)), None) = (&resolved.slot, resolved.node)
         {
             diagnostics.denied_file.get_or_insert_with(|| name.clone());
         }

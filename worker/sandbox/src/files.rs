@@ -21,7 +21,7 @@ use bytes::Bytes;
 use self::devices::DEVICES;
 pub(crate) use self::devices::Device;
 pub(crate) use self::links::Times;
-pub(crate) use self::path::Place;
+pub(crate) use self::path::ResolvedPath;
 use crate::unit::{Input, Limits, UnitError};
 use crate::wasi::errno::Errno;
 

@@ -15,7 +15,7 @@ use crate::files::{Files, NodeId};
 use crate::log::Log;
 use crate::outcome::Output;
 use crate::random::Random;
-use crate::unit::{COMMON_SEED, Furniture, LOG_BYTES_MAX, Limits, Unit, UnitError};
+use crate::unit::{COMMON_SEED, GuestEnvironment, LOG_BYTES_MAX, Limits, Unit, UnitError};
 
 /// Where the guest's clocks stand when it begins in the first profile: 2020-01-01T00:00:00Z, in nanoseconds.
 const CLOCK_START_NS: u64 = 1_577_836_800_000_000_000;
@@ -74,7 +74,7 @@ impl Host {
         let mut files = Files::new(&unit.inputs, &unit.limits, unit.furniture.is_some())?;
         files.date(clock_ns);
         let (env, outputs) = match unit.furniture {
-            Some(Furniture { env, outputs }) => (env, Some(outputs)),
+            Some(GuestEnvironment { env, outputs }) => (env, Some(outputs)),
             None => (Vec::new(), None),
         };
         Ok(Self {

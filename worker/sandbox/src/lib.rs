@@ -46,8 +46,11 @@ pub use self::outcome::{Content, Halted, Outcome, Output, RunReport, Usage};
 pub use self::program::Program;
 pub use self::run::{GUEST_THREAD_STACK_BYTES, run, run_here, run_with_diagnostics};
 pub use self::unit::{
-    ARGS_BYTES_MAX, ARGS_MAX, FILE_BYTES_MAX, FILES_MAX, Furniture, INPUTS_MAX, Input,
+    ARGS_BYTES_MAX, ARGS_MAX, FILE_BYTES_MAX, FILES_MAX, GuestEnvironment, INPUTS_MAX, Input,
     LOG_BYTES_MAX, Limits, MEMORY_BYTES_MAX, Unit, UnitError, environment,
 };
 pub use self::warm::{Warm, WarmError, identify};
 pub use self::yardstick::Yardstick;
+
+#[doc(hidden)]
+pub type Furniture = GuestEnvironment;

@@ -46,13 +46,13 @@ pub struct Unit {
     pub seed: [u8; 32],
     /// What the guest is granted.
     pub limits: Limits,
-    /// What the guest finds beyond what the first profile has; `None` in that one.
-    pub furniture: Option<Furniture>,
+    /// The guest's environment; `None` in the first profile.
+    pub furniture: Option<GuestEnvironment>,
 }
 
-/// What programs expect around them, and do not find in the first profile.
+/// A guest's environment variables and output patterns, which the first profile does not have.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct Furniture {
+pub struct GuestEnvironment {
     /// The environment, as `NAME=value`.
     pub env: Vec<String>,
     /// Which files are kept, of those that the guest leaves in its working folder and below `/out`: names, patterns and folders.
@@ -211,7 +211,7 @@ impl Unit {
         if !can_be_passed(&self.args) {
             return Err(UnitError::Args);
         }
-        if self.furniture.as_ref().is_some_and(|furniture| !can_be_passed(&furniture.env)) {
+        if self.furniture.as_ref().is_some_and(|it| !can_be_passed(&it.env)) {
             return Err(UnitError::Env);
         }
         if self.inputs.len() > INPUTS_MAX {
@@ -231,7 +231,8 @@ impl Unit {
             inputs: inputs.cloned().collect(),
             seed: COMMON_SEED,
             limits: Limits { memory_bytes: self.limits.memory_bytes, ..Limits::default() },
-            furniture: furniture.map(|_| Furniture { env: environment([]), outputs: Vec::new() }),
+            furniture: furniture
+                .map(|_| GuestEnvironment { env: environment([]), outputs: Vec::new() }),
         }
     }
 
@@ -262,7 +263,7 @@ impl Unit {
             field(&limit.to_le_bytes());
         }
         // Units of the first profile go on to be named as they were.
-        if let Some(Furniture { env, outputs }) = &self.furniture {
+        if let Some(GuestEnvironment { env, outputs }) = &self.furniture {
             for texts in [env, outputs] {
                 field(&(texts.len() as u64).to_le_bytes());
                 texts.iter().for_each(|text| field(text.as_bytes()));

@@ -20,7 +20,7 @@ use tokio::task::JoinSet;
 use tokio::time::timeout;
 use tokio_util::codec::{FramedRead, LinesCodec, LinesCodecError};
 
-use super::desk::{Asked, Desk};
+use super::handle::{AgentHandle, Asked};
 use super::request::{Request, RequestError};
 use super::snapshot::Snapshot;
 use crate::page::Page;
@@ -78,14 +78,15 @@ impl Socket {
     }
 
     /// Brings questions to whoever answers, until nobody does.
-    pub(crate) async fn serve(mut self, desk: Desk, page: Arc<Page>) {
+    pub(crate) async fn serve(mut self, handle: AgentHandle, page: Arc<Page>) {
         let mut conversations = JoinSet::new();
-        while !desk.is_closed() {
+        while !handle.is_closed() {
             match self.0.accept().await {
                 Ok(stream) => {
-                    let (desk, page) = (desk.clone(), Arc::clone(&page));
+                    let (handle, page) = (handle.clone(), Arc::clone(&page));
                     // Whoever breaks off does not want to know.
-                    conversations.spawn(async move { drop(converse(stream, &desk, &page).await) });
+                    conversations
+                        .spawn(async move { drop(converse(stream, &handle, &page).await) });
                 }
                 Err(error) => {
                     tracing::debug!(%error, "a conversation was lost");
@@ -100,15 +101,17 @@ impl Socket {
     }
 }
 
-async fn converse(stream: system::Incoming, desk: &Desk, page: &Page) -> io::Result<()> {
+async fn converse(stream: system::Incoming, handle: &AgentHandle, page: &Page) -> io::Result<()> {
     let (mut read, mut write) = tokio::io::split(stream);
     let mut line = String::new();
     let mut request = BufReader::new((&mut read).take(REQUEST_BYTES_MAX));
     timeout(PATIENCE, request.read_line(&mut line)).await??;
     let answer = match line.parse() {
-        Ok(Request::Watch) => return show(read, write, desk).await,
+        Ok(Request::Watch) => return show(read, write, handle).await,
         Ok(Request::Page) => page.open().await.unwrap_or_else(|error| error.to_string()),
-        Ok(request) => desk.ask(Asked::Request(request)).await.unwrap_or_else(|| ENDING.to_owned()),
+        Ok(request) => {
+            handle.ask(Asked::Request(request)).await.unwrap_or_else(|| ENDING.to_owned())
+        }
         Err(error) => RequestError::to_string(&error),
     };
     timeout(PATIENCE, write.write_all(answer.as_bytes())).await??;
@@ -119,9 +122,9 @@ async fn converse(stream: system::Incoming, desk: &Desk, page: &Page) -> io::Res
 async fn show(
     mut read: impl AsyncRead + Unpin,
     mut write: impl AsyncWrite + Unpin,
-    desk: &Desk,
+    handle: &AgentHandle,
 ) -> io::Result<()> {
-    let Some(mut snapshots) = desk.watch().await else { return Ok(()) };
+    let Some(mut snapshots) = handle.watch().await else { return Ok(()) };
     let mut end = [0];
     loop {
         tokio::select! {
@@ -203,14 +206,14 @@ mod tests {
     use tokio::sync::{mpsc, watch as watching};
 
     use super::*;
-    use crate::control::desk::Question;
+    use crate::control::handle::Question;
 
     /// A socket, and whoever answers `you asked: …`, and shows a snapshot whenever one is asked for.
     async fn answering(folder: &Path) {
         let (questions, mut asked) = mpsc::channel(1);
         let snapshots = Arc::new(watching::channel(Arc::from("")).0);
-        let desk = Desk::new(questions, Arc::clone(&snapshots));
-        let page = Page::closed(desk.clone(), folder);
+        let handle = AgentHandle::new(questions, Arc::clone(&snapshots));
+        let page = Page::closed(handle.clone(), folder);
         let socket = Socket::open(folder).unwrap();
         let answer = async {
             while let Some(Question { asked, answer }) = asked.recv().await {
@@ -219,7 +222,7 @@ mod tests {
                 answer.send(format!("you asked: {request}")).unwrap();
             }
         };
-        tokio::join!(socket.serve(desk, page), answer);
+        tokio::join!(socket.serve(handle, page), answer);
     }
 
     #[tokio::test]

@@ -22,7 +22,7 @@ use tokio_stream::wrappers::WatchStream;
 use super::guard::{self, Guard};
 use super::preferences::{CHANGES_MAX, NotChanged, Preferences};
 use crate::config::form::Wrong;
-use crate::control::{Asked, Desk, Request};
+use crate::control::{AgentHandle, Asked, Request};
 
 /// Longest body of a request, and longest wait for it.
 const BODY_BYTES_MAX: usize = 64 << 10;
@@ -31,7 +31,7 @@ const BODY_WAIT: Duration = Duration::from_secs(5);
 /// What every answer is made from.
 #[derive(Clone, Debug)]
 pub(super) struct Site {
-    pub(super) desk: Desk,
+    pub(super) handle: AgentHandle,
     pub(super) preferences: Arc<Preferences>,
 }
 
@@ -83,7 +83,7 @@ fn ending() -> Response {
 }
 
 async fn snapshot(State(site): State<Site>) -> Response {
-    match site.desk.ask(Asked::Request(Request::Snapshot)).await {
+    match site.handle.ask(Asked::Request(Request::Snapshot)).await {
         Some(text) => ([(CONTENT_TYPE, "application/json")], text).into_response(),
         None => ending(),
     }
@@ -94,7 +94,7 @@ async fn visit(
     State(site): State<Site>,
     Path((_token, project)): Path<(String, usize)>,
 ) -> Response {
-    match site.desk.ask(Asked::Request(Request::Site { project })).await {
+    match site.handle.ask(Asked::Request(Request::Site { project })).await {
         Some(link) if manyhands_proto::site::is_link(&link) => Redirect::to(&link).into_response(),
         Some(why) => (StatusCode::SERVICE_UNAVAILABLE, why).into_response(),
         None => ending(),
@@ -103,7 +103,7 @@ async fn visit(
 
 /// Snapshots as server-sent events, for as long as somebody listens.
 async fn live(State(site): State<Site>) -> Response {
-    let Some(snapshots) = site.desk.watch().await else { return ending() };
+    let Some(snapshots) = site.handle.watch().await else { return ending() };
     let events = WatchStream::from_changes(snapshots)
         .map(|snapshot| Ok::<_, Infallible>(Event::default().data(&*snapshot)));
     Sse::new(events).keep_alive(KeepAlive::default()).into_response()
@@ -116,7 +116,7 @@ async fn wish(State(site): State<Site>, body: Body) -> Response {
         Err(refused) => return refused,
     };
     match text.parse() {
-        Ok(request @ Request::Wish(_)) => match site.desk.ask(Asked::Request(request)).await {
+        Ok(request @ Request::Wish(_)) => match site.handle.ask(Asked::Request(request)).await {
             Some(answer) => answer.into_response(),
             None => ending(),
         },
@@ -152,7 +152,7 @@ async fn change(State(site): State<Site>, body: Body) -> Response {
         Ok(owner) => owner,
         Err(why) => return not_changed(why),
     };
-    match site.desk.ask(Asked::Adopt(Box::new(owner))).await {
+    match site.handle.ask(Asked::Adopt(Box::new(owner))).await {
         Some(_) => preferences(State(site)).await,
         None => ending(),
     }

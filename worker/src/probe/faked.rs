@@ -15,7 +15,7 @@ use std::time::Duration;
 
 use manyhands_core::worker::governor::reading::{Fact, Gauge, Readings};
 
-use super::board::Board;
+use super::readings::SensorReadings;
 use super::{Hurry, LEISURE, Thread};
 
 /// A file of sensors is hardly larger.
@@ -25,15 +25,15 @@ const BYTES_MAX: usize = 64 << 10;
 const QUICK: Duration = Duration::from_millis(500);
 
 /// Starts to watch the file, as real sensors are watched.
-pub(super) fn start(path: &Path, board: &Arc<Board>, hurry: &Arc<Hurry>) -> Vec<Thread> {
-    let (path, board, hurry) = (path.to_owned(), Arc::clone(board), Arc::clone(hurry));
+pub(super) fn start(path: &Path, sensors: &Arc<SensorReadings>, hurry: &Arc<Hurry>) -> Vec<Thread> {
+    let (path, sensors, hurry) = (path.to_owned(), Arc::clone(sensors), Arc::clone(hurry));
     let watch = move |end: Receiver<()>| {
         let mut seen = read(&path);
         while !super::is_over(&end, hurry.pause(QUICK, LEISURE)) {
             let now = read(&path);
             if now != seen {
                 seen = now;
-                board.touch();
+                sensors.touch();
             }
         }
     };

@@ -28,8 +28,8 @@ use self::meter::Meter;
 use self::terminals::Terminals;
 use self::wayland::Wayland;
 use self::x11::X11;
-use super::board::{Board, Part};
 use super::presence::Screen;
+use super::readings::{SensorGroup, SensorReadings};
 use super::{Asked, Hurry, LEISURE, Thread, owned, thread};
 
 /// Between two looks for a person while programs run: so long after a touch at the latest, they stop.
@@ -48,9 +48,13 @@ pub(super) fn group_bytes() -> Option<u64> {
 }
 
 /// Starts to read, on threads of their own: nothing here waits for a sensor.
-pub(super) fn start(board: &Arc<Board>, asked: &Arc<Asked>, hurry: &Arc<Hurry>) -> Vec<Thread> {
-    let all = || (Arc::clone(board), Arc::clone(asked), Arc::clone(hurry));
-    let (quick, slow, load, bus) = (all(), all(), all(), Arc::clone(board));
+pub(super) fn start(
+    sensors: &Arc<SensorReadings>,
+    asked: &Arc<Asked>,
+    hurry: &Arc<Hurry>,
+) -> Vec<Thread> {
+    let all = || (Arc::clone(sensors), Arc::clone(asked), Arc::clone(hurry));
+    let (quick, slow, load, bus) = (all(), all(), all(), Arc::clone(sensors));
     let threads = [
         thread("probe-load", move |end| look_at_load(&load.0, &load.2, &end)),
         thread("probe-quick", move |end| look_quickly(&quick.0, &quick.1, &quick.2, &end)),
@@ -60,17 +64,17 @@ pub(super) fn start(board: &Arc<Board>, asked: &Arc<Asked>, hurry: &Arc<Hurry>) 
     threads.into_iter().flatten().collect()
 }
 
-fn look_quickly(board: &Board, asked: &Asked, hurry: &Hurry, end: &Receiver<()>) {
+fn look_quickly(sensors: &SensorReadings, asked: &Asked, hurry: &Hurry, end: &Receiver<()>) {
     let (mut x11, mut wayland) = (X11::default(), Wayland::default());
     let (mut terminals, is_within_another) = (Terminals::default(), is_within_another());
     loop {
-        board.say_screen(Screen::Wayland, wayland.untouched());
+        sensors.say_screen(Screen::Wayland, wayland.untouched());
         // A server within a Wayland session sees only what is meant for its own windows.
         let by_x11 = if wayland.is_there { None } else { x11.untouched() };
-        board.say_screen(Screen::X11, by_x11);
+        sensors.say_screen(Screen::X11, by_x11);
         let has_screen = wayland.is_there || X11::display().is_some() || is_within_another;
-        board.say_terminals(terminals.untouched(Path::new("/dev")), has_screen);
-        board.say(Part::Quick, quick(asked));
+        sensors.say_terminals(terminals.untouched(Path::new("/dev")), has_screen);
+        sensors.say(SensorGroup::Quick, quick(asked));
         if super::is_over(end, hurry.pause(QUICK, LEISURE)) {
             return;
         }
@@ -99,10 +103,10 @@ fn quick(asked: &Asked) -> Readings {
     readings
 }
 
-fn look_slowly(board: &Board, asked: &Asked, hurry: &Hurry, end: &Receiver<()>) {
+fn look_slowly(sensors: &SensorReadings, asked: &Asked, hurry: &Hurry, end: &Receiver<()>) {
     let mut meter = Meter::default();
     loop {
-        board.say(Part::Slow, slow(asked, &mut meter));
+        sensors.say(SensorGroup::Slow, slow(asked, &mut meter));
         if super::is_over(end, hurry.pause(SLOW, 2 * SLOW)) {
             return;
         }
@@ -135,7 +139,7 @@ fn slow(asked: &Asked, meter: &mut Meter) -> Readings {
     readings
 }
 
-fn look_at_load(board: &Board, hurry: &Hurry, end: &Receiver<()>) {
+fn look_at_load(sensors: &SensorReadings, hurry: &Hurry, end: &Receiver<()>) {
     let (mut load, mut waiting, mut before) = (Load::default(), Waiting::default(), 0);
     let (proc, own) = (Path::new("/proc"), std::process::id());
     loop {
@@ -146,10 +150,10 @@ fn look_at_load(board: &Board, hurry: &Hurry, end: &Receiver<()>) {
             let value = value.saturating_add(more);
             let mut readings = Readings::default();
             readings.show(Gauge::LoadOfOthers, value);
-            board.say(Part::Load, readings);
+            sensors.say(SensorGroup::Load, readings);
             let cores = yielded_to(value);
             if cores > std::mem::replace(&mut before, cores) {
-                board.touch();
+                sensors.touch();
             }
         }
         if super::is_over(end, hurry.pause(LOAD, LEISURE)) {

@@ -13,8 +13,8 @@ use sysinfo::{
     MemoryRefreshKind, Pid, Process, ProcessRefreshKind, ProcessesToUpdate, RefreshKind, System,
 };
 
-use super::board::{Board, Part};
 use super::presence::Screen;
+use super::readings::{SensorGroup, SensorReadings};
 use super::{Asked, Hurry, LEISURE, Thread, owned, thread};
 
 /// Between two looks for a person while programs run: so long after a touch at the latest, they stop.
@@ -24,8 +24,12 @@ const QUICK: Duration = Duration::from_millis(500);
 const SLOW: Duration = Duration::from_secs(5);
 
 /// Starts to read, on threads of their own: nothing here waits for a sensor.
-pub(super) fn start(board: &Arc<Board>, asked: &Arc<Asked>, hurry: &Arc<Hurry>) -> Vec<Thread> {
-    let all = || (Arc::clone(board), Arc::clone(asked), Arc::clone(hurry));
+pub(super) fn start(
+    sensors: &Arc<SensorReadings>,
+    asked: &Arc<Asked>,
+    hurry: &Arc<Hurry>,
+) -> Vec<Thread> {
+    let all = || (Arc::clone(sensors), Arc::clone(asked), Arc::clone(hurry));
     let (quick, slow) = (all(), all());
     let threads = [
         thread("probe-quick", move |end| look_quickly(&quick.0, &quick.1, &quick.2, &end)),
@@ -34,13 +38,13 @@ pub(super) fn start(board: &Arc<Board>, asked: &Arc<Asked>, hurry: &Arc<Hurry>) 
     threads.into_iter().flatten().collect()
 }
 
-fn look_quickly(board: &Board, asked: &Asked, hurry: &Hurry, end: &Receiver<()>) {
+fn look_quickly(sensors: &SensorReadings, asked: &Asked, hurry: &Hurry, end: &Receiver<()>) {
     loop {
         let untouched = system_idle_time::get_idle_time().ok();
-        board.say_screen(Screen::System, untouched.map(span));
+        sensors.say_screen(Screen::System, untouched.map(span));
         // Whoever does not tell of touches may have a screen all the same.
-        board.say_terminals(None, true);
-        board.say(Part::Quick, quick(asked));
+        sensors.say_terminals(None, true);
+        sensors.say(SensorGroup::Quick, quick(asked));
         if super::is_over(end, hurry.pause(QUICK, LEISURE)) {
             return;
         }
@@ -74,7 +78,7 @@ fn mebibytes(bytes: u64) -> Option<i64> {
     i64::try_from((u128::from(bytes) * 1_000) >> 20).ok()
 }
 
-fn look_slowly(board: &Board, asked: &Asked, hurry: &Hurry, end: &Receiver<()>) {
+fn look_slowly(sensors: &SensorReadings, asked: &Asked, hurry: &Hurry, end: &Receiver<()>) {
     let (mut system, batteries) = (System::new().ok(), Manager::new().ok());
     let mut is_first = true;
     loop {
@@ -86,7 +90,7 @@ fn look_slowly(board: &Board, asked: &Asked, hurry: &Hurry, end: &Receiver<()>) 
             programs(system, asked, is_first, &mut readings);
         }
         is_first = false;
-        board.say(Part::Slow, readings);
+        sensors.say(SensorGroup::Slow, readings);
         if super::is_over(end, hurry.pause(SLOW, 2 * SLOW)) {
             return;
         }

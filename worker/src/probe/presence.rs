@@ -35,9 +35,9 @@ pub(super) enum Screen {
 
 const SCREENS: usize = if cfg!(target_os = "linux") { 4 } else { 1 };
 
-/// All that was said about it.
+/// The latest idle times of terminals, screens and sessions.
 #[derive(Debug, Default)]
-pub(super) struct Seat {
+pub(super) struct UserActivity {
     terminals: Option<(Instant, Option<Span>, bool)>,
     screens: [Option<(Instant, Option<Span>)>; SCREENS],
     /// Whether a session with a screen is known; `None` until somebody was asked.
@@ -47,7 +47,7 @@ pub(super) struct Seat {
     texts: Option<(Instant, Option<Span>)>,
 }
 
-impl Seat {
+impl UserActivity {
     /// Takes up how long no terminal was touched (`None`: there is none), and whether there is a screen.
     pub(super) fn terminals(&mut self, untouched: Option<Span>, has_screen: bool) {
         self.terminals = Some((Instant::now(), untouched, has_screen));
@@ -111,47 +111,47 @@ mod tests {
 
     #[test]
     fn a_machine_without_screen_is_as_idle_as_its_terminals() {
-        let mut seat = Seat::default();
-        assert_eq!(seat.untouched(), None);
-        seat.terminals(None, false);
-        assert_eq!(seat.untouched(), None, "there may be sessions");
-        seat.nobody_knows_sessions();
-        assert_eq!(seat.untouched(), Some(NEVER));
-        seat.terminals(Some(Span::seconds(9)), false);
-        assert_eq!(seat.untouched(), Some(Span::seconds(9)));
+        let mut activity = UserActivity::default();
+        assert_eq!(activity.untouched(), None);
+        activity.terminals(None, false);
+        assert_eq!(activity.untouched(), None, "there may be sessions");
+        activity.nobody_knows_sessions();
+        assert_eq!(activity.untouched(), Some(NEVER));
+        activity.terminals(Some(Span::seconds(9)), false);
+        assert_eq!(activity.untouched(), Some(Span::seconds(9)));
     }
 
     #[test]
     fn a_screen_that_nothing_tells_of_is_unknown() {
-        let mut seat = Seat::default();
-        seat.terminals(None, true);
-        assert_eq!(seat.untouched(), None);
-        seat.terminals(None, false);
-        seat.sessions(true, None, None);
-        seat.nobody_knows_sessions();
-        assert_eq!(seat.untouched(), None);
-        seat.sessions(true, Some(Span::minutes(20)), None);
-        assert_eq!(seat.untouched(), Some(Span::minutes(20)));
+        let mut activity = UserActivity::default();
+        activity.terminals(None, true);
+        assert_eq!(activity.untouched(), None);
+        activity.terminals(None, false);
+        activity.sessions(true, None, None);
+        activity.nobody_knows_sessions();
+        assert_eq!(activity.untouched(), None);
+        activity.sessions(true, Some(Span::minutes(20)), None);
+        assert_eq!(activity.untouched(), Some(Span::minutes(20)));
     }
 
     #[test]
     fn a_text_console_counts_whose_device_is_not_seen() {
-        let mut seat = Seat::default();
-        seat.terminals(None, false);
-        seat.sessions(false, None, Some(Span::seconds(4)));
-        assert_eq!(seat.untouched(), Some(Span::seconds(4)));
-        seat.sessions(false, None, None);
-        assert_eq!(seat.untouched(), Some(NEVER));
+        let mut activity = UserActivity::default();
+        activity.terminals(None, false);
+        activity.sessions(false, None, Some(Span::seconds(4)));
+        assert_eq!(activity.untouched(), Some(Span::seconds(4)));
+        activity.sessions(false, None, None);
+        assert_eq!(activity.untouched(), Some(NEVER));
     }
 
     #[test]
     fn the_best_source_counts_and_a_terminal_is_as_good_as_a_screen() {
-        let mut seat = Seat::default();
-        seat.terminals(Some(Span::hours(1)), true);
-        seat.screen(Screen::X11, Some(Span::hours(3)));
-        seat.screen(Screen::Wayland, Some(Span::seconds(2)));
-        assert_eq!(seat.untouched(), Some(Span::seconds(2)), "the nested server sees nobody");
-        seat.screen(Screen::Wayland, Some(Span::hours(2)));
-        assert_eq!(seat.untouched(), Some(Span::hours(1)));
+        let mut activity = UserActivity::default();
+        activity.terminals(Some(Span::hours(1)), true);
+        activity.screen(Screen::X11, Some(Span::hours(3)));
+        activity.screen(Screen::Wayland, Some(Span::seconds(2)));
+        assert_eq!(activity.untouched(), Some(Span::seconds(2)), "the nested server sees nobody");
+        activity.screen(Screen::Wayland, Some(Span::hours(2)));
+        assert_eq!(activity.untouched(), Some(Span::hours(1)));
     }
 }

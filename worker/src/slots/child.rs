@@ -5,7 +5,7 @@
 //! that as their own. Whoever wants a new module kept gives it to a new process (`slot`).
 //!
 //! A second thread, with a large stack, reads orders, runs guests and writes notes: from an order to its guest
-//! and back no other thread is woken. The first one hears wishes to a guest that is running (`ear`); they come by
+//! and back no other thread is woken. The first one reads commands to a guest that is running (`control_channel`); they come by
 //! a way of their own (`process`). When either input ends, the worker is gone, and this process with it.
 
 use std::collections::VecDeque;
@@ -25,11 +25,11 @@ use crate::sandbox::{
     CheckpointPlan, Content, Control, GUEST_THREAD_STACK_BYTES, HostError, HostErrorKind, Outcome,
     Output, Program, Requests, RunReport, Sandbox, Unit, Usage, run_here,
 };
+use crate::slots::cache::SlotCache;
 use crate::slots::command::RunSpec;
-use crate::slots::ear::Ear;
-use crate::slots::kept::Kept;
+use crate::slots::control_channel::ControlChannel;
 use crate::slots::{frame, process as system, setup, wire};
-use crate::wall::{self, Room};
+use crate::wall::{self, AllowedPaths};
 
 /// Modules that a slot keeps compiled.
 const PROGRAMS_MAX: usize = 4;
@@ -52,31 +52,31 @@ pub fn slot_main() -> ExitCode {
 fn serve() -> io::Result<()> {
     system::settle()?;
     // Files, because `Stdout` would look for line ends in what it writes.
-    let system::Pipes { orders, notes, mut wishes } = system::pipes()?;
+    let system::Pipes { orders, notes, mut control_pipe } = system::pipes()?;
     let (mut orders, notes) = (BufReader::new(orders), Arc::new(notes));
-    let rooms = match next_order(&mut orders)? {
+    let confinement = match next_order(&mut orders)? {
         Some(v1::order::Order::Setup(setup)) => {
             setup::priority(&setup).take()?;
-            setup::rooms(&setup)
+            setup::confinement(&setup)
         }
         Some(_) => return Err(io::Error::other("the first order must be the set-up")),
         None => return Ok(()),
     };
-    let sandbox = Sandbox::new(Some(&rooms.compiled_folder)).map_err(io::Error::other)?;
+    let sandbox = Sandbox::new(Some(&confinement.compiled_folder)).map_err(io::Error::other)?;
     // Nothing of a guest has been read until here, and there is no other thread that would stay outside.
-    let walls = wall::raise(&rooms.fresh)?;
+    let walls = wall::raise(&confinement.fresh)?;
     let ready = setup::ready(std::env::consts::ARCH, &walls);
-    let ear = Arc::new(Ear::default());
+    let channel = Arc::new(ControlChannel::default());
     let (narrowed, may_begin) = mpsc::channel();
-    let (warm, kept) = (VecDeque::new(), Kept::default());
-    let programs = Programs { sandbox, warm, kept, used: Some(rooms.used.clone()) };
+    let (warm, cache) = (VecDeque::new(), SlotCache::default());
+    let programs = Programs { sandbox, warm, cache, used: Some(confinement.used.clone()) };
     let begin = Begin { ready, may_begin };
-    start_guest_thread(programs, begin, orders, Arc::clone(&ear), notes)?;
+    start_guest_thread(programs, begin, orders, Arc::clone(&channel), notes)?;
     // A guest that gets out of the engine has all threads of its process: this one never needs to write compiled code, and
     // the other one has done so before its first guest.
-    wall::narrow(&rooms.used)?;
+    wall::narrow(&confinement.used)?;
     narrowed.send(()).map_err(io::Error::other)?;
-    ear.listen(&mut wishes)?;
+    channel.listen(&mut control_pipe)?;
     // A guest may be running; it is not waited for.
     process::exit(0)
 }
@@ -93,14 +93,14 @@ fn start_guest_thread(
     programs: Programs,
     begin: Begin,
     mut orders: BufReader<File>,
-    ear: Arc<Ear>,
+    channel: Arc<ControlChannel>,
     notes: Arc<File>,
 ) -> io::Result<()> {
     let work = move || {
         let served = catch_unwind(AssertUnwindSafe(|| {
             begin.may_begin.recv().map_err(io::Error::other)?;
             frame::write(&mut &*notes, &begin.ready)?;
-            run_all(programs, &mut orders, &ear, &notes)
+            run_all(programs, &mut orders, &channel, &notes)
         }));
         if let Ok(Err(error)) = &served {
             drop(writeln!(io::stderr(), "slot: {error}"));
@@ -115,7 +115,7 @@ fn start_guest_thread(
 fn run_all(
     mut programs: Programs,
     orders: &mut BufReader<File>,
-    ear: &Ear,
+    channel: &ControlChannel,
     notes: &Arc<File>,
 ) -> io::Result<()> {
     while let Some(order) = next_order(orders)? {
@@ -123,7 +123,7 @@ fn run_all(
             return Err(io::Error::other("set up twice"));
         };
         let passed = || io::Error::other("a run whose number is less than one heard before");
-        let requests = ear.requests(run.number).ok_or_else(passed)?;
+        let requests = channel.requests(run.number).ok_or_else(passed)?;
         let spec = wire::to_spec(*run).map_err(io::Error::other)?;
         let report = run_one(&mut programs, spec, requests, notes)
             .unwrap_or_else(|error| ended(Outcome::HostError(error)));
@@ -142,9 +142,9 @@ fn next_order(orders: &mut BufReader<File>) -> io::Result<Option<v1::order::Orde
 struct Programs {
     sandbox: Sandbox,
     warm: VecDeque<Program>,
-    kept: Kept,
+    cache: SlotCache,
     /// Where this thread goes before its first guest.
-    used: Option<Room>,
+    used: Option<AllowedPaths>,
 }
 
 impl Programs {
@@ -181,7 +181,7 @@ fn run_one(
     }
     system::limit_cpu_time(Duration::from_millis(spec.limits.cpu_ms)).map_err(engine)?;
     let notes = Arc::clone(notes);
-    let mut inputs = programs.kept.read(&spec.inputs)?;
+    let mut inputs = programs.cache.read(&spec.inputs)?;
     let stdin = inputs.extract_if(.., |input| input.path() == InputFile::STDIN).next();
     let interval = spec.checkpoint_interval;
     let unit = Unit {
@@ -194,13 +194,13 @@ fn run_one(
     };
     let image = spec.image.as_deref();
     if spec.compile.is_some() {
-        let written = programs.kept.write(&program, &unit, image, &spec.output_folder);
+        let written = programs.cache.write(&program, &unit, image, &spec.output_folder);
         return Ok(ended(Outcome::Success(written.into_iter().collect())));
     }
     let is_new = spec.resume.is_none();
     let control = Control {
         requests,
-        warm: if is_new { programs.kept.warm(&program, &unit, image) } else { None },
+        warm: if is_new { programs.cache.warm(&program, &unit, image) } else { None },
         checkpoints: spec.checkpoint_folder.map(|folder| CheckpointPlan { folder, interval }),
         resume: spec.resume,
         wants_state_hash: spec.wants_state_hash,

@@ -7,9 +7,9 @@ use std::time::Duration;
 use bytes::Bytes;
 use manyhands_core::job::private::InputKey;
 
-use crate::sandbox::{Furniture, Halt, Limits};
+use crate::sandbox::{GuestEnvironment, Halt, Limits};
 use crate::slots::priority::Priority;
-use crate::wall::Room;
+use crate::wall::AllowedPaths;
 
 /// CPU time for compiling any module, and for each mebibyte of it: ten times what a slow machine needs.
 const COMPILE_MS_MAX: u64 = 60_000;
@@ -26,7 +26,7 @@ pub struct SlotCommand {
     pub compiled_folder: PathBuf,
     /// What else a slot may touch: folders of modules, inputs and checkpoints to read from, and of
     /// checkpoints and outputs to write to. They must be there when its process starts.
-    pub room: Room,
+    pub room: AllowedPaths,
     /// What slots take of a busy machine.
     pub priority: Priority,
     /// The folder of the control group that processes are put into; none: they stay in the worker's. Linux only.
@@ -51,7 +51,7 @@ pub struct RunSpec {
     /// What the guest is granted.
     pub limits: Limits,
     /// What the guest finds beyond what the first profile has.
-    pub furniture: Option<Furniture>,
+    pub furniture: Option<GuestEnvironment>,
     /// A checkpoint to go on from.
     pub resume: Option<PathBuf>,
     /// Folder for checkpoints of a step program, of this replica alone.

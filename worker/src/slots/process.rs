@@ -24,7 +24,7 @@ pub(super) use self::clock::cpu_time;
 #[cfg(target_os = "linux")]
 pub(super) use self::system::cpu_time;
 pub(super) use self::system::{
-    LastWords, Wishes, end_in_words, ended_by_cpu_limit, hears, limit_cpu_time, limit_memory,
+    ControlPipe, LastWords, end_in_words, ended_by_cpu_limit, hears, limit_cpu_time, limit_memory,
     lowest_priority, pause, pipes, resume, settle, start,
 };
 
@@ -33,7 +33,7 @@ pub(super) use self::system::{
 pub(super) struct Started {
     pub(super) child: Child,
     /// Where wishes are written; heard once [`hears`] has returned.
-    pub(super) wishes: Wishes,
+    pub(super) control_pipe: ControlPipe,
     /// What the process says when it ends for a reason.
     pub(super) last_words: LastWords,
 }
@@ -43,5 +43,5 @@ pub(super) struct Started {
 pub(super) struct Pipes {
     pub(super) orders: File,
     pub(super) notes: File,
-    pub(super) wishes: File,
+    pub(super) control_pipe: File,
 }

@@ -1,4 +1,4 @@
-//! A run in a slot, as the worker sees it: events come out, wishes go in.
+//! A run in a slot, as the worker sees it: events come out, commands go in.
 
 use std::io;
 use std::process::ExitStatus;
@@ -25,9 +25,9 @@ use crate::slots::{process, wire};
 const BEAT: Duration = Duration::from_secs(1);
 /// CPU time for reading and compiling a module, before the guest is called.
 const COMPILE_TIME_MAX: Duration = Duration::from_secs(600);
-/// Wishes to a run that may wait.
-const WISHES_MAX: usize = 8;
-/// Longest wait until a wish is taken. It has a few bytes, so that hundreds find room before the process reads one.
+/// Capacity of the command queue.
+const COMMANDS_MAX: usize = 8;
+/// Longest wait until a command is written. It has a few bytes, so that hundreds find room before the process reads one.
 const HEAR_TIME_MAX: Duration = Duration::from_secs(5);
 
 /// Something that happened to a run.
@@ -55,9 +55,9 @@ pub enum SlotEvent {
     Killed,
 }
 
-/// A wish to a run.
+/// A command to a running slot.
 #[derive(Debug, Clone, Copy)]
-enum Wish {
+enum ControlCommand {
     Pause,
     Resume,
     CheckpointNow,
@@ -65,39 +65,39 @@ enum Wish {
     Kill,
 }
 
-/// Steers a run from elsewhere. A wish to a run that has ended is forgotten.
+/// Steers a run from elsewhere. A command to a finished run is ignored.
 #[derive(Debug, Clone)]
-pub struct RunControl(mpsc::Sender<Wish>);
+pub struct RunControl(mpsc::Sender<ControlCommand>);
 
 impl RunControl {
     /// Stops the process where it is; its memory stays.
     pub async fn pause(&self) {
-        self.wish(Wish::Pause).await;
+        self.send(ControlCommand::Pause).await;
     }
 
     /// Lets a paused process go on.
     pub async fn resume(&self) {
-        self.wish(Wish::Resume).await;
+        self.send(ControlCommand::Resume).await;
     }
 
     /// Asks a step program for a checkpoint at the end of the step under way.
     pub async fn checkpoint_now(&self) {
-        self.wish(Wish::CheckpointNow).await;
+        self.send(ControlCommand::CheckpointNow).await;
     }
 
     /// Asks a step program for a checkpoint at the end of the step under way, and to end with it. A
     /// command does not hear it: let it end, or kill it. A paused run goes on, to get there.
     pub async fn drain(&self) {
-        self.wish(Wish::Drain).await;
+        self.send(ControlCommand::Drain).await;
     }
 
     /// Ends the process at once.
     pub async fn kill(&self) {
-        self.wish(Wish::Kill).await;
+        self.send(ControlCommand::Kill).await;
     }
 
-    async fn wish(&self, wish: Wish) {
-        match self.0.send(wish).await {
+    async fn send(&self, command: ControlCommand) {
+        match self.0.send(command).await {
             // An error means that the run has ended.
             Ok(()) | Err(_) => {}
         }
@@ -124,7 +124,7 @@ struct Meter {
 pub struct Run<'a> {
     slot: &'a mut Slot,
     control: RunControl,
-    wishes: mpsc::Receiver<Wish>,
+    commands: mpsc::Receiver<ControlCommand>,
     beat: Interval,
     meter: Meter,
     claims: Claims,
@@ -140,7 +140,7 @@ pub struct Woken(Cause);
 #[derive(Debug)]
 enum Cause {
     Note(Option<io::Result<BytesMut>>),
-    Wish(Option<Wish>),
+    Command(Option<ControlCommand>),
     Beat,
 }
 
@@ -150,7 +150,7 @@ impl<'a> Run<'a> {
         let mut beat = interval(BEAT);
         beat.set_missed_tick_behavior(MissedTickBehavior::Delay);
         beat.reset();
-        let (sender, wishes) = mpsc::channel(WISHES_MAX);
+        let (sender, commands) = mpsc::channel(COMMANDS_MAX);
         let begun = slot.alive.as_ref().and_then(|alive| process::cpu_time(&alive.child));
         let only_compiles = spec.compile.is_some();
         let granted = Duration::from_millis(spec.limits.cpu_ms);
@@ -164,10 +164,10 @@ impl<'a> Run<'a> {
             step: 0,
         };
         let (control, claims) = (RunControl(sender), Claims::of(spec));
-        Self { slot, control, wishes, beat, meter, claims, is_over: false, is_paused: false }
+        Self { slot, control, commands, beat, meter, claims, is_over: false, is_paused: false }
     }
 
-    /// Steers this run from elsewhere. Wishes are carried out by whoever waits in [`Run::next`].
+    /// Steers this run from elsewhere. Commands are carried out by whoever waits in [`Run::next`].
     #[must_use]
     pub fn control(&self) -> RunControl {
         self.control.clone()
@@ -194,7 +194,7 @@ impl<'a> Run<'a> {
         let alive = self.slot.alive.as_mut()?;
         tokio::select! {
             note = alive.notes.next() => Some(Woken(Cause::Note(note))),
-            wish = self.wishes.recv() => Some(Woken(Cause::Wish(wish))),
+            command = self.commands.recv() => Some(Woken(Cause::Command(command))),
             _ = self.beat.tick() => Some(Woken(Cause::Beat)),
         }
     }
@@ -206,8 +206,8 @@ impl<'a> Run<'a> {
             Cause::Note(Some(Ok(bytes))) => self.note(&bytes).await,
             Cause::Note(Some(Err(error))) => Some(self.broken(&error.to_string()).await),
             Cause::Note(None) => Some(self.died().await),
-            Cause::Wish(Some(wish)) => self.grant(wish).await,
-            Cause::Wish(None) => None,
+            Cause::Command(Some(command)) => self.apply(command).await,
+            Cause::Command(None) => None,
             Cause::Beat => self.on_beat().await,
         }
     }
@@ -277,31 +277,31 @@ impl<'a> Run<'a> {
         meter.is_started.then_some(SlotEvent::Progress { ppm, cpu_ms, step })
     }
 
-    async fn grant(&mut self, wish: Wish) -> Option<SlotEvent> {
+    async fn apply(&mut self, command: ControlCommand) -> Option<SlotEvent> {
         let alive = self.slot.alive.as_mut()?;
-        let said = match wish {
-            Wish::Pause => {
+        let said = match command {
+            ControlCommand::Pause => {
                 self.is_paused = true;
                 process::pause(&alive.child);
                 return None;
             }
-            Wish::Resume => {
+            ControlCommand::Resume => {
                 self.is_paused = false;
                 process::resume(&alive.child);
                 return None;
             }
-            Wish::Kill => {
+            ControlCommand::Kill => {
                 self.end().await;
                 return Some(SlotEvent::Killed);
             }
-            Wish::CheckpointNow => v1::wish::Wish::CheckpointNow(v1::CheckpointNow {}),
-            Wish::Drain => {
+            ControlCommand::CheckpointNow => v1::wish::Wish::CheckpointNow(v1::CheckpointNow {}),
+            ControlCommand::Drain => {
                 self.is_paused = false;
                 process::resume(&alive.child);
                 v1::wish::Wish::Drain(v1::Drain {})
             }
         };
-        match timeout(HEAR_TIME_MAX, alive.wish(said)).await {
+        match timeout(HEAR_TIME_MAX, alive.send_control(said)).await {
             // A socket that broke ends the notes too, and that will tell why.
             Ok(Ok(()) | Err(_)) => None,
             Err(_elapsed) => Some(self.broken("nothing: it hears no wishes").await),

@@ -11,7 +11,7 @@ use crate::os::{path, path_bytes};
 use crate::slots::command::SlotCommand;
 use crate::slots::priority::Priority;
 use crate::slots::wire::{WireError, note};
-use crate::wall::{Room, Wall};
+use crate::wall::{AllowedPaths, Wall};
 
 /// Longest sentence about a wall.
 const DETAIL_BYTES_MAX: usize = 1 << 10;
@@ -37,24 +37,26 @@ pub(super) fn order(command: &SlotCommand) -> v1::order::Order {
 
 /// Where a slot's process may be.
 #[derive(Debug)]
-pub(super) struct Rooms {
+pub(super) struct Confinement {
     /// The folder of compiled modules.
     pub(super) compiled_folder: PathBuf,
     /// Until it runs its first guest: compiled modules may be written.
-    pub(super) fresh: Room,
+    pub(super) fresh: AllowedPaths,
     /// From then on: they are only read, because other processes run them as their own code.
-    pub(super) used: Room,
+    pub(super) used: AllowedPaths,
 }
 
-pub(super) fn rooms(setup: &v1::Setup) -> Rooms {
+pub(super) fn confinement(setup: &v1::Setup) -> Confinement {
     let compiled_folder = path(&setup.compiled_folder);
     let paths = |folders: &[Bytes]| folders.iter().map(|it| path(it)).collect();
-    let mut fresh =
-        Room { readable: paths(&setup.readable_folders), writable: paths(&setup.writable_folders) };
+    let mut fresh = AllowedPaths {
+        readable: paths(&setup.readable_folders),
+        writable: paths(&setup.writable_folders),
+    };
     let mut used = fresh.clone();
     fresh.writable.push(compiled_folder.clone());
     used.readable.push(compiled_folder.clone());
-    Rooms { compiled_folder, fresh, used }
+    Confinement { compiled_folder, fresh, used }
 }
 
 pub(super) fn priority(setup: &v1::Setup) -> Priority {

@@ -80,7 +80,7 @@ pub struct Slot {
 pub(super) struct Alive {
     pub(super) child: Child,
     orders: FramedWrite<ChildStdin, LengthDelimitedCodec>,
-    wishes: FramedWrite<process::Wishes, LengthDelimitedCodec>,
+    control_pipe: FramedWrite<process::ControlPipe, LengthDelimitedCodec>,
     pub(super) notes: FramedRead<ChildStdout, LengthDelimitedCodec>,
     last_words: process::LastWords,
     isa: String,
@@ -98,7 +98,9 @@ impl Alive {
             Ok(Some(Ok(bytes))) => match setup::to_ready(&bytes) {
                 Ok(Ready { isa, walls }) => {
                     setup?;
-                    match timeout(START_TIME_MAX, process::hears(alive.wishes.get_ref())).await {
+                    match timeout(START_TIME_MAX, process::hears(alive.control_pipe.get_ref()))
+                        .await
+                    {
                         Ok(heard) => heard.map_err(SlotError::Pipe)?,
                         Err(late) => return Err(SlotError::Pipe(late.into())),
                     }
@@ -116,7 +118,7 @@ impl Alive {
     fn spawn(command: &SlotCommand) -> Result<Self, SlotError> {
         let refused = |error| SlotError::Start { program: command.program.clone(), error };
         let started = process::start(&command.program, &command.args).map_err(refused)?;
-        let process::Started { mut child, wishes, last_words } = started;
+        let process::Started { mut child, control_pipe, last_words } = started;
         if let Some(folder) = &command.group {
             group::enter(folder, child.id());
         }
@@ -126,7 +128,7 @@ impl Alive {
         Ok(Self {
             child,
             orders: FramedWrite::new(stdin, frame::codec()),
-            wishes: FramedWrite::new(wishes, frame::codec()),
+            control_pipe: FramedWrite::new(control_pipe, frame::codec()),
             notes: FramedRead::new(stdout, frame::codec()),
             last_words,
             isa: String::new(),
@@ -152,10 +154,10 @@ impl Alive {
         self.orders.send(bytes).await.map_err(SlotError::Pipe)
     }
 
-    /// Sends a wish to the latest run.
-    pub(super) async fn wish(&mut self, wish: v1::wish::Wish) -> io::Result<()> {
+    /// Sends a control command to the latest run.
+    pub(super) async fn send_control(&mut self, wish: v1::wish::Wish) -> io::Result<()> {
         let wish = v1::Wish { run: self.runs, wish: Some(wish) };
-        self.wishes.send(Bytes::from(wish.encode_to_vec())).await
+        self.control_pipe.send(Bytes::from(wish.encode_to_vec())).await
     }
 
     /// Waits for the end of a child that has closed its pipes or is being killed.

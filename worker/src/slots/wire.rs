@@ -13,8 +13,8 @@ use manyhands_proto::slot::v1;
 use crate::os::{path, path_bytes};
 use crate::sandbox::checkpoint::Checkpointed;
 use crate::sandbox::{
-    AppError, AppErrorKind, Content, Furniture, Halt, Halted, HostError, HostErrorKind, Limit,
-    Limits, Outcome, Output, RunEvent, RunReport, Trap, Usage,
+    AppError, AppErrorKind, Content, GuestEnvironment, Halt, Halted, HostError, HostErrorKind,
+    Limit, Limits, Outcome, Output, RunEvent, RunReport, Trap, Usage,
 };
 use crate::slots::command::{CompileLimits, InputFile, RunSpec};
 
@@ -130,7 +130,7 @@ pub(super) fn to_spec(run: v1::Run) -> Result<RunSpec, WireError> {
         output_folder: path(&run.output_folder),
         wants_state_hash: run.wants_state_hash,
         halt: run.halt.map(|halt| Halt { step: halt.step, folder: optional_path(&halt.folder) }),
-        furniture: run.furniture.map(|it| Furniture { env: it.env, outputs: it.outputs }),
+        furniture: run.furniture.map(|it| GuestEnvironment { env: it.env, outputs: it.outputs }),
         compile: run.compile.map(|limits| CompileLimits {
             memory_bytes: limits.memory_bytes,
             threads: usize::try_from(limits.threads).unwrap_or(1),

@@ -8,17 +8,17 @@ use std::io;
 
 use nix::sys::prctl;
 
-use crate::wall::{Room, Wall};
+use crate::wall::{AllowedPaths, Wall};
 
-pub(super) fn raise(room: &Room) -> io::Result<Vec<Wall>> {
-    let mut walls = vec![privileges()?, limits::raise()?, files::raise(room)?];
+pub(super) fn raise(allowed: &AllowedPaths) -> io::Result<Vec<Wall>> {
+    let mut walls = vec![privileges()?, limits::raise()?, files::raise(allowed)?];
     // Last, because it forbids to raise the others.
     walls.push(calls::raise()?);
     Ok(walls)
 }
 
-pub(super) fn narrow(room: &Room) -> io::Result<()> {
-    files::raise(room).map(drop)
+pub(super) fn narrow(allowed: &AllowedPaths) -> io::Result<()> {
+    files::raise(allowed).map(drop)
 }
 
 /// No program that it starts has more rights than this process, and nobody but root can look into its memory, not

@@ -2,10 +2,10 @@
 
 use std::io;
 
-use crate::wall::{Room, Wall};
+use crate::wall::{AllowedPaths, Wall};
 
 /// Nothing is raised: a guest that gets out of the engine has what the worker's user has.
-pub(super) fn raise(_room: &Room) -> io::Result<Vec<Wall>> {
+pub(super) fn raise(_allowed: &AllowedPaths) -> io::Result<Vec<Wall>> {
     let none = format!(
         "none on {} yet: a program that got out of the engine could do what this user can",
         std::env::consts::OS
@@ -14,6 +14,6 @@ pub(super) fn raise(_room: &Room) -> io::Result<Vec<Wall>> {
 }
 
 /// There is no wall that could stand closer.
-pub(super) fn narrow(_room: &Room) -> io::Result<()> {
+pub(super) fn narrow(_allowed: &AllowedPaths) -> io::Result<()> {
     Ok(())
 }

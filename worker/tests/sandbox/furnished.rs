@@ -1,6 +1,6 @@
 //! What programs find around them from profile 3 on: what they find on Linux.
 
-use manyhands_worker::sandbox::{Furniture, Input, Limits, Program, RunReport, Unit};
+use manyhands_worker::sandbox::{GuestEnvironment, Input, Limits, Program, RunReport, Unit};
 
 use crate::workbench::{app_error, load, outputs, run_plain, text, unit};
 
@@ -13,7 +13,7 @@ fn furnished() -> Unit {
         inputs: vec![Input::new("input.txt", "41")],
         stdin: "x".into(),
         limits: Limits { files: 10_000, ..unit().limits },
-        furniture: Some(Furniture {
+        furniture: Some(GuestEnvironment {
             env: env.map(str::to_owned).to_vec(),
             outputs: ["input.txt", "plots", "latest"].map(str::to_owned).to_vec(),
         }),

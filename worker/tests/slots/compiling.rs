@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use manyhands_worker::sandbox::{Content, Furniture, HostErrorKind, Outcome};
+use manyhands_worker::sandbox::{Content, GuestEnvironment, HostErrorKind, Outcome};
 use manyhands_worker::slots::{CompileLimits, RunSpec};
 
 use crate::workbench::{Bench, WALK, run};
@@ -53,7 +53,8 @@ const WARMS: &str = r#"(module
 #[tokio::test]
 async fn what_was_warmed_up_once_is_where_units_begin() {
     let bench = Bench::new();
-    let spec = RunSpec { furniture: Some(Furniture::default()), ..bench.spec_of_text(WARMS) };
+    let spec =
+        RunSpec { furniture: Some(GuestEnvironment::default()), ..bench.spec_of_text(WARMS) };
     let compile = RunSpec { compile: Some(AMPLE), ..spec.clone() };
     let Outcome::Success(written) = run(&mut bench.slot(), &compile).await.outcome else {
         panic!()

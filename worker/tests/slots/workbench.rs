@@ -7,7 +7,7 @@ use std::time::Duration;
 use manyhands_test_support::slots::{command, run_spec};
 use manyhands_worker::sandbox::{Limits, RunReport};
 use manyhands_worker::slots::{Priority, Run, RunSpec, Slot, SlotCommand, SlotEvent};
-use manyhands_worker::wall::Room;
+use manyhands_worker::wall::AllowedPaths;
 use tempfile::TempDir;
 
 pub(crate) const TOUR_C: &[u8] = include_bytes!("../guests/tour-c.wasm");
@@ -72,8 +72,8 @@ impl Bench {
     }
 
     /// All that a slot may touch: it reads anything here, and writes outputs and checkpoints.
-    pub(crate) fn room(&self) -> Room {
-        Room {
+    pub(crate) fn room(&self) -> AllowedPaths {
+        AllowedPaths {
             readable: vec![self.folder.path().into()],
             writable: vec![self.path("out"), self.path("checkpoints")],
         }

@@ -12,7 +12,7 @@ use std::process::ExitCode;
 
 use manyhands_prepare::prepare;
 use manyhands_worker::sandbox::{
-    AppErrorKind, Content, Control, Furniture, Input, Limits, Outcome, Sandbox, Unit, run,
+    AppErrorKind, Content, Control, GuestEnvironment, Input, Limits, Outcome, Sandbox, Unit, run,
 };
 use serde::Deserialize;
 
@@ -107,7 +107,7 @@ fn unit(path: &Path, expected: &Expected) -> Unit {
         inputs: inputs.collect(),
         seed: [7; 32],
         limits: Limits::default(),
-        furniture: Some(Furniture {
+        furniture: Some(GuestEnvironment {
             env: expected.env.iter().map(|(name, value)| format!("{name}={value}")).collect(),
             outputs: Vec::new(),
         }),

@@ -15,7 +15,7 @@ use sha2::{Digest as _, Sha256};
 
 use crate::failure::Failure;
 use crate::terminal::Terminal;
-use crate::update::place::Place;
+use crate::update::mirror::Mirror;
 
 /// Four times the largest archive.
 const ARCHIVE_BYTES_MAX: u64 = 36 << 20;
@@ -86,7 +86,7 @@ fn download(library: &Library, terminal: Terminal) -> Result<Vec<u8>, Failure> {
     for source in &library.sources {
         terminal.note(&format!("downloading {}", source.url));
         let (site, file) = source.url.rsplit_once('/').unwrap_or_default();
-        match Place::new(site, None).read(file, ARCHIVE_BYTES_MAX) {
+        match Mirror::new(site, None).read(file, ARCHIVE_BYTES_MAX) {
             Ok(bytes) if is_source(source, &bytes) => return Ok(bytes),
             Ok(_) => problems.push(format!("{} has the wrong SHA-256", source.url)),
             Err(error) => problems.push(error.to_string()),
@@ -100,7 +100,7 @@ fn download(library: &Library, terminal: Terminal) -> Result<Vec<u8>, Failure> {
 /// The content of the archive that is a pinned source of `library`.
 fn read_matching(library: &Library, archives: &[&Path]) -> Result<Vec<u8>, Failure> {
     for archive in archives {
-        let bytes = Place::Folder("".into()).read(&archive.to_string_lossy(), ARCHIVE_BYTES_MAX);
+        let bytes = Mirror::Folder("".into()).read(&archive.to_string_lossy(), ARCHIVE_BYTES_MAX);
         let bytes = bytes.map_err(|error| Failure::bad_input(error.to_string()))?;
         if library.sources.iter().any(|source| is_source(source, &bytes)) {
             return Ok(bytes);

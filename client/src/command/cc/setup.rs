@@ -31,9 +31,7 @@ impl Setup {
         match option.to_str()? {
             "--print-env" if rest.is_empty() => Some(Self::PrintEnv { sanitize }),
             // A later `--help` is the command's.
-            "--run" if rest != [HELP] => {
-                Some(Self::Run { sanitize, command: rest.to_vec() })
-            }
+            "--run" if rest != [HELP] => Some(Self::Run { sanitize, command: rest.to_vec() }),
             "--install" | "--from" if !rest.contains(&HELP.into()) => {
                 let others = arguments.iter().filter(|it| *it != "--install");
                 Some(Self::Install(others.cloned().collect()))

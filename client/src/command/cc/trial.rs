@@ -11,8 +11,8 @@ use std::{env, fs};
 use bytes::Bytes;
 use manyhands_prepare::prepare;
 use manyhands_worker::sandbox::{
-    AppErrorKind, Content, Control, FILES_MAX, Furniture, Input, LOG_BYTES_MAX, Limits, Outcome,
-    Output, Sandbox, Unit, run,
+    AppErrorKind, Content, Control, FILES_MAX, GuestEnvironment, Input, LOG_BYTES_MAX, Limits,
+    Outcome, Output, Sandbox, Unit, run,
 };
 
 use crate::failure::Failure;
@@ -117,8 +117,8 @@ fn unit(arguments: &[OsString]) -> io::Result<Unit> {
     Ok(Unit { args, stdin: stdin()?, inputs, seed: [0; 32], limits: LIMITS, furniture })
 }
 
-fn furniture(env: Vec<String>) -> Furniture {
-    Furniture { env, outputs: vec!["**".to_owned()] }
+fn furniture(env: Vec<String>) -> GuestEnvironment {
+    GuestEnvironment { env, outputs: vec!["**".to_owned()] }
 }
 
 /// Standard input if it is a file. A unit needs all of it in advance, and a terminal or an

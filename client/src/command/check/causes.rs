@@ -2,8 +2,8 @@
 
 use manyhands_worker::sandbox::{AppErrorKind, Outcome, RunReport, Trap};
 
-use super::scratch::FOLDERS;
 use super::format::safe;
+use super::scratch::FOLDERS;
 use crate::failure::Failure;
 
 fn trap(run: &RunReport) -> Option<Trap> {

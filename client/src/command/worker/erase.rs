@@ -3,7 +3,7 @@
 use std::io::{self, IsTerminal as _};
 
 use clap::Args;
-use manyhands_worker::kept::{Kept, KeptHost, Way};
+use manyhands_worker::personal_data::{DataExport, HostIdentity, Way};
 
 use super::kept::{ELSEWHERE, Opened, Whose};
 use crate::context::Context;
@@ -38,13 +38,13 @@ pub(crate) struct Erase {
 impl Erase {
     pub(crate) async fn run(self, context: &Context) -> Result<(), Failure> {
         let Opened { path, folder, way } = self.whose.open(context)?;
-        let kept = folder.list()?;
+        let export = folder.list()?;
         if !self.yes {
             let stays = if way.is_some() { STAYS } else { REMAINS };
-            confirm(&kept, stays, context)?;
+            confirm(&export, stays, context)?;
         }
         let stays = match &way {
-            Some(way) => forget_all(&kept, way, context).await?,
+            Some(way) => forget_all(&export, way, context).await?,
             None => Some(REMAINS),
         };
         // Whoever has agreed to less is asked again.
@@ -70,12 +70,12 @@ impl Erase {
 }
 
 /// Asks who sits at the terminal.
-fn confirm(kept: &Kept, stays: &str, context: &Context) -> Result<(), Failure> {
+fn confirm(export: &DataExport, stays: &str, context: &Context) -> Result<(), Failure> {
     if !(io::stdin().is_terminal() && io::stderr().is_terminal()) {
         return Err(Failure::bad_input("there is no terminal to ask at: nothing was erased")
             .hint("--yes erases all of it without asking"));
     }
-    for (path, bytes) in &kept.sizes {
+    for (path, bytes) in &export.sizes {
         context.terminal.note(&format!("{:>12} bytes  {}", bytes, path.display()));
     }
     context.terminal.note(stays);
@@ -87,12 +87,12 @@ fn confirm(kept: &Kept, stays: &str, context: &Context) -> Result<(), Failure> {
 
 /// Asks each project's coordinator to forget this machine; gives the most that stays with any of them.
 async fn forget_all(
-    kept: &Kept,
+    export: &DataExport,
     way: &Way,
     context: &Context,
 ) -> Result<Option<&'static str>, Failure> {
     let mut most = None;
-    for host in &kept.hosts {
+    for host in &export.hosts {
         let stays = forget(host, way, context).await?;
         most = if most == Some(REMAINS) { most } else { stays.or(most) };
     }
@@ -101,7 +101,7 @@ async fn forget_all(
 
 /// Asks the coordinator to forget this host; gives what stays there after that, if anything does.
 async fn forget(
-    host: &KeptHost,
+    host: &HostIdentity,
     way: &Way,
     context: &Context,
 ) -> Result<Option<&'static str>, Failure> {

@@ -3,7 +3,7 @@
 use clap::Args;
 use manyhands_proto::v1;
 use manyhands_worker::consent::Record;
-use manyhands_worker::kept::{Kept, KeptHost, Way};
+use manyhands_worker::personal_data::{DataExport, HostIdentity, Way};
 use serde::Serialize;
 
 use super::kept::{ELSEWHERE, Opened, Whose};
@@ -70,7 +70,7 @@ struct AtCoordinator {
 impl Export {
     pub(crate) async fn run(self, context: &Context) -> Result<(), Failure> {
         let Opened { path, folder, way } = self.whose.open(context)?;
-        let Kept { hosts, consents, leases, reports, sizes } = folder.list()?;
+        let DataExport { hosts, consents, leases, reports, sizes } = folder.list()?;
         let mut asked = Vec::new();
         for host in hosts {
             asked.push(HostOf::ask(host, way.as_ref(), context).await);
@@ -89,7 +89,7 @@ impl Export {
 
 impl HostOf {
     /// Asks the coordinator what it keeps, if there is a way to it.
-    async fn ask(host: KeptHost, way: Option<&Way>, context: &Context) -> Self {
+    async fn ask(host: HostIdentity, way: Option<&Way>, context: &Context) -> Self {
         let (at_coordinator, not_at_coordinator) = match way {
             None => (None, Some("it was not asked: --here-only".to_owned())),
             Some(way) => match host.ask_what_is_kept(way).await {
@@ -104,7 +104,7 @@ impl HostOf {
                 }
             },
         };
-        let KeptHost { key, enrolment, .. } = host;
+        let HostIdentity { key, enrolment, .. } = host;
         let (coordinator, host) = enrolment.unzip();
         Self { key, coordinator, host, at_coordinator, not_at_coordinator }
     }

@@ -7,10 +7,10 @@ use clap::Args;
 use manyhands_proto::invite::Invite;
 use manyhands_worker::config::{Config, Written};
 
-use super::{consent, settings};
-use super::service::files::{self, Planned};
 use super::service::Scope;
 use super::service::definition::{MARK, Parts, Service, inside_home};
+use super::service::files::{self, Planned};
+use super::{consent, settings};
 use crate::context::Context;
 use crate::failure::Failure;
 use crate::unseen::unseen;

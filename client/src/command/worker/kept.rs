@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use clap::Args;
 use manyhands_proto::invite::Invite;
 use manyhands_worker::config::Written;
-use manyhands_worker::kept::{Folder, KeptError, Way};
+use manyhands_worker::personal_data::{DataError, Folder, Way};
 
 use super::settings;
 use crate::context::Context;
@@ -59,12 +59,12 @@ impl Whose {
     }
 }
 
-impl From<KeptError> for Failure {
-    fn from(error: KeptError) -> Self {
+impl From<DataError> for Failure {
+    fn from(error: DataError) -> Self {
         match error {
-            KeptError::Nothing(_) | KeptError::Shared(_) => Self::bad_input(error.to_string()),
-            KeptError::Consent(error) => error.into(),
-            KeptError::Worker(_) | KeptError::Io { .. } => Self::failed(error.to_string()),
+            DataError::Nothing(_) | DataError::Shared(_) => Self::bad_input(error.to_string()),
+            DataError::Consent(error) => error.into(),
+            DataError::Worker(_) | DataError::Io { .. } => Self::failed(error.to_string()),
         }
     }
 }

@@ -6,9 +6,9 @@ use std::path::{Path, PathBuf};
 
 use clap::Args;
 
-use super::service::files::{self, check_ours};
 use super::service::Scope;
 use super::service::definition::data_of;
+use super::service::files::{self, check_ours};
 use crate::context::Context;
 use crate::failure::Failure;
 

@@ -3,26 +3,26 @@
 use std::collections::BTreeMap;
 
 use crate::failure::Limit;
-use crate::files::{Body, DEPTH_MAX, Files, NodeId, NodeKind, Place, ROOT};
+use crate::files::{Body, DEPTH_MAX, Files, NodeId, NodeKind, ROOT, ResolvedPath};
 use crate::wasi::errno::{Errno, Fault};
 
 impl Files {
     /// Makes an empty file at a free place.
-    pub(crate) fn create_file(&mut self, place: &Place) -> Result<NodeId, Fault> {
-        if place.must_be_directory {
+    pub(crate) fn create_file(&mut self, resolved: &ResolvedPath) -> Result<NodeId, Fault> {
+        if resolved.must_be_directory {
             return Err(Errno::ISDIR.into());
         }
-        self.create(place, Body::File(Vec::new()))
+        self.create(resolved, Body::File(Vec::new()))
     }
 
     /// Makes an empty directory at a free place.
-    pub(crate) fn create_directory(&mut self, place: &Place) -> Result<NodeId, Fault> {
-        self.create(place, Body::Directory(BTreeMap::new()))
+    pub(crate) fn create_directory(&mut self, resolved: &ResolvedPath) -> Result<NodeId, Fault> {
+        self.create(resolved, Body::Directory(BTreeMap::new()))
     }
 
-    pub(super) fn create(&mut self, place: &Place, body: Body) -> Result<NodeId, Fault> {
-        let Some((parent, name)) = &place.slot else { return Err(Errno::EXIST.into()) };
-        if place.node.is_some() {
+    pub(super) fn create(&mut self, resolved: &ResolvedPath, body: Body) -> Result<NodeId, Fault> {
+        let Some((parent, name)) = &resolved.slot else { return Err(Errno::EXIST.into()) };
+        if resolved.node.is_some() {
             return Err(Errno::EXIST.into());
         }
         self.check_can_hold(*parent)?;
@@ -112,34 +112,34 @@ impl Files {
     }
 
     /// Takes a file out of its directory; it stays readable for those who have it open.
-    pub(crate) fn unlink_file(&mut self, place: &Place) -> Result<NodeId, Errno> {
-        let id = place.node.ok_or(Errno::NOENT)?;
+    pub(crate) fn unlink_file(&mut self, resolved: &ResolvedPath) -> Result<NodeId, Errno> {
+        let id = resolved.node.ok_or(Errno::NOENT)?;
         if self.kind(id)? == NodeKind::Directory {
             return Err(Errno::ISDIR);
         }
-        self.detach(place)?;
+        self.detach(resolved)?;
         Ok(id)
     }
 
     /// Takes an empty directory out of its directory.
-    pub(crate) fn remove_directory(&mut self, place: &Place) -> Result<NodeId, Errno> {
-        let id = place.node.ok_or(Errno::NOENT)?;
-        if place.slot.is_none() {
+    pub(crate) fn remove_directory(&mut self, resolved: &ResolvedPath) -> Result<NodeId, Errno> {
+        let id = resolved.node.ok_or(Errno::NOENT)?;
+        if resolved.slot.is_none() {
             return Err(Errno::INVAL);
         }
         if !self.children(id)?.is_empty() {
             return Err(Errno::NOTEMPTY);
         }
-        self.detach(place)?;
+        self.detach(resolved)?;
         Ok(id)
     }
 
-    fn detach(&mut self, place: &Place) -> Result<(), Errno> {
-        let (parent, name) = place.slot.as_ref().ok_or(Errno::INVAL)?;
+    fn detach(&mut self, resolved: &ResolvedPath) -> Result<(), Errno> {
+        let (parent, name) = resolved.slot.as_ref().ok_or(Errno::INVAL)?;
         if !self.is_writable(*parent) {
             return Err(Errno::ROFS);
         }
-        if place.node.is_some_and(|id| id < self.first_own) {
+        if resolved.node.is_some_and(|id| id < self.first_own) {
             return Err(Errno::PERM);
         }
         self.unhang(*parent, name);
@@ -159,7 +159,11 @@ impl Files {
     }
 
     /// Moves a node to another name; returns the node that was there before.
-    pub(crate) fn rename(&mut self, from: &Place, to: &Place) -> Result<Option<NodeId>, Errno> {
+    pub(crate) fn rename(
+        &mut self,
+        from: &ResolvedPath,
+        to: &ResolvedPath,
+    ) -> Result<Option<NodeId>, Errno> {
         let id = from.node.ok_or(Errno::NOENT)?;
         let (Some((from_parent, _)), Some((to_parent, to_name))) = (&from.slot, &to.slot) else {
             return Err(Errno::INVAL);

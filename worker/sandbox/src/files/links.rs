@@ -1,6 +1,6 @@
 //! What only a furnished tree has: files with several names, links, and times.
 
-use crate::files::{Body, Files, NodeId, NodeKind, Place};
+use crate::files::{Body, Files, NodeId, NodeKind, ResolvedPath};
 use crate::wasi::errno::{Errno, Fault};
 
 /// When a file was last read, as far as the guest says so, and changed, on the guest's clock.
@@ -12,11 +12,15 @@ pub(crate) struct Times {
 
 impl Files {
     /// Makes a link at a free place. Whether there is anything at its target is found out by who follows it.
-    pub(crate) fn create_link(&mut self, target: &str, place: &Place) -> Result<NodeId, Fault> {
-        if place.must_be_directory {
+    pub(crate) fn create_link(
+        &mut self,
+        target: &str,
+        resolved: &ResolvedPath,
+    ) -> Result<NodeId, Fault> {
+        if resolved.must_be_directory {
             return Err(Errno::NOENT.into());
         }
-        let link = self.create(place, Body::Link(target.to_owned()))?;
+        let link = self.create(resolved, Body::Link(target.to_owned()))?;
         self.charge(0, target.len() as u64)?;
         Ok(link)
     }
@@ -30,15 +34,15 @@ impl Files {
     }
 
     /// Gives a file one more name.
-    pub(crate) fn link(&mut self, id: NodeId, place: &Place) -> Result<(), Errno> {
+    pub(crate) fn link(&mut self, id: NodeId, resolved: &ResolvedPath) -> Result<(), Errno> {
         if self.kind(id)? == NodeKind::Directory || id < self.first_own {
             return Err(Errno::PERM);
         }
-        let Some((parent, name)) = &place.slot else { return Err(Errno::EXIST) };
-        if place.node.is_some() {
+        let Some((parent, name)) = &resolved.slot else { return Err(Errno::EXIST) };
+        if resolved.node.is_some() {
             return Err(Errno::EXIST);
         }
-        if place.must_be_directory {
+        if resolved.must_be_directory {
             return Err(Errno::NOENT);
         }
         self.check_can_hold(*parent)?;

@@ -1,4 +1,4 @@
-//! From the path that a guest passes to the place that it means.
+//! Resolves a guest's paths in the in-memory file system.
 
 use crate::files::{Files, NAME_BYTES_MAX, NodeId, NodeKind, PATH_BYTES_MAX, ROOT};
 use crate::wasi::errno::Errno;
@@ -6,9 +6,9 @@ use crate::wasi::errno::Errno;
 /// Most links on the way to one place, as on Linux.
 const LINKS_MAX: u32 = 40;
 
-/// Where a path leads: perhaps to a node, perhaps to a name that is free.
+/// The result of path resolution: an existing node, or a free name in a directory.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct Place {
+pub(crate) struct ResolvedPath {
     /// The directory and the name in it; `None` if the path ends in the directory it began with or in
     /// `..`, which can be opened but neither made nor removed.
     pub(crate) slot: Option<(NodeId, String)>,
@@ -30,7 +30,12 @@ fn parts(path: &str) -> impl Iterator<Item = &str> {
 
 impl Files {
     /// Follows `path` from `base`, and never above it. If the last name is a link, it is followed only if the path `follows`.
-    pub(crate) fn resolve(&self, base: NodeId, path: &str, follows: bool) -> Result<Place, Errno> {
+    pub(crate) fn resolve(
+        &self,
+        base: NodeId,
+        path: &str,
+        follows: bool,
+    ) -> Result<ResolvedPath, Errno> {
         if path.is_empty() {
             return Err(Errno::NOENT);
         }
@@ -65,7 +70,7 @@ impl Files {
             }
         }
         self.children(here)?;
-        Ok(Place { slot: None, node: Some(here), must_be_directory })
+        Ok(ResolvedPath { slot: None, node: Some(here), must_be_directory })
     }
 
     fn above(&self, base: NodeId, here: NodeId) -> Result<NodeId, Errno> {
@@ -86,7 +91,12 @@ impl Files {
         }
     }
 
-    fn last(&self, here: NodeId, name: &str, must_be_directory: bool) -> Result<Place, Errno> {
+    fn last(
+        &self,
+        here: NodeId,
+        name: &str,
+        must_be_directory: bool,
+    ) -> Result<ResolvedPath, Errno> {
         let node = self.children(here)?.get(name).copied();
         if let Some(node) = node
             && must_be_directory
@@ -100,6 +110,6 @@ impl Files {
         if name.contains('\0') {
             return Err(Errno::INVAL);
         }
-        Ok(Place { slot: Some((here, name.to_owned())), node, must_be_directory })
+        Ok(ResolvedPath { slot: Some((here, name.to_owned())), node, must_be_directory })
     }
 }

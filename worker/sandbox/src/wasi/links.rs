@@ -27,8 +27,8 @@ impl Host {
         to_length: u32,
     ) -> Result<(), Fault> {
         self.check_furnished()?;
-        let from = self.place(memory, from_directory, lookup, from, from_length)?;
-        let to = self.place(memory, to_directory, NO_FOLLOW, to, to_length)?;
+        let from = self.resolve_path(memory, from_directory, lookup, from, from_length)?;
+        let to = self.resolve_path(memory, to_directory, NO_FOLLOW, to, to_length)?;
         if from.must_be_directory {
             return Err(Errno::NOTDIR.into());
         }
@@ -45,7 +45,7 @@ impl Host {
         path_length: u32,
     ) -> Result<(), Fault> {
         self.check_furnished()?;
-        let place = self.place(memory, directory, NO_FOLLOW, path, path_length)?;
+        let resolved = self.resolve_path(memory, directory, NO_FOLLOW, path, path_length)?;
         let target = memory.text(target, target_length)?;
         if target.is_empty() || target.contains('\0') {
             return Err(Errno::NOENT.into());
@@ -54,7 +54,7 @@ impl Host {
         if target.starts_with('/') {
             return Err(Errno::PERM.into());
         }
-        let node = self.files.create_link(target, &place)?;
+        let node = self.files.create_link(target, &resolved)?;
         self.files.touch(node, self.clock_ns);
         Ok(())
     }
@@ -71,8 +71,8 @@ impl Host {
         used: u32,
     ) -> Result<(), Fault> {
         self.check_furnished()?;
-        let place = self.place(memory, directory, NO_FOLLOW, path, path_length)?;
-        let target = self.files.target(place.node.ok_or(Errno::NOENT)?)?.as_bytes();
+        let resolved = self.resolve_path(memory, directory, NO_FOLLOW, path, path_length)?;
+        let target = self.files.target(resolved.node.ok_or(Errno::NOENT)?)?.as_bytes();
         let fits = &target[..target.len().min(length as usize)];
         memory.write(buffer, fits)?;
         Ok(memory.write_length(used, fits.len())?)
@@ -90,8 +90,8 @@ impl Host {
         flags: u32,
     ) -> Result<(), Fault> {
         self.check_furnished()?;
-        let place = self.place(memory, directory, lookup & FOLLOW, path, path_length)?;
-        self.set_times(place.node.ok_or(Errno::NOENT)?, accessed, modified, flags)
+        let resolved = self.resolve_path(memory, directory, lookup & FOLLOW, path, path_length)?;
+        self.set_times(resolved.node.ok_or(Errno::NOENT)?, accessed, modified, flags)
     }
 
     pub(crate) fn fd_filestat_set_times(

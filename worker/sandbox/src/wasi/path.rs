@@ -3,7 +3,7 @@
 #![expect(clippy::too_many_arguments, reason = "the signatures are WASI's")]
 
 use crate::descriptors::{Descriptor, OpenDirectory, OpenFile};
-use crate::files::{Device, NodeId, NodeKind, Place};
+use crate::files::{Device, NodeId, NodeKind, ResolvedPath};
 use crate::host::Host;
 use crate::wasi::errno::{Errno, Fault};
 use crate::wasi::memory::GuestMemory;
@@ -38,16 +38,16 @@ impl Host {
         flags: u32,
         opened: u32,
     ) -> Result<(), Fault> {
-        let place = self.place(memory, directory, lookup, path, path_length)?;
+        let resolved = self.resolve_path(memory, directory, lookup, path, path_length)?;
         if how & TRUNCATE != 0 && self.rights(directory)?.own & CUT == 0 {
             return Err(Errno::NOTCAPABLE.into());
         }
-        let node = match place.node {
+        let node = match resolved.node {
             Some(_) if how & CREATE != 0 && how & EXCLUSIVE != 0 => return Err(Errno::EXIST.into()),
             Some(node) => node,
             None if how & CREATE != 0 && how & DIRECTORY == 0 => {
-                self.diagnose_create(&place);
-                let node = self.files.create_file(&place)?;
+                self.diagnose_create(&resolved);
+                let node = self.files.create_file(&resolved)?;
                 self.files.touch(node, self.clock_ns);
                 node
             }
@@ -98,8 +98,8 @@ impl Host {
         path_length: u32,
         status: u32,
     ) -> Result<(), Fault> {
-        let place = self.place(memory, directory, lookup, path, path_length)?;
-        let bytes = self.node_status(place.node.ok_or(Errno::NOENT)?)?;
+        let resolved = self.resolve_path(memory, directory, lookup, path, path_length)?;
+        let bytes = self.node_status(resolved.node.ok_or(Errno::NOENT)?)?;
         Ok(memory.write(status, &bytes)?)
     }
 
@@ -110,9 +110,9 @@ impl Host {
         path: u32,
         path_length: u32,
     ) -> Result<(), Fault> {
-        let place = self.place(memory, directory, NO_FOLLOW, path, path_length)?;
-        self.diagnose_create(&place);
-        let node = self.files.create_directory(&place)?;
+        let resolved = self.resolve_path(memory, directory, NO_FOLLOW, path, path_length)?;
+        self.diagnose_create(&resolved);
+        let node = self.files.create_directory(&resolved)?;
         self.files.touch(node, self.clock_ns);
         Ok(())
     }
@@ -124,8 +124,8 @@ impl Host {
         path: u32,
         path_length: u32,
     ) -> Result<(), Fault> {
-        let place = self.place(memory, directory, NO_FOLLOW, path, path_length)?;
-        let node = self.files.unlink_file(&place)?;
+        let resolved = self.resolve_path(memory, directory, NO_FOLLOW, path, path_length)?;
+        let node = self.files.unlink_file(&resolved)?;
         self.release(node);
         Ok(())
     }
@@ -137,8 +137,8 @@ impl Host {
         path: u32,
         path_length: u32,
     ) -> Result<(), Fault> {
-        let place = self.place(memory, directory, NO_FOLLOW, path, path_length)?;
-        let node = self.files.remove_directory(&place)?;
+        let resolved = self.resolve_path(memory, directory, NO_FOLLOW, path, path_length)?;
+        let node = self.files.remove_directory(&resolved)?;
         self.release(node);
         Ok(())
     }
@@ -153,22 +153,22 @@ impl Host {
         to: u32,
         to_length: u32,
     ) -> Result<(), Fault> {
-        let from = self.place(memory, from_directory, NO_FOLLOW, from, from_length)?;
-        let to = self.place(memory, to_directory, NO_FOLLOW, to, to_length)?;
+        let from = self.resolve_path(memory, from_directory, NO_FOLLOW, from, from_length)?;
+        let to = self.resolve_path(memory, to_directory, NO_FOLLOW, to, to_length)?;
         if let Some(replaced) = self.files.rename(&from, &to)? {
             self.release(replaced);
         }
         Ok(())
     }
 
-    pub(super) fn place(
+    pub(super) fn resolve_path(
         &self,
         memory: &GuestMemory<'_>,
         directory: u32,
         lookup: u32,
         path: u32,
         path_length: u32,
-    ) -> Result<Place, Errno> {
+    ) -> Result<ResolvedPath, Errno> {
         let base = self.descriptors.directory(directory)?.node;
         self.files.resolve(base, memory.text(path, path_length)?, lookup & FOLLOW != 0)
     }

@@ -14,7 +14,7 @@ use std::os::unix::net::UnixStream;
 use std::process::{Command, ExitCode};
 use std::thread;
 
-use manyhands_worker::wall::{self, Room};
+use manyhands_worker::wall::{self, AllowedPaths};
 use nix::libc;
 
 /// No error number: the attempt or its arguments are unknown, or the wall is not raised.
@@ -27,8 +27,8 @@ pub(super) fn main() -> ExitCode {
     };
     let target = target.first().cloned().unwrap_or_default();
     let (readable, writable) = (Vec::new(), vec![room.into()]);
-    let fresh = Room { readable, writable };
-    let used = Room { readable: fresh.writable.clone(), writable: Vec::new() };
+    let fresh = AllowedPaths { readable, writable };
+    let used = AllowedPaths { readable: fresh.writable.clone(), writable: Vec::new() };
     let is_raised = match wall.as_str() {
         "none" => true,
         "wall" => wall::raise(&fresh).is_ok(),

@@ -14,8 +14,8 @@ use zbus::{Connection, OwnedObjectPath, OwnedVariant};
 
 use super::sleep::Sleep;
 use crate::clock;
-use crate::probe::board::{Board, Part};
 use crate::probe::presence::Screen;
+use crate::probe::readings::{SensorGroup, SensorReadings};
 
 /// Longest wait for an answer.
 const ANSWER_MAX: Duration = Duration::from_secs(2);
@@ -60,23 +60,23 @@ enum Kind {
 }
 
 /// Asks again and again, until the end.
-pub(super) fn listen(board: &Board, end: &Receiver<()>) {
+pub(super) fn listen(sensors: &SensorReadings, end: &Receiver<()>) {
     // Not the worker's own runtime: a bus that hangs is then nobody's trouble.
     let Ok(runtime) = tokio::runtime::Builder::new_current_thread().enable_all().build() else {
-        return board.nobody_knows_sessions();
+        return sensors.nobody_knows_sessions();
     };
     let mut buses = Buses::default();
     for round in 0_u32.. {
         runtime.block_on(async {
             if round.is_multiple_of(ROUNDS) {
                 buses.connect().await;
-                buses.ask_all(board).await;
+                buses.ask_all(sensors).await;
             }
             if let Some(sleep) = &mut buses.sleep {
-                sleep.look(board).await;
+                sleep.look(sensors).await;
             }
             if let Some(session) = &buses.session {
-                board.say_screen(Screen::Mutter, session.untouched_by_mutter().await);
+                sensors.say_screen(Screen::Mutter, session.untouched_by_mutter().await);
             }
         });
         if crate::probe::is_over(end, QUICK) {
@@ -101,17 +101,17 @@ impl Buses {
         }
     }
 
-    async fn ask_all(&mut self, board: &Board) {
+    async fn ask_all(&mut self, sensors: &SensorReadings) {
         let mut readings = Readings::default();
         let mut wants_screen = None;
         if let Some(system) = &self.system {
-            system.ask_sessions(board).await;
+            system.ask_sessions(sensors).await;
             if let Some(is_metered) = system.is_metered().await {
                 readings.state(Fact::Metered, is_metered);
             }
             wants_screen = system.inhibits_idle().await;
         } else {
-            board.nobody_knows_sessions();
+            sensors.nobody_knows_sessions();
         }
         if let Some(session) = &self.session {
             let more = [session.inhibits_gnome().await, session.inhibits_power().await];
@@ -120,7 +120,7 @@ impl Buses {
         if let Some(wants_screen) = wants_screen {
             readings.state(Fact::FullScreen, wants_screen);
         }
-        board.say(Part::Bus, readings);
+        sensors.say(SensorGroup::Bus, readings);
         self.forget_closed();
     }
 
@@ -167,12 +167,12 @@ impl Bus {
 
     /// Whether any session of a person has a screen, and how long all of those were not touched; and the same of text consoles,
     /// whose devices a service may not see.
-    async fn ask_sessions(&self, board: &Board) {
+    async fn ask_sessions(&self, sensors: &SensorReadings) {
         type Session = (String, u32, String, String, OwnedObjectPath);
         let manager = (LOGIN, "/org/freedesktop/login1");
         let interface = "org.freedesktop.login1.Manager";
         let listed: Option<Vec<Session>> = self.call(manager, interface, "ListSessions", &()).await;
-        let Some(sessions) = listed else { return board.nobody_knows_sessions() };
+        let Some(sessions) = listed else { return sensors.nobody_knows_sessions() };
         let (mut untouched, mut untyped) = (Vec::new(), None);
         for (.., path) in sessions.into_iter().take(SESSIONS_MAX) {
             match self.kind(path.as_str()).await {
@@ -186,7 +186,7 @@ impl Bus {
         }
         let is_any = !untouched.is_empty();
         let least = untouched.into_iter().reduce(|a, b| Some(a?.min(b?))).flatten();
-        board.say_sessions(is_any, least, untyped);
+        sensors.say_sessions(is_any, least, untyped);
     }
 
     /// What a person sees of a session; `None` if it is nobody's.

@@ -11,7 +11,7 @@ use tokio_stream::StreamExt as _;
 use zbus::{Connection, MatchRule, MessageStream, OwnedFd};
 
 use super::bus::LOGIN;
-use crate::probe::board::{Board, Part};
+use crate::probe::readings::{SensorGroup, SensorReadings};
 
 const PATH: &str = "/org/freedesktop/login1";
 const MANAGER: &str = "org.freedesktop.login1.Manager";
@@ -49,13 +49,13 @@ impl Sleep {
     }
 
     /// Takes up what was told since the last look. Returns when the machine may sleep.
-    pub(super) async fn look(&mut self, board: &Board) {
+    pub(super) async fn look(&mut self, sensors: &SensorReadings) {
         while let Ok(Some(Ok(word))) = timeout(LOOK, self.words.next()).await {
             let Ok(is_falling) = word.body().deserialize::<bool>() else { continue };
             let mut readings = Readings::default();
             readings.state(Fact::FallingAsleep, is_falling);
-            board.say(Part::Sleep, readings);
-            board.touch();
+            sensors.say(SensorGroup::Sleep, readings);
+            sensors.touch();
             if is_falling {
                 tokio::time::sleep(GIVING_BACK).await;
                 self.delay = None;
@@ -112,17 +112,17 @@ mod tests {
         let client = Builder::unix_stream(here).p2p();
         let (server, client) = tokio::try_join!(server.build(), client.build()).unwrap();
         let login = server.object_server().interface::<_, Login>(PATH).await.unwrap();
-        let board = Board::default();
+        let sensors = SensorReadings::default();
         let mut sleep = Sleep::watch(&client).await.unwrap();
-        let is_falling = |board: &Board| board.readings().fact(&Fact::FallingAsleep);
-        assert_eq!(is_falling(&board), None);
+        let is_falling = |sensors: &SensorReadings| sensors.readings().fact(&Fact::FallingAsleep);
+        assert_eq!(is_falling(&sensors), None);
 
         for (start, delays) in [(true, 1), (false, 2)] {
             login.prepare_for_sleep(start).await.unwrap();
-            while is_falling(&board) != Some(start) {
-                sleep.look(&board).await;
+            while is_falling(&sensors) != Some(start) {
+                sleep.look(&sensors).await;
             }
-            board.touched().await;
+            sensors.touched().await;
             assert_eq!(login.get().await.0.lock().unwrap().len(), delays);
         }
         let mut delays = std::mem::take(&mut *login.get().await.0.lock().unwrap());

@@ -24,7 +24,7 @@ use tokio::process::{Child, Command};
 use super::{Pipes, Started};
 
 /// The worker's end of the socket, to write.
-pub(in crate::slots) type Wishes = OwnedWriteHalf;
+pub(in crate::slots) type ControlPipe = OwnedWriteHalf;
 /// The worker's end of the socket, to read.
 pub(in crate::slots) type LastWords = OwnedReadHalf;
 
@@ -62,12 +62,12 @@ pub(in crate::slots) fn start(program: &Path, args: &[OsString]) -> io::Result<S
         .process_group(0)
         .kill_on_drop(true)
         .spawn()?;
-    let (last_words, wishes) = UnixStream::from_std(ours)?.into_split();
-    Ok(Started { child, wishes, last_words })
+    let (last_words, control_pipe) = UnixStream::from_std(ours)?.into_split();
+    Ok(Started { child, control_pipe, last_words })
 }
 
 /// The socket is there from the start.
-pub(in crate::slots) async fn hears(_wishes: &Wishes) -> io::Result<()> {
+pub(in crate::slots) async fn hears(_wishes: &ControlPipe) -> io::Result<()> {
     Ok(())
 }
 
@@ -76,7 +76,7 @@ pub(in crate::slots) fn pipes() -> io::Result<Pipes> {
     Ok(Pipes {
         orders: File::from(io::stdin().as_fd().try_clone_to_owned()?),
         notes: File::from(io::stdout().as_fd().try_clone_to_owned()?),
-        wishes: File::from(io::stderr().as_fd().try_clone_to_owned()?),
+        control_pipe: File::from(io::stderr().as_fd().try_clone_to_owned()?),
     })
 }
 

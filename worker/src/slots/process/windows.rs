@@ -23,7 +23,7 @@ use win32job::{ExtendedLimitInfo, Job, PriorityClass};
 use super::{Pipes, Started};
 
 /// The worker's end of the pipe for wishes.
-pub(in crate::slots) type Wishes = NamedPipeServer;
+pub(in crate::slots) type ControlPipe = NamedPipeServer;
 /// A slot's standard error.
 pub(in crate::slots) type LastWords = ChildStderr;
 
@@ -36,7 +36,7 @@ const SYSTEM_ROOT: &str = "SystemRoot";
 pub(in crate::slots) fn start(program: &Path, args: &[OsString]) -> io::Result<Started> {
     end_with_worker()?;
     let name = pipe_name()?;
-    let wishes = ServerOptions::new()
+    let control_pipe = ServerOptions::new()
         .access_inbound(false)
         .first_pipe_instance(true)
         .reject_remote_clients(true)
@@ -50,7 +50,7 @@ pub(in crate::slots) fn start(program: &Path, args: &[OsString]) -> io::Result<S
     let pipes = command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
     let mut child = pipes.kill_on_drop(true).spawn()?;
     let last_words = child.stderr.take().ok_or_else(|| io::Error::other("it has no pipes"))?;
-    Ok(Started { child, wishes, last_words })
+    Ok(Started { child, control_pipe, last_words })
 }
 
 /// A name that nobody can know before the pipe is there.
@@ -76,8 +76,8 @@ fn job(limits: &ExtendedLimitInfo) -> Result<Job, String> {
 }
 
 /// Waits until a slot has opened its end for wishes, which it does before it says that it is ready.
-pub(in crate::slots) async fn hears(wishes: &Wishes) -> io::Result<()> {
-    wishes.connect().await
+pub(in crate::slots) async fn hears(control_pipe: &ControlPipe) -> io::Result<()> {
+    control_pipe.connect().await
 }
 
 /// In the child: its ends.
@@ -87,7 +87,7 @@ pub(in crate::slots) fn pipes() -> io::Result<Pipes> {
     Ok(Pipes {
         orders: File::from(io::stdin().as_handle().try_clone_to_owned()?),
         notes: File::from(io::stdout().as_handle().try_clone_to_owned()?),
-        wishes: OpenOptions::new().read(true).open(name)?,
+        control_pipe: OpenOptions::new().read(true).open(name)?,
     })
 }
 

@@ -9,19 +9,19 @@ use landlock::{
     Scope, make_bitflags,
 };
 
-use crate::wall::{Room, Wall};
+use crate::wall::{AllowedPaths, Wall};
 
 /// All that any kernel can forbid is forbidden, as far as this one can.
 const NEWEST: ABI = ABI::V10;
 
 const NAME: &str = "files";
 
-pub(super) fn raise(room: &Room) -> io::Result<Wall> {
+pub(super) fn raise(allowed: &AllowedPaths) -> io::Result<Wall> {
     let read = make_bitflags!(AccessFs::{ReadFile | ReadDir});
     // No links, no folders, no devices, no pipes, no programs.
     let write = read | make_bitflags!(AccessFs::{WriteFile | Truncate | MakeReg | RemoveFile});
     let mut rules = empty_room().map_err(io::Error::other)?;
-    for (folders, access) in [(&room.readable, read), (&room.writable, write)] {
+    for (folders, access) in [(&allowed.readable, read), (&allowed.writable, write)] {
         for folder in folders {
             rules = with(rules, folder, access)?;
         }

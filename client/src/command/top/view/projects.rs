@@ -7,8 +7,8 @@ use ratatui::layout::{Constraint, Rect};
 use ratatui::text::Span;
 use ratatui::widgets::{Row, Table};
 
-use super::super::words::{credit, span};
 use super::super::theme::{Theme, panel};
+use super::super::words::{credit, span};
 use crate::terminal::plain;
 
 /// Projects that are shown; of more, the first ones.

@@ -7,8 +7,8 @@ use ratatui::layout::Rect;
 use ratatui::text::{Line, Span};
 use ratatui::widgets::Paragraph;
 
-use super::super::words;
 use super::super::theme::{Theme, panel};
+use super::super::words;
 use crate::terminal::plain;
 
 /// Characters of a full bar.

@@ -1,4 +1,4 @@
-//! What a build asks of the compiler, as far as its arguments tell.
+//! Parses the compiler's command line.
 
 use std::path::Path;
 
@@ -44,9 +44,9 @@ pub(super) enum Product {
     Shared,
 }
 
-/// What a build asks of the compiler.
+/// What one invocation of the compiler is to produce, and how.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
-pub(super) struct Wish<'a> {
+pub(super) struct Invocation<'a> {
     /// What is to come out.
     pub(super) product: Product,
     /// What it is to be called.
@@ -62,32 +62,33 @@ pub(super) struct Wish<'a> {
 /// What every `configure` by Autoconf calls its sources.
 const TRIAL: &str = "conftest";
 
-impl<'a> Wish<'a> {
+impl<'a> Invocation<'a> {
     /// Reads the arguments of a build.
     pub(super) fn of(arguments: &[&'a str]) -> Self {
-        let (mut wish, mut linked, mut has_input) = (Self::default(), Product::Program, false);
+        let (mut invocation, mut linked, mut has_input) =
+            (Self::default(), Product::Program, false);
         let mut rest = arguments.iter();
         while let Some(argument) = rest.next() {
             match *argument {
-                "-nostdlib" | "-nodefaultlibs" | "-r" => wish.is_bare = true,
+                "-nostdlib" | "-nodefaultlibs" | "-r" => invocation.is_bare = true,
                 "-shared" | "--shared" => linked = Product::Shared,
-                "-o" => wish.output = rest.next().copied(),
-                it if it.starts_with("-o") => wish.output = it.strip_prefix("-o"),
+                "-o" => invocation.output = rest.next().copied(),
+                it if it.starts_with("-o") => invocation.output = it.strip_prefix("-o"),
                 it if WITH_VALUE.contains(&it) => {
                     rest.next();
                 }
-                it if it.starts_with("-O") => wish.says_optimisation = true,
+                it if it.starts_with("-O") => invocation.says_optimisation = true,
                 it if !it.starts_with('-') || it == "-" || it.starts_with("-l") => {
                     has_input = true;
-                    wish.is_trial |= Path::new(it).file_stem() == Some(TRIAL.as_ref());
+                    invocation.is_trial |= Path::new(it).file_stem() == Some(TRIAL.as_ref());
                 }
                 _ => {}
             }
         }
         if has_input && !arguments.iter().any(|it| BEFORE_LINKING.contains(it)) {
-            wish.product = linked;
+            invocation.product = linked;
         }
-        wish
+        invocation
     }
 }
 
@@ -97,7 +98,7 @@ mod tests {
 
     #[test]
     fn what_is_asked_for() {
-        let of = |line: &'static str| Wish::of(&line.split(' ').collect::<Vec<_>>());
+        let of = |line: &'static str| Invocation::of(&line.split(' ').collect::<Vec<_>>());
         let links = |line| of(line).product == Product::Program;
         assert!(links("a.c"));
         assert!(links("-o a a.o -lm"));

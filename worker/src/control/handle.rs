@@ -1,4 +1,4 @@
-//! Where the owner's words and questions go, whichever way they come: the socket and the page have one each.
+//! The handle through which the control socket and the web page talk to the agent.
 
 use std::sync::Arc;
 
@@ -26,14 +26,14 @@ pub(crate) enum Asked {
     Adopt(Box<Owner>),
 }
 
-/// See the module.
+/// Sends requests to the agent and subscribes to its snapshots.
 #[derive(Clone, Debug)]
-pub(crate) struct Desk {
+pub(crate) struct AgentHandle {
     questions: mpsc::Sender<Question>,
     snapshots: Snapshots,
 }
 
-impl Desk {
+impl AgentHandle {
     pub(crate) fn new(questions: mpsc::Sender<Question>, snapshots: Snapshots) -> Self {
         Self { questions, snapshots }
     }

@@ -14,7 +14,7 @@ use manyhands_swarm::Pace;
 use tokio::time::timeout;
 use tonic::{Code, Response, Status};
 
-use super::{KeptError, KeptHost};
+use super::{DataError, HostIdentity};
 use crate::config::{Mode, Sharing};
 use crate::coordinator_name;
 use crate::link::Finder;
@@ -59,7 +59,7 @@ pub enum AskError {
     Refused(String),
     /// The folder's key cannot be read.
     #[error(transparent)]
-    Folder(#[from] Box<KeptError>),
+    Folder(#[from] Box<DataError>),
 }
 
 impl AskError {
@@ -71,7 +71,7 @@ impl AskError {
 }
 
 /// While the folder is open, so that no worker says otherwise meanwhile.
-impl KeptHost {
+impl HostIdentity {
     /// What the coordinator keeps of the host.
     ///
     /// # Errors
@@ -176,7 +176,7 @@ mod tests {
 
         let whom = |joined: Option<&str>, given: Option<&Invite>| {
             let enrolment = joined.map(|key| (key.to_owned(), 7));
-            let host = KeptHost { key: None, enrolment, keep: keep.clone() };
+            let host = HostIdentity { key: None, enrolment, keep: keep.clone() };
             host.whom(given.map(std::slice::from_ref).unwrap_or_default())
         };
         assert_eq!(whom(Some(&name), Some(&other)).unwrap(), own);

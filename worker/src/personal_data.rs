@@ -1,4 +1,4 @@
-//! What is kept of a volunteer, in a data folder and at the coordinator: shown on request, and erased on request.
+//! Exports and erases a volunteer's data, in the data folder and at the coordinator.
 
 mod asking;
 
@@ -51,11 +51,11 @@ const NAMES: [&str; 30] = [
     "lock",
 ];
 
-/// What a folder keeps.
+/// A summary of the contents of a worker's data folder.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Kept {
+pub struct DataExport {
     /// What each project knows this machine by; first the one that was there first.
-    pub hosts: Vec<KeptHost>,
+    pub hosts: Vec<HostIdentity>,
     /// Who agreed to what.
     pub consents: Vec<Record>,
     /// Replicas that were begun, and not reported.
@@ -66,9 +66,9 @@ pub struct Kept {
     pub sizes: Vec<(PathBuf, u64)>,
 }
 
-/// What a project knows this machine by.
+/// This host's key and enrolment in one project.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct KeptHost {
+pub struct HostIdentity {
     /// The public half of the host's key.
     pub key: Option<String>,
     /// The coordinator that the host joined, by its key, and the host's number there.
@@ -78,7 +78,7 @@ pub struct KeptHost {
 
 /// Why a folder's contents cannot be shown or erased.
 #[derive(Debug, thiserror::Error)]
-pub enum KeptError {
+pub enum DataError {
     /// There is nothing of a worker.
     #[error("{} is not the data folder of a worker: it has no worker's `key`; name another one with --data", .0.display())]
     Nothing(PathBuf),
@@ -111,14 +111,14 @@ impl Folder {
     /// Opens a folder that is a worker's; others are not even locked.
     ///
     /// # Errors
-    /// [`KeptError`]; while a worker uses the folder, [`HomeError::Busy`] in it.
-    pub fn open(root: &Path) -> Result<Self, KeptError> {
+    /// [`DataError`]; while a worker uses the folder, [`HomeError::Busy`] in it.
+    pub fn open(root: &Path) -> Result<Self, DataError> {
         let mut is_a_workers = false;
         for name in ["key", "consent.jsonl"] {
             match root.join(name).metadata() {
                 Ok(found) => is_a_workers |= found.is_file(),
                 Err(source) if source.kind() == io::ErrorKind::PermissionDenied => {
-                    return Err(KeptError::Io { path: root.to_owned(), source });
+                    return Err(DataError::Io { path: root.to_owned(), source });
                 }
                 Err(_) => {}
             }
@@ -129,22 +129,22 @@ impl Folder {
                 && !["consent.jsonl", "spool.db"].iter().any(|name| root.join(name).exists())
         };
         if root.join("coordinator.db").exists() {
-            return Err(KeptError::Shared(root.to_owned()));
+            return Err(DataError::Shared(root.to_owned()));
         }
         if !is_a_workers || is_foreign() {
-            return Err(KeptError::Nothing(root.to_owned()));
+            return Err(DataError::Nothing(root.to_owned()));
         }
         let home = Home::open(root);
-        home.map(|home| Self { home }).map_err(|error: HomeError| KeptError::Worker(error.into()))
+        home.map(|home| Self { home }).map_err(|error: HomeError| DataError::Worker(error.into()))
     }
 
     /// Lists what it keeps.
     ///
     /// # Errors
-    /// [`KeptError`].
-    pub fn list(&self) -> Result<Kept, KeptError> {
+    /// [`DataError`].
+    pub fn list(&self) -> Result<DataExport, DataError> {
         let root = self.home.root();
-        let mut kept = Kept {
+        let mut export = DataExport {
             hosts: Vec::new(),
             consents: Consents::read(root)?.records().to_vec(),
             leases: 0,
@@ -152,34 +152,34 @@ impl Folder {
             sizes: Vec::new(),
         };
         let keeps = self.home.keeps();
-        for keep in keeps.map_err(|source| KeptError::Io { path: root.to_owned(), source })? {
-            kept.add(keep)?;
+        for keep in keeps.map_err(|source| DataError::Io { path: root.to_owned(), source })? {
+            export.add(keep)?;
         }
         let paths = NAMES.iter().map(|name| root.join(name)).filter(|path| path.exists());
         for path in paths {
             let bytes =
-                size(&path).map_err(|source| KeptError::Io { path: path.clone(), source })?;
-            kept.sizes.push((path, bytes));
+                size(&path).map_err(|source| DataError::Io { path: path.clone(), source })?;
+            export.sizes.push((path, bytes));
         }
-        Ok(kept)
+        Ok(export)
     }
 
     /// Removes all that a worker made in it, and the folder, unless something else is in it; gives whether the folder is
     /// gone.
     ///
     /// # Errors
-    /// [`KeptError`]. What was removed until then stays so.
-    pub fn erase(self) -> Result<bool, KeptError> {
+    /// [`DataError`]. What was removed until then stays so.
+    pub fn erase(self) -> Result<bool, DataError> {
         let root = self.home.root();
         for name in NAMES {
             let path = root.join(name);
-            remove_own(&path, name).map_err(|source| KeptError::Io { path, source })?;
+            remove_own(&path, name).map_err(|source| DataError::Io { path, source })?;
         }
         match fs::remove_dir(root) {
             Ok(()) => Ok(true),
             Err(_) if root.is_symlink() => Ok(false),
             Err(error) if error.kind() == io::ErrorKind::DirectoryNotEmpty => Ok(false),
-            Err(source) => Err(KeptError::Io { path: root.to_owned(), source }),
+            Err(source) => Err(DataError::Io { path: root.to_owned(), source }),
         }
     }
 }
@@ -209,10 +209,10 @@ fn is_hex(text: &str) -> bool {
     text.bytes().all(|byte| byte.is_ascii_hexdigit())
 }
 
-impl Kept {
+impl DataExport {
     /// Adds what is kept for one project.
     fn add(&mut self, keep: Keep) -> Result<(), WorkerError> {
-        let mut host = KeptHost { key: None, enrolment: None, keep };
+        let mut host = HostIdentity { key: None, enrolment: None, keep };
         host.key = host.identity()?.map(|it| it.public_key().to_string());
         if let Some(restored) = Spool::peek(&host.keep.spool())? {
             host.enrolment = restored.enrolment.map(|it| (it.coordinator, it.host));
@@ -224,7 +224,7 @@ impl Kept {
     }
 }
 
-impl KeptHost {
+impl HostIdentity {
     /// The host's identity, if there is one.
     fn identity(&self) -> Result<Option<Identity>, WorkerError> {
         let path = self.keep.key();
@@ -249,7 +249,7 @@ mod tests {
     fn a_folder_of_others_is_left_alone() {
         let dir = tempfile::tempdir().unwrap();
         fs::create_dir(dir.path().join("blobs")).unwrap();
-        assert!(matches!(Folder::open(dir.path()), Err(KeptError::Nothing(_))));
+        assert!(matches!(Folder::open(dir.path()), Err(DataError::Nothing(_))));
         assert_eq!(fs::read_dir(dir.path()).unwrap().count(), 1);
     }
 
@@ -262,14 +262,14 @@ mod tests {
         let identity = Identity::load_or_create(&keep.key()).unwrap();
         fs::create_dir_all(keep.blobs().join("whole")).unwrap();
         fs::write(keep.blobs().join("whole/a"), "1234567").unwrap();
-        assert!(matches!(Folder::open(&root), Err(KeptError::Worker(_))), "a worker uses it");
+        assert!(matches!(Folder::open(&root), Err(DataError::Worker(_))), "a worker uses it");
         drop(home);
 
         let folder = Folder::open(&root).unwrap();
         assert!(matches!(Home::open(&root), Err(HomeError::Busy(_))), "none can begin meanwhile");
-        let kept = folder.list().unwrap();
-        assert_eq!(kept.hosts[0].key, Some(identity.public_key().to_string()));
-        assert!(kept.sizes.contains(&(root.join("blobs"), 7)), "{kept:?}");
+        let export = folder.list().unwrap();
+        assert_eq!(export.hosts[0].key, Some(identity.public_key().to_string()));
+        assert!(export.sizes.contains(&(root.join("blobs"), 7)), "{export:?}");
         assert!(!root.join("spool.db").exists(), "looking makes nothing");
 
         fs::write(root.join("mine.txt"), "").unwrap();

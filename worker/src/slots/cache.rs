@@ -1,5 +1,4 @@
-//! What units of a job have in common, kept by a slot's process from one to the next: files that all of them read, and the
-//! memory of a program that has warmed up.
+//! Caches what the units of a job share inside a slot's process: common inputs and warm memory.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::fmt::Display;
@@ -24,16 +23,16 @@ const COMMON_BYTES_MAX: u64 = 256 << 20;
 /// Programs whose memory is kept: most often a slot computes one job.
 const WARM_MAX: usize = 2;
 
-/// See the module.
+/// A slot's in-memory cache.
 #[derive(Default)]
-pub(super) struct Kept {
+pub(super) struct SlotCache {
     /// Files of the last unit that its job's others have too, by digest; private ones never.
     common: BTreeMap<[u8; 32], Input>,
     /// The one used last at the front.
     warm: VecDeque<Arc<Warm>>,
 }
 
-impl Kept {
+impl SlotCache {
     /// Reads the inputs of a unit, and checks that they are what they are said to be.
     pub(super) fn read(&mut self, files: &[InputFile]) -> Result<Vec<Input>, HostError> {
         let (mut room, mut common_room) = (INPUT_BYTES_MAX, COMMON_BYTES_MAX);

@@ -1,8 +1,8 @@
-//! Where a slot's process hears wishes to the run under way.
+//! The slot's control channel, as the child process reads it.
 //!
-//! Its first thread does nothing else. Wishes come by a channel of their own, so that a run begins and ends
-//! without a word to this thread: to wake it would take longer than to start a guest. Hence a wish may be
-//! heard before the order of its run, or after the end, and bears the number of the run that it is for.
+//! The main thread does nothing else. Commands have their own pipe, so a run starts and ends without
+//! waking this thread, which would take longer than starting a guest. A command can therefore arrive
+//! before its run starts or after it ends, and carries the run's number.
 
 use std::io::{self, Read};
 use std::sync::{Arc, Mutex, PoisonError};
@@ -12,9 +12,9 @@ use manyhands_proto::slot::v1;
 use crate::sandbox::Requests;
 use crate::slots::frame;
 
-/// The latest run that anything was heard of.
+/// Delivers control commands to the latest run.
 #[derive(Debug, Default)]
-pub(super) struct Ear(Mutex<Latest>);
+pub(super) struct ControlChannel(Mutex<Latest>);
 
 #[derive(Debug, Default)]
 struct Latest {
@@ -22,8 +22,8 @@ struct Latest {
     requests: Arc<Requests>,
 }
 
-impl Ear {
-    /// Where wishes to a run are left, for whoever hears of it; `None` if a later one is known.
+impl ControlChannel {
+    /// The pending requests of run `number`; `None` if a later run is known.
     pub(super) fn requests(&self, number: u64) -> Option<Arc<Requests>> {
         // Whoever panics ends the process.
         let mut latest = self.0.lock().unwrap_or_else(PoisonError::into_inner);
@@ -34,8 +34,8 @@ impl Ear {
     }
 
     /// Listens until the worker is gone.
-    pub(super) fn listen(&self, wishes: &mut impl Read) -> io::Result<()> {
-        while let Some(v1::Wish { run, wish }) = frame::read(wishes)? {
+    pub(super) fn listen(&self, control_pipe: &mut impl Read) -> io::Result<()> {
+        while let Some(v1::Wish { run, wish }) = frame::read(control_pipe)? {
             let wish = wish.ok_or_else(|| io::Error::other("an unknown wish"))?;
             // A run that has ended needs nothing any more.
             let Some(requests) = self.requests(run) else { continue };
@@ -62,30 +62,29 @@ mod tests {
         wish(run, v1::wish::Wish::Drain(v1::Drain {}))
     }
 
-    /// The order of a run and a wish to it come by different ways, and the wish may be faster.
     #[test]
-    fn a_wish_that_is_heard_before_its_order() {
-        let ear = Ear::default();
-        ear.listen(&mut drain(1).as_slice()).unwrap();
-        assert!(ear.requests(1).unwrap().wants_drain());
+    fn command_may_arrive_before_its_run() {
+        let channel = ControlChannel::default();
+        channel.listen(&mut drain(1).as_slice()).unwrap();
+        assert!(channel.requests(1).unwrap().wants_drain());
     }
 
     #[test]
-    fn a_wish_to_the_run_under_way() {
-        let ear = Ear::default();
-        let requests = ear.requests(1).unwrap();
+    fn command_reaches_the_current_run() {
+        let channel = ControlChannel::default();
+        let requests = channel.requests(1).unwrap();
         let now = wish(1, v1::wish::Wish::CheckpointNow(v1::CheckpointNow {}));
-        ear.listen(&mut now.as_slice()).unwrap();
+        channel.listen(&mut now.as_slice()).unwrap();
         assert!(requests.take_checkpoint() && !requests.wants_drain());
     }
 
     #[test]
-    fn a_wish_to_a_run_that_has_ended_is_not_the_next_ones() {
-        let ear = Ear::default();
-        let first = ear.requests(1).unwrap();
-        let second = ear.requests(2).unwrap();
-        ear.listen(&mut drain(1).as_slice()).unwrap();
+    fn command_to_a_finished_run_is_ignored() {
+        let channel = ControlChannel::default();
+        let first = channel.requests(1).unwrap();
+        let second = channel.requests(2).unwrap();
+        channel.listen(&mut drain(1).as_slice()).unwrap();
         assert!(!first.wants_drain() && !second.wants_drain());
-        assert!(ear.requests(1).is_none());
+        assert!(channel.requests(1).is_none());
     }
 }

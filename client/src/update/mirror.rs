@@ -1,4 +1,4 @@
-//! Where the files of releases are: a folder, or a web server.
+//! Reads release files from a folder or a web server.
 
 use std::fs::File;
 use std::io::{self, Read as _};
@@ -17,9 +17,9 @@ const PATIENCE: Duration = Duration::from_secs(30 * 60);
 /// How long a server may take to answer at all.
 const ANSWER_PATIENCE: Duration = Duration::from_secs(30);
 
-/// See the module.
+/// A location from which files are downloaded.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum Place {
+pub(crate) enum Mirror {
     Folder(PathBuf),
     /// An address to which names of files are added, and the proxy of the settings.
     Site(String, Option<Proxy>),
@@ -27,14 +27,14 @@ pub(crate) enum Place {
 
 /// Why a file did not come.
 #[derive(Debug, thiserror::Error)]
-pub(crate) enum PlaceError {
+pub(crate) enum MirrorError {
     #[error("cannot read {}: {}", path.display(), advice::file(source))]
     File { path: PathBuf, source: io::Error },
     #[error("cannot fetch {address}: {source}")]
     Site { address: String, source: Box<ureq::Error> },
 }
 
-impl Place {
+impl Mirror {
     pub(crate) fn new(text: &str, proxy: Option<&Proxy>) -> Self {
         let text = text.trim();
         match text.split_once("://") {
@@ -46,7 +46,7 @@ impl Place {
     }
 
     /// A whole file. Blocks.
-    pub(crate) fn read(&self, name: &str, bytes_max: u64) -> Result<Vec<u8>, PlaceError> {
+    pub(crate) fn read(&self, name: &str, bytes_max: u64) -> Result<Vec<u8>, MirrorError> {
         match self {
             Self::Folder(folder) => {
                 let path = folder.join(name);
@@ -58,12 +58,12 @@ impl Place {
                     }
                     Ok(bytes)
                 };
-                read().map_err(|source| PlaceError::File { path: path.clone(), source })
+                read().map_err(|source| MirrorError::File { path: path.clone(), source })
             }
             Self::Site(site, proxy) => {
                 let address = format!("{site}/{name}");
                 fetch(&address, proxy.as_ref(), bytes_max)
-                    .map_err(|source| PlaceError::Site { address, source: Box::new(source) })
+                    .map_err(|source| MirrorError::Site { address, source: Box::new(source) })
             }
         }
     }
@@ -106,18 +106,18 @@ mod tests {
 
     #[test]
     fn a_place_is_a_site_or_a_folder() {
-        let site = Place::Site("https://grid.example.org/releases".to_owned(), None);
-        assert_eq!(Place::new("https://grid.example.org/releases/ ", None), site);
-        assert_eq!(Place::new("/srv/releases", None), Place::Folder("/srv/releases".into()));
+        let site = Mirror::Site("https://grid.example.org/releases".to_owned(), None);
+        assert_eq!(Mirror::new("https://grid.example.org/releases/ ", None), site);
+        assert_eq!(Mirror::new("/srv/releases", None), Mirror::Folder("/srv/releases".into()));
     }
 
     #[test]
     fn a_file_that_is_too_large_is_not_read() {
         let folder = tempfile::tempdir().unwrap();
         std::fs::write(folder.path().join("a"), [1; 100]).unwrap();
-        let place = Place::Folder(folder.path().to_owned());
-        assert_eq!(place.read("a", 100).unwrap(), [1; 100]);
-        assert!(place.read("a", 99).is_err());
-        assert!(place.read("b", 99).is_err());
+        let mirror = Mirror::Folder(folder.path().to_owned());
+        assert_eq!(mirror.read("a", 100).unwrap(), [1; 100]);
+        assert!(mirror.read("a", 99).is_err());
+        assert!(mirror.read("b", 99).is_err());
     }
 }

@@ -1,6 +1,6 @@
-//! What the sensors said last. Whatever reads one writes it here; whoever decides reads all of it.
+//! The latest sensor readings, written by the sensor threads and read by the governor.
 //!
-//! A sensor that hangs, or whose thread died, is not waited for: what it said grows old and is then unknown.
+//! Nobody waits for a sensor that hangs or whose thread died: its readings expire.
 
 use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
@@ -10,14 +10,14 @@ use manyhands_core::base::time::Span;
 use manyhands_core::worker::governor::reading::Readings;
 use tokio::sync::Notify;
 
-use super::presence::{Screen, Seat};
+use super::presence::{Screen, UserActivity};
 
 /// What was said longer ago is unknown.
 const AGE_MAX: Duration = Duration::from_secs(20);
 
-/// Who writes.
+/// Sensors that are read together.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Part {
+pub(super) enum SensorGroup {
     /// What is read often.
     Quick,
     /// What is read now and then.
@@ -33,42 +33,42 @@ pub(super) enum Part {
     Sleep,
 }
 
-/// See the module.
+/// The latest readings of all sensors.
 #[derive(Debug, Default)]
-pub(super) struct Board {
+pub(super) struct SensorReadings {
     said: Mutex<Said>,
     touched: Notify,
 }
 
 #[derive(Debug, Default)]
 struct Said {
-    parts: BTreeMap<Part, (Instant, Readings)>,
-    seat: Seat,
+    groups: BTreeMap<SensorGroup, (Instant, Readings)>,
+    activity: UserActivity,
     /// What was told last, to notice a touch.
     idle: Option<Span>,
 }
 
-impl Board {
+impl SensorReadings {
     fn lock(&self) -> MutexGuard<'_, Said> {
         self.said.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Replaces all that `part` said before.
-    pub(super) fn say(&self, part: Part, readings: Readings) {
-        self.lock().parts.insert(part, (Instant::now(), readings));
+    /// Replaces all that `group` said before.
+    pub(super) fn say(&self, group: SensorGroup, readings: Readings) {
+        self.lock().groups.insert(group, (Instant::now(), readings));
     }
 
     /// Takes up when terminals were touched last, and whether there is a screen at all.
     pub(super) fn say_terminals(&self, untouched: Option<Span>, has_screen: bool) {
-        self.change(|seat| seat.terminals(untouched, has_screen));
+        self.change(|activity| activity.terminals(untouched, has_screen));
     }
 
     /// Takes up when a screen was touched last, as `source` tells.
     pub(super) fn say_screen(&self, source: Screen, untouched: Option<Span>) {
-        self.change(|seat| seat.screen(source, untouched));
+        self.change(|activity| activity.screen(source, untouched));
     }
 
-    /// Takes up what is known of sessions, see [`Seat::sessions`].
+    /// Takes up what is known of sessions, see [`UserActivity::sessions`].
     #[cfg(target_os = "linux")]
     pub(super) fn say_sessions(
         &self,
@@ -76,19 +76,19 @@ impl Board {
         untouched: Option<Span>,
         untyped: Option<Span>,
     ) {
-        self.change(|seat| seat.sessions(are_any, untouched, untyped));
+        self.change(|activity| activity.sessions(are_any, untouched, untyped));
     }
 
     /// Takes up that nobody knows of sessions.
     #[cfg(target_os = "linux")]
     pub(super) fn nobody_knows_sessions(&self) {
-        self.change(Seat::nobody_knows_sessions);
+        self.change(UserActivity::nobody_knows_sessions);
     }
 
-    fn change(&self, change: impl FnOnce(&mut Seat)) {
+    fn change(&self, change: impl FnOnce(&mut UserActivity)) {
         let mut said = self.lock();
-        change(&mut said.seat);
-        let idle = said.seat.untouched();
+        change(&mut said.activity);
+        let idle = said.activity.untouched();
         let is_touched = match (said.idle, idle) {
             (Some(before), Some(now)) => now < before,
             (before, now) => before != now,
@@ -104,12 +104,12 @@ impl Board {
     pub(super) fn readings(&self) -> Readings {
         let said = self.lock();
         let mut readings = Readings::default();
-        for (at, part) in said.parts.values() {
+        for (at, group) in said.groups.values() {
             if at.elapsed() <= AGE_MAX {
-                readings.take_all(part);
+                readings.take_all(group);
             }
         }
-        if let Some(untouched) = said.seat.untouched() {
+        if let Some(untouched) = said.activity.untouched() {
             readings.untouched_for(untouched);
         }
         readings
