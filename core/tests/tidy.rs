@@ -153,9 +153,18 @@ fn the_engine_uses_what_is_on_the_same_floor_or_below() {
 /// all.
 #[test]
 fn no_files_of_the_core_use_each_other_in_a_circle() {
+    assert_no_import_cycles("core/src");
+}
+
+#[test]
+fn the_client_has_no_import_cycles() {
+    assert_no_import_cycles("client/src");
+}
+
+fn assert_no_import_cycles(folder: &str) {
     let mut modules = Modules::default();
     for source in sources(&["rs"]) {
-        let Ok(inside) = source.path.strip_prefix("core/src") else { continue };
+        let Ok(inside) = source.path.strip_prefix(folder) else { continue };
         let names = inside.with_extension("");
         let names: Vec<&str> = names.iter().map(|name| name.to_str().unwrap()).collect();
         let is_test = names.iter().any(|name| ["tests", "conformance"].contains(name));
