@@ -14,8 +14,8 @@ from typing import Any, Iterable, List
 import pytest
 
 from manyhands._errors import RemoteError, rebuilt
+from manyhands._sandbox.failures import as_data
 from manyhands._values import decode, encode
-from manyhands._values.exceptions import describe
 
 
 class Diverged(ValueError):
@@ -37,7 +37,7 @@ class Unprintable(Exception):
 
 
 def raised(error: BaseException, classes: Iterable[type] = (), warn: Any = pytest.fail) -> Any:
-    return rebuilt(decode(encode(describe(error, "trace"))), classes, warn)
+    return rebuilt(decode(encode(as_data(error, "trace"))), classes, warn)
 
 
 ERRORS: List[Exception] = [
@@ -102,4 +102,4 @@ def test_exception_groups_keep_their_members() -> None:
 def test_a_malformed_description_still_gives_an_exception(key: str) -> None:
     wrong: List[Any] = [None, 1, b"?", encode(1), encode(((), 1)), [], [1], [("os", "system")]]
     for value in wrong:
-        assert isinstance(rebuilt({**describe(KeyError(1), ""), key: value}), Exception)
+        assert isinstance(rebuilt({**as_data(KeyError(1), ""), key: value}), Exception)

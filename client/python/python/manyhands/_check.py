@@ -5,14 +5,11 @@ from __future__ import annotations
 import copy
 import time
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Any, Callable, Dict, Optional, Sequence
+from typing import Any, Callable, Dict, Optional, Sequence
 
 from ._calls import Call, here
 from ._compare import difference
-from ._source import Bundle, Packer, Program
-
-if TYPE_CHECKING:
-    from ._grid import Grid
+from ._source import Bundle, Packer, Program, Setup
 
 MEASURABLE_SECONDS = 0.05
 """Shorter calls disappear in the cost of a job."""
@@ -49,20 +46,25 @@ class Check:
 
 
 def compared(
-    grid: "Grid", function: Callable[..., Any], arguments: Sequence[Any], named: Dict[str, Any]
+    function: Callable[..., Any],
+    arguments: Sequence[Any],
+    named: Dict[str, Any],
+    setup: Setup,
+    bundle_of: Callable[[Program, str, Sequence[Call]], Bundle],
+    timed: Callable[[Bundle, Call], float],
 ) -> Check:
-    """Runs the call on a private grid that is otherwise idle, then here."""
+    """Runs the call with `timed`, on a private grid that is otherwise idle, then here."""
     packer = Packer(Program(), function)
     remote = Call(packer.pack(arguments, named))
-    bundle = grid.bundle(packer.program, packer.name, [remote])
+    bundle = bundle_of(packer.program, packer.name, [remote])
     remote.serial = 0
     # The first empty call compiles and warms the runtime. The second shows the cost of a job.
     empty = Packer(packer.program, int).pack((), {})
-    overhead = [timed(grid, bundle, Call(empty)) for _ in range(2)][-1]
-    sandbox_seconds = max(timed(grid, bundle, remote) - overhead, 0.0)
+    overhead = [timed(bundle, Call(empty)) for _ in range(2)][-1]
+    sandbox_seconds = max(timed(bundle, remote) - overhead, 0.0)
 
-    if grid.setup.initializer is not None:
-        grid.setup.initializer(*grid.setup.initargs)
+    if setup.initializer is not None:
+        setup.initializer(*setup.initargs)
     copies = copy.deepcopy((function, arguments, named))
     begun = time.process_time()
     local = here(*copies)
@@ -73,19 +75,6 @@ def compared(
     check = Check(packer.name, python, between(local, remote), local_seconds, sandbox_seconds)
     print(check)
     return check
-
-
-def timed(grid: "Grid", bundle: Bundle, call: Call) -> float:
-    """The grid's processor time for a call, or the elapsed time where that is unknown."""
-
-    def clock() -> float:
-        spent = None if grid._private is None else grid._private.cpu_seconds()
-        return time.monotonic() if spent is None else spent
-
-    begun = clock()
-    grid.gather(bundle, call)
-    call.exception()
-    return clock() - begun
 
 
 def between(local: Call, remote: Call) -> Optional[str]:

@@ -5,7 +5,8 @@ from __future__ import annotations
 from typing import Any, Callable, Dict, Iterable, List, Optional, Tuple
 
 from ._values import decode, remote
-from ._values.remote import RemoteError, plain
+from ._values.remote import RemoteError
+from ._values.untrusted import plain
 
 __all__ = ["GridWarning", "RemoteError", "Traceback", "given_up", "plain", "rebuilt"]
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import atexit
 import functools
 import json
 import os
@@ -33,7 +34,6 @@ from ._calls import Call, here
 from ._check import Check, compared
 from ._files import Files, Patterns
 from ._gather import Gatherer
-from ._leave import GRIDS
 from ._maps import Results, buffered, ordered
 from ._notices import Warner
 from ._outcomes import Receiver
@@ -283,11 +283,23 @@ class Grid(Executor):
         Prints and returns the first difference and the slowdown. Nothing is sent to the grid.
         """
         if self._private is not None and not self._closed and not self._running():
-            return compared(self, fn, args, kwargs)
+            return compared(fn, args, kwargs, self.setup, self.bundle, self._timed)
         options = {"memory": self.wishes.memory, "timeout": self.wishes.timeout}
         with Grid.local(1, progress=self.progress, **options) as private:
             private.setup = self.setup
-            return compared(private, fn, args, kwargs)
+            return compared(fn, args, kwargs, self.setup, private.bundle, private._timed)
+
+    def _timed(self, bundle: Bundle, call: Call) -> float:
+        """The grid's processor time for a call, or the elapsed time where that is unknown."""
+
+        def clock() -> float:
+            spent = None if self._private is None else self._private.cpu_seconds()
+            return time.monotonic() if spent is None else spent
+
+        begun = clock()
+        self.gather(bundle, call)
+        call.exception()
+        return clock() - begun
 
     def receipt(self, job: Union[int, Call, Results[Any]]) -> Dict[str, Any]:
         """How sure the results of a job, a future or a `map` are, as the coordinator signed it.
@@ -428,7 +440,7 @@ class Grid(Executor):
         seconds = self._seconds.get(hash(bundle))
         sample = None
         if not chunksize and seconds is None and len(calls) > UNMEASURED_MAX:
-            sample = sample_of(self, bundle, calls)
+            sample = sample_of(self, bundle, calls, self.wishes, self.progress)
             self._start(sample)
 
         def plan() -> Plan:
@@ -454,3 +466,28 @@ def variables(env: Union[Mapping[str, str], Iterable[str]]) -> Dict[str, str]:
         return {name: str(value) for name, value in env.items()}
     names = [env] if isinstance(env, str) else env
     return {name: os.environ[name] for name in names if name in os.environ}
+
+
+GRIDS: "weakref.WeakSet[Grid]" = weakref.WeakSet()
+"""Those that may have jobs when the program ends."""
+
+
+@atexit.register
+def leave_all() -> None:
+    """Says at the program's end what goes on without it."""
+    for grid in list(GRIDS):
+        grid.leave()
+
+
+LEFT: "List[Optional[Link]]" = []
+
+
+def leave_links() -> None:
+    """A forked process has none of the threads that its links need, and not even letting go of them works there."""
+    for grid in list(GRIDS):
+        LEFT.append(grid._link)
+        grid._link = None
+
+
+if hasattr(os, "register_at_fork"):
+    os.register_at_fork(after_in_child=leave_links)

@@ -6,19 +6,17 @@ import errno
 import re
 import sys
 from concurrent.futures.process import BrokenProcessPool
-from typing import TYPE_CHECKING, Any, Dict, List, Optional, Sequence, Tuple
+from typing import Any, Dict, List, Optional, Sequence, Tuple
 
 from ._calls import Call
 from ._errors import GridWarning, RemoteError, plain, rebuilt
 from ._files import Files
 from ._notices import Notices
+from ._owner import Owner
 from ._progress import Progress
 from ._sandbox.files import APPEND, UPDATE
 from ._source import Bundle
 from ._values import decode
-
-if TYPE_CHECKING:
-    from ._grid import Grid
 
 Outcome = Dict[str, Any]
 
@@ -35,7 +33,7 @@ class Receiver:
 
     def __init__(
         self,
-        grid: "Grid",
+        grid: Owner,
         progress: Progress,
         classes: Tuple[type, ...],
         files: Files,

@@ -13,13 +13,13 @@ from typing import TYPE_CHECKING, Callable, Container, Dict, List, Optional, Seq
 from ._calls import Call
 from ._errors import given_up, plain
 from ._outcomes import Receiver
+from ._owner import Owner
 from ._parcel import Wishes, write
 from ._progress import span
 from ._sizes import MICRO_CREDITS_PER_SECOND, Plan
 from ._source import Bundle
 
 if TYPE_CHECKING:
-    from ._grid import Grid
     from ._native import Link, State
 
 T = TypeVar("T")
@@ -45,7 +45,7 @@ class Run(threading.Thread):
     """Computes calls on the grid and settles them. `plan` says how they are divided, when it is time for that."""
 
     def __init__(
-        self, grid: "Grid", calls: Sequence[Call], plan: Callable[[], Plan], receiver: Receiver
+        self, grid: Owner, calls: Sequence[Call], plan: Callable[[], Plan], receiver: Receiver
     ) -> None:
         super().__init__(name=f"manyhands {receiver.progress.name}", daemon=True)
         self.grid, self.calls, self.plan = grid, calls, plan

@@ -6,7 +6,8 @@ import errno
 import os
 from typing import Any, Dict
 
-from .._values import exceptions
+from .._values import CannotTravel, Encoded, encode
+from .._values.exceptions import cut, fields_of, lineage_of, message_of
 
 PACKAGE = os.path.dirname(os.path.dirname(os.path.abspath(__file__))) + os.sep
 
@@ -22,10 +23,44 @@ def describe(error: BaseException) -> Dict[str, Any]:
         lines = traceback.format_exception(type(error), error, trace) if trace else []
     except Exception:  # Python's suggestions for a misspelt name inspect frames, which can fail
         lines = ["Traceback (most recent call last):\n", *traceback.format_tb(trace)]
-    described = exceptions.describe(error, "".join(lines))
+    described = as_data(error, "".join(lines))
     cause = error if isinstance(error, ModuleNotFoundError) else error.__cause__
     if isinstance(cause, ModuleNotFoundError) and isinstance(cause.name, str):
         described["missing_module"] = cause.name.partition(".")[0]
     if isinstance(error, OSError) and type(error.errno) is int:
         described["errno"] = errno.errorcode.get(error.errno)  # WASI has other numbers
     return described
+
+
+def as_data(error: BaseException, traceback_text: str) -> Dict[str, Any]:
+    """An exception as data that `encode` accepts. Never fails.
+
+    `state` is a message of its own, so that a part that the receiver cannot read does not
+    invalidate the other outcomes of the unit. `lost` names the parts that cannot travel.
+    """
+    found: Dict[str, Any] = {
+        "type": type(error).__qualname__,
+        "message": message_of(error),
+        "traceback": cut(traceback_text),
+        "args": [],
+        "lineage": lineage_of(type(error)),
+        "lost": [],
+    }
+
+    def portable(value: Any, name: str) -> Any:
+        try:
+            return value, Encoded(encode(value, name=name))
+        except BaseException as failure:  # the value's own hooks may raise anything
+            path = "" if isinstance(failure, CannotTravel) else f"{name}: "
+            found["lost"].append(path + message_of(failure))
+            text = f"<{type(value).__module__}.{type(value).__qualname__} object>"
+            return text, text
+
+    try:
+        pairs = [portable(one, f"args[{index}]") for index, one in enumerate(error.args)]
+        found["args"] = [encoded for _, encoded in pairs]
+        fields = {name: portable(one, name)[0] for name, one in fields_of(error).items()}
+        found["state"] = encode((tuple(value for value, _ in pairs), fields))
+    except BaseException as failure:
+        found["lost"].append(f"attributes: {message_of(failure)}")
+    return found

@@ -14,8 +14,9 @@ from .._runtime import Runtime, runtimes
 from .._values import CannotTravel
 from . import hazards, patches, seeds, settings, views
 from .choice import Choice, choose, is_importable, top
-from .pickler import PROTOCOL, Pickler, Stage
+from .pickler import PROTOCOL, Pickler
 from .program import Program
+from .scheduler import Stage
 
 INT32_LIBRARIES = ("scipy", "pandas", "sklearn", "statsmodels", "matplotlib", "seaborn", "numpy")
 """Libraries that compute with NumPy, in the order in which a warning names the cause."""

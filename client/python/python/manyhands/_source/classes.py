@@ -9,14 +9,12 @@ from __future__ import annotations
 import dataclasses
 import enum
 import types
-from typing import TYPE_CHECKING, Any, Dict, Set, Tuple
+from typing import Any, Dict, Set, Tuple
 
 from .._sandbox import definitions
 from . import hints
 from .program import Step
-
-if TYPE_CHECKING:
-    from .pickler import Pickler
+from .scheduler import Scheduler
 
 HEAP_TYPE = 1 << 9
 
@@ -38,7 +36,7 @@ ENUM_HOOKS = ("_missing_", "_numeric_repr_", "_boundary_")
 FIELD_OPTIONS = ("default", "default_factory", "init", "repr", "hash", "compare")
 
 
-def reduce_class(pickler: Pickler, kind: Any) -> Any:
+def reduce_class(pickler: Scheduler, kind: Any) -> Any:
     """The class's shell. Its attributes follow as steps."""
     if type(kind).__name__ == "_TypedDictMeta":
         return definitions.new_typed_dict, (kind.__name__, hints.portable(kind), kind.__total__)
@@ -60,7 +58,7 @@ def reduce_class(pickler: Pickler, kind: Any) -> Any:
     return shell
 
 
-def shell_of(pickler: Pickler, kind: Any, body: Dict[str, Any], skipped: Set[str]) -> Any:
+def shell_of(pickler: Scheduler, kind: Any, body: Dict[str, Any], skipped: Set[str]) -> Any:
     """How the empty class is created. Adds the attributes that this creates to `skipped`."""
     if issubclass(kind, enum.Enum):
         skipped.update(key for key in vars(kind) if is_sunder(key) and key not in ENUM_HOOKS)
@@ -84,7 +82,7 @@ def is_sunder(name: str) -> bool:
     return name[:1] == name[-1:] == "_" and not name.startswith("__")
 
 
-def describe_member(pickler: Pickler, name: str, member: Any) -> Tuple[Any, Tuple[Any, ...]]:
+def describe_member(pickler: Scheduler, name: str, member: Any) -> Tuple[Any, Tuple[Any, ...]]:
     """An enum member's value and content. Attributes that `__init__` gave it follow as steps."""
     for key, value in vars(member).items():
         if not is_sunder(key) and key != "__objclass__":

@@ -7,16 +7,14 @@ import importlib
 import re
 import sys
 import types
-from typing import TYPE_CHECKING, Any, Dict, Iterator, Set, Tuple
+from typing import Any, Dict, Iterator, Set, Tuple
 
 from .._sandbox import definitions, objects
 from .._values.records import is_library
 from . import hazards, hints, names, text
 from .library import is_installed
 from .program import Namespace
-
-if TYPE_CHECKING:
-    from .pickler import Pickler
+from .scheduler import Scheduler
 
 Paths = Set[Tuple[str, ...]]
 
@@ -33,7 +31,7 @@ IN_QUERY = re.compile(r"(?<!\w)@([^\W\d]\w*)")
 FORMULA = re.compile(r"[^\n~]*~[^\n/~]+")
 
 
-def reduce_module(pickler: Pickler, module: types.ModuleType) -> Any:
+def reduce_module(pickler: Scheduler, module: types.ModuleType) -> Any:
     """One of the scientist's modules, without its content."""
     name = module.__name__
     file = str(getattr(module, "__file__", None) or name).replace("\\", "/").rpartition("/")[2]
@@ -41,14 +39,14 @@ def reduce_module(pickler: Pickler, module: types.ModuleType) -> Any:
     return definitions.new_module, (name, file, getattr(module, "__package__", None) or package)
 
 
-def reduce_namespace(pickler: Pickler, namespace: Namespace) -> Any:
+def reduce_namespace(pickler: Scheduler, namespace: Namespace) -> Any:
     """The globals of a module, or a dict that stands in for others."""
     if namespace.module is not None:
         return vars, (namespace.module,)
     return definitions.new_namespace, (namespace.name,)
 
 
-def reduce_function(pickler: Pickler, function: types.FunctionType) -> Any:
+def reduce_function(pickler: Scheduler, function: types.FunctionType) -> Any:
     """A function as source. Its closure, defaults, attributes and globals follow as steps."""
     if function.__globals__.get("__name__") == "functools" and hasattr(function, "registry"):
         return objects.dispatched, (dict(function.registry),)
@@ -79,7 +77,7 @@ def reduce_function(pickler: Pickler, function: types.FunctionType) -> Any:
     return definitions.new_function, (tuple(source), namespace, cells, attributes)
 
 
-def fill_cell(pickler: Pickler, cell: types.CellType, name: str, paths: Paths, user: str) -> None:
+def fill_cell(pickler: Scheduler, cell: types.CellType, name: str, paths: Paths, user: str) -> None:
     """Sends the value of a closure variable, once for all functions that share it."""
     try:
         value = cell.cell_contents
@@ -91,7 +89,7 @@ def fill_cell(pickler: Pickler, cell: types.CellType, name: str, paths: Paths, u
         pickler.add(f"{user} uses {name}", cell, "cell_contents", value)
 
 
-def send_globals(pickler: Pickler, function: Any, usage: names.Usage, user: str) -> None:
+def send_globals(pickler: Scheduler, function: Any, usage: names.Usage, user: str) -> None:
     """Sends the globals that a function names, and notes what it imports."""
     variables = function.__globals__
     namespace = pickler.program.namespace(variables)
@@ -125,7 +123,7 @@ def in_strings(function: Any, usage: names.Usage) -> Iterator[str]:
                 yield name
 
 
-def send_parts(pickler: Pickler, value: Any, name: str, paths: Paths, user: str) -> None:
+def send_parts(pickler: Scheduler, value: Any, name: str, paths: Paths, user: str) -> None:
     """If the value is one of the scientist's modules, sends the names that the paths lead to."""
     if not isinstance(value, types.ModuleType):
         return
@@ -146,7 +144,7 @@ def send_parts(pickler: Pickler, value: Any, name: str, paths: Paths, user: str)
         pickler.bind(namespace, first, user)
 
 
-def note_submodules(pickler: Pickler, module: types.ModuleType, paths: Paths, user: str) -> None:
+def note_submodules(pickler: Scheduler, module: types.ModuleType, paths: Paths, user: str) -> None:
     """Has the sandbox import `a.b` for `a.b.c`, as `import a.b` at the top of the script did."""
     for path in sorted(paths):
         # A class that a library has created on request, as DEAP's `creator` does, pickles itself.
@@ -160,7 +158,7 @@ def note_submodules(pickler: Pickler, module: types.ModuleType, paths: Paths, us
 
 
 def send_import(
-    pickler: Pickler,
+    pickler: Scheduler,
     one: names.Import,
     variables: Dict[str, Any],
     parts: Dict[str, Paths],

@@ -12,14 +12,12 @@ import threading
 import types
 import typing
 import weakref
-from typing import TYPE_CHECKING, Any, Callable, Dict, Tuple
+from typing import Any, Callable, Dict, Tuple
 
 from .._sandbox import definitions, objects
 from .._values import CannotTravel, frames
 from .._values.records import is_library
-
-if TYPE_CHECKING:
-    from .pickler import Pickler
+from .scheduler import Scheduler
 
 
 def reduce_method(method: Any) -> Any:
@@ -133,13 +131,13 @@ def reduce_spline(interpolate: Any, value: Any) -> Any:
     return NotImplemented
 
 
-def reduce_cached(pickler: Pickler, function: Any) -> Any:
+def reduce_cached(pickler: Scheduler, function: Any) -> Any:
     """A function behind `lru_cache`. Its cache stays here."""
     options = function.cache_parameters()
     return objects.cached, (function.__wrapped__, options["maxsize"], options["typed"])
 
 
-def reduce_wrapper(pickler: Pickler, wrapper: Any) -> Tuple[Any, ...]:
+def reduce_wrapper(pickler: Scheduler, wrapper: Any) -> Tuple[Any, ...]:
     """An instance that has replaced a function, as a class used as a decorator makes it."""
     for name, value in vars(wrapper).items():
         pickler.add(f"{wrapper.__name__}.{name}", wrapper, name, value)

@@ -11,8 +11,9 @@ from .._parts import PART_BYTES_MIN, Piece, piece_of
 from .._sandbox import definitions
 from .._values import CannotTravel
 from . import library, objects
-from .pickler import ATOMS, PROTOCOL, Pickler
+from .pickler import PROTOCOL, Pickler
 from .program import Namespace, Program, Step
+from .scheduler import ATOMS
 
 
 class Packet(NamedTuple):

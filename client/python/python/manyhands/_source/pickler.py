@@ -1,17 +1,12 @@
-"""The pickler for the scientist-to-sandbox direction.
-
-A definition is pickled as an empty shell, followed by steps that fill it. All steps that bind other
-definitions come before any step with data, so an object's class is complete when it is unpickled.
-"""
+"""The pickler for the scientist-to-sandbox direction."""
 
 from __future__ import annotations
 
 import copyreg
 import functools
-import itertools
 import pickle
 import types
-from typing import Any, Callable, Dict, Iterable, List, Optional, Set, Tuple
+from typing import Any, Callable, Dict, List, Optional, Set, Tuple
 
 from .._sandbox import definitions, generators
 from .._sandbox.objects import is_array, reduce_view, root_of
@@ -19,31 +14,19 @@ from .._values import CannotTravel
 from .._values.records import is_library
 from . import classes, functions, library, objects, refusals
 from .program import NO_GRID, Namespace, Program, Step
+from .scheduler import Scheduler, Stage
 
 PROTOCOL = 5
-ATOMS = (type(None), bool, int, float, complex, str, bytes)
-DESCRIPTORS = (property, classmethod, staticmethod, functools._lru_cache_wrapper)
-DEFINITIONS = (type, types.FunctionType, types.BuiltinFunctionType, types.ModuleType, *DESCRIPTORS)
-PLAIN_DATA, INSTANCES = 1000, 1001
-"""Ranks of steps. Unpickling an instance can run code, which may read plain data."""
 
 
-class Stage:
-    """Stands for the steps that are waiting when the pickler reaches it."""
-
-
-class Pickler(pickle.Pickler):
+class Pickler(pickle.Pickler, Scheduler):
     """Pickles a program: every definition by value, with the globals that it uses."""
 
     def __init__(
         self, file: Any, program: Program, buffer_callback: Optional[Callable[[Any], Any]] = None
     ) -> None:
-        super().__init__(file, PROTOCOL, buffer_callback=buffer_callback)
-        self.program = program
-        self.early: List[Step] = []
-        self.late: List[Step] = []
-        self.staging = False
-        self.bound: Dict[Tuple[int, str], None] = {}
+        pickle.Pickler.__init__(self, file, PROTOCOL, buffer_callback=buffer_callback)
+        Scheduler.__init__(self, program)
         self.generators: List[Any] = []
         self.arrays: List[Any] = []
         self.shared_roots: Set[int] = set()
@@ -84,38 +67,6 @@ class Pickler(pickle.Pickler):
         if isinstance(value, types.FunctionType):
             return self.function(value)
         return self.instance(value)
-
-    def definition(self, value: Any, reducer: Callable[[Any, Any], Any]) -> Any:
-        """A shell, and the steps that the reducer adds, unless an outer definition writes them."""
-        outermost, self.staging = not self.staging, True
-        shell = reducer(self, value)
-        return (*shell, Stage(), None, None, definitions.ignore) if outermost else shell
-
-    def next_stage(self) -> Any:
-        """The waiting steps with definitions, or those with data if there are no others."""
-        if self.early:
-            steps, self.early = self.early, []
-            return definitions.ignore, (*steps, Stage())
-        steps, self.late, self.staging = self.late, [], False
-        return definitions.ignore, tuple(sorted(steps, key=lambda step: step.rank))
-
-    def add(self, label: str, owner: Any, name: str, value: Any) -> None:
-        """Adds the step that sets a global or an attribute."""
-        self.add_step(Step(label, definitions.assign, (owner, name, value)))
-
-    def add_step(self, step: Step) -> None:
-        """Adds a step to the stage that its value belongs to."""
-        value = step.arguments[-1]
-        if is_definition(value):
-            self.early.append(step)
-        else:
-            self.late.append(step._replace(rank=INSTANCES if has_instances(value) else PLAIN_DATA))
-
-    def bind(self, namespace: Namespace, name: str, user: str) -> None:
-        """Sends one global."""
-        if (id(namespace), name) not in self.bound:
-            self.bound[id(namespace), name] = None
-            self.add(f"{user} uses {name}", namespace, name, namespace.variables[name])
 
     def can_travel(self, value: Any) -> bool:
         """Whether a value that may not be needed at all could be pickled."""
@@ -222,20 +173,3 @@ def is_constructor(value: Any) -> bool:
     """Whether the value is one of this package's functions for the sandbox."""
     homes = ("manyhands._sandbox.", "manyhands._values.")
     return isinstance(value, types.FunctionType) and str(value.__module__).startswith(homes)
-
-
-def is_definition(value: Any) -> bool:
-    """Whether unpickling the value cannot depend on the scientist's data."""
-    if type(value) is tuple:
-        return all(type(item) in ATOMS or isinstance(item, DEFINITIONS) for item in value)
-    return type(value) in ATOMS or isinstance(value, DEFINITIONS)
-
-
-def has_instances(value: Any) -> bool:
-    """Whether the value, or one of its first items, is an instance of the scientist's class."""
-    items: Iterable[Any] = ()
-    if type(value) in (list, tuple, set, frozenset):
-        items = value
-    elif type(value) is dict:
-        items = itertools.chain.from_iterable(value.items())
-    return any(not is_library(type(it).__module__) for it in (value, *itertools.islice(items, 16)))

@@ -6,7 +6,7 @@ import sys
 import types
 
 from .refusal import CannotTravel
-from .remote import imported_class
+from .untrusted import imported_class
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:

@@ -9,8 +9,9 @@ import collections
 import sys
 import types
 
-from . import arrays, frames, sequences
+from . import buffers, frames, sequences
 from .catalog import is_value_type
+from .hashing import read_pairs
 from .records import is_library
 
 TYPE_CHECKING = False
@@ -57,7 +58,7 @@ def class_of(base: str) -> Any:
     """The class of a base's name."""
     if base in BUILT_IN:
         return BUILT_IN[base]
-    return getattr(arrays.load() if LIBRARY[base] == "numpy" else frames.load(), base)
+    return getattr(buffers.load() if LIBRARY[base] == "numpy" else frames.load(), base)
 
 
 def has_portable_factory(value: Any) -> bool:
@@ -125,7 +126,7 @@ def read(source: Decoder, at: int, base: str, kind: Any) -> Reading:
     elif base == "deque":
         parent.__init__(made, (), source.parts())
     if issubclass(parent, dict):
-        for key, item in (yield from source.pairs({})).items():
+        for key, item in (yield from read_pairs(source, {})).items():
             parent.__setitem__(made, key, item)
     elif base in ("list", "deque"):
         parent.extend(made, (yield sequences.read_items(source, [])))

@@ -14,7 +14,7 @@ import types
 
 from . import adapters
 from .records import is_library, name_of
-from .remote import imported_class
+from .untrusted import imported_class
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:

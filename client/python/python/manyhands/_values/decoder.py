@@ -8,10 +8,9 @@ from __future__ import annotations
 
 from types import GeneratorType
 
-from . import arrays, frames, generators, hashing, legacy, numerics, objects, precise, rare
-from . import remote, scalars, sequences, sparse, symbolic, times
 from .catalog import Catalog
 from .encoder import DEPTH_MAX, VERSION
+from .untrusted import is_special, plain
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -28,9 +27,15 @@ WARNINGS_MAX = 20
 
 
 class Decoder:
-    """A message and how far it has been read."""
+    """A message and how far it has been read. `readers` has a reader for each of the 256 tags."""
 
-    def __init__(self, data: Union[bytes, bytearray, memoryview], classes: Iterable[type] = ()):
+    def __init__(
+        self,
+        readers: List[Callable[[Any], Any]],
+        data: Union[bytes, bytearray, memoryview],
+        classes: Iterable[type] = (),
+    ) -> None:
+        self.readers = readers
         self.data = data if type(data) is bytes else bytes(data)
         self.at = 0
         self.depth = 0
@@ -69,7 +74,7 @@ class Decoder:
         if at >= len(self.data):
             raise ValueError("the message ends too soon")
         self.at = at + 1
-        return TABLE[self.data[at]](self)
+        return self.readers[self.data[at]](self)
 
     def get(self) -> Any:
         """The next value."""
@@ -122,7 +127,7 @@ class Decoder:
     def warn(self, text: str) -> None:
         """Notes a difference between the decoded value and the original."""
         if len(self.warnings) < WARNINGS_MAX:
-            self.warnings[remote.plain(text[:400])] = None
+            self.warnings[plain(text[:400])] = None
 
     def take(self, size: int) -> bytes:
         """The next bytes."""
@@ -173,89 +178,13 @@ class Decoder:
             into.append((yield item) if type(item) is GeneratorType else item)
         return into
 
-    def pairs(self, into: Dict[Any, Any]) -> Reading:
-        """Fills an empty dict and returns it."""
-        items = yield from self.items(2 * self.length(2), [])
-        keys = items[::2]
-        hashing.check_keys(self, keys)
-        into.update(zip(keys, items[1::2]))
-        if len(into) != len(keys):
-            raise ValueError("a dict has a key twice")
-        return into
-
     def fields(self) -> Reading:
         """An object's fields."""
         fields: Dict[str, Any] = {}
         for _ in range(self.length(2)):
             name = self.text()
-            if name in fields or (name[:2] == "__" and objects.is_special(name)):
+            if name in fields or (name[:2] == "__" and is_special(name)):
                 raise ValueError(f"an object has a field that can't be one: {name[:60]!r}")
             field = self.start()
             fields[name] = (yield field) if type(field) is GeneratorType else field
         return fields
-
-
-def read_scope(source: Decoder) -> Reading:
-    """Reads a value that has references to its own parts."""
-    outer = source.memo, source.rows
-    source.memo, source.rows = {}, {}
-    value = yield source.start()
-    source.memo, source.rows = outer
-    return value
-
-
-def read_reference(source: Decoder) -> Any:
-    """Reads another occurrence of a mutable object."""
-    at = source.at - 1
-    at, row = at - source.count(), source.count()
-    if source.memo is None or not source.sharing or at not in (source.rows if row else source.memo):
-        raise ValueError("a reference points to no object")
-    return source.rows[at][row - 1] if row else source.memo[at]
-
-
-def read_remark(source: Decoder) -> Reading:
-    """Reads a value with a warning."""
-    source.warn(source.text())
-    return (yield source.start())
-
-
-def read_slice(source: Decoder) -> Reading:
-    """Reads a slice."""
-    return slice(*(yield from source.items(3, [])))
-
-
-def unknown(source: Decoder) -> Any:
-    """No value begins like this."""
-    raise ValueError(f"no value begins with {source.data[source.at - 1]}")
-
-
-READERS: Dict[bytes, Callable[[Any], Any]] = {
-    b"N": lambda source: None,
-    b".": lambda source: ...,
-    b"T": lambda source: True,
-    b"F": lambda source: False,
-    b"s": Decoder.text,
-    b"b": lambda source: source.take(source.count()),
-    b"B": lambda source: source.keep(source.at - 1, bytearray(source.view(source.count()))),
-    b"d": lambda source: source.pairs(source.keep(source.at - 1, {})),
-    b":": read_slice,
-    b"@": read_scope,
-    b"*": read_reference,
-    b"!": read_remark,
-    b"A": arrays.read,
-    b"G": frames.read,
-    b"H": frames.read_annotated,
-    b"J": numerics.read,
-    b"V": symbolic.read,
-    b"W": generators.read,
-    b"Y": sparse.read,
-    b"m": precise.read,
-    b"x": remote.read,
-    **legacy.READERS,
-    **objects.READERS,
-    **rare.READERS,
-    **scalars.READERS,
-    **sequences.READERS,
-    **times.READERS,
-}
-TABLE: List[Callable[[Any], Any]] = [READERS.get(bytes((tag,)), unknown) for tag in range(256)]

@@ -1,7 +1,7 @@
 """Writes values as bytes.
 
 A message is one byte with the format's number and one value. A value is a tag and a payload;
-`decoder.READERS` lists the tags. Numbers are little-endian and lengths are LEB128.
+`codec.READERS` lists the tags. Numbers are little-endian and lengths are LEB128.
 
 A mutable object is written once. Later occurrences are references (`*`): the distance back to its
 tag, and a row number for rows that were written by columns. A message with references starts with
@@ -14,8 +14,6 @@ parts. `finish` runs these generators on an explicit stack, so depth costs no Py
 
 from __future__ import annotations
 
-from . import arrays, exceptions, frames, generators, hooks, numerics, objects, precise, rare
-from . import scalars, sequences, sparse, symbolic, times
 from .refusal import CIRCLE, CannotTravel, step_of
 
 TYPE_CHECKING = False
@@ -40,27 +38,15 @@ class Encoded(bytes):
     """A finished message, which becomes a part of a larger one as it is."""
 
 
-def message_of(value: object, classes: Dict[type, None]) -> bytes:
-    """The message of one value."""
-    try:
-        try:
-            return Encoder(classes).whole(value)
-        except hooks.HookFound:
-            pass
-        try:
-            copy, originals = hooks.round_trip(value)
-        except CannotTravel:
-            Encoder(classes, {}).whole(value)  # a refusal from here has the path of the part
-            raise
-        return Encoder(classes, originals).whole(copy)
-    except RecursionError:
-        raise CannotTravel("it is nested too deeply; make it flatter") from None
-
-
 class Encoder:
-    """One message in the making."""
+    """One message in the making. `writer_for` is asked once for each type in it."""
 
-    def __init__(self, classes: Dict[type, None], originals: Optional[Dict[int, Any]] = None):
+    def __init__(
+        self,
+        writer_for: Callable[[type], Writer],
+        classes: Dict[type, None],
+        originals: Optional[Dict[int, Any]] = None,
+    ) -> None:
         self.out = bytearray((VERSION,))
         self.classes = classes
         self.originals = originals
@@ -74,8 +60,10 @@ class Encoder:
         """Keeps the ids in `places` from being reused."""
         self.unfinished: Set[int] = set()
         """Objects that the decoder can only create after it has read their parts."""
-        self.writers = dict(WRITERS)
-        self.layouts: Dict[type, objects.Layout] = {}
+        self.writer_for = writer_for
+        self.writers: Dict[type, Writer] = {}
+        self.layouts: Dict[type, Any] = {}
+        """A cache for `objects.py`."""
 
     def whole(self, value: object) -> bytes:
         """The finished message of one value."""
@@ -89,7 +77,7 @@ class Encoder:
         kind = type(value)
         writer = self.writers.get(kind)
         if writer is None:
-            writer = self.writers[kind] = writer_for(kind)
+            writer = self.writers[kind] = self.writer_for(kind)
         return writer(self, value)
 
     def put(self, value: Any) -> None:
@@ -295,42 +283,3 @@ class Probe(Encoder):
 def too_large() -> CannotTravel:
     """The refusal of a message above `SIZE_MAX`."""
     return CannotTravel(f"it is larger than {SIZE_MAX >> 30} GiB; pass less at once")
-
-
-def writer_for(kind: type) -> Writer:
-    """The writer for a type that is not in `WRITERS`."""
-    for module in (rare, times, arrays, frames, sparse, generators, numerics, symbolic, precise):
-        writer: Optional[Writer] = module.writer_for(kind)
-        if writer is not None:
-            return writer
-    return exceptions.write if issubclass(kind, BaseException) else objects.writer_for(kind)
-
-
-def write_dict(to: Encoder, value: Dict[Any, Any]) -> Optional[Writing]:
-    """Writes a dict."""
-    if to.seen(value):
-        return None
-    to.out += b"d"
-    return to.pairs(value)
-
-
-def write_slice(to: Encoder, value: slice) -> Writing:
-    """Writes start, stop and step, which may be anything."""
-    to.out += b":"
-    return to.items((value.start, value.stop, value.step))
-
-
-WRITERS: Dict[type, Writer] = {
-    type(None): lambda to, value: to.out.extend(b"N"),
-    type(Ellipsis): lambda to, value: to.out.extend(b"."),
-    bool: lambda to, value: to.out.extend(b"T" if value else b"F"),
-    str: lambda to, value: to.raw(b"s", value.encode("utf-8", "surrogatepass")),
-    bytes: lambda to, value: to.raw(b"b", value),
-    bytearray: lambda to, value: None if to.seen(value) else to.raw(b"B", value),
-    dict: write_dict,
-    slice: write_slice,
-    Encoded: lambda to, value: to.out.extend(memoryview(value)[1:]),
-    **scalars.WRITERS,
-    **sequences.WRITERS,
-    **times.WRITERS,
-}

@@ -1,10 +1,8 @@
-"""Describes exceptions as plain data, in the sandbox. `remote.py` rebuilds them."""
+"""Writes exceptions and reads their state, in the sandbox. `remote.py` rebuilds them."""
 
 from __future__ import annotations
 
 import types
-
-from .refusal import CannotTravel
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -21,42 +19,6 @@ MEMBERS: Dict[type, Tuple[str, ...]] = {
     NameError: ("name",),
 }
 """The state that built-in exceptions keep outside `args` and `__dict__`."""
-
-
-def describe(error: BaseException, traceback_text: str) -> Dict[str, Any]:
-    """An exception as data that `encode` accepts. Never fails.
-
-    `state` is a message of its own, so that a part that the receiver cannot read does not
-    invalidate the other outcomes of the unit. `lost` names the parts that cannot travel.
-    """
-    from . import Encoded, encode
-
-    found: Dict[str, Any] = {
-        "type": type(error).__qualname__,
-        "message": message_of(error),
-        "traceback": cut(traceback_text),
-        "args": [],
-        "lineage": lineage_of(type(error)),
-        "lost": [],
-    }
-
-    def portable(value: Any, name: str) -> Any:
-        try:
-            return value, Encoded(encode(value, name=name))
-        except BaseException as failure:  # the value's own hooks may raise anything
-            path = "" if isinstance(failure, CannotTravel) else f"{name}: "
-            found["lost"].append(path + message_of(failure))
-            text = f"<{type(value).__module__}.{type(value).__qualname__} object>"
-            return text, text
-
-    try:
-        pairs = [portable(one, f"args[{index}]") for index, one in enumerate(error.args)]
-        found["args"] = [encoded for _, encoded in pairs]
-        fields = {name: portable(one, name)[0] for name, one in fields_of(error).items()}
-        found["state"] = encode((tuple(value for value, _ in pairs), fields))
-    except BaseException as failure:
-        found["lost"].append(f"attributes: {message_of(failure)}")
-    return found
 
 
 def write(to: Encoder, error: BaseException) -> Optional[Writing]:

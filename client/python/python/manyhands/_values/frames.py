@@ -6,7 +6,7 @@ import datetime
 import sys
 
 from .frame_builder import Builder
-from .hashing import check_keys
+from .hashing import check_keys, read_pairs
 from .libraries import required
 from .refusal import CannotTravel
 from .times import is_pytz
@@ -192,7 +192,7 @@ def read_annotated(source: Decoder) -> Reading:
         for axis in made.axes:
             if type(axis) is load().Index and axis.dtype == object:
                 check_keys(source, list(axis))
-    return annotate(made, duplicates, (yield from source.pairs({})))
+    return annotate(made, duplicates, (yield from read_pairs(source, {})))
 
 
 def annotate(made: Any, duplicates: Any, attrs: Dict[Any, Any]) -> Any:

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import sys
 
-from . import arrays
+from . import buffers
 from .refusal import CannotTravel, reason_of
-from .remote import imported_class
+from .untrusted import imported_class
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -70,7 +70,7 @@ def build(source: Decoder, parts: Any, allowed: Tuple[str, ...]) -> Any:
         made = random.Random(0)
         made.setstate(state)
         return made
-    module = arrays.load().random
+    module = buffers.load().random
     if name == "SeedSequence":
         key, size, spawned = more
         words = words_in(state) + words_in(key)

@@ -1,4 +1,4 @@
-"""Bounds the time that hashing untrusted dict keys and set items takes."""
+"""Reads dicts, and bounds the time that hashing untrusted keys and set items takes."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ TYPE_CHECKING = False
 if TYPE_CHECKING:
     from typing import Any, Dict, Iterable, List
 
-    from .decoder import Decoder
+    from .decoder import Decoder, Reading
 
 SAME_HASH_MIN = 1000
 COMPARISONS_PER_KEY = 256
@@ -16,6 +16,17 @@ VISIT_COST = 16
 FLAT = frozenset((str, bytes, int, float, bool, type(None)))
 SELF_CONTAINED = ("enum", "mpmath", "sympy")
 """Packages whose objects contain no references."""
+
+
+def read_pairs(source: Decoder, into: Dict[Any, Any]) -> Reading:
+    """Fills an empty dict and returns it."""
+    items = yield from source.items(2 * source.length(2), [])
+    keys = items[::2]
+    check_keys(source, keys)
+    into.update(zip(keys, items[1::2]))
+    if len(into) != len(keys):
+        raise ValueError("a dict has a key twice")
+    return into
 
 
 def check_keys(source: Decoder, keys: List[Any]) -> None:

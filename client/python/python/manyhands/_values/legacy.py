@@ -5,6 +5,7 @@ from __future__ import annotations
 import types
 
 from . import objects
+from .hashing import read_pairs
 from .records import Record, RecordDict, RecordTuple, set_fields
 
 TYPE_CHECKING = False
@@ -83,7 +84,7 @@ def read_tuple(source: Decoder) -> Any:
 def read_dict(source: Decoder) -> Reading:
     """Reads a subclass of dict."""
     name, kind = read_class(source)
-    items = yield from source.pairs({})
+    items = yield from read_pairs(source, {})
     if kind is not None:
         if not issubclass(kind, dict):
             raise ValueError(f"{name} is no dict here")

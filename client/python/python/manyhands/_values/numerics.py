@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import sys
 
-from . import arrays
+from . import buffers
 from .dtypes import AXES_MAX
 from .libraries import required
-from .remote import imported_class
+from .untrusted import imported_class
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -48,7 +48,7 @@ def write(to: Encoder, value: Any) -> None:
 def read(source: Decoder) -> Any:
     """Reads one of `CLASSES`."""
     at = source.at - 1
-    numpy = arrays.load()
+    numpy = buffers.load()
     parts = source.parts()
     if type(parts) is not tuple or parts[0] not in CLASSES:
         raise ValueError("a polynomial or operator is malformed")

@@ -13,7 +13,7 @@ import sys
 from . import adapters, bases, catalog, hooks
 from .records import Record, RecordDict, RecordTuple, dict_of, fields_of, is_library, set_fields
 from .refusal import CannotTravel, reason_of
-from .remote import plain
+from .untrusted import is_special, plain
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -22,16 +22,8 @@ if TYPE_CHECKING:
     from .decoder import Decoder, Reading
     from .encoder import Encoder, Writer, Writing
 
-ORDINARY = ("__notes__", "__doc__", "__name__", "__version__")
-"""Names with double underscores that are only data."""
 CLASS_COST = 500
 """What looking up a class is charged."""
-
-
-def is_special(name: str) -> bool:
-    """Whether a field's name could change how Python or a library treats the object."""
-    special = len(name) > 4 and name.startswith("__") and name.endswith("__")
-    return special and name not in ORDINARY and not name.startswith("__pydantic_")
 
 
 class Layout:
@@ -94,7 +86,7 @@ def write_member(to: Encoder, value: Any) -> None:
 def write(to: Encoder, value: Any) -> Optional[Writing]:
     """Writes an instance."""
     kind = type(value)
-    layout = to.layouts.get(kind)
+    layout: Optional[Layout] = to.layouts.get(kind)
     if layout is None:
         layout = to.layouts[kind] = Layout(value)
         to.classes.setdefault(kind)

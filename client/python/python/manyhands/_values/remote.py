@@ -4,10 +4,9 @@ from __future__ import annotations
 
 import builtins
 import functools
-import sys
-import types
 
 from .exceptions import fields_of, members_of
+from .untrusted import imported_class, plain
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -48,22 +47,6 @@ class RemoteField:
 
     def __get__(self, error: Any, owner: Any = None) -> Any:
         return self if error is None else error._remote[self.index]
-
-
-def plain(text: str) -> str:
-    """Untrusted text without the characters that control a terminal."""
-    return "".join(one if one.isprintable() or one in "\n\t" else "\ufffd" for one in text)
-
-
-def imported_class(module: str, qualname: str) -> Optional[type]:
-    """A class of an already imported module. Triggers no import and no `__getattr__`."""
-    found: Any = sys.modules.get(module)
-    for name in qualname.split("."):
-        if not issubclass(type(found), (types.ModuleType, type)):
-            return None
-        lookup: Any = type if issubclass(type(found), type) else object
-        found = lookup.__getattribute__(found, "__dict__").get(name)
-    return found if issubclass(type(found), type) else None
 
 
 def find(module: str, qualname: str, classes: Iterable[type]) -> Optional[type]:

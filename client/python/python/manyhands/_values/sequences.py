@@ -12,6 +12,7 @@ import operator
 import sys
 from array import array
 
+from .buffers import read_numbers, write_numbers
 from .hashing import check_keys
 from .refusal import CannotTravel, step_of
 
@@ -60,9 +61,7 @@ def write_packed(to: Encoder, kind: type, values: Sequence[Any]) -> bool:
         to.text("".join(values))
         return True
     if kind.__module__ == "numpy":
-        from . import arrays
-
-        return arrays.write_numbers(to, kind, values)
+        return write_numbers(to, kind, values)
     return False
 
 
@@ -140,9 +139,7 @@ def read_items(source: Decoder, into: List[Any]) -> Any:
     if code == b"s":
         into += read_texts(source)
     elif code == b"n":
-        from . import arrays
-
-        into += arrays.read_numbers(source)
+        into += read_numbers(source)
     else:
         into += read_words(source, code)
     return into

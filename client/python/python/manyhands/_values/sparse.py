@@ -7,7 +7,7 @@ import sys
 
 from .hashing import check_keys
 from .libraries import required
-from .remote import imported_class
+from .untrusted import imported_class
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
