@@ -17,7 +17,6 @@ pub mod address;
 mod answer;
 pub mod candidates;
 pub mod coordinators;
-pub mod gossip;
 pub mod holders;
 pub mod naming;
 pub mod record;
@@ -35,6 +34,8 @@ pub use self::naming::Naming;
 pub use self::record::{Record, RecordError, SignedRecord, Visit, Witness};
 pub use self::table::{Asker, Dial, Name, Source, Table, Unheard};
 pub use self::tracker::{Tracker, Unregistered};
+#[doc(hidden)]
+pub use self::whereabouts::Place;
 pub use self::whereabouts::{DialTarget, Whereabouts};
 
 use crate::base::time::Span;
@@ -51,5 +52,5 @@ pub const VISIT_LIFE_MAX: Span = Span::hours(24);
 pub const SKEW_MAX: Span = Span::minutes(10);
 /// Most records of one answer.
 pub const ANSWER_MAX: usize = 8;
-#[doc(hidden)]
-pub use self::whereabouts::Place;
+/// Most peers that a host asks for a newer coordinator record in one round.
+pub const ASKED_MAX: usize = 3;

@@ -1,219 +1,230 @@
-//! How quickly news reaches a swarm, and how often it comes twice.
+//! Measures how fast a new coordinator record spreads among workers that lost their coordinator.
+//!
+//! Each simulated worker makes the decisions of a real one with the same code: [`Looking`] times
+//! its rounds, [`Table`](peer::Table) chooses whom it asks, and [`Whereabouts`] accepts the record.
+//! Only the network is modelled. Dials to the coordinator, which delay a real worker's rounds, are
+//! left out.
 
+use std::collections::BTreeSet;
 use std::fmt;
+use std::net::Ipv4Addr;
 
-use manyhands_core::base::digest::Digest;
 use manyhands_core::base::key::{Key, Signature};
 use manyhands_core::base::time::{Span, Timestamp};
-use manyhands_core::peer::gossip::{Event, Gossip, Message, News, Send, UNASKED, WANT_MAX};
+use manyhands_core::peer::table::Remembered;
+use manyhands_core::peer::{
+    self, ASKED_MAX, CoordinatorAt, CoordinatorRecord, Coordinators, Dial, PeerAddress, Reach,
+    SignedCoordinators, Whereabouts,
+};
+use manyhands_core::worker::looking::Looking;
 
 use crate::chance::Chance;
 use crate::timeline::Timeline;
 
-/// Each peer dials so many others, so it has twice as many neighbours on average.
-const DIALS: usize = 4;
-/// To so many peers the coordinator tells it.
+/// Random draws for the peers that each worker remembers from before the outage.
+const KNOWN: usize = 8;
+/// Workers that are given the new record.
 const TOLD_FIRST: usize = 3;
-/// One way between two peers, at least and at most.
-const WAY_MIN: Span = Span(10);
-const WAY_MAX: Span = Span(150);
-/// The clock of the run does not begin at the world's beginning, so that nothing is old or early.
+/// The range of one-way latencies.
+const LATENCY: (Span, Span) = (Span(10), Span(150));
+/// One-way trips of a request: a round trip each for TCP, TLS and the call.
+const TRIPS: u64 = 6;
+/// When the workers lose the coordinator.
 const START: Timestamp = Timestamp(1_000_000_000);
-/// Nothing takes this long.
-const END: Span = Span::minutes(2);
+/// When the run ends.
+const END: Timestamp = Timestamp(START.0 + Span::hours(1).0);
+/// The key of the project and of its coordinator.
+const PROJECT: Key = Key([0xff; 32]);
 
-/// A swarm to try.
 #[derive(Clone, Copy, Debug)]
-struct Plan {
+struct Scenario {
     name: &'static str,
     peers: usize,
-    /// Peers that offer all that they hear of, and send nothing.
+    /// The share of workers that never pass the record on.
     silent: f64,
-    /// Two halves that have no link until this long after the news.
-    apart: Option<Span>,
-    unasked: usize,
+    /// How long the two halves of the network cannot reach each other.
+    partition: Span,
+    /// The time from the start of the outage until the record appears.
+    delay: Span,
 }
 
-/// What was measured, of the peers that are not silent.
+/// Measurements over the workers that are not silent.
 #[derive(Clone, Copy, Debug)]
 struct Outcome {
-    plan: Plan,
+    scenario: Scenario,
     reached: f64,
-    /// When 95 of 100 knew it, from the news or from the halves' first link; nothing if they never did.
-    most: Option<Span>,
-    /// How often the news came to a peer that it reached.
+    /// The time until 95 % had the record, from its appearance or the end of the partition.
+    p95: Option<Span>,
+    /// Records received for each worker that was reached.
     copies: f64,
-    /// Offers and wants that came to such a peer.
-    notices: f64,
+    /// Requests sent for each worker that was reached.
+    requests: f64,
 }
 
-/// Some swarms, each with one piece of news.
+/// The outcomes of all scenarios.
 #[derive(Clone, Debug)]
 pub struct Table(Vec<Outcome>);
 
-/// Lets news pass through swarms of this many peers.
+/// Runs every scenario with this many workers.
 #[must_use]
 pub fn table(peers: usize, seed: u64) -> Table {
-    let calm = Plan { name: "calm", peers, silent: 0.0, apart: None, unasked: UNASKED };
-    let silent = Plan { name: "a tenth offers and sends nothing", silent: 0.1, ..calm };
-    let apart = Plan { name: "halves apart for 30 s", apart: Some(Span::seconds(30)), ..calm };
-    let ways = [0, 2, 3].map(|unasked| Plan { name: "calm", unasked, ..calm });
-    let plans = [calm, silent, apart].into_iter().chain(ways);
-    Table(plans.map(|plan| World::new(plan, seed).run()).collect())
+    let calm =
+        Scenario { name: "calm", peers, silent: 0.0, partition: Span::ZERO, delay: Span::ZERO };
+    let scenarios = [
+        calm,
+        Scenario { name: "a tenth is silent", silent: 0.1, ..calm },
+        Scenario { name: "partitioned for 30 s", partition: Span::seconds(30), ..calm },
+        Scenario { name: "10 min into the outage", delay: Span::minutes(10), ..calm },
+    ];
+    Table(scenarios.map(|scenario| World::new(scenario, seed).run()).into())
 }
 
-/// What arrives.
 #[derive(Debug)]
-enum Arrival {
-    Message { from: usize, to: usize, message: Message },
-    Tick(usize),
-    Meet,
+enum Event {
+    /// The worker is given the new record.
+    Publish,
+    /// The worker sends the next request of its round.
+    Ask,
+    /// The worker's request ends.
+    Reply(Dial),
+}
+
+#[derive(Debug)]
+struct Worker {
+    table: peer::Table,
+    whereabouts: Whereabouts,
+    looking: Looking,
+    /// The peers asked in the current round.
+    asked: BTreeSet<Key>,
+    is_silent: bool,
+    learned_at: Option<Timestamp>,
+    copies: u32,
+    requests: u32,
 }
 
 #[derive(Debug)]
 struct World {
-    plan: Plan,
+    scenario: Scenario,
     chance: Chance,
-    hosts: Vec<Gossip>,
-    is_silent: Vec<bool>,
-    learned_at: Vec<Option<Timestamp>>,
-    agenda: Timeline<Timestamp, Arrival>,
-    copies: u64,
-    notices: u64,
+    workers: Vec<Worker>,
+    agenda: Timeline<Timestamp, (usize, Event)>,
 }
 
 impl World {
-    fn new(plan: Plan, seed: u64) -> Self {
-        let mut chance = Chance::new(seed);
-        let is_silent = (0..plan.peers).map(|_| chance.happens(plan.silent)).collect();
-        let mut world = Self {
-            plan,
-            chance,
-            hosts: (0..plan.peers).map(|_| Gossip::new(plan.unasked)).collect(),
-            is_silent,
-            learned_at: vec![None; plan.peers],
-            agenda: Timeline::default(),
-            copies: 0,
-            notices: 0,
-        };
-        world.link_all();
-        world
-    }
-
-    fn link_all(&mut self) {
-        let half = self.plan.peers / 2;
-        for a in 0..self.plan.peers {
-            for _ in 0..DIALS {
-                let b = match self.plan.apart {
-                    None => self.chance.index(self.plan.peers),
-                    Some(_) if a < half => self.chance.index(half),
-                    Some(_) => half + self.chance.index(self.plan.peers - half),
-                };
-                if a != b {
-                    self.link(START, a, b);
-                }
+    fn new(scenario: Scenario, seed: u64) -> Self {
+        let (mut chance, mut agenda) = (Chance::new(seed), Timeline::default());
+        let mut workers = Vec::new();
+        for own in 0..scenario.peers {
+            let mut table = peer::Table::new(key(own), PROJECT);
+            table.remember((0..KNOWN).map(|_| remembered(chance.index(scenario.peers))), START);
+            let mut whereabouts = Whereabouts::of(PROJECT);
+            whereabouts.restore(record(1));
+            let mut looking = Looking::default();
+            agenda.put(looking.next_at(START, &mut chance), (own, Event::Ask));
+            let is_first = own < TOLD_FIRST;
+            if is_first {
+                agenda.put(START.plus(scenario.delay), (own, Event::Publish));
             }
+            workers.push(Worker {
+                table,
+                whereabouts,
+                looking,
+                asked: BTreeSet::new(),
+                is_silent: !is_first && chance.happens(scenario.silent),
+                learned_at: None,
+                copies: 0,
+                requests: 0,
+            });
         }
-    }
-
-    fn link(&mut self, now: Timestamp, a: usize, b: usize) {
-        self.happens(now, a, Event::Joined(key(b)));
-        self.happens(now, b, Event::Joined(key(a)));
+        Self { scenario, chance, workers, agenda }
     }
 
     fn run(mut self) -> Outcome {
-        let news = news();
-        for at in 0..self.plan.peers {
-            self.agenda.put(START.plus(WANT_MAX), Arrival::Tick(at));
-        }
-        if let Some(apart) = self.plan.apart {
-            self.agenda.put(START.plus(apart), Arrival::Meet);
-        }
-        for _ in 0..TOLD_FIRST {
-            let first = self.chance.index(self.plan.peers / 2);
-            self.happens(START, first, Event::Found(news.clone()));
-        }
-        while let Some((at, arrival)) = self.agenda.take() {
-            if at > START.plus(END) {
-                break;
-            }
-            match arrival {
-                Arrival::Message { from, to, message } => self.arrives(at, from, to, message),
-                Arrival::Tick(host) => {
-                    let sends = self.hosts[host].tick(at);
-                    self.send(at, host, sends);
-                    self.agenda.put(at.plus(WANT_MAX), Arrival::Tick(host));
+        while let Some((now, (own, event))) = self.agenda.take().filter(|(at, _)| *at <= END) {
+            match event {
+                // It has found its coordinator and stopped looking.
+                _ if self.workers[own].learned_at.is_some() => {}
+                Event::Publish => self.workers[own].hear(record(2), &PROJECT, now),
+                Event::Ask => self.ask(own, now),
+                Event::Reply(dial) => {
+                    self.reply(own, &dial, now);
+                    self.agenda.put(now, (own, Event::Ask));
                 }
-                Arrival::Meet => self.meet(at),
             }
         }
         self.outcome()
     }
 
-    /// One in a hundred peers finds a neighbour in the other half.
-    fn meet(&mut self, now: Timestamp) {
-        let half = self.plan.peers / 2;
-        for _ in 0..self.plan.peers.div_ceil(100) {
-            let (a, b) = (self.chance.index(half), half + self.chance.index(half));
-            self.link(now, a, b);
+    /// Sends a request, or ends the round.
+    fn ask(&mut self, own: usize, now: Timestamp) {
+        let Worker { table, asked, looking, requests, .. } = &mut self.workers[own];
+        if asked.len() < ASKED_MAX
+            && let Some(dial) = table.next_to_ask(Reach::Site, asked, now, &mut self.chance)
+        {
+            *requests += 1;
+            let latency = LATENCY.0.0 + self.chance.up_to(LATENCY.1.minus(LATENCY.0)).0;
+            self.agenda.put(now.plus(Span(TRIPS * latency)), (own, Event::Reply(dial)));
+        } else {
+            asked.clear();
+            looking.looked(now, &mut self.chance);
+            self.agenda.put(looking.next_at(now, &mut self.chance), (own, Event::Ask));
         }
     }
 
-    fn arrives(&mut self, now: Timestamp, from: usize, to: usize, message: Message) {
-        if !self.is_silent[to] {
-            match message {
-                Message::Tell(_) => self.copies += 1,
-                Message::Offer(_) | Message::Want(_) => self.notices += 1,
-            }
+    fn reply(&mut self, own: usize, dial: &Dial, now: Timestamp) {
+        let (other, half) = (index(&dial.name.key), self.scenario.peers / 2);
+        if now < START.plus(self.scenario.partition) && (own < half) != (other < half) {
+            return self.workers[own].table.failed(dial, now, &mut self.chance);
         }
-        self.happens(now, to, Event::Heard { from: key(from), message });
-    }
-
-    fn happens(&mut self, now: Timestamp, at: usize, event: Event) {
-        let sends = self.hosts[at].handle(event, now, &mut self.chance);
-        if self.learned_at[at].is_none() && self.hosts[at].news().next().is_some() {
-            self.learned_at[at] = Some(now);
-        }
-        self.send(now, at, sends);
-    }
-
-    fn send(&mut self, now: Timestamp, from: usize, sends: Vec<Send>) {
-        for Send { to, message } in sends {
-            let message = match message {
-                // Told to nobody, so that those who are offered it wait in vain.
-                Message::Tell(news) if self.is_silent[from] => Message::Offer(vec![news.id()]),
-                message => message,
-            };
-            let way = WAY_MIN.0 + self.chance.up_to(Span(WAY_MAX.0 - WAY_MIN.0)).0;
-            self.agenda
-                .put(now.plus(Span(way)), Arrival::Message { from, to: index(&to), message });
+        let peer = &self.workers[other];
+        let known = peer.whereabouts.record().filter(|_| !peer.is_silent);
+        let known = known.cloned().map(Coordinators::restored);
+        let worker = &mut self.workers[own];
+        worker.table.linked(dial, now);
+        let (project, seq) = worker.whereabouts.wanted();
+        if let Some(newer) = known.as_ref().and_then(|known| known.newer(&project, seq, now)) {
+            worker.hear(newer.clone(), &dial.name.key, now);
         }
     }
 
     fn outcome(self) -> Outcome {
-        let from = START.plus(self.plan.apart.unwrap_or(Span::ZERO));
-        let honest = || self.learned_at.iter().zip(&self.is_silent).filter(|(_, silent)| !**silent);
-        let sum = honest().count();
-        let mut learned: Vec<Span> =
-            honest().filter_map(|(at, _)| Some(at.as_ref()?.since(from))).collect();
-        learned.sort_unstable();
-        let most = (sum * 95).div_ceil(100).saturating_sub(1);
-        let reached = learned.len().max(1) as f64;
+        let from = START.plus(self.scenario.delay.max(self.scenario.partition));
+        let honest = || self.workers.iter().filter(|worker| !worker.is_silent);
+        let mut times: Vec<Span> =
+            honest().filter_map(|worker| Some(worker.learned_at?.since(from))).collect();
+        times.sort_unstable();
+        let (all, reached) = (honest().count().max(1), times.len().max(1) as f64);
         Outcome {
-            plan: self.plan,
-            reached: learned.len() as f64 / sum.max(1) as f64,
-            most: learned.get(most).copied(),
-            copies: self.copies as f64 / reached,
-            notices: self.notices as f64 / reached,
+            scenario: self.scenario,
+            reached: times.len() as f64 / all as f64,
+            p95: times.get((all * 95).div_ceil(100) - 1).copied(),
+            copies: honest().map(|worker| f64::from(worker.copies)).sum::<f64>() / reached,
+            requests: honest().map(|worker| f64::from(worker.requests)).sum::<f64>() / reached,
         }
     }
 }
 
-fn news() -> News {
-    let coordinator = Key([200; 32]);
-    let blobs = vec![Digest([1; 32])];
-    News::new(Key([9; 32]), coordinator, blobs, START, Signature([0; 64]))
-        .expect("it names one blob")
+impl Worker {
+    fn hear(&mut self, record: SignedCoordinators, from: &Key, now: Timestamp) {
+        self.copies += 1;
+        if self.whereabouts.hear(record, from, now) == Ok(true) {
+            self.learned_at = Some(now);
+        }
+    }
+}
+
+fn record(seq: u64) -> SignedCoordinators {
+    let at = CoordinatorAt { key: PROJECT, addresses: vec![format!("grid{seq}.example:7000")] };
+    let record = CoordinatorRecord::new(PROJECT, vec![at], seq, END).expect("it has one address");
+    SignedCoordinators { record, signature: Signature([0; 64]) }
+}
+
+/// A worker on a private network, which the default sharing mode may dial.
+fn remembered(index: usize) -> Remembered {
+    let [.., b, c, d] = index.to_be_bytes();
+    let address = PeerAddress::new(Ipv4Addr::new(10, b, c, d).into(), 7_000);
+    let address = address.expect("private addresses can be dialled");
+    Remembered { key: key(index), address, linked_at: START, record: None }
 }
 
 fn key(index: usize) -> Key {
@@ -229,28 +240,24 @@ fn index(key: &Key) -> usize {
 
 impl fmt::Display for Table {
     fn fmt(&self, to: &mut fmt::Formatter<'_>) -> fmt::Result {
-        writeln!(
-            to,
-            "{:>6} {:>8} {:>9} {:>8} {:>7} {:>8}  swarm",
-            "peers", "unasked", "reached", "95 %", "copies", "notices"
-        )?;
-        for Outcome { plan, reached, most, copies, notices } in &self.0 {
-            let most = most.map_or("never".to_owned(), |most| format!("{} ms", most.0));
-            let Plan { peers, unasked, name, .. } = plan;
-            let reached = reached * 100.0;
+        let seconds = |outcome: &Outcome| outcome.p95.map_or(f64::INFINITY, |it| it.0 as f64 / 1e3);
+        writeln!(to, " peers   reached      95 %  copies  requests  scenario")?;
+        for outcome @ Outcome { scenario, reached, copies, requests, .. } in &self.0 {
+            let (Scenario { peers, name, .. }, reached) = (scenario, reached * 100.0);
+            let p95 = seconds(outcome);
             writeln!(
                 to,
-                "{peers:>6} {unasked:>8} {reached:>7.1} % {most:>8} {copies:>7.2} {notices:>8.1}  {name}"
+                "{peers:>6} {reached:>7.1} % {p95:>7.1} s {copies:>7.2} {requests:>9.1}  {name}"
             )?;
         }
-        let most = |at: usize| {
-            self.0.get(at).and_then(|it| it.most).map_or(f64::INFINITY, |it| it.0 as f64 / 1_000.0)
-        };
-        let copies = self.0.first().map_or(f64::NAN, |it| it.copies);
-        writeln!(to, "figure gossip_95_s {:.2} s", most(0))?;
-        writeln!(to, "figure gossip_95_silent_s {:.2} s", most(1))?;
-        writeln!(to, "figure gossip_95_after_merge_s {:.2} s", most(2))?;
-        writeln!(to, "figure gossip_copies {copies:.2} x")
+        for (name, outcome) in ["", "_silent", "_after_merge", "_late"].iter().zip(&self.0) {
+            writeln!(to, "figure gossip_95{name}_s {:.2} s", seconds(outcome))?;
+        }
+        writeln!(
+            to,
+            "figure gossip_copies {:.2} x",
+            self.0.first().map_or(f64::NAN, |it| it.copies)
+        )
     }
 }
 
@@ -258,13 +265,13 @@ impl fmt::Display for Table {
 mod tests {
     use super::*;
 
-    /// The bounds that are promised for 500 peers, whatever the seed.
+    /// The bound that `PEERS.md` states.
     #[test]
-    fn news_reaches_five_hundred_in_seconds_and_seldom_twice() {
+    fn a_new_record_reaches_five_hundred_workers_within_five_minutes() {
         for seed in 1..4 {
-            for outcome in table(500, seed).0.iter().take(3) {
-                assert!(outcome.most.is_some_and(|it| it <= Span::seconds(5)), "{outcome:?}");
-                assert!(outcome.copies <= 3.0, "{outcome:?}");
+            for outcome in table(500, seed).0 {
+                assert!(outcome.p95.is_some_and(|it| it <= Span::minutes(5)), "{outcome:?}");
+                assert!(outcome.reached > 0.99, "{outcome:?}");
             }
         }
     }

@@ -68,7 +68,7 @@ enum Command {
         #[arg(long, default_value_t = Size::default().seeds)]
         seeds: u32,
     },
-    /// Let news pass through swarms of peers, and show how long that takes and how often it comes twice.
+    /// Measure how fast a new coordinator record spreads among workers that lost their coordinator.
     Gossip {
         /// How many peers.
         #[arg(long, default_value_t = 500)]

@@ -5,7 +5,7 @@
 //!  on disk        ▲  ▲─────── Swarm      whom the coordinator named, who answered
 //!                 │
 //! register ─► the coordinator dials back and tells others where this worker is
-//! door ─────► Swarm ◄──── cache           others dial in; blobs of the cache are shared when they ask
+//! listener ─► Swarm ◄──── cache           others dial in; blobs of the cache are shared when they ask
 //! whereabouts                             the coordinator is lost: others are asked where it is, and told when they ask
 //! chosen                                  and all tell each other which units they did of their own choice
 //! ```
@@ -14,8 +14,8 @@
 //! `manyhands_core::swarm`. Here is what moves, and what the volunteer chose: nothing, this network, or everybody.
 
 mod chosen;
-mod door;
 mod lan;
+mod listener;
 mod memory;
 mod register;
 mod view;
@@ -65,7 +65,7 @@ struct Shared {
     coordinators: Mutex<Option<Coordinators>>,
     swarm: Swarm,
     /// What this worker chose itself, and others.
-    chosen: Mutex<chosen::Board>,
+    chosen: Mutex<chosen::CommitmentTable>,
     /// Where it is written down who has answered.
     memory: PathBuf,
     /// Where others can dial this worker, as far as is known.
@@ -186,7 +186,7 @@ fn start(
 ) {
     let Ok(address) = listener.local_addr() else { return };
     tracing::info!(%address, mode = ?shared.sharing.mode, "other workers can dial this one");
-    jobs.spawn(door::serve(Arc::clone(shared), listener, cache));
+    jobs.spawn(listener::serve(Arc::clone(shared), listener, cache));
     jobs.spawn(register::run(Arc::clone(shared), address, coordinator));
     if !address.ip().is_loopback() {
         jobs.spawn(lan::run(Arc::clone(shared), address.port()));

@@ -4,6 +4,7 @@ use std::cmp::Reverse;
 use std::collections::BinaryHeap;
 
 use manyhands_core::base::time::Span;
+use manyhands_core::peer::ASKED_MAX;
 use manyhands_core::worker::looking::Looking;
 use manyhands_core::worker::retry::{Retry, return_within};
 
@@ -12,9 +13,6 @@ use crate::chance::Chance;
 
 /// How long nobody finds it.
 const AWAY: Span = Span::minutes(10);
-
-/// Peers that a host asks in one look.
-const ASKED: u32 = 3;
 
 /// What a host does next.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -84,5 +82,5 @@ pub(super) fn run(name: &'static str, hosts: u32, one_in: u32, seed: u64) -> Out
 
 /// Whether one of a few others, whoever that is, knows.
 fn ask(all: &[Host], chance: &mut Chance) -> bool {
-    (0..ASKED).any(|_| all.get(chance.index(all.len())).is_some_and(|host| host.knows))
+    (0..ASKED_MAX).any(|_| all.get(chance.index(all.len())).is_some_and(|host| host.knows))
 }

@@ -8,7 +8,9 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use manyhands_core::base::key::Key;
-use manyhands_core::peer::{CoordinatorsError, DialTarget, SignedCoordinators, Whereabouts};
+use manyhands_core::peer::{
+    ASKED_MAX, CoordinatorsError, DialTarget, SignedCoordinators, Whereabouts,
+};
 use manyhands_core::worker::looking::Looking;
 use manyhands_net::link::{self, Channel, Endpoint, LinkError, Linked};
 use manyhands_os::advice;
@@ -29,9 +31,6 @@ const SEARCH: Duration = Duration::from_secs(3);
 
 /// Places that are dialled of one search: anybody on the network can announce some.
 const ANNOUNCED_MAX: usize = 8;
-
-/// Peers that are asked in one look.
-const ASKED_MAX: usize = 3;
 
 /// See the module.
 #[derive(Debug)]

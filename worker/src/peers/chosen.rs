@@ -31,9 +31,9 @@ const ASK_EVERY: Duration = Duration::from_secs(10);
 /// Jobs from which a worker chooses and speaks about, at most.
 const JOBS_MAX: usize = 16;
 
-/// What is told and believed of the jobs from which this worker chooses.
+/// This worker's and its peers' commitments, for each job in which it chooses units itself.
 #[derive(Debug, Default)]
-pub(super) struct Board(BTreeMap<Digest, Job>);
+pub(super) struct CommitmentTable(BTreeMap<Digest, Job>);
 
 #[derive(Debug, Default)]
 struct Job {
@@ -42,19 +42,19 @@ struct Job {
     done: Done,
 }
 
-impl Board {
+impl CommitmentTable {
     /// From these jobs this worker chooses now, and from no others.
     fn set_jobs(&mut self, jobs: &BTreeSet<Digest>) {
-        let Self(board) = self;
-        board.retain(|manifest, _| jobs.contains(manifest));
+        let Self(table) = self;
+        table.retain(|manifest, _| jobs.contains(manifest));
         for manifest in jobs.iter().take(JOBS_MAX) {
-            board.entry(*manifest).or_default();
+            table.entry(*manifest).or_default();
         }
     }
 
     fn commit(&mut self, signed: SignedCommitment) {
-        let Self(board) = self;
-        if let Some(job) = board.get_mut(&signed.commitment.manifest)
+        let Self(table) = self;
+        if let Some(job) = table.get_mut(&signed.commitment.manifest)
             && job.own.len() < CHOSEN_MAX
         {
             job.own.push(signed);
@@ -62,13 +62,13 @@ impl Board {
     }
 
     fn own(&self, manifest: &Digest) -> &[SignedCommitment] {
-        let Self(board) = self;
-        board.get(manifest).map_or(&[], |job| &job.own)
+        let Self(table) = self;
+        table.get(manifest).map_or(&[], |job| &job.own)
     }
 
     fn hear(&mut self, manifest: &Digest, commitments: &[Commitment]) {
-        let Self(board) = self;
-        if let Some(job) = board.get_mut(manifest) {
+        let Self(table) = self;
+        if let Some(job) = table.get_mut(manifest) {
             commitments.iter().for_each(|commitment| _ = job.done.hear(commitment));
         }
     }
@@ -78,7 +78,7 @@ impl Peers {
     /// From the jobs with these manifests this worker chooses now; none if a coordinator is there.
     pub(crate) fn choose_from(&self, jobs: &BTreeSet<Digest>) {
         if let Some(shared) = &self.shared {
-            shared.board().set_jobs(jobs);
+            shared.commitments().set_jobs(jobs);
         }
     }
 
@@ -86,21 +86,21 @@ impl Peers {
     pub(crate) fn commit(&self, commitment: Commitment) {
         if let Some(shared) = &self.shared {
             let signed = chosen::sign(&shared.identity, commitment);
-            shared.board().commit(signed);
+            shared.commitments().commit(signed);
         }
     }
 
     /// Whether another worker says that it has an answer to that unit.
     pub(crate) fn have_done(&self, manifest: &Digest, unit: u32) -> bool {
         let is_done = |shared: &Arc<Shared>| {
-            shared.board().0.get(manifest).is_some_and(|job| job.done.has(unit))
+            shared.commitments().0.get(manifest).is_some_and(|job| job.done.has(unit))
         };
         self.shared.as_ref().is_some_and(is_done)
     }
 }
 
 impl Shared {
-    fn board(&self) -> MutexGuard<'_, Board> {
+    fn commitments(&self) -> MutexGuard<'_, CommitmentTable> {
         // What others have done is a hint, whatever panicked.
         self.chosen.lock().unwrap_or_else(PoisonError::into_inner)
     }
@@ -111,11 +111,11 @@ impl Shared {
         let Some((dial, channel)) = self.dial_another(asked, rng).await else { return false };
         let Some(channel) = channel else { return true };
         let Ok(host) = PublicKey::from_bytes(dial.name.key.as_bytes()) else { return true };
-        let jobs: Vec<Digest> = self.board().0.keys().copied().collect();
+        let jobs: Vec<Digest> = self.commitments().0.keys().copied().collect();
         for manifest in jobs {
-            let told = chosen::message(&manifest, self.board().own(&manifest));
+            let told = chosen::message(&manifest, self.commitments().own(&manifest));
             match ask(channel.clone(), told, &manifest, &host).await {
-                Ok(commitments) => self.board().hear(&manifest, &commitments),
+                Ok(commitments) => self.commitments().hear(&manifest, &commitments),
                 Err(error) => {
                     tracing::debug!(at = %dial.address, %error, "a peer does not say what it has done");
                     break;
@@ -152,7 +152,7 @@ pub(super) async fn run(shared: Arc<Shared>) {
     let mut asked = BTreeSet::new();
     loop {
         sleep(ASK_EVERY).await;
-        let is_choosing = !shared.board().0.is_empty();
+        let is_choosing = !shared.commitments().0.is_empty();
         if is_choosing && !shared.compare(&mut asked, &mut rng).await {
             // All were asked: those who were first may have done more since.
             asked.clear();
@@ -160,15 +160,15 @@ pub(super) async fn run(shared: Arc<Shared>) {
     }
 }
 
-/// What others ask.
-pub(super) fn service(shared: Arc<Shared>) -> ChosenServer<Answering> {
-    ChosenServer::new(Answering(shared)).max_decoding_message_size(CHOSEN_BYTES_MAX)
+/// The service that exchanges commitments with peers.
+pub(super) fn service(shared: Arc<Shared>) -> ChosenServer<ChosenService> {
+    ChosenServer::new(ChosenService(shared)).max_decoding_message_size(CHOSEN_BYTES_MAX)
 }
 
-pub(super) struct Answering(Arc<Shared>);
+pub(super) struct ChosenService(Arc<Shared>);
 
 #[tonic::async_trait]
-impl Chosen for Answering {
+impl Chosen for ChosenService {
     async fn compare(
         &self,
         request: Request<ChosenUnits>,
@@ -185,9 +185,9 @@ impl Chosen for Answering {
             digest("manifest", &told.manifest).map(|of| (of, Vec::new())).map_err(Into::into)
         };
         let (manifest, commitments) = opened.map_err(|error| invalid(&error))?;
-        let mut board = shared.board();
-        board.hear(&manifest, &commitments);
-        Ok(Response::new(chosen::message(&manifest, board.own(&manifest))))
+        let mut table = shared.commitments();
+        table.hear(&manifest, &commitments);
+        Ok(Response::new(chosen::message(&manifest, table.own(&manifest))))
     }
 }
 

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use manyhands_core::base::key::Key;
-use manyhands_core::peer::{Dial, Name, Reach, SignedCoordinators, Visit};
+use manyhands_core::peer::{Dial, Reach, SignedCoordinators, Visit};
 use manyhands_net::link::{self, Channel, Endpoint, Peer};
 use manyhands_proto::convert::key;
 use manyhands_proto::document::coordinators::COORDINATORS_BYTES_MAX;
@@ -64,9 +64,7 @@ impl Shared {
         asked: &mut BTreeSet<Key>,
         rng: &mut impl Rng,
     ) -> Option<(Dial, Option<Channel>)> {
-        let wanted = |name: &Name| name.reach <= self.farthest() && !asked.contains(&name.key);
-        let dial = self.table().next_dial_to(wanted, clock::now(), rng)?;
-        asked.insert(dial.name.key);
+        let dial = self.table().next_to_ask(self.farthest(), asked, clock::now(), rng)?;
         let channel = self.dial(&dial).await;
         match channel {
             Some(_) => self.answered(&dial),
@@ -114,15 +112,15 @@ async fn ask(
     record.map_err(|error| Status::invalid_argument(error.to_string()))
 }
 
-/// What others ask.
-pub(super) fn service(shared: Arc<Shared>) -> WhereaboutsServer<Answering> {
-    WhereaboutsServer::new(Answering(shared)).max_decoding_message_size(QUESTION_BYTES_MAX)
+/// The service that tells peers of newer coordinator records.
+pub(super) fn service(shared: Arc<Shared>) -> WhereaboutsServer<WhereaboutsService> {
+    WhereaboutsServer::new(WhereaboutsService(shared)).max_decoding_message_size(QUESTION_BYTES_MAX)
 }
 
-pub(super) struct Answering(Arc<Shared>);
+pub(super) struct WhereaboutsService(Arc<Shared>);
 
 #[tonic::async_trait]
-impl Whereabouts for Answering {
+impl Whereabouts for WhereaboutsService {
     async fn coordinators(
         &self,
         request: Request<CoordinatorsRequest>,

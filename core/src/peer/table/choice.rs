@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use rand_core::Rng;
 
-use super::super::address::PeerAddress;
+use super::super::address::{PeerAddress, Reach};
 use super::super::record::Witness;
 use super::entry::{Entry, Linked, Source};
 use super::{Dial, Name, Table};
@@ -35,6 +35,20 @@ impl Table {
         rng: &mut impl Rng,
     ) -> Option<Dial> {
         self.next_dial_to(|name| !busy.contains(&name.key), now, rng)
+    }
+
+    /// Chooses a peer that is not in `asked` and no farther than `farthest`, and adds it to `asked`.
+    pub fn next_to_ask(
+        &mut self,
+        farthest: Reach,
+        asked: &mut BTreeSet<Key>,
+        now: Timestamp,
+        rng: &mut impl Rng,
+    ) -> Option<Dial> {
+        let wanted = |name: &Name| name.reach <= farthest && !asked.contains(&name.key);
+        let dial = self.next_dial_to(wanted, now, rng)?;
+        asked.insert(dial.name.key);
+        Some(dial)
     }
 
     /// Whom to dial now of those that are `wanted`, if anybody: within the same pace, and chosen in the same way.

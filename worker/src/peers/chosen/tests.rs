@@ -94,7 +94,7 @@ fn somewhere() -> SocketAddr {
 async fn both_know_afterwards_what_the_other_has_done() {
     let mut bed = Bed::new();
     let peer = bed.worker(PEER, Some((ASKER, somewhere())));
-    let address = bed.serve(Answering(Arc::clone(&peer))).await;
+    let address = bed.serve(ChosenService(Arc::clone(&peer))).await;
     let asker = bed.worker(ASKER, Some((PEER, address)));
     for (worker, host, unit) in [(&peer, PEER, 1), (&asker, ASKER, 2)] {
         peers(worker).choose_from(&BTreeSet::from([MANIFEST]));
@@ -113,7 +113,7 @@ async fn both_know_afterwards_what_the_other_has_done() {
 async fn who_was_never_met_is_answered_and_not_believed() {
     let mut bed = Bed::new();
     let peer = bed.worker(PEER, None);
-    let address = bed.serve(Answering(Arc::clone(&peer))).await;
+    let address = bed.serve(ChosenService(Arc::clone(&peer))).await;
     let asker = bed.worker(ASKER, Some((PEER, address)));
     for (worker, host, unit) in [(&peer, PEER, 1), (&asker, ASKER, 2)] {
         peers(worker).choose_from(&BTreeSet::from([MANIFEST]));
@@ -127,7 +127,7 @@ async fn who_was_never_met_is_answered_and_not_believed() {
 async fn of_a_job_that_one_does_not_choose_from_nothing_is_told_or_kept() {
     let mut bed = Bed::new();
     let peer = bed.worker(PEER, Some((ASKER, somewhere())));
-    let address = bed.serve(Answering(Arc::clone(&peer))).await;
+    let address = bed.serve(ChosenService(Arc::clone(&peer))).await;
     let asker = bed.worker(ASKER, Some((PEER, address)));
     peers(&peer).choose_from(&BTreeSet::from([OTHER]));
     peers(&peer).commit(commitment(PEER, 1));

@@ -75,9 +75,9 @@ impl Bed {
         worker(ASKER, None, &memory)
     }
 
-    fn informed(&self, record: SignedCoordinators) -> Answering {
+    fn informed(&self, record: SignedCoordinators) -> WhereaboutsService {
         let memory = self.folder.path().join("none");
-        Answering(worker(PEER, Some(record), &memory).shared.unwrap())
+        WhereaboutsService(worker(PEER, Some(record), &memory).shared.unwrap())
     }
 }
 

@@ -1,7 +1,7 @@
-//! Where other workers dial this one, and what they get.
+//! Accepts connections from other workers and serves their requests.
 //!
-//! Who calls is known by key, but no list says who belongs to the project. None is needed: a blob is had only by who knows
-//! its digest, which is told with a lease or a job; and nothing but blobs of the cache can be had here.
+//! Callers are authenticated by key, but not checked against a list of members. They can fetch only
+//! cached blobs, and only by digest, which they learn from a lease or a job.
 
 use std::sync::Arc;
 
@@ -32,11 +32,11 @@ const BOUNDS: Bounds = Bounds {
 /// Blobs that one caller asks for at once, over one link.
 const STREAMS_MAX: u32 = 64;
 
-struct Door {
+struct PeerListener {
     shared: Arc<Shared>,
     cache: Cache,
-    /// Blobs of the cache are looked at one after the other.
-    turn: Mutex<()>,
+    /// Serialises the opening of cached blobs.
+    offering: Mutex<()>,
 }
 
 /// Serves until it is dropped.
@@ -48,8 +48,8 @@ pub(super) async fn serve(shared: Arc<Shared>, listener: TcpListener, cache: Cac
     let incoming = Incoming::tls(listener, config, BOUNDS);
     let whereabouts = whereabouts::service(Arc::clone(&shared));
     let chosen = chosen::service(Arc::clone(&shared));
-    let door = Door { shared, cache, turn: Mutex::new(()) };
-    let service = PeersServer::new(door).max_decoding_message_size(MESSAGE_BYTES_MAX);
+    let peers = PeerListener { shared, cache, offering: Mutex::new(()) };
+    let service = PeersServer::new(peers).max_decoding_message_size(MESSAGE_BYTES_MAX);
     let routes = Routes::new(service).add_service(whereabouts).add_service(chosen);
     let (services, never) = (Services::new(routes.prepare()), CancellationToken::new());
     if let Err(error) = link::serve(incoming, services, Some(STREAMS_MAX), never).await {
@@ -57,14 +57,14 @@ pub(super) async fn serve(shared: Arc<Shared>, listener: TcpListener, cache: Cac
     }
 }
 
-impl Door {
+impl PeerListener {
     /// Begins to share a blob of the cache, if it is there.
     async fn offer(&self, digest: Digest) -> Result<(), Status> {
         let swarm = &self.shared.swarm;
         if swarm.status(digest).is_some() {
             return Ok(());
         }
-        let _turn = self.turn.lock().await;
+        let _offering = self.offering.lock().await;
         if swarm.status(digest).is_some() {
             return Ok(());
         }
@@ -80,7 +80,7 @@ impl Door {
 }
 
 #[tonic::async_trait]
-impl Peers for Door {
+impl Peers for PeerListener {
     type ExchangeStream = ExchangeStream;
 
     async fn exchange(
