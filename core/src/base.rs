@@ -3,6 +3,7 @@
 
 pub mod address_block;
 pub mod backoff;
+pub(crate) mod counter;
 pub mod digest;
 pub mod filesystem;
 mod hex;

@@ -17,6 +17,7 @@ pub mod retention;
 pub mod reuse;
 pub mod shape;
 
+use crate::base::counter;
 use crate::base::digest::Digest;
 use crate::base::id::{HostId, JobId};
 use crate::base::key::{Key, Signature};
@@ -203,8 +204,8 @@ impl Job {
     /// So many units of the order were begun or passed over.
     #[must_use]
     pub fn order_at(&self) -> u32 {
-        let begun = self.units_total.saturating_sub(self.counts.waiting);
-        begun.saturating_sub(self.begun_ahead)
+        let begun = counter::minus(self.units_total, self.counts.waiting);
+        counter::minus(begun, self.begun_ahead)
     }
 
     /// Few units from this index on were begun, or none.

@@ -1,5 +1,6 @@
 //! Counts of one host's answers in one job, from which its audits follow.
 
+use crate::base::counter;
 use crate::base::id::{HostId, JobId};
 
 /// How the answer to a unit is tested. It is the coordinator's secret until the answer is given.
@@ -86,7 +87,7 @@ impl HostJobStats {
     /// Answers of which audits are drawn, or were.
     #[must_use]
     pub fn alone(&self) -> u32 {
-        self.believed.saturating_sub(self.sampled)
+        counter::minus(self.believed, self.sampled)
     }
 
     /// The same with one more answer, which was tested so.
@@ -98,7 +99,7 @@ impl HostJobStats {
     /// The same without one that was tested so.
     #[must_use]
     pub fn without(self, test: Test) -> Self {
-        self.counted(test, u32::saturating_sub)
+        self.counted(test, counter::minus)
     }
 
     fn counted(self, test: Test, count: impl Fn(u32, u32) -> u32) -> Self {

@@ -3,6 +3,7 @@
 use crate::api::command::{Outcome, ReplicaReport, Report, Signed};
 use crate::api::refusal::Refusal;
 use crate::api::reply::{Reply, Reported};
+use crate::base::counter;
 use crate::base::id::{HostId, JobId, ReplicaId};
 use crate::base::limits::BATCH_MAX;
 use crate::engine::ground::context::{Context, Decision};
@@ -176,8 +177,8 @@ fn give_back(rows: &mut Rows, id: ReplicaId, cx: &mut Context<'_>) {
     fair_share::undo(rows.job(id.unit.job), cx);
     rows.host_mut(host).release(id);
     let tally = &mut rows.job_mut(id.unit.job).tally;
-    tally.leased = tally.leased.saturating_sub(1);
-    tally.compared = tally.compared.saturating_sub(u32::from(is_newcomers));
+    tally.leased = counter::minus(tally.leased, 1);
+    tally.compared = counter::minus(tally.compared, u32::from(is_newcomers));
     if is_voice {
         advance(rows, id, cx);
     } else {

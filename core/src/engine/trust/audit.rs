@@ -5,6 +5,7 @@ use rand_core::Rng;
 
 use super::reopen::{has_answer, open_again};
 use crate::base::backoff::below;
+use crate::base::counter;
 use crate::base::id::{HostId, JobId, UnitId};
 use crate::base::limits::{AUDIT_BATCH, PARTS_BATCH};
 use crate::engine::ground::context::Context;
@@ -57,7 +58,7 @@ fn next_host(store: &dyn Store, page: &mut Page, plan: &Plan) -> Result<bool, St
             host: part.host,
             next: 0,
             owed: plan.audits_owed(part),
-            unseen: part.alone().saturating_sub(part.audited),
+            unseen: counter::minus(part.alone(), part.audited),
         };
     }
     Ok(owing.is_some() || parts.len() == PARTS_BATCH)
@@ -120,7 +121,7 @@ fn choose(rows: &mut Rows, id: UnitId, at: &mut Settling, cx: &mut Context<'_>) 
 /// of so many is equally likely.
 fn is_chosen(at: &mut Settling, rng: &mut impl Rng) -> bool {
     let is_chosen = below(at.unseen.into(), rng) < u64::from(at.owed);
-    at.unseen = at.unseen.saturating_sub(1);
+    at.unseen = counter::minus(at.unseen, 1);
     at.owed -= u32::from(is_chosen);
     is_chosen
 }

@@ -6,6 +6,7 @@
 //! A host keeps the place up to which its units were looked at, and `Expire` takes a bounded
 //! number at a time.
 
+use crate::base::counter;
 use crate::base::id::{HostId, UnitId};
 use crate::base::limits::REOPEN_BATCH;
 use crate::engine::ground::context::Context;
@@ -152,15 +153,15 @@ fn take_back(rows: &mut Rows, id: UnitId, number: u16, verdict: Verdict) {
     match verdict {
         Verdict::Inconclusive => {}
         Verdict::Valid => {
-            tally.valid = tally.valid.saturating_sub(1);
+            tally.valid = counter::minus(tally.valid, 1);
             let counters = &mut rows.host_mut(host).counters;
-            counters.valid = counters.valid.saturating_sub(1);
+            counters.valid = counter::minus(counters.valid, 1);
         }
         Verdict::Invalid => {
-            tally.invalid = tally.invalid.saturating_sub(1);
+            tally.invalid = counter::minus(tally.invalid, 1);
             if began_it {
                 let host = rows.host_mut(host);
-                host.counters.invalid = host.counters.invalid.saturating_sub(1);
+                host.counters.invalid = counter::minus(host.counters.invalid, 1);
                 host.standing.strikes = host.standing.strikes.saturating_sub(1);
             }
         }

@@ -5,6 +5,7 @@
 //! agree: whoever gave it is out for good.
 
 use super::payment;
+use crate::base::counter;
 use crate::base::id::{HostId, UnitId};
 use crate::base::time::Span;
 use crate::engine::ground::context::Context;
@@ -113,7 +114,7 @@ fn is_shared(unit: &WorkUnit, wrong: &Replica) -> bool {
 fn suspend(host: &mut Host, unit: UnitId, is_lie: bool, cx: &mut Context<'_>) {
     host.standing.life = host.standing.life.saturating_add(1);
     (host.standing.compared, host.standing.strikes) = (0, 0);
-    let times = host.standing.life.saturating_sub(host.standing.pardoned);
+    let times = counter::minus(host.standing.life, host.standing.pardoned);
     let growth = REST_GROWTH.saturating_pow(times.saturating_sub(1));
     let rest = Span(cx.settings.rest_base.0.saturating_mul(growth)).min(cx.settings.rest_max);
     let until = (!is_lie).then(|| cx.now.plus(rest));

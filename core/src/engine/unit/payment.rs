@@ -4,6 +4,7 @@
 //! A replica is paid while one grant for it stands, and never has two. The amount follows from what
 //! it counted and from its job's policy, so what is taken back is just what was paid.
 
+use crate::base::counter;
 use crate::base::id::{ReplicaId, UnitId};
 use crate::base::time::Timestamp;
 use crate::credit::ledger::{Entry, Kind};
@@ -75,7 +76,7 @@ fn book(rows: &mut Rows, id: ReplicaId, kind: Kind, at: Timestamp) {
     let row = rows.host_mut(host);
     row.credit = match kind {
         Kind::Grant => row.credit.plus(amount),
-        Kind::TakeBack => row.credit.minus(amount),
+        Kind::TakeBack => MicroCredits(counter::minus(row.credit.0, amount.0)),
     };
     rows.append(Entry { kind, replica: id, host, volunteer, amount, at });
 }

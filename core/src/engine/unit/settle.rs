@@ -2,6 +2,7 @@
 
 use super::blame;
 use super::payment;
+use crate::base::counter;
 use crate::base::id::{HostId, UnitId};
 use crate::base::time::Timestamp;
 use crate::engine::ground::context::Context;
@@ -93,7 +94,7 @@ pub(in crate::engine) fn account(rows: &mut Rows, id: UnitId, answer: Answer) {
     let job = rows.job_mut(id.job);
     job.parts = match answer {
         Answer::Stands => job.parts.saturating_add(1),
-        Answer::Falls => job.parts.saturating_sub(1),
+        Answer::Falls => counter::minus(job.parts, 1),
     };
 }
 

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use crate::account::quota::Quota;
 use crate::api::command::Outcome;
 use crate::api::reply::Idle;
+use crate::base::counter;
 use crate::base::digest::Digest;
 use crate::base::id::{HostId, ReplicaId, UnitId};
 use crate::base::key::Key;
@@ -56,7 +57,7 @@ impl Spare {
     /// So many are begun.
     pub(in crate::engine) fn take(&mut self, job: &Job, units: usize) {
         if let Some(spare) = self.0.get_mut(&job.submitter) {
-            *spare = spare.saturating_sub(units);
+            *spare = counter::minus(*spare, units);
         }
     }
 }

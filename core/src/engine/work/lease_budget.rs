@@ -2,6 +2,7 @@
 //! so much that other hosts idle.
 
 use crate::api::settings::Handing;
+use crate::base::counter;
 use crate::base::time::Span;
 use crate::engine::ground::context::Context;
 use crate::host::Host;
@@ -84,7 +85,7 @@ impl LeaseBudget {
 
     /// Takes room for a unit that is likely to take so long.
     pub(in crate::engine) fn take(&mut self, run: Option<Span>) {
-        self.leases = self.leases.saturating_sub(1);
+        self.leases = counter::minus(self.leases, 1);
         let Some(metered) = &mut self.metered else { return };
         if metered.free > 0 {
             metered.free -= 1;
