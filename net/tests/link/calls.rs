@@ -8,7 +8,6 @@ use manyhands_identity::{Identity, PublicKey};
 use manyhands_net::link::{
     self, Bounds, Endpoint, Incoming, KEY_HEADER, LinkError, Peer, PeerError, WrongKey,
 };
-use manyhands_proto::invite::Invite;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::oneshot;
@@ -42,10 +41,8 @@ struct Served {
 
 impl Served {
     async fn tls(bounds: Bounds) -> Self {
-        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
-        let addr = listener.local_addr().unwrap();
-        let config = link::server_config(&alice()).unwrap();
-        Self::start(addr, Incoming::tls(listener, config, bounds))
+        let (addr, incoming) = crate::tls_client::listen(&alice(), bounds).await;
+        Self::start(addr, incoming)
     }
 
     async fn plain() -> Self {
@@ -75,7 +72,7 @@ impl Served {
     /// Where Alice is, for those who know her key.
     fn pinned(&self) -> Endpoint {
         let key = alice().public_key();
-        Invite::new(self.addr.into(), key, None).endpoint().clone()
+        Endpoint::Pinned { address: self.addr.into(), key }
     }
 
     fn in_plain(&self) -> Endpoint {

@@ -5,3 +5,4 @@
 mod calls;
 mod certificate;
 mod refusals;
+mod tls_client;

@@ -4,20 +4,15 @@ use std::io;
 use std::sync::Arc;
 
 use manyhands_identity::Identity;
-use manyhands_net::link::{self, Bounds, Incoming, Proof};
-use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
+use manyhands_net::link::{Bounds, Proof};
 use rustls::client::{AlwaysResolvesClientRawPublicKeys, ResolvesClientCert};
 use rustls::crypto::ring;
-use rustls::pki_types::{CertificateDer, PrivateKeyDer, PrivatePkcs8KeyDer, ServerName, UnixTime};
+use rustls::pki_types::{PrivateKeyDer, PrivatePkcs8KeyDer};
 use rustls::sign::CertifiedKey;
-use rustls::{
-    AlertDescription, ClientConfig, DigitallySignedStruct, Error, SignatureScheme,
-    SupportedProtocolVersion, version,
-};
-use tokio::io::AsyncReadExt;
-use tokio::net::{TcpListener, TcpStream};
-use tokio_rustls::TlsConnector;
+use rustls::{AlertDescription, ClientConfig, SignatureScheme, SupportedProtocolVersion, version};
 use tokio_stream::StreamExt;
+
+use crate::tls_client::{AcceptAny, alert_of, config, dial, listen};
 
 const SPKI: &[u8] = b"\x30\x2a\x30\x05\x06\x03\x2b\x65\x70\x03\x21\x00";
 const PKCS8: &[u8] = b"\x30\x2e\x02\x01\x00\x30\x05\x06\x03\x2b\x65\x70\x04\x22\x04\x20";
@@ -33,51 +28,6 @@ const VICTIM: [u8; 32] = [4; 32];
 
 fn public(seed: [u8; 32]) -> [u8; 32] {
     *Identity::from_seed(&seed).public_key().as_bytes()
-}
-
-/// Believes any server: only the server's judgement is under test.
-#[derive(Debug)]
-struct Gullible {
-    raw_keys: bool,
-}
-
-impl ServerCertVerifier for Gullible {
-    fn verify_server_cert(
-        &self,
-        _: &CertificateDer<'_>,
-        _: &[CertificateDer<'_>],
-        _: &ServerName<'_>,
-        _: &[u8],
-        _: UnixTime,
-    ) -> Result<ServerCertVerified, Error> {
-        Ok(ServerCertVerified::assertion())
-    }
-
-    fn verify_tls12_signature(
-        &self,
-        _: &[u8],
-        _: &CertificateDer<'_>,
-        _: &DigitallySignedStruct,
-    ) -> Result<HandshakeSignatureValid, Error> {
-        Ok(HandshakeSignatureValid::assertion())
-    }
-
-    fn verify_tls13_signature(
-        &self,
-        _: &[u8],
-        _: &CertificateDer<'_>,
-        _: &DigitallySignedStruct,
-    ) -> Result<HandshakeSignatureValid, Error> {
-        Ok(HandshakeSignatureValid::assertion())
-    }
-
-    fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
-        vec![SignatureScheme::ED25519]
-    }
-
-    fn requires_raw_public_keys(&self) -> bool {
-        self.raw_keys
-    }
 }
 
 /// Says that it has a raw key, and then has none.
@@ -111,38 +61,17 @@ fn client(
     key: Option<Arc<dyn ResolvesClientCert>>,
 ) -> ClientConfig {
     let raw_keys = *version == version::TLS13;
-    let config = ClientConfig::builder_with_provider(Arc::new(ring::default_provider()))
-        .with_protocol_versions(&[version])
-        .unwrap()
-        .dangerous()
-        .with_custom_certificate_verifier(Arc::new(Gullible { raw_keys }));
-    let mut config = match key {
-        Some(key) => config.with_client_cert_resolver(key),
-        None => config.with_no_client_auth(),
-    };
-    config.alpn_protocols = vec![b"h2".to_vec()];
-    config
+    config(version, Arc::new(AcceptAny { raw_keys, ..AcceptAny::default() }), key)
 }
 
 /// Dials with `config`, then as the honest one: the honest one must be the first and only
 /// connection that the listener hands out. Returns what the first client was told.
 async fn refusal(config: ClientConfig) -> io::Error {
-    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
-    let addr = listener.local_addr().unwrap();
-    let server = link::server_config(&Identity::from_seed(&[1; 32])).unwrap();
-    let mut incoming = Incoming::tls(listener, server, Bounds::default());
-
-    let dial = async |config: ClientConfig| {
-        let socket = TcpStream::connect(addr).await?;
-        let name = ServerName::from(addr.ip());
-        let mut stream = TlsConnector::from(Arc::new(config)).connect(name, socket).await?;
-        // In TLS 1.3 the client is done first, and reads the server's judgement afterwards.
-        stream.read_u8().await
-    };
+    let (addr, mut incoming) = listen(&Identity::from_seed(&[1; 32]), Bounds::default()).await;
     let honest_config = client(&version::TLS13, showing(public(HONEST), HONEST));
     let dial_both = async {
-        let refused = dial(config).await.unwrap_err();
-        let _open_until_cancelled = dial(honest_config).await;
+        let refused = dial(addr, config).await.unwrap_err();
+        let _open_until_cancelled = dial(addr, honest_config).await;
         refused
     };
     let mut dial_both = std::pin::pin!(dial_both);
@@ -165,11 +94,7 @@ async fn refusal(config: ClientConfig) -> io::Error {
 
 /// The alert that the server sent to this client before it closed the connection.
 async fn alert(config: ClientConfig) -> AlertDescription {
-    let refused = refusal(config).await;
-    match refused.get_ref().and_then(|error| error.downcast_ref()) {
-        Some(Error::AlertReceived(alert)) => *alert,
-        _ => panic!("not an alert: {refused:?}"),
-    }
+    alert_of(&refusal(config).await)
 }
 
 #[tokio::test]
