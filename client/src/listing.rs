@@ -1,5 +1,6 @@
 //! What `--json` prints. Names and units of these fields are kept stable: scripts read them.
 
+use manyhands_proto::document::receipt::{BrokenEngineFacts, DisputeFacts};
 use manyhands_proto::identity::PublicKey;
 use manyhands_proto::v1;
 use serde::Serialize;
@@ -20,7 +21,7 @@ pub(crate) struct JobRow {
     /// Hexadecimal public key.
     pub(crate) submitter: String,
     /// What disputes about steps came to; null of a job without a confidence.
-    pub(crate) disputes: Option<DisputesRow>,
+    pub(crate) disputes: Option<DisputeFacts>,
     /// How long it is likely to take still; null if that is not known, or the job waits.
     pub(crate) left_ms: Option<u64>,
     /// What it waits for; null if nothing but computing is left to do.
@@ -35,22 +36,6 @@ pub(crate) struct JobRow {
     pub(crate) deadline_ms: Option<u64>,
     /// Done units whose results were copied from another job.
     pub(crate) reused: u64,
-}
-
-/// What disputes came to.
-#[derive(Debug, Serialize)]
-pub(crate) struct DisputesRow {
-    pub(crate) settled: u64,
-    pub(crate) found_wrong: u64,
-    pub(crate) broken_engines: Vec<BrokenEngineRow>,
-}
-
-/// An engine that seems to be broken.
-#[derive(Debug, Serialize)]
-pub(crate) struct BrokenEngineRow {
-    pub(crate) engine: String,
-    pub(crate) isa: String,
-    pub(crate) hosts: Vec<u64>,
 }
 
 /// Units of a job by state; they add up to `total`.
@@ -159,7 +144,7 @@ impl From<v1::Job> for JobRow {
             submitted_at_ms: job.submitted_at_ms,
             ended_at_ms: job.ended_at_ms,
             submitter: hex(&job.submitter),
-            disputes: job.disputes.map(DisputesRow::from),
+            disputes: job.disputes.map(dispute_facts),
             left_ms: job.left_ms,
             waits_for: Some(job.waits_for).filter(|wait| !wait.is_empty()),
             kept_until_ms: job.kept_until_ms,
@@ -171,14 +156,11 @@ impl From<v1::Job> for JobRow {
     }
 }
 
-impl From<v1::Disputes> for DisputesRow {
-    fn from(disputes: v1::Disputes) -> Self {
-        let v1::Disputes { settled, found_wrong, broken } = disputes;
-        let broken = broken
-            .into_iter()
-            .map(|v1::BrokenEngine { engine, isa, hosts }| BrokenEngineRow { engine, isa, hosts });
-        Self { settled, found_wrong, broken_engines: broken.collect() }
-    }
+/// Disputes in the form that receipts have them.
+fn dispute_facts(disputes: v1::Disputes) -> DisputeFacts {
+    let v1::Disputes { settled, found_wrong, broken } = disputes;
+    let facts = |v1::BrokenEngine { engine, isa, hosts }| BrokenEngineFacts { engine, isa, hosts };
+    DisputeFacts { settled, found_wrong, broken_engines: broken.into_iter().map(facts).collect() }
 }
 
 impl From<v1::UnitCounts> for UnitsRow {

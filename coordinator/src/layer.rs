@@ -6,14 +6,11 @@ mod load;
 mod rate;
 mod trace;
 
-use std::pin::Pin;
-
 use tonic::body::Body;
 
 pub(crate) use load::{limit_time, shed_load};
-pub(crate) use rate::{Buckets, RateLimitLayer};
-pub(crate) use trace::TraceLayer;
+pub(crate) use rate::{Buckets, limit_rate};
+pub(crate) use trace::trace;
 
 type Request = http::Request<Body>;
 type Response = http::Response<Body>;
-type BoxFuture<E> = Pin<Box<dyn Future<Output = Result<Response, E>> + Send>>;

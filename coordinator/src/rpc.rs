@@ -18,10 +18,13 @@ pub(crate) use admin::Admin;
 pub(crate) use blobs::off_runtime;
 pub(crate) use callers::{Callers, engine_key};
 pub(crate) use jobs::{Jobs, reuse, submit_for};
+use manyhands_core::api::command::Command;
+use manyhands_core::api::reply::Reply;
 use manyhands_core::base::digest::Digest;
 use manyhands_core::base::time::Timestamp;
 use manyhands_core::job::manifest::Manifest;
 use manyhands_core::peer::SignedCoordinators;
+use manyhands_core::query::{Answer, Query};
 use manyhands_proto::convert::{MANIFEST_BYTES_MAX, decode_manifest};
 use manyhands_proto::identity::Identity;
 use manyhands_proto::v1::admin_server::AdminServer;
@@ -36,8 +39,8 @@ use manyhands_proto::v1::work_server::WorkServer;
 use tokio::sync::Notify;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
-use tonic::Status;
 use tonic::service::Routes;
+use tonic::{Response, Status};
 
 use crate::blobs::Blobs;
 use crate::clock;
@@ -52,6 +55,9 @@ use crate::peers::Peers;
 use crate::repair::Repairs;
 use crate::secrets::Secrets;
 use crate::sessions::SessionStore;
+
+/// The result of a gRPC method.
+type RpcResult<T> = Result<Response<T>, Status>;
 
 /// What all services share.
 #[derive(Debug)]
@@ -86,6 +92,22 @@ pub(crate) struct Shared {
 }
 
 impl Shared {
+    /// Runs a command in the engine. A refusal becomes a gRPC error.
+    async fn execute(&self, command: Command) -> Result<Reply, Status> {
+        match self.engine.ask(command).await.map_err(status::engine)? {
+            Reply::Refused(refusal) => Err(status::refused(&refusal)),
+            reply => Ok(reply),
+        }
+    }
+
+    /// Runs a read-only query. A refusal becomes a gRPC error.
+    async fn query(&self, query: Query) -> Result<Answer, Status> {
+        match self.reader.ask(query).await.map_err(status::engine)? {
+            Answer::Refused(refusal) => Err(status::refused(&refusal)),
+            answer => Ok(answer),
+        }
+    }
+
     /// Where the coordinators of the project are, as hosts are told.
     pub(crate) fn coordinators(&self) -> Option<SignedCoordinators> {
         self.peers.coordinators(&self.identity, clock::now())

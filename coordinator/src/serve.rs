@@ -15,13 +15,12 @@ use manyhands_proto::identity::{KeyFileError, PublicKey};
 use manyhands_proto::invite::Invite;
 use tokio::net::TcpListener;
 use tonic::service::Routes;
-use tower::Layer as _;
 
 use crate::blobs::BlobError;
 use crate::config::Config;
 use crate::engine::{EngineThread, OpenEngineError};
 use crate::folder::{Folder, FolderError};
-use crate::layer::{RateLimitLayer, TraceLayer, limit_time, shed_load};
+use crate::layer::{limit_rate, limit_time, shed_load, trace};
 use crate::project::ProjectError;
 use crate::rpc::{self, Shared};
 use crate::site::{JobReader, Site, SiteError};
@@ -274,9 +273,8 @@ fn services(shared: &Arc<Shared>) -> Result<Services, RunError> {
     let limits = &shared.config.limits;
     let at_once = usize::try_from(limits.requests_max).unwrap_or(usize::MAX);
     let timed = limit_time(Services::new(routes(shared)?), limits.request_time);
-    let rated = RateLimitLayer::new(limits.requests_per_s, limits.requests_burst).layer(timed);
-    let shed = shed_load(Services::new(rated), at_once);
-    Ok(Services::new(TraceLayer(Arc::clone(&shared.metrics)).layer(shed)))
+    let rated = limit_rate(timed, limits.requests_per_s, limits.requests_burst);
+    Ok(trace(shed_load(rated, at_once), Arc::clone(&shared.metrics)))
 }
 
 /// Our services, and those with which programs find out about them.

@@ -6,7 +6,6 @@ pub mod backoff;
 pub(crate) mod counter;
 pub mod digest;
 pub mod filesystem;
-mod hex;
 pub mod id;
 pub mod key;
 pub mod limits;

@@ -100,6 +100,22 @@ impl Model {
         }
     }
 
+    /// A host's vote on a unit. The rule says whether the ring controls the unit (`is_owned`), and
+    /// whether a host that builds a record first has begun to lie (`is_betraying`).
+    fn vote(&self, host: u32, unit: u32, is_owned: bool, is_betraying: bool) -> Vote {
+        let lies_on = |share| Self::is_chosen(unit, share);
+        match self.lying {
+            _ if !self.is_liar(host) => Vote::truth(host),
+            Lying::Alone(share) if lies_on(share) => Vote::own_lie(host),
+            Lying::Together(share) if lies_on(share) => Vote::shared_lie(host),
+            Lying::Owning if is_owned => Vote::shared_lie(host),
+            Lying::Betraying(_) if is_betraying || is_owned => Vote::shared_lie(host),
+            Lying::Alone(_) | Lying::Together(_) | Lying::Owning | Lying::Betraying(_) => {
+                Vote::truth(host)
+            }
+        }
+    }
+
     /// Whether liars who lie on a share of units lie on this one.
     fn is_chosen(unit: u32, share: f64) -> bool {
         hashed_fraction(&[6, unit.into()]) < share

@@ -1,11 +1,8 @@
 //! `manyhands why`: one sentence about what is, or is not, going on.
 
-use std::str::FromStr;
-
 use clap::Args;
-use manyhands_core::base::id::{HostId, JobId, UnitId};
-use manyhands_proto::v1::why_request::About;
-use manyhands_proto::v1::{self};
+use manyhands_core::query::Subject;
+use manyhands_proto::v1;
 
 use crate::context::Context;
 use crate::failure::Failure;
@@ -19,65 +16,48 @@ pub(crate) struct Why {
     subject: Vec<String>,
 }
 
-/// What is asked about.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Subject {
-    Job(JobId),
-    Unit(UnitId),
-    Host(HostId),
-}
-
-impl FromStr for Subject {
-    type Err = &'static str;
-
-    /// The kind may be said before the number, as in `unit 3/17` or `unit:3/17`; a host's must be.
-    fn from_str(text: &str) -> Result<Self, &'static str> {
-        let (kind, id) = text.split_once([' ', ':']).unwrap_or(("", text));
-        let subject = match kind {
-            "host" => id.parse().map(Self::Host),
-            "unit" => id.parse().map(Self::Unit),
-            "job" => id.parse().map(Self::Job),
-            "" if id.contains('/') => id.parse().map(Self::Unit),
-            "" => id.parse().map(Self::Job),
-            _ => return Err(KNOWN),
-        };
-        // The core's own words cannot know which of the three was meant.
-        subject.or(Err(KNOWN))
-    }
+fn parse(text: &str) -> Result<Subject, &'static str> {
+    let (kind, id) = text.split_once([' ', ':']).unwrap_or(("", text));
+    let subject = match kind {
+        "host" => id.parse().map(Subject::Host),
+        "unit" => id.parse().map(Subject::Unit),
+        "job" => id.parse().map(Subject::Job),
+        "" if id.contains('/') => id.parse().map(Subject::Unit),
+        "" => id.parse().map(Subject::Job),
+        _ => return Err(KNOWN),
+    };
+    // The core's own words cannot know which of the three was meant.
+    subject.or(Err(KNOWN))
 }
 
 const KNOWN: &str = "name a job such as 3, a unit such as 3/17, or a host such as host 5";
 
 impl Why {
     pub(crate) async fn run(self, context: &Context) -> Result<(), Failure> {
-        let subject = self.subject.join(" ").parse().map_err(Failure::bad_input)?;
+        let subject = parse(&self.subject.join(" ")).map_err(Failure::bad_input)?;
         let (session, _) = context.session().await?;
-        let about = match subject {
-            Subject::Job(job) => About::Job(job.0),
-            Subject::Unit(unit) => About::Unit(unit.into()),
-            Subject::Host(host) => About::Host(host.0),
-        };
-        let request = v1::WhyRequest { about: Some(about) };
-        let reply = session.jobs().why(request).await?.into_inner();
+        let reply = session.jobs().why(v1::WhyRequest::from(subject)).await?.into_inner();
         context.terminal.line(&reply.sentence)
     }
 }
 
 #[cfg(test)]
 mod tests {
+    use manyhands_core::base::id::{HostId, JobId};
+
     use super::*;
 
     #[test]
     fn subjects_are_told_apart() {
-        assert_eq!("3".parse(), Ok(Subject::Job(JobId(3))));
-        assert_eq!("3/17".parse(), Ok(Subject::Unit(JobId(3).unit(17))));
+        assert_eq!(parse("3"), Ok(Subject::Job(JobId(3))));
+        assert_eq!(parse("3/17"), Ok(Subject::Unit(JobId(3).unit(17))));
         for text in ["host:5", "host 5"] {
-            assert_eq!(text.parse(), Ok(Subject::Host(HostId(5))));
+            assert_eq!(parse(text), Ok(Subject::Host(HostId(5))));
         }
-        assert_eq!("job 3".parse(), Ok(Subject::Job(JobId(3))));
-        assert_eq!("unit 3/17".parse(), Ok(Subject::Unit(JobId(3).unit(17))));
+        assert_eq!(parse("job 3"), Ok(Subject::Job(JobId(3))));
+        assert_eq!(parse("unit 3/17"), Ok(Subject::Unit(JobId(3).unit(17))));
         for text in ["", "host:", "host", "3/", "x/1", "-1", "unit 3", "worker 3", "3 4"] {
-            assert!(text.parse::<Subject>().is_err(), "{text}");
+            assert!(parse(text).is_err(), "{text}");
         }
     }
 }

@@ -104,31 +104,18 @@ impl SiteConfig {
 
 impl WrittenSite {
     pub(super) fn meant(self) -> Option<SiteConfig> {
-        let Self {
-            certificate,
-            key,
-            address,
-            acme,
-            acme_root,
-            folder,
-            colour,
-            invite,
-            program,
-            ..
-        } = self;
-        let (listen, name) = (self.listen?, self.name.unwrap_or_else(|| NAMELESS.to_owned()));
         Some(SiteConfig {
-            listen,
-            certificate,
-            key,
-            address,
-            acme,
-            acme_root,
-            name,
-            folder,
-            colour,
-            invite,
-            program,
+            listen: self.listen?,
+            certificate: self.certificate,
+            key: self.key,
+            address: self.address,
+            acme: self.acme,
+            acme_root: self.acme_root,
+            name: self.name.unwrap_or_else(|| NAMELESS.to_owned()),
+            folder: self.folder,
+            colour: self.colour,
+            invite: self.invite,
+            program: self.program,
         })
     }
 }

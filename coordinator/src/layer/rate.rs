@@ -4,49 +4,36 @@ use std::hash::Hash;
 use std::num::NonZeroU32;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
-use std::task::{Context, Poll};
 
+use futures_util::future::{Either, ready};
 use governor::clock::{Clock, MonotonicClock};
 use governor::middleware::NoOpMiddleware;
 use governor::state::keyed::HashMapStateStore;
 use governor::{Quota, RateLimiter};
-use manyhands_net::link::Peer;
-use manyhands_proto::identity::PublicKey;
+use manyhands_net::link::{Peer, Services};
 use tonic::Status;
-use tower::{Layer, Service};
+use tower::{ServiceExt as _, service_fn};
 
-use super::{BoxFuture, Request, Response};
+use super::Request;
 
 /// Keys whose buckets are full again are dropped after so many calls. The table therefore has at
 /// most this many keys beside those that called within one refill time.
 const PRUNE_EVERY: usize = 16_384;
 
-/// Makes [`RateLimit`] services that share their buckets.
-#[derive(Debug, Clone)]
-pub(crate) struct RateLimitLayer {
-    buckets: Arc<Buckets<Option<PublicKey>>>,
-}
-
-impl RateLimitLayer {
-    /// `per_s` calls of one key each second, and `burst` at once after a quiet time.
-    pub(crate) fn new(per_s: u32, burst: u32) -> Self {
-        Self { buckets: Arc::new(Buckets::new(per_s, burst)) }
-    }
-}
-
-impl<S> Layer<S> for RateLimitLayer {
-    type Service = RateLimit<S>;
-
-    fn layer(&self, inner: S) -> RateLimit<S> {
-        RateLimit { inner, buckets: Arc::clone(&self.buckets) }
-    }
-}
-
-/// Refuses calls of a key that calls too often. Callers without a key share a bucket.
-#[derive(Debug, Clone)]
-pub(crate) struct RateLimit<S> {
-    inner: S,
-    buckets: Arc<Buckets<Option<PublicKey>>>,
+/// Limits each key to `per_s` calls a second, with bursts of `burst`. Callers without a key share
+/// one bucket.
+pub(crate) fn limit_rate(inner: Services, per_s: u32, burst: u32) -> Services {
+    let buckets = Arc::new(Buckets::new(per_s, burst));
+    Services::new(service_fn(move |request: Request| {
+        let refused = match Peer::read(request.extensions(), request.headers()) {
+            Ok(peer) if buckets.admits(&peer.key) => {
+                return Either::Left(inner.clone().oneshot(request));
+            }
+            Ok(_) => Status::resource_exhausted("too many calls with your key: slow down"),
+            Err(error) => Status::from(error),
+        };
+        Either::Right(ready(Ok(refused.into_http())))
+    }))
 }
 
 /// A bucket for each key.
@@ -77,31 +64,6 @@ impl<K: Hash + Eq + Clone, C: Clock> Buckets<K, C> {
             self.limiter.retain_recent();
         }
         self.limiter.check_key(key).is_ok()
-    }
-}
-
-impl<S> Service<Request> for RateLimit<S>
-where
-    S: Service<Request, Response = Response, Future: Send + 'static>,
-{
-    type Response = Response;
-    type Error = S::Error;
-    type Future = BoxFuture<S::Error>;
-
-    fn poll_ready(&mut self, cx: &mut Context<'_>) -> Poll<Result<(), S::Error>> {
-        self.inner.poll_ready(cx)
-    }
-
-    fn call(&mut self, request: Request) -> Self::Future {
-        let key = match Peer::read(request.extensions(), request.headers()) {
-            Ok(peer) => peer.key,
-            Err(error) => return Box::pin(async move { Ok(Status::from(error).into_http()) }),
-        };
-        if self.buckets.admits(&key) {
-            return Box::pin(self.inner.call(request));
-        }
-        let refused = Status::resource_exhausted("too many calls with your key: slow down");
-        Box::pin(async move { Ok(refused.into_http()) })
     }
 }
 

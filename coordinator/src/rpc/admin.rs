@@ -22,7 +22,7 @@ use manyhands_proto::v1;
 use tonic::{Request, Response, Status};
 
 use super::callers::engine_key;
-use super::{Shared, status};
+use super::{RpcResult, Shared, status};
 use crate::clock;
 
 /// The service `Admin`.
@@ -34,22 +34,15 @@ impl Admin {
     async fn order(&self, by: PublicKey, command: Command) -> Result<Reply, Status> {
         let (what, scientist) = describe(&command);
         let order = Command::Administer(Box::new(Administer { by: engine_key(by), command }));
-        match self.0.engine.ask(order).await.map_err(status::engine)? {
-            Reply::Refused(refusal) => Err(status::refused(&refusal)),
-            reply => {
-                tracing::info!(%by, what, ?scientist, "an administrator decided");
-                Ok(reply)
-            }
-        }
+        let reply = self.0.execute(order).await?;
+        tracing::info!(%by, what, ?scientist, "an administrator decided");
+        Ok(reply)
     }
 }
 
 #[tonic::async_trait]
 impl v1::admin_server::Admin for Admin {
-    async fn invite(
-        &self,
-        request: Request<v1::InviteRequest>,
-    ) -> Result<Response<v1::InviteReply>, Status> {
+    async fn invite(&self, request: Request<v1::InviteRequest>) -> RpcResult<v1::InviteReply> {
         let by = self.0.callers.require(&request, Rank::Operate).await?;
         let request = request.into_inner();
         let role = convert::role(&request).map_err(status::wire)?;
@@ -70,16 +63,12 @@ impl v1::admin_server::Admin for Admin {
         }
     }
 
-    async fn hosts(
-        &self,
-        request: Request<v1::HostsRequest>,
-    ) -> Result<Response<v1::HostsReply>, Status> {
+    async fn hosts(&self, request: Request<v1::HostsRequest>) -> RpcResult<v1::HostsReply> {
         self.0.callers.require(&request, Rank::Look).await?;
         let v1::HostsRequest { after, limit } = request.into_inner();
         let query = Query::Hosts { after: Some(HostId(after)), limit: page(limit) };
-        let hosts = match self.0.reader.ask(query).await.map_err(status::engine)? {
+        let hosts = match self.0.query(query).await? {
             Answer::Hosts(hosts) => hosts,
-            Answer::Refused(refusal) => return Err(status::refused(&refusal)),
             _ => return Err(status::confused()),
         };
         let volunteers: BTreeSet<VolunteerId> = hosts.iter().map(|host| host.volunteer).collect();
@@ -95,10 +84,7 @@ impl v1::admin_server::Admin for Admin {
         Ok(Response::new(v1::HostsReply { hosts: hosts.collect() }))
     }
 
-    async fn pardon(
-        &self,
-        request: Request<v1::PardonRequest>,
-    ) -> Result<Response<v1::PardonReply>, Status> {
+    async fn pardon(&self, request: Request<v1::PardonRequest>) -> RpcResult<v1::PardonReply> {
         let by = self.0.callers.require(&request, Rank::Operate).await?;
         let v1::PardonRequest { host, reason } = request.into_inner();
         match self.order(by, Command::Pardon(Pardon { host: HostId(host), reason })).await? {
@@ -110,14 +96,13 @@ impl v1::admin_server::Admin for Admin {
     async fn evidence(
         &self,
         request: Request<v1::EvidenceRequest>,
-    ) -> Result<Response<v1::EvidenceReply>, Status> {
+    ) -> RpcResult<v1::EvidenceReply> {
         self.0.callers.require(&request, Rank::Look).await?;
         let query = Query::Evidence(HostId(request.into_inner().host));
-        match self.0.reader.ask(query).await.map_err(status::engine)? {
+        match self.0.query(query).await? {
             Answer::Evidence(found) => {
                 Ok(Response::new(convert::evidence(found.map(|found| *found))))
             }
-            Answer::Refused(refusal) => Err(status::refused(&refusal)),
             _ => Err(status::confused()),
         }
     }
@@ -125,7 +110,7 @@ impl v1::admin_server::Admin for Admin {
     async fn scientists(
         &self,
         request: Request<v1::ScientistsRequest>,
-    ) -> Result<Response<v1::ScientistsReply>, Status> {
+    ) -> RpcResult<v1::ScientistsReply> {
         self.0.callers.require(&request, Rank::Look).await?;
         let v1::ScientistsRequest { after, limit } = request.into_inner();
         let after = match after.len() {
@@ -133,20 +118,16 @@ impl v1::admin_server::Admin for Admin {
             _ => Some(convert::key("after", &after).map_err(status::wire)?),
         };
         let query = Query::Scientists { after, limit: page(limit) };
-        match self.0.reader.ask(query).await.map_err(status::engine)? {
+        match self.0.query(query).await? {
             Answer::Scientists(found) => {
                 let scientists = found.into_iter().map(Into::into).collect();
                 Ok(Response::new(v1::ScientistsReply { scientists }))
             }
-            Answer::Refused(refusal) => Err(status::refused(&refusal)),
             _ => Err(status::confused()),
         }
     }
 
-    async fn allot(
-        &self,
-        request: Request<v1::AllotRequest>,
-    ) -> Result<Response<v1::Terms>, Status> {
+    async fn allot(&self, request: Request<v1::AllotRequest>) -> RpcResult<v1::Terms> {
         let by = self.0.callers.require(&request, Rank::Operate).await?;
         let allot = Allot::try_from(request.into_inner()).map_err(status::wire)?;
         match self.order(by, Command::Allot(allot)).await? {
@@ -155,10 +136,7 @@ impl v1::admin_server::Admin for Admin {
         }
     }
 
-    async fn appoint(
-        &self,
-        request: Request<v1::AppointRequest>,
-    ) -> Result<Response<v1::AppointReply>, Status> {
+    async fn appoint(&self, request: Request<v1::AppointRequest>) -> RpcResult<v1::AppointReply> {
         let by = self.0.callers.require(&request, Rank::Own).await?;
         let appoint = Appoint::try_from(request.into_inner()).map_err(status::wire)?;
         match self.order(by, Command::Appoint(appoint)).await? {
@@ -167,10 +145,7 @@ impl v1::admin_server::Admin for Admin {
         }
     }
 
-    async fn invites(
-        &self,
-        request: Request<v1::InvitesRequest>,
-    ) -> Result<Response<v1::InvitesReply>, Status> {
+    async fn invites(&self, request: Request<v1::InvitesRequest>) -> RpcResult<v1::InvitesReply> {
         self.0.callers.require(&request, Rank::Look).await?;
         let v1::InvitesRequest { after, limit } = request.into_inner();
         let after = match after.len() {
@@ -178,20 +153,16 @@ impl v1::admin_server::Admin for Admin {
             _ => Some(convert::digest("after", &after).map_err(status::wire)?),
         };
         let query = Query::Invites { after, limit: page(limit) };
-        match self.0.reader.ask(query).await.map_err(status::engine)? {
+        match self.0.query(query).await? {
             Answer::Invites(found) => {
                 let invites = found.into_iter().map(Into::into).collect();
                 Ok(Response::new(v1::InvitesReply { invites }))
             }
-            Answer::Refused(refusal) => Err(status::refused(&refusal)),
             _ => Err(status::confused()),
         }
     }
 
-    async fn revoke(
-        &self,
-        request: Request<v1::RevokeRequest>,
-    ) -> Result<Response<v1::RevokeReply>, Status> {
+    async fn revoke(&self, request: Request<v1::RevokeRequest>) -> RpcResult<v1::RevokeReply> {
         let by = self.0.callers.key(&request)?;
         let revoke = Revoke::try_from(request.get_ref().clone()).map_err(status::wire)?;
         let mut rank = Rank::Operate;
@@ -210,10 +181,7 @@ impl v1::admin_server::Admin for Admin {
         }
     }
 
-    async fn pause(
-        &self,
-        request: Request<v1::PauseRequest>,
-    ) -> Result<Response<v1::PauseReply>, Status> {
+    async fn pause(&self, request: Request<v1::PauseRequest>) -> RpcResult<v1::PauseReply> {
         let by = self.0.callers.require(&request, Rank::Operate).await?;
         let is_paused = request.into_inner().paused;
         match self.order(by, Command::Pause(is_paused)).await? {
@@ -225,16 +193,12 @@ impl v1::admin_server::Admin for Admin {
         }
     }
 
-    async fn acts(
-        &self,
-        request: Request<v1::ActsRequest>,
-    ) -> Result<Response<v1::ActsReply>, Status> {
+    async fn acts(&self, request: Request<v1::ActsRequest>) -> RpcResult<v1::ActsReply> {
         self.0.callers.require(&request, Rank::Look).await?;
         let v1::ActsRequest { before, limit } = request.into_inner();
         let query = Query::Acts { before: (before > 0).then_some(before), limit: page(limit) };
-        let acts = match self.0.reader.ask(query).await.map_err(status::engine)? {
+        let acts = match self.0.query(query).await? {
             Answer::Acts(acts) => acts,
-            Answer::Refused(refusal) => return Err(status::refused(&refusal)),
             _ => return Err(status::confused()),
         };
         let keys = acts.iter().flat_map(|act| [Some(act.by), act.scientist]).flatten();
@@ -247,10 +211,7 @@ impl v1::admin_server::Admin for Admin {
         Ok(Response::new(v1::ActsReply { acts }))
     }
 
-    async fn status(
-        &self,
-        request: Request<v1::StatusRequest>,
-    ) -> Result<Response<v1::StatusReply>, Status> {
+    async fn status(&self, request: Request<v1::StatusRequest>) -> RpcResult<v1::StatusReply> {
         self.0.callers.require(&request, Rank::Look).await?;
         let open = self.0.reader.read(|store| Ok(store.jobs_open(JOBS_OPEN_MAX)?.len()));
         let open = open.await.map_err(status::engine)?;

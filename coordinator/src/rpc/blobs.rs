@@ -12,7 +12,7 @@ use manyhands_proto::convert;
 use manyhands_proto::v1;
 use tonic::{Request, Response, Status, Streaming};
 
-use super::{Shared, status};
+use super::{RpcResult, Shared, status};
 use crate::blobs::{BlobError, BlobReader, Incoming};
 
 /// Digests in one question.
@@ -30,10 +30,7 @@ pub(super) struct BlobService(pub(super) Arc<Shared>);
 
 #[tonic::async_trait]
 impl v1::blobs_server::Blobs for BlobService {
-    async fn missing(
-        &self,
-        request: Request<v1::MissingRequest>,
-    ) -> Result<Response<v1::MissingReply>, Status> {
+    async fn missing(&self, request: Request<v1::MissingRequest>) -> RpcResult<v1::MissingReply> {
         self.0.callers.member(&request).await?;
         let asked = request.into_inner().digests;
         if asked.len() > MISSING_MAX {
@@ -49,10 +46,7 @@ impl v1::blobs_server::Blobs for BlobService {
         Ok(Response::new(v1::MissingReply { digests }))
     }
 
-    async fn put(
-        &self,
-        request: Request<Streaming<v1::PutChunk>>,
-    ) -> Result<Response<v1::PutReply>, Status> {
+    async fn put(&self, request: Request<Streaming<v1::PutChunk>>) -> RpcResult<v1::PutReply> {
         self.0.callers.member(&request).await?;
         let mut chunks =
             Chunks { stream: request.into_inner(), patience: self.0.config.limits.request_time };
@@ -83,10 +77,7 @@ impl v1::blobs_server::Blobs for BlobService {
 
     type GetStream = Pin<Box<dyn Stream<Item = Result<v1::GetChunk, Status>> + Send>>;
 
-    async fn get(
-        &self,
-        request: Request<v1::GetRequest>,
-    ) -> Result<Response<Self::GetStream>, Status> {
+    async fn get(&self, request: Request<v1::GetRequest>) -> RpcResult<Self::GetStream> {
         self.0.callers.member(&request).await?;
         let v1::GetRequest { digest, offset, length } = request.into_inner();
         let digest = convert::digest("digest", &digest).map_err(status::wire)?;

@@ -8,7 +8,7 @@ use manyhands_net::link;
 use manyhands_proto::{peer, v1};
 use tonic::{Request, Response, Status};
 
-use super::Shared;
+use super::{RpcResult, Shared};
 
 /// The services `Tracker` and `Whereabouts`.
 #[derive(Clone, Debug)]
@@ -19,7 +19,7 @@ impl v1::tracker_server::Tracker for Discovery {
     async fn register(
         &self,
         request: Request<v1::RegisterRequest>,
-    ) -> Result<Response<v1::RegisterReply>, Status> {
+    ) -> RpcResult<v1::RegisterReply> {
         let Self(shared) = self;
         let caller = shared.callers.member(&request).await?;
         let from = link::peer(&request)?.addr.ip().to_canonical();
@@ -43,7 +43,7 @@ impl v1::whereabouts_server::Whereabouts for Discovery {
     async fn coordinators(
         &self,
         request: Request<v1::CoordinatorsRequest>,
-    ) -> Result<Response<v1::CoordinatorsReply>, Status> {
+    ) -> RpcResult<v1::CoordinatorsReply> {
         let Self(shared) = self;
         shared.callers.member(&request).await?;
         let v1::CoordinatorsRequest { project, seq } = request.into_inner();

@@ -32,7 +32,7 @@ use tonic::{Request, Response, Status};
 
 use super::admin::page;
 use super::callers::engine_key;
-use super::{Shared, status};
+use super::{RpcResult, Shared, status};
 use crate::rpc::read_manifest;
 
 /// The service `Jobs`.
@@ -60,10 +60,7 @@ type Replies<T> = Pin<Box<dyn Stream<Item = Result<T, Status>> + Send>>;
 
 #[tonic::async_trait]
 impl v1::jobs_server::Jobs for Jobs {
-    async fn join(
-        &self,
-        request: Request<v1::JoinRequest>,
-    ) -> Result<Response<v1::JoinReply>, Status> {
+    async fn join(&self, request: Request<v1::JoinRequest>) -> RpcResult<v1::JoinReply> {
         let key = self.0.callers.key(&request)?;
         let v1::JoinRequest { token, name } = request.into_inner();
         let token = Digest::of(token.as_bytes());
@@ -74,35 +71,25 @@ impl v1::jobs_server::Jobs for Jobs {
         let letters = || key.to_string().chars().take(8).collect();
         let name = if name.is_empty() { known.unwrap_or_else(letters) } else { name };
         let admit = Admit { key: engine_key, name, token };
-        match self.0.engine.ask(Command::Admit(admit)).await.map_err(status::engine)? {
+        match self.0.execute(Command::Admit(admit)).await? {
             Reply::Admitted => Ok(Response::new(v1::JoinReply {})),
-            Reply::Refused(refusal) => Err(status::refused(&refusal)),
             _ => Err(status::confused()),
         }
     }
 
-    async fn submit(
-        &self,
-        request: Request<v1::SubmitRequest>,
-    ) -> Result<Response<v1::SubmitReply>, Status> {
+    async fn submit(&self, request: Request<v1::SubmitRequest>) -> RpcResult<v1::SubmitReply> {
         let key = self.0.callers.member(&request).await?;
         submit::submit(&self.0, key, request.into_inner(), None).await.map(Response::new)
     }
 
-    async fn extend(
-        &self,
-        request: Request<v1::ExtendRequest>,
-    ) -> Result<Response<v1::SubmitReply>, Status> {
+    async fn extend(&self, request: Request<v1::ExtendRequest>) -> RpcResult<v1::SubmitReply> {
         let key = self.0.callers.member(&request).await?;
         let v1::ExtendRequest { submit, source } = request.into_inner();
         let request = submit.ok_or_else(|| Status::invalid_argument("submit: is missing"))?;
         submit::submit(&self.0, key, request, Some(JobId(source))).await.map(Response::new)
     }
 
-    async fn adjust(
-        &self,
-        request: Request<v1::AdjustRequest>,
-    ) -> Result<Response<v1::Job>, Status> {
+    async fn adjust(&self, request: Request<v1::AdjustRequest>) -> RpcResult<v1::Job> {
         let key = self.0.callers.key(&request)?;
         let v1::AdjustRequest { job: id, held: is_held, priority, deadline_ms } =
             request.into_inner();
@@ -110,24 +97,20 @@ impl v1::jobs_server::Jobs for Jobs {
         let priority = priority.map(u8::try_from).transpose().map_err(too_high)?;
         let (id, deadline_ms) = (JobId(id), deadline_ms.map(Span));
         let adjust = |job, by| Command::Adjust(Adjust { job, by, is_held, priority, deadline_ms });
-        match self.0.engine.ask(self.order(key, id, adjust).await?).await.map_err(status::engine)? {
+        match self.0.execute(self.order(key, id, adjust).await?).await? {
             Reply::Adjusted => {
                 view::message(&self.0, job(&self.0, id).await?).await.map(Response::new)
             }
-            Reply::Refused(refusal) => Err(status::refused(&refusal)),
             _ => Err(status::confused()),
         }
     }
 
-    async fn list(
-        &self,
-        request: Request<v1::ListJobsRequest>,
-    ) -> Result<Response<v1::ListJobsReply>, Status> {
+    async fn list(&self, request: Request<v1::ListJobsRequest>) -> RpcResult<v1::ListJobsReply> {
         self.0.callers.member(&request).await?;
         let v1::ListJobsRequest { before, limit } = request.into_inner();
         let before = (before > 0).then_some(JobId(before));
         let query = Query::Jobs { submitter: None, before, limit: page(limit) };
-        match self.0.reader.ask(query).await.map_err(status::engine)? {
+        match self.0.query(query).await? {
             Answer::Jobs(found) => {
                 let (mut jobs, until) = (Vec::with_capacity(found.len()), view::patience());
                 for job in found {
@@ -137,12 +120,11 @@ impl v1::jobs_server::Jobs for Jobs {
                 }
                 Ok(Response::new(v1::ListJobsReply { jobs }))
             }
-            Answer::Refused(refusal) => Err(status::refused(&refusal)),
             _ => Err(status::confused()),
         }
     }
 
-    async fn get(&self, request: Request<v1::GetJobRequest>) -> Result<Response<v1::Job>, Status> {
+    async fn get(&self, request: Request<v1::GetJobRequest>) -> RpcResult<v1::Job> {
         self.0.callers.member(&request).await?;
         let job = job(&self.0, JobId(request.into_inner().job)).await?;
         let disputes = view::disputes(&self.0, &job).await?;
@@ -152,10 +134,7 @@ impl v1::jobs_server::Jobs for Jobs {
 
     type WatchStream = Replies<v1::Job>;
 
-    async fn watch(
-        &self,
-        request: Request<v1::GetJobRequest>,
-    ) -> Result<Response<Self::WatchStream>, Status> {
+    async fn watch(&self, request: Request<v1::GetJobRequest>) -> RpcResult<Self::WatchStream> {
         self.0.callers.member(&request).await?;
         let id = JobId(request.into_inner().job);
         let changes = self.0.hub.watch(id);
@@ -168,7 +147,7 @@ impl v1::jobs_server::Jobs for Jobs {
     async fn outputs(
         &self,
         request: Request<v1::OutputsRequest>,
-    ) -> Result<Response<Self::OutputsStream>, Status> {
+    ) -> RpcResult<Self::OutputsStream> {
         let key = self.0.callers.member(&request).await?;
         let v1::OutputsRequest { job: id, from } = request.into_inner();
         let job = job(&self.0, JobId(id)).await?;
@@ -183,7 +162,7 @@ impl v1::jobs_server::Jobs for Jobs {
     async fn confirm_fetch(
         &self,
         request: Request<v1::ConfirmFetchRequest>,
-    ) -> Result<Response<v1::ConfirmFetchReply>, Status> {
+    ) -> RpcResult<v1::ConfirmFetchReply> {
         let key = self.0.callers.member(&request).await?;
         let v1::ConfirmFetchRequest { job: id, ended_at_ms } = request.into_inner();
         // An administrator's copy is of no use to the scientist.
@@ -198,27 +177,20 @@ impl v1::jobs_server::Jobs for Jobs {
         Ok(Response::new(v1::ConfirmFetchReply {}))
     }
 
-    async fn cancel(
-        &self,
-        request: Request<v1::CancelRequest>,
-    ) -> Result<Response<v1::Job>, Status> {
+    async fn cancel(&self, request: Request<v1::CancelRequest>) -> RpcResult<v1::Job> {
         let key = self.0.callers.key(&request)?;
         let id = JobId(request.into_inner().job);
         let cancel = self.order(key, id, |job, by| Command::Cancel(Cancel { job, by })).await?;
-        match self.0.engine.ask(cancel).await.map_err(status::engine)? {
+        match self.0.execute(cancel).await? {
             Reply::Cancelling { .. } => {
                 let job = job(&self.0, id).await?;
                 view::message(&self.0, job).await.map(Response::new)
             }
-            Reply::Refused(refusal) => Err(status::refused(&refusal)),
             _ => Err(status::confused()),
         }
     }
 
-    async fn retry(
-        &self,
-        request: Request<v1::RetryRequest>,
-    ) -> Result<Response<v1::RetryReply>, Status> {
+    async fn retry(&self, request: Request<v1::RetryRequest>) -> RpcResult<v1::RetryReply> {
         let key = self.0.callers.key(&request)?;
         let request = request.into_inner();
         let (id, raised) =
@@ -235,39 +207,31 @@ impl v1::jobs_server::Jobs for Jobs {
                 .check(manifest.draft())
                 .map_err(|it| Status::invalid_argument(it.to_string()))?;
         }
-        match self.0.engine.ask(retry).await.map_err(status::engine)? {
+        match self.0.execute(retry).await? {
             Reply::Retrying { units } => {
                 Ok(Response::new(v1::RetryReply { units: units.into(), raised: request.raised }))
             }
-            Reply::Refused(refusal) => Err(status::refused(&refusal)),
             _ => Err(status::confused()),
         }
     }
 
-    async fn delete(
-        &self,
-        request: Request<v1::DeleteRequest>,
-    ) -> Result<Response<v1::DeleteReply>, Status> {
+    async fn delete(&self, request: Request<v1::DeleteRequest>) -> RpcResult<v1::DeleteReply> {
         let key = self.0.callers.key(&request)?;
         let id = JobId(request.into_inner().job);
         let delete = self.order(key, id, |job, by| Command::Delete(Delete { job, by })).await?;
-        match self.0.engine.ask(delete).await.map_err(status::engine)? {
+        match self.0.execute(delete).await? {
             Reply::Deleted => {
                 tracing::info!(job = %id, by = %key, "a job was deleted");
                 Ok(Response::new(v1::DeleteReply {}))
             }
-            Reply::Refused(refusal) => Err(status::refused(&refusal)),
             _ => Err(status::confused()),
         }
     }
 
-    async fn why(
-        &self,
-        request: Request<v1::WhyRequest>,
-    ) -> Result<Response<v1::WhyReply>, Status> {
+    async fn why(&self, request: Request<v1::WhyRequest>) -> RpcResult<v1::WhyReply> {
         self.0.callers.member(&request).await?;
         let subject = Subject::try_from(request.into_inner()).map_err(status::wire)?;
-        match self.0.reader.ask(Query::Why(subject)).await.map_err(status::engine)? {
+        match self.0.query(Query::Why(subject)).await? {
             Answer::Why(mut sentence) => {
                 let mut warnings = Vec::new();
                 match subject {
@@ -283,17 +247,13 @@ impl v1::jobs_server::Jobs for Jobs {
                 sentence.extend(warnings.iter().map(|warning| format!("; warning: {warning}")));
                 Ok(Response::new(v1::WhyReply { sentence }))
             }
-            Answer::Refused(refusal) => Err(status::refused(&refusal)),
             _ => Err(status::confused()),
         }
     }
 
     type ReceiptStream = Replies<v1::DocumentChunk>;
 
-    async fn receipt(
-        &self,
-        request: Request<v1::GetJobRequest>,
-    ) -> Result<Response<Self::ReceiptStream>, Status> {
+    async fn receipt(&self, request: Request<v1::GetJobRequest>) -> RpcResult<Self::ReceiptStream> {
         self.0.callers.member(&request).await?;
         let job = job(&self.0, JobId(request.into_inner().job)).await?;
         Ok(Response::new(Box::pin(receipt::stream(Arc::clone(&self.0), job.id))))
@@ -302,9 +262,8 @@ impl v1::jobs_server::Jobs for Jobs {
 
 /// A job's row.
 async fn job(shared: &Shared, id: JobId) -> Result<Job, Status> {
-    match shared.reader.ask(Query::Job(id)).await.map_err(status::engine)? {
+    match shared.query(Query::Job(id)).await? {
         Answer::Job(job) => Ok(*job),
-        Answer::Refused(refusal) => Err(status::refused(&refusal)),
         _ => Err(status::confused()),
     }
 }

@@ -10,7 +10,7 @@ use manyhands_proto::v1;
 use tonic::{Request, Response, Status};
 
 use super::admin::page;
-use super::{Shared, status};
+use super::{RpcResult, Shared, status};
 
 /// The service `Ledger`.
 #[derive(Debug)]
@@ -21,16 +21,15 @@ impl v1::ledger_server::Ledger for Ledger {
     async fn rows(
         &self,
         request: Request<v1::LedgerRowsRequest>,
-    ) -> Result<Response<v1::LedgerRowsReply>, Status> {
+    ) -> RpcResult<v1::LedgerRowsReply> {
         self.0.callers.member(&request).await?;
         let v1::LedgerRowsRequest { skip, limit } = request.into_inner();
         let query = Query::Ledger { skip, limit: page(limit) };
-        match self.0.reader.ask(query).await.map_err(status::engine)? {
+        match self.0.query(query).await? {
             Answer::Ledger(rows) => {
                 let rows = rows.into_iter().map(v1::LedgerRow::from).collect();
                 Ok(Response::new(v1::LedgerRowsReply { rows }))
             }
-            Answer::Refused(refusal) => Err(status::refused(&refusal)),
             _ => Err(status::confused()),
         }
     }
@@ -38,7 +37,7 @@ impl v1::ledger_server::Ledger for Ledger {
     async fn head(
         &self,
         request: Request<v1::LedgerHeadRequest>,
-    ) -> Result<Response<v1::LedgerHeadReply>, Status> {
+    ) -> RpcResult<v1::LedgerHeadReply> {
         self.0.callers.member(&request).await?;
         let head = self.0.reader.read(|store| store.ledger_head()).await.map_err(status::engine)?;
         let line = document::ledger::head_line(&self.0.identity, head);

@@ -4,9 +4,9 @@ use std::sync::Arc;
 
 use manyhands_proto::v1;
 use manyhands_swarm::{ExchangeStream, Opening};
-use tonic::{Request, Response, Status, Streaming};
+use tonic::{Request, Status, Streaming};
 
-use super::{Shared, status};
+use super::{RpcResult, Shared, status};
 
 /// The service `Peers`.
 #[derive(Debug)]
@@ -19,7 +19,7 @@ impl v1::peers_server::Peers for PeerService {
     async fn exchange(
         &self,
         request: Request<Streaming<v1::PeerMessage>>,
-    ) -> Result<Response<ExchangeStream>, Status> {
+    ) -> RpcResult<ExchangeStream> {
         let Self(shared) = self;
         shared.callers.member(&request).await?;
         let Some(origin) = &shared.origin else {

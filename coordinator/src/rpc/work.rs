@@ -27,7 +27,7 @@ use tokio_stream::wrappers::ReceiverStream;
 use tonic::{Request, Response, Status, Streaming};
 
 use super::callers::engine_key;
-use super::{Shared, status};
+use super::{RpcResult, Shared, status};
 
 /// Messages to a worker that may wait to be sent.
 const OUTBOUND_MAX: usize = 16;
@@ -45,10 +45,7 @@ impl Work {
 
 #[tonic::async_trait]
 impl v1::work_server::Work for Work {
-    async fn enrol(
-        &self,
-        request: Request<v1::EnrolRequest>,
-    ) -> Result<Response<v1::EnrolReply>, Status> {
+    async fn enrol(&self, request: Request<v1::EnrolRequest>) -> RpcResult<v1::EnrolReply> {
         let key = engine_key(self.0.callers.key(&request)?);
         let block = self.block(&request)?;
         let request = request.into_inner();
@@ -58,27 +55,20 @@ impl v1::work_server::Work for Work {
         let capabilities = offered(capabilities)?
             .ok_or_else(|| Status::invalid_argument("capabilities: is missing"))?;
         let enrol = Enrol { key, nickname, block, capabilities, token, copied_from };
-        match self.0.engine.ask(Command::Enrol(enrol)).await.map_err(status::engine)? {
+        match self.0.execute(Command::Enrol(enrol)).await? {
             Reply::Enrolled { host, volunteer } => {
                 Ok(Response::new(v1::EnrolReply { host: host.0, volunteer: volunteer.0 }))
             }
-            Reply::Refused(refusal) => Err(status::refused(&refusal)),
             _ => Err(status::confused()),
         }
     }
 
-    async fn kept(
-        &self,
-        request: Request<v1::KeptRequest>,
-    ) -> Result<Response<v1::KeptReply>, Status> {
+    async fn kept(&self, request: Request<v1::KeptRequest>) -> RpcResult<v1::KeptReply> {
         let key = self.0.callers.key(&request)?;
         forgetting::kept(&self.0, key).await.map(Response::new)
     }
 
-    async fn forget(
-        &self,
-        request: Request<v1::ForgetRequest>,
-    ) -> Result<Response<v1::ForgetReply>, Status> {
+    async fn forget(&self, request: Request<v1::ForgetRequest>) -> RpcResult<v1::ForgetReply> {
         let key = self.0.callers.key(&request)?;
         forgetting::forget(&self.0, key).await.map(Response::new)
     }
@@ -88,7 +78,7 @@ impl v1::work_server::Work for Work {
     async fn attach(
         &self,
         request: Request<Streaming<v1::WorkerMessage>>,
-    ) -> Result<Response<Self::AttachStream>, Status> {
+    ) -> RpcResult<Self::AttachStream> {
         let key = self.0.callers.key(&request)?;
         let block = self.block(&request)?;
         let (outbound, messages) = mpsc::channel(OUTBOUND_MAX);

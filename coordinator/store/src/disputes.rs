@@ -1,7 +1,5 @@
 //! Disputes in the database, with who is called for them.
 
-use manyhands_core::base::id::{HostId, UnitId};
-use manyhands_core::base::time::Timestamp;
 use manyhands_core::store::StoreError;
 use manyhands_core::unit::dispute::Dispute;
 use prost::Message as _;
@@ -28,56 +26,6 @@ impl SqliteStore {
             self.execute(sql, [unit, signed(host.0)])?;
         }
         Ok(())
-    }
-
-    pub(super) fn find_dispute(&self, unit: UnitId) -> Result<Option<Dispute>, StoreError> {
-        let sql = "select unit, body from dispute where unit = ?1";
-        self.one(sql, [unit_key(unit)], |row| Ok((row.get(0)?, row.get(1)?)), decoded)
-    }
-
-    pub(super) fn dispute_page(
-        &self,
-        after: Option<UnitId>,
-        limit: usize,
-    ) -> Result<Vec<Dispute>, StoreError> {
-        self.list(
-            "select unit, body from dispute where unit > ?1 order by unit limit ?2",
-            [after.map_or(-1, unit_key), signed(limit as u64)],
-            |row| Ok((row.get(0)?, row.get(1)?)),
-            decoded,
-        )
-    }
-
-    pub(super) fn units_calling(
-        &self,
-        host: HostId,
-        limit: usize,
-    ) -> Result<Vec<UnitId>, StoreError> {
-        self.list(
-            "select unit from called indexed by called_host where host = ?1 order by unit limit ?2",
-            [signed(host.0), signed(limit as u64)],
-            |row| row.get(0),
-            unit_id,
-        )
-    }
-
-    pub(super) fn units_with_dispute_due(
-        &self,
-        now: Timestamp,
-        limit: usize,
-    ) -> Result<Vec<UnitId>, StoreError> {
-        self.list(
-            "select unit from dispute indexed by dispute_due
-             where due_at <= ?1 order by due_at, unit limit ?2",
-            [stamp(now), signed(limit as u64)],
-            |row| row.get(0),
-            unit_id,
-        )
-    }
-
-    pub(super) fn first_dispute_due(&self) -> Result<Option<Timestamp>, StoreError> {
-        let sql = "select min(due_at) from dispute indexed by dispute_due where due_at is not null";
-        Ok(self.number(sql, [])?.map(Timestamp))
     }
 }
 

@@ -20,7 +20,7 @@ use manyhands_core::unit::dispute::Dispute;
 use rusqlite::{Params, Row, params};
 
 use super::codec::{backend, key, narrow, signed, stamp, unit_id, unit_key, unsigned};
-use super::{SqliteStore, body, ledger};
+use super::{SqliteStore, body, disputes, ledger};
 
 /// A query for whole rows of one kind, put together when this is compiled.
 macro_rules! rows {
@@ -38,37 +38,38 @@ macro_rules! rows {
     };
 }
 
-/// Columns as SQLite gives them; decoded outside of its callback, where errors are ours.
-type Columns<T> = fn(&Row<'_>) -> rusqlite::Result<T>;
+/// A row as a tuple of SQLite values. It is decoded outside SQLite's callback, with our errors.
+pub(super) trait Columns: for<'a> TryFrom<&'a Row<'a>, Error = rusqlite::Error> {}
+
+impl<T: for<'a> TryFrom<&'a Row<'a>, Error = rusqlite::Error>> Columns for T {}
 
 impl SqliteStore {
-    pub(super) fn list<R, T>(
+    pub(super) fn list<R: Columns, T>(
         &self,
         sql: &str,
         params: impl Params,
-        columns: Columns<R>,
         decode: fn(R) -> Result<T, StoreError>,
     ) -> Result<Vec<T>, StoreError> {
         let mut statement = self.connection.prepare_cached(sql).map_err(backend)?;
-        let rows = statement.query_map(params, columns).map_err(backend)?;
+        let rows = statement.query_map(params, |row| R::try_from(row)).map_err(backend)?;
         rows.map(|row| decode(row.map_err(backend)?)).collect()
     }
 
-    pub(super) fn one<R, T>(
+    pub(super) fn one<R: Columns, T>(
         &self,
         sql: &str,
         params: impl Params,
-        columns: Columns<R>,
         decode: fn(R) -> Result<T, StoreError>,
     ) -> Result<Option<T>, StoreError> {
-        Ok(self.list(sql, params, columns, decode)?.pop())
+        Ok(self.list(sql, params, decode)?.pop())
+    }
+
+    fn unit_ids(&self, sql: &str, params: impl Params) -> Result<Vec<UnitId>, StoreError> {
+        self.list(sql, params, |(key,)| unit_id(key))
     }
 
     fn jobs_where(&self, sql: &str, params: impl Params) -> Result<Vec<Job>, StoreError> {
-        let columns = |row: &Row<'_>| {
-            Ok((row.get(0)?, row.get(1)?, row.get(2)?, row.get(3)?, row.get(4)?, row.get(5)?))
-        };
-        self.list(sql, params, columns, body::job)
+        self.list(sql, params, body::job)
     }
 
     fn jobs_in(&self, state: i64, limit: usize) -> Result<Vec<Job>, StoreError> {
@@ -77,21 +78,15 @@ impl SqliteStore {
     }
 
     fn units_where(&self, sql: &str, params: impl Params) -> Result<Vec<WorkUnit>, StoreError> {
-        let columns = |row: &Row<'_>| {
-            Ok((row.get(0)?, row.get(1)?, row.get(2)?, row.get(3)?, row.get(4)?, row.get(5)?))
-        };
-        self.list(sql, params, columns, body::unit)
+        self.list(sql, params, body::unit)
     }
 
     fn hosts_where(&self, sql: &str, params: impl Params) -> Result<Vec<Host>, StoreError> {
-        let columns = |row: &Row<'_>| Ok((row.get(0)?, row.get(1)?, row.get(2)?));
-        self.list(sql, params, columns, body::host)
+        self.list(sql, params, body::host)
     }
 
     fn parts_where(&self, sql: &str, params: impl Params) -> Result<Vec<HostJobStats>, StoreError> {
-        let columns =
-            |row: &Row<'_>| Ok([row.get(0)?, row.get(1)?, row.get(2)?, row.get(3)?, row.get(4)?]);
-        self.list(sql, params, columns, part)
+        self.list(sql, params, part)
     }
 
     fn volunteer_where(
@@ -99,8 +94,7 @@ impl SqliteStore {
         sql: &str,
         params: impl Params,
     ) -> Result<Option<Volunteer>, StoreError> {
-        let columns = |row: &Row<'_>| Ok((row.get(0)?, row.get(1)?, row.get(2)?));
-        self.one(sql, params, columns, |(id, name, joined_at)| {
+        self.one(sql, params, |(id, name, joined_at)| {
             Ok(Volunteer {
                 id: VolunteerId(unsigned("volunteer id", id)?),
                 name,
@@ -119,7 +113,7 @@ impl SqliteStore {
     }
 
     pub(super) fn number(&self, sql: &str, params: impl Params) -> Result<Option<u64>, StoreError> {
-        let found = self.one(sql, params, |row| row.get::<_, Option<i64>>(0), Ok)?;
+        let found = self.one(sql, params, |(number,): (Option<i64>,)| Ok(number))?;
         found.flatten().map(|number| unsigned("number", number)).transpose()
     }
 }
@@ -219,12 +213,10 @@ impl Store for SqliteStore {
         after: Option<UnitId>,
         limit: usize,
     ) -> Result<Vec<UnitId>, StoreError> {
-        self.list(
+        self.unit_ids(
             "select id from unit indexed by unit_validated
              where state = 1 and id > ?1 order by id limit ?2",
             params![after.map_or(-1, unit_key), signed(limit as u64)],
-            |row| row.get(0),
-            unit_id,
         )
     }
 
@@ -237,8 +229,9 @@ impl Store for SqliteStore {
             "select id >> 32, count(*) from unit indexed by unit_waking
              where ready_at > ?1 and ready_at <= ?2 group by 1 order by 1",
             [stamp(after), stamp(until)],
-            |row| Ok((row.get::<_, i64>(0)?, row.get::<_, i64>(1)?)),
-            |(job, count)| Ok((JobId(unsigned("job id", job)?), narrow("count", count)?)),
+            |(job, count): (i64, i64)| {
+                Ok((JobId(unsigned("job id", job)?), narrow("count", count)?))
+            },
         )
     }
 
@@ -262,12 +255,10 @@ impl Store for SqliteStore {
     }
 
     fn units_to_draw(&self, now: Timestamp, limit: usize) -> Result<Vec<UnitId>, StoreError> {
-        self.list(
+        self.unit_ids(
             "select id from unit indexed by unit_draw
              where draw_at <= ?1 order by draw_at, id limit ?2",
             [stamp(now), signed(limit as u64)],
-            |row| row.get(0),
-            unit_id,
         )
     }
 
@@ -282,37 +273,48 @@ impl Store for SqliteStore {
         from: UnitId,
         limit: usize,
     ) -> Result<Vec<UnitId>, StoreError> {
-        self.list(
+        self.unit_ids(
             "select unit from vouched where host = ?1 and unit >= ?2 order by unit limit ?3",
             params![signed(host.0), unit_key(from), signed(limit as u64)],
-            |row| row.get(0),
-            unit_id,
         )
     }
 
     fn dispute(&self, unit: UnitId) -> Result<Option<Dispute>, StoreError> {
-        self.find_dispute(unit)
+        let sql = "select unit, body from dispute where unit = ?1";
+        self.one(sql, [unit_key(unit)], disputes::decoded)
     }
 
     fn disputes(&self, after: Option<UnitId>, limit: usize) -> Result<Vec<Dispute>, StoreError> {
-        self.dispute_page(after, limit)
+        self.list(
+            "select unit, body from dispute where unit > ?1 order by unit limit ?2",
+            [after.map_or(-1, unit_key), signed(limit as u64)],
+            disputes::decoded,
+        )
     }
 
     fn disputes_calling(&self, host: HostId, limit: usize) -> Result<Vec<UnitId>, StoreError> {
-        self.units_calling(host, limit)
+        self.unit_ids(
+            "select unit from called indexed by called_host where host = ?1 order by unit limit ?2",
+            [signed(host.0), signed(limit as u64)],
+        )
     }
 
     fn disputes_due(&self, now: Timestamp, limit: usize) -> Result<Vec<UnitId>, StoreError> {
-        self.units_with_dispute_due(now, limit)
+        self.unit_ids(
+            "select unit from dispute indexed by dispute_due
+             where due_at <= ?1 order by due_at, unit limit ?2",
+            [stamp(now), signed(limit as u64)],
+        )
     }
 
     fn next_dispute_at(&self) -> Result<Option<Timestamp>, StoreError> {
-        self.first_dispute_due()
+        let sql = "select min(due_at) from dispute indexed by dispute_due where due_at is not null";
+        Ok(self.number(sql, [])?.map(Timestamp))
     }
 
     fn evidence(&self, host: HostId) -> Result<Option<Equivocation>, StoreError> {
         let sql = "select body from evidence where host = ?1";
-        self.one(sql, [signed(host.0)], |row| row.get(0), |body: Vec<u8>| body::evidence(&body))
+        self.one(sql, [signed(host.0)], |(body,): (Vec<u8>,)| body::evidence(&body))
     }
 
     fn host(&self, id: HostId) -> Result<Option<Host>, StoreError> {
@@ -337,8 +339,7 @@ impl Store for SqliteStore {
             "select id from host indexed by host_volunteer
              where volunteer = ?1 and forgotten = 0 order by id limit ?2",
             [signed(volunteer.0), signed(limit as u64)],
-            |row| row.get::<_, i64>(0),
-            |id| Ok(HostId(unsigned("host id", id)?)),
+            |(id,)| Ok(HostId(unsigned("host id", id)?)),
         )
     }
 
@@ -400,12 +401,7 @@ impl Store for SqliteStore {
     }
 
     fn invite(&self, token: &Digest) -> Result<Option<Invite>, StoreError> {
-        self.one(
-            "select token, body from invite where token = ?1",
-            [token.0],
-            |row| Ok((row.get(0)?, row.get(1)?)),
-            body::invite,
-        )
+        self.one("select token, body from invite where token = ?1", [token.0], body::invite)
     }
 
     fn invites(&self, after: Option<&Digest>, limit: usize) -> Result<Vec<Invite>, StoreError> {
@@ -413,7 +409,6 @@ impl Store for SqliteStore {
             "select token, body from invite where token > ?1 order by token limit ?2",
             // Nothing is less than every token.
             params![after.map_or(&[][..], |token| &token.0[..]), signed(limit as u64)],
-            |row| Ok((row.get(0)?, row.get(1)?)),
             body::invite,
         )
     }
@@ -423,18 +418,12 @@ impl Store for SqliteStore {
             "select number, at, \"by\", what, scientist from act
              where number < ?1 order by number desc limit ?2",
             [before.map_or(i64::MAX, signed), signed(limit as u64)],
-            |row| Ok((row.get(0)?, row.get(1)?, row.get(2)?, row.get(3)?, row.get(4)?)),
             act,
         )
     }
 
     fn account(&self, key: &Key) -> Result<Option<Account>, StoreError> {
-        self.one(
-            "select key, body from account where key = ?1",
-            [key.0],
-            |row| Ok((row.get(0)?, row.get(1)?)),
-            body::account,
-        )
+        self.one("select key, body from account where key = ?1", [key.0], body::account)
     }
 
     fn accounts(&self, after: Option<&Key>, limit: usize) -> Result<Vec<Account>, StoreError> {
@@ -442,7 +431,6 @@ impl Store for SqliteStore {
             "select key, body from account where key > ?1 order by key limit ?2",
             // Nothing is less than every key.
             params![after.map_or(&[][..], |key| &key.0[..]), signed(limit as u64)],
-            |row| Ok((row.get(0)?, row.get(1)?)),
             body::account,
         )
     }
@@ -466,8 +454,7 @@ impl Store for SqliteStore {
             "select host, volunteer, replicas from voucher
              where job = ?1 and replicas > 0 order by host limit ?2",
             [signed(job.0), signed(limit as u64)],
-            |row| Ok((row.get(0)?, row.get(1)?, row.get::<_, i64>(2)?)),
-            |(host, volunteer, replicas)| {
+            |(host, volunteer, replicas): (i64, i64, i64)| {
                 Ok(Voucher {
                     host: HostId(unsigned("host id", host)?),
                     volunteer: VolunteerId(unsigned("volunteer id", volunteer)?),
@@ -487,8 +474,8 @@ fn act((number, at, by, what, scientist): ActColumns) -> Result<AuditLogEntry, S
     Ok(AuditLogEntry { number, at, by: key(&by)?, what, scientist })
 }
 
-fn part(columns: [i64; 5]) -> Result<HostJobStats, StoreError> {
-    let [job, host, believed, sampled, audited] = columns;
+fn part(columns: (i64, i64, i64, i64, i64)) -> Result<HostJobStats, StoreError> {
+    let (job, host, believed, sampled, audited) = columns;
     Ok(HostJobStats {
         job: JobId(unsigned("job id", job)?),
         host: HostId(unsigned("host id", host)?),

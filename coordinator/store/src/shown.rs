@@ -29,8 +29,7 @@ impl SqliteStore {
         self.list(
             "select unit, volunteer, at, amount, kind from ledger where seq > ?1 order by seq limit ?2",
             [signed(skip), signed(limit as u64)],
-            |row| Ok([row.get(0)?, row.get(1)?, row.get(2)?, row.get(3)?, row.get(4)?]),
-            |[unit, volunteer, at, amount, kind]: [i64; 5]| {
+            |(unit, volunteer, at, amount, kind): (i64, i64, i64, i64, i64)| {
                 let results = if kind == 0 { 1 } else { -1 };
                 Ok(Payment {
                     job: JobId(unsigned("job id", unit >> 32)?),
@@ -53,11 +52,6 @@ impl SqliteStore {
     /// Disputes, those of the newest job first.
     pub fn latest_disputes(&self, skip: u64, limit: usize) -> Result<Vec<Dispute>, StoreError> {
         let sql = "select unit, body from dispute order by unit desc limit ?2 offset ?1";
-        self.list(
-            sql,
-            [signed(skip), signed(limit as u64)],
-            |row| Ok((row.get(0)?, row.get(1)?)),
-            disputes::decoded,
-        )
+        self.list(sql, [signed(skip), signed(limit as u64)], disputes::decoded)
     }
 }

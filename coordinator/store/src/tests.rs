@@ -1,6 +1,7 @@
 //! Files that are ours, and files that are not.
 
 use std::fs;
+use std::path::PathBuf;
 
 use manyhands_core::account::Account;
 use manyhands_core::base::id::{HostId, JobId, VolunteerId};
@@ -63,16 +64,11 @@ fn rows_of_a_transaction_that_was_given_up_are_not_remembered() {
 /// chain as if it had always been one.
 #[test]
 fn a_database_of_the_first_format_is_brought_up_to_date() {
-    let dir = tempfile::tempdir().unwrap();
-    let path = dir.path().join("c.db");
-    let old = Connection::open(&path).unwrap();
-    old.execute_batch(include_str!("../migrations/0001_start.sql")).unwrap();
+    let (_dir, path, old) = old_database(1);
     let rows = "with recursive n (n) as (values (0) union all select n + 1 from n where n < 2499)
                 insert into ledger (unit, number, host, volunteer, claim, \"grant\", granted_at)
                 select (1 << 32) + 3 + n, 0, 7, 1, 9, 8, 1000 + n from n";
     old.execute_batch(rows).unwrap();
-    old.pragma_update(None, "application_id", 0x4d48_4e44).unwrap();
-    old.pragma_update(None, "user_version", 1).unwrap();
     old.close().unwrap();
     let store = SqliteStore::open(&path).unwrap();
     let vouched = store.units_vouched(HostId(7), JobId(0).unit(0), 2).unwrap();
@@ -90,11 +86,7 @@ fn a_database_of_the_first_format_is_brought_up_to_date() {
 /// looked at again, whoever was not keeps their strikes.
 #[test]
 fn a_database_of_the_second_format_is_brought_up_to_date() {
-    let dir = tempfile::tempdir().unwrap();
-    let path = dir.path().join("c.db");
-    let old = Connection::open(&path).unwrap();
-    old.execute_batch(include_str!("../migrations/0001_start.sql")).unwrap();
-    old.execute_batch(include_str!("../migrations/0002_vouched.sql")).unwrap();
+    let (_dir, path, old) = old_database(2);
     let capabilities = [&[0x1a_u8, 0][..]];
     let counters = [&[0x2a_u8, 4, 5, 2, 0, 0][..]];
     // Field 4: suspended_at = 70; field 10: reopen_from = unit 3 of job 1, as in the key below.
@@ -112,8 +104,6 @@ fn a_database_of_the_second_format_is_brought_up_to_date() {
     let job = [[0x0a, 64].to_vec(), vec![7; 64], job.concat()].concat();
     let row = "insert into job (id, manifest, submitter, state, body) values (1, ?1, ?2, 0, ?3)";
     old.execute(row, rusqlite::params![[3_u8; 32], [4_u8; 32], job]).unwrap();
-    old.pragma_update(None, "application_id", 0x4d48_4e44).unwrap();
-    old.pragma_update(None, "user_version", 2).unwrap();
     old.close().unwrap();
 
     let store = SqliteStore::open(&path).unwrap();
@@ -148,13 +138,21 @@ const STEPS: [&str; 9] = [
     include_str!("../migrations/0009_forgotten.sql"),
 ];
 
-/// As the eighth format was: whose hosts and invites they are is read from their bodies.
-#[test]
-fn a_database_of_the_eighth_format_is_brought_up_to_date() {
+/// A database as the release with this schema version created it.
+fn old_database(version: u8) -> (tempfile::TempDir, PathBuf, Connection) {
     let dir = tempfile::tempdir().unwrap();
     let path = dir.path().join("c.db");
     let old = Connection::open(&path).unwrap();
-    STEPS[..8].iter().for_each(|step| old.execute_batch(step).unwrap());
+    STEPS[..version.into()].iter().for_each(|step| old.execute_batch(step).unwrap());
+    old.pragma_update(None, "application_id", 0x4d48_4e44).unwrap();
+    old.pragma_update(None, "user_version", version).unwrap();
+    (dir, path, old)
+}
+
+/// As the eighth format was: whose hosts and invites they are is read from their bodies.
+#[test]
+fn a_database_of_the_eighth_format_is_brought_up_to_date() {
+    let (_dir, path, old) = old_database(8);
     for id in [1, 2] {
         let host = rows::host(id, &[]);
         let body = body::HostBody::from(&host).encode_to_vec();
@@ -166,8 +164,6 @@ fn a_database_of_the_eighth_format_is_brought_up_to_date() {
         let row = "insert into invite (token, body) values (?1, ?2)";
         old.execute(row, rusqlite::params![invite.token.0, body]).unwrap();
     }
-    old.pragma_update(None, "application_id", 0x4d48_4e44).unwrap();
-    old.pragma_update(None, "user_version", 8).unwrap();
     old.close().unwrap();
 
     let mut store = SqliteStore::open(&path).unwrap();
@@ -181,10 +177,7 @@ fn a_database_of_the_eighth_format_is_brought_up_to_date() {
 /// As the ninth format was: scientists have no bounds and equal shares, and of their jobs nothing is known to be stored.
 #[test]
 fn a_database_of_the_ninth_format_is_brought_up_to_date() {
-    let dir = tempfile::tempdir().unwrap();
-    let path = dir.path().join("c.db");
-    let old = Connection::open(&path).unwrap();
-    STEPS.iter().for_each(|step| old.execute_batch(step).unwrap());
+    let (_dir, path, old) = old_database(9);
     // Name and time of admission.
     let ada = [&[0x0a_u8, 3][..], b"Ada", &[0x10, 70]].concat();
     let row = "insert into account (key, body) values (?1, ?2)";
@@ -193,8 +186,6 @@ fn a_database_of_the_ninth_format_is_brought_up_to_date() {
     let body = body::JobBody::from(&job).encode_to_vec();
     let row = "insert into job (id, manifest, submitter, state, body) values (1, ?1, ?2, 0, ?3)";
     old.execute(row, rusqlite::params![job.manifest.0, job.submitter.0, body]).unwrap();
-    old.pragma_update(None, "application_id", 0x4d48_4e44).unwrap();
-    old.pragma_update(None, "user_version", 9).unwrap();
     old.close().unwrap();
 
     let mut store = SqliteStore::open(&path).unwrap();
@@ -273,12 +264,7 @@ fn a_damaged_database_is_named_and_left_as_it_is() {
 /// Formats before the eleventh left names in pages that had become free as a whole.
 #[test]
 fn free_pages_of_an_old_database_are_cleaned() {
-    let dir = tempfile::tempdir().unwrap();
-    let path = dir.path().join("c.db");
-    let old = Connection::open(&path).unwrap();
-    STEPS.iter().for_each(|step| old.execute_batch(step).unwrap());
-    old.pragma_update(None, "application_id", 0x4d48_4e44).unwrap();
-    old.pragma_update(None, "user_version", 9).unwrap();
+    let (_dir, path, old) = old_database(9);
     old.pragma_update(None, "secure_delete", "fast").unwrap();
     let row = "insert into account (key, body) values (?1, ?2)";
     let body = b"Grace Hopper ".repeat(2_000);

@@ -3,8 +3,6 @@
 use std::fmt;
 use std::str::FromStr;
 
-use crate::base::hex;
-
 /// An Ed25519 public key as plain bytes: the identity of a host or a scientist.
 ///
 /// The core compares keys and stores them. That the other side holds the private half was proved
@@ -22,7 +20,7 @@ impl Key {
 
 impl fmt::Display for Key {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        hex::write(&self.0, f)
+        f.write_str(&blake3::Hash::from_bytes(self.0).to_hex())
     }
 }
 
@@ -36,7 +34,7 @@ impl FromStr for Key {
     type Err = ParseKeyError;
 
     fn from_str(text: &str) -> Result<Self, ParseKeyError> {
-        hex::read(text).map(Self).ok_or(ParseKeyError)
+        blake3::Hash::from_hex(text).map(|hash| Self(hash.into())).or(Err(ParseKeyError))
     }
 }
 

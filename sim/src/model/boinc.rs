@@ -27,14 +27,14 @@ pub(super) fn run(model: &Model, mut chance: Chance) -> Outcome {
         (0..model.hosts).map(|_| Record { valid_in_a_row: 0, is_betraying: false }).collect();
     for unit in 0..model.units {
         let first = model.pick(&[], &mut chance);
-        let is_trusted = is_trusted(&records[at(first)], &mut chance);
+        let is_trusted = is_trusted(&records[first as usize], &mut chance);
         let mut votes = vec![Vote::truth(first)];
         if !is_trusted {
             votes.push(Vote::truth(model.pick(&votes, &mut chance)));
         }
         let is_owned = !is_trusted && votes.iter().all(|vote| model.is_liar(vote.host));
         for vote in &mut votes {
-            *vote = say(model, vote.host, unit, (is_owned, &records[at(vote.host)]));
+            *vote = model.vote(vote.host, unit, is_owned, records[vote.host as usize].is_betraying);
         }
         let needed = if is_trusted { 1 } else { QUORUM };
         let accepted = loop {
@@ -43,12 +43,14 @@ pub(super) fn run(model: &Model, mut chance: Chance) -> Outcome {
             }
             let host = model.pick(&votes, &mut chance);
             let ring_lies = votes.iter().any(|vote| vote.says == super::SHARED_LIE);
-            votes.push(say(model, host, unit, (ring_lies, &records[at(host)])));
+            votes.push(model.vote(host, unit, ring_lies, records[host as usize].is_betraying));
         };
         outcome.copies += votes.len() as u64;
         outcome.accept(accepted);
         if !is_trusted {
-            votes.iter().for_each(|vote| note(model, &mut records[at(vote.host)], *vote, accepted));
+            votes
+                .iter()
+                .for_each(|vote| note(model, &mut records[vote.host as usize], *vote, accepted));
         }
     }
     outcome
@@ -69,22 +71,4 @@ fn note(model: &Model, record: &mut Record, vote: Vote, accepted: Vote) {
     if let Lying::Betraying(from) = model.lying {
         record.is_betraying |= record.valid_in_a_row >= from;
     }
-}
-
-fn say(model: &Model, host: u32, unit: u32, (is_owned, record): (bool, &Record)) -> Vote {
-    let lies_on = |share| Model::is_chosen(unit, share);
-    match model.lying {
-        _ if !model.is_liar(host) => Vote::truth(host),
-        Lying::Alone(share) if lies_on(share) => Vote::own_lie(host),
-        Lying::Together(share) if lies_on(share) => Vote::shared_lie(host),
-        Lying::Owning if is_owned => Vote::shared_lie(host),
-        Lying::Betraying(_) if record.is_betraying || is_owned => Vote::shared_lie(host),
-        Lying::Alone(_) | Lying::Together(_) | Lying::Owning | Lying::Betraying(_) => {
-            Vote::truth(host)
-        }
-    }
-}
-
-fn at(host: u32) -> usize {
-    usize::try_from(host).unwrap_or(usize::MAX)
 }

@@ -60,7 +60,7 @@ fn assign(
     // Bounded, for the case that everyone was caught or has voted.
     for _ in 0..10 * model.hosts {
         let host = model.pick(&[], chance);
-        let record = &mut hosts[at(host)];
+        let record = &mut hosts[host as usize];
         if record.is_caught || votes.iter().any(|vote| vote.host == host) {
             continue;
         }
@@ -84,18 +84,9 @@ fn assign(
 }
 
 fn say(model: &Model, host: u32, unit: u32, earlier: &[Vote]) -> Vote {
-    let lies_on = |share| Model::is_chosen(unit, share);
-    match model.lying {
-        _ if !model.is_liar(host) => Vote::truth(host),
-        Lying::Alone(share) if lies_on(share) => Vote::own_lie(host),
-        Lying::Together(share) if lies_on(share) => Vote::shared_lie(host),
-        Lying::Betraying(_) => Vote::shared_lie(host),
-        // Nobody knows how many copies there will be: the ring lies where all others are its own.
-        Lying::Owning if !earlier.is_empty() && earlier.iter().all(|v| model.is_liar(v.host)) => {
-            Vote::shared_lie(host)
-        }
-        Lying::Alone(_) | Lying::Together(_) | Lying::Owning => Vote::truth(host),
-    }
+    // Nobody knows how many copies there will be: the ring lies where all others are its own.
+    let is_owned = !earlier.is_empty() && earlier.iter().all(|vote| model.is_liar(vote.host));
+    model.vote(host, unit, is_owned, true)
 }
 
 /// The answer that is credible enough, if one is.
@@ -103,7 +94,7 @@ fn credible(model: &Model, votes: &[Vote], hosts: &[Host], error: f64) -> Option
     let f = f64::from(model.liars) / f64::from(model.hosts);
     let mut groups: Vec<(Vote, f64, f64)> = Vec::new();
     for vote in votes {
-        let host = &hosts[at(vote.host)];
+        let host = &hosts[vote.host as usize];
         if host.is_caught {
             continue;
         }
@@ -133,8 +124,4 @@ fn credibility(f: f64, checks_passed: u32) -> f64 {
         return 1.0 - f;
     }
     (1.0 - f / ((1.0 - f) * f64::from(checks_passed) * E)).max(1.0 - f)
-}
-
-fn at(host: u32) -> usize {
-    usize::try_from(host).unwrap_or(usize::MAX)
 }

@@ -3,7 +3,7 @@
 //! ("Sabotage-tolerance mechanisms for volunteer computing systems", 2002). `m` copies are made at
 //! first, and further ones one after the other.
 
-use super::{Lying, Model, Outcome, Vote};
+use super::{Model, Outcome, Vote};
 use crate::chance::Chance;
 
 /// Most copies of a unit.
@@ -56,14 +56,6 @@ fn later_copy(model: &Model, host: u32, unit: u32, earlier: &[Vote]) -> Vote {
 }
 
 fn say(model: &Model, host: u32, unit: u32, is_owned: bool) -> Vote {
-    let lies_on = |share| Model::is_chosen(unit, share);
-    match model.lying {
-        _ if !model.is_liar(host) => Vote::truth(host),
-        Lying::Alone(share) if lies_on(share) => Vote::own_lie(host),
-        Lying::Together(share) if lies_on(share) => Vote::shared_lie(host),
-        Lying::Owning if is_owned => Vote::shared_lie(host),
-        // There are no records here: whoever betrays does so from the beginning.
-        Lying::Betraying(_) => Vote::shared_lie(host),
-        Lying::Alone(_) | Lying::Together(_) | Lying::Owning => Vote::truth(host),
-    }
+    // There are no records here: whoever betrays does so from the beginning.
+    model.vote(host, unit, is_owned, true)
 }

@@ -34,7 +34,7 @@ const ENV: [(&str, &str); 6] = [
 pub(crate) const COMMON_SEED: [u8; 32] = [0; 32];
 
 /// The inputs and limits of one work unit. Two runs of one module with equal units give equal outcomes.
-#[derive(Debug, Clone)]
+#[derive(Debug, Clone, Default)]
 pub struct Unit {
     /// The arguments, the program's name first.
     pub args: Vec<String>,

@@ -22,29 +22,27 @@ const CORES_MAX: u32 = 4_096;
 
 /// `[limits]`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
-#[serde(deny_unknown_fields)]
+#[serde(deny_unknown_fields, default)]
 pub struct WrittenLimits {
     /// `in_use`: while a person uses the machine, and while that is unknown. Never more than `idle`.
-    #[serde(default)]
     pub in_use: WrittenAllowance,
     /// `idle`: while nobody does.
-    #[serde(default)]
     pub idle: WrittenAllowance,
     /// `idle_after`: nobody uses a machine that was not touched for so long. Default "3 min".
-    #[serde(default, deserialize_with = "quantity::span")]
+    #[serde(deserialize_with = "quantity::span")]
     pub idle_after: Option<Span>,
     /// `yields`: whether cores that other programs need are left to them. Default true.
     pub yields: Option<bool>,
     /// `network_per_day`: bytes sent and received in a day; what is here is computed all the same. Default:
     /// any number.
-    #[serde(default, deserialize_with = "quantity::size")]
+    #[serde(deserialize_with = "quantity::size")]
     pub network_per_day: Option<u64>,
     /// `disk_per_day`: bytes of blobs, outputs and checkpoints written in a day; then nothing runs until the next
     /// one. Default: any number.
-    #[serde(default, deserialize_with = "quantity::size")]
+    #[serde(deserialize_with = "quantity::size")]
     pub disk_per_day: Option<u64>,
     /// `memory_after`: a pause that lasts longer gives the memory of saved programs back. Default "10 min".
-    #[serde(default, deserialize_with = "quantity::span")]
+    #[serde(deserialize_with = "quantity::span")]
     pub memory_after: Option<Span>,
 }
 

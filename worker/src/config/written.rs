@@ -25,14 +25,13 @@ use crate::slots::Priority;
 
 /// What a settings file may say. Every key may be left out; an unknown one is refused.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
-#[serde(deny_unknown_fields)]
+#[serde(deny_unknown_fields, default)]
 pub struct Written {
     /// `invite`: which coordinator to work for, as its operator gave it. It carries the
     /// coordinator's key, and a secret when joining is by invitation only.
-    #[serde(default, deserialize_with = "invite")]
+    #[serde(deserialize_with = "invite")]
     pub invite: Option<Invite>,
     /// `[[project]]`: several coordinators to work for, in the place of `invite`, and how much for each.
-    #[serde(default)]
     pub project: Vec<WrittenProject>,
     /// `data_dir`: folder for the key, unreported results and cached blobs. One worker to a folder.
     pub data_dir: Option<PathBuf>,
@@ -47,17 +46,17 @@ pub struct Written {
     pub priority: Option<Priority>,
     /// `slot_memory`: memory that one program may have. Default: half of the machine's, shared
     /// among the slots.
-    #[serde(default, deserialize_with = "quantity::size")]
+    #[serde(deserialize_with = "quantity::size")]
     pub slot_memory: Option<u64>,
     /// `cache_max`: disk for downloaded blobs; the longest unused go first. Default "4 GiB".
-    #[serde(default, deserialize_with = "quantity::size")]
+    #[serde(deserialize_with = "quantity::size")]
     pub cache_max: Option<u64>,
     /// `checkpoint_interval`: how often running programs are saved, so that no more work than
     /// this is lost to a crash. Default "30 s".
-    #[serde(default, deserialize_with = "quantity::span")]
+    #[serde(deserialize_with = "quantity::span")]
     pub checkpoint_interval: Option<Span>,
     /// `checkpoint_upload_max`: larger checkpoints stay on this machine. Default "16 MiB".
-    #[serde(default, deserialize_with = "quantity::size")]
+    #[serde(deserialize_with = "quantity::size")]
     pub checkpoint_upload_max: Option<u64>,
     /// `lan`: when the coordinator answers at no known place, ask on the local network whether it is there; whoever listens
     /// there then hears that somebody looks for a grid, and not for which one. Default true.
@@ -65,22 +64,22 @@ pub struct Written {
     /// `proxy`: through which machine others are reached that do not answer directly, as
     /// "http://NAME:PASSWORD@HOST:PORT", "socks5://HOST:PORT", or "none". Default: what the environment says
     /// (`HTTPS_PROXY`, `NO_PROXY`), which a service seldom has.
-    #[serde(default, deserialize_with = "proxy")]
+    #[serde(deserialize_with = "proxy")]
     pub proxy: Option<Proxy>,
     /// `chooses`: when the coordinator is away and nothing is left to do, compute units of the same jobs that this worker
     /// chooses itself, and hand them in later. Only of jobs that check every such answer. Default true.
     pub chooses: Option<bool>,
     /// `choose_after`: how long the coordinator is to be away for that. Default "5 min".
-    #[serde(default, deserialize_with = "quantity::span")]
+    #[serde(deserialize_with = "quantity::span")]
     pub choose_after: Option<Span>,
     /// `drain_grace`: how long a worker that is told to stop may take to save programs and hand
     /// in reports. Default "20 s".
-    #[serde(default, deserialize_with = "quantity::span")]
+    #[serde(deserialize_with = "quantity::span")]
     pub drain_grace: Option<Span>,
     /// `until_idle`: end after so long without anything to compute. Such a worker is a pilot: a cluster's scheduler
     /// gave it the machine for a while, so `always` is true and `priority` "inherited" unless they are said.
     /// Default: never.
-    #[serde(default, deserialize_with = "quantity::span")]
+    #[serde(deserialize_with = "quantity::span")]
     pub until_idle: Option<Span>,
     /// `always`: compute whatever the person, the battery and other programs do. Only what `[limits]` and
     /// `[rules]` say themselves still holds. For machines that are there for nothing else. Default false.
@@ -91,23 +90,17 @@ pub struct Written {
     /// `sensors_from`: a file that pretends all sensors of the machine, to try out rules.
     pub sensors_from: Option<PathBuf>,
     /// `[limits]`: how much of the machine may be used.
-    #[serde(default)]
     pub limits: WrittenLimits,
     /// `[sensors]`: files with a number in them, which rules may ask for by name.
-    #[serde(default)]
     pub sensors: BTreeMap<String, PathBuf>,
     /// `[peers]`: what is exchanged with other workers.
-    #[serde(default)]
     pub peers: WrittenSharing,
     /// `[rules]`: what is forbidden, and when. A default rule is replaced by one of its name, and taken
     /// away by an empty one.
-    #[serde(default)]
     pub rules: WrittenRules,
     /// `[page]`: the worker's page for its owner.
-    #[serde(default)]
     pub page: WrittenPage,
     /// `[update]`: newer versions of the program.
-    #[serde(default)]
     pub update: WrittenUpdate,
     /// A test device, see [`Fault`].
     pub fault: Option<Fault>,

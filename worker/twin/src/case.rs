@@ -1,6 +1,5 @@
 //! One guest with one unit: what every machine must answer alike.
 
-use bytes::Bytes;
 use manyhands_sandbox::{Limits, Unit};
 
 /// A guest, as its author gave it, and what it is run on.
@@ -26,10 +25,8 @@ impl Case {
 pub(crate) fn unit(args: &[&str]) -> Unit {
     Unit {
         args: args.iter().map(|&arg| arg.to_owned()).collect(),
-        stdin: Bytes::new(),
-        inputs: Vec::new(),
         seed: [7; 32],
         limits: Limits { memory_bytes: 64 << 20, ..Limits::default() },
-        furniture: None,
+        ..Unit::default()
     }
 }

@@ -3,6 +3,7 @@
 use std::fmt::Display;
 use std::str::FromStr;
 
+use data_encoding::HEXLOWER_PERMISSIVE;
 use manyhands_core::base::key::Signature;
 use manyhands_core::trust::statement::{
     Class, Equivocation, Path, Proof, SignedStatement, Statement,
@@ -83,7 +84,8 @@ fn statement(record: &StatementRecord) -> Result<SignedStatement, String> {
     let beside = record.beside.iter().map(|hash| parse("beside", hash));
     let path = Path::from_parts(record.at, beside.collect::<Result<_, _>>()?)
         .ok_or("beside: has another length than a batch with such a position")?;
-    let signature = bytes(&record.signature).and_then(|bytes| bytes.try_into().ok());
+    let signature = HEXLOWER_PERMISSIVE.decode(record.signature.as_bytes()).ok();
+    let signature = signature.and_then(|bytes| bytes.try_into().ok());
     let signature = Signature(signature.ok_or("signature: must be 128 hexadecimal digits")?);
     let proof = Proof { signature, path };
     Ok(SignedStatement { key: parse("key", &record.key)?, statement, proof })
@@ -91,10 +93,4 @@ fn statement(record: &StatementRecord) -> Result<SignedStatement, String> {
 
 fn parse<T: FromStr<Err: Display>>(field: &str, text: &str) -> Result<T, String> {
     text.parse().map_err(|error| format!("{field}: {error}"))
-}
-
-fn bytes(text: &str) -> Option<Vec<u8>> {
-    let digit = |digit: u8| char::from(digit).to_digit(16).and_then(|it| u8::try_from(it).ok());
-    let pairs = text.as_bytes().chunks(2);
-    pairs.map(|pair| Some(digit(pair[0])? << 4 | digit(*pair.get(1)?)?)).collect()
 }

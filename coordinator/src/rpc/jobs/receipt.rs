@@ -62,9 +62,8 @@ async fn document(shared: &Shared, id: JobId) -> Result<Bytes, Status> {
 }
 
 async fn summary(shared: &Shared, id: JobId) -> Result<String, Status> {
-    match shared.reader.ask(Query::Receipt(id)).await.map_err(status::engine)? {
+    match shared.query(Query::Receipt(id)).await? {
         Answer::Receipt(receipt) => Ok(receipt.to_string()),
-        Answer::Refused(refusal) => Err(status::refused(&refusal)),
         _ => Err(status::confused()),
     }
 }

@@ -64,9 +64,8 @@ pub(super) fn warnings(shared: &Shared, job: &Job) -> Vec<String> {
 
 /// What is to be expected of a job: the engine knows who is here.
 pub(super) async fn forecast(shared: &Shared, id: JobId) -> Result<Forecast, Status> {
-    match shared.engine.ask(Command::Foresee(id)).await.map_err(status::engine)? {
+    match shared.execute(Command::Foresee(id)).await? {
         Reply::Foreseen(forecast) => Ok(forecast),
-        Reply::Refused(refusal) => Err(status::refused(&refusal)),
         _ => Err(status::confused()),
     }
 }

@@ -15,9 +15,8 @@ use crate::rpc::{Shared, status};
 /// What is kept of the host with this key.
 pub(super) async fn kept(shared: &Shared, key: PublicKey) -> Result<v1::KeptReply, Status> {
     let query = Query::Kept(engine_key(key));
-    let kept = match shared.reader.ask(query).await.map_err(status::engine)? {
+    let kept = match shared.query(query).await? {
         Answer::Kept(kept) => *kept,
-        Answer::Refused(refusal) => return Err(status::refused(&refusal)),
         _ => return Err(status::confused()),
     };
     let connected = shared.hub.is_connected(kept.host.id);
@@ -37,7 +36,7 @@ pub(super) async fn kept(shared: &Shared, key: PublicKey) -> Result<v1::KeptRepl
 /// Forgets the host with this key, and what is known of it in memory only.
 pub(super) async fn forget(shared: &Shared, key: PublicKey) -> Result<v1::ForgetReply, Status> {
     let forget = Command::Forget(Forget { key: engine_key(key) });
-    match shared.engine.ask(forget).await.map_err(status::engine)? {
+    match shared.execute(forget).await? {
         Reply::Forgotten { host, is_new } => {
             shared.callers.forget(key);
             shared.peers.leave(key);
@@ -57,7 +56,6 @@ pub(super) async fn forget(shared: &Shared, key: PublicKey) -> Result<v1::Forget
             }
             Ok(v1::ForgetReply { host: host.0, was_forgotten: !is_new })
         }
-        Reply::Refused(refusal) => Err(status::refused(&refusal)),
         _ => Err(status::confused()),
     }
 }

@@ -58,9 +58,8 @@ pub(super) async fn register(
     // This command is decided after all that the older stream may have handed in.
     let enrol =
         Enrol { key, nickname: host.nickname, block, capabilities, token: None, copied_from: None };
-    match shared.engine.ask(Command::Enrol(enrol)).await.map_err(status::engine)? {
+    match shared.execute(Command::Enrol(enrol)).await? {
         Reply::Enrolled { .. } => Ok((stored(shared, key).await?, connection)),
-        Reply::Refused(refusal) => Err(status::refused(&refusal)),
         _ => Err(status::confused()),
     }
 }

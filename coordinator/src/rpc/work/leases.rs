@@ -67,9 +67,8 @@ async fn private(shared: &Shared, manifest: Digest) -> Result<Private, Status> {
 
 /// What a worker needs to know of a job to fetch and check its manifest.
 async fn describe(shared: &Shared, id: JobId, manifest: Digest) -> Result<v1::LeasedJob, Status> {
-    let job = match shared.reader.ask(Query::Job(id)).await.map_err(status::engine)? {
+    let job = match shared.query(Query::Job(id)).await? {
         Answer::Job(job) => job,
-        Answer::Refused(refusal) => return Err(status::refused(&refusal)),
         _ => return Err(status::confused()),
     };
     let submitter = job.submitter;

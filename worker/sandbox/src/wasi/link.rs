@@ -22,6 +22,19 @@ macro_rules! methods {
     };
 }
 
+/// Binds WASI names to methods of [`Host`] that do not access the guest's memory.
+macro_rules! scalar_methods {
+    ($linker:ident: $($name:ident($($arg:ident: $ty:ty),*);)*) => {
+        $($linker.func_wrap(
+            abi::WASI,
+            stringify!($name),
+            |mut caller: Caller<'_, Guest>, $($arg: $ty),*| {
+                enter(&mut caller, |host, _| host.$name($($arg),*))
+            },
+        )?;)*
+    };
+}
+
 /// Binds names of things that a deterministic machine cannot have.
 macro_rules! unsupported {
     ($linker:ident: $($name:ident($($ty:ty),*);)*) => {
@@ -36,6 +49,20 @@ pub(crate) fn link(linker: &mut Linker<Guest>) -> wasmtime::Result<()> {
     link_process(linker)?;
     link_descriptors(linker)?;
     link_paths(linker)?;
+    scalar_methods! { linker:
+        fd_advise(fd: u32, offset: u64, length: u64, advice: u32);
+        fd_allocate(fd: u32, offset: u64, length: u64);
+        fd_close(fd: u32);
+        fd_fdstat_set_flags(fd: u32, flags: u32);
+        fd_fdstat_set_rights(fd: u32, base: u64, inheriting: u64);
+        fd_filestat_set_size(fd: u32, size: u64);
+        fd_filestat_set_times(fd: u32, accessed: u64, modified: u64, flags: u32);
+        fd_renumber(from: u32, to: u32);
+        fd_sync(fd: u32);
+        proc_raise(signal: u32);
+        sched_yield();
+        sock_shutdown(fd: u32, how: u32);
+    }
     unsupported! { linker:
         sock_accept(u32, u32, u32);
         sock_recv(u32, u32, u32, u32, u32, u32);
@@ -46,16 +73,14 @@ pub(crate) fn link(linker: &mut Linker<Guest>) -> wasmtime::Result<()> {
 
 fn link_process(linker: &mut Linker<Guest>) -> wasmtime::Result<()> {
     linker.func_wrap(abi::OWN, "progress", |mut caller: Caller<'_, Guest>, ppm: u32| {
-        enter(&mut caller, |host, memory| host.progress(memory, ppm))?;
+        enter(&mut caller, |host, _| host.progress(ppm))?;
         caller.data_mut().tell_progress();
         Ok(())
     })?;
     linker.func_wrap(abi::WASI, "proc_exit", |mut caller: Caller<'_, Guest>, code: u32| {
-        enter(&mut caller, |host, memory| host.proc_exit(memory, code)).map(drop)
+        enter(&mut caller, |host, _| host.proc_exit(code)).map(drop)
     })?;
     methods! { linker:
-        proc_raise(signal: u32);
-        sched_yield();
         args_get(pointers: u32, text: u32);
         args_sizes_get(count: u32, bytes: u32);
         environ_get(pointers: u32, text: u32);
@@ -70,31 +95,21 @@ fn link_process(linker: &mut Linker<Guest>) -> wasmtime::Result<()> {
 
 fn link_descriptors(linker: &mut Linker<Guest>) -> wasmtime::Result<()> {
     methods! { linker:
-        fd_advise(fd: u32, offset: u64, length: u64, advice: u32);
-        fd_allocate(fd: u32, offset: u64, length: u64);
-        fd_close(fd: u32);
         fd_fdstat_get(fd: u32, status: u32);
-        fd_fdstat_set_flags(fd: u32, flags: u32);
-        fd_fdstat_set_rights(fd: u32, base: u64, inheriting: u64);
         fd_filestat_get(fd: u32, status: u32);
-        fd_filestat_set_size(fd: u32, size: u64);
-        fd_filestat_set_times(fd: u32, accessed: u64, modified: u64, flags: u32);
         fd_pread(fd: u32, buffers: u32, count: u32, offset: u64, read: u32);
         fd_prestat_get(fd: u32, status: u32);
         fd_prestat_dir_name(fd: u32, pointer: u32, length: u32);
         fd_pwrite(fd: u32, buffers: u32, count: u32, offset: u64, written: u32);
         fd_read(fd: u32, buffers: u32, count: u32, read: u32);
         fd_readdir(fd: u32, buffer: u32, length: u32, cookie: u64, used: u32);
-        fd_renumber(from: u32, to: u32);
         fd_seek(fd: u32, delta: i64, whence: u32, position: u32);
-        fd_sync(fd: u32);
         fd_tell(fd: u32, position: u32);
         fd_write(fd: u32, buffers: u32, count: u32, written: u32);
-        sock_shutdown(fd: u32, how: u32);
     }
     // Nothing here survives the process, so there is no data apart from the rest.
     linker.func_wrap(abi::WASI, "fd_datasync", |mut caller: Caller<'_, Guest>, fd: u32| {
-        enter(&mut caller, |host, memory| host.fd_sync(memory, fd))
+        enter(&mut caller, |host, _| host.fd_sync(fd))
     })?;
     Ok(())
 }

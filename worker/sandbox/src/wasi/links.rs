@@ -96,7 +96,6 @@ impl Host {
 
     pub(crate) fn fd_filestat_set_times(
         &mut self,
-        _memory: &mut GuestMemory<'_>,
         fd: u32,
         accessed: u64,
         modified: u64,

@@ -59,31 +59,19 @@ impl Host {
         Ok(())
     }
 
-    pub(crate) fn sched_yield(&mut self, _memory: &mut GuestMemory<'_>) -> Result<(), Fault> {
+    pub(crate) fn sched_yield(&mut self) -> Result<(), Fault> {
         Ok(())
     }
 
-    pub(crate) fn proc_raise(
-        &mut self,
-        _memory: &mut GuestMemory<'_>,
-        _signal: u32,
-    ) -> Result<(), Fault> {
+    pub(crate) fn proc_raise(&mut self, _signal: u32) -> Result<(), Fault> {
         Err(Errno::NOTSUP.into())
     }
 
-    pub(crate) fn proc_exit(
-        &mut self,
-        _memory: &mut GuestMemory<'_>,
-        code: u32,
-    ) -> Result<(), Fault> {
+    pub(crate) fn proc_exit(&mut self, code: u32) -> Result<(), Fault> {
         Err(Fault::End(End::Exit(code)))
     }
 
-    pub(crate) fn progress(
-        &mut self,
-        _memory: &mut GuestMemory<'_>,
-        parts_per_million: u32,
-    ) -> Result<(), Fault> {
+    pub(crate) fn progress(&mut self, parts_per_million: u32) -> Result<(), Fault> {
         self.progress_ppm = parts_per_million.min(PROGRESS_MAX);
         Ok(())
     }

@@ -1,7 +1,5 @@
 //! What a descriptor is, and the calls that change it without reading or writing.
 
-#![expect(clippy::too_many_arguments, reason = "the signatures are WASI's")]
-
 use crate::descriptors::{APPEND, Descriptor, FLAGS, Rights};
 use crate::files::{NodeId, NodeKind, Times};
 use crate::host::Host;
@@ -56,12 +54,7 @@ impl Host {
         Ok(memory.write(status, &bytes)?)
     }
 
-    pub(crate) fn fd_fdstat_set_flags(
-        &mut self,
-        _memory: &mut GuestMemory<'_>,
-        fd: u32,
-        flags: u32,
-    ) -> Result<(), Fault> {
+    pub(crate) fn fd_fdstat_set_flags(&mut self, fd: u32, flags: u32) -> Result<(), Fault> {
         let flags = self.known_flags(flags);
         if let Descriptor::File(file) = self.descriptors.get_mut(fd)? {
             file.flags = flags;
@@ -93,7 +86,6 @@ impl Host {
     /// Rights can be given up and never had back.
     pub(crate) fn fd_fdstat_set_rights(
         &mut self,
-        _memory: &mut GuestMemory<'_>,
         fd: u32,
         base: u64,
         inheriting: u64,
@@ -138,12 +130,7 @@ impl Host {
         Ok(status)
     }
 
-    pub(crate) fn fd_filestat_set_size(
-        &mut self,
-        _memory: &mut GuestMemory<'_>,
-        fd: u32,
-        size: u64,
-    ) -> Result<(), Fault> {
+    pub(crate) fn fd_filestat_set_size(&mut self, fd: u32, size: u64) -> Result<(), Fault> {
         let file = self.descriptors.file_mut(fd)?;
         if !file.writable {
             return Err(Errno::BADF.into());
@@ -154,13 +141,7 @@ impl Host {
         Ok(())
     }
 
-    pub(crate) fn fd_allocate(
-        &mut self,
-        _memory: &mut GuestMemory<'_>,
-        fd: u32,
-        offset: u64,
-        length: u64,
-    ) -> Result<(), Fault> {
+    pub(crate) fn fd_allocate(&mut self, fd: u32, offset: u64, length: u64) -> Result<(), Fault> {
         let file = self.descriptors.file_mut(fd)?;
         if !file.writable {
             return Err(Errno::BADF.into());
@@ -171,12 +152,7 @@ impl Host {
     }
 
     /// Nothing here is a socket.
-    pub(crate) fn sock_shutdown(
-        &mut self,
-        _memory: &mut GuestMemory<'_>,
-        fd: u32,
-        _how: u32,
-    ) -> Result<(), Fault> {
+    pub(crate) fn sock_shutdown(&mut self, fd: u32, _how: u32) -> Result<(), Fault> {
         if self.files.is_furnished() {
             self.descriptors.get(fd)?;
             return Err(Errno::NOTSOCK.into());
@@ -186,7 +162,6 @@ impl Host {
 
     pub(crate) fn fd_advise(
         &mut self,
-        _memory: &mut GuestMemory<'_>,
         fd: u32,
         _offset: u64,
         _length: u64,
@@ -195,11 +170,11 @@ impl Host {
         self.descriptors.get(fd).map(drop).map_err(Fault::from)
     }
 
-    pub(crate) fn fd_sync(&mut self, _memory: &mut GuestMemory<'_>, fd: u32) -> Result<(), Fault> {
+    pub(crate) fn fd_sync(&mut self, fd: u32) -> Result<(), Fault> {
         self.descriptors.get(fd).map(drop).map_err(Fault::from)
     }
 
-    pub(crate) fn fd_close(&mut self, _memory: &mut GuestMemory<'_>, fd: u32) -> Result<(), Fault> {
+    pub(crate) fn fd_close(&mut self, fd: u32) -> Result<(), Fault> {
         let closed = self.descriptors.close(fd)?;
         if let Some(node) = closed.node() {
             self.release(node);
@@ -207,12 +182,7 @@ impl Host {
         Ok(())
     }
 
-    pub(crate) fn fd_renumber(
-        &mut self,
-        _memory: &mut GuestMemory<'_>,
-        from: u32,
-        to: u32,
-    ) -> Result<(), Fault> {
+    pub(crate) fn fd_renumber(&mut self, from: u32, to: u32) -> Result<(), Fault> {
         let replaced = self.descriptors.renumber(from, to)?;
         if let Some(node) = replaced.and_then(|descriptor| descriptor.node()) {
             self.release(node);

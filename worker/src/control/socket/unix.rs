@@ -7,6 +7,7 @@ use std::io;
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
 
+use manyhands_os::disk;
 use tempfile::TempDir;
 use tokio::net::{UnixListener, UnixStream};
 
@@ -28,10 +29,7 @@ pub(super) struct Listener(UnixListener);
 impl Listener {
     pub(super) fn open(folder: &Path) -> io::Result<Self> {
         let path = folder.join(NAME);
-        match fs::remove_file(&path) {
-            Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
-            Ok(()) | Err(_) => {}
-        }
+        disk::remove_file(&path)?;
         let listener = UnixListener::bind(&Way::to(folder)?.path)?;
         fs::set_permissions(&path, Permissions::from_mode(0o600))?;
         Ok(Self(listener))
