@@ -138,10 +138,20 @@ impl Host {
         (self.addr.into(), self.identity.public_key())
     }
 
-    fn begin(&self, origin: &Host) {
+    fn share(&self, origins: &[(Address, PublicKey)]) {
         let outboard = self.out.with_extension("bao");
         let blob = Blob::partial(&self.out, &outboard, digest(), SIZE as u64).unwrap();
-        self.swarm.share(blob, &[origin.known()]).unwrap();
+        self.swarm.share(blob, origins).unwrap();
+    }
+
+    async fn fetch(&self, origin: &Self) {
+        self.share(&[origin.known()]);
+        self.finish().await;
+    }
+
+    async fn dialled_by(&self, caller: &Identity) -> PeersClient<link::Channel> {
+        let (address, key) = self.known();
+        PeersClient::new(link::connect(&Endpoint::Pinned { address, key }, caller).await.unwrap())
     }
 
     /// The other one announces itself on the network that both are in.
@@ -172,7 +182,7 @@ async fn peers_get_a_blob_from_its_origin_and_from_each_other() {
     let mut peers = Vec::new();
     for number in 1..=4 {
         let peer = bed.host(number, number % 2 == 0).await;
-        peer.begin(&origin);
+        peer.share(&[origin.known()]);
         peers.push(peer);
     }
     for peer in &peers {
@@ -193,13 +203,11 @@ async fn what_a_host_nearby_has_does_not_come_from_the_origin() {
     let mut bed = Bed::new();
     let origin = bed.origin().await;
     let first = bed.host(1, false).await;
-    first.begin(&origin);
-    first.finish().await;
+    first.fetch(&origin).await;
     let sent = origin.swarm.status(digest()).unwrap().origin_bytes;
     let second = bed.host(2, false).await;
     second.sights(&first);
-    second.begin(&origin);
-    second.finish().await;
+    second.fetch(&origin).await;
     assert_eq!(origin.swarm.status(digest()).unwrap().origin_bytes, sent);
     let dealings = second.swarm.dealings();
     let from_first = &dealings[&first.identity.public_key()];
@@ -214,8 +222,7 @@ async fn who_finds_nothing_nearby_turns_to_the_origin() {
     let origin = bed.origin().await;
     let (idle, peer) = (bed.host(1, false).await, bed.host(2, false).await);
     peer.sights(&idle);
-    peer.begin(&origin);
-    peer.finish().await;
+    peer.fetch(&origin).await;
 }
 
 /// The origin is gone. Whom the third host fetches from it knows only because the second one names it.
@@ -224,19 +231,15 @@ async fn a_peer_that_only_another_peer_names_is_fetched_from() {
     let mut bed = Bed::new();
     let origin = bed.origin().await;
     let first = bed.host(1, true).await;
-    first.begin(&origin);
-    first.finish().await;
+    first.fetch(&origin).await;
     origin.swarm.shut_down().await;
     let second = bed.host(2, false).await;
     second.hears_of(&bed, &first);
-    second.begin(&origin);
-    second.finish().await;
+    second.fetch(&origin).await;
     second.swarm.set_giving(false);
     let third = bed.host(3, false).await;
     third.sights(&second);
-    let outboard = third.out.with_extension("bao");
-    let blob = Blob::partial(&third.out, &outboard, digest(), SIZE as u64).unwrap();
-    third.swarm.share(blob, &[]).unwrap();
+    third.share(&[]);
     third.finish().await;
     let dealings = third.swarm.dealings();
     let received = |host: &Host| dealings[&host.identity.public_key()].received_bytes;
@@ -252,17 +255,13 @@ async fn a_peer_that_only_another_peer_names_is_fetched_from() {
 async fn a_peer_that_names_strangers_is_not_believed_and_one_that_names_unasked_is_dropped() {
     let mut bed = Bed::new();
     let victim = bed.host(1, true).await;
-    let outboard = victim.out.with_extension("bao");
-    let blob = Blob::partial(&victim.out, &outboard, digest(), SIZE as u64).unwrap();
-    victim.swarm.share(blob, &[]).unwrap();
+    victim.share(&[]);
     let liar = identity(66);
-    let (address, key) = victim.known();
-    let channel = link::connect(&Endpoint::Pinned { address, key }, &liar).await.unwrap();
+    let mut client = victim.dialled_by(&liar).await;
     let (said, words) = mpsc::channel(64);
     let say = async |kind| said.send(PeerMessage { kind: Some(kind) }).await.unwrap();
     let digest = digest().0.to_vec().into();
     say(Kind::Open(PeerOpen { digest, size_bytes: SIZE as u64 })).await;
-    let mut client = PeersClient::new(channel);
     let mut answer = client.exchange(ReceiverStream::new(words)).await.unwrap().into_inner();
     let asked = async {
         while !matches!(answer.message().await.unwrap().unwrap().kind, Some(Kind::Seek(_))) {}
@@ -294,12 +293,10 @@ async fn a_host_that_gives_nothing_is_asked_in_vain() {
     let mut bed = Bed::new();
     let origin = bed.origin().await;
     let first = bed.host(1, true).await;
-    first.begin(&origin);
-    first.finish().await;
+    first.fetch(&origin).await;
     first.swarm.set_giving(false);
     let second = bed.host(2, true).await;
-    second.begin(&origin);
-    second.finish().await;
+    second.fetch(&origin).await;
     let from_first = first.swarm.dealings().remove(&second.identity.public_key());
     assert_eq!(from_first.map_or(0, |it| it.sent_bytes), 0);
 }
@@ -313,8 +310,7 @@ async fn what_was_fetched_before_is_not_fetched_again() {
     std::fs::copy(origin.out.with_extension("bao"), peer.out.with_extension("bao")).unwrap();
     let damaged = std::fs::OpenOptions::new().write(true).open(&peer.out).unwrap();
     std::os::unix::fs::FileExt::write_all_at(&damaged, b"damage", 3 * 65_536).unwrap();
-    peer.begin(&origin);
-    peer.finish().await;
+    peer.fetch(&origin).await;
     // The origin deals what nobody was dealt, so only this one piece and what crosses.
     let sent = origin.swarm.status(digest()).unwrap().origin_bytes;
     assert!(sent < SIZE as u64 / 2, "{sent}");
@@ -327,21 +323,17 @@ async fn a_poisoner_is_named_and_dropped_and_its_bytes_are_not_used() {
     let peer = bed.host(1, true).await;
     let liar = Identity::from_seed(&[66; 32]);
     // The liar is the first whom the peer meets.
-    let outboard = peer.out.with_extension("bao");
-    let blob = Blob::partial(&peer.out, &outboard, digest(), SIZE as u64).unwrap();
-    peer.swarm.share(blob, &[]).unwrap();
+    peer.share(&[]);
     timeout(PATIENCE, poison(&peer, &liar)).await.unwrap();
     assert_eq!(peer.swarm.status(digest()).unwrap().blamed, [liar.public_key()]);
     assert_eq!(peer.swarm.blamed(), BTreeSet::from([liar.public_key()]));
     peer.swarm.leave(digest());
-    peer.begin(&origin);
-    peer.finish().await;
+    peer.fetch(&origin).await;
 }
 
 /// Offers everything, and answers the first wish with bytes of its own, until it is cut off.
 async fn poison(victim: &Host, liar: &Identity) {
-    let (address, key) = victim.known();
-    let channel = link::connect(&Endpoint::Pinned { address, key }, liar).await.unwrap();
+    let mut client = victim.dialled_by(liar).await;
     let (said, words) = mpsc::channel(64);
     // Whoever has cut the stream off hears no more.
     let say = async |kind| drop(said.send(PeerMessage { kind: Some(kind) }).await);
@@ -350,7 +342,6 @@ async fn poison(victim: &Host, liar: &Identity) {
     let pieces = Geometry::new(SIZE as u64).unwrap().pieces();
     let all = manyhands_core::swarm::Pieces::all(pieces).to_bytes();
     say(Kind::Holds(PeerHolds { pieces: all.into() })).await;
-    let mut client = PeersClient::new(channel);
     let mut answer = client.exchange(ReceiverStream::new(words)).await.unwrap().into_inner();
     while let Ok(Some(heard)) = answer.message().await {
         if let Some(Kind::Want(want)) = heard.kind {
@@ -362,12 +353,10 @@ async fn poison(victim: &Host, liar: &Identity) {
 }
 
 async fn refusal(host: &Host, first: Option<Kind>) -> Status {
-    let (address, key) = host.known();
     let stranger = Identity::from_seed(&[50; 32]);
-    let channel = link::connect(&Endpoint::Pinned { address, key }, &stranger).await.unwrap();
+    let mut client = host.dialled_by(&stranger).await;
     let words: Vec<PeerMessage> =
         first.into_iter().map(|kind| PeerMessage { kind: Some(kind) }).collect();
-    let mut client = PeersClient::new(channel);
     client.exchange(tokio_stream::iter(words)).await.unwrap_err()
 }
 

@@ -277,6 +277,12 @@ impl Grid {
         JobNumber(submitted["job"].as_u64().expect("a job number"))
     }
 
+    /// Submits a job file with this text.
+    pub fn submit_text(&self, text: &str) -> JobNumber {
+        fs::write(self.path("job.toml"), text).expect("the job file is written");
+        self.submit(&self.path("job.toml"))
+    }
+
     /// A process that tells of the job until it has ended.
     pub fn watch(&self, job: JobNumber) -> Process {
         let (profile, job) = (self.text("profile"), job.0.to_string());
@@ -328,6 +334,18 @@ impl Grid {
         let rows = fs::read_to_string(&ledger).expect("an exported ledger");
         let grant = format!("\"job\":{},\"kind\":\"grant\"", job.0);
         rows.lines().filter(|row| row.contains(&grant)).count() as u64
+    }
+
+    /// The coordinator's row for the host with this nickname.
+    pub fn host(&self, nickname: &str) -> Value {
+        let hosts = self.hosts();
+        let mut all = hosts.as_array().expect("a list").iter();
+        all.find(|host| host["nickname"] == nickname).expect("the host has enrolled").clone()
+    }
+
+    /// What `manyhands worker status --json` prints for a worker.
+    pub fn status(&self, worker: &str) -> Value {
+        self.json(&["worker", "status", "--json", "--data", &self.text(worker)])
     }
 
     pub fn hosts(&self) -> Value {

@@ -38,3 +38,13 @@ pub fn draft(name: &str, units: u32) -> Draft {
 pub fn digest_bytes(digest: Digest) -> Bytes {
     Bytes::copy_from_slice(&digest.0)
 }
+
+/// A job file with one unit for each exponent, which tests whether 2^p - 1 is prime.
+pub fn mersenne_sweep(name: &str, exponents: &[u32]) -> String {
+    let module = concat!(env!("CARGO_MANIFEST_DIR"), "/../tasks/wasm/mersenne.wasm");
+    format!(
+        "name = {name:?}\nmodule = {module:?}\nkind = \"step\"\nargs = [\"{{p}}\"]\n\
+         outputs = [\"result.txt\"]\nmemory = \"64 MiB\"\n[quorum]\nsize = 1\n\
+         [[axis]]\nname = \"p\"\nvalues = {exponents:?}\n"
+    )
+}

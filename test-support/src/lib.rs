@@ -12,7 +12,10 @@ pub mod governed;
 pub mod grid;
 #[cfg(unix)]
 pub mod http;
+#[cfg(unix)]
+pub mod idle;
 pub mod job;
+pub mod messages;
 #[cfg(unix)]
 pub mod process;
 pub mod random;

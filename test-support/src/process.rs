@@ -151,3 +151,10 @@ pub fn stdout(output: &Output) -> String {
 pub fn stderr(output: &Output) -> String {
     String::from_utf8_lossy(&output.stderr).into_owned()
 }
+
+/// Asserts that a process ended with this exit code, and that its standard error has these words.
+#[track_caller]
+pub fn assert_fails(output: &Output, code: i32, words: &str) {
+    assert_eq!(output.status.code(), Some(code), "{output:?}");
+    assert!(stderr(output).contains(words), "{}", stderr(output));
+}

@@ -5,7 +5,7 @@ use std::path::Path;
 
 use bytes::Bytes;
 use manyhands_prepare::prepare;
-use manyhands_worker::sandbox::Limits;
+use manyhands_worker::sandbox::{AppError, HostError, Limits, Outcome, Output, RunReport};
 use manyhands_worker::slots::{Priority, RunSpec, Slot, SlotCommand};
 use manyhands_worker::wall::AllowedPaths;
 use tempfile::TempDir;
@@ -53,5 +53,29 @@ pub fn run_spec(folder: &Path, wasm: &[u8]) -> RunSpec {
         halt: None,
         compile: None,
         image: None,
+    }
+}
+
+#[track_caller]
+pub fn outputs(report: &RunReport) -> &[Output] {
+    match &report.outcome {
+        Outcome::Success(outputs) => outputs,
+        other => panic!("no success but {other:?}; log: {}", report.log),
+    }
+}
+
+#[track_caller]
+pub fn app_error(report: &RunReport) -> &AppError {
+    match &report.outcome {
+        Outcome::AppError(error) => error,
+        other => panic!("no app error but {other:?}"),
+    }
+}
+
+#[track_caller]
+pub fn host_error(report: &RunReport) -> &HostError {
+    match &report.outcome {
+        Outcome::HostError(error) => error,
+        other => panic!("no host error but {other:?}"),
     }
 }

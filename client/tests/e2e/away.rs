@@ -1,7 +1,5 @@
 //! The coordinator dies in the middle of a job, and the workers go on with units that they choose themselves.
 
-use serde_json::Value;
-
 use crate::examples::{confident_mersenne, long_mersenne, results};
 use crate::grid::{Grid, JobNumber};
 use crate::standing::{TRUE_JOBS_MAX, have_standing};
@@ -47,18 +45,14 @@ fn what_a_worker_chose_itself_counts_when_a_coordinator_is_back() {
     assert_eq!(grid.paid(job), grid.receipt(job)["replicas"]["valid"]);
 }
 
-fn status(grid: &Grid) -> Value {
-    grid.json(&["worker", "status", "--json", "--data", &grid.text("ada")])
-}
-
 /// Whether ada was told of credit: a worker that earned none chooses nothing.
 fn has_earned(grid: &Grid) -> bool {
-    status(grid)["credit"]["total_micro"].as_u64().is_some_and(|credit| credit > 0)
+    grid.status("ada")["credit"]["total_micro"].as_u64().is_some_and(|credit| credit > 0)
 }
 
 /// Answers of its own choice that ada holds.
 fn chosen(grid: &Grid) -> u64 {
-    status(grid)["held"]["chosen"].as_u64().unwrap()
+    grid.status("ada")["held"]["chosen"].as_u64().unwrap()
 }
 
 fn is_own_choice(grid: &Grid, JobNumber(job): JobNumber, unit: u64) -> bool {

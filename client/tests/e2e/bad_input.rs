@@ -5,11 +5,11 @@ use std::process::Output;
 
 use crate::examples::short_mersenne;
 use crate::grid::{Grid, example};
-use crate::process::{run, stderr, stdout};
+use crate::process::{assert_fails, run, stderr, stdout};
 
 /// Checks that a command was refused as bad input, in words.
 #[track_caller]
-fn refused(output: &Output, words: &str) {
+pub(crate) fn refused(output: &Output, words: &str) {
     let said = stderr(output);
     assert_eq!(output.status.code(), Some(2), "{said}");
     assert!(said.starts_with("error: ") && said.contains(words), "{said}");
@@ -93,8 +93,7 @@ fn commands_without_a_coordinator_say_what_to_do() {
     );
     let gone = "manyhands://127.0.0.1:1/#743ykupumuvphleiehavf6xwz3czpt4dexkvmbsxltgeky55mfkq";
     let output = run(dir.path(), &["join", gone]);
-    assert_eq!(output.status.code(), Some(1));
-    assert!(stderr(&output).contains("cannot reach 127.0.0.1:1"), "{}", stderr(&output));
+    assert_fails(&output, 1, "cannot reach 127.0.0.1:1");
 }
 
 #[test]
@@ -132,8 +131,7 @@ fn a_running_coordinator_refuses_strangers_and_finds_what_it_has() {
     let (place, _) = worker.split_once('#').unwrap();
     let wrong = format!("{place}#743ykupumuvphleiehavf6xwz3czpt4dexkvmbsxltgeky55mfkq");
     let output = run(stranger.path(), &["join", &wrong]);
-    assert_eq!(output.status.code(), Some(1));
-    assert!(stderr(&output).contains("as the invite says"), "{}", stderr(&output));
+    assert_fails(&output, 1, "as the invite says");
 }
 
 #[test]

@@ -2,8 +2,6 @@
 
 use std::fs;
 
-use serde_json::Value;
-
 use crate::examples::{
     Outputs, SHORT_UNITS, confident_mersenne, mersenne_against, results, undisturbed,
 };
@@ -33,7 +31,7 @@ fn a_pair_that_colludes_is_banned_and_what_it_vouched_for_is_computed_again() {
     }
     let job = grid.submit(&mersenne_against(&grid, 1, "10 % colluding"));
     grid.wait_until(|grid| {
-        PAIR.iter().all(|name| host(grid, name)["leases"] == 0) && said(grid) == 2 * SHORT_UNITS
+        PAIR.iter().all(|name| grid.host(name)["leases"] == 0) && said(grid) == 2 * SHORT_UNITS
     });
     for name in HONEST {
         grid.ok(&["worker", "resume", "--data", &grid.text(name)]);
@@ -46,7 +44,7 @@ fn a_pair_that_colludes_is_banned_and_what_it_vouched_for_is_computed_again() {
         let receipt = grid.receipt(job);
         assert!(receipt["units"]["reopened"].as_u64() > Some(0), "{receipt}");
     }
-    assert!(HONEST.iter().all(|name| host(&grid, name)["suspended"] == false));
+    assert!(HONEST.iter().all(|name| grid.host(name)["suspended"] == false));
     let receipt = grid.receipt(job);
     let line = receipt["summary"].as_str().unwrap();
     assert!(line.contains("asked for 1e-1 against 10 % colluding"), "{line}");
@@ -60,7 +58,7 @@ fn said(grid: &Grid) -> u64 {
 
 /// The operator lets a banned host on again, once, and says why.
 fn pardon(grid: &Grid, name: &str) {
-    let id = host(grid, name)["id"].to_string();
+    let id = grid.host(name)["id"].to_string();
     let ask = |id: &str| {
         let data = grid.path("coordinator");
         let data = data.to_string_lossy();
@@ -68,7 +66,7 @@ fn pardon(grid: &Grid, name: &str) {
     };
     let done = ask(&id);
     assert!(done.status.success(), "{}", stderr(&done));
-    assert_eq!(host(grid, name)["suspended"], false);
+    assert_eq!(grid.host(name)["suspended"], false);
     for (id, words) in
         [(id.as_str(), "gets work: there is nothing to pardon"), ("999", "there is no host 999")]
     {
@@ -78,14 +76,8 @@ fn pardon(grid: &Grid, name: &str) {
     }
 }
 
-fn host(grid: &Grid, name: &str) -> Value {
-    let hosts = grid.hosts();
-    let hosts = hosts.as_array().unwrap();
-    hosts.iter().find(|host| host["nickname"] == name).unwrap().clone()
-}
-
 pub(crate) fn is_out_for_good(grid: &Grid, name: &str) -> bool {
-    let host = host(grid, name);
+    let host = grid.host(name);
     host["suspended"] == true && host["suspended_until_ms"].is_null()
 }
 

@@ -7,7 +7,7 @@ use std::path::Path;
 use serde_json::Value;
 
 use crate::grid::Grid;
-use crate::process::{Process, run, stderr, stdout};
+use crate::process::{Process, assert_fails, run, stderr, stdout};
 
 /// The lines of the file that keeps consent.
 fn records(data: &Path) -> Vec<Value> {
@@ -45,8 +45,7 @@ fn nothing_happens_before_someone_agrees() {
 
     // Nobody is there to ask.
     let output = run(&grid.path("volunteer"), &args);
-    assert_eq!(output.status.code(), Some(2), "{}", stderr(&output));
-    assert!(stderr(&output).contains("--yes"), "{}", stderr(&output));
+    assert_fails(&output, 2, "--yes");
     assert!(!folder.exists() && !grid.path("volunteer").exists());
 
     // Somebody is, and does not want to.
@@ -104,8 +103,7 @@ fn whoever_leaves_does_not_come_back_by_a_flag() {
     assert!(stdout(&leave()).starts_with("there is no consent to withdraw"));
 
     let output = run(&grid.path("volunteer"), &start);
-    assert_eq!(output.status.code(), Some(2));
-    assert!(stderr(&output).contains("was withdrawn"), "{}", stderr(&output));
+    assert_fails(&output, 2, "was withdrawn");
     let Asked { process, _terminal, .. } = answer(&start, "yes\n\n");
     process.wait_for(|line| line.starts_with("connected"));
     assert_eq!(process.terminate(), Some(0));
@@ -120,18 +118,12 @@ fn a_worker_of_old_is_asked_too_and_a_spoilt_record_is_named() {
     fs::write(dir.path().join("key"), "of an earlier version").unwrap();
     let args = ["worker", "--join", nobody, "--data", &data];
     let output = run(dir.path(), &args);
-    assert_eq!(output.status.code(), Some(2));
-    assert!(stderr(&output).contains("nobody has agreed"), "{}", stderr(&output));
+    assert_fails(&output, 2, "nobody has agreed");
 
     fs::write(dir.path().join("consent.jsonl"), "yes\n").unwrap();
     for args in [&args[..], &["worker", "leave", "--data", &data]] {
         let output = run(dir.path(), args);
-        assert_eq!(output.status.code(), Some(2));
-        assert!(
-            stderr(&output).contains("consent.jsonl:1: this is not a record"),
-            "{}",
-            stderr(&output)
-        );
+        assert_fails(&output, 2, "consent.jsonl:1: this is not a record");
     }
     assert_eq!(fs::read_dir(dir.path()).unwrap().count(), 2, "nothing was written");
 }

@@ -148,8 +148,7 @@ fn submitting_again_restores_manifest_input_and_secret() {
             "name = '{name}'\nmodule = 'copy.wasm'\nmemory = '1 MiB'\nquorum.size = 1\n\
              private = {private}\nstdin.file = 'input'"
         );
-        fs::write(grid.path("job.toml"), text).unwrap();
-        grid.submit(&grid.path("job.toml"))
+        grid.submit_text(&text)
     };
     let kinds = [("manifest", false), ("input", false), ("secret", true)];
     let jobs = kinds.map(|(name, private)| submit(&grid, name, private));

@@ -31,7 +31,7 @@ fn a_liar_of_standing_is_named_by_one_step() {
     }
     let last = run_saying("lie", told, &grid);
     // The job is opened again where it rested on her word.
-    let mallory = number_of(&grid, "mallory");
+    let mallory = grid.host("mallory")["id"].clone();
     let host = format!("host {mallory}");
     grid.wait_until(|grid| grid.ok(&["why", &host]).contains(&format!("{host} computed step ")));
     let truth = results(&undisturbed()["mersenne"]);
@@ -45,7 +45,7 @@ fn a_liar_of_standing_is_named_by_one_step() {
     );
     assert!(operators_page(&grid, "suspensions").contains("mallory"));
     for name in HONEST {
-        let why = grid.ok(&["why", &format!("host {}", number_of(&grid, name))]);
+        let why = grid.ok(&["why", &format!("host {}", grid.host(name)["id"])]);
         assert!(!why.contains("computed step"), "{why}");
     }
 }
@@ -92,11 +92,4 @@ fn run_saying(word: &str, number: usize, grid: &Grid) -> JobNumber {
     let job = grid.submit(&confident_mersenne(grid, number));
     grid.watch(job).wait_for(|line| line.contains("is finished"));
     job
-}
-
-fn number_of(grid: &Grid, name: &str) -> u64 {
-    let hosts: Value = grid.hosts();
-    let hosts = hosts.as_array().unwrap();
-    let host = hosts.iter().find(|host| host["nickname"] == name).unwrap();
-    host["id"].as_u64().unwrap()
 }

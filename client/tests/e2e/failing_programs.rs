@@ -3,7 +3,7 @@
 use std::fs;
 
 use crate::grid::{Grid, example};
-use crate::process::{stderr, stdout};
+use crate::process::{assert_fails, stderr, stdout};
 
 /// Does what its argument says: each way of failing is one unit of one job.
 const MODULE: &str = include_str!("failing.wat");
@@ -21,8 +21,7 @@ fn a_program_that_fails_says_why_in_every_unit() {
 
     // Watching ends with the job, and says by its exit code that not all is well.
     let watched = grid.run(&["watch", &job.0.to_string()]);
-    assert_eq!(watched.status.code(), Some(1));
-    assert!(stderr(&watched).contains("5 failed"), "{}", stderr(&watched));
+    assert_fails(&watched, 1, "5 failed");
 
     let table = String::from_utf8(grid.fetch(job)["results.csv"].clone()).unwrap();
     let line = |how: &str| {

@@ -5,7 +5,6 @@ use std::process::Command;
 
 use crate::grid::Grid;
 use crate::killed::submit;
-use crate::process::{run, stderr};
 
 /// Each takes seconds of steps.
 const EXPONENTS: [u32; 3] = [20_011, 21_701, 23_209];
@@ -16,7 +15,7 @@ fn a_job_ends_although_a_machine_that_began_it_is_paused() {
     grid.add_worker("ada", "ada", "checkpoint_interval = \"1 s\"");
     let job = submit(&grid, 1, &EXPONENTS);
     grid.worker("ada").wait_for(|line| line.starts_with("computing"));
-    say(&grid, "ada", "pause");
+    grid.ok(&["worker", "pause", "--data", &grid.text("ada")]);
     grid.add_worker("grace", "grace", "");
     let outputs = grid.finish(job);
     let results = outputs.keys().filter(|name| name.ends_with("-result.txt"));
@@ -29,13 +28,13 @@ fn a_worker_that_was_told_to_finish_does_so_after_a_power_cut() {
     grid.add_worker("ada", "ada", "");
     let job = submit(&grid, 1, &EXPONENTS);
     grid.worker("ada").wait_for(|line| line.starts_with("computing"));
-    say(&grid, "ada", "finish");
+    grid.ok(&["worker", "finish", "--data", &grid.text("ada")]);
     grid.crash_worker("ada");
     grid.restart_worker("ada");
     assert_eq!(grid.end_of_worker("ada"), Some(0));
     let ended = grid.job(job)["units"]["done"].as_u64().unwrap();
     assert!(ended < EXPONENTS.len() as u64, "it began {ended} units");
-    assert_eq!(leases(&grid, "ada"), 0);
+    assert_eq!(grid.host("ada")["leases"], 0);
 }
 
 #[test]
@@ -50,17 +49,6 @@ fn machines_from_one_disk_image_all_compute_and_have_one_voice() {
     let hosts = hosts.as_array().unwrap();
     assert!(hosts.len() == 2 && hosts.iter().all(|host| host["connected"] == true), "{hosts:?}");
     assert_eq!(hosts[0]["volunteer"], hosts[1]["volunteer"]);
-}
-
-fn say(grid: &Grid, name: &str, word: &str) {
-    let output = run(&grid.path("profile"), &["worker", word, "--data", &grid.text(name)]);
-    assert!(output.status.success(), "{}", stderr(&output));
-}
-
-fn leases(grid: &Grid, name: &str) -> u64 {
-    let hosts = grid.hosts();
-    let host = hosts.as_array().unwrap().iter().find(|host| host["nickname"] == name).unwrap();
-    host["leases"].as_u64().unwrap()
 }
 
 /// Copies a worker's folder and settings, as whoever installs a room does.

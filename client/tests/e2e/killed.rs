@@ -11,6 +11,7 @@ use std::path::{Path, PathBuf};
 use std::thread;
 use std::time::{Duration, Instant, SystemTime};
 
+use manyhands_test_support::job::mersenne_sweep;
 use nix::sys::signal::{Signal, kill};
 use nix::time::ClockId;
 use nix::unistd::Pid;
@@ -68,15 +69,7 @@ fn killed(kills: usize, exponents: &[u32]) -> Vec<Duration> {
 
 /// The job tests known exponents, so that it is known what must come out, and each unit takes seconds of steps.
 pub(crate) fn submit(grid: &Grid, number: usize, exponents: &[u32]) -> JobNumber {
-    let module = concat!(env!("CARGO_MANIFEST_DIR"), "/../tasks/wasm/mersenne.wasm");
-    let text = format!(
-        "name = \"job {number}\"\nmodule = {module:?}\nkind = \"step\"\nargs = [\"{{p}}\"]\n\
-         outputs = [\"result.txt\"]\nmemory = \"64 MiB\"\n[quorum]\nsize = 1\n\
-         [[axis]]\nname = \"p\"\nvalues = {exponents:?}\n"
-    );
-    let path = grid.path("job.toml");
-    fs::write(&path, text).unwrap();
-    grid.submit(&path)
+    grid.submit_text(&mersenne_sweep(&format!("job {number}"), exponents))
 }
 
 /// All units are there, with the right answers, each computed once and reported once.

@@ -4,7 +4,7 @@ use std::fs;
 use std::path::PathBuf;
 
 use crate::grid::Grid;
-use crate::process::{stderr, stdout};
+use crate::process::{assert_fails, stderr, stdout};
 
 /// Prints its argument if that is not `-`, and writes `results.txt`.
 const MODULE: &str = include_str!("mistakes.wat");
@@ -35,8 +35,7 @@ fn what_a_scientist_gets_wrong_is_told_and_nothing_is_lost() {
     grid.finish(tuesday);
     let folder = grid.text(&format!("results-{}", monday.0));
     let refused = grid.run(&["fetch", &tuesday.0.to_string(), "--to", &folder]);
-    assert_eq!(refused.status.code(), Some(2));
-    assert!(stderr(&refused).contains("has the outputs of another job"), "{}", stderr(&refused));
+    assert_fails(&refused, 2, "has the outputs of another job");
     assert_eq!(grid.fetch(monday), fetched);
 
     // An output of another name.

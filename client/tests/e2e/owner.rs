@@ -2,6 +2,8 @@
 
 use std::fs;
 
+use manyhands_test_support::governed;
+
 use crate::grid::Grid;
 use crate::process::{run, stderr, stdout};
 
@@ -11,11 +13,7 @@ fn a_worker_stops_for_its_owner_and_says_why() {
     let sensors = grid.text("sensors");
     fs::write(&sensors, "idle = 600\n").expect("the sensors are written");
     grid.add_governed_worker("ada", "ada", &format!("sensors_from = {sensors:?}"));
-    let (profile, data) = (grid.path("profile"), grid.text("ada"));
-    let say = |words: &[&str]| {
-        let args: Vec<&str> = ["worker"].into_iter().chain(words.iter().copied()).collect();
-        run(&profile, &[&args[..], &["--data", &data]].concat())
-    };
+    let say = |words: &[&str]| governed::worker(&grid, words);
 
     assert_eq!(stdout(&say(&["pause"])), "paused: you said so\n");
     grid.worker("ada").wait_for(|line| line == "paused: you said so");
@@ -41,9 +39,8 @@ fn a_worker_stops_for_its_owner_and_says_why() {
 fn who_asks_where_no_worker_runs_is_told_so() {
     let grid = Grid::start();
     let data = grid.text("nowhere");
-    let output = run(&grid.path("profile"), &["worker", "status", "--data", &data]);
-    assert_eq!(output.status.code(), Some(1));
-    assert!(stderr(&output).contains("no worker runs on the data folder"), "{}", stderr(&output));
+    let said = grid.fails(1, &["worker", "status", "--data", &data]);
+    assert!(said.contains("no worker runs on the data folder"), "{said}");
     for words in [&["top"][..], &["worker", "page"], &["worker", "pause"]] {
         let output = run(&grid.path("profile"), &[words, &["--data", &data]].concat());
         assert_eq!(output.status.code(), Some(1), "{words:?}");
@@ -67,9 +64,7 @@ fn a_rule_that_makes_no_sense_is_refused_with_its_place() {
     let config = grid.text("worker.toml");
     let text = "data_dir = \"x\"\n[rules]\nheat = \"when temperature > 80 pause until < 90\"\n";
     fs::write(&config, text).expect("the settings are written");
-    let output = run(&grid.path("profile"), &["worker", "--config", &config]);
-    assert_eq!(output.status.code(), Some(2));
-    let said = stderr(&output);
+    let said = grid.fails(2, &["worker", "--config", &config]);
     assert!(
         said.contains("worker.toml:3:43: the rule `heat`: `until` is on the wrong side"),
         "{said}"

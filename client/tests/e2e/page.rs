@@ -6,7 +6,7 @@ use std::os::unix::fs::PermissionsExt as _;
 
 use crate::governed::{page, start, worker};
 use crate::http::Address;
-use crate::process::{stderr, stdout};
+use crate::process::{assert_fails, stdout};
 
 #[test]
 fn only_who_knows_the_token_is_let_in_and_no_other_site() {
@@ -158,12 +158,7 @@ fn a_port_that_is_taken_is_named_and_the_worker_computes_all_the_same() {
     let place = taken.local_addr().expect("its number");
     let grid = start(&format!("[page]\nlisten = \"{place}\""));
     let output = worker(&grid, &["page"]);
-    assert_eq!(output.status.code(), Some(1));
-    assert!(
-        stderr(&output).contains(&format!("cannot be opened on {place}")),
-        "{}",
-        stderr(&output)
-    );
+    assert_fails(&output, 1, &format!("cannot be opened on {place}"));
     drop(taken);
     assert_eq!(page(&grid).place, place.to_string(), "once it is free, it is taken");
 }

@@ -4,8 +4,10 @@ use std::fs;
 use std::path::Path;
 use std::process::Command;
 
+use manyhands_test_support::job::mersenne_sweep;
+
 use crate::browser::Browser;
-use crate::grid::{Grid, example};
+use crate::grid::Grid;
 use crate::process::{run, stdout};
 
 /// The date so many days ago.
@@ -68,15 +70,8 @@ fn pictures_of_the_page() {
     fs::write(data.join("credit"), "31239999\n").expect("credit");
     let settings = format!("sensors_from = {sensors:?}\ncheckpoint_interval = \"1 s\"");
     grid.add_governed_worker("attic", "ada", &settings);
-    let job = grid.path("job.toml");
-    let module = example("../tasks/wasm/mersenne.wasm");
-    let text = format!(
-        "name = \"mersenne\"\ndescription = \"Which 2^p - 1 are prime?\"\nmodule = {module:?}\nkind = \"step\"\n\
-         args = [\"{{p}}\"]\noutputs = [\"result.txt\"]\nmemory = \"64 MiB\"\n[quorum]\nsize = 1\n\
-         [[axis]]\nname = \"p\"\nvalues = [86243, 110503, 132049]\n"
-    );
-    fs::write(&job, text).expect("the job is written");
-    grid.submit(&job);
+    let job = mersenne_sweep("mersenne", &[86_243, 110_503, 132_049]);
+    grid.submit_text(&format!("description = 'Which 2^p - 1 are prime?'\n{job}"));
     let output = run(&grid.path("profile"), &["worker", "page", "--data", &grid.text("attic")]);
     browser.open(&stdout(&output));
     browser.wait_for("find('#slots progress')?.value > 0");

@@ -3,7 +3,7 @@
 use std::fs;
 
 use crate::grid::Grid;
-use crate::process::{Process, run, stderr};
+use crate::process::Process;
 use crate::resumption::blobs;
 
 /// Some seconds of steps, saved every second.
@@ -60,9 +60,8 @@ fn a_pilot_that_never_met_its_coordinator_has_failed() {
         "--data",
         &data,
     ];
-    let output = run(&grid.path("profile"), &args);
-    assert_eq!(output.status.code(), Some(1));
-    assert!(stderr(&output).contains("the coordinator was never reached"), "{}", stderr(&output));
+    let said = grid.fails(1, &args);
+    assert!(said.contains("the coordinator was never reached"), "{said}");
 }
 
 /// A worker that has a new folder, and saves what runs each second.

@@ -3,6 +3,7 @@
 use std::fs;
 use std::path::PathBuf;
 
+use manyhands_test_support::job::mersenne_sweep;
 use serde_json::Value;
 
 use crate::grid::{Grid, JobNumber};
@@ -172,14 +173,5 @@ fn invite(grid: &Grid) -> String {
 
 /// Submits a job of so many equal units.
 fn submit(grid: &Grid, units: usize) -> JobNumber {
-    let module = concat!(env!("CARGO_MANIFEST_DIR"), "/../tasks/wasm/mersenne.wasm");
-    let values = vec![EXPONENT.to_string(); units];
-    let text = format!(
-        "name = \"search\"\nmodule = {module:?}\nargs = [\"{{p}}\"]\noutputs = [\"result.txt\"]\n\
-         kind = \"step\"\nmemory = \"64 MiB\"\n[quorum]\nsize = 1\n[[axis]]\nname = \"p\"\nvalues = [{}]\n",
-        values.join(", ")
-    );
-    let path = grid.path("search.toml");
-    fs::write(&path, text).unwrap();
-    grid.submit(&path)
+    grid.submit_text(&mersenne_sweep("search", &vec![EXPONENT; units]))
 }

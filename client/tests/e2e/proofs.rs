@@ -7,7 +7,7 @@ use std::process::Output;
 use serde_json::Value;
 
 use crate::grid::{Grid, example};
-use crate::process::{run, stderr, stdout};
+use crate::process::{assert_fails, run, stderr, stdout};
 
 /// Somebody who never joined, with files that the scientist gave them.
 struct Auditor<'a> {
@@ -35,11 +35,7 @@ impl Auditor<'_> {
         fs::write(&forged, text).unwrap();
         let forged = forged.to_string_lossy();
         let args: Vec<&str> = args.iter().copied().chain([forged.as_ref()]).collect();
-        let output = self.run(&args);
-        let said = stderr(&output);
-        assert_eq!(output.status.code(), Some(2), "{said}");
-        assert!(said.starts_with("error: ") && said.contains(words), "{said}");
-        assert_eq!(stdout(&output), "");
+        crate::bad_input::refused(&self.run(&args), words);
     }
 }
 
@@ -116,12 +112,8 @@ fn check_outputs(evidence: &Evidence, auditor: &Auditor<'_>) {
     let said = auditor.ok(&["verify", &file, "--outputs", &dir]);
     assert!(said.contains("10 files"), "{said}");
 
-    let refused = |words: &str| {
-        let output = auditor.run(&["verify", &file, "--outputs", &dir]);
-        let said = stderr(&output);
-        assert_eq!(output.status.code(), Some(2), "{said}");
-        assert!(said.contains(words), "{said}");
-    };
+    let refused =
+        |words| assert_fails(&auditor.run(&["verify", &file, "--outputs", &dir]), 2, words);
     let name = "3-stdout";
     let output = evidence.results.join(name);
     let (table, content) = (evidence.results.join("results.csv"), fs::read(&output).unwrap());
@@ -180,8 +172,7 @@ fn only_who_joined_may_have_ledger_and_receipts() {
     fs::copy(grid.path("profile/coordinator"), stranger.path().join("coordinator")).unwrap();
     for args in [&["ledger", "export", "x.jsonl"][..], &["receipt", "1"]] {
         let output = run(stranger.path(), args);
-        assert_eq!(output.status.code(), Some(1));
-        assert!(stderr(&output).contains("join or enrol first"), "{}", stderr(&output));
+        assert_fails(&output, 1, "join or enrol first");
     }
     // The operator needs no invite, and a ledger without rows is one.
     let (data, file) = (grid.path("coordinator"), grid.path("empty.jsonl"));

@@ -4,14 +4,13 @@ mod people;
 mod writing;
 
 use std::collections::BTreeSet;
-use std::fs::{self, Permissions};
-use std::os::unix::fs::PermissionsExt as _;
+use std::fs;
 use std::path::{Path, PathBuf};
 
 use serde_json::Value;
 
 use crate::colluders::is_out_for_good;
-use crate::grid::{Grid, JobNumber, files};
+use crate::grid::{Grid, JobNumber, files, write_files};
 use crate::process::{run, stderr, stdout};
 
 /// In kept files the grid's folder is here,
@@ -120,13 +119,13 @@ fn what_a_released_worker_had_done_is_not_done_again() {
         grid.restart_worker("ada")
             .wait_for(|line| line.starts_with("the coordinator is not there"));
         grid.wait_until(|grid| {
-            let now = ada(grid);
+            let now = grid.status("ada");
             let progress = progress(&now);
             assert!(progress == 0 || progress >= HALF_PPM, "it began anew: {now}");
             now["projects"][0]["units"] == 0
         });
         grid.start_coordinator_at("127.0.0.1");
-        grid.wait_until(|grid| ada(grid)["held"]["reports"] == 0);
+        grid.wait_until(|grid| grid.status("ada")["held"]["reports"] == 0);
 
         grid.add_worker("grace", "grace", "");
         let open = JobNumber(4);
@@ -164,13 +163,7 @@ fn released() -> &'static Path {
 /// A copy of what a release left, with its coordinator running, as if all of it had been here.
 fn open(release: &Path) -> Grid {
     let dir = tempfile::tempdir().unwrap();
-    for (name, bytes) in files(release) {
-        let path = dir.path().join(name);
-        fs::create_dir_all(path.parent().unwrap()).unwrap();
-        fs::write(&path, bytes).unwrap();
-        // A key that others can read is refused, and git keeps no such modes.
-        fs::set_permissions(&path, Permissions::from_mode(0o600)).unwrap();
-    }
+    write_files(dir.path(), &files(release));
     let grid = Grid::open(dir);
     let place = format!("127.0.0.1:{}", grid.port());
     for name in ["ada.toml", "profile/coordinator"] {
@@ -179,11 +172,6 @@ fn open(release: &Path) -> Grid {
         fs::write(grid.path(name), text).unwrap();
     }
     grid
-}
-
-/// What the worker shows of itself.
-fn ada(grid: &Grid) -> Value {
-    grid.json(&["worker", "status", "--json", "--data", &grid.text("ada")])
 }
 
 /// How far the unit is that it computes.

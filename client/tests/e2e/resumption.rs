@@ -1,7 +1,5 @@
 //! A worker that dies in the middle of a long unit: another one goes on from its checkpoint.
 
-use std::fs;
-
 use manyhands_net::link;
 use manyhands_proto::identity::Identity;
 use manyhands_proto::invite::{Invite, Token};
@@ -9,6 +7,7 @@ use manyhands_proto::v1;
 use manyhands_proto::v1::coordinator_message::Message as Told;
 use manyhands_proto::v1::work_client::WorkClient;
 use manyhands_proto::v1::worker_message::Message as Tell;
+use manyhands_test_support::messages;
 use tokio::sync::mpsc;
 use tokio_stream::StreamExt as _;
 use tokio_stream::wrappers::ReceiverStream;
@@ -62,9 +61,7 @@ fn submit(grid: &Grid, name: &str) -> JobNumber {
         "name = {name:?}\nmodule = {module:?}\nargs = [\"{EXPONENT}\"]\noutputs = [\"result.txt\"]\n\
          memory = \"64 MiB\"\n[quorum]\nsize = 1\n[limits]\nlease = \"10 s\"\n"
     );
-    let path = grid.path(&format!("{name}.toml"));
-    fs::write(&path, text).unwrap();
-    grid.submit(&path)
+    grid.submit_text(&text)
 }
 
 /// How many whole blobs the coordinator has. Beside them lies what is still coming, and what proves
@@ -89,19 +86,11 @@ async fn peek(invite: &str) -> u64 {
     let mut work = WorkClient::new(channel);
     let capabilities = v1::Capabilities {
         slots: 1,
-        memory_bytes: 1 << 30,
         profiles: vec![manyhands_prepare::PROFILE],
-        engine: "peek 1".into(),
-        isa: "none".into(),
-        os: "none".into(),
-        applies_raised_limits: false,
+        ..messages::capabilities()
     };
-    let enrol = v1::EnrolRequest {
-        token: invite.token().map(Token::as_str).unwrap().to_owned(),
-        nickname: "peek".into(),
-        capabilities: Some(capabilities.clone()),
-        ..Default::default()
-    };
+    let enrol = messages::enrolment("peek", invite.token().map(Token::as_str).unwrap());
+    let enrol = v1::EnrolRequest { capabilities: Some(capabilities.clone()), ..enrol };
     work.enrol(enrol).await.unwrap();
     let (tell, messages) = mpsc::channel(8);
     let say = async |message| {

@@ -5,7 +5,7 @@ use std::os::unix::fs::PermissionsExt as _;
 use std::process::Output;
 
 use crate::grid::files;
-use crate::process::{stderr, stdout, worker_of};
+use crate::process::{assert_fails, stderr, stdout, worker_of};
 
 const INVITE: &str = "manyhands+plain://127.0.0.1:9/";
 
@@ -66,8 +66,7 @@ fn a_service_is_installed_after_consent_and_removed_without_a_trace_of_itself() 
     assert_eq!(files(home.path()).keys().collect::<Vec<_>>(), [consent]);
 
     let output = worker_of(home.path(), &["uninstall", "--no-stop"]);
-    assert_eq!(output.status.code(), Some(2));
-    assert!(stderr(&output).contains("no service is installed"), "{}", stderr(&output));
+    assert_fails(&output, 2, "no service is installed");
 }
 
 #[test]
@@ -80,8 +79,7 @@ fn what_others_wrote_stays() {
     let install = ["install", "--join", INVITE, "--yes", "--no-start"];
     for args in [&install[..], &["uninstall", "--no-stop"]] {
         let output = worker_of(home.path(), args);
-        assert_eq!(output.status.code(), Some(2));
-        assert!(stderr(&output).contains("was not written by"), "{}", stderr(&output));
+        assert_fails(&output, 2, "was not written by");
     }
     assert_eq!(files(home.path()).len(), 1);
     assert_eq!(fs::read_to_string(unit).unwrap(), "[Unit]\n");

@@ -1,7 +1,7 @@
 //! Large inputs are passed on between workers: the coordinator sends them about once.
 
 use std::fs;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use manyhands_proto::identity::Identity;
 use serde_json::Value;
@@ -39,14 +39,13 @@ pub(crate) fn sum(bytes: &[u8]) -> u64 {
 fn submit(grid: &Grid, replicas: usize) -> JobNumber {
     fs::write(grid.path("sum.wasm"), wat::parse_str(MODULE).unwrap()).unwrap();
     fs::write(grid.path("input.dat"), input()).unwrap();
-    let path: PathBuf = grid.path("sum.toml");
+
     let text = format!(
         "name = \"sum\"\nmodule = \"sum.wasm\"\nmemory = \"2 MiB\"\nstdin = {{ file = \"input.dat\" }}\n\
          [quorum]\nsize = {replicas}\n\
          [[axis]]\nname = \"n\"\nrange = {{ start = 1, end = {UNITS} }}\n"
     );
-    fs::write(&path, text).unwrap();
-    grid.submit(&path)
+    grid.submit_text(&text)
 }
 
 /// Waits for the job, and checks its results.
@@ -90,23 +89,17 @@ fn three_workers_take_about_one_copy_from_the_coordinator() {
     assert!(sent >= INPUT_BYTES, "{sent}");
     assert!(sent <= INPUT_BYTES * 3 / 2 + AROUND_BYTES, "{sent}");
     for name in WORKERS {
-        assert_eq!(sharing(&grid, name)["mode"], "lan");
+        assert_eq!(grid.status(name)["sharing"]["mode"], "lan");
         // Links stay for others that may come.
-        grid.wait_until(|grid| sharing(grid, name)["linked"].as_u64() >= Some(1));
+        grid.wait_until(|grid| grid.status(name)["sharing"]["linked"].as_u64() >= Some(1));
         // It is brought up to date once a second.
         grid.wait_until(|grid| {
-            let in_all = &sharing(grid, name)["in_all"];
+            let in_all = &grid.status(name)["sharing"]["in_all"];
             [&in_all["given_bytes"], &in_all["taken_bytes"]] == with_workers(grid, name).each_ref()
         });
     }
     let taken = WORKERS.iter().filter_map(|name| with_workers(&grid, name)[1].as_u64());
     assert!(taken.sum::<u64>() >= INPUT_BYTES, "most came from each other");
-}
-
-/// What a worker shows of its dealings with others beside all else.
-fn sharing(grid: &Grid, worker: &str) -> Value {
-    let data = grid.text(worker);
-    grid.json(&["worker", "status", "--data", &data, "--json"])["sharing"].clone()
 }
 
 /// What went to other workers, and came from them, each counted alone.
@@ -130,7 +123,7 @@ fn workers_that_share_nothing_take_a_copy_each() {
     for name in WORKERS {
         assert!(from_coordinator(&grid, name) >= INPUT_BYTES, "{name}");
         assert_eq!(peers(&grid, name)["mode"], "off");
-        assert_eq!(sharing(&grid, name)["mode"], "off");
+        assert_eq!(grid.status(name)["sharing"]["mode"], "off");
     }
 }
 

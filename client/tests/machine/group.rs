@@ -8,6 +8,7 @@ use std::process::{Command, Stdio};
 use std::thread;
 use std::time::Instant;
 
+use manyhands_test_support::idle;
 use manyhands_worker::slots::{Obstacle, look};
 use serde_json::Value;
 
@@ -109,11 +110,10 @@ pub(crate) fn the_doctor_says_whether_a_worker_would_have_one() -> Result<(), St
     };
     let alone = said(in_group(&ground.0, &args));
     assert!(alone.contains(&format!("{} is delegated", ground.0.display())), "{alone}");
-    let mut other = Command::new("cat").stdin(Stdio::piped()).spawn().unwrap();
-    fs::write(ground.0.join("cgroup.procs"), other.id().to_string()).unwrap();
+    let other = idle::Process::start();
+    other.enter(&ground.0);
     let shared = said(in_group(&ground.0, &args));
-    drop(other.stdin.take());
-    other.wait().unwrap();
+    drop(other);
     assert!(shared.contains("other programs") && shared.contains("Delegate=yes"), "{shared}");
     Ok(())
 }

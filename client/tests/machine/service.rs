@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use crate::grid::files;
-use crate::process::{stderr, worker_of};
+use crate::process::{assert_fails, worker_of};
 
 const INVITE: &str = "manyhands+plain://127.0.0.1:9/";
 
@@ -13,8 +13,7 @@ pub(crate) fn without_systemd_nothing_is_installed() -> Result<(), String> {
     }
     let home = tempfile::tempdir().unwrap();
     let output = worker_of(home.path(), &["install", "--join", INVITE, "--yes"]);
-    assert_eq!(output.status.code(), Some(1));
-    assert!(stderr(&output).contains("systemd does not run here"), "{}", stderr(&output));
+    assert_fails(&output, 1, "systemd does not run here");
     assert_eq!(files(home.path()).len(), 0);
     Ok(())
 }

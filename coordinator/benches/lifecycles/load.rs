@@ -8,11 +8,11 @@ use bytes::Bytes;
 use manyhands_core::base::digest::Digest;
 use manyhands_proto::identity::Identity;
 use manyhands_proto::statement;
+use manyhands_proto::v1;
 use manyhands_proto::v1::coordinator_message::Message as In;
 use manyhands_proto::v1::work_client::WorkClient;
 use manyhands_proto::v1::worker_message::Message as Out;
-use manyhands_proto::v1::{self, report};
-use manyhands_test_support::job::digest_bytes;
+use manyhands_test_support::messages::{enrolment, success};
 use tokio::sync::{Barrier, mpsc};
 use tokio::task::JoinSet;
 use tokio_stream::wrappers::ReceiverStream;
@@ -182,21 +182,7 @@ pub(crate) struct Stream {
 impl Stream {
     pub(crate) async fn attach(number: usize, channel: Channel) -> Self {
         let mut work = WorkClient::new(channel);
-        let capabilities = v1::Capabilities {
-            slots: 2,
-            memory_bytes: 1 << 30,
-            profiles: vec![1],
-            engine: "none".to_owned(),
-            isa: "x86_64".to_owned(),
-            os: "linux".to_owned(),
-            applies_raised_limits: false,
-        };
-        let enrol = v1::EnrolRequest {
-            token: String::new(),
-            nickname: format!("host {number}"),
-            capabilities: Some(capabilities),
-            ..Default::default()
-        };
+        let enrol = enrolment(&format!("host {number}"), "");
         work.enrol(as_host(number, enrol)).await.unwrap();
         let (to, messages) = mpsc::channel(4);
         let stream = as_host(number, ReceiverStream::new(messages));
@@ -213,7 +199,8 @@ impl Stream {
 
     /// Reports of all these, as if they had been computed.
     fn successes(&self, leases: Vec<v1::Lease>) -> Vec<v1::Report> {
-        let ended = leases.into_iter().map(|lease| success(lease.replica.unwrap(), &self.manifest));
+        let ended =
+            leases.into_iter().map(|lease| stated_success(lease.replica.unwrap(), &self.manifest));
         ended.collect()
     }
 
@@ -258,24 +245,8 @@ async fn say(to: &mpsc::Sender<v1::WorkerMessage>, message: Out) {
     to.send(v1::WorkerMessage { message: Some(message) }).await.unwrap();
 }
 
-fn success(replica: v1::ReplicaId, manifest: &Digest) -> v1::Report {
-    let output = replica.unit.to_le_bytes();
-    let artefact = v1::Artefact {
-        name: "stdout".to_owned(),
-        digest: digest_bytes(Digest::of(&output)),
-        size_bytes: 4,
-        inline: Some(Bytes::copy_from_slice(&output)),
-        salt: Bytes::new(),
-    };
-    let outcome = report::Outcome::Success(v1::Success { outputs: vec![artefact] });
-    let usage =
-        v1::Usage { cpu_ms: 5, wall_ms: 6, memory_peak_bytes: 7, steps: 0, work: 5_000_000 };
-    let mut report = v1::Report {
-        replica: Some(replica),
-        usage: Some(usage),
-        outcome: Some(outcome),
-        ..Default::default()
-    };
+fn stated_success(replica: v1::ReplicaId, manifest: &Digest) -> v1::Report {
+    let mut report = success(replica, &replica.unit.to_le_bytes());
     statement::state(&mut report, manifest).unwrap();
     report
 }

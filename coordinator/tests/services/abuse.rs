@@ -8,12 +8,13 @@ use manyhands_proto::convert::{MANIFEST_SIGNATURE, encode_manifest};
 use manyhands_proto::identity::Identity;
 use manyhands_proto::v1;
 use manyhands_proto::v1::worker_message::Message as Out;
+use manyhands_test_support::messages::{enrolment, success};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::TcpStream;
 use tonic::Code;
 
 use crate::grid::{Grid, Person, digest_bytes, fresh_identity, manifest};
-use crate::worker::{Worker, capabilities, success};
+use crate::worker::Worker;
 
 #[tokio::test]
 async fn a_server_with_another_key_is_not_talked_to() {
@@ -29,16 +30,10 @@ async fn a_server_with_another_key_is_not_talked_to() {
 async fn strangers_may_neither_work_nor_submit_nor_store() {
     let grid = Grid::with(|config| config.open_enrolment = false).await;
     let mut stranger = Person::new(&grid, fresh_identity()).await;
-    let enrol = v1::EnrolRequest {
-        token: String::new(),
-        nickname: "box".to_owned(),
-        capabilities: Some(capabilities()),
-        ..Default::default()
-    };
-    let refused = stranger.work.enrol(enrol.clone()).await.unwrap_err();
+    let refused = stranger.work.enrol(enrolment("box", "")).await.unwrap_err();
     assert_eq!(refused.code(), Code::PermissionDenied);
     assert!(refused.message().contains("invite"), "{refused}");
-    let wrong = v1::EnrolRequest { token: "guess".to_owned(), ..enrol };
+    let wrong = enrolment("box", "guess");
     assert_eq!(stranger.work.enrol(wrong).await.unwrap_err().code(), Code::PermissionDenied);
     assert_eq!(stranger.put(b"spam").await.unwrap_err().code(), Code::PermissionDenied);
     let submitted = stranger.try_submit(&manifest("spam", 1)).await;
@@ -125,8 +120,7 @@ async fn a_message_above_the_bound_is_refused() {
 
 #[tokio::test]
 async fn reports_on_leases_that_never_were_are_refused_one_by_one() {
-    let grid = Grid::start().await;
-    grid.scientist().await.submit(&manifest("unknown", 1)).await;
+    let grid = Grid::with_job("unknown", 1).await;
     let (mut worker, mut other) = (grid.host().await, grid.host().await);
     let mine = worker.lease().await;
     let theirs = other.lease().await;
@@ -146,12 +140,9 @@ async fn reports_on_leases_that_never_were_are_refused_one_by_one() {
 
 #[tokio::test]
 async fn answers_that_their_host_did_not_sign_are_refused() {
-    let grid = Grid::start().await;
-    grid.scientist().await.submit(&manifest("unsigned", 2)).await;
+    let grid = Grid::with_job("unsigned", 2).await;
     let mut worker = grid.host().await;
-    worker.want(2).await;
-    let replicas: Vec<_> =
-        worker.leases().await.leases.iter().map(|lease| lease.replica.unwrap()).collect();
+    let replicas = worker.replicas(2).await;
     let reports: Vec<_> = replicas.iter().map(|replica| success(*replica, b"x")).collect();
     let mut forged = worker.signed(reports.clone());
     forged.signature = grid.host().await.signed(reports.clone()).signature;

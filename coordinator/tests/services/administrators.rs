@@ -7,12 +7,8 @@ use tonic::Code;
 
 use crate::grid::{Grid, Person, manifest};
 
-fn key(person: &Person) -> Bytes {
-    Bytes::copy_from_slice(person.identity.public_key().as_bytes())
-}
-
 async fn appoint(owner: &mut Person, person: &Person, rank: v1::Rank) -> Result<(), Code> {
-    let request = v1::AppointRequest { key: key(person), rank: rank.into() };
+    let request = v1::AppointRequest { key: person.key(), rank: rank.into() };
     owner.admin.appoint(request).await.map(drop).map_err(|status| status.code())
 }
 
@@ -46,11 +42,11 @@ async fn each_role_may_do_what_it_says() {
     let cancel = v1::CancelRequest { job };
     assert!(ada.admin.hosts(v1::HostsRequest::default()).await.is_ok());
     assert_eq!(ada.jobs.cancel(cancel).await.unwrap_err().code(), denied);
-    assert_eq!(revoke(&mut ada, What::Scientist(key(&eve))).await, Err(denied));
+    assert_eq!(revoke(&mut ada, What::Scientist(eve.key())).await, Err(denied));
     assert!(bob.jobs.cancel(cancel).await.is_ok());
     assert_eq!(appoint(&mut bob, &eve, v1::Rank::Own).await, Err(denied));
-    assert_eq!(revoke(&mut bob, What::Scientist(key(&ada))).await, Err(denied), "ada has a role");
-    assert_eq!(revoke(&mut bob, What::Scientist(key(&eve))).await, Ok(()));
+    assert_eq!(revoke(&mut bob, What::Scientist(ada.key())).await, Err(denied), "ada has a role");
+    assert_eq!(revoke(&mut bob, What::Scientist(eve.key())).await, Ok(()));
     let refused = eve.try_submit(&manifest("another", 1)).await.unwrap_err();
     assert_eq!(refused.code(), denied);
 
@@ -59,12 +55,12 @@ async fn each_role_may_do_what_it_says() {
     let said = acts(&mut ada).await.unwrap();
     let by_bob: Vec<_> = said
         .iter()
-        .filter(|act| act.by.as_ref().is_some_and(|by| by.key == key(&bob)))
+        .filter(|act| act.by.as_ref().is_some_and(|by| by.key == bob.key()))
         .map(|act| act.what.as_str())
         .collect();
     assert_eq!(by_bob, ["revoked the right to submit jobs", &format!("cancelled job {job}")]);
 
-    revoke(&mut owner, What::Scientist(key(&ada))).await.unwrap();
+    revoke(&mut owner, What::Scientist(ada.key())).await.unwrap();
     assert_eq!(
         acts(&mut ada).await,
         Err(denied),

@@ -10,11 +10,12 @@ use manyhands_core::worker::selfchosen::{Commitment, Salt};
 use manyhands_proto::convert::encode_manifest;
 use manyhands_proto::v1;
 use manyhands_proto::v1::coordinator_message::Message as Say;
+use manyhands_test_support::messages::success;
 use tokio::task::JoinSet;
 use tokio_util::sync::CancellationToken;
 
 use crate::grid::{Grid, draft, manifest};
-use crate::worker::{Worker, success};
+use crate::worker::Worker;
 
 /// Eight founders, and ten answers that are compared until a host is believed.
 const CONFIDENCE: Confidence =

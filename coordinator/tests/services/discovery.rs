@@ -38,8 +38,8 @@ impl Host {
     }
 
     /// Takes calls from now on, with this key.
-    async fn listen(&mut self, identity: &Identity) -> SocketAddr {
-        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+    async fn listen(&mut self, at: &str, identity: &Identity) -> SocketAddr {
+        let listener = TcpListener::bind(at).await.unwrap();
         let address = listener.local_addr().unwrap();
         let incoming = Incoming::tls(listener, server_config(identity).unwrap(), Bounds::default());
         let (_reporter, health) = tonic_health::server::health_reporter();
@@ -89,7 +89,7 @@ async fn a_host_that_answers_is_counter_signed() {
     let grid = Grid::start().await;
     let mut host = Host::enrolled(&grid).await;
     let identity = host.identity.clone();
-    let address = host.listen(&identity).await;
+    let address = host.listen("127.0.0.1:0", &identity).await;
     let registered = host.registered(host.record(address, 1)).await;
     let [witness] = registered.witnesses() else { panic!("one witness, not {registered:?}") };
     assert_eq!((witness.by, witness.address.socket_addr()), (host.project, address));
@@ -103,7 +103,7 @@ async fn a_host_that_answers_is_counter_signed() {
 async fn whoever_else_answers_there_is_no_witness() {
     let grid = Grid::start().await;
     let mut host = Host::enrolled(&grid).await;
-    let address = host.listen(&fresh_identity()).await;
+    let address = host.listen("127.0.0.1:0", &fresh_identity()).await;
     assert_eq!(host.registered(host.record(address, 1)).await.witnesses(), []);
     grid.stop().await;
 }
@@ -115,13 +115,7 @@ async fn an_address_of_somebody_else_is_not_dialled() {
     let mut host = Host::enrolled(&grid).await;
     // It would answer, and with the right key: but 127.0.0.2 is not where the call comes from.
     let identity = host.identity.clone();
-    let listener = TcpListener::bind("127.0.0.2:0").await.unwrap();
-    let address = listener.local_addr().unwrap();
-    let incoming = Incoming::tls(listener, server_config(&identity).unwrap(), Bounds::default());
-    let (_reporter, health) = tonic_health::server::health_reporter();
-    host.serving.spawn(async move {
-        Server::builder().add_service(health).serve_with_incoming(incoming).await.unwrap();
-    });
+    let address = host.listen("127.0.0.2:0", &identity).await;
     assert_eq!(host.registered(host.record(address, 1)).await.witnesses(), []);
     grid.stop().await;
 }

@@ -7,10 +7,11 @@ use manyhands_core::base::digest::Digest;
 use manyhands_core::base::time::Span;
 use manyhands_proto::pushback::pushback;
 use manyhands_proto::v1;
+use manyhands_test_support::messages::{capabilities, enrolment, success};
 use tonic::{Code, Status};
 
 use crate::grid::{Grid, Person, fresh_identity, manifest};
-use crate::worker::{Worker, capabilities, success};
+use crate::worker::Worker;
 
 const NICKNAME: &str = "attic-of-the-countess";
 const VOLUNTEER: &str = "ada-of-the-engine";
@@ -19,12 +20,7 @@ const VOLUNTEER: &str = "ada-of-the-engine";
 async fn countess(grid: &Grid) -> Worker {
     let token = grid.token(v1::Role::Host, VOLUNTEER).await;
     let mut person = Person::new(grid, fresh_identity()).await;
-    let (nickname, capabilities) = (NICKNAME.to_owned(), Some(capabilities()));
-    person
-        .work
-        .enrol(v1::EnrolRequest { token, nickname, capabilities, ..Default::default() })
-        .await
-        .unwrap();
+    person.work.enrol(enrolment(NICKNAME, &token)).await.unwrap();
     Worker::attached(person, Vec::new()).await.unwrap()
 }
 
@@ -133,8 +129,7 @@ async fn whoever_is_forgotten_is_gone_from_stream_list_and_database() {
     }
     let identity = worker.person.identity.clone();
     let mut person = Person::new(&grid, identity.clone()).await;
-    let (nickname, capabilities) = (NICKNAME.to_owned(), Some(capabilities()));
-    let enrol = v1::EnrolRequest { nickname, capabilities, ..Default::default() };
+    let enrol = enrolment(NICKNAME, "");
     assert_eq!(person.work.enrol(enrol).await.unwrap_err().code(), Code::PermissionDenied);
     assert_eq!(person.read(Digest([1; 32])).await.unwrap_err().code(), Code::PermissionDenied);
     let again = Worker::attached(Person::new(&grid, identity.clone()).await, Vec::new()).await;

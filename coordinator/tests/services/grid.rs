@@ -60,6 +60,13 @@ impl Grid {
         Self::with(|_| {}).await
     }
 
+    /// A coordinator with one open job of `units` units.
+    pub(crate) async fn with_job(name: &str, units: u32) -> Self {
+        let grid = Self::start().await;
+        grid.scientist().await.submit(&manifest(name, units)).await;
+        grid
+    }
+
     pub(crate) async fn with(change: impl FnOnce(&mut Config)) -> Self {
         Self::in_dir(tempfile::tempdir().unwrap(), change).await
     }
@@ -153,6 +160,10 @@ impl Person {
             admin: AdminClient::new(channel.clone()),
             work: WorkClient::new(channel),
         }
+    }
+
+    pub(crate) fn key(&self) -> Bytes {
+        Bytes::copy_from_slice(self.identity.public_key().as_bytes())
     }
 
     pub(crate) async fn put(&mut self, bytes: &[u8]) -> Result<Digest, Status> {

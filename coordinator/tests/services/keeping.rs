@@ -8,10 +8,10 @@ use manyhands_coordinator::backup::{BackupError, backup, restore};
 use manyhands_core::base::digest::Digest;
 use manyhands_core::base::time::Span;
 use manyhands_proto::v1;
+use manyhands_test_support::messages::{blob_output, success, with_outputs};
 use tonic::Code;
 
-use crate::grid::{Grid, Person, digest_bytes, manifest};
-use crate::worker::{success, with_outputs};
+use crate::grid::{Grid, Person, manifest};
 
 /// Larger than what travels inside a report, so that it is a blob.
 const RESULT: &[u8] = &[7; 100_000];
@@ -23,11 +23,8 @@ async fn grid_with_results() -> (Grid, Person, u64) {
     let job = ada.submit(&manifest("kept", 2)).await.job;
     let mut worker = grid.host().await;
     let replica = worker.lease().await;
-    let digest = worker.person.put(RESULT).await.unwrap();
-    let size_bytes = RESULT.len() as u64;
-    let name = "stdout".to_owned();
-    let output =
-        v1::Artefact { name, digest: digest_bytes(digest), size_bytes, ..Default::default() };
+    worker.person.put(RESULT).await.unwrap();
+    let output = blob_output("stdout", RESULT);
     assert_eq!(worker.report(vec![with_outputs(replica, vec![output])]).await, []);
     (grid, ada, job)
 }

@@ -7,9 +7,9 @@ use manyhands_proto::v1::coordinator_message::Message as In;
 use manyhands_proto::v1::unit_outputs::End;
 use manyhands_proto::v1::worker_message::Message as Out;
 use manyhands_proto::{convert, statement};
+use manyhands_test_support::messages::{blob_output, success, with_outputs};
 
-use crate::grid::{Grid, digest_bytes, manifest};
-use crate::worker::{success, with_outputs};
+use crate::grid::{Grid, manifest};
 
 /// What the one output of a unit says.
 fn said(unit: &v1::UnitOutputs) -> &[u8] {
@@ -95,8 +95,7 @@ async fn a_waiting_host_gets_work_as_soon_as_there_is_some() {
 
 #[tokio::test]
 async fn a_report_may_come_twice_but_counts_once() {
-    let grid = Grid::start().await;
-    grid.scientist().await.submit(&manifest("again", 1)).await;
+    let grid = Grid::with_job("again", 1).await;
     let mut worker = grid.host().await;
     let replica = worker.lease().await;
     assert_eq!(worker.report(vec![success(replica, b"a")]).await, []);
@@ -107,12 +106,9 @@ async fn a_report_may_come_twice_but_counts_once() {
 
 #[tokio::test]
 async fn a_host_that_contradicts_itself_leaves_a_proof_that_anybody_can_verify() {
-    let grid = Grid::start().await;
-    grid.scientist().await.submit(&manifest("equivocation", 2)).await;
+    let grid = Grid::with_job("equivocation", 2).await;
     let mut worker = grid.host().await;
-    worker.want(2).await;
-    let replicas: Vec<_> =
-        worker.leases().await.leases.iter().map(|lease| lease.replica.unwrap()).collect();
+    let replicas = worker.replicas(2).await;
     let reports = replicas.iter().map(|replica| success(*replica, b"a")).collect();
     assert_eq!(worker.report(reports).await, []);
     let mut operator = grid.operator().await;
@@ -152,20 +148,12 @@ async fn only_the_operator_pardons_and_only_whom_there_is_something_to_pardon() 
 
 #[tokio::test]
 async fn large_outputs_are_put_before_they_are_reported() {
-    let grid = Grid::start().await;
-    grid.scientist().await.submit(&manifest("large", 1)).await;
+    let grid = Grid::with_job("large", 1).await;
     let mut worker = grid.host().await;
     let replica = worker.lease().await;
     let bytes = vec![3; 300_000];
     let digest = Digest::of(&bytes);
-    let output = v1::Artefact {
-        name: "big".to_owned(),
-        digest: digest_bytes(digest),
-        size_bytes: bytes.len() as u64,
-        inline: None,
-        salt: bytes::Bytes::new(),
-    };
-    let report = with_outputs(replica, vec![output]);
+    let report = with_outputs(replica, vec![blob_output("big", &bytes)]);
     let refused = worker.report(vec![report.clone()]).await;
     assert!(refused[0].reason.contains(&digest.to_string()), "{refused:?}");
     worker.person.put(&bytes).await.unwrap();
@@ -175,8 +163,7 @@ async fn large_outputs_are_put_before_they_are_reported() {
 
 #[tokio::test]
 async fn a_worker_that_comes_back_keeps_what_it_names_and_gives_back_the_rest() {
-    let grid = Grid::start().await;
-    grid.scientist().await.submit(&manifest("back", 2)).await;
+    let grid = Grid::with_job("back", 2).await;
     let mut worker = grid.host().await;
     worker.want(2).await;
     let leases = worker.leases().await.leases;
@@ -215,8 +202,7 @@ async fn cancelling_a_job_aborts_its_replicas() {
 
 #[tokio::test]
 async fn renewing_moves_the_deadline() {
-    let grid = Grid::start().await;
-    grid.scientist().await.submit(&manifest("renew", 1)).await;
+    let grid = Grid::with_job("renew", 1).await;
     let mut worker = grid.host().await;
     worker.want(1).await;
     let lease = worker.leases().await.leases.remove(0);

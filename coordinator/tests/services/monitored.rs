@@ -2,8 +2,9 @@
 
 use std::collections::BTreeSet;
 
+use manyhands_test_support::messages::success;
+
 use crate::grid::{Grid, get, manifest};
-use crate::worker::success;
 
 #[tokio::test]
 async fn numbers_say_what_happened_and_how_things_stand() {

@@ -3,9 +3,9 @@
 use manyhands_coordinator::{Coordinator, RunError};
 use manyhands_proto::v1;
 use manyhands_proto::v1::coordinator_message::Message as In;
+use manyhands_test_support::messages::success;
 
 use crate::grid::{Grid, config, manifest};
-use crate::worker::success;
 
 #[tokio::test]
 async fn a_restart_in_the_middle_keeps_everything() {
@@ -13,8 +13,7 @@ async fn a_restart_in_the_middle_keeps_everything() {
     let mut scientist = grid.scientist().await;
     let reply = scientist.submit(&manifest("restart", 2)).await;
     let mut first = grid.host().await;
-    first.want(2).await;
-    let replicas: Vec<_> = first.leases().await.leases.iter().map(|l| l.replica.unwrap()).collect();
+    let replicas = first.replicas(2).await;
     assert_eq!(first.report(vec![success(replicas[0], b"x")]).await, []);
     let key = grid.invite.endpoint().clone();
 
@@ -56,8 +55,7 @@ async fn hosts_are_told_how_long_to_take_for_coming_back() {
 
 #[tokio::test]
 async fn a_stop_tells_workers_to_drain_and_takes_their_last_reports() {
-    let grid = Grid::start().await;
-    grid.scientist().await.submit(&manifest("drain", 1)).await;
+    let grid = Grid::with_job("drain", 1).await;
     let mut worker = grid.host().await;
     let replica = worker.lease().await;
     let stopping = async { grid.stop().await };

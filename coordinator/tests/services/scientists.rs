@@ -3,14 +3,10 @@
 use bytes::Bytes;
 use manyhands_proto::convert::encode_manifest;
 use manyhands_proto::v1;
+use manyhands_test_support::messages::{blob_output, success, with_outputs};
 use tonic::Code;
 
-use crate::grid::{Grid, MODULE, Person, digest_bytes, manifest};
-use crate::worker::{success, with_outputs};
-
-fn key(person: &Person) -> Bytes {
-    Bytes::copy_from_slice(person.identity.public_key().as_bytes())
-}
+use crate::grid::{Grid, MODULE, Person, manifest};
 
 async fn list(operator: &mut Person) -> Vec<v1::Scientist> {
     let request = v1::ScientistsRequest { after: Bytes::new(), limit: 0 };
@@ -29,8 +25,8 @@ async fn the_operator_sees_what_each_scientist_has() {
 
     let all = list(&mut operator).await;
     assert!(all.is_sorted_by(|one, next| one.key < next.key));
-    let of = |all: &[v1::Scientist], person| {
-        all.iter().find(|scientist| scientist.key == key(person)).unwrap().clone()
+    let of = |all: &[v1::Scientist], person: &Person| {
+        all.iter().find(|scientist| scientist.key == person.key()).unwrap().clone()
     };
     let held = (encode_manifest(&described).unwrap().0.len() + MODULE.len()) as u64;
     let seen = of(&all, &ada);
@@ -51,7 +47,7 @@ async fn a_bound_that_is_reached_is_named_to_its_scientist() {
     let mut ada = grid.scientist().await;
     let mut operator = grid.operator().await;
     let one_job = v1::AllotRequest {
-        key: key(&ada),
+        key: ada.key(),
         jobs_max: Some(v1::Bound { max: Some(1) }),
         share: Some(2),
         ..Default::default()
@@ -65,7 +61,7 @@ async fn a_bound_that_is_reached_is_named_to_its_scientist() {
     assert!(refused.message().contains("1, and there may be 1; wait"), "{refused}");
 
     let no_bound = v1::AllotRequest {
-        key: key(&ada),
+        key: ada.key(),
         jobs_max: Some(v1::Bound::default()),
         ..Default::default()
     };
@@ -76,18 +72,12 @@ async fn a_bound_that_is_reached_is_named_to_its_scientist() {
 
 #[tokio::test]
 async fn no_host_makes_results_look_larger_than_they_are() {
-    let grid = Grid::start().await;
-    grid.scientist().await.submit(&manifest("modest", 1)).await;
+    let grid = Grid::with_job("modest", 1).await;
     let mut worker = grid.host().await;
     let replica = worker.lease().await;
     let bytes = vec![3; 100_000];
-    let digest = worker.person.put(&bytes).await.unwrap();
-    let output = |size_bytes| v1::Artefact {
-        name: "big".to_owned(),
-        digest: digest_bytes(digest),
-        size_bytes,
-        ..Default::default()
-    };
+    worker.person.put(&bytes).await.unwrap();
+    let output = |size_bytes| v1::Artefact { size_bytes, ..blob_output("big", &bytes) };
     let refused = worker.report(vec![with_outputs(replica, vec![output(1 << 20)])]).await;
     assert!(refused[0].reason.contains("has 100000 bytes"), "{refused:?}");
     assert_eq!(worker.report(vec![with_outputs(replica, vec![output(100_000)])]).await, []);
@@ -97,7 +87,7 @@ async fn no_host_makes_results_look_larger_than_they_are() {
 async fn only_the_operator_says_what_scientists_have() {
     let grid = Grid::start().await;
     let mut ada = grid.scientist().await;
-    let more = v1::AllotRequest { key: key(&ada), share: Some(9), ..Default::default() };
+    let more = v1::AllotRequest { key: ada.key(), share: Some(9), ..Default::default() };
     assert_eq!(ada.admin.allot(more).await.unwrap_err().code(), Code::PermissionDenied);
     let all = v1::ScientistsRequest::default();
     assert_eq!(ada.admin.scientists(all).await.unwrap_err().code(), Code::PermissionDenied);
@@ -109,11 +99,11 @@ async fn only_the_operator_says_what_scientists_have() {
         ..Default::default()
     };
     assert_eq!(operator.admin.allot(nobody).await.unwrap_err().code(), Code::NotFound);
-    let nothing = v1::AllotRequest { key: key(&ada), ..Default::default() };
+    let nothing = v1::AllotRequest { key: ada.key(), ..Default::default() };
     assert_eq!(operator.admin.allot(nothing).await.unwrap_err().code(), Code::InvalidArgument);
     let too_many = v1::Bound { max: Some(1 << 32) };
     let too_many =
-        v1::AllotRequest { key: key(&ada), units_max: Some(too_many), ..Default::default() };
+        v1::AllotRequest { key: ada.key(), units_max: Some(too_many), ..Default::default() };
     let refused = operator.admin.allot(too_many).await.unwrap_err();
     assert!(refused.message().contains("units_max"), "{refused}");
 }

@@ -4,14 +4,14 @@ use std::collections::BTreeSet;
 use std::fs;
 
 use manyhands_coordinator::backup::{backup, restore};
-use manyhands_core::base::digest::Digest;
 use manyhands_core::base::key::Key;
 use manyhands_core::job::manifest::{Axis, Draft, Manifest, Values};
 use manyhands_proto::v1;
+use manyhands_test_support::messages::{enrolment, inline_output, with_outputs};
 
-use crate::grid::{Grid, Person, digest_bytes, draft, fresh_identity, manifest};
+use crate::grid::{Grid, Person, draft, fresh_identity, manifest};
 use crate::visitor::{Visitor, status, with_site};
-use crate::worker::{Worker, capabilities, with_outputs};
+use crate::worker::Worker;
 
 /// A grid in which two volunteers have computed one unit, and everything is called the same, as far as it may be so long.
 struct Project {
@@ -37,23 +37,10 @@ impl Project {
         scientist.submit(&Manifest::new(draft).unwrap()).await;
         let mut hosts = [grid.host().await, grid.host().await];
         for host in &mut hosts {
-            let (digest, size_bytes) =
-                (digest_bytes(Digest::of(name.as_bytes())), name.len() as u64);
-            let output = v1::Artefact {
-                name: short.clone(),
-                digest,
-                size_bytes,
-                inline: Some(name.to_owned().into()),
-                ..Default::default()
-            };
+            let output = inline_output(&short, name.as_bytes());
             let replica = host.lease().await;
             assert_eq!(host.report(vec![with_outputs(replica, vec![output])]).await, []);
-            let again = v1::EnrolRequest {
-                nickname: short.clone(),
-                capabilities: Some(capabilities()),
-                ..Default::default()
-            };
-            host.person.work.enrol(again).await.unwrap();
+            host.person.work.enrol(enrolment(&short, "")).await.unwrap();
         }
         grid.token(v1::Role::Host, &short).await;
         Visitor::of(&grid).wait_for("/counters.json", "\"results\":2").await;

@@ -8,13 +8,14 @@ use manyhands_proto::identity::Identity;
 use manyhands_proto::statement;
 use manyhands_proto::v1::coordinator_message::Message as In;
 use manyhands_proto::v1::worker_message::Message as Out;
-use manyhands_proto::v1::{self, report};
+use manyhands_proto::v1::{self};
+use manyhands_test_support::messages::{capabilities, enrolment, success};
 use tokio::sync::mpsc;
 use tokio_stream::wrappers::ReceiverStream;
 use tokio_util::sync::CancellationToken;
 use tonic::{Status, Streaming};
 
-use crate::grid::{Grid, Person, digest_bytes};
+use crate::grid::{Grid, Person};
 
 /// An attached worker.
 pub(crate) struct Worker {
@@ -31,47 +32,10 @@ pub(crate) struct Worker {
     ended: VecDeque<u64>,
 }
 
-pub(crate) fn capabilities() -> v1::Capabilities {
-    v1::Capabilities {
-        slots: 2,
-        memory_bytes: 1 << 30,
-        profiles: vec![1],
-        engine: "test 1".to_owned(),
-        isa: "x86_64".to_owned(),
-        os: "linux".to_owned(),
-        applies_raised_limits: false,
-    }
-}
-
-/// A report of success with one small output.
-pub(crate) fn success(replica: v1::ReplicaId, output: &[u8]) -> v1::Report {
-    let artefact = v1::Artefact {
-        name: "stdout".to_owned(),
-        digest: digest_bytes(Digest::of(output)),
-        size_bytes: output.len() as u64,
-        inline: Some(Bytes::copy_from_slice(output)),
-        salt: Bytes::new(),
-    };
-    with_outputs(replica, vec![artefact])
-}
-
-pub(crate) fn with_outputs(replica: v1::ReplicaId, outputs: Vec<v1::Artefact>) -> v1::Report {
-    let usage =
-        v1::Usage { cpu_ms: 5, wall_ms: 6, memory_peak_bytes: 7, steps: 0, work: 5_000_000 };
-    let outcome = Some(report::Outcome::Success(v1::Success { outputs }));
-    v1::Report { replica: Some(replica), usage: Some(usage), outcome, ..Default::default() }
-}
-
 impl Worker {
     pub(crate) async fn enrolled(grid: &Grid, identity: Identity, token: &str) -> Self {
         let mut person = Person::new(grid, identity).await;
-        let request = v1::EnrolRequest {
-            token: token.to_owned(),
-            nickname: "box".to_owned(),
-            capabilities: Some(capabilities()),
-            ..Default::default()
-        };
-        person.work.enrol(request).await.unwrap();
+        person.work.enrol(enrolment("box", token)).await.unwrap();
         Self::attached(person, Vec::new()).await.unwrap()
     }
 
@@ -86,17 +50,9 @@ impl Worker {
         let message = Some(Out::Hello(hello));
         to.send(v1::WorkerMessage { message }).await.unwrap();
         let from = person.work.attach(ReceiverStream::new(messages)).await?.into_inner();
-        let manifests = BTreeMap::new();
-        let mut worker = Self {
-            person,
-            host: 0,
-            return_ms: 0,
-            to,
-            from,
-            batch: 0,
-            manifests,
-            ended: VecDeque::new(),
-        };
+        let (manifests, ended) = Default::default();
+        let mut worker =
+            Self { person, host: 0, return_ms: 0, to, from, batch: 0, manifests, ended };
         match worker.next().await? {
             Some(In::Welcome(welcome)) => {
                 worker.host = welcome.host;
@@ -109,11 +65,7 @@ impl Worker {
 
     /// Comes back with units that it chose itself.
     pub(crate) async fn claiming(self, grid: &Grid, claim: v1::Claim) -> Self {
-        let person = Person::new(grid, self.person.identity.clone()).await;
-        let manifests = self.manifests.clone();
-        drop(self);
-        let hello = v1::Hello { claims: vec![claim], ..Default::default() };
-        Self { manifests, ..Self::greeted(person, hello).await.unwrap() }
+        self.reconnected(grid, v1::Hello { claims: vec![claim], ..Default::default() }).await
     }
 
     /// What came of a claim.
@@ -147,12 +99,17 @@ impl Worker {
         }
     }
 
-    /// Loses the connection and comes back on another one.
+    /// Comes back with the leases that it still holds.
     pub(crate) async fn reattached(self, grid: &Grid, held: Vec<v1::ReplicaId>) -> Self {
+        self.reconnected(grid, v1::Hello { held, ..Default::default() }).await
+    }
+
+    /// Drops the connection and attaches on a new one.
+    async fn reconnected(self, grid: &Grid, hello: v1::Hello) -> Self {
         let person = Person::new(grid, self.person.identity.clone()).await;
         let manifests = self.manifests.clone();
         drop(self);
-        Self { manifests, ..Self::attached(person, held).await.unwrap() }
+        Self { manifests, ..Self::greeted(person, hello).await.unwrap() }
     }
 
     pub(crate) async fn say(&mut self, message: Out) {
@@ -219,11 +176,15 @@ impl Worker {
         self.manifests.insert(job, manifest);
     }
 
+    /// Wants up to `count` leases and waits for them.
+    pub(crate) async fn replicas(&mut self, count: u32) -> Vec<v1::ReplicaId> {
+        self.want(count).await;
+        self.leases().await.leases.iter().map(|lease| lease.replica.unwrap()).collect()
+    }
+
     /// Wants one lease and waits for it.
     pub(crate) async fn lease(&mut self) -> v1::ReplicaId {
-        self.want(1).await;
-        let leases = self.leases().await.leases;
-        leases.first().unwrap().replica.unwrap()
+        self.replicas(1).await[0]
     }
 
     /// States in reports what they say, and signs them. What is broken stays so.

@@ -11,8 +11,7 @@ use manyhands_core::base::time::Span;
 use manyhands_core::job::JobState;
 use manyhands_core::job::policy::Policy;
 
-use crate::confidence;
-use crate::grid::{Grid, SCIENTIST, quorum_of, success};
+use crate::grid::{Grid, SCIENTIST, confident, quorum_of, success};
 use crate::quarrel::Quarrel;
 use crate::reopening::everybody_answers;
 
@@ -55,7 +54,7 @@ fn audit_waits_for_the_release() {
     for auditor_asks in [false, true] {
         let mut grid = Grid::new();
         let hosts = [(); 12].map(|()| grid.host_of_standing(50));
-        let job = grid.job(1, confidence::policy());
+        let job = grid.job(1, confident());
         everybody_answers(&mut grid, &hosts[..1], &success("truth"));
         grid.wait(Span(1));
         let turn = |grid: &Grid| grid.unit_row(job.unit(0)).turn.unwrap();

@@ -7,11 +7,6 @@ use manyhands_core::host::HostState;
 
 use crate::grid::{Grid, as_asked, quorum_of};
 
-fn says(grid: &mut Grid, host: HostId, text: &str) {
-    let lease = grid.lease_one(host);
-    grid.answer(host, lease.replica, text);
-}
-
 fn is_out_for_good(grid: &Grid, host: HostId) -> bool {
     matches!(grid.host_row(host).state, HostState::Suspended { until: None, .. })
 }
@@ -22,21 +17,21 @@ fn repeated(rest: Span, text: &str) -> (Grid, [HostId; 2]) {
     let mut grid = Grid::with(Settings { invalid_max: 1, ..as_asked() });
     let [first, second, a, b, c, d] = std::array::from_fn(|_| grid.host());
     let job = grid.job(1, quorum_of(2));
-    says(&mut grid, first, "lie");
-    says(&mut grid, a, "truth");
-    says(&mut grid, b, "truth");
+    grid.compute(first, "lie");
+    grid.compute(a, "truth");
+    grid.compute(b, "truth");
     assert_eq!(grid.assimilate(), [job.unit(0)]);
     assert!(!grid.host_row(first).is_active() && !is_out_for_good(&grid, first));
     grid.wait(rest);
     // An honest host has a fault elsewhere, so what it vouched for is opened again.
     grid.job(1, quorum_of(2));
-    says(&mut grid, a, "fault");
-    says(&mut grid, c, "truth");
-    says(&mut grid, d, "truth");
+    grid.compute(a, "fault");
+    grid.compute(c, "truth");
+    grid.compute(d, "truth");
     assert_eq!(grid.assimilate().len(), 1);
     grid.wait(Span(0));
-    says(&mut grid, second, text);
-    says(&mut grid, c, "truth");
+    grid.compute(second, text);
+    grid.compute(c, "truth");
     assert_eq!(grid.assimilate(), [job.unit(0)]);
     (grid, [first, second])
 }

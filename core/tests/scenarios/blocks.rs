@@ -7,32 +7,16 @@ use manyhands_core::api::reply::{Idle, Reply};
 use manyhands_core::base::address_block::AddressBlock;
 use manyhands_core::base::id::HostId;
 use manyhands_core::base::time::Span;
-use manyhands_core::job::policy::Policy;
-use manyhands_core::query::{self, Answer, Query, Subject};
+use manyhands_core::query::Subject;
+use manyhands_core::trust::Plan;
 use manyhands_core::trust::job_stats::Test;
-use manyhands_core::trust::{Confidence, Plan};
 use manyhands_core::unit::UnitState;
 
-use crate::grid::{Grid, draft, quorum_of, submission, success};
+use crate::grid::{CONFIDENCE, Grid, confident, draft, quorum_of, submission, success};
 
 /// A rented rack, and somebody else's place.
 const RACK: AddressBlock = AddressBlock::V4([203, 0, 113]);
 const HOME: AddressBlock = AddressBlock::V4([198, 51, 100]);
-
-/// Audits 4, probation 10, lead 2, founders 8.
-const CONFIDENCE: Confidence =
-    Confidence { error_ppb: 10_000_000, hostile_ppm: 100_000, colluding_ppm: 50_000 };
-
-fn sure() -> Policy {
-    Policy { confidence: Some(CONFIDENCE), ..Policy::default() }
-}
-
-fn why(grid: &Grid, subject: Subject) -> String {
-    match query::ask(&grid.store, &Query::Why(subject), grid.now).unwrap() {
-        Answer::Why(why) => why,
-        other => panic!("{other:?}"),
-    }
-}
 
 /// Ten volunteers in one rack are one voice, however often they ask.
 #[test]
@@ -40,14 +24,13 @@ fn a_rack_cannot_confirm_itself() {
     let mut grid = Grid::new();
     let job = grid.job(1, quorum_of(2));
     let rack: Vec<HostId> = (0..10).map(|_| grid.host_in(RACK)).collect();
-    let first = grid.lease_one(rack[0]);
-    grid.answer(rack[0], first.replica, "lie");
+    grid.compute(rack[0], "lie");
     for host in &rack {
         assert_eq!(grid.request(*host, 1).idle, Some(Idle::NothingLeft));
     }
     assert_eq!(grid.unit_row(job.unit(0)).state, UnitState::Open);
     assert_eq!(
-        why(&grid, Subject::Unit(job.unit(0))),
+        grid.why(Subject::Unit(job.unit(0))),
         "unit 1/0 wants another volunteer's replica; no host may have it: 1 of volunteers who had \
          it, 9 in the public address block of one who had it (see `own_networks`)"
     );
@@ -56,8 +39,7 @@ fn a_rack_cannot_confirm_itself() {
     assert!(forecast.waits.unwrap().is_for_good(), "so that `submit` says it");
     for text in ["truth", "truth"] {
         let honest = grid.host();
-        let lease = grid.lease_one(honest);
-        grid.answer(honest, lease.replica, text);
+        grid.compute(honest, text);
     }
     assert_eq!(grid.assimilate(), [job.unit(0)]);
     assert_eq!(grid.host_row(rack[0]).counters.invalid, 1);
@@ -69,8 +51,7 @@ fn an_own_network_is_no_block() {
     let mut grid = Grid::new();
     let job = grid.job(1, quorum_of(2));
     for host in [grid.host(), grid.host()] {
-        let lease = grid.lease_one(host);
-        grid.answer(host, lease.replica, "42");
+        grid.compute(host, "42");
     }
     assert_eq!(grid.assimilate(), [job.unit(0)]);
 }
@@ -102,18 +83,18 @@ fn whoever_was_drawn_and_has_moved_next_door_does_not_check() {
     let suspect = people[0];
     grid.blocks.insert(suspect, RACK);
     // So few answers that each is audited.
-    let job = grid.job(1, sure());
+    let job = grid.job(1, confident());
     let lease = grid.lease_one(suspect);
     grid.answer(suspect, lease.replica, "42");
     let unit = lease.replica.unit;
     grid.wait(Span(0));
-    let drawn = grid.unit_row(unit).turn.and_then(|turn| turn.host).unwrap();
+    let drawn = grid.auditor(unit).unwrap();
     assert_ne!(drawn, suspect);
     grid.blocks.insert(drawn, RACK);
     let got = grid.request(drawn, 9).leases;
     assert!(got.iter().all(|lease| lease.replica.unit != unit), "{got:?}");
     grid.wait(grid.job_row(job).policy.lease_ms);
-    let next = grid.unit_row(unit).turn.and_then(|turn| turn.host).unwrap();
+    let next = grid.auditor(unit).unwrap();
     assert!(next != drawn && next != suspect);
     let lease = grid.request(next, 1).leases.pop().unwrap();
     assert_eq!(lease.replica.unit, unit);
@@ -125,7 +106,7 @@ fn whoever_was_drawn_and_has_moved_next_door_does_not_check() {
 fn a_rack_founds_nothing_alone() {
     let mut grid = Grid::new();
     let rack: Vec<HostId> = (0..20).map(|_| grid.host_in(RACK)).collect();
-    let refused = grid.tell(submission(draft("in one rack", 5, sure())));
+    let refused = grid.tell(submission(draft("in one rack", 5, confident())));
     let refusal = Refusal::TooFewVolunteers { needed: 2, present: 1, volunteers: 20 };
     assert_eq!(refused, Reply::Refused(refusal.clone()));
     assert_eq!(
@@ -136,7 +117,7 @@ fn a_rack_founds_nothing_alone() {
          less"
     );
     grid.host();
-    let job = grid.job(5, sure());
+    let job = grid.job(5, confident());
     for host in &rack {
         for lease in grid.request(*host, 9).leases {
             grid.report(*host, lease.replica, success("lie"));

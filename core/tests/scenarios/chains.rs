@@ -53,11 +53,9 @@ fn a_false_checkpoint_spoils_one_chain() {
     grid.take_aborts();
 
     let [honest, others @ ..] = [grid.host(), grid.host(), grid.host()];
-    let continued = grid.lease_one(honest).replica;
-    grid.answer(honest, continued, "spoilt");
+    grid.compute(honest, "spoilt");
     for host in others {
-        let replica = grid.lease_one(host).replica;
-        grid.answer(host, replica, "42");
+        grid.compute(host, "42");
     }
     assert_eq!(grid.assimilate(), [job.unit(0)]);
     let unit = grid.unit_row(job.unit(0));
@@ -113,9 +111,7 @@ fn a_suspended_host_takes_its_chains_with_it() {
     assert_eq!(grid.assimilate(), [], "the liar's chain has no vote");
 
     let last = grid.host();
-    for replica in grid.lease(last, 2) {
-        grid.answer(last, replica, "spoilt");
-    }
+    grid.compute_up_to(last, 2, "spoilt");
     assert_eq!(grid.assimilate(), [job.unit(0)]);
     let verdict = grid.unit_row(job.unit(0)).replicas[1].verdict();
     assert_eq!(verdict, Some(Verdict::Inconclusive));

@@ -5,27 +5,17 @@ use manyhands_core::api::command::{Command, Outcome, ReplicaReport, Report};
 use manyhands_core::api::effect::Effect;
 use manyhands_core::api::refusal::Refusal;
 use manyhands_core::api::reply::{Idle, LeaseGrant, Reply, Reported};
-use manyhands_core::base::id::{HostId, JobId, ReplicaId, UnitId};
+use manyhands_core::base::id::{HostId, JobId, ReplicaId};
 use manyhands_core::base::time::Span;
 use manyhands_core::host::HostState;
 use manyhands_core::job::JobState;
-use manyhands_core::job::policy::Policy;
 use manyhands_core::store::Store;
+use manyhands_core::trust::Plan;
 use manyhands_core::trust::job_stats::Test;
-use manyhands_core::trust::{Confidence, Plan};
 use manyhands_core::unit::UnitState;
 use manyhands_core::unit::replica::{ReplicaState, Verdict};
 
-use crate::grid::{Grid, draft, submission, success};
-
-/// One wrong answer in a hundred, against a tenth of the work in hostile hands, half of them of one
-/// ring: audits 4, probation 10, lead 2, founders 8.
-const CONFIDENCE: Confidence =
-    Confidence { error_ppb: 10_000_000, hostile_ppm: 100_000, colluding_ppm: 50_000 };
-
-pub(crate) fn policy() -> Policy {
-    Policy { confidence: Some(CONFIDENCE), ..Policy::default() }
-}
+use crate::grid::{CONFIDENCE, Grid, confident, draft, submission, success};
 
 fn plan() -> Plan {
     Plan::new(&CONFIDENCE)
@@ -45,7 +35,7 @@ impl Crowd {
     /// A crowd all of whom have standing.
     pub(crate) fn founded(grid: &mut Grid) -> Self {
         let crowd = Self::of(grid, plan().founders() as usize + 4);
-        let job = grid.job(80, policy());
+        let job = grid.job(80, confident());
         crowd.work_until_done(grid, job, 4);
         let of_standing = |host: &&HostId| grid.host_row(**host).has_standing(plan().probation);
         assert!(crowd.hosts.iter().filter(of_standing).count() >= plan().founders() as usize);
@@ -100,16 +90,12 @@ impl Crowd {
     }
 }
 
-fn turn_of(grid: &Grid, unit: UnitId) -> Option<HostId> {
-    grid.unit_row(unit).turn.and_then(|turn| turn.host)
-}
-
 /// Whoever answers first is not believed while nobody has standing.
 #[test]
 fn at_the_beginning_an_answer_must_lead() {
     let mut grid = Grid::new();
     let crowd = Crowd::of(&mut grid, 4);
-    let job = grid.job(1, policy());
+    let job = grid.job(1, confident());
     for (count, host) in crowd.hosts.iter().take(2).enumerate() {
         let replica = grid.lease_one(*host).replica;
         assert_eq!(grid.unit_row(replica.unit).state, UnitState::Open, "after {count}");
@@ -129,7 +115,7 @@ fn at_the_beginning_an_answer_must_lead() {
 fn hosts_of_standing_are_believed_and_audited() {
     let mut grid = Grid::new();
     let crowd = Crowd::founded(&mut grid);
-    let job = grid.job(120, policy());
+    let job = grid.job(120, confident());
     crowd.work_until_done(&mut grid, job, 4);
     let row = grid.job_row(job);
     assert_eq!((row.counts.done, row.tally.invalid, row.tally.reopened), (120, 0, 0));
@@ -146,7 +132,7 @@ fn hosts_of_standing_are_believed_and_audited() {
 fn no_audit_is_drawn_while_the_job_lacks_answers() {
     let mut grid = Grid::new();
     let crowd = Crowd::founded(&mut grid);
-    let job = grid.job(300, policy());
+    let job = grid.job(300, confident());
     let answered = |grid: &Grid| grid.store.parts(job, HostId(0), 99).unwrap();
     while grid.job_row(job).counts.waiting > 0 {
         crowd.work(&mut grid, 4);
@@ -166,7 +152,7 @@ fn no_audit_is_drawn_while_the_job_lacks_answers() {
 fn auditors_are_drawn_by_lot() {
     let mut grid = Grid::new();
     let crowd = Crowd::founded(&mut grid);
-    let job = grid.job(120, policy());
+    let job = grid.job(120, confident());
     let mut audited = None;
     while audited.is_none() {
         let host = crowd.hosts[0];
@@ -185,14 +171,14 @@ fn auditors_are_drawn_by_lot() {
         assert!(grid.lease(*host, 5).iter().all(|replica| replica.unit != unit.id));
     }
     grid.wait(Span(1));
-    let drawn = turn_of(&grid, unit.id).unwrap();
+    let drawn = grid.auditor(unit.id).unwrap();
     assert!(grid.take_effects().contains(&Effect::Turn { host: drawn }));
     assert_ne!(drawn, crowd.hosts[0]);
     for host in crowd.hosts.iter().filter(|host| **host != drawn) {
         assert!(grid.lease(*host, 5).iter().all(|replica| replica.unit != unit.id));
     }
     grid.wait(Span::minutes(11));
-    let next = turn_of(&grid, unit.id);
+    let next = grid.auditor(unit.id);
     assert_ne!(next, Some(drawn), "the lot fell again");
     let next = next.expect("hosts that asked lately");
     assert!(grid.lease(next, 1).contains(&unit.id.replica(1)), "the turn comes first");
@@ -208,18 +194,17 @@ fn auditors_are_drawn_by_lot() {
 fn an_accomplices_late_answer_is_no_audit() {
     let mut grid = Grid::new();
     let hosts: [_; 8] = std::array::from_fn(|_| grid.host_of_standing(plan().probation));
-    let unit = grid.job(1, policy()).unit(0);
+    let unit = grid.job(1, confident()).unit(0);
     let expired = grid.lease_one(hosts[0]).replica;
     grid.wait(Span::minutes(11));
     grid.take_aborts();
-    let replica = grid.lease_one(hosts[1]).replica;
-    grid.answer(hosts[1], replica, "lie");
+    grid.compute(hosts[1], "lie");
     grid.wait(Span(1));
-    let drawn = turn_of(&grid, unit).expect("the only answer of a job is checked");
+    let drawn = grid.auditor(unit).expect("the only answer of a job is checked");
     assert!(hosts[2..].contains(&drawn));
     grid.answer(hosts[0], expired, "lie");
     let row = grid.unit_row(unit);
-    assert_eq!((row.state, turn_of(&grid, unit)), (UnitState::Open, Some(drawn)));
+    assert_eq!((row.state, grid.auditor(unit)), (UnitState::Open, Some(drawn)));
     assert!(row.replicas[1].outputs()[0].inline.is_some(), "an open unit keeps its outputs");
 }
 
@@ -227,12 +212,11 @@ fn an_accomplices_late_answer_is_no_audit() {
 fn an_auditor_that_drops_a_unit_is_drawn_again_only_after_all_others() {
     let mut grid = Grid::new();
     let hosts: [_; 8] = std::array::from_fn(|_| grid.host_of_standing(plan().probation));
-    let unit = grid.job(1, policy()).unit(0);
-    let replica = grid.lease_one(hosts[0]).replica;
-    grid.answer(hosts[0], replica, "truth");
+    let unit = grid.job(1, confident()).unit(0);
+    grid.compute(hosts[0], "truth");
     let mut drawn = [(); 8].map(|()| {
         grid.wait(Span::seconds(10));
-        let host = turn_of(&grid, unit).unwrap();
+        let host = grid.auditor(unit).unwrap();
         let replica = grid.lease_one(host).replica;
         grid.report(host, replica, Outcome::Aborted);
         host
@@ -248,7 +232,7 @@ fn newcomers_are_compared_and_not_believed() {
     let mut grid = Grid::new();
     let mut crowd = Crowd::founded(&mut grid);
     let newcomer = grid.host();
-    let job = grid.job(150, policy());
+    let job = grid.job(150, confident());
     let leased = grid.request(newcomer, 5);
     assert_eq!((leased.leases.len(), leased.idle), (0, Some(Idle::OnProbation)));
     for _ in 0..3 {
@@ -281,7 +265,7 @@ fn a_lone_lie_costs_all_standing() {
     let mut crowd = Crowd::founded(&mut grid);
     let liar = crowd.hosts[3];
     crowd.liars.push(liar);
-    let job = grid.job(120, policy());
+    let job = grid.job(120, confident());
     crowd.work_until_done(&mut grid, job, 4);
     let row = grid.host_row(liar);
     assert_eq!((row.standing.life, row.standing.compared), (1, 0));
@@ -297,7 +281,7 @@ fn a_lone_lie_costs_all_standing() {
     assert!(rest.is_some_and(|rest| rest <= Span::hours(24)));
     grid.wait(Span::hours(24));
     assert_eq!(grid.host_row(liar).state, HostState::Active);
-    grid.job(5, policy());
+    grid.job(5, confident());
     assert_eq!(grid.request(liar, 1).idle, Some(Idle::OnProbation));
 }
 
@@ -307,7 +291,7 @@ fn liars_who_agree_are_banned() {
     let mut grid = Grid::new();
     let mut crowd = Crowd::of(&mut grid, 6);
     crowd.liars = vec![crowd.hosts[0], crowd.hosts[2]];
-    let job = grid.job(1, policy());
+    let job = grid.job(1, confident());
     for host in crowd.hosts.clone() {
         let replica = grid.lease_one(host).replica;
         crowd.answer(&mut grid, host, replica);
@@ -328,7 +312,7 @@ fn a_newcomer_uncovers_a_lie() {
     let mut crowd = Crowd::founded(&mut grid);
     let liar = crowd.hosts[0];
     crowd.liars.push(liar);
-    let job = grid.job(120, policy());
+    let job = grid.job(120, confident());
     // The liar answers until one answer is believed.
     let mut told = None;
     while told.is_none() {
@@ -367,7 +351,7 @@ fn whoever_was_outvoted_by_liars_is_let_on() {
     let ring = Crowd::of(&mut grid, 3);
     let ring = Crowd { liars: ring.hosts.clone(), ..ring };
     let honest = Crowd::of(&mut grid, 9);
-    let job = grid.job(1, policy());
+    let job = grid.job(1, confident());
     let alice = honest.hosts[0];
     let replica = grid.lease_one(alice).replica;
     honest.answer(&mut grid, alice, replica);
@@ -379,7 +363,7 @@ fn whoever_was_outvoted_by_liars_is_let_on() {
     assert!(!grid.host_row(alice).is_active());
     grid.assimilate();
     // Elsewhere the ring is outvoted.
-    let other = grid.job(1, policy());
+    let other = grid.job(1, confident());
     let truth = grid.lease_one(honest.hosts[1]).replica;
     honest.answer(&mut grid, honest.hosts[1], truth);
     for liar in &ring.hosts[..2] {
@@ -402,11 +386,11 @@ fn whoever_was_outvoted_by_liars_is_let_on() {
 fn a_confidence_that_the_hosts_cannot_give_is_refused() {
     let mut grid = Grid::new();
     Crowd::of(&mut grid, 1);
-    let refused = grid.tell(submission(draft("too sure", 5, policy())));
+    let refused = grid.tell(submission(draft("too sure", 5, confident())));
     let refusal = Refusal::TooFewVolunteers { needed: 2, present: 1, volunteers: 1 };
     assert_eq!(refused, Reply::Refused(refusal));
     Crowd::of(&mut grid, 1);
-    grid.job(5, policy());
+    grid.job(5, confident());
 }
 
 /// A crash between the answers and the audits loses none of both.
@@ -414,7 +398,7 @@ fn a_confidence_that_the_hosts_cannot_give_is_refused() {
 fn audits_that_are_owed_survive_a_restart() {
     let mut grid = Grid::new();
     let crowd = Crowd::founded(&mut grid);
-    let job = grid.job(60, policy());
+    let job = grid.job(60, confident());
     for _ in 0..1_000 {
         if grid.job_row(job).state == JobState::Finished {
             break;

@@ -1,9 +1,9 @@
 //! Two hosts differ about a unit of a step program: both are asked how their runs went, and one step
 //! tells who is wrong.
 
-use manyhands_core::api::command::{Command, Outcome, ReplicaReport, Report, Signed};
+use manyhands_core::api::command::{Outcome, ReplicaReport, Signed};
 use manyhands_core::api::refusal::Refusal;
-use manyhands_core::api::reply::{Reply, Reported};
+use manyhands_core::api::reply::Reported;
 use manyhands_core::base::id::HostId;
 use manyhands_core::base::key::Signature;
 use manyhands_core::base::limits::{QUESTIONS_FROM, STEPS_MAX};
@@ -19,8 +19,8 @@ use manyhands_core::trust::statement::{Path, Proof};
 use manyhands_core::unit::UnitState;
 use manyhands_core::unit::replica::{Usage, Verdict};
 
-use crate::grid::{Grid, host_error, success_with};
-use crate::quarrel::{CONFIDENCE, Quarrel, STEPS, WRONG_FROM, replayed, says};
+use crate::grid::{CONFIDENCE, Grid, confident, host_error, success_with};
+use crate::quarrel::{Quarrel, STEPS, WRONG_FROM, replayed, says};
 
 /// Ten rounds for a thousand steps, then two judges make one call each; and the audit that was due is
 /// still due.
@@ -55,7 +55,7 @@ fn one_step_names_the_liar() {
     assert_eq!(unit.state, UnitState::Done { canonical: 0 });
     assert_eq!(unit.replicas.len(), 3, "three whole copies in all");
     for subject in [Subject::Host(liar), Subject::Unit(quarrel.unit())] {
-        let why = quarrel.why(subject);
+        let why = quarrel.grid.why(subject);
         let found = format!("host {liar} computed step {WRONG_FROM} of unit 1/0 wrongly");
         assert!(why.contains(&found), "{why}");
     }
@@ -117,19 +117,18 @@ fn whoever_takes_a_word_back_has_contradicted_itself() {
 fn a_signed_contradiction_is_kept() {
     let mut grid = Grid::new();
     let hosts: Vec<HostId> = (0..12).map(|_| grid.host_of_standing(50)).collect();
-    let policy = Policy { confidence: Some(CONFIDENCE), ..Policy::default() };
+    let policy = confident();
     let job = grid.job(1, policy);
     let manifest = grid.job_row(job).manifest;
     let report = |grid: &mut Grid, host, replica, outcome| {
         let proof = Proof { signature: Signature([3; 64]), path: Path::default() };
         let signed = Some(Box::new(Signed { manifest, proof }));
-        let reports = vec![ReplicaReport { replica, outcome, signed, salt: None }];
-        grid.tell(Command::Report(Report { host, reports }))
+        grid.hand_in(host, ReplicaReport { replica, outcome, signed, salt: None })
     };
     let first = grid.lease_one(hosts[0]).replica;
     report(&mut grid, hosts[0], first, says("truth"));
     grid.wait(Span(1));
-    let liar = grid.unit_row(job.unit(0)).turn.and_then(|turn| turn.host).unwrap();
+    let liar = grid.auditor(job.unit(0)).unwrap();
     let second = grid.lease_one(liar).replica;
     report(&mut grid, liar, second, says("lie"));
     let question = grid.lease_one(liar).replica;
@@ -251,11 +250,11 @@ fn a_dispute_that_goes_nowhere_is_given_up() {
 fn a_machine_that_is_switched_off_is_not_asked() {
     let mut grid = Grid::new();
     let hosts: Vec<HostId> = (0..12).map(|_| grid.host_of_standing(50)).collect();
-    let job = grid.job(1, Policy { confidence: Some(CONFIDENCE), ..Policy::default() });
+    let job = grid.job(1, confident());
     let first = grid.lease_one(hosts[0]).replica;
     grid.report(hosts[0], first, says("truth"));
     grid.wait(Span(1));
-    let liar = grid.unit_row(job.unit(0)).turn.and_then(|turn| turn.host).unwrap();
+    let liar = grid.auditor(job.unit(0)).unwrap();
     let second = grid.lease_one(liar).replica;
     for _ in 0..8 {
         grid.wait(Span::minutes(9));
@@ -294,11 +293,10 @@ fn words_that_do_not_fit_the_question_are_refused() {
     let wrong_host = Refusal::WrongHost { replica: grant.replica, host: stranger };
     assert_eq!(refused, Reported::Refused(wrong_host));
     let usage = Usage { steps: STEPS_MAX + 1, ..Usage::default() };
-    let reports = vec![ReplicaReport::unsigned(grant.replica, success_with("truth", usage))];
-    let reply = quarrel.grid.tell(Command::Report(Report { host: honest, reports }));
+    let reply = quarrel.grid.report(honest, grant.replica, success_with("truth", usage));
     let (field, value, min, max) = ("usage.steps", STEPS_MAX + 1, 0, STEPS_MAX);
     let too_many = Refusal::OutOfBounds { field, value, min, max };
-    assert_eq!(reply, Reply::Reported(vec![Reported::Refused(too_many)]));
+    assert_eq!(reply, Reported::Refused(too_many));
     // The right word is still taken, and the same again is no harm.
     let truth = replayed(replay, u64::MAX, "truth");
     quarrel.answer(honest, grant, truth.clone());

@@ -26,7 +26,8 @@ fn an_engine_that_many_share_is_named() {
         ..Dispute::new(quarrel.job.unit(1))
     };
     quarrel.grid.store.apply(vec![Write::PutDispute(Box::new(elsewhere))]).unwrap();
-    let blames_engine = |quarrel: &Quarrel| quarrel.why(Subject::Host(liar)).contains("engine");
+    let blames_engine =
+        |quarrel: &Quarrel| quarrel.grid.why(Subject::Host(liar)).contains("engine");
     assert!(!blames_engine(&quarrel), "their judges have the same one");
     for host in [liar, other] {
         let mut row = quarrel.grid.host_row(host);
@@ -35,7 +36,7 @@ fn an_engine_that_many_share_is_named() {
     }
     let engine = format!("hosts {liar} and {other}, all with engine 0.1.0 on aarch64");
     for subject in [Subject::Host(liar), Subject::Job(quarrel.job)] {
-        let why = quarrel.why(subject);
+        let why = quarrel.grid.why(subject);
         assert!(why.contains(&engine), "{why}");
     }
     let Answer::Receipt(receipt) = quarrel.grid.ask(&Query::Receipt(quarrel.job)) else {
@@ -64,8 +65,11 @@ fn each_job_has_disputes_of_its_own() {
     let of = |quarrel: &Quarrel, job| Disputes::of(&quarrel.grid.store, job).unwrap();
     let one = Disputes { settled: 1, found_wrong: 1, broken: Vec::new() };
     assert_eq!((of(&quarrel, before), of(&quarrel, job)), (one, Disputes::default()));
-    assert!(!quarrel.why(Subject::Job(job)).contains("dispute"));
+    assert!(!quarrel.grid.why(Subject::Job(job)).contains("dispute"));
     assert!(
-        quarrel.why(Subject::Job(before)).contains("; 1 dispute was settled, of which 1 found")
+        quarrel
+            .grid
+            .why(Subject::Job(before))
+            .contains("; 1 dispute was settled, of which 1 found")
     );
 }

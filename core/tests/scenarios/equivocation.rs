@@ -1,8 +1,8 @@
 //! Hosts that contradict what they signed.
 
-use manyhands_core::api::command::{Command, ReplicaReport, Report, Signed};
+use manyhands_core::api::command::{ReplicaReport, Signed};
 use manyhands_core::api::refusal::Refusal;
-use manyhands_core::api::reply::{Reply, Reported};
+use manyhands_core::api::reply::Reported;
 use manyhands_core::base::digest::Digest;
 use manyhands_core::base::id::{HostId, ReplicaId};
 use manyhands_core::base::key::Signature;
@@ -26,11 +26,7 @@ fn report_of(
     let path = Path::from_parts(1, vec![Digest::of(text.as_bytes())]).unwrap();
     let proof = Proof { signature: Signature([text.as_bytes()[0]; 64]), path };
     let signed = Some(Box::new(Signed { manifest, proof }));
-    let reports = vec![ReplicaReport { signed, ..ReplicaReport::unsigned(id, success(text)) }];
-    match grid.tell(Command::Report(Report { host, reports })) {
-        Reply::Reported(mut reported) => reported.remove(0),
-        other => panic!("{other:?}"),
-    }
+    grid.hand_in(host, ReplicaReport { signed, ..ReplicaReport::unsigned(id, success(text)) })
 }
 
 fn evidence(grid: &Grid, host: HostId) -> Option<Equivocation> {
@@ -70,8 +66,7 @@ fn what_nobody_signed_is_refused_but_proves_nothing() {
     let mut grid = Grid::new();
     grid.job(1, quorum_of(2));
     let host = grid.host();
-    let replica = grid.lease_one(host).replica;
-    grid.answer(host, replica, "42");
+    let replica = grid.compute(host, "42");
     let differently = Reported::Refused(Refusal::ReportedDifferently(replica));
     assert_eq!(report(&mut grid, host, replica, "a lie"), differently);
     assert_eq!(evidence(&grid, host), None);

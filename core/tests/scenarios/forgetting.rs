@@ -13,13 +13,12 @@ use manyhands_core::base::id::{HostId, ReplicaId};
 use manyhands_core::base::key::Key;
 use manyhands_core::base::time::{Span, Timestamp};
 use manyhands_core::host::{FORGOTTEN, Host, HostState};
-use manyhands_core::job::policy::Policy;
 use manyhands_core::query::{Answer, Query, Subject};
 use manyhands_core::store::Store as _;
+use manyhands_core::trust::Plan;
 use manyhands_core::trust::bisect::Finding;
-use manyhands_core::trust::{Confidence, Plan};
 
-use crate::grid::{Grid, capabilities, quorum_of, success};
+use crate::grid::{CONFIDENCE, Grid, capabilities, confident, quorum_of, success};
 use crate::quarrel::{Quarrel, WRONG_FROM, replayed};
 
 fn forget(grid: &mut Grid, host: HostId) -> Reply {
@@ -102,9 +101,8 @@ fn nothing_is_left_that_describes_it() {
         ..before
     };
     assert_eq!(row, bare);
-    let why =
-        Answer::Why(format!("host {alice} gets no work: it is forgotten, as its owner asked"));
-    assert_eq!(grid.ask(&Query::Why(Subject::Host(alice))), why);
+    let why = format!("host {alice} gets no work: it is forgotten, as its owner asked");
+    assert_eq!(grid.why(Subject::Host(alice)), why);
 }
 
 #[test]
@@ -136,12 +134,10 @@ fn what_it_answered_counts_as_before() {
     let [alice, twin] = [grid.host_of("ada"), grid.host_of("ada")];
     let bob = grid.host();
     let job = grid.job(1, quorum_of(2));
-    let first = grid.lease_one(alice).replica;
-    grid.answer(alice, first, "truth");
+    grid.compute(alice, "truth");
     forget(&mut grid, alice);
     assert!(grid.lease(twin, 1).is_empty(), "the same volunteer");
-    let second = grid.lease_one(bob).replica;
-    grid.answer(bob, second, "truth");
+    grid.compute(bob, "truth");
     assert_eq!(grid.assimilate(), [job.unit(0)]);
     let row = grid.host_row(alice);
     assert_eq!((row.counters.valid, row.credit), (1, grid.host_row(bob).credit));
@@ -158,8 +154,7 @@ fn whoever_left_is_caught_all_the_same() {
     let others: [HostId; 4] = std::array::from_fn(|_| grid.host());
     let vouched = grid.job(1, quorum_of(2));
     for host in [liar, other] {
-        let lease = grid.lease_one(host).replica;
-        grid.answer(host, lease, "truth");
+        grid.compute(host, "truth");
     }
     assert_eq!(grid.assimilate(), [vouched.unit(0)]);
     grid.job(3, quorum_of(2));
@@ -168,9 +163,7 @@ fn whoever_left_is_caught_all_the_same() {
     }
     forget(&mut grid, liar);
     for host in &others[..2] {
-        for lease in grid.lease(*host, 3) {
-            grid.answer(*host, lease, "truth");
-        }
+        grid.compute_up_to(*host, 3, "truth");
     }
     assert_eq!(grid.assimilate().len(), 3);
     let row = grid.host_row(liar);
@@ -191,8 +184,7 @@ fn a_ban_stays_and_its_end_brings_nobody_back() {
     for text in ["x", "y", "z"] {
         grid.job(1, quorum_of(2));
         for (host, text) in [(liar, text), (bob, "truth"), (carol, "truth")] {
-            let lease = grid.lease_one(host).replica;
-            grid.answer(host, lease, text);
+            grid.compute(host, text);
         }
         assert_eq!(grid.assimilate().len(), 1);
     }
@@ -237,17 +229,14 @@ fn a_volunteers_name_goes_with_their_last_host() {
 /// Somebody else is drawn at once for what it was to check.
 #[test]
 fn nobody_waits_for_an_auditor_that_is_forgotten() {
-    let confidence =
-        Confidence { error_ppb: 10_000_000, hostile_ppm: 100_000, colluding_ppm: 50_000 };
-    let plan = Plan::new(&confidence);
+    let plan = Plan::new(&CONFIDENCE);
     let mut grid = Grid::new();
     let people: Vec<HostId> =
         (0..plan.founders() + 2).map(|_| grid.host_of_standing(plan.probation)).collect();
-    grid.job(1, Policy { confidence: Some(confidence), ..Policy::default() });
-    let lease = grid.lease_one(people[0]).replica;
-    grid.answer(people[0], lease, "42");
+    grid.job(1, confident());
+    let lease = grid.compute(people[0], "42");
     grid.wait(Span(0));
-    let drawn = |grid: &Grid| grid.unit_row(lease.unit).turn.and_then(|turn| turn.host);
+    let drawn = |grid: &Grid| grid.auditor(lease.unit);
     let gone = drawn(&grid).expect("so few answers that each is audited");
     forget(&mut grid, gone);
     grid.wait(Span(0));

@@ -25,15 +25,20 @@ use manyhands_core::job::manifest::{AppVersion, Axis, Draft, Manifest, Values};
 use manyhands_core::job::policy::Policy;
 use manyhands_core::job::raised_limits::RaisedLimits;
 use manyhands_core::job::requirement::{Capabilities, Kind};
-use manyhands_core::query::{self, Answer, Query};
+use manyhands_core::query::{self, Answer, Query, Subject};
 use manyhands_core::store::invariant;
 use manyhands_core::store::memory::MemoryStore;
 use manyhands_core::store::{Store, Write};
+use manyhands_core::trust::Confidence;
 use manyhands_core::unit::WorkUnit;
 use manyhands_core::unit::replica::{CheckpointRef, Output, Usage};
 
 /// The scientist of every test.
 pub(crate) const SCIENTIST: Key = Key([7; 32]);
+
+/// Gives 4 audits, a probation of 10 answers, a lead of 2 and 8 founders.
+pub(crate) const CONFIDENCE: Confidence =
+    Confidence { error_ppb: 10_000_000, hostile_ppm: 100_000, colluding_ppm: 50_000 };
 
 /// How often `Expire` may be asked for at the same time: each does a part of what is due.
 const EXPIRE_AT_ONCE_MAX: usize = 200;
@@ -263,8 +268,11 @@ impl Grid {
         replica: ReplicaId,
         outcome: Outcome,
     ) -> Reported {
-        let reports = vec![ReplicaReport::unsigned(replica, outcome)];
-        match self.tell(Command::Report(Report { host, reports })) {
+        self.hand_in(host, ReplicaReport::unsigned(replica, outcome))
+    }
+
+    pub(crate) fn hand_in(&mut self, host: HostId, report: ReplicaReport) -> Reported {
+        match self.tell(Command::Report(Report { host, reports: vec![report] })) {
             Reply::Reported(mut reported) => reported.remove(0),
             other => panic!("{other:?}"),
         }
@@ -282,6 +290,20 @@ impl Grid {
     /// Reports a success with this text as the only output, and that it counts.
     pub(crate) fn answer(&mut self, host: HostId, replica: ReplicaId, text: &str) {
         assert_eq!(self.report(host, replica, success(text)), Reported::Accepted);
+    }
+
+    /// Leases one replica and reports `text` as its output.
+    pub(crate) fn compute(&mut self, host: HostId, text: &str) -> ReplicaId {
+        let replica = self.lease_one(host).replica;
+        self.answer(host, replica, text);
+        replica
+    }
+
+    /// Leases up to `count` replicas and reports `text` as the output of each.
+    pub(crate) fn compute_up_to(&mut self, host: HostId, count: u16, text: &str) {
+        for replica in self.lease(host, count) {
+            self.answer(host, replica, text);
+        }
     }
 
     pub(crate) fn renew(
@@ -339,6 +361,18 @@ impl Grid {
         self.store.host(host).unwrap().unwrap()
     }
 
+    /// The host that was drawn to audit a unit.
+    pub(crate) fn auditor(&self, unit: UnitId) -> Option<HostId> {
+        self.unit_row(unit).turn.and_then(|turn| turn.host)
+    }
+
+    pub(crate) fn why(&self, subject: Subject) -> String {
+        match self.ask(&Query::Why(subject)) {
+            Answer::Why(why) => why,
+            other => panic!("{other:?}"),
+        }
+    }
+
     pub(crate) fn ask(&self, query: &Query) -> Answer {
         query::ask(&self.store, query, self.now).unwrap()
     }
@@ -374,6 +408,10 @@ pub(crate) fn capabilities() -> Capabilities {
 
 pub(crate) fn quorum_of(quorum: u8) -> Policy {
     Policy { quorum, ..Policy::default() }
+}
+
+pub(crate) fn confident() -> Policy {
+    Policy { confidence: Some(CONFIDENCE), ..Policy::default() }
 }
 
 pub(crate) fn draft(name: &str, units: i64, policy: Policy) -> Draft {

@@ -286,8 +286,7 @@ fn of_two_answers_nobody_knows_who_is_right() {
     let late = grid.lease_one(hosts[0]).replica;
     grid.wait(Span::minutes(20));
     grid.take_aborts();
-    let other = grid.lease_one(hosts[1]).replica;
-    grid.answer(hosts[1], other, "one");
+    grid.compute(hosts[1], "one");
     grid.assimilate();
     assert_eq!(grid.report(hosts[0], late, success("another")), Reported::Accepted);
     let host = grid.host_row(hosts[0]);

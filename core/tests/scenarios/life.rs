@@ -49,8 +49,7 @@ fn assimilation_keeps_the_canonical_bytes_only() {
     let job = grid.job(1, quorum_of(2));
     for _ in 0..2 {
         let host = grid.host();
-        let replica = grid.lease_one(host).replica;
-        grid.answer(host, replica, "42");
+        grid.compute(host, "42");
     }
     assert_eq!(grid.assimilate(), [job.unit(0)]);
     let unit = grid.unit_row(job.unit(0));
@@ -65,8 +64,7 @@ fn assimilating_twice_changes_nothing() {
     let mut grid = Grid::new();
     let job = grid.job(2, quorum_of(1));
     let host = grid.host();
-    let replica = grid.lease_one(host).replica;
-    grid.answer(host, replica, "1");
+    grid.compute(host, "1");
     assert_eq!(grid.assimilate(), [job.unit(0)]);
     let units = vec![job.unit(0), job.unit(0), job.unit(1)];
     let reply = grid.tell(Command::Assimilate(units));

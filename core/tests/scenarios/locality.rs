@@ -10,14 +10,9 @@ use manyhands_core::job::manifest::{Artefact, Axis, Draft, Input, Source, Values
 use manyhands_core::job::policy::Policy;
 use manyhands_core::job::{Job, JobState};
 use manyhands_core::store::{Store, Write};
-use manyhands_core::trust::Confidence;
 use proptest::prelude::*;
 
-use crate::grid::{Grid, draft, quorum_of, submission, success};
-
-/// As in `selfchosen.rs`: twelve hosts of standing are enough.
-const CONFIDENCE: Confidence =
-    Confidence { error_ppb: 10_000_000, hostile_ppm: 100_000, colluding_ppm: 50_000 };
+use crate::grid::{Grid, confident, draft, quorum_of, submission, success};
 
 /// A grid of files and parameters.
 #[derive(Clone, Copy, Debug)]
@@ -183,7 +178,7 @@ fn what_was_begun_ahead_of_the_order_is_passed_over_on_the_way() {
 fn a_job_with_a_confidence_has_its_secret_order_whatever_its_hosts_have() {
     let mut grid = Grid::new();
     let hosts: Vec<HostId> = (0..12).map(|_| grid.host_of_standing(50)).collect();
-    let job = job(&mut grid, ROWS, Policy { confidence: Some(CONFIDENCE), ..Policy::default() });
+    let job = job(&mut grid, ROWS, confident());
     let order = grid.job_row(job).order;
     for nth in 0..60 {
         let (replica, _) = one(&mut grid, hosts[nth as usize % 3], job);

@@ -112,6 +112,12 @@ impl World {
         }
     }
 
+    /// Takes all steps, then lets every job end.
+    fn play(mut self, steps: Vec<Step>) {
+        steps.into_iter().for_each(|step| self.take(step));
+        self.finish();
+    }
+
     fn take(&mut self, step: Step) {
         match step {
             Step::Enrol { volunteer } => self.enrol(volunteer),
@@ -326,11 +332,7 @@ proptest! {
         founders in prop_oneof![Just(0_u32), Just(Plan::new(&CONFIDENCE).founders() + 2)],
         steps in prop::collection::vec(step(), 1..120),
     ) {
-        let mut world = World::new(invalid_max, founders);
-        for step in steps {
-            world.take(step);
-        }
-        world.finish();
+        World::new(invalid_max, founders).play(steps);
     }
 
     /// Also among hosts that are forgotten, whatever they hold, and whatever they say after that.
@@ -340,11 +342,7 @@ proptest! {
         founders in prop_oneof![Just(0_u32), Just(Plan::new(&CONFIDENCE).founders() + 2)],
         steps in prop::collection::vec(step_of_leavers(), 1..120),
     ) {
-        let mut world = World::new(invalid_max, founders);
-        for step in steps {
-            world.take(step);
-        }
-        world.finish();
+        World::new(invalid_max, founders).play(steps);
     }
 
     /// Nothing but the seed, the commands and the times decides.

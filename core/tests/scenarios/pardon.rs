@@ -8,27 +8,23 @@ use manyhands_core::base::limits::REASON_BYTES_MAX;
 use manyhands_core::base::time::Span;
 use manyhands_core::credit::MicroCredits;
 use manyhands_core::host::{Decided, HostState};
-use manyhands_core::job::policy::Policy;
-use manyhands_core::query::{self, Answer, Query, Subject};
-use manyhands_core::trust::{Confidence, Plan};
+use manyhands_core::query::Subject;
+use manyhands_core::trust::Plan;
 
-use crate::grid::{Grid, quorum_of};
+use crate::grid::{CONFIDENCE, Grid, confident, quorum_of};
 
 fn pardon(grid: &mut Grid, host: HostId, reason: &str) -> Reply {
     grid.tell(Command::Pardon(Pardon { host, reason: reason.to_owned() }))
-}
-
-fn says(grid: &mut Grid, host: HostId, text: &str) {
-    let lease = grid.lease_one(host);
-    grid.answer(host, lease.replica, text);
 }
 
 /// Three wrong answers, each of its own kind, as a bad memory module gives them.
 fn suspend(grid: &mut Grid, host: HostId, others: [HostId; 2]) {
     for text in ["x", "y", "z"] {
         grid.job(1, quorum_of(2));
-        says(grid, host, text);
-        others.into_iter().for_each(|other| says(grid, other, "truth"));
+        grid.compute(host, text);
+        for other in others {
+            grid.compute(other, "truth");
+        }
         assert_eq!(grid.assimilate().len(), 1);
     }
     assert!(matches!(grid.host_row(host).state, HostState::Suspended { until: Some(_), .. }));
@@ -43,9 +39,7 @@ fn what_others_confirm_is_paid_again() {
     let [alice, bob, carol, dave] = std::array::from_fn(|_| grid.host());
     let before = grid.job(2, quorum_of(2));
     for host in [alice, bob] {
-        for replica in grid.lease(host, 2) {
-            grid.answer(host, replica, "truth");
-        }
+        grid.compute_up_to(host, 2, "truth");
     }
     assert_eq!(grid.assimilate().len(), 2);
     let earned = grid.host_row(alice).credit;
@@ -53,14 +47,14 @@ fn what_others_confirm_is_paid_again() {
     suspend(&mut grid, alice, [bob, carol]);
     grid.wait(Span(0));
     assert_eq!(grid.host_row(alice).credit, MicroCredits(0));
-    says(&mut grid, carol, "truth");
+    grid.compute(carol, "truth");
     assert_eq!(grid.host_row(alice).credit, MicroCredits(0), "nobody pardoned it yet");
 
     assert_eq!(pardon(&mut grid, alice, "memory replaced"), Reply::Pardoned);
     grid.wait(Span(0));
     let half = MicroCredits(earned.0 / 2);
     assert_eq!(grid.host_row(alice).credit, half);
-    says(&mut grid, dave, "truth");
+    grid.compute(dave, "truth");
     assert_eq!(grid.host_row(alice).credit, earned);
     assert_eq!(grid.assimilate(), [before.unit(0), before.unit(1)]);
 
@@ -81,7 +75,7 @@ fn answers_to_a_cancelled_job_are_not_paid_again() {
     let [alice, bob, carol] = std::array::from_fn(|_| grid.host());
     let job = grid.job(2, quorum_of(2));
     for host in [alice, bob] {
-        says(&mut grid, host, "truth");
+        grid.compute(host, "truth");
     }
     assert_eq!(grid.assimilate().len(), 1);
     grid.cancel(job);
@@ -97,9 +91,7 @@ fn answers_to_a_cancelled_job_are_not_paid_again() {
 /// first one.
 #[test]
 fn a_pardoned_host_is_on_probation() {
-    let confidence =
-        Confidence { error_ppb: 10_000_000, hostile_ppm: 100_000, colluding_ppm: 50_000 };
-    let plan = Plan::new(&confidence);
+    let plan = Plan::new(&CONFIDENCE);
     let mut grid = Grid::new();
     let alice = grid.host_of_standing(plan.probation);
     for _ in 0..plan.founders() {
@@ -109,12 +101,12 @@ fn a_pardoned_host_is_on_probation() {
     suspend(&mut grid, alice, [bob, carol]);
     pardon(&mut grid, alice, "memory replaced");
     assert_eq!(
-        query::ask(&grid.store, &Query::Why(Subject::Host(alice)), grid.now).unwrap(),
-        Answer::Why(format!(
+        grid.why(Subject::Host(alice)),
+        format!(
             "host {alice} gets no work: no job is open; it was pardoned 0 ms ago: memory replaced"
-        ))
+        )
     );
-    let job = grid.job(5, Policy { confidence: Some(confidence), ..Policy::default() });
+    let job = grid.job(5, confident());
     assert_eq!(grid.request(alice, 1).idle, Some(Idle::OnProbation));
     grid.cancel(job);
     suspend(&mut grid, alice, [bob, carol]);
@@ -132,7 +124,7 @@ fn whoever_is_out_for_good_may_be_pardoned() {
     let [alice, mallory, bob, carol, dave] = std::array::from_fn(|_| grid.host());
     let job = grid.job(1, quorum_of(3));
     for (host, text) in [(alice, "odd"), (mallory, "odd"), (bob, "x"), (carol, "x"), (dave, "x")] {
-        says(&mut grid, host, text);
+        grid.compute(host, text);
     }
     assert_eq!(grid.assimilate(), [job.unit(0)]);
     assert!(matches!(grid.host_row(alice).state, HostState::Suspended { until: None, .. }));

@@ -9,18 +9,12 @@ use manyhands_core::base::limits::QUESTIONS_FROM;
 use manyhands_core::base::time::Span;
 use manyhands_core::host::lease::Replay;
 use manyhands_core::job::policy::Policy;
-use manyhands_core::query::{Answer, Query, Subject};
 use manyhands_core::store::Store;
-use manyhands_core::trust::Confidence;
 use manyhands_core::trust::job_stats::Test;
 use manyhands_core::unit::dispute::{Dispute, Ended};
 use manyhands_core::unit::replica::{CheckpointRef, Usage};
 
-use crate::grid::{Grid, success_with};
-
-/// Lead 2, and 8 founders.
-pub(crate) const CONFIDENCE: Confidence =
-    Confidence { error_ppb: 10_000_000, hostile_ppm: 100_000, colluding_ppm: 50_000 };
+use crate::grid::{Grid, confident, success_with};
 
 /// Calls of the program.
 pub(crate) const STEPS: u64 = 1_000;
@@ -57,7 +51,7 @@ pub(crate) fn replayed(replay: Replay, wrong_from: u64, end: &str) -> Outcome {
 impl Quarrel {
     /// A host of standing answers truly; whoever is drawn to check that lies.
     pub(crate) fn begin() -> Self {
-        Self::begin_with(Policy { confidence: Some(CONFIDENCE), ..Policy::default() })
+        Self::begin_with(confident())
     }
 
     pub(crate) fn begin_with(policy: Policy) -> Self {
@@ -69,7 +63,7 @@ impl Quarrel {
         assert_eq!(grid.report(honest, first, says("truth")), Reported::Accepted);
         assert_eq!(grid.unit_row(job.unit(0)).test, Test::Sample);
         grid.wait(Span(1));
-        let liar = grid.unit_row(job.unit(0)).turn.and_then(|turn| turn.host).unwrap();
+        let liar = grid.auditor(job.unit(0)).unwrap();
         let second = grid.lease_one(liar).replica;
         grid.take_effects();
         assert_eq!(grid.report(liar, second, says("lie")), Reported::Accepted);
@@ -135,18 +129,11 @@ impl Quarrel {
     pub(crate) fn audit(&mut self) -> HostId {
         self.grid.wait(Span::seconds(1));
         self.grid.take_aborts();
-        let auditor = self.grid.unit_row(self.unit()).turn.and_then(|turn| turn.host).unwrap();
+        let auditor = self.grid.auditor(self.unit()).unwrap();
         let replica = self.grid.lease_one(auditor).replica;
         assert!(replica.number < QUESTIONS_FROM);
         assert_eq!(self.grid.report(auditor, replica, says("truth")), Reported::Accepted);
         self.grid.assimilate();
         auditor
-    }
-
-    pub(crate) fn why(&self, subject: Subject) -> String {
-        match self.grid.ask(&Query::Why(subject)) {
-            Answer::Why(text) => text,
-            other => panic!("{other:?}"),
-        }
     }
 }

@@ -110,9 +110,7 @@ fn a_liar_is_suspended() {
         grid.answer(mallory, *replica, "lie");
     }
     for host in [alice, bob] {
-        for replica in grid.lease(host, 3) {
-            grid.answer(host, replica, "truth");
-        }
+        grid.compute_up_to(host, 3, "truth");
     }
     assert_eq!(grid.assimilate().len(), 3);
     let (suspended_at, until) = (grid.now, Some(grid.now.plus(Span::hours(24))));
@@ -130,14 +128,10 @@ fn a_liar_is_suspended() {
 
     // The fourth lie waits for a partner. A colluding one comes, and it is not enough.
     let partner = grid.host();
-    for replica in grid.lease(partner, 2) {
-        grid.answer(partner, replica, "lie");
-    }
+    grid.compute_up_to(partner, 2, "lie");
     assert_eq!(grid.assimilate(), []);
     for host in [alice, bob] {
-        for replica in grid.lease(host, 2) {
-            grid.answer(host, replica, "truth");
-        }
+        grid.compute_up_to(host, 2, "truth");
     }
     assert_eq!(grid.assimilate(), [job.unit(3), job.unit(4)]);
     let reply = grid.tell(grid.wish(mallory, 1));

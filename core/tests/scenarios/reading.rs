@@ -19,9 +19,7 @@ fn a_receipt_says_on_whose_word_results_rest() {
     let (ada_1, ada_2, bob, eve) =
         (grid.host_of("ada"), grid.host_of("ada"), grid.host(), grid.host());
     for (host, text) in [(ada_1, "42"), (eve, "43"), (bob, "42"), (ada_2, "42")] {
-        for replica in grid.lease(host, 1) {
-            grid.answer(host, replica, text);
-        }
+        grid.compute_up_to(host, 1, text);
     }
     grid.assimilate();
     let Answer::Receipt(receipt) = grid.ask(&Query::Receipt(job)) else { panic!("no receipt") };
@@ -45,8 +43,7 @@ fn a_job_says_that_it_waits_for_whoever_decides() {
     let job = grid.job(1, quorum_of(2));
     for text in ["42", "43"] {
         let host = grid.host();
-        let replica = grid.lease_one(host).replica;
-        grid.answer(host, replica, text);
+        grid.compute(host, text);
     }
     let Reply::Foreseen(forecast) = grid.tell(Command::Foresee(job)) else { panic!() };
     assert_eq!(forecast.waits, Some(Wait::Newcomer { joined: 2 }));

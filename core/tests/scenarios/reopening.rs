@@ -108,8 +108,7 @@ fn pay_for_a_cancelled_job_is_taken_back() {
     let job = grid.job(2, quorum_of(2));
     let [mallory, eve, alice, bob] = [(); 4].map(|()| grid.host());
     for host in [mallory, eve] {
-        let replica = grid.lease_one(host).replica;
-        grid.answer(host, replica, "lie");
+        grid.compute(host, "lie");
     }
     assert_eq!(grid.assimilate(), [job.unit(0)]);
     grid.cancel(job);

@@ -16,8 +16,10 @@ use manyhands_core::job::manifest::{Draft, Manifest, Values};
 use manyhands_core::job::reuse::ReuseMap;
 use manyhands_core::query::{Answer, Query};
 
-use crate::confidence::{self, Crowd};
-use crate::grid::{Grid, SCIENTIST, app_error, checkpoint, draft, quorum_of, submission, success};
+use crate::confidence::Crowd;
+use crate::grid::{
+    Grid, SCIENTIST, app_error, checkpoint, confident, draft, quorum_of, submission, success,
+};
 use crate::reopening::{catch, credit, everybody_answers, said};
 
 /// Extends a job with the values 1 to n to the values `start` to `end`.
@@ -176,7 +178,7 @@ fn result_that_continued_a_caught_hosts_checkpoint_is_not_reused() {
 fn confidence_job_audits_only_its_new_units() {
     let mut grid = Grid::new();
     let crowd = Crowd::founded(&mut grid);
-    let source = grid.job(30, confidence::policy());
+    let source = grid.job(30, confident());
     let early = Command::Extend(extension(&grid, source, -4, 35).0);
     assert_eq!(grid.tell(early), Reply::Refused(Refusal::NotAudited(source)));
     crowd.work_until_done(&mut grid, source, 4);

@@ -38,8 +38,7 @@ fn a_revoked_host_gets_no_work_until_it_is_pardoned() {
     let mut grid = Grid::new();
     let [alice, bob, carol] = std::array::from_fn(|_| grid.host());
     grid.job(2, quorum_of(2));
-    let first = grid.lease_one(alice);
-    grid.answer(alice, first.replica, "42");
+    grid.compute(alice, "42");
     let second = grid.lease_one(alice);
 
     assert_eq!(order(&mut grid, OWNER, revoke_host(alice, "it was sold")), Reply::Revoked);
@@ -52,9 +51,7 @@ fn a_revoked_host_gets_no_work_until_it_is_pardoned() {
     let Answer::Why(why) = grid.ask(&Query::Why(Subject::Host(alice))) else { panic!() };
     assert_eq!(why, format!("host {alice} gets no work: it was revoked: it was sold"));
     for host in [bob, carol] {
-        for replica in grid.lease(host, 2) {
-            grid.answer(host, replica, "42");
-        }
+        grid.compute_up_to(host, 2, "42");
     }
     assert_eq!(grid.assimilate().len(), 2);
     assert_eq!(grid.host_row(alice).counters.valid, 1);

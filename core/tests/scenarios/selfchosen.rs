@@ -1,35 +1,28 @@
 //! The coordinator was away. Hosts of standing had chosen units themselves, and come back with their answers.
 
-use manyhands_core::api::command::{Claim, Command, ReplicaReport, Report};
+use manyhands_core::api::command::{Claim, Command, ReplicaReport};
 use manyhands_core::api::refusal::Refusal;
 use manyhands_core::api::reply::{Claimed, Reply, Reported};
 use manyhands_core::base::id::{HostId, JobId, ReplicaId, UnitId};
 use manyhands_core::base::time::Span;
 use manyhands_core::job::JobState;
 use manyhands_core::job::policy::Policy;
-use manyhands_core::query::{Answer, Query, Subject};
+use manyhands_core::query::Subject;
+use manyhands_core::trust::Plan;
 use manyhands_core::trust::job_stats::Test;
 use manyhands_core::trust::statement::Class;
-use manyhands_core::trust::{Confidence, Plan};
 use manyhands_core::unit::UnitState;
 use manyhands_core::worker::selfchosen::{Commitment, Salt};
 
-use crate::grid::{Grid, success};
+use crate::grid::{CONFIDENCE, Grid, confident, success};
 
-/// As in `confidence.rs`: audits 4, probation 10, lead 2, founders 8.
-const CONFIDENCE: Confidence =
-    Confidence { error_ppb: 10_000_000, hostile_ppm: 100_000, colluding_ppm: 50_000 };
 const SALT: Salt = [9; 32];
-
-fn policy() -> Policy {
-    Policy { confidence: Some(CONFIDENCE), ..Policy::default() }
-}
 
 /// A grid of twelve hosts of standing, with a job that nobody has begun.
 fn grid(units: i64) -> (Grid, Vec<HostId>, JobId) {
     let mut grid = Grid::new();
     let hosts = (0..12).map(|_| grid.host_of_standing(50)).collect();
-    let job = grid.job(units, policy());
+    let job = grid.job(units, confident());
     (grid, hosts, job)
 }
 
@@ -63,17 +56,13 @@ fn claimed(
 
 fn report(grid: &mut Grid, host: HostId, replica: ReplicaId, text: &str, salt: Salt) -> Reported {
     let report = ReplicaReport::unsigned(replica, success(text));
-    let reports = vec![ReplicaReport { salt: Some(Box::new(salt)), ..report }];
-    match grid.tell(Command::Report(Report { host, reports })) {
-        Reply::Reported(mut reported) => reported.pop().unwrap(),
-        other => panic!("{other:?}"),
-    }
+    grid.hand_in(host, ReplicaReport { salt: Some(Box::new(salt)), ..report })
 }
 
 /// The host that was drawn for the unit, once the lot has fallen.
 fn drawn(grid: &mut Grid, unit: UnitId) -> HostId {
     grid.wait(Span(1));
-    grid.unit_row(unit).turn.and_then(|turn| turn.host).unwrap()
+    grid.auditor(unit).unwrap()
 }
 
 #[test]
@@ -95,8 +84,7 @@ fn what_a_host_chose_it_gets_and_a_second_host_is_drawn_for_each() {
         grid.report(second, second_lease, success("truth"));
         let unit = grid.unit_row(replica.unit);
         assert_eq!(unit.state, UnitState::Validated { canonical: 0 });
-        let why = grid.ask(&Query::Why(Subject::Unit(unit.id)));
-        let Answer::Why(why) = why else { panic!("no why") };
+        let why = grid.why(Subject::Unit(unit.id));
         assert!(why.ends_with("; host 1 chose it itself, while the coordinator was away"), "{why}");
     }
     grid.assimilate();
@@ -190,7 +178,7 @@ fn who_is_not_believed_and_where_nobody_is_has_nothing_to_choose() {
     ));
     let mut young = Grid::new();
     let hosts: Vec<HostId> = (0..4).map(|_| young.host_of_standing(50)).collect();
-    let job = young.job(40, policy());
+    let job = young.job(40, confident());
     assert!(hosts.len() < Plan::new(&CONFIDENCE).founders() as usize);
     let refused = claim(&mut young, hosts[0], job, &[3], "truth");
     assert_eq!(refused, Reply::Refused(Refusal::NoStanding { host: hosts[0], job }));

@@ -6,13 +6,9 @@ use manyhands_core::api::settings::Settings;
 use manyhands_core::base::id::{HostId, ReplicaId, UnitId};
 use manyhands_core::base::time::Span;
 use manyhands_core::job::policy::Policy;
-use manyhands_core::trust::{Confidence, Plan};
+use manyhands_core::trust::Plan;
 
-use crate::grid::{Grid, as_asked, quorum_of};
-
-/// Audits 4, probation 10, lead 2, founders 8.
-const CONFIDENCE: Confidence =
-    Confidence { error_ppb: 10_000_000, hostile_ppm: 100_000, colluding_ppm: 50_000 };
+use crate::grid::{CONFIDENCE, Grid, as_asked, confident, quorum_of};
 
 /// So many hosts of standing that they are believed, also without two of them.
 fn people(grid: &mut Grid) -> Vec<HostId> {
@@ -23,16 +19,12 @@ fn people(grid: &mut Grid) -> Vec<HostId> {
 /// A unit that is to be audited, and who was drawn for it.
 fn drawn(grid: &mut Grid, people: &[HostId]) -> (UnitId, HostId) {
     // So few answers that each is audited.
-    grid.job(1, Policy { confidence: Some(CONFIDENCE), ..Policy::default() });
+    grid.job(1, confident());
     let lease = grid.lease_one(people[0]);
     grid.answer(people[0], lease.replica, "42");
     grid.wait(Span(0));
     let unit = lease.replica.unit;
-    (unit, turn_of(grid, unit).unwrap())
-}
-
-fn turn_of(grid: &Grid, unit: UnitId) -> Option<HostId> {
-    grid.unit_row(unit).turn.and_then(|turn| turn.host)
+    (unit, grid.auditor(unit).unwrap())
 }
 
 /// Also if jobs of a higher priority wait, and if it asks for one lease only.
@@ -73,7 +65,7 @@ fn nobody_waits_for_an_auditor_that_was_suspended() {
     assert_eq!(grid.assimilate(), [lie.unit]);
     assert!(!grid.host_row(drawn).is_active());
     grid.wait(Span(0));
-    let next = turn_of(&grid, unit).expect("there are others");
+    let next = grid.auditor(unit).expect("there are others");
     assert_ne!(next, drawn);
     assert_eq!(grid.lease_one(next).replica.unit, unit);
 }
@@ -83,7 +75,7 @@ fn queue(grid: &mut Grid, people: &[HostId]) -> (HostId, Vec<UnitId>) {
     grid.wait(Span::hours(3));
     let (author, drawn) = (people[0], people[1]);
     grid.request(drawn, 1);
-    grid.job(12, Policy { confidence: Some(CONFIDENCE), ..Policy::default() });
+    grid.job(12, confident());
     let answered = grid.lease(author, 12);
     for replica in &answered {
         grid.answer(author, *replica, "42");
@@ -96,7 +88,7 @@ fn queue(grid: &mut Grid, people: &[HostId]) -> (HostId, Vec<UnitId>) {
 
 /// For how many of these it is the host's turn.
 fn waiting(grid: &Grid, units: &[UnitId], host: HostId) -> usize {
-    units.iter().filter(|unit| turn_of(grid, **unit) == Some(host)).count()
+    units.iter().filter(|unit| grid.auditor(**unit) == Some(host)).count()
 }
 
 /// It has four slots and twelve units: when it is late for four, it is not for those after them.

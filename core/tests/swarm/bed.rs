@@ -5,7 +5,9 @@ use std::collections::{BTreeMap, VecDeque};
 
 use manyhands_core::base::backoff::below;
 use manyhands_core::base::time::Timestamp;
-use manyhands_core::swarm::{Effect, Event, Exchange, Fault, Message, PeerId, Pieces, Role, TICK};
+use manyhands_core::swarm::{
+    Effect, Event, Exchange, Fault, Geometry, Message, PIECE_BYTES_MIN, PeerId, Pieces, Role, TICK,
+};
 use rand_chacha::ChaCha8Rng;
 use rand_core::SeedableRng;
 
@@ -220,4 +222,8 @@ pub(crate) fn set(count: u32, pieces: impl IntoIterator<Item = u32>) -> Pieces {
         set.insert(piece);
     }
     set
+}
+
+pub(crate) fn geometry(pieces: u32) -> Geometry {
+    Geometry::new(u64::from(pieces) * PIECE_BYTES_MIN).unwrap()
 }

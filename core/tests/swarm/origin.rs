@@ -1,18 +1,12 @@
 //! Swarms around an origin: it deals each piece once, and makes up for who leaves.
 
 use manyhands_core::base::time::Timestamp;
-use manyhands_core::swarm::{
-    Effect, Event, Exchange, Geometry, Message, PIECE_BYTES_MIN, PeerId, Pieces, Role,
-};
+use manyhands_core::swarm::{Effect, Event, Exchange, Message, PeerId, Pieces, Role};
 use proptest::prelude::*;
 use rand_chacha::ChaCha8Rng;
 use rand_core::SeedableRng;
 
-use crate::bed::{Bed, peer};
-
-fn geometry(pieces: u32) -> Geometry {
-    Geometry::new(u64::from(pieces) * PIECE_BYTES_MIN).unwrap()
-}
+use crate::bed::{Bed, geometry, peer};
 
 fn swarm(seed: u64, peers: usize, pieces: u32) -> Bed {
     let mut bed = Bed::new(seed);

@@ -1,18 +1,12 @@
 //! Swarms without an origin: what the peers have together, each of them gets.
 
 use manyhands_core::base::time::Timestamp;
-use manyhands_core::swarm::{
-    Effect, Event, Exchange, Fault, Geometry, Message, PIECE_BYTES_MIN, Pieces, Role,
-};
+use manyhands_core::swarm::{Effect, Event, Exchange, Fault, Message, Pieces, Role};
 use proptest::prelude::*;
 use rand_chacha::ChaCha8Rng;
 use rand_core::SeedableRng;
 
-use crate::bed::{Bed, peer, set};
-
-fn geometry(pieces: u32) -> Geometry {
-    Geometry::new(u64::from(pieces) * PIECE_BYTES_MIN).unwrap()
-}
+use crate::bed::{Bed, geometry, peer, set};
 
 /// Hosts of which each piece is held by at least one, linked so that all are reached.
 fn scattered(seed: u64, hosts: usize, pieces: u32) -> Bed {

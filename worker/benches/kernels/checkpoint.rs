@@ -4,10 +4,9 @@ use std::path::Path;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
-use bytes::Bytes;
 use manyhands_prepare::prepare;
 use manyhands_worker::sandbox::{
-    CheckpointPlan, Control, Limits, Outcome, Requests, RunEvent, Sandbox, Unit, run,
+    CheckpointPlan, Control, Outcome, Requests, RunEvent, Sandbox, Unit, run,
 };
 
 use super::Failure;
@@ -34,14 +33,7 @@ pub(super) fn measure(folder: &Path) -> Result<f64, Failure> {
     let prepared = prepare(&wat::parse_str(FILLED)?)?;
     let sandbox = Sandbox::new(None)?;
     let program = sandbox.load(&prepared.digest, || Ok(prepared.bytes))?;
-    let unit = Unit {
-        furniture: None,
-        args: vec!["filled".to_owned()],
-        stdin: Bytes::new(),
-        inputs: Vec::new(),
-        seed: [1; 32],
-        limits: Limits::default(),
-    };
+    let unit = Unit { args: vec!["filled".to_owned()], seed: [1; 32], ..Unit::default() };
     let pauses = Arc::new(Mutex::new(Vec::new()));
     let requests = Arc::new(Requests::default());
     requests.checkpoint();

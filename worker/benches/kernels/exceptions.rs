@@ -2,9 +2,8 @@
 
 use std::time::Duration;
 
-use bytes::Bytes;
 use manyhands_prepare::prepare;
-use manyhands_worker::sandbox::{Limits, Program, Sandbox, Unit, Yardstick};
+use manyhands_worker::sandbox::{Program, Sandbox, Unit, Yardstick};
 
 use super::Failure;
 use super::variant::on_own_thread;
@@ -64,13 +63,6 @@ pub(super) fn measure() -> Result<f64, Failure> {
 }
 
 fn taken(program: &Program) -> Result<Duration, Failure> {
-    let unit = Unit {
-        furniture: None,
-        args: vec!["thrower".to_owned()],
-        stdin: Bytes::new(),
-        inputs: Vec::new(),
-        seed: [1; 32],
-        limits: Limits::default(),
-    };
+    let unit = Unit { args: vec!["thrower".to_owned()], seed: [1; 32], ..Unit::default() };
     Ok(on_own_thread(program, unit)?.1)
 }

@@ -4,8 +4,7 @@ use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use bytes::Bytes;
-use manyhands_worker::sandbox::{Content, Input, Limits, Outcome, RunReport, Unit};
+use manyhands_worker::sandbox::{Content, Input, Outcome, RunReport, Unit};
 
 use super::{Failure, build};
 
@@ -60,12 +59,10 @@ fn case(
     fs::create_dir_all(folder.join("out"))?;
     let args: Vec<String> = options.iter().map(|&option| option.to_owned()).collect();
     let unit = Unit {
-        furniture: None,
         args: [&[name.to_owned()], args.as_slice()].concat(),
-        stdin: Bytes::new(),
         inputs,
         seed: [1; 32],
-        limits: Limits::default(),
+        ..Unit::default()
     };
     Ok(Case { name, is_kernel: KERNELS.contains(&name), wasm, args, folder, unit })
 }

@@ -7,7 +7,6 @@ use std::sync::mpsc;
 use std::time::{Duration, Instant};
 use std::{fs, thread};
 
-use bytes::Bytes;
 use manyhands_test_support::slots::{command, run_spec};
 use manyhands_worker::sandbox::{
     Control, GUEST_THREAD_STACK_BYTES, Outcome, Program, RunEvent, Sandbox, Unit, run_here,
@@ -87,14 +86,8 @@ fn show(name: &str, mut rounds: Vec<Times>) -> f64 {
 fn sandbox_alone(spec: &RunSpec) -> Result<Vec<Duration>, Failure> {
     let sandbox = Sandbox::new(None)?;
     let program = sandbox.load(&spec.module_digest, || fs::read(&spec.module_path))?;
-    let unit = Unit {
-        furniture: None,
-        args: spec.args.clone(),
-        stdin: Bytes::new(),
-        inputs: Vec::new(),
-        seed: spec.seed,
-        limits: spec.limits,
-    };
+    let unit =
+        Unit { args: spec.args.clone(), seed: spec.seed, limits: spec.limits, ..Unit::default() };
     let work = move || -> Vec<Duration> {
         (0..WARM_UP + RUNS)
             .filter_map(|_| start_here(&program, unit.clone()))

@@ -11,11 +11,10 @@ use std::fs;
 use std::path::Path;
 use std::time::{Duration, Instant};
 
-use bytes::Bytes;
 use manyhands_prepare::prepare;
 use manyhands_test_support::slots::{command, run_spec};
 use manyhands_worker::sandbox::{
-    Control, GUEST_THREAD_STACK_BYTES, Limits, Outcome, RunReport, Sandbox, Unit, run_here,
+    Control, GUEST_THREAD_STACK_BYTES, Outcome, RunReport, Sandbox, Unit, run_here,
 };
 use manyhands_worker::slots::{RunSpec, Slot, SlotEvent};
 
@@ -69,14 +68,7 @@ fn in_process(wasm: &[u8]) -> Result<Vec<Duration>, Failure> {
     let prepared = prepare(wasm)?;
     let sandbox = Sandbox::new(None)?;
     let program = sandbox.load(&prepared.digest, || Ok(prepared.bytes))?;
-    let unit = || Unit {
-        furniture: None,
-        args: vec!["program".to_owned()],
-        stdin: Bytes::new(),
-        inputs: Vec::new(),
-        seed: [1; 32],
-        limits: Limits::default(),
-    };
+    let unit = || Unit { args: vec!["program".to_owned()], seed: [1; 32], ..Unit::default() };
     let work = move || -> Result<Vec<Duration>, Failure> {
         let mut times = Vec::with_capacity(RUNS);
         for _ in 0..WARM_UP + RUNS {

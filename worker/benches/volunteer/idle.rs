@@ -19,7 +19,7 @@ const SETTLED: Duration = Duration::from_secs(75);
 const SETTINGS: &str = "slots = 1\nalways = true\npriority = \"inherited\"\ncheckpoint_interval = \"2 s\"\n[limits]\nmemory_after = \"5 s\"";
 
 /// Exponents that are tested in an instant.
-const SHORT: &str = "2203, 2281, 3217, 4253, 4423";
+const SHORT: &[u32] = &[2203, 2281, 3217, 4253, 4423];
 
 pub(super) fn measure(seconds: u64) -> Result<(), Failure> {
     let folder = tempfile::tempdir()?;

@@ -6,6 +6,7 @@ use std::time::{Duration, Instant};
 use std::{fs, thread};
 
 use manyhands_test_support::bench_grid::Grid;
+use manyhands_test_support::job::mersenne_sweep;
 use nix::sys::signal::Signal;
 
 use super::boinc::Boinc;
@@ -18,8 +19,8 @@ pub(super) const PATIENCE: Duration = Duration::from_secs(60);
 const STARTED: Duration = Duration::from_millis(20);
 
 /// Computes for hours, so that it never ends while something is measured: 2^p - 1 for exponents of known primes.
-pub(super) const ENDLESS: &str =
-    "756839, 859433, 1257787, 1398269, 2976221, 3021377, 6972593, 13466917";
+pub(super) const ENDLESS: &[u32] =
+    &[756839, 859433, 1257787, 1398269, 2976221, 3021377, 6972593, 13466917];
 
 /// What the shells do.
 const COUNTING: &str = "while :; do :; done";
@@ -154,14 +155,9 @@ fn computing_grid(
 }
 
 /// Submits a job that tests 2^p - 1 for each of `exponents`, with more words of the command.
-pub(super) fn submit(grid: &Grid, exponents: &str, words: &[&str]) -> Result<(), Failure> {
-    let module = concat!(env!("CARGO_MANIFEST_DIR"), "/../tasks/wasm/mersenne.wasm");
+pub(super) fn submit(grid: &Grid, exponents: &[u32], words: &[&str]) -> Result<(), Failure> {
     let job_file = grid.text("job.toml");
-    let text = format!(
-        "name = \"neighbour\"\nmodule = {module:?}\nkind = \"step\"\nargs = [\"{{p}}\"]\n\
-         outputs = [\"result.txt\"]\nmemory = \"64 MiB\"\n[quorum]\nsize = 1\n\
-         [limits]\ncpu = \"20 h\"\n[[axis]]\nname = \"p\"\nvalues = [{exponents}]\n"
-    );
+    let text = mersenne_sweep("neighbour", exponents) + "[limits]\ncpu = \"20 h\"\n";
     fs::write(&job_file, text)?;
     grid.run(&[&["submit", &job_file], words].concat()).map(drop)
 }

@@ -2,16 +2,10 @@
 
 use std::fs;
 use std::path::{Path, PathBuf};
-use std::process::{Child, Command, ExitStatus, Stdio};
 use std::sync::atomic::{AtomicU32, Ordering};
-use std::time::{Duration, Instant};
 
+pub(crate) use manyhands_test_support::idle::Process;
 use manyhands_worker::slots::{Division, Obstacle, look};
-use nix::sys::signal::{Signal, kill};
-use nix::unistd::Pid;
-
-/// The longest that an end is waited for.
-const PATIENCE: Duration = Duration::from_secs(30);
 
 /// An empty control group below the one that this test runs in. Dropped, it is removed, with what is below it.
 pub(crate) struct Ground(PathBuf);
@@ -67,53 +61,6 @@ impl Drop for Ground {
             drop(fs::remove_dir(self.0.join(group)));
         }
         drop(fs::remove_dir(&self.0));
-    }
-}
-
-/// A process that waits until it is killed.
-pub(crate) struct Process(Child);
-
-impl Process {
-    pub(crate) fn start() -> Self {
-        let mut command = Command::new("cat");
-        Self(command.stdin(Stdio::piped()).stdout(Stdio::null()).spawn().unwrap())
-    }
-
-    pub(crate) fn id(&self) -> u32 {
-        self.0.id()
-    }
-
-    /// Its folder in `/proc`.
-    pub(crate) fn about(&self) -> PathBuf {
-        format!("/proc/{}", self.id()).into()
-    }
-
-    pub(crate) fn enter(&self, group: &Path) {
-        fs::write(group.join("cgroup.procs"), self.id().to_string()).unwrap();
-    }
-
-    pub(crate) fn stop(&self) {
-        kill(Pid::from_raw(i32::try_from(self.id()).unwrap()), Signal::SIGSTOP).unwrap();
-    }
-
-    /// How it ended; waits for that, and does nothing for it.
-    pub(crate) fn end(&mut self) -> ExitStatus {
-        let begun = Instant::now();
-        loop {
-            if let Some(status) = self.0.try_wait().unwrap() {
-                return status;
-            }
-            assert!(begun.elapsed() < PATIENCE, "it was not ended");
-            std::thread::yield_now();
-        }
-    }
-}
-
-impl Drop for Process {
-    fn drop(&mut self) {
-        // It may have ended long ago.
-        drop(self.0.kill());
-        drop(self.0.wait());
     }
 }
 

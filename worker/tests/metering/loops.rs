@@ -3,6 +3,7 @@
 use crate::twins::{Twins, equal};
 
 fn command(body: &str) -> Twins {
+    let body = body.replace("NEXT", NEXT);
     equal(&format!(
         r#"(module (memory (export "memory") 1) (global (mut i32) (i32.const 0))
         (func $leaf (param i32) (result i32) (i32.mul (local.get 0) (i32.const 3)))
@@ -56,10 +57,8 @@ fn a_wide_counter() {
 #[test]
 fn wrap_around() {
     settled(
-        &format!(
-            "(local.set $i (i32.const -50))
-            (loop {NEXT} (br_if 0 (i32.ne (local.get $i) (i32.const 50))))"
-        ),
+        "(local.set $i (i32.const -50))
+            (loop NEXT (br_if 0 (i32.ne (local.get $i) (i32.const 50))))",
         1,
     );
     settled(
@@ -88,14 +87,12 @@ fn a_variable_that_comes_round() {
 #[test]
 fn several_exits() {
     settled(
-        &format!(
-            "(block (block (loop
+        "(block (block (loop
             (br_if 1 (i32.load (i32.mul (local.get $i) (i32.const 4))))
-            {NEXT}
+            NEXT
             (if (i32.gt_u (local.get $i) (i32.const 1000)) (then (br 3)))
             (br_if 2 (i32.eq (global.get 0) (i32.const 5)))
-            (br_if 0 (i32.lt_u (local.get $i) (i32.const 50))))))"
-        ),
+            (br_if 0 (i32.lt_u (local.get $i) (i32.const 50))))))",
         4,
     );
 }
@@ -103,11 +100,9 @@ fn several_exits() {
 #[test]
 fn early_returns() {
     settled(
-        &format!(
-            "(loop {NEXT}
+        "(loop NEXT
             (if (i32.eq (i32.const 30) (local.get $i)) (then (return)))
-            (br_if 0 (i32.ne (local.get $i) (i32.const 40))))"
-        ),
+            (br_if 0 (i32.ne (local.get $i) (i32.const 40))))",
         2,
     );
 }
@@ -115,16 +110,14 @@ fn early_returns() {
 #[test]
 fn arms_inside_a_settled_loop() {
     settled(
-        &format!(
-            "(loop
+        "(loop
             (if (i32.and (local.get $i) (i32.const 1))
                 (then (local.set $x (i32.mul (local.get $x) (i32.const 3))))
                 (else (drop (call $leaf (local.get $i)))))
             (block (br_if 0 (i32.and (local.get $i) (i32.const 2)))
                 (local.set $x (i32.rem_u (local.get $x) (i32.const 11))))
-            {NEXT}
-            (br_if 0 (i32.ne (local.get $i) (i32.const 64))))"
-        ),
+            NEXT
+            (br_if 0 (i32.ne (local.get $i) (i32.const 64))))",
         1,
     );
 }
@@ -132,14 +125,12 @@ fn arms_inside_a_settled_loop() {
 #[test]
 fn a_table_inside_a_settled_loop() {
     settled(
-        &format!(
-            "(loop
+        "(loop
             (block (block (block (br_table 0 1 2 (i32.rem_u (local.get $i) (i32.const 4))))
                 (local.set $x (i32.mul (local.get $x) (i32.const 3))))
                 (local.set $x (i32.add (local.get $x) (i32.const 3))))
-            {NEXT}
-            (br_if 0 (i32.ne (local.get $i) (i32.const 64))))"
-        ),
+            NEXT
+            (br_if 0 (i32.ne (local.get $i) (i32.const 64))))",
         1,
     );
 }
@@ -147,11 +138,9 @@ fn a_table_inside_a_settled_loop() {
 #[test]
 fn a_table_out_of_a_loop() {
     settled(
-        &format!(
-            "(block (loop {NEXT}
+        "(block (loop NEXT
             (block (br_table 0 2 (i32.gt_u (local.get $i) (i32.const 9))))
-            (br 0)))"
-        ),
+            (br 0)))",
         0,
     );
 }
@@ -159,13 +148,11 @@ fn a_table_out_of_a_loop() {
 #[test]
 fn nested_loops() {
     settled(
-        &format!(
-            "(loop
+        "(loop
                 (local.set $i (i32.const 0))
-                (loop {NEXT} (br_if 0 (i32.ne (local.get $i) (i32.const 9))))
+                (loop NEXT (br_if 0 (i32.ne (local.get $i) (i32.const 9))))
                 (local.set $n (i32.add (local.get $n) (i32.const 1)))
-                (br_if 0 (i32.ne (local.get $n) (i32.const 5))))"
-        ),
+                (br_if 0 (i32.ne (local.get $n) (i32.const 5))))",
         1,
     );
 }
@@ -173,11 +160,9 @@ fn nested_loops() {
 #[test]
 fn two_ways_back() {
     settled(
-        &format!(
-            "(loop {NEXT}
+        "(loop NEXT
             (br_if 0 (i32.and (local.get $i) (i32.const 1)))
-            (br_if 0 (i32.ne (local.get $i) (i32.const 64))))"
-        ),
+            (br_if 0 (i32.ne (local.get $i) (i32.const 64))))",
         0,
     );
 }
@@ -191,25 +176,23 @@ fn variables_that_are_none() {
         (br_if 0 (i32.ne (local.get $i) (i32.const 20))))",
         0,
     );
-    settled(&format!("(loop {NEXT} {NEXT} (br_if 0 (i32.ne (local.get $i) (i32.const 20))))"), 0);
+    settled("(loop NEXT NEXT (br_if 0 (i32.ne (local.get $i) (i32.const 20))))", 0);
     settled(
         "(local.set $x (i32.const 2)) (loop
         (local.set $i (i32.add (local.get $i) (local.get $x)))
         (br_if 0 (i32.ne (local.get $i) (i32.const 20))))",
         0,
     );
-    settled(&format!("(loop (br_if 0 (i32.ne (local.get $i) (i32.const 0))) {NEXT})"), 0);
+    settled("(loop (br_if 0 (i32.ne (local.get $i) (i32.const 0))) NEXT)", 0);
 }
 
 /// The bound changes while the loop runs, so that the variable may come round.
 #[test]
 fn a_bound_that_moves() {
     settled(
-        &format!(
-            "(local.set $n (i32.const 10))
-            (loop {NEXT} (local.set $n (i32.load (i32.const 0)))
-            (br_if 0 (i32.lt_s (local.get $i) (local.get $n))))"
-        ),
+        "(local.set $n (i32.const 10))
+            (loop NEXT (local.set $n (i32.load (i32.const 0)))
+            (br_if 0 (i32.lt_s (local.get $i) (local.get $n))))",
         0,
     );
 }
@@ -230,26 +213,22 @@ fn an_update_by_way_of_another_local() {
 #[test]
 fn code_behind_the_way_back_and_dead_code() {
     settled(
-        &format!(
-            "(block (loop {NEXT}
+        "(block (loop NEXT
             (br_if 0 (i32.ne (local.get $i) (i32.const 30)))
             (local.set $x (i32.mul (local.get $x) (i32.const 3)))
             (br_if 1 (local.get $x))
             (local.set $x (i32.const 5))
             (br 1)
-            (loop (br 0)) (drop (i32.mul))))"
-        ),
+            (loop (br 0)) (drop (i32.mul))))",
         0,
     );
     settled(
-        &format!(
-            "(block (loop {NEXT}
+        "(block (loop NEXT
             (br_if 0 (i32.ne (local.get $i) (i32.const 30)))
             (local.set $x (i32.mul (local.get $x) (i32.const 3)))
             (br_if 1 (local.get $x))
             (local.set $x (i32.const 5))
-            (br 1)))"
-        ),
+            (br 1)))",
         2,
     );
 }
@@ -262,16 +241,16 @@ fn operands_on_the_way() {
         (func $f (param $i i32) (result i32)
             (block (result i32)
                 (loop (result i32)
-                    (local.set $i (i32.add (local.get $i) (i32.const 1)))
-                    (drop (br_if 1 (local.get $i) (i32.gt_u (local.get $i) (i32.const 77))))
-                    (br_if 0 (i32.ne (local.get $i) (i32.const 60)))
-                    (i32.const 4))
+                (local.set $i (i32.add (local.get $i) (i32.const 1)))
+                (drop (br_if 1 (local.get $i) (i32.gt_u (local.get $i) (i32.const 77))))
+                (br_if 0 (i32.ne (local.get $i) (i32.const 60)))
+                (i32.const 4))
                 (i32.add (i32.const 1))))
         (func $two (param $i i32) (result i32 i64)
             (block (result i32 i64)
                 (loop
-                    (local.set $i (i32.add (local.get $i) (i32.const 1)))
-                    (br_if 0 (i32.ne (local.get $i) (i32.const 60))))
+                (local.set $i (i32.add (local.get $i) (i32.const 1)))
+                (br_if 0 (i32.ne (local.get $i) (i32.const 60))))
                 (br_if 1 (local.get $i) (i64.const 2) (local.get $i))))
         (func (export "_start")
             (i32.store (i32.const 0) (call $f (i32.const 3)))

@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, mpsc};
 use std::time::Duration;
 
+use manyhands_worker::sandbox::checkpoint::Checkpointed;
 use manyhands_worker::sandbox::{
     CheckpointPlan, Control, HostErrorKind, Input, Outcome, Program, Requests, RunEvent, RunReport,
     Unit, run,
@@ -12,10 +13,18 @@ use manyhands_worker::sandbox::{
 use proptest::prelude::{ProptestConfig, any, proptest};
 use proptest::{collection, prop_assert_eq};
 
-use crate::workbench::{WALK, host_error, load, outputs, run_plain, text, unit};
+use crate::workbench::{WALK, host_error, load, load_text, outputs, run_plain, text, unit};
 
 fn plan(folder: &Path, interval: Duration) -> Option<CheckpointPlan> {
     Some(CheckpointPlan { folder: folder.to_owned(), interval })
+}
+
+#[track_caller]
+fn drained(report: RunReport) -> Checkpointed {
+    match report.outcome {
+        Outcome::Drained(checkpointed) => checkpointed,
+        other => panic!("it should have been drained: {other:?}"),
+    }
 }
 
 fn uninterrupted(program: &Program, unit: Unit) -> RunReport {
@@ -90,16 +99,9 @@ fn a_checkpoint_hashes_to_the_state_at_its_step() {
     let program = load(WALK);
     let folders = [tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap()];
     let [straight, detour] = &folders;
-    let Outcome::Drained(once) = run_until(&program, unit(), straight.path(), None, 60).outcome
-    else {
-        panic!("it should have been drained")
-    };
-    let Outcome::Drained(first) = run_until(&program, unit(), detour.path(), None, 20).outcome
-    else {
-        panic!("it should have been drained")
-    };
-    let resumed = run_until(&program, unit(), detour.path(), Some(first.path), 39).outcome;
-    let Outcome::Drained(second) = resumed else { panic!("it should have been drained") };
+    let once = drained(run_until(&program, unit(), straight.path(), None, 60));
+    let first = drained(run_until(&program, unit(), detour.path(), None, 20));
+    let second = drained(run_until(&program, unit(), detour.path(), Some(first.path), 39));
     assert_eq!((once.step, once.state_hash), (second.step, second.state_hash));
 }
 
@@ -131,10 +133,7 @@ fn a_checkpoint_that_a_short_run_overtakes() {
 
 fn checkpoint(folder: &Path) -> (Program, PathBuf) {
     let program = load(WALK);
-    let Outcome::Drained(checkpointed) = run_until(&program, unit(), folder, None, 30).outcome
-    else {
-        panic!("it should have been drained")
-    };
+    let checkpointed = drained(run_until(&program, unit(), folder, None, 30));
     (program, checkpointed.path)
 }
 
@@ -152,12 +151,9 @@ fn checkpoints_of_something_else() {
     assert_eq!(host_error(&report).kind, HostErrorKind::Checkpoint);
     assert!(host_error(&report).message.contains("another work unit"));
 
-    let other = load(
-        &wat::parse_str(
-            r#"(module (memory (export "memory") 1)
+    let other = load_text(
+        r#"(module (memory (export "memory") 1)
                 (func (export "manyhands_step") (result i32) (i32.const 1)))"#,
-        )
-        .unwrap(),
     );
     let report = resume(&other, unit(), &path);
     assert!(host_error(&report).message.contains("another module"));
@@ -204,9 +200,8 @@ fn damaged_checkpoints() {
 /// Hidden globals of every type are part of the state.
 #[test]
 fn globals_of_every_type() {
-    let program = load(
-        &wat::parse_str(
-            r#"(module (memory (export "memory") 1)
+    let program = load_text(
+        r#"(module (memory (export "memory") 1)
                 (global $a (mut i32) (i32.const 0)) (global $b (mut i64) (i64.const 0))
                 (global $c (mut f32) (f32.const 0)) (global $d (mut f64) (f64.const 0))
                 (global $e (mut v128) (v128.const i64x2 0 0))
@@ -217,15 +212,10 @@ fn globals_of_every_type() {
                     (global.set $d (f64.div (global.get $d) (f64.const 0)))
                     (global.set $e (i32x4.sub (global.get $e) (i32x4.splat (i32.const 1))))
                     (i32.eq (global.get $a) (i32.const -50))))"#,
-        )
-        .unwrap(),
     );
     let folder = tempfile::tempdir().unwrap();
     let whole = uninterrupted(&program, unit());
-    let Outcome::Drained(half) = run_until(&program, unit(), folder.path(), None, 20).outcome
-    else {
-        panic!("it should have been drained")
-    };
+    let half = drained(run_until(&program, unit(), folder.path(), None, 20));
     let control = Control { resume: Some(half.path), wants_state_hash: true, ..Control::default() };
     assert_eq!(run(&program, unit(), control).state_hash, whole.state_hash);
 }
@@ -233,9 +223,8 @@ fn globals_of_every_type() {
 /// What the program took for good memory at its start and then cleared must stay cleared.
 #[test]
 fn memory_that_was_cleared() {
-    let program = load(
-        &wat::parse_str(
-            r#"(module (memory (export "memory") 3 4) (data (i32.const 70000) "given")
+    let program = load_text(
+        r#"(module (memory (export "memory") 3 4) (data (i32.const 70000) "given")
                 (func (export "manyhands_step") (result i32)
                     (if (i32.load8_u (i32.const 0)) (then
                         (if (i32.load (i32.const 70000)) (then unreachable))
@@ -247,13 +236,9 @@ fn memory_that_was_cleared() {
                     (i32.store8 (i32.const 250000) (i32.const 5))
                     (memory.fill (i32.const 70000) (i32.const 0) (i32.const 5))
                     (i32.const 0)))"#,
-        )
-        .unwrap(),
     );
     let folder = tempfile::tempdir().unwrap();
-    let Outcome::Drained(half) = run_until(&program, unit(), folder.path(), None, 0).outcome else {
-        panic!("it should have been drained")
-    };
+    let half = drained(run_until(&program, unit(), folder.path(), None, 0));
     let rest = resume(&program, unit(), &half.path);
     assert!(outputs(&rest).is_empty());
 }
@@ -261,9 +246,8 @@ fn memory_that_was_cleared() {
 /// A listing half read, longer than all the files that the guest may make, goes on where it was.
 #[test]
 fn a_listing_half_read() {
-    let program = load(
-        &wat::parse_str(
-            r#"(module
+    let program = load_text(
+        r#"(module
                 (import "wasi_snapshot_preview1" "fd_readdir"
                     (func $list (param i32 i32 i32 i64 i32) (result i32)))
                 (import "wasi_snapshot_preview1" "fd_write"
@@ -276,18 +260,13 @@ fn a_listing_half_read() {
                     (drop (call $write (i32.const 1) (i32.const 0) (i32.const 1) (i32.const 8)))
                     (global.set $cookie (i64.add (global.get $cookie) (i64.const 2)))
                     (i64.ge_u (global.get $cookie) (i64.const 40))))"#,
-        )
-        .unwrap(),
     );
     let mut unit = unit();
     unit.inputs = (0..50).map(|n| Input::new(format!("input-{n}"), "")).collect();
     unit.limits.files = 2;
     let folder = tempfile::tempdir().unwrap();
     let whole = uninterrupted(&program, unit.clone());
-    let Outcome::Drained(half) = run_until(&program, unit.clone(), folder.path(), None, 7).outcome
-    else {
-        panic!("it should have been drained")
-    };
+    let half = drained(run_until(&program, unit.clone(), folder.path(), None, 7));
     let control = Control { resume: Some(half.path), wants_state_hash: true, ..Control::default() };
     let rest = run(&program, unit, control);
     assert_eq!(outputs(&rest), outputs(&whole));
@@ -298,7 +277,7 @@ fn a_listing_half_read() {
 fn a_step_that_answers_nonsense() {
     let wat = r#"(module (memory (export "memory") 1)
         (func (export "manyhands_step") (result i32) (i32.const 7)))"#;
-    let report = run_plain(&load(&wat::parse_str(wat).unwrap()), unit());
+    let report = run_plain(&load_text(wat), unit());
     let error = crate::workbench::app_error(&report);
     assert_eq!(error.to_string(), "manyhands_step returned 7; 0 means more, 1 means done");
 }

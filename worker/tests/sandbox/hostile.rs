@@ -5,7 +5,7 @@ use manyhands_worker::sandbox::{AppErrorKind, Control, Input, Limit, Outcome, Pr
 use proptest::prelude::{Just, ProptestConfig, Strategy, any, prop_oneof, proptest};
 use proptest::{collection, prop_assert};
 
-use crate::workbench::{load, outputs, run_plain, text, unit};
+use crate::workbench::{load_text, outputs, run_plain, text, unit};
 
 /// Everything importable, each under the name `$f0`, `$f1`, …
 fn imports() -> String {
@@ -53,7 +53,7 @@ fn program(calls: &str) -> Program {
             (func (export "_start") {calls}))"#,
         imports()
     );
-    load(&wat::parse_str(wat).unwrap())
+    load_text(wat)
 }
 
 /// Every function exists with the type that preparation lets pass, and answers to plain zeros.
@@ -129,7 +129,7 @@ fn open(fd: u32, path: &str, how: u32, rights: u64) -> u8 {
         length = path.len()
     );
     let unit = Unit { inputs: vec![Input::new("a/y", "input")], ..unit() };
-    let report = run_plain(&load(&wat::parse_str(wat).unwrap()), unit);
+    let report = run_plain(&load_text(wat), unit);
     text(&report, "stdout").as_bytes()[0]
 }
 
@@ -171,7 +171,7 @@ fn a_stack_that_overflows_leaves_the_process_alive() {
                 (local.get 3)))
         (func (export "_start")
             (drop (call $f (i64.const 1) (i64.const 2) (i64.const 3) (i64.const 4)))))"#;
-    let program = load(&wat::parse_str(wat).unwrap());
+    let program = load_text(wat);
     for _ in 0..3 {
         let report = run(&program, unit(), Control::default());
         let Outcome::AppError(error) = report.outcome else { panic!("{:?}", report.outcome) };

@@ -11,7 +11,7 @@ use manyhands_worker::sandbox::{
     CheckpointPlan, Content, Control, Halt, Halted, HostErrorKind, Outcome, Program, RunReport, run,
 };
 
-use crate::workbench::{WALK, host_error, load, outputs, unit};
+use crate::workbench::{WALK, host_error, load, load_text, outputs, unit};
 
 /// Runs until so many steps are done, and keeps the state if there is a folder.
 fn halted(program: &Program, step: u64, folder: Option<&Path>, resume: Option<PathBuf>) -> Halted {
@@ -108,7 +108,7 @@ fn sum_that_adds(added: i64, at: u32, at_the_end: u8) -> Program {
             (drop (call $write (i32.const 1) (i32.const 0) (i32.const 1) (i32.const 32)))
             (i32.const 1)))"#
     );
-    load(&wat::parse_str(wat).unwrap())
+    load_text(wat)
 }
 
 /// What a run says of itself after so many calls, as a worker reports it.

@@ -7,7 +7,7 @@ use manyhands_worker::sandbox::{
     AppErrorKind, Content, Control, Input, Outcome, Program, RunReport, Trap, Unit, Warm, run,
 };
 
-use crate::workbench::{app_error, load, outputs, run_plain, unit};
+use crate::workbench::{app_error, load_text, outputs, run_plain, unit};
 
 /// While it warms up, it draws two random bytes, counts its arguments and takes more memory; each step draws two bytes more, writes
 /// all that to standard output, and spoils its memory.
@@ -36,7 +36,7 @@ const PROGRAM: &str = r#"(module
         (i32.const 1)))"#;
 
 fn program() -> Program {
-    load(&wat::parse_str(PROGRAM).unwrap())
+    load_text(PROGRAM)
 }
 
 fn seeded(seed: u8) -> Unit {
@@ -111,7 +111,7 @@ fn a_damaged_image_is_not_used() {
 #[test]
 fn a_program_that_fails_to_warm_up_fails_in_each_unit() {
     let failing = PROGRAM.replace("(drop (memory.grow (i32.const 1)))", "(unreachable)");
-    let program = load(&wat::parse_str(failing).unwrap());
+    let program = load_text(failing);
     assert!(Warm::make(&program, &seeded(1), tempfile::tempfile().unwrap()).is_err());
     let report = run_plain(&program, seeded(1));
     assert_eq!(app_error(&report).kind, AppErrorKind::Trap(Trap::Unreachable));

@@ -2,12 +2,9 @@
 
 use std::sync::OnceLock;
 
-use bytes::Bytes;
 use manyhands_prepare::prepare;
-use manyhands_worker::sandbox::{
-    AppError, Content, Control, HostError, Limits, Outcome, Output, Program, RunReport, Sandbox,
-    Unit, run,
-};
+pub(crate) use manyhands_test_support::slots::{app_error, host_error, outputs};
+use manyhands_worker::sandbox::{Content, Control, Limits, Program, RunReport, Sandbox, Unit, run};
 
 /// C with wasi-libc: `guests/tour.c`.
 pub(crate) const TOUR_C: &[u8] = include_bytes!("../guests/tour-c.wasm");
@@ -27,51 +24,29 @@ pub(crate) fn load(wasm: &[u8]) -> Program {
     sandbox().load(&prepared.digest, || Ok(prepared.bytes)).unwrap()
 }
 
+pub(crate) fn load_text(wat: impl AsRef<str>) -> Program {
+    load(&wat::parse_str(wat).unwrap())
+}
+
 /// A module with one page of memory, these declarations, and `body` as `_start`.
 pub(crate) fn command(declarations: &str, body: &str) -> Program {
     let wat = format!(
         r#"(module {declarations} (memory (export "memory") 1) (func (export "_start") {body}))"#
     );
-    load(&wat::parse_str(wat).unwrap())
+    load_text(wat)
 }
 
 pub(crate) fn unit() -> Unit {
     Unit {
         args: vec!["program".to_owned()],
-        stdin: Bytes::new(),
-        inputs: Vec::new(),
         seed: [7; 32],
         limits: Limits { memory_bytes: 64 << 20, ..Limits::default() },
-        furniture: None,
+        ..Unit::default()
     }
 }
 
 pub(crate) fn run_plain(program: &Program, unit: Unit) -> RunReport {
     run(program, unit, Control::default())
-}
-
-#[track_caller]
-pub(crate) fn outputs(report: &RunReport) -> &[Output] {
-    match &report.outcome {
-        Outcome::Success(outputs) => outputs,
-        other => panic!("no success but {other:?}; log: {}", report.log),
-    }
-}
-
-#[track_caller]
-pub(crate) fn app_error(report: &RunReport) -> &AppError {
-    match &report.outcome {
-        Outcome::AppError(error) => error,
-        other => panic!("no app error but {other:?}"),
-    }
-}
-
-#[track_caller]
-pub(crate) fn host_error(report: &RunReport) -> &HostError {
-    match &report.outcome {
-        Outcome::HostError(error) => error,
-        other => panic!("no host error but {other:?}"),
-    }
 }
 
 #[track_caller]

@@ -2,6 +2,7 @@
 
 use std::fs;
 
+use manyhands_test_support::slots::{host_error, outputs};
 use manyhands_worker::sandbox::{Content, GuestEnvironment, HostErrorKind, Outcome};
 use manyhands_worker::slots::{CompileLimits, RunSpec};
 
@@ -31,10 +32,7 @@ async fn compiling_takes_no_more_memory_than_it_is_lent() {
     let spec = bench.spec(WALK);
     let scant = CompileLimits { memory_bytes: 1 << 20, ..AMPLE };
     let compile = RunSpec::compile(spec.module_path.clone(), spec.module_digest, 1, scant);
-    let Outcome::HostError(error) = run(&mut bench.slot(), &compile).await.outcome else {
-        panic!()
-    };
-    assert_eq!(error.kind, HostErrorKind::Slot);
+    assert_eq!(host_error(&run(&mut bench.slot(), &compile).await).kind, HostErrorKind::Slot);
 }
 
 /// Counts in memory: 5 while it warms up, and 1 in each unit.
@@ -56,10 +54,8 @@ async fn what_was_warmed_up_once_is_where_units_begin() {
     let spec =
         RunSpec { furniture: Some(GuestEnvironment::default()), ..bench.spec_of_text(WARMS) };
     let compile = RunSpec { compile: Some(AMPLE), ..spec.clone() };
-    let Outcome::Success(written) = run(&mut bench.slot(), &compile).await.outcome else {
-        panic!()
-    };
-    let Content::File(image) = &written[0].content else { panic!() };
+    let report = run(&mut bench.slot(), &compile).await;
+    let Content::File(image) = &outputs(&report)[0].content else { panic!() };
     for image in [Some(image.clone()), Some(bench.path("none")), None] {
         let mut slot = bench.slot();
         for _ in 0..2 {

@@ -10,13 +10,14 @@ use std::process::{Child, ChildStdin, Command, Stdio};
 use std::thread;
 
 use manyhands_proto::slot::v1;
+use manyhands_test_support::slots::{host_error, outputs};
 use manyhands_worker::sandbox::{AppErrorKind, HostErrorKind, Limit, Outcome};
 use manyhands_worker::slots::{RunSpec, Slot, SlotCommand, SlotError, SlotEvent};
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 use prost::Message;
 
-use crate::workbench::{Bench, COUNT, LOOP, SOON, WALK, checkpointed, end, run, started, state_of};
+use crate::workbench::{Bench, COUNT, LOOP, SOON, WALK, checkpointed, end, run, start, state_of};
 
 fn kill_9(process: u32) {
     kill(Pid::from_raw(process.try_into().unwrap()), Signal::SIGKILL).unwrap();
@@ -30,12 +31,9 @@ async fn kill_9_and_resume() {
     let spec = bench.spec_of_text(COUNT);
     let whole = run(&mut bench.slot(), &spec).await;
 
-    let mut slot = bench.slot();
-    slot.warm_up().await.unwrap();
-    let process = slot.process_id().unwrap();
+    let (mut slot, process) = bench.warm_slot().await;
     let often = RunSpec { checkpoint_interval: SOON, ..spec.clone() };
-    let mut run_here = slot.start(&often).await.unwrap();
-    started(&mut run_here).await;
+    let mut run_here = start(&mut slot, &often).await;
     checkpointed(&mut run_here).await;
     let checkpoint = checkpointed(&mut run_here).await;
     kill_9(process);
@@ -48,21 +46,16 @@ async fn kill_9_and_resume() {
     let rest = run(&mut slot, &resumed).await;
     assert_ne!(slot.process_id(), Some(process));
     assert_eq!(rest.state_hash, whole.state_hash);
-    let (Outcome::Success(a), Outcome::Success(b)) = (rest.outcome, whole.outcome) else {
-        panic!("no success")
-    };
-    assert_eq!(a, b);
+    assert_eq!(outputs(&rest), outputs(&whole));
 }
 
 /// A cluster's scheduler that wants a machine back tells every process of the job. Only the worker heeds it.
 #[tokio::test]
 async fn a_slot_does_not_hear_who_asks_it_to_end() {
     let bench = Bench::new();
-    let mut slot = bench.slot();
-    slot.warm_up().await.unwrap();
-    let process = Pid::from_raw(slot.process_id().unwrap().try_into().unwrap());
-    let mut run_here = slot.start(&bench.spec_of_text(COUNT)).await.unwrap();
-    started(&mut run_here).await;
+    let (mut slot, process) = bench.warm_slot().await;
+    let process = Pid::from_raw(process.cast_signed());
+    let mut run_here = start(&mut slot, &bench.spec_of_text(COUNT)).await;
     for signal in [Signal::SIGTERM, Signal::SIGINT, Signal::SIGUSR1] {
         kill(process, signal).unwrap();
     }
@@ -100,11 +93,8 @@ async fn a_guest_that_loops() {
 #[tokio::test]
 async fn a_paused_run_that_is_killed() {
     let bench = Bench::new();
-    let mut slot = bench.slot();
-    slot.warm_up().await.unwrap();
-    let process = slot.process_id().unwrap();
-    let mut run = slot.start(&bench.spec_of_text(LOOP)).await.unwrap();
-    started(&mut run).await;
+    let (mut slot, process) = bench.warm_slot().await;
+    let mut run = start(&mut slot, &bench.spec_of_text(LOOP)).await;
     run.control().pause().await;
     assert!(matches!(run.next().await, Some(SlotEvent::Progress { .. })));
     assert_eq!(state_of(process), 'T');
@@ -118,8 +108,7 @@ async fn a_paused_run_that_is_killed() {
 async fn the_end_of_a_run_whose_waiting_is_given_up_again_and_again() {
     let bench = Bench::new();
     let mut slot = bench.slot();
-    let mut run_here = slot.start(&bench.spec_of_text(LOOP)).await.unwrap();
-    started(&mut run_here).await;
+    let mut run_here = start(&mut slot, &bench.spec_of_text(LOOP)).await;
     run_here.control().kill().await;
     let told = loop {
         let woken = tokio::select! {
@@ -139,11 +128,8 @@ async fn the_end_of_a_run_whose_waiting_is_given_up_again_and_again() {
 #[tokio::test]
 async fn a_process_that_hears_no_wishes() {
     let bench = Bench::new();
-    let mut slot = bench.slot();
-    slot.warm_up().await.unwrap();
-    let process = slot.process_id().unwrap();
-    let mut run_here = slot.start(&bench.spec_of_text(LOOP)).await.unwrap();
-    started(&mut run_here).await;
+    let (mut slot, process) = bench.warm_slot().await;
+    let mut run_here = start(&mut slot, &bench.spec_of_text(LOOP)).await;
     let control = run_here.control();
     control.pause().await;
     let report = loop {
@@ -160,8 +146,7 @@ async fn a_process_that_hears_no_wishes() {
             Some(other) => panic!("{other:?}"),
         }
     };
-    let Outcome::HostError(error) = report.outcome else { panic!("{report:?}") };
-    assert_eq!(error.kind, HostErrorKind::Slot);
+    assert_eq!(host_error(&report).kind, HostErrorKind::Slot);
     assert!(!Path::new("/proc").join(process.to_string()).exists());
 }
 
@@ -172,8 +157,7 @@ async fn time_on_the_wall_does_not_count() {
     let mut spec = bench.spec_of_text(LOOP);
     spec.limits.cpu_ms = 2_000;
     let mut slot = bench.slot();
-    let mut run = slot.start(&spec).await.unwrap();
-    started(&mut run).await;
+    let mut run = start(&mut slot, &spec).await;
     run.control().pause().await;
     let mut used = Vec::new();
     // One beat a second: together they are longer than the limit.
@@ -195,8 +179,7 @@ async fn time_on_the_wall_does_not_count() {
 async fn a_run_that_is_dropped() {
     let bench = Bench::new();
     let mut slot = bench.slot();
-    let mut run_here = slot.start(&bench.spec_of_text(LOOP)).await.unwrap();
-    started(&mut run_here).await;
+    let run_here = start(&mut slot, &bench.spec_of_text(LOOP)).await;
     drop(run_here);
     assert_eq!(slot.process_id(), None);
     assert_eq!(run(&mut slot, &bench.spec(WALK)).await.usage.steps, 200);
@@ -322,12 +305,10 @@ fn note(pipe: &mut impl Read) -> v1::note::Note {
 #[tokio::test]
 async fn slot_stopped_from_outside_is_continued() {
     let bench = Bench::new();
-    let mut slot = bench.slot();
-    slot.warm_up().await.unwrap();
-    let process = Pid::from_raw(slot.process_id().unwrap().try_into().unwrap());
+    let (mut slot, process) = bench.warm_slot().await;
+    let process = Pid::from_raw(process.cast_signed());
     kill(process, Signal::SIGSTOP).unwrap();
-    let mut run = slot.start(&bench.spec_of_text(COUNT)).await.unwrap();
-    started(&mut run).await;
+    let mut run = start(&mut slot, &bench.spec_of_text(COUNT)).await;
     kill(process, Signal::SIGSTOP).unwrap();
     assert!(matches!(end(&mut run).await.outcome, Outcome::Success(_)));
 }
@@ -340,9 +321,8 @@ async fn growth_refused_by_the_system_is_a_host_error() {
     // With a data segment, the engine maps memory in another way.
     for data in ["", r#"(data (i32.const 0) "x")"#] {
         let bench = Bench::new();
-        let mut slot = bench.slot();
-        slot.warm_up().await.unwrap();
-        let process = Pid::from_raw(slot.process_id().unwrap().try_into().unwrap());
+        let (mut slot, process) = bench.warm_slot().await;
+        let process = Pid::from_raw(process.cast_signed());
         prlimit(process, Resource::Data, Rlimit { current: Some(1 << 30), maximum: Some(1 << 30) })
             .unwrap();
         let mut spec = bench.spec_of_text(&format!(
@@ -351,7 +331,6 @@ async fn growth_refused_by_the_system_is_a_host_error() {
         ));
         spec.limits.memory_bytes = 4 << 30;
         let report = run(&mut slot, &spec).await;
-        let Outcome::HostError(error) = report.outcome else { panic!("{report:?}") };
-        assert_eq!(error.kind, HostErrorKind::Memory);
+        assert_eq!(host_error(&report).kind, HostErrorKind::Memory);
     }
 }

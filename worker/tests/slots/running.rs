@@ -4,13 +4,14 @@ use std::fs;
 
 use manyhands_core::job::private::InputKey;
 use manyhands_proto::private::Cipher;
-use manyhands_worker::sandbox::{Content, Halt, HostErrorKind, Outcome, RunReport};
+use manyhands_test_support::slots::{host_error, outputs};
+use manyhands_worker::sandbox::{Content, Halt, HostErrorKind, Outcome};
 use manyhands_worker::slots::{
     FRAME_BYTES_MAX, InputFile, RunSpec, Slot, SlotCommand, SlotError, SlotEvent,
 };
 
 use crate::workbench::{
-    Bench, COUNT, ENDLESS_STEPS, LOOP, SOON, TOUR_C, WALK, checkpointed, end, run, started,
+    Bench, COUNT, ENDLESS_STEPS, LOOP, SOON, TOUR_C, WALK, checkpointed, end, run, start, started,
     state_of,
 };
 
@@ -38,10 +39,7 @@ async fn a_warm_slot() {
     let other = run(&mut slot, &bench.spec(WALK)).await;
     let process = slot.process_id().unwrap();
     let again = run(&mut slot, &with_input(&bench, b"5 4 3")).await;
-    let (Outcome::Success(a), Outcome::Success(b)) = (&first.outcome, &again.outcome) else {
-        panic!("{first:?}, {again:?}")
-    };
-    assert_eq!(a, b);
+    assert_eq!(outputs(&first), outputs(&again));
     assert_eq!(first.log, "done\n");
     assert_eq!(other.usage.steps, 200);
     assert!(other.state_hash.is_some() && first.state_hash.is_none());
@@ -58,18 +56,14 @@ async fn an_input_that_is_not_what_its_digest_says() {
     assert_eq!(error.kind, HostErrorKind::Input);
     assert!(error.message.contains("`numbers.txt`"), "{error}");
     fs::remove_file(bench.path("blob")).unwrap();
-    let Outcome::HostError(error) = run(&mut slot, &spec).await.outcome else { panic!() };
-    assert_eq!(error.kind, HostErrorKind::Input);
+    assert_eq!(host_error(&run(&mut slot, &spec).await).kind, HostErrorKind::Input);
 }
 
 /// A private input lies on disk as ciphertext; the program reads it as it was.
 #[tokio::test]
 async fn a_private_input_is_decrypted_in_the_slot() {
     let bench = Bench::new();
-    let digests = |report: RunReport| match report.outcome {
-        Outcome::Success(outputs) => Vec::from_iter(outputs.iter().map(|output| output.digest)),
-        other => panic!("{other:?}"),
-    };
+    let digests = |report| Vec::from_iter(outputs(&report).iter().map(|output| output.digest));
     let plain = run(&mut bench.slot(), &with_input(&bench, b"1 2 3\n")).await;
     let key = InputKey([7; 32]);
     let mut bytes = b"1 2 3\n".to_vec();
@@ -80,8 +74,7 @@ async fn a_private_input_is_decrypted_in_the_slot() {
     assert_eq!(digests(private), digests(plain));
     spec.inputs[0].digest[0] ^= 1;
     let other = run(&mut bench.slot(), &spec).await;
-    let Outcome::HostError(error) = other.outcome else { panic!("{other:?}") };
-    assert_eq!(error.kind, HostErrorKind::Input);
+    assert_eq!(host_error(&other).kind, HostErrorKind::Input);
 }
 
 #[tokio::test]
@@ -90,8 +83,7 @@ async fn a_module_that_is_gone() {
     let spec = bench.spec(WALK);
     fs::remove_file(&spec.module_path).unwrap();
     let mut slot = bench.slot();
-    let Outcome::HostError(error) = run(&mut slot, &spec).await.outcome else { panic!() };
-    assert_eq!(error.kind, HostErrorKind::Module);
+    assert_eq!(host_error(&run(&mut slot, &spec).await).kind, HostErrorKind::Module);
 }
 
 /// Outputs beyond a message come as files, with the digests of their bytes.
@@ -144,11 +136,8 @@ async fn a_program_that_is_not_there() {
 #[tokio::test]
 async fn paused_and_resumed() {
     let bench = Bench::new();
-    let mut slot = bench.slot();
-    slot.warm_up().await.unwrap();
-    let process = slot.process_id().unwrap();
-    let mut run = slot.start(&bench.spec_of_text(ENDLESS_STEPS)).await.unwrap();
-    started(&mut run).await;
+    let (mut slot, process) = bench.warm_slot().await;
+    let mut run = start(&mut slot, &bench.spec_of_text(ENDLESS_STEPS)).await;
     let control = run.control();
     control.pause().await;
     // The next beat comes after the wish was carried out.
@@ -169,8 +158,7 @@ async fn checkpoints_by_interval() {
     let bench = Bench::new();
     let spec = RunSpec { checkpoint_interval: SOON, ..bench.spec_of_text(ENDLESS_STEPS) };
     let mut slot = bench.slot();
-    let mut run = slot.start(&spec).await.unwrap();
-    started(&mut run).await;
+    let mut run = start(&mut slot, &spec).await;
     let (one, two) = (checkpointed(&mut run).await, checkpointed(&mut run).await);
     assert!(one.step < two.step);
     assert_ne!(one.state_hash, two.state_hash);
@@ -191,8 +179,7 @@ async fn drained_and_moved() {
     let spec = bench.spec_of_text(COUNT);
     let whole = run(&mut bench.slot(), &spec).await;
     let mut slot = bench.slot();
-    let mut run_here = slot.start(&spec).await.unwrap();
-    started(&mut run_here).await;
+    let mut run_here = start(&mut slot, &spec).await;
     run_here.control().drain().await;
     let Outcome::Drained(checkpoint) = end(&mut run_here).await.outcome else {
         panic!("not drained")
@@ -204,18 +191,14 @@ async fn drained_and_moved() {
     assert_eq!(started(&mut rest).await, checkpoint.step);
     let rest = end(&mut rest).await;
     assert_eq!(rest.state_hash, whole.state_hash);
-    let (Outcome::Success(a), Outcome::Success(b)) = (rest.outcome, whole.outcome) else {
-        panic!("no success")
-    };
-    assert_eq!(a, b);
+    assert_eq!(outputs(&rest), outputs(&whole));
 }
 
 #[tokio::test]
 async fn killed_as_asked() {
     let bench = Bench::new();
     let mut slot = bench.slot();
-    let mut run_here = slot.start(&bench.spec_of_text(LOOP)).await.unwrap();
-    started(&mut run_here).await;
+    let mut run_here = start(&mut slot, &bench.spec_of_text(LOOP)).await;
     run_here.control().kill().await;
     assert!(matches!(run_here.next().await, Some(SlotEvent::Killed)));
     assert!(run_here.next().await.is_none());

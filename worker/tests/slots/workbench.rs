@@ -66,6 +66,14 @@ impl Bench {
         Slot::new(self.command())
     }
 
+    /// A slot whose process is running, and the id of that process.
+    pub(crate) async fn warm_slot(&self) -> (Slot, u32) {
+        let mut slot = self.slot();
+        slot.warm_up().await.unwrap();
+        let process = slot.process_id().unwrap();
+        (slot, process)
+    }
+
     pub(crate) fn command(&self) -> SlotCommand {
         let (room, priority) = (self.room(), Priority::Inherited);
         SlotCommand { room, priority, ..command(self.folder.path()) }
@@ -109,6 +117,13 @@ pub(crate) async fn end(run: &mut Run<'_>) -> RunReport {
 
 pub(crate) async fn run(slot: &mut Slot, spec: &RunSpec) -> RunReport {
     end(&mut slot.start(spec).await.unwrap()).await
+}
+
+/// Starts a run and waits until its guest is called.
+pub(crate) async fn start<'a>(slot: &'a mut Slot, spec: &RunSpec) -> Run<'a> {
+    let mut run = slot.start(spec).await.unwrap();
+    started(&mut run).await;
+    run
 }
 
 /// Waits until the guest is called.

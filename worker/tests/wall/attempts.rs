@@ -4,7 +4,9 @@ use std::fs;
 use std::net::{TcpListener, UdpSocket};
 use std::os::unix::net::UnixListener;
 
-use crate::escapee::{Came, DENIED, Other, Place, UNKNOWN};
+use manyhands_test_support::idle::Process;
+
+use crate::escapee::{Came, DENIED, Place, UNKNOWN};
 
 #[test]
 fn files_outside_of_the_room() {
@@ -96,15 +98,16 @@ fn processes_and_programs() {
 #[test]
 fn other_processes_of_the_user() {
     let place = Place::new();
-    let other = Other::start();
-    assert_eq!(place.without("signal", other.id()), Came::Done);
+    let other = Process::start();
+    let id = other.id().to_string();
+    assert_eq!(place.without("signal", &id), Came::Done);
     // Without the wall, it is up to the system whether one process of a user may look into another one.
     for attempt in ["signal", "trace", "read-memory"] {
-        assert_eq!(place.with_wall(attempt, other.id()), Came::Ended, "{attempt}");
+        assert_eq!(place.with_wall(attempt, &id), Came::Ended, "{attempt}");
     }
     for attempt in ["signal-thread", "limits", "owner"] {
-        assert_eq!(place.without(attempt, other.id()), Came::Done, "{attempt}");
-        assert_eq!(place.with_wall(attempt, other.id()), UNKNOWN, "{attempt}");
+        assert_eq!(place.without(attempt, &id), Came::Done, "{attempt}");
+        assert_eq!(place.with_wall(attempt, &id), UNKNOWN, "{attempt}");
     }
 }
 

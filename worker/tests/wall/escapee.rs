@@ -2,7 +2,7 @@
 
 use std::os::unix::process::ExitStatusExt;
 use std::path::{Path, PathBuf};
-use std::process::{Child, Command, Stdio};
+use std::process::Command;
 
 use nix::errno::Errno;
 use nix::sys::signal::Signal;
@@ -66,27 +66,5 @@ impl Place {
             (None, Some(signal)) if signal == Signal::SIGSYS as i32 => Came::Ended,
             (None, signal) => panic!("{attempt} ended by signal {signal:?}"),
         }
-    }
-}
-
-/// Another process of the same user, which waits until this value is dropped.
-pub(crate) struct Other(Child);
-
-impl Other {
-    pub(crate) fn start() -> Self {
-        let mut command = Command::new("cat");
-        Self(command.stdin(Stdio::piped()).stdout(Stdio::null()).spawn().unwrap())
-    }
-
-    pub(crate) fn id(&self) -> String {
-        self.0.id().to_string()
-    }
-}
-
-impl Drop for Other {
-    fn drop(&mut self) {
-        // The end of its input ends it.
-        drop(self.0.stdin.take());
-        self.0.wait().unwrap();
     }
 }

@@ -12,7 +12,7 @@ use std::{env, fs};
 use manyhands_coordinator::store::sqlite::SqliteStore;
 use serde_json::Value;
 
-use super::{FOLDER, HALF_PPM, JOBS, LIARS, PLACE, ada, command_line, people, progress, released};
+use super::{FOLDER, HALF_PPM, JOBS, LIARS, PLACE, command_line, people, progress, released};
 use crate::colluders::is_out_for_good;
 use crate::grid::{Grid, JobNumber, files};
 
@@ -122,13 +122,13 @@ fn catch_two_liars(grid: &mut Grid) {
 /// First the coordinator goes away, and then the worker is stopped.
 fn stop_in_the_middle(grid: &mut Grid) {
     submit(grid, 4);
-    grid.wait_until(|grid| progress(&ada(grid)) > 0);
+    grid.wait_until(|grid| progress(&grid.status("ada")) > 0);
     grid.ok(&["coordinator", "backup", &grid.text("backup"), "--data", &grid.text("coordinator")]);
     let replica = |worker: &Value| worker["slots"][0]["work"]["replica"].clone();
-    let first = replica(&ada(grid));
+    let first = replica(&grid.status("ada"));
     grid.stop_coordinator();
     grid.wait_until(|grid| {
-        let now = ada(grid);
+        let now = grid.status("ada");
         replica(&now) != first && progress(&now) >= HALF_PPM
     });
     grid.stop_worker("ada");

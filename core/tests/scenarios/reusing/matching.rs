@@ -10,8 +10,7 @@ use manyhands_core::job::manifest::{
 use manyhands_core::job::reuse::{self, Mismatch, ReuseMap};
 use proptest::prelude::*;
 
-use crate::confidence;
-use crate::grid::{draft, quorum_of};
+use crate::grid::{confident, draft, quorum_of};
 
 fn sweep<const N: usize>(axes: [(&str, Values); N]) -> Draft {
     let axes = axes.map(|(name, values)| Axis { name: name.to_owned(), values }).into();
@@ -124,7 +123,7 @@ fn only_changes_that_cannot_affect_a_result_allow_reuse() {
     assert_eq!(after(|it| it.app.memory_bytes_max *= 2), Some(Mismatch::Memory(1 << 20)));
     assert_eq!(after(|it| it.policy.output_bytes_max = 1), Some(Mismatch::OutputLimit));
     assert_eq!(after(|it| it.policy.quorum = 3), Some(Mismatch::Assurance));
-    assert_eq!(after(|it| it.policy = confidence::policy()), Some(Mismatch::Assurance));
+    assert_eq!(after(|it| it.policy = confident()), Some(Mismatch::Assurance));
     let add_axis =
         |it: &mut Draft| it.axes.push(Axis { name: "m".to_owned(), ..it.axes[0].clone() });
     assert_eq!(after(add_axis), Some(Mismatch::Parameters));
@@ -132,7 +131,7 @@ fn only_changes_that_cannot_affect_a_result_allow_reuse() {
     let unseeded = Manifest::new(old.clone()).unwrap();
     assert_eq!(reuse::check(&unseeded, &seeded(old.clone())).err(), key("seed"));
 
-    old.policy = confidence::policy();
+    old.policy = confident();
     let mut strict = old.clone();
     strict.policy.confidence.as_mut().unwrap().error_ppb /= 2;
     let (old, strict) = (seeded(old), seeded(strict));

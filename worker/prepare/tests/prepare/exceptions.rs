@@ -1,9 +1,10 @@
 //! What preparation makes of exceptions, in both encodings.
 
-use arbitrary::Unstructured;
-use manyhands_prepare::{PROFILES, Prepared, Refusal, prepare};
-use wasm_smith::{Config, Module};
+use manyhands_prepare::{PROFILES, Refusal, prepare};
+use wasm_smith::Config;
 use wasmparser::{Operator, Parser, Payload};
+
+use crate::generated::{self, stable};
 
 /// Written by clang: C++ exceptions and `longjmp`.
 const NEWER: &[u8] = include_bytes!("../../../tests/guests/throws.wasm");
@@ -11,16 +12,6 @@ const OLDER: &[u8] = include_bytes!("../../../tests/guests/throws-older.wasm");
 
 const HEAD: &str = r#"(memory (export "memory") 1) (tag $bare) (tag $number (param f64))
     (func $may (if (i32.load (i32.const 0)) (then (throw $bare))))"#;
-
-#[track_caller]
-fn stable(wasm: &[u8]) -> Prepared {
-    let once = prepare(wasm).unwrap();
-    let twice = prepare(&once.bytes).unwrap();
-    assert!(twice.bytes == once.bytes, "preparing twice is not preparing once");
-    assert_eq!(twice.report.nan_points, once.report.nan_points);
-    assert_eq!(twice.report.profile_min, once.report.profile_min);
-    once
-}
 
 fn command(declarations: &str) -> Vec<u8> {
     wat::parse_str(format!(r#"(module {HEAD} {declarations} (func (export "_start")))"#)).unwrap()
@@ -127,48 +118,11 @@ fn nothing_else_comes_with_them() {
 #[test]
 fn preparing_twice_is_preparing_once() {
     const SEEDS: u64 = 600;
-    let (mut prepared, mut throwing, mut points) = (0, 0, 0);
-    for seed in 0..SEEDS {
-        let mut bytes = vec![0; 8 << 10];
-        let mut hasher = blake3::Hasher::new_derive_key("manyhands prepare exceptions v1");
-        hasher.update(&seed.to_le_bytes()).finalize_xof().fill(&mut bytes);
-        let Some(given) = smith(&bytes) else { continue };
-        match prepare(&given) {
-            Err(Refusal::Proposal { .. }) => {}
-            Err(refusal) => panic!("seed {seed}: {refusal}"),
-            Ok(_) => {
-                let once = stable(&given);
-                prepared += 1;
-                throwing += u32::from(encodings(&once.bytes).1);
-                points += once.report.nan_points;
-            }
-        }
-    }
-    let counts = format!("{prepared} prepared, {throwing} with exceptions, {points} points");
-    assert!(prepared > SEEDS / 4 && throwing > 50 && points > 100, "{counts}");
-}
-
-fn smith(bytes: &[u8]) -> Option<Vec<u8>> {
-    let wat = r#"(module (memory (export "memory") 1) (func (export "_start"))
-        (global (export "f") (mut f64) (f64.const 0)))"#;
-    let config = Config {
-        exports: Some(wat::parse_str(wat).unwrap()),
-        max_imports: 0,
-        max_memories: 0,
-        max_instructions: 1_000,
-        max_memory32_bytes: 1 << 20,
-        min_tags: 1,
-        exceptions_enabled: true,
-        extended_const_enabled: false,
-        gc_enabled: false,
-        memory64_enabled: false,
-        relaxed_simd_enabled: false,
-        tail_call_enabled: false,
-        threads_enabled: false,
-        reference_types_enabled: false,
-        compact_imports_enabled: false,
-        wide_arithmetic_enabled: false,
-        ..Config::default()
-    };
-    Some(Module::new(config, &mut Unstructured::new(bytes)).ok()?.to_bytes())
+    let config = generated::config(r#"(global (export "f") (mut f64) (f64.const 0))"#);
+    let config = Config { min_tags: 1, exceptions_enabled: true, ..config };
+    let all = generated::prepared(&config, "manyhands prepare exceptions v1", SEEDS);
+    let throwing = all.iter().filter(|module| encodings(&module.bytes).1).count();
+    let points: u32 = all.iter().map(|module| module.report.nan_points).sum();
+    let counts = format!("{} prepared, {throwing} with exceptions, {points} points", all.len());
+    assert!(all.len() as u64 > SEEDS / 4 && throwing > 50 && points > 100, "{counts}");
 }

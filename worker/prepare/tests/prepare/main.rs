@@ -3,6 +3,7 @@
 #![expect(clippy::unwrap_used, reason = "a test that cannot go on has failed")]
 
 mod exceptions;
+mod generated;
 mod nan;
 mod profiles;
 mod refusals;

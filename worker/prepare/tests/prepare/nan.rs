@@ -1,28 +1,24 @@
 //! Where NaNs are made canonical, and where they need not be.
 
-use arbitrary::Unstructured;
-use manyhands_prepare::{Prepared, Refusal, prepare};
-use wasm_smith::{Config, Module};
+use manyhands_prepare::{Refusal, prepare};
 
-fn prepared(function: &str) -> Prepared {
+use crate::generated::{self, stable};
+
+fn module(function: &str) -> Vec<u8> {
     let wat = format!(
         r#"(module (memory (export "memory") 1) (global $f (mut f64) (f64.const 0))
             (global $v (mut v128) (v128.const i64x2 0 0))
             (func $callee (param f64) (result f64) local.get 0)
             (func {function}) (func (export "_start")))"#
     );
-    prepare(&wat::parse_str(wat).unwrap()).unwrap()
+    wat::parse_str(wat).unwrap()
 }
 
 /// The number of points at which a function makes values canonical, which is also what preparing its
 /// result finds.
 #[track_caller]
 fn points(function: &str) -> u32 {
-    let once = prepared(function);
-    let twice = prepare(&once.bytes).unwrap();
-    assert_eq!(twice.bytes, once.bytes);
-    assert_eq!(twice.report.nan_points, once.report.nan_points);
-    once.report.nan_points
+    stable(&module(function)).report.nan_points
 }
 
 const SUM: &str = "(f64.add (local.get 0) (local.get 1))";
@@ -166,55 +162,16 @@ fn a_function_that_is_meant_to_take_long() {
     assert_eq!(points(&body), 4_000);
 }
 
-fn smith(bytes: &[u8]) -> Option<Vec<u8>> {
-    let wat = r#"(module (memory (export "memory") 1) (func (export "_start"))
-        (global (export "f") (mut f64) (f64.const 0))
-        (global (export "v") (mut v128) (v128.const i64x2 0 0)))"#;
-    let config = Config {
-        exports: Some(wat::parse_str(wat).unwrap()),
-        max_imports: 0,
-        max_memories: 0,
-        max_instructions: 1_000,
-        max_memory32_bytes: 1 << 20,
-        exceptions_enabled: false,
-        extended_const_enabled: false,
-        gc_enabled: false,
-        memory64_enabled: false,
-        relaxed_simd_enabled: false,
-        tail_call_enabled: false,
-        threads_enabled: false,
-        // Of references, those to the host are refused.
-        reference_types_enabled: false,
-        compact_imports_enabled: false,
-        wide_arithmetic_enabled: false,
-        ..Config::default()
-    };
-    Some(Module::new(config, &mut Unstructured::new(bytes)).ok()?.to_bytes())
-}
-
 #[test]
 fn preparing_twice_is_preparing_once() {
     const SEEDS: u64 = 400;
-    let (mut prepared, mut points, mut loops) = (0, 0, 0);
-    for seed in 0..SEEDS {
-        let mut bytes = vec![0; 8 << 10];
-        let mut hasher = blake3::Hasher::new_derive_key("manyhands prepare tests v1");
-        hasher.update(&seed.to_le_bytes()).finalize_xof().fill(&mut bytes);
-        let Some(given) = smith(&bytes) else { continue };
-        match prepare(&given) {
-            Err(Refusal::Proposal { .. }) => {}
-            Err(refusal) => panic!("seed {seed}: {refusal}"),
-            Ok(once) => {
-                let twice = prepare(&once.bytes).unwrap();
-                assert!(twice.bytes == once.bytes, "seed {seed}: other bytes");
-                assert_eq!(twice.report.nan_points, once.report.nan_points, "seed {seed}");
-                prepared += 1;
-                points += once.report.nan_points;
-                loops += once.report.loops_settled;
-            }
-        }
-    }
-    // The test would say nothing about modules without either.
-    let counts = format!("{prepared} prepared, {points} points, {loops} loops settled");
-    assert!(prepared > SEEDS / 4 && points > 100, "{counts}");
+    let config = generated::config(
+        r#"(global (export "f") (mut f64) (f64.const 0))
+           (global (export "v") (mut v128) (v128.const i64x2 0 0))"#,
+    );
+    let all = generated::prepared(&config, "manyhands prepare tests v1", SEEDS);
+    let points: u32 = all.iter().map(|module| module.report.nan_points).sum();
+    // The test would say nothing about modules without such points.
+    let counts = format!("{} prepared, {points} points", all.len());
+    assert!(all.len() as u64 > SEEDS / 4 && points > 100, "{counts}");
 }
