@@ -10,6 +10,7 @@ pub mod fetch;
 pub mod governor;
 pub mod looking;
 pub mod pilot;
+pub mod protocol;
 pub mod retained;
 pub mod retry;
 pub mod selfchosen;

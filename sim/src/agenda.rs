@@ -7,7 +7,7 @@ use crate::message::{Downlink, Envelope, Uplink};
 use crate::timeline::Timeline;
 
 /// Something that happens at some moment.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub enum Event {
     /// The scientist hands in a job, by its place in the scenario.
     Submit(usize),
@@ -37,7 +37,7 @@ pub enum Event {
 }
 
 /// Outputs on the way to their job.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub struct Assimilation {
     /// The coordinator's life in which this was begun: with it the way ends.
     pub boot: u32,

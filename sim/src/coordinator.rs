@@ -3,7 +3,7 @@
 mod offer;
 mod receive;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::num::NonZeroU64;
 
 use manyhands_core::account::invite::{Invite, Role};
@@ -14,12 +14,13 @@ use manyhands_core::api::reply::Reply;
 use manyhands_core::api::settings::Settings;
 use manyhands_core::base::address_block::AddressBlock;
 use manyhands_core::base::digest::Digest;
-use manyhands_core::base::id::{HostId, UnitId};
+use manyhands_core::base::id::{HostId, JobId, ReplicaId, UnitId};
 use manyhands_core::base::time::{Span, Timestamp};
 use manyhands_core::engine::Engine;
 use manyhands_core::host::availability::AvailabilityForecast;
 use manyhands_core::store::StoreError;
 use manyhands_core::store::memory::MemoryStore;
+use manyhands_core::worker::protocol::Inbound;
 use rand_core::Rng as _;
 
 pub use self::offer::{Line, Looks};
@@ -40,6 +41,8 @@ pub struct Coordinator {
     outlooks: BTreeMap<u32, AvailabilityForecast>,
     /// The place of each host, by its id from 1 on.
     places: Vec<u32>,
+    /// The places of the hosts whose connection has described a job.
+    described: BTreeMap<JobId, BTreeSet<u32>>,
     line: Line,
     looks: Looks,
     /// When the engine wants to hear `Expire`.
@@ -48,6 +51,11 @@ pub struct Coordinator {
     life: Life,
     /// See [`FaultPlan::stale_reports`](crate::scenario::FaultPlan::stale_reports).
     pub expects_stale_reports: bool,
+    /// Whether the store was ever replaced by a backup, so that job numbers may be reused.
+    pub was_restored: bool,
+    /// Leases that a host has given back, by its place. A worker does not spool that, so after a
+    /// crash it may compute them and report again.
+    given_back: BTreeSet<(u32, ReplicaId)>,
     effects: Vec<Effect>,
     out: Vec<Outgoing>,
     /// Commands that were decided.
@@ -72,6 +80,8 @@ struct Seat {
     connection: u32,
     /// Leases that the host still wants.
     want: u16,
+    /// The slots that the engine knows the host to have.
+    slots: u16,
     /// Its ticket in the line, if it is in it.
     ticket: Option<NonZeroU64>,
     /// Who it is.
@@ -138,12 +148,15 @@ impl Coordinator {
             seats: vec![Seat::default(); usize::try_from(hosts).unwrap_or(usize::MAX)],
             outlooks: BTreeMap::new(),
             places: Vec::new(),
+            described: BTreeMap::new(),
             line: Line::default(),
             looks: Looks::default(),
             alarm_at: None,
             boot: 0,
             life: Life::Down,
             expects_stale_reports: false,
+            was_restored: false,
+            given_back: BTreeSet::new(),
             effects: Vec::new(),
             out: Vec::new(),
             commands: 0,
@@ -210,6 +223,7 @@ impl Coordinator {
         self.line = Line::default();
         self.looks = Looks::default();
         self.outlooks.clear();
+        self.described.clear();
         for (place, seat) in (0..).zip(&mut self.seats) {
             let Seat { connection, .. } = std::mem::take(seat);
             if connection > 0 {
@@ -287,17 +301,19 @@ impl Coordinator {
             match effect {
                 Effect::WorkReady { job: _, count } => self.offer(count, now)?,
                 Effect::Assimilate { units } => self.out.push(Outgoing::Assimilate(units)),
-                Effect::Abort { host, replicas } => self.send(host, Downlink::Abort(replicas)),
+                Effect::Abort { host, replicas } => self.send(host, Inbound::Abort(replicas)),
                 Effect::CallBack { host, replicas } => {
-                    self.send(host, Downlink::CallBack(replicas));
+                    self.send(host, Inbound::CallBack(replicas));
                 }
                 Effect::Refill { host } => self.refill(host, now)?,
                 Effect::Turn { host } => self.call(host, now)?,
+                Effect::JobEnded { job, .. } => {
+                    for place in self.described.remove(&job).unwrap_or_default() {
+                        self.send_to(place, Downlink::Message(Inbound::JobEnded(job)));
+                    }
+                }
                 // Nobody asks to be forgotten here.
-                Effect::JobChanged { .. }
-                | Effect::JobEnded { .. }
-                | Effect::Suspended { .. }
-                | Effect::Dismiss { .. } => {}
+                Effect::JobChanged { .. } | Effect::Suspended { .. } | Effect::Dismiss { .. } => {}
                 Effect::ExpireAt(at) => self.set_alarm(at),
             }
         }
@@ -312,12 +328,15 @@ impl Coordinator {
     }
 
     /// Sends to a host, if it is connected.
-    fn send(&mut self, host: HostId, message: Downlink) {
-        let Some(place) = self.place(host) else { return };
-        let Seat { connection, host: seated, .. } = *self.seat(place);
-        if connection > 0 && seated == Some(host) {
-            self.out.push(Outgoing::Message { place, connection, message });
+    fn send(&mut self, host: HostId, message: Inbound) {
+        if let Some(place) = self.place(host).filter(|place| self.seat(*place).host == Some(host)) {
+            self.send_to(place, Downlink::Message(message));
         }
+    }
+
+    fn send_to(&mut self, place: u32, message: Downlink) {
+        let connection = self.seat(place).connection;
+        self.out.push(Outgoing::Message { place, connection, message });
     }
 
     fn seat(&mut self, place: u32) -> &mut Seat {

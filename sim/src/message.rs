@@ -1,12 +1,9 @@
 //! What hosts and the coordinator say to each other: the messages of the wire, without its bytes.
 
-use manyhands_core::api::command::{Renewal, ReplicaReport};
-use manyhands_core::api::reply::LeaseGrant;
-use manyhands_core::base::digest::Digest;
-use manyhands_core::base::id::{HostId, JobId, ReplicaId, UnitId};
+use manyhands_core::base::id::HostId;
 use manyhands_core::base::key::Key;
 use manyhands_core::base::time::Span;
-use manyhands_core::host::availability::AvailabilityForecast;
+use manyhands_core::worker::protocol::{Hello, Inbound, Outbound};
 
 /// A message on its way. It is lost if the coordinator dies before it arrives, and ignored if the
 /// connection to which it belongs has ended.
@@ -29,24 +26,11 @@ pub enum Uplink {
     Hello {
         /// Who says so.
         key: Key,
-        /// What it still holds.
-        held: Vec<ReplicaId>,
+        /// What it holds.
+        hello: Hello,
     },
-    /// A standing wish for so many leases, of a machine that expects this of itself.
-    Want(u16, AvailabilityForecast),
-    /// It computes so many replicas side by side from now on; none while its owner is there.
-    Slots(u16),
-    /// It still computes these.
-    Renew(Vec<Renewal>),
-    /// It has computed these units of a job unasked, and asks for them; each with its answer, sealed.
-    Claim {
-        /// Of which job.
-        job: JobId,
-        /// Which.
-        units: Vec<(u32, Digest)>,
-    },
-    /// It ends these leases.
-    Reports(Vec<ReplicaReport>),
+    /// A message of the open connection.
+    Message(Outbound),
     /// Closes the connection.
     Bye,
 }
@@ -56,21 +40,8 @@ pub enum Uplink {
 pub enum Downlink {
     /// The connection is open.
     Welcome(HostId),
-    /// What the host got.
-    Leases(Vec<LeaseGrant>),
-    /// What it gets of the units that it asked for, and which others have.
-    Claimed {
-        /// Leases.
-        grants: Vec<LeaseGrant>,
-        /// Units that it does not get.
-        taken: Vec<UnitId>,
-    },
-    /// These reports need not be kept any longer.
-    Acknowledged(Vec<Acknowledged>),
-    /// Stop these.
-    Abort(Vec<ReplicaId>),
-    /// Give back what of these was not begun.
-    CallBack(Vec<ReplicaId>),
+    /// A message of the open connection.
+    Message(Inbound),
     /// The connection has ended.
     Closed {
         /// Why.
@@ -88,13 +59,4 @@ pub enum Ending {
         /// For how long; for good if `None`.
         rest: Option<Span>,
     },
-}
-
-/// What became of one report.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Acknowledged {
-    /// Of what.
-    pub replica: ReplicaId,
-    /// Whether it counts, now or since it was first told.
-    pub counts: bool,
 }

@@ -1,4 +1,4 @@
-//! The network: messages are late, lost, doubled and overtake each other, until all is calm.
+//! The network: messages are late, lost or duplicated, until faults stop.
 
 use manyhands_core::base::time::Span;
 

@@ -128,9 +128,9 @@ impl ConfidencePlan {
 pub struct NetworkPlan {
     /// The shortest way.
     pub latency: Time,
-    /// What may come on top. Messages overtake each other within it.
+    /// What may come on top. A connection still delivers in order.
     pub jitter: Time,
-    /// Messages that never arrive.
+    /// Messages that never arrive. Each breaks its connection.
     pub lost: Share,
     /// Messages that arrive twice.
     pub duplicated: Share,

@@ -11,7 +11,7 @@ pub struct PopulationTally {
     pub spent_ms: u64,
     /// Of that, on replays for disputes.
     pub replayed_ms: u64,
-    /// Units that they asked for and had chosen themselves, as often as they asked.
+    /// Units that they asked for and had chosen themselves.
     pub chosen: u64,
     /// Of those, how many they did not get.
     pub taken: u64,

@@ -6,12 +6,13 @@
 //! read off what it accepted.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use manyhands_core::api::command::{Outcome, Submit};
 use manyhands_core::base::digest::Digest;
 use manyhands_core::base::id::{JobId, UnitId};
 use manyhands_core::base::key::{Key, Signature};
-use manyhands_core::base::time::Span;
+use manyhands_core::base::time::{Span, Timestamp};
 use manyhands_core::credit;
 use manyhands_core::job::manifest::{AppVersion, Axis, Draft, Manifest, ManifestError, Values};
 use manyhands_core::unit::WorkUnit;
@@ -60,13 +61,23 @@ impl Variant {
 #[derive(Clone, Debug)]
 pub struct Workload {
     jobs: Vec<JobPlan>,
+    /// The digest of each job's manifest.
+    digests: Vec<Digest>,
+    /// The manifests, shared by all hosts; `None` for a plan that is not valid.
+    manifests: Vec<Option<Arc<Manifest>>>,
 }
 
 impl Workload {
     /// These jobs, submitted in this order.
     #[must_use]
     pub fn new(jobs: &[JobPlan]) -> Self {
-        Self { jobs: jobs.to_vec() }
+        let digests = (0..jobs.len() as u64).map(manifest).collect();
+        let parse = |(place, plan)| Some(Arc::new(submission(place, plan).ok()?.manifest));
+        Self {
+            jobs: jobs.to_vec(),
+            digests,
+            manifests: jobs.iter().enumerate().map(parse).collect(),
+        }
     }
 
     /// What the scenario says of a job.
@@ -75,8 +86,7 @@ impl Workload {
     /// If the job was never submitted.
     #[must_use]
     pub fn plan(&self, job: JobId) -> &JobPlan {
-        let place = usize::try_from(job.0).unwrap_or(usize::MAX).wrapping_sub(1);
-        &self.jobs[place]
+        &self.jobs[place(job)]
     }
 
     /// How many jobs there are.
@@ -88,7 +98,33 @@ impl Workload {
     /// The digest of a job's manifest.
     #[must_use]
     pub fn manifest(&self, job: JobId) -> Digest {
-        manifest(job.0.saturating_sub(1))
+        self.digests[place(job)]
+    }
+
+    /// The job that has this manifest.
+    pub(crate) fn job_of(&self, manifest: &Digest) -> Option<JobId> {
+        (1..).map(JobId).zip(&self.digests).find(|(_, it)| *it == manifest).map(|(job, _)| job)
+    }
+
+    pub(crate) fn parsed_manifest(&self, job: JobId) -> Option<Arc<Manifest>> {
+        self.manifests[place(job)].clone()
+    }
+
+    /// The command that submits the job at a place.
+    pub(crate) fn submission(&self, place: usize) -> Result<Submit, ManifestError> {
+        Ok(Submit { digest: self.digests[place], ..submission(place, &self.jobs[place])? })
+    }
+
+    /// Gives the jobs from this place on new manifests.
+    pub(crate) fn revise_from(&mut self, place: usize) {
+        self.digests.iter_mut().skip(place).for_each(|digest| *digest = Digest::of(&digest.0));
+    }
+
+    /// The job that was submitted last, or else the first. A host that fills its queue by a rule of
+    /// its own knows this job's true mean run time, which favours that rule.
+    pub(crate) fn newest(&self, now: Timestamp) -> &JobPlan {
+        let is_submitted = |job: &&JobPlan| job.submit_at.span() <= now.since(Timestamp(0));
+        self.jobs.iter().take_while(is_submitted).last().unwrap_or(&self.jobs[0])
     }
 
     /// CPU time of a unit on a host of speed 1.
@@ -151,7 +187,8 @@ pub fn said(replica: &Replica) -> Option<Variant> {
 /// A checkpoint after so many steps.
 #[must_use]
 pub fn checkpoint(unit: UnitId, step: u64, variant: Variant) -> CheckpointRef {
-    let (digest, state_hash) = (digest(unit, variant), state(unit, step, variant));
+    let (mut digest, state_hash) = (digest(unit, variant), state(unit, step, variant));
+    digest.0[16..24].copy_from_slice(&step.to_le_bytes());
     CheckpointRef { digest, step, bytes: CHECKPOINT_BYTES, state_hash }
 }
 
@@ -211,6 +248,10 @@ pub fn submission(place: usize, plan: &JobPlan) -> Result<Submit, ManifestError>
     let manifest = Manifest::new(draft)?;
     let (submitter, signature) = (SCIENTIST, Signature([0; 64]));
     Ok(Submit { manifest, digest, submitter, signature, stored_bytes: 0 })
+}
+
+fn place(job: JobId) -> usize {
+    usize::try_from(job.0).unwrap_or(usize::MAX).wrapping_sub(1)
 }
 
 /// The digest of the manifest of the job at this place.

@@ -11,13 +11,14 @@ use manyhands_core::base::time::{Span, Timestamp};
 use manyhands_core::store::Store as _;
 use manyhands_core::store::memory::MemoryStore;
 
+use self::deliver::Stream;
 pub use self::watch::Computed;
 use crate::agenda::{Agenda, Event};
 use crate::attendance::Attendance;
 use crate::chance::Chance;
 use crate::check::{self, Broken, Checker};
 use crate::coordinator::{Coordinator, Fault, Life};
-use crate::host::{Around, Habits, Host, Known};
+use crate::host::{Context, Habits, Host, Known};
 use crate::hours::Calendars;
 use crate::message::Uplink;
 use crate::network::Network;
@@ -25,7 +26,7 @@ use crate::report::Report;
 use crate::ring::Rings;
 use crate::scenario::{JobPlan, Population, Scenario, ScenarioError};
 use crate::tally::PopulationTally;
-use crate::workload::{self, Workload};
+use crate::workload::Workload;
 
 /// What an allocation takes beside its content: sizes are rounded up to one of eight in each doubling.
 pub(crate) const ALLOCATION_BYTES: usize = 8;
@@ -82,6 +83,7 @@ pub struct World<'a> {
     coordinator: Coordinator,
     network: Network,
     hosts: Vec<Host>,
+    streams: Vec<Stream>,
     rings: Rings,
     habits: Habits,
     calendars: Calendars,
@@ -123,6 +125,7 @@ impl<'a> World<'a> {
             coordinator,
             network: Network::new(scenario.network, chance.stream(2)),
             hosts: Vec::with_capacity(position(scenario.hosts_total())),
+            streams: vec![Stream::default(); position(scenario.hosts_total())],
             rings: Rings::new(&scenario.hosts),
             habits: Habits::default(),
             calendars: Calendars::default(),
@@ -236,6 +239,7 @@ impl<'a> World<'a> {
                 self.wake(place);
                 Ok(())
             }
+            Event::Up(envelope) if self.is_abandoned(&envelope) => Ok(()),
             Event::Up(envelope) => {
                 let population = self.population(envelope.host);
                 self.coordinator.receive(*envelope, population, now)
@@ -299,7 +303,10 @@ impl<'a> World<'a> {
     }
 
     fn submit(&mut self, place: usize) -> Result<(), Failure> {
-        let submit = workload::submission(place, &self.jobs[place])?;
+        if place < self.jobs_submitted {
+            return Ok(());
+        }
+        let submit = self.workload.submission(place)?;
         // Job numbers must follow the order of the plans.
         let is_in = place == self.jobs_submitted
             && self.coordinator.submit(submit, self.now).map_err(|fault| self.fault(fault))?;
@@ -318,12 +325,14 @@ impl<'a> World<'a> {
     }
 
     /// Lets a host do something, sends what it says, and puts it on the agenda again.
-    fn with_host(&mut self, place: u32, act: impl FnOnce(&mut Host, &mut Around<'_>)) {
+    fn with_host(&mut self, place: u32, act: impl FnOnce(&mut Host, &mut Context<'_>)) {
         let host = &mut self.hosts[position(place)];
         let population = &self.scenario.hosts[host.population()];
-        let mut around = Around {
+        let mut cx = Context {
             now: self.now,
+            place,
             population,
+            population_index: host.population(),
             heartbeat: self.scenario.heartbeat(population),
             is_calm: self.is_calm,
             workload: &self.workload,
@@ -334,10 +343,10 @@ impl<'a> World<'a> {
             tally: &mut self.tallies[host.population()],
             out: &mut self.said,
         };
-        act(host, &mut around);
-        host.take_turn(&mut around);
+        act(host, &mut cx);
+        host.take_turn(&mut cx);
         self.attendance.note(place, host.can_compute(), self.now);
-        if let Some(at) = host.next_wake(&around) {
+        if let Some(at) = host.next_wake(&cx) {
             self.agenda.put(at, Event::Wake(place));
         }
         self.send_up(place);

@@ -1,99 +1,53 @@
-//! The worker's loop: what comes from coordinator, slots, disk and people, and what follows.
+//! The worker's event loop. It drives one `Protocol` state machine for each project.
 //!
-//! The agent is one task and owns all state; nothing is locked. Whatever takes time (downloads,
-//! hashing, uploads) is a task of its own whose result comes back as a [`Done`]. After each event
-//! [`Agent::advance`] starts whatever can be started now, so that no event has to know what it
-//! unblocks.
-//!
-//! Each thing that it handles has a room:
-//!
-//! - `leases`: what is to be computed here, from the coordinator's word until it is in a slot.
-//! - `slots`: what runs, and what follows from what comes of it.
-//! - `reports`: what came of it, on its way to disk and coordinator.
-//! - `governor`: what may run on this machine now. What it says is done there.
-//! - `shown`: what is shown of all this, and answered to the owner.
-//!
-//! `machine` is what all projects have together, `project` what one has for itself, `turn` what follows from an event
-//! of one of them; `coordinator` hears what a project's coordinator says, and `pause` holds back what failed in passing.
-//! `drain` stops in good order, `pilot` when there is no more work.
+//! The agent is one task and owns all state, so nothing is locked. After each event,
+//! [`Agent::advance`] performs the actions of every state machine, fills the free slots and sends
+//! the pending messages. Downloads, hashing and uploads run as tasks whose results are events.
 
-mod coordinator;
+mod connection;
 mod drain;
+mod failure;
+mod fault;
 mod governor;
-mod leases;
+mod inputs;
+mod job;
 mod machine;
-mod pause;
+mod outputs;
 mod pilot;
 mod project;
-mod reports;
-mod resupply;
+mod recovery;
+mod resources;
+mod run_spec;
 mod shown;
 mod site;
 mod slots;
 mod tasks;
-mod turn;
 
 use std::path::PathBuf;
-use std::sync::Arc;
 use std::task::Poll;
 
-use manyhands_core::base::id::{JobId, ReplicaId};
-use manyhands_core::unit::replica::CheckpointRef;
+use manyhands_core::worker::governor::{Decision, Wish};
+use manyhands_core::worker::protocol::{Conditions, Network};
 use tokio::sync::{mpsc, watch};
 use tokio::time::Instant;
 
-use self::leases::{FetchError, Job, JobError, KeepError, Ready};
-use self::machine::Machine;
-use self::project::{Event, Project, ProjectIndex};
-use self::reports::Ending;
-use self::tasks::Task;
-use self::turn::Turn;
-use crate::cache::{CacheError, Pin, UploadError};
+use self::machine::{Machine, ProjectIndex};
+pub(crate) use self::project::ProjectParts;
+use self::project::{Project, Wakeup};
+pub(crate) use self::shown::Earnings;
 use crate::config::Config;
 use crate::control::{Question, Snapshots, Status};
 use crate::diary::Diary;
 use crate::slots::SlotCommand;
-use crate::{Stop, WorkerError};
+use crate::{Stop, WorkerError, clock};
 
-pub(crate) use self::project::ProjectParts;
-pub(crate) use self::shown::Earnings;
-
-/// What a task came to.
-#[derive(Debug)]
-enum Done {
-    /// A job was loaded, or not.
-    Job(JobId, Box<Result<Job, JobError>>),
-    /// A lease's blobs were fetched, or not.
-    Fetched(ReplicaId, Result<Ready, FetchError>),
-    /// A run has its report.
-    Ended(ReplicaId, Result<Ending, CacheError>),
-    /// A checkpoint is in the cache.
-    Kept(ReplicaId, Result<(CheckpointRef, Pin), KeepError>),
-    /// The coordinator has a checkpoint.
-    Saved(ReplicaId, CheckpointRef, Result<(), UploadError>),
-    /// The coordinator has a report's blobs.
-    Uploaded(ReplicaId, Ending, Result<(), UploadError>),
-    /// Lost blobs were uploaded, as far as the cache had them.
-    Resupplied,
-}
-
-/// What waits for the disk.
-#[derive(Debug)]
-enum Awaiting {
-    /// To be sent.
-    Report(ReplicaId, Box<Ending>),
-    /// To be removed: nothing on disk names it any more.
-    Unneeded(Arc<Pin>),
-}
-
-/// See the module.
 #[derive(Debug)]
 pub(crate) struct Agent {
     machine: Machine,
     /// In the order of the settings; at least one.
     projects: Vec<Project>,
-    /// The project that is heard first the next time, so that a busy one does not drown the others.
-    heard_first: usize,
+    /// The project that is polled first the next time, so that a busy one cannot starve the others.
+    polled_first: usize,
 }
 
 /// What an agent is made of.
@@ -118,15 +72,12 @@ impl Agent {
     /// # Errors
     /// [`WorkerError`]: the disk fails.
     pub(crate) async fn open(parts: Parts) -> Result<Self, WorkerError> {
-        let checkpoint_bytes_max = parts.config.checkpoint_upload_bytes_max;
         let (machine, parts) = Machine::new(parts);
-        let mut agent = Self { machine, projects: Vec::new(), heard_first: 0 };
-        for parts in parts {
-            let (project, restored) = Project::new(parts, checkpoint_bytes_max);
-            agent.projects.push(project);
-            let at = ProjectIndex(agent.projects.len() - 1);
-            agent.turn(at).recover(restored).await?;
+        let mut projects = Vec::new();
+        for (index, parts) in parts.into_iter().enumerate() {
+            projects.push(Project::open(ProjectIndex(index), parts, &machine.config).await?);
         }
+        let mut agent = Self { machine, projects, polled_first: 0 };
         agent.recall_shares();
         Ok(agent)
     }
@@ -137,7 +88,7 @@ impl Agent {
     /// [`WorkerError`]: the disk fails, or the coordinator refuses this host for good.
     pub(crate) async fn run(mut self, mut stop: watch::Receiver<Stop>) -> Result<(), WorkerError> {
         let ended = self.serve(&mut stop).await;
-        self.machine.crew.shutdown().await;
+        self.machine.pool.shutdown().await;
         for project in &mut self.projects {
             project.tasks.shutdown().await;
         }
@@ -177,16 +128,16 @@ impl Agent {
     /// Waits for one event, and does what follows from it.
     async fn wait(&mut self, stop: &mut watch::Receiver<Stop>) -> Result<(), WorkerError> {
         let wakes_at = self.wakes_at();
-        let Self { machine, projects, heard_first } = self;
+        let Self { machine, projects, polled_first } = self;
         tokio::select! {
-            (at, event) = hear(projects, *heard_first) => {
-                *heard_first = at.0 + 1;
-                self.turn(at).on(event).await
+            (at, wakeup) = wait_for_any(projects, *polled_first) => {
+                *polled_first = at.0 + 1;
+                projects[at.0].on_wakeup(wakeup, machine)
             }
-            (slot, event) = machine.crew.next() => match machine.seats[slot] {
-                Some(seat) => self.turn(seat.project).on_slot(slot, seat.replica, event).await,
-                None => Ok(()),
-            },
+            event = machine.pool.next() => {
+                slots::on_event(event, projects, machine);
+                Ok(())
+            }
             () = machine.governing.due() => {
                 self.govern();
                 self.show();
@@ -207,35 +158,53 @@ impl Agent {
         }
     }
 
-    /// When something is due that nobody tells of.
+    /// The next timeout of a state machine or of the drain.
     fn wakes_at(&self) -> Option<Instant> {
-        let pauses = self
-            .projects
-            .iter()
-            .flat_map(|project| [project.fetching.pause.ends_at(), project.upload_pause.ends_at()]);
-        pauses.chain([self.drain_wakes_at()]).flatten().min()
+        let now = clock::monotonic();
+        let timeouts = self.projects.iter().filter_map(|it| it.protocol.next_timeout(now));
+        timeouts.map(clock::instant).chain(self.drain_wakes_at()).min()
     }
 
-    /// Starts whatever can be started.
+    /// Performs actions, fills slots and sends messages.
     async fn advance(&mut self) -> Result<(), WorkerError> {
-        for at in self.indices() {
-            let mut turn = self.turn(at);
-            turn.choose().await?;
-            turn.start_fetches().await?;
-        }
-        self.fill_slots().await?;
-        for at in self.indices() {
-            let slots = self.slots_for(at);
-            self.turn(at).give_stock_back(slots);
-            self.turn(at).speak(slots);
-        }
+        self.perform().await?;
+        self.fill_slots();
+        // A run that could not start has a report now.
+        self.perform().await?;
+        self.projects.iter_mut().for_each(Project::send);
         self.tell_status();
         Ok(())
     }
 
-    fn turn(&mut self, at: ProjectIndex) -> Turn<'_> {
-        let is_alone = self.projects.len() == 1;
-        Turn { machine: &mut self.machine, project: &mut self.projects[at.0], at, is_alone }
+    async fn perform(&mut self) -> Result<(), WorkerError> {
+        for at in self.indices() {
+            let conditions = self.conditions(at);
+            self.projects[at.0].protocol.set_conditions(conditions);
+            self.projects[at.0].perform(&mut self.machine).await?;
+        }
+        Ok(())
+    }
+
+    /// What the governor and the other projects leave to a project.
+    fn conditions(&self, at: ProjectIndex) -> Conditions {
+        let governing = &self.machine.governing;
+        let (decision, slots) = (&governing.decision, self.slots_for(at));
+        let is_finishing = governing.wished() == Wish::Finish;
+        let is_crowded_out = slots == 0 && self.machine.is_shared;
+        // The coordinator refuses the claims of a host that has no verified work.
+        let may_choose = self.projects[at.0].earnings.has_earned() && !is_finishing;
+        Conditions {
+            slots: (*decision != Decision::NOTHING).then_some(slots),
+            offline_slots: if may_choose { decision.slots } else { 0 },
+            requests_leases: decision.fetches && !is_crowded_out,
+            returns_queue: is_crowded_out || is_finishing || governing.is_at_rest(),
+            network: match (&decision.no_network, decision.no_downloads) {
+                (Some(_), _) => Network::Forbidden,
+                (None, true) => Network::UploadOnly,
+                (None, false) => Network::Allowed,
+            },
+            outlook: governing.outlook,
+        }
     }
 
     fn indices(&self) -> impl Iterator<Item = ProjectIndex> + use<> {
@@ -250,19 +219,16 @@ impl Agent {
     }
 }
 
-/// The next event of any project; the one at `first` and those after it are looked at before the others.
-async fn hear(projects: &mut [Project], first: usize) -> (ProjectIndex, Event) {
-    let mut heard: Vec<_> = projects
+/// The next wakeup of any project. Polling starts with the one at `first`.
+async fn wait_for_any(projects: &mut [Project], first: usize) -> (ProjectIndex, Wakeup) {
+    let mut waiting: Vec<_> = projects
         .iter_mut()
-        .enumerate()
-        .map(|(index, project)| {
-            Box::pin(async move { (ProjectIndex(index), project.next().await) })
-        })
+        .map(|it| Box::pin(async move { (it.index, it.wait().await) }))
         .collect();
-    let first = first % heard.len();
-    heard.rotate_left(first);
+    let first = first % waiting.len();
+    waiting.rotate_left(first);
     std::future::poll_fn(|cx| {
-        for next in &mut heard {
+        for next in &mut waiting {
             if let Poll::Ready(event) = next.as_mut().poll(cx) {
                 return Poll::Ready(event);
             }

@@ -27,8 +27,7 @@ use std::{fs, mem};
 use bytes::Bytes;
 use manyhands_core::base::digest::Digest;
 use manyhands_core::base::size::Size;
-use manyhands_os::advice;
-use manyhands_os::disk;
+use manyhands_os::{advice, disk};
 use manyhands_swarm::Swarm;
 use tokio::task::spawn_blocking;
 use tonic::Code;
@@ -37,7 +36,7 @@ pub(crate) use self::download::DownloadError;
 use self::download::Turns;
 use self::index::{Index, State};
 pub(crate) use self::pieces::Origin;
-pub(crate) use self::upload::{UploadError, upload, upload_all};
+pub(crate) use self::upload::{UploadError, upload};
 
 /// Largest piece of a blob in one message.
 const CHUNK_BYTES_MAX: usize = 256 << 10;

@@ -1,5 +1,6 @@
 //! The worker's only clocks and its only source of chance.
 
+use std::sync::LazyLock;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use jiff::tz::TimeZone;
@@ -14,6 +15,18 @@ pub(crate) fn now() -> Timestamp {
     #[expect(clippy::disallowed_methods, reason = "this is the clock")]
     let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or(Duration::ZERO);
     Timestamp(u64::try_from(since.as_millis()).unwrap_or(u64::MAX))
+}
+
+static PROCESS_START: LazyLock<tokio::time::Instant> = LazyLock::new(tokio::time::Instant::now);
+
+/// The time of the state machines: since this process first asked, by the clock of tokio's timers.
+pub(crate) fn monotonic() -> Timestamp {
+    Timestamp(u64::try_from(PROCESS_START.elapsed().as_millis()).unwrap_or(u64::MAX))
+}
+
+/// When [`monotonic`] reaches `at`.
+pub(crate) fn instant(at: Timestamp) -> tokio::time::Instant {
+    *PROCESS_START + Duration::from_millis(at.0)
 }
 
 /// What the clock on the wall shows, in the machine's time zone.

@@ -14,6 +14,7 @@ use std::path::Path;
 use std::thread::JoinHandle;
 
 use manyhands_core::base::id::ReplicaId;
+use manyhands_core::worker::protocol;
 use manyhands_core::worker::retained::{Retained, UnitKey};
 use manyhands_os::advice;
 use manyhands_proto::v1;
@@ -46,6 +47,24 @@ pub(crate) enum Change {
     Retained(Retained),
     /// The unit's retained checkpoint is no longer needed.
     RetainedDropped(UnitKey),
+}
+
+impl From<protocol::Change> for Change {
+    /// Rows are stored as wire messages, which every release can read.
+    fn from(change: protocol::Change) -> Self {
+        use protocol::Change as Domain;
+        match change {
+            Domain::Enrolled(coordinator, host) => Self::Enrolled(Enrolment { coordinator, host }),
+            Domain::Job(job) => Self::Job(job.into()),
+            Domain::JobLeft(job) => Self::JobLeft(job.0),
+            Domain::Leased(grant) => Self::Leased(grant.lease.replica, grant.into()),
+            Domain::Checkpointed(replica, at) => Self::Checkpointed(replica, at.into()),
+            Domain::Finished(report) => Self::Finished(report.replica, report.into()),
+            Domain::Settled(replica) => Self::Settled(replica),
+            Domain::Retained(retained) => Self::Retained(retained),
+            Domain::RetainedDropped(unit) => Self::RetainedDropped(unit),
+        }
+    }
 }
 
 /// How far the spool's thread has come.

@@ -64,6 +64,11 @@ impl RetainedCheckpoints {
         self.0.iter().any(|retained| retained.checkpoint.digest == blob)
     }
 
+    /// The blobs of all retained checkpoints.
+    pub fn blobs(&self) -> impl Iterator<Item = Digest> {
+        self.0.iter().map(|retained| retained.checkpoint.digest)
+    }
+
     /// The checkpoint that may be resumed under this lease.
     #[must_use]
     pub fn resumable(&self, manifest: Digest, grant: &LeaseGrant) -> Option<CheckpointRef> {

@@ -6,12 +6,14 @@ mod lease;
 mod outcome;
 mod output;
 mod renewal;
+mod stream;
 
 use manyhands_core::api::command::{Renewal, ReplicaReport};
 use manyhands_core::base::limits::BATCH_MAX;
 
 pub use self::claim::{claim, claim_message};
 pub use self::lease::{input_keys, renewed};
+pub use self::stream::inbound;
 use super::error::WireError;
 use super::field::list;
 use crate::v1;

@@ -12,9 +12,10 @@ use manyhands_core::api::reply::{Leased, Reply};
 use manyhands_core::base::id::HostId;
 use manyhands_core::base::time::Timestamp;
 use manyhands_core::host::availability::AvailabilityForecast;
+use manyhands_core::worker::protocol::{Grant, Inbound, JobDescription};
 
 use super::{Coordinator, Fault, Outgoing, confused};
-use crate::message::{Downlink, Ending};
+use crate::message::Ending;
 
 /// Hosts for which the engine could not look at everything, by their places. They are few.
 #[derive(Debug, Default)]
@@ -149,7 +150,7 @@ impl Coordinator {
                     let (has_unseen, is_served) =
                         (poll_backoff::is_some_left(leased.idle), leased.is_served);
                     if sum > before {
-                        self.send(host, Downlink::Leases(leased.leases));
+                        self.send_leases(host, place, leased);
                     }
                     self.seat(place).want > 0
                         && !is_served
@@ -182,6 +183,19 @@ impl Coordinator {
             Some(Reply::Refused(refusal)) => Err(Fault::Refused { place, refusal }),
             Some(other) => Err(confused(other)),
         }
+    }
+
+    /// Sends leases, and describes each job once on each connection.
+    fn send_leases(&mut self, host: HostId, place: u32, leased: Leased) {
+        let manifests = leased.manifests.into_iter();
+        let new = manifests.filter(|(id, _)| self.described.entry(*id).or_default().insert(place));
+        let describe = |(id, manifest)| {
+            let (manifest_bytes, submitter, signature, submitter_name) = Default::default();
+            JobDescription { id, manifest, manifest_bytes, submitter, signature, submitter_name }
+        };
+        let jobs = new.map(describe).collect();
+        let leases = leased.leases.into_iter().map(|lease| Grant { lease, keys: Vec::new() });
+        self.send(host, Inbound::Leases { jobs, leases: leases.collect() });
     }
 
     fn granted(&mut self, place: u32, leased: &Leased) -> u32 {

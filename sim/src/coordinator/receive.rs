@@ -7,8 +7,7 @@ use manyhands_core::api::command::{
 };
 use manyhands_core::api::refusal::Refusal;
 use manyhands_core::api::reply::{Claimed, Renewed, Reply, Reported};
-use manyhands_core::base::digest::Digest;
-use manyhands_core::base::id::{HostId, JobId, ReplicaId};
+use manyhands_core::base::id::{HostId, ReplicaId};
 use manyhands_core::base::key::Key;
 use manyhands_core::base::limits::BATCH_MAX;
 use manyhands_core::base::time::Timestamp;
@@ -16,9 +15,10 @@ use manyhands_core::host::availability::AvailabilityForecast;
 use manyhands_core::job::requirement::Capabilities;
 use manyhands_core::schedule::host_tracker::Presence;
 use manyhands_core::store::Store as _;
+use manyhands_core::worker::protocol::{self, Hello, Inbound, Outbound, Want};
 
 use super::{Coordinator, Fault, Life, Outgoing, Seat, confused, position};
-use crate::message::{Acknowledged, Downlink, Ending, Envelope, Uplink};
+use crate::message::{Downlink, Ending, Envelope, Uplink};
 use crate::scenario::Population;
 use crate::workload::PROFILE;
 
@@ -42,11 +42,11 @@ impl Coordinator {
             return Ok(());
         }
         let seated = self.seat(place).connection;
-        if let Uplink::Hello { key, held } = message {
+        if let Uplink::Hello { key, hello } = message {
             // A connection has one Hello; a copy that comes later would take back what came since.
             if connection > seated {
                 self.greet(place, connection, enrolment(place, key, from), now)?;
-                self.reconcile(place, held, now)?;
+                self.reconcile(place, hello, now)?;
             }
             return Ok(());
         }
@@ -58,9 +58,13 @@ impl Coordinator {
             return Ok(());
         };
         match message {
-            Uplink::Want(want, outlook) => {
+            Uplink::Message(Outbound::Want(Want { leases, outlook, slots })) => {
+                let narrow = |count| u16::try_from(count).unwrap_or(u16::MAX);
+                if let Some(slots) = slots.map(narrow).filter(|it| *it != self.seat(place).slots) {
+                    self.come(place, slots, now)?;
+                }
                 self.leave_line(place);
-                self.seat(place).want = want;
+                self.seat(place).want = narrow(leases);
                 if outlook == AvailabilityForecast::ALWAYS {
                     self.outlooks.remove(&place);
                 } else {
@@ -68,10 +72,11 @@ impl Coordinator {
                 }
                 self.serve(place, now)?;
             }
-            Uplink::Claim { job, units } => self.claim(place, job, units, now)?,
-            Uplink::Renew(renewals) => self.renew(host, renewals, now)?,
-            Uplink::Reports(reports) => self.report(place, reports, from, now)?,
-            Uplink::Slots(slots) => self.come(host, slots, now)?,
+            Uplink::Message(Outbound::Claim(claim)) => drop(self.claim(place, claim, now)?),
+            Uplink::Message(Outbound::Renew(renewals)) => self.renew(host, renewals, now)?,
+            Uplink::Message(Outbound::Reports { batch, reports }) => {
+                self.report(place, (batch, reports), from, now)?;
+            }
             Uplink::Bye => {
                 self.unseat(place);
                 self.tell(Command::Go(host), now)?;
@@ -98,6 +103,7 @@ impl Coordinator {
     fn unseat(&mut self, place: u32) -> Seat {
         self.leave_line(place);
         self.looks.forget(place);
+        self.described.values_mut().for_each(|places| _ = places.remove(&place));
         std::mem::take(self.seat(place))
     }
 
@@ -126,21 +132,25 @@ impl Coordinator {
         self.places[position(host)] = place;
         self.unseat(place);
         *self.seat(place) = Seat { connection, host: Some(host), block, ..Seat::default() };
-        self.come(host, slots, now)?;
-        self.send(host, Downlink::Welcome(host));
-        Ok(())
+        self.send_to(place, Downlink::Welcome(host));
+        self.come(place, slots, now)
     }
 
     /// A host computes so many replicas side by side from now on.
-    fn come(&mut self, host: HostId, slots: u16, now: Timestamp) -> Result<(), Fault> {
+    fn come(&mut self, place: u32, slots: u16, now: Timestamp) -> Result<(), Fault> {
+        let Some(host) = self.seat(place).host else { return Ok(()) };
+        self.seat(place).slots = slots;
         let presence = Presence { host, slots, gives_back: true };
         self.tell(Command::Come(presence), now).map(drop)
     }
 
     /// Takes back what the host does not hold any more, and says what is no longer its own.
-    fn reconcile(&mut self, place: u32, held: Vec<ReplicaId>, now: Timestamp) -> Result<(), Fault> {
+    fn reconcile(&mut self, place: u32, hello: Hello, now: Timestamp) -> Result<(), Fault> {
         let Some(id) = self.seat(place).host else { return Ok(()) };
-        let held: BTreeSet<ReplicaId> = held.into_iter().collect();
+        let mut held: BTreeSet<ReplicaId> = hello.held.into_iter().collect();
+        for claim in hello.claims {
+            held.extend(self.claim(place, claim, now)?);
+        }
         let leases = self.store.host(id)?.map(|host| host.leases).unwrap_or_default();
         let forgotten = leases.iter().filter(|lease| !held.contains(&lease.replica));
         let given_back: Vec<ReplicaReport> = forgotten
@@ -160,34 +170,30 @@ impl Coordinator {
         renewals.chunks(BATCH_MAX).try_for_each(|chunk| self.renew(id, chunk.to_vec(), now))
     }
 
-    /// A host asks for what it had chosen itself.
+    /// A host asks for what it had chosen itself. Returns the replicas that it gets.
     fn claim(
         &mut self,
         place: u32,
-        job: JobId,
-        units: Vec<(u32, Digest)>,
+        protocol::Claim { job, units }: protocol::Claim,
         now: Timestamp,
-    ) -> Result<(), Fault> {
+    ) -> Result<Vec<ReplicaId>, Fault> {
         let Seat { host, block, .. } = *self.seat(place);
-        let Some(host) = host else { return Ok(()) };
+        let Some(host) = host else { return Ok(Vec::new()) };
         let asked = units.iter().map(|(index, _)| job.unit(*index)).collect();
         let claimed = match self.tell(Command::Claim(Claim { host, block, job, units }), now)? {
-            None => return Ok(()),
+            None => return Ok(Vec::new()),
             Some(Reply::Claimed(claimed)) => claimed,
             Some(Reply::Refused(Refusal::HostSuspended { rest, .. })) => {
                 self.close(place, Ending::Suspended { rest });
-                return Ok(());
+                return Ok(Vec::new());
             }
-            // A newcomer, or everybody while nobody is believed.
-            Some(Reply::Refused(Refusal::NoStanding { .. })) => {
-                Claimed { taken: asked, ..Claimed::default() }
-            }
-            Some(Reply::Refused(refusal)) => return Err(Fault::Refused { place, refusal }),
+            Some(Reply::Refused(_)) => Claimed { taken: asked, ..Claimed::default() },
             Some(other) => return Err(confused(other)),
         };
         let Claimed { leased, taken } = claimed;
-        self.send(host, Downlink::Claimed { grants: leased.leases, taken });
-        Ok(())
+        let granted = leased.leases.iter().map(|lease| lease.replica).collect();
+        self.send(host, Inbound::Claimed { leases: leased.leases, taken });
+        Ok(granted)
     }
 
     fn renew(&mut self, host: HostId, renewals: Vec<Renewal>, now: Timestamp) -> Result<(), Fault> {
@@ -197,11 +203,13 @@ impl Coordinator {
             Some(Reply::Renewed(answers)) => answers,
             Some(other) => return Err(confused(other)),
         };
-        let pairs = replicas.into_iter().zip(answers);
-        let lost = pairs.filter(|(_, answer)| matches!(answer, Renewed::Lost(_)));
-        let lost: Vec<ReplicaId> = lost.map(|(replica, _)| replica).collect();
+        let (mut renewed, mut lost) = (Vec::new(), Vec::new());
+        for (replica, answer) in replicas.into_iter().zip(answers) {
+            if matches!(answer, Renewed::Lost(_)) { &mut lost } else { &mut renewed }.push(replica);
+        }
+        self.send(host, Inbound::Renewed(renewed));
         if !lost.is_empty() {
-            self.send(host, Downlink::Abort(lost));
+            self.send(host, Inbound::Abort(lost));
         }
         Ok(())
     }
@@ -209,35 +217,45 @@ impl Coordinator {
     fn report(
         &mut self,
         place: u32,
-        reports: Vec<ReplicaReport>,
+        (batch, sent): (u64, Vec<protocol::Report>),
         from: &Population,
         now: Timestamp,
     ) -> Result<(), Fault> {
         let Some(host) = self.seat(place).host else { return Ok(()) };
+        let (mut reports, mut refused) = (Vec::new(), Vec::new());
+        for protocol::Report { replica, outcome, manifest, salt } in sent {
+            // The real coordinator finds this out from the signed statement.
+            if self.was_restored
+                && outcome.class().is_some()
+                && self.store.job(replica.unit.job)?.map(|job| job.manifest) != manifest
+            {
+                refused.push(replica);
+                continue;
+            }
+            if matches!(outcome, Outcome::Returned | Outcome::Aborted) {
+                self.given_back.insert((place, replica));
+            }
+            reports.push(ReplicaReport { salt, ..ReplicaReport::unsigned(replica, outcome) });
+        }
         let replicas: Vec<ReplicaId> = reports.iter().map(|report| report.replica).collect();
-        let answers = match self.tell(Command::Report(Report { host, reports }), now)? {
+        // The effects follow the acknowledgement: they may lease a returned replica again.
+        let answers = match self.decide(Command::Report(Report { host, reports }), now)? {
             None => return Ok(()),
             Some(Reply::Reported(answers)) => answers,
             Some(other) => return Err(confused(other)),
         };
         let mut suspended = None;
-        let mut acknowledged = Vec::with_capacity(replicas.len());
         for (replica, answer) in replicas.into_iter().zip(answers) {
-            let counts = match answer {
-                Reported::Accepted | Reported::Duplicate => true,
-                Reported::Refused(refusal) => {
-                    if let Refusal::HostSuspended { rest, .. } = refusal {
-                        suspended = Some(Ending::Suspended { rest });
-                    }
-                    if !self.expects_stale_reports {
-                        blame(place, refusal, from)?;
-                    }
-                    false
-                }
-            };
-            acknowledged.push(Acknowledged { replica, counts });
+            let Reported::Refused(refusal) = answer else { continue };
+            if let Refusal::HostSuspended { rest, .. } = refusal {
+                suspended = Some(Ending::Suspended { rest });
+            }
+            if !self.expects_stale_reports && !self.given_back.contains(&(place, replica)) {
+                blame(place, refusal, from)?;
+            }
+            refused.push(replica);
         }
-        self.send(host, Downlink::Acknowledged(acknowledged));
+        self.send(host, Inbound::Acknowledged { batch, refused });
         if let Some(why) = suspended {
             self.close(place, why);
         }

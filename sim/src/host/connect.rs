@@ -1,91 +1,66 @@
-//! The connection to the coordinator: dial, greet, try again.
+//! A host's connection to the coordinator: dialling, timeouts and retries.
 
-use manyhands_core::base::id::HostId;
 use manyhands_core::base::time::{Span, Timestamp};
+use manyhands_core::worker::retry::Retry;
 
-use super::power::Power;
-use super::{Around, Host};
-use crate::message::Uplink;
-use crate::scenario::Time;
+use crate::chance::Chance;
 
-/// How long a host waits for an answer before it says it again.
-pub(super) const ANSWER_MS: Span = Span::seconds(30);
+/// How long a host waits for a `Welcome`.
+const DIAL_TIMEOUT: Span = Span::seconds(30);
 
-/// How far a connection is.
+/// The state of a connection.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Link {
     /// There is none.
     None {
-        /// When to try.
+        /// When to dial.
         dial_at: Timestamp,
     },
-    /// The host said Hello.
+    /// The host has sent `Hello`.
     Dialing {
-        /// How long it waits for a Welcome.
+        /// When it gives up.
         until: Timestamp,
     },
     /// It is open.
     Up,
 }
 
-impl Host {
-    /// Opens the connection, if it is time.
-    pub(super) fn connect(&mut self, around: &mut Around<'_>) {
-        match self.link {
-            Link::None { dial_at } if dial_at <= around.now => {}
-            Link::Dialing { until } if until <= around.now => return self.disconnected(around),
-            Link::None { .. } | Link::Dialing { .. } | Link::Up => return,
-        }
-        self.connection += 1;
-        self.wished = 0;
-        self.link = Link::Dialing { until: around.now.plus(ANSWER_MS) };
-        let held = self.held.iter().filter(|held| !held.is_chosen());
-        let held = held.map(|held| held.replica).collect();
-        around.out.push(Uplink::Hello { key: self.key(), held });
+#[derive(Debug)]
+pub(super) struct Dialer {
+    pub(super) link: Link,
+    /// The number of the newest connection, from 1.
+    pub(super) connection: u32,
+    retry: Retry,
+}
+
+impl Dialer {
+    pub(super) fn new(dial_at: Timestamp) -> Self {
+        Self { link: Link::None { dial_at }, connection: 0, retry: Retry::default() }
     }
 
-    /// The connection is open: whatever was not acknowledged is told again.
-    pub(super) fn welcomed(&mut self, id: HostId, around: &mut Around<'_>) {
-        if self.id.is_none() {
-            around.tally.identities += 1;
+    /// When to dial, or to give up waiting.
+    pub(super) fn due_at(&self) -> Option<Timestamp> {
+        match self.link {
+            Link::None { dial_at: at } | Link::Dialing { until: at } => Some(at),
+            Link::Up => None,
         }
-        self.id = Some(id);
+    }
+
+    pub(super) fn is_closed(&self) -> bool {
+        matches!(self.link, Link::None { .. })
+    }
+
+    pub(super) fn dial(&mut self, now: Timestamp) {
+        self.connection += 1;
+        self.link = Link::Dialing { until: now.plus(DIAL_TIMEOUT) };
+    }
+
+    pub(super) fn on_welcome(&mut self) {
         self.link = Link::Up;
         self.retry.worked();
-        self.choosing.begins_anew();
-        self.beat_at = around.now.plus(self.chance.up_to(around.heartbeat));
-        self.forget_sent();
     }
 
-    /// The connection has ended, or could not be opened.
-    pub(super) fn disconnected(&mut self, around: &Around<'_>) {
-        let pause = self.retry.failed(&mut self.chance);
-        self.link = Link::None { dial_at: around.now.plus(pause) };
-        self.wished = 0;
-    }
-
-    /// It gets no work under this identity for some time or ever. Most wait, or leave; a liar may come
-    /// back as somebody else.
-    pub(super) fn suspended(&mut self, rest: Option<Span>, around: &mut Around<'_>) {
-        around.tally.suspended += 1;
-        let returns_after = around.population.attack.returns_after;
-        let Some(pause) = returns_after.map(Time::span).or(rest) else {
-            return self.leave(around);
-        };
-        self.forget_all(around);
-        if let Some(ring) = around.rings.of(self.population.into(), self.place) {
-            ring.forget(self.place);
-        }
-        if returns_after.is_some() {
-            self.rebirths += 1;
-            self.id = None;
-        }
-        self.accepted = 0;
-        self.gambled = 0;
-        self.wished = 0;
-        if around.population.hours.is_none() {
-            self.power = Power::On { until: self.leaves_at };
-        }
-        self.link = Link::None { dial_at: around.now.plus(pause) };
+    pub(super) fn on_failed(&mut self, chance: &mut Chance, now: Timestamp) {
+        self.link = Link::None { dial_at: now.plus(self.retry.failed(chance)) };
     }
 }

@@ -36,17 +36,10 @@ impl Habits {
         self.0.insert(place, Availability::recall(&known.numbers(), away));
     }
 
-    /// It computed for so long, or might have.
-    pub(super) fn note(&mut self, place: u32, span: Span) {
+    /// The machine was on for so long, and free or in use.
+    pub(super) fn note(&mut self, place: u32, span: Span, is_free: bool) {
         if let Some(known) = self.0.get_mut(&place) {
-            known.note(span, true);
-        }
-    }
-
-    /// Its owner used it for so long.
-    pub(super) fn note_pause(&mut self, place: u32, span: Span) {
-        if let Some(known) = self.0.get_mut(&place) {
-            known.note(span, false);
+            known.note(span, is_free);
         }
     }
 

@@ -27,7 +27,8 @@ pub fn scenario(seed: u64) -> String {
     let mut generator = Generator { chance, hosts, healed_at, votes_min: u64::MAX, work: 0 };
     let jobs: String = (0..generator.pick(&[1, 1, 2, 3])).map(|_| generator.job()).collect();
     let reliable: String = (0..hosts).map(|_| generator.reliable_host()).collect();
-    let (others, faults) = (generator.other_hosts(), generator.faults());
+    let (others, faults) =
+        (generator.other_hosts(), generator.faults(reliable.contains("disk_full")));
     let ends_by = healed_at + RECOVERY + generator.work;
     let check_every = if hosts <= SMALL_MAX { 200 } else { 10_000 };
     format!(
@@ -99,6 +100,7 @@ impl Generator {
         let (slots, speed) = (self.pick(&[1, 1, 4]), self.pick(&[1.0, 1.0, 3.0]));
         let (online, offline) = (self.pick(&[10, 60, 480]), self.pick(&[1, 60, 960]));
         let (errors, given_up) = (self.pick(&[0.1, 0.5, 1.0]), self.pick(&[0.1, 0.5]));
+        let crash = self.pick(&[0.005, 0.05]);
         let lines = [
             format!("slots = {slots}\nspeed = {speed:?}\n"),
             self.maybe(0.7, &format!("online = '{online}m'\noffline = '{offline}m'")),
@@ -106,17 +108,22 @@ impl Generator {
             self.maybe(0.6, "faults.clean_shutdown = 0.8"),
             self.maybe(0.3, &format!("faults.host_error = {errors:?}")),
             self.maybe(0.2, &format!("faults.given_up = {given_up:?}")),
+            self.maybe(0.4, &format!("faults.crash = {crash:?}")),
+            self.maybe(0.4, "faults.slow_task = 0.2"),
+            self.maybe(0.2, "faults.disk_full = 0.02"),
+            self.maybe(0.3, "cache_jobs = 1"),
+            self.maybe(0.3, "chooses = true"),
         ];
-        self.population("reliable", 1, &lines.concat())
+        population("reliable", 1, &lines.concat())
     }
 
     /// Hosts that healing does not bring back or repair, and hosts that gave wrong answers.
     fn other_hosts(&mut self) -> String {
         let count = 1 + self.chance.below(self.hosts / 3);
-        let leaving = self.population("leaving", count, "lifetime = '2h'");
-        let broken = self.population("broken", count, "faults.broken = true");
-        let slow = self.population("slow", 1, "speed = 0.4");
-        let faulty = self.population("faulty", 1, "faults.wrong = 0.2");
+        let leaving = population("leaving", count, "lifetime = '2h'");
+        let broken = population("broken", count, "faults.broken = true");
+        let slow = population("slow", 1, "speed = 0.4");
+        let faulty = population("faulty", 1, "faults.wrong = 0.2");
         [
             self.maybe(0.3, &leaving),
             self.maybe(0.2, &broken),
@@ -128,19 +135,12 @@ impl Generator {
         .concat()
     }
 
-    fn population(&self, name: &str, count: u64, lines: &str) -> String {
-        let until = self.healed_at + 2 * LATE_BY;
-        format!(
-            "\n[[hosts]]\nname = '{name}'\ncount = {count}\n\
-             repeats_requests_until = '{until}m'\n{lines}"
-        )
-    }
-
-    fn faults(&mut self) -> String {
+    fn faults(&mut self, has_full_disks: bool) -> String {
         let (every, down) = (self.pick(&[30, 300]), self.pick(&[1, 45, 900]));
         let lossy = format!("lost = 0.05\nduplicated = 0.05\nlate = 0.05\nlate_by = '{LATE_BY}m'");
         let (lossy, restores) = (self.maybe(0.3, &lossy), self.maybe(0.3, "restores = 0.3"));
-        let stale = format!("stale_reports = {}\n", !lossy.is_empty() || !restores.is_empty());
+        let is_stale = !lossy.is_empty() || !restores.is_empty() || has_full_disks;
+        let stale = format!("stale_reports = {is_stale}\n");
         [
             "\n[network]\njitter = '0ms'\n".to_owned(),
             lossy,
@@ -151,4 +151,8 @@ impl Generator {
         ]
         .concat()
     }
+}
+
+fn population(name: &str, count: u64, lines: &str) -> String {
+    format!("\n[[hosts]]\nname = '{name}'\ncount = {count}\n{lines}")
 }

@@ -1,6 +1,6 @@
 //! Who computes: populations of hosts that are alike, honest or not.
 
-use std::num::NonZeroU32;
+use std::num::{NonZeroU16, NonZeroU32};
 
 use manyhands_core::base::address_block::AddressBlock;
 use manyhands_core::base::digest::Digest;
@@ -37,8 +37,7 @@ pub struct Population {
     pub isa: String,
     /// How often they renew; a third of the shortest lease if not given.
     pub heartbeat: Option<Time>,
-    /// Until when they repeat their request for work at each heartbeat; always if not given. Real
-    /// workers never do, and repeating hides lost wakeups.
+    /// Accepted for older scenario files, and ignored: workers never repeat a request.
     pub repeats_requests_until: Option<Time>,
     /// How long they are on, on average; always if not given.
     pub online: Option<Time>,
@@ -53,6 +52,8 @@ pub struct Population {
     pub lifetime: Option<Time>,
     /// How much work they ask for, if not as workers do.
     pub stores: Option<Stores>,
+    /// How many jobs fit into the cache of each; any number if not given.
+    pub cache_jobs: Option<NonZeroU16>,
     /// Whether they choose units themselves while the coordinator is away, of jobs with a confidence.
     #[serde(default)]
     pub chooses: bool,
@@ -79,6 +80,12 @@ pub struct HostFaults {
     pub given_up: Share,
     /// Shutdowns at which the host hands its replicas back first.
     pub clean_shutdown: Share,
+    /// Actions and messages of the worker before which its process dies. It restarts at once.
+    pub crash: Share,
+    /// Tasks that take up to ten minutes. Half of those that need the network then fail.
+    pub slow_task: Share,
+    /// Syncs of the spool at which the disk fills up, for up to half an hour.
+    pub disk_full: Share,
     /// Whether every replica fails at once, even after faults have stopped.
     pub broken: bool,
 }

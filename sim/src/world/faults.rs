@@ -1,6 +1,7 @@
 //! How a world begins, what breaks in it, and how all is calm again.
 
 use manyhands_core::base::time::{Span, Timestamp};
+use manyhands_core::store::Store as _;
 
 use super::World;
 use crate::agenda::Event;
@@ -92,19 +93,21 @@ impl World<'_> {
         self.plan_doom();
     }
 
-    /// At a restart, takes a backup or goes back to the last one. Backups have every job, since
-    /// nobody here would submit a lost one again.
+    /// At a restart, takes a backup or goes back to the last one. The scientist replaces the jobs
+    /// that the backup lacks with changed ones, which get the same numbers.
     pub(super) fn back_up_or_restore(&mut self) {
-        if self.jobs_submitted < self.jobs.len()
-            || !self.chance.happens(self.scenario.faults.restores.get())
-        {
+        if !self.chance.happens(self.scenario.faults.restores.get()) {
             return;
         }
         match self.backup.take() {
             None => self.backup = Some(self.coordinator.store.clone()),
             Some(backup) => {
                 self.checker.forget_history();
-                self.coordinator.store = backup;
+                let kept = backup.jobs(None, None, usize::MAX).map_or(0, |jobs| jobs.len());
+                (self.coordinator.store, self.coordinator.was_restored) = (backup, true);
+                self.workload.revise_from(kept);
+                (kept..self.jobs_submitted).for_each(|place| self.submit_later(place));
+                self.jobs_submitted = self.jobs_submitted.min(kept);
             }
         }
     }
@@ -114,7 +117,7 @@ impl World<'_> {
         self.is_calm = true;
         self.network.calm();
         for place in (0..).take(self.hosts.len()) {
-            self.with_host(place, |host, around| host.calm(around));
+            self.with_host(place, |host, cx| host.calm(cx));
         }
     }
 

@@ -6,6 +6,7 @@
 
 use manyhands_core::base::time::Span;
 use manyhands_core::worker::governor::Wish;
+use manyhands_core::worker::protocol::Event;
 use tokio::time::Instant;
 
 use super::Agent;
@@ -34,15 +35,13 @@ impl Agent {
         let end_at = now + clock::duration(grace);
         tracing::info!(%grace, "draining");
         self.machine.draining = Some(Drain { kill_at: now + half, killed: false, end_at });
-        for (slot, seat) in self.machine.seats.iter().enumerate() {
-            if seat.is_some() {
-                self.machine.crew.pace(slot, Pace::FULL);
-                self.machine.crew.drain(slot);
+        for (slot, assignment) in self.machine.assignments.iter().enumerate() {
+            if assignment.is_some() {
+                self.machine.pool.pace(slot, Pace::FULL);
+                self.machine.pool.drain(slot);
             }
         }
-        for at in self.indices() {
-            self.turn(at).give_idle_back();
-        }
+        self.projects.iter_mut().for_each(|project| project.handle(Event::Drain));
     }
 
     /// Whether there is nothing left to wait for.
@@ -52,16 +51,14 @@ impl Agent {
             tracing::warn!("the time to drain is over: the rest is kept for the next start");
             return true;
         }
-        let is_idle = self.machine.seats.iter().all(Option::is_none);
+        let is_idle = self.machine.assignments.iter().all(Option::is_none);
         is_idle && self.projects.iter().all(|project| self.has_handed_in(project))
     }
 
     fn has_handed_in(&self, project: &Project) -> bool {
-        let is_idle = project.tasks.is_empty() && project.awaiting.is_empty();
-        let is_told = project.outbox.is_empty() && project.uploads.is_empty();
-        // Who starts again here can hand the rest in then.
-        let is_kept = project.coordinator.is_none() && !self.is_pilot();
-        is_idle && (is_told || is_kept)
+        // Without a coordinator, the next process delivers the rest.
+        let is_kept = project.connection.attached.is_none() && !self.is_pilot();
+        project.protocol.is_quiescent() && (project.protocol.is_delivered() || is_kept)
     }
 
     /// When a drain has to go on by itself.
@@ -85,9 +82,9 @@ impl Agent {
             return;
         }
         drain.killed = true;
-        for (slot, seat) in self.machine.seats.iter().enumerate() {
-            if seat.is_some() {
-                self.machine.crew.kill(slot);
+        for (slot, assignment) in self.machine.assignments.iter().enumerate() {
+            if assignment.is_some() {
+                self.machine.pool.kill(slot);
             }
         }
     }

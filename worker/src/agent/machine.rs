@@ -1,4 +1,4 @@
-//! What all projects have together: the slots, and whoever says what may run in them.
+//! What all projects share: the slots, the governor and the owner's control channel.
 
 use std::path::PathBuf;
 
@@ -12,22 +12,26 @@ use super::Parts;
 use super::drain::Drain;
 use super::governor::Governing;
 use super::pilot::Pilot;
-use super::project::ProjectIndex;
-use super::slots::{Crew, folder};
+use super::slots::{SlotPool, folder};
 use crate::clock;
 use crate::config::Config;
 use crate::control::snapshot::LastError;
 use crate::control::{Question, Snapshots, Status};
 
-/// See the module.
+/// A project, by its position in the settings.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct ProjectIndex(pub(super) usize);
+
 #[derive(Debug)]
 pub(super) struct Machine {
+    /// Whether it works for more than one project.
+    pub(super) is_shared: bool,
     pub(super) config: Config,
-    pub(super) crew: Crew,
+    pub(super) pool: SlotPool,
     /// Tells this process from others that have the same keys.
     pub(super) process: [u8; 16],
     /// What each slot computes.
-    pub(super) seats: Vec<Option<Seat>>,
+    pub(super) assignments: Vec<Option<Assignment>>,
     /// Has a folder for each slot.
     pub(super) slots_folder: PathBuf,
     /// Has the memory of warm programs, beside compiled ones.
@@ -46,22 +50,30 @@ pub(super) struct Machine {
     pub(super) last_error: Option<LastError>,
 }
 
-/// Who has a slot.
+/// The replica that has a slot.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct Seat {
+pub(super) struct Assignment {
     pub(super) project: ProjectIndex,
     pub(super) replica: ReplicaId,
     /// CPU time that it took so far.
     cpu_ms: u64,
     charge: Charge,
-    /// The lease is gone and the run is being killed. A new lease may have the same number.
-    pub(super) is_abandoned: bool,
+    pub(super) state: RunState,
 }
 
-impl Seat {
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum RunState {
+    Running,
+    /// The run has ended, and its outputs are still in the slot's folder.
+    StoringOutputs,
+    /// The lease is gone and the run is being killed. A new lease may have the same number.
+    Abandoned,
+}
+
+impl Assignment {
     /// Whether the replica of the project has it.
     pub(super) fn is_of(&self, project: ProjectIndex, replica: ReplicaId) -> bool {
-        (self.project, self.replica) == (project, replica) && !self.is_abandoned
+        (self.project, self.replica) == (project, replica) && self.state != RunState::Abandoned
     }
 }
 
@@ -74,9 +86,10 @@ impl Machine {
         let mut process = [0; 16];
         clock::seeded_rng().fill_bytes(&mut process);
         let machine = Self {
-            crew: Crew::start(&slot_command, &slots_folder, slots, config.slot_memory_bytes),
+            is_shared: projects.len() > 1,
+            pool: SlotPool::start(&slot_command, &slots_folder, slots, config.slot_memory_bytes),
             process,
-            seats: vec![None; slots],
+            assignments: vec![None; slots],
             slots_folder,
             programs_folder: slot_command.compiled_folder,
             shares: Shares::default(),
@@ -94,37 +107,45 @@ impl Machine {
     }
 
     /// Gives a slot to a replica, which is expected to take so much CPU time.
-    pub(super) fn sit(
+    pub(super) fn assign(
         &mut self,
         slot: usize,
         (project, replica): (ProjectIndex, ReplicaId),
         expected: Span,
     ) {
         let charge = self.shares.begin(&project, expected);
-        self.seats[slot] = Some(Seat { project, replica, cpu_ms: 0, charge, is_abandoned: false });
+        self.assignments[slot] =
+            Some(Assignment { project, replica, cpu_ms: 0, charge, state: RunState::Running });
     }
 
     /// What is in a slot has taken so much CPU time so far.
     pub(super) fn used(&mut self, slot: usize, cpu_ms: u64) {
-        if let Some(seat) = &mut self.seats[slot] {
-            seat.cpu_ms = cpu_ms;
-            self.shares.charge(&seat.project, &mut seat.charge, Span(cpu_ms));
+        if let Some(assignment) = &mut self.assignments[slot] {
+            assignment.cpu_ms = cpu_ms;
+            self.shares.charge(&assignment.project, &mut assignment.charge, Span(cpu_ms));
         }
     }
 
     /// Nothing is in a slot any more.
     pub(super) fn free(&mut self, slot: usize) {
-        if let Some(seat) = self.seats[slot].take() {
-            self.shares.end(&seat.project, seat.charge, Span(seat.cpu_ms));
+        if let Some(assignment) = self.assignments[slot].take() {
+            self.shares.end(&assignment.project, assignment.charge, Span(assignment.cpu_ms));
         }
     }
 
-    /// Kills the run in a slot and ignores whatever it still reports.
-    pub(super) fn abandon(&mut self, slot: usize) {
-        if let Some(seat) = &mut self.seats[slot] {
-            seat.is_abandoned = true;
+    /// Takes a replica's slot away, and ignores whatever its run still reports.
+    pub(super) fn abandon(&mut self, project: ProjectIndex, replica: ReplicaId) {
+        let Some(slot) = self.slot_of(project, replica) else { return };
+        match &mut self.assignments[slot] {
+            Some(Assignment { state: state @ RunState::Running, .. }) => {
+                *state = RunState::Abandoned;
+                self.pool.kill(slot);
+            }
+            Some(_) | None => {
+                self.clear_folder(slot);
+                self.free(slot);
+            }
         }
-        self.crew.kill(slot);
     }
 
     /// Removes the files that a failed or killed run left behind.
@@ -145,18 +166,20 @@ impl Machine {
     }
 
     /// How many slots have something in them.
-    pub(super) fn seated(&self) -> usize {
-        self.seats.iter().flatten().count()
+    pub(super) fn busy(&self) -> usize {
+        self.assignments.iter().flatten().count()
     }
 
     /// The slot of a replica.
     pub(super) fn slot_of(&self, project: ProjectIndex, replica: ReplicaId) -> Option<usize> {
-        let is_its = |seat: &Option<Seat>| seat.is_some_and(|seat| seat.is_of(project, replica));
-        self.seats.iter().position(is_its)
+        let is_its = |assignment: &Option<Assignment>| {
+            assignment.is_some_and(|assignment| assignment.is_of(project, replica))
+        };
+        self.assignments.iter().position(is_its)
     }
 
     /// Whether one more program may be begun.
     pub(super) fn may_start(&self) -> bool {
-        self.seated() < self.governing.decision.slots as usize
+        self.busy() < self.governing.decision.slots as usize
     }
 }

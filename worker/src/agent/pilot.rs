@@ -49,7 +49,7 @@ impl Agent {
 
     /// Whether something runs here, or is to.
     fn has_work(&self) -> bool {
-        self.machine.seated() > 0 || self.projects.iter().any(Project::has_work)
+        self.machine.busy() > 0 || self.projects.iter().any(Project::has_work)
     }
 
     /// Whether this worker's folder may be gone when it has ended: what is not handed in then is lost.

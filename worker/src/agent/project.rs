@@ -1,90 +1,58 @@
-//! One project: its coordinator, and everything that is held, fetched and told for it. What it shares with
-//! other projects is the [`Machine`](super::machine::Machine).
+//! Drives the state machine of one project: turns I/O into its events, and performs its actions.
 
-use std::collections::VecDeque;
+use std::collections::BTreeSet;
+use std::sync::Arc;
 
+use bytes::Bytes;
+use manyhands_core::base::digest::Digest;
 use manyhands_core::base::id::ReplicaId;
-use manyhands_core::base::limits::{BATCH_MAX, INLINE_BYTES_MAX};
-use manyhands_core::host::availability::AvailabilityForecast;
-use manyhands_core::worker::fetch::RunTime;
-use manyhands_core::worker::retained::RetainedCheckpoints;
+use manyhands_core::base::key::Key;
+use manyhands_core::worker::protocol::{self, Action, Event, Protocol, RunEvent};
 use manyhands_proto::identity::Identity;
 use manyhands_proto::invite::Invite;
-use manyhands_proto::v1;
+use manyhands_proto::v1::coordinator_message::Message;
+use manyhands_proto::{convert, v1};
+use rand_core::Rng as _;
 use tokio::sync::{mpsc, watch};
 
-use super::coordinator::{HEARTBEAT_MS, heartbeat};
-use super::leases::{Board, Chosen, Fetching};
-use super::pause::Pause;
-use super::reports::{Ending, Outbox, Terms};
+use super::connection::Connection;
+use super::machine::{Machine, ProjectIndex};
+use super::recovery;
+use super::resources::Native;
 use super::shown::Earnings;
 use super::site::Site;
-use super::tasks::Tasks;
-use super::{Awaiting, Done};
+use super::tasks::{Finished, TaskRunner};
 use crate::cache::Cache;
-use crate::link::{Attached, LinkEvent};
+use crate::config::Config;
+use crate::link::{LinkEvent, SessionError};
 use crate::peers::Peers;
-use crate::spool::{Progress, Restored, Spool};
+use crate::spool::{Progress, Restored, Spool, SpoolStopped};
+use crate::{WorkerError, clock};
 
-/// Which project, by its place in the settings.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) struct ProjectIndex(pub(super) usize);
-
-/// See the module.
+/// One project's state machine, and the I/O that is its own.
 #[derive(Debug)]
 pub(super) struct Project {
-    pub(super) invite: Invite,
+    pub(super) index: ProjectIndex,
     /// What the machine's owner calls it.
     pub(super) name: String,
-    /// What it gets of the machine, beside the others' shares.
+    /// Its weight among the machine's projects.
     pub(super) share: u32,
-    /// What the coordinator is offered.
-    pub(super) capabilities: v1::Capabilities,
-    /// With which reports are signed.
-    pub(super) identity: Identity,
-    pub(super) board: Board,
-    pub(super) outbox: Outbox,
-    pub(super) chosen: Chosen,
+    pub(super) protocol: Protocol<Native>,
+    pub(super) connection: Connection,
+    pub(super) tasks: TaskRunner,
     pub(super) cache: Cache,
     pub(super) peers: Peers,
     pub(super) spool: Spool,
-    pub(super) durable: watch::Receiver<Progress>,
-    /// Whether the coordinator was told of the spool's current failure.
-    pub(super) reported_spool_error: bool,
-    pub(super) retained: RetainedCheckpoints,
-    /// In the order of their changes' numbers.
-    pub(super) awaiting: VecDeque<(u64, Awaiting)>,
-    /// Reports whose blobs are to be uploaded.
-    pub(super) uploads: VecDeque<(ReplicaId, Ending)>,
-    pub(super) tasks: Tasks,
-    pub(super) fetching: Fetching,
-    pub(super) run_time: RunTime,
-    /// Processor time of guests whose runs have ended, in milliseconds.
-    pub(super) computed_ms: u64,
-    pub(super) upload_pause: Pause,
-    pub(super) coordinator: Option<Attached>,
-    /// Items of one message that the coordinator takes.
-    pub(super) batch_max: usize,
-    /// Leases that the coordinator was asked for and did not grant yet.
-    pub(super) wished: u32,
-    /// How many slots it was told of in this stream.
-    pub(super) told_slots: Option<u32>,
-    /// What it expected of this machine when it was asked.
-    pub(super) told_outlook: AvailabilityForecast,
-    /// Why the coordinator gives this host no work for a while, in its own words.
-    pub(super) refused: Option<String>,
-    /// Why there is no coordinator now, otherwise.
-    pub(super) away: Option<String>,
     pub(super) site: Site,
-    /// Something could not be said because the coordinator reads slowly.
-    pub(super) held_back: bool,
-    pub(super) terms: Terms,
-    /// Whether this host was ever enrolled.
-    pub(super) enrolled: bool,
-    pub(super) heartbeat: tokio::time::Interval,
     pub(super) earnings: Earnings,
-    /// What is heard of the coordinator.
+    /// CPU time of the runs that have ended, in milliseconds.
+    pub(super) computed_ms: u64,
+    invite: Invite,
+    capabilities: v1::Capabilities,
+    identity: Identity,
+    was_enrolled: bool,
     link: mpsc::Receiver<LinkEvent>,
+    durable: watch::Receiver<Progress>,
 }
 
 /// What a project is made of.
@@ -102,122 +70,243 @@ pub(crate) struct ProjectParts {
     /// What an earlier process left in the spool.
     pub(crate) restored: Restored,
     pub(crate) earnings: Earnings,
-    /// What is heard of the coordinator.
     pub(crate) link: mpsc::Receiver<LinkEvent>,
 }
 
-/// What happens to a project.
+/// Why a project woke up.
 #[derive(Debug)]
-pub(super) enum Event {
+pub(super) enum Wakeup {
     Link(LinkEvent),
-    Done(Done),
-    /// Changes are on disk, or cannot be written.
-    Durable,
-    /// The spool's thread is gone.
-    SpoolStopped,
-    /// The coordinator is to hear that all is well.
-    Beat,
-    /// There is room for a message again.
-    Room,
+    Task(Finished),
+    Spool(Result<Progress, SpoolStopped>),
+    /// The stream's queue has room again.
+    Writable,
 }
 
 impl Project {
-    pub(super) fn new(parts: ProjectParts, checkpoint_bytes_max: u64) -> (Self, Restored) {
+    pub(super) async fn open(
+        index: ProjectIndex,
+        parts: ProjectParts,
+        config: &Config,
+    ) -> Result<Self, WorkerError> {
         let ProjectParts { invite, name, share, capabilities, identity, cache, peers, .. } = parts;
         let ProjectParts { spool, restored, earnings, link, .. } = parts;
-        let inline_bytes_max = INLINE_BYTES_MAX as u64;
-        let project = Self {
-            invite,
+        let was_enrolled = restored.enrolment.is_some();
+        let recovered = recovery::recover(restored, &cache, &identity).await?;
+        let config = protocol::Config {
+            key: key(&identity),
+            slots: config.slots.get(),
+            checkpoint_upload_bytes_max: config.checkpoint_upload_bytes_max,
+            choose_after: config.choose_after,
+            seed: clock::seeded_rng().next_u64(),
+        };
+        Ok(Self {
+            index,
             name,
             share,
-            capabilities,
-            identity,
-            board: Board::default(),
-            outbox: Outbox::new(),
-            chosen: Chosen::new(),
+            protocol: Protocol::new(&config, recovered, clock::monotonic()),
+            connection: Connection::new(),
+            tasks: TaskRunner::new(cache.clone(), identity.clone()),
             cache,
             peers,
             durable: spool.durable(),
-            reported_spool_error: false,
-            retained: RetainedCheckpoints::default(),
             spool,
-            awaiting: VecDeque::new(),
-            uploads: VecDeque::new(),
-            tasks: Tasks::default(),
-            fetching: Fetching::new(),
-            run_time: RunTime::default(),
-            computed_ms: 0,
-            upload_pause: Pause::new(),
-            coordinator: None,
-            batch_max: BATCH_MAX,
-            wished: 0,
-            told_slots: None,
-            told_outlook: AvailabilityForecast::ALWAYS,
-            refused: None,
             site: Site::default(),
-            away: None,
-            held_back: false,
-            terms: Terms { inline_bytes_max, checkpoint_bytes_max, lies: false },
-            enrolled: restored.enrolment.is_some(),
-            heartbeat: heartbeat(HEARTBEAT_MS),
             earnings,
+            computed_ms: 0,
+            invite,
+            capabilities,
+            identity,
+            was_enrolled,
             link,
-        };
-        (project, restored)
+        })
     }
 
-    /// The next thing that happens. Whoever stops waiting has missed nothing.
-    pub(super) async fn next(&mut self) -> Event {
-        let room = room(self.coordinator.as_ref().filter(|_| self.held_back));
+    /// Waits for I/O. Cancel-safe.
+    pub(super) async fn wait(&mut self) -> Wakeup {
         tokio::select! {
-            Some(event) = self.link.recv() => Event::Link(event),
-            Some(done) = self.tasks.next() => Event::Done(done),
-            changed = self.durable.changed() => match changed {
-                Ok(()) => Event::Durable,
-                Err(_closed) => Event::SpoolStopped,
-            },
-            _ = self.heartbeat.tick(), if self.coordinator.is_some() => Event::Beat,
-            () = room => Event::Room,
+            Some(event) = self.link.recv() => Wakeup::Link(event),
+            Some(finished) = self.tasks.next() => Wakeup::Task(finished),
+            changed = self.durable.changed() => Wakeup::Spool(match changed {
+                Ok(()) => Ok(self.durable.borrow_and_update().clone()),
+                Err(_closed) => Err(SpoolStopped),
+            }),
+            () = self.connection.writable() => Wakeup::Writable,
         }
     }
 
-    /// Whether anything is here that was not computed to its end.
+    pub(super) fn on_wakeup(
+        &mut self,
+        wakeup: Wakeup,
+        machine: &mut Machine,
+    ) -> Result<(), WorkerError> {
+        match wakeup {
+            Wakeup::Link(event) => self.on_link(event, machine)?,
+            Wakeup::Task(finished) => self.on_task(finished, machine),
+            Wakeup::Spool(progress) => {
+                let Progress { through, error } = progress?;
+                self.handle(error.map_or(Event::Synced(through), Event::SyncFailed));
+            }
+            Wakeup::Writable => {}
+        }
+        Ok(())
+    }
+
+    pub(super) fn handle(&mut self, event: Event<Native>) {
+        self.protocol.handle(event, clock::monotonic());
+    }
+
+    pub(super) fn on_run(&mut self, replica: ReplicaId, event: RunEvent<Native>) {
+        self.handle(Event::Run(replica, event));
+    }
+
+    /// Performs all pending actions.
+    pub(super) async fn perform(&mut self, machine: &mut Machine) -> Result<(), WorkerError> {
+        let now = clock::monotonic();
+        let peers = ChoosingPeers { identity: &self.identity, peers: &self.peers };
+        self.protocol.choose_units(&peers, now);
+        while let Some(action) = self.protocol.poll_action(now) {
+            match action {
+                Action::Persist(change) => drop(self.spool.append(change.into()).await?),
+                Action::Spawn(id, task) => {
+                    let started = self.tasks.start((id, task), &self.connection, machine);
+                    if let Some(finished) = started.await {
+                        self.on_task(finished, machine);
+                    }
+                }
+                Action::Cancel(id) => self.tasks.cancel(id),
+                Action::Kill(replica) => machine.abandon(self.index, replica),
+                Action::Delete(pin) => Arc::into_inner(pin).into_iter().for_each(|it| it.discard()),
+                Action::Evict(kept) => self.cache.evict_unused(|digest| kept.contains(&digest)),
+                Action::VerifyCache => self.cache.invalidate(),
+                Action::Subscribe(manifests) => self.peers.choose_from(&manifests),
+                Action::Publish(commitment) => self.peers.commit(commitment),
+                Action::ShowError(message) => machine.record_error(&message),
+                Action::Log(replica, what) => tracing::info!(%replica, "{what}"),
+            }
+        }
+        Ok(())
+    }
+
+    /// Sends pending renewals, claims, reports and lease requests.
+    pub(super) fn send(&mut self) {
+        let now = clock::monotonic();
+        self.connection.send(&self.identity, || self.protocol.poll_message(now));
+    }
+
+    /// Whether it holds a lease that has no report yet.
     pub(super) fn has_work(&self) -> bool {
-        self.board.open() > 0
+        self.protocol.leases().open() > 0
     }
 
-    /// Why the spool cannot be written at the moment.
-    pub(super) fn spool_error(&self) -> Option<String> {
-        self.durable.borrow().error.clone()
+    /// Whether a lease can start. None does while undelivered outputs exceed the cache's limit.
+    pub(super) fn can_start(&self) -> bool {
+        let leases = self.protocol.leases();
+        leases.ready() > 0 && !(leases.ended() > 0 && self.cache.is_over_limit())
     }
 
-    /// Whether outputs exceed the cache's limit. No unit starts until they are delivered.
-    pub(super) fn has_output_backlog(&self) -> bool {
-        self.board.len() > self.board.open() && self.cache.is_over_limit()
-    }
-
-    /// Whether nothing is left to do or say.
+    /// Whether nothing is left to compute or to report.
     pub(super) fn is_empty(&self) -> bool {
-        self.board.len() == 0 && self.outbox.is_empty()
+        self.protocol.leases().iter().next().is_none() && self.protocol.is_delivered()
     }
 
-    /// Where the coordinator is, or is looked for.
-    pub(super) fn place(&self) -> String {
-        match &self.coordinator {
-            Some(at) => at.endpoint.to_string(),
+    /// The coordinator's address: where it was found, or else the invite's.
+    pub(super) fn address(&self) -> String {
+        match &self.connection.attached {
+            Some(attached) => attached.endpoint.to_string(),
             None => self.invite.endpoint().to_string(),
+        }
+    }
+
+    fn on_task(&mut self, finished: Finished, machine: &mut Machine) {
+        let Finished { id, result, frees_slot } = finished;
+        if let Some(slot) = frees_slot.and_then(|replica| machine.slot_of(self.index, replica)) {
+            if result.is_err() {
+                machine.clear_folder(slot);
+            }
+            machine.free(slot);
+        }
+        self.handle(Event::Finished(id, result));
+    }
+
+    fn on_link(&mut self, event: LinkEvent, machine: &mut Machine) -> Result<(), WorkerError> {
+        match event {
+            LinkEvent::Enrolled(host) => {
+                tracing::info!(host, "enrolled");
+                self.was_enrolled = true;
+                self.handle(Event::Enrolled(crate::coordinator_name(&self.invite), host));
+            }
+            LinkEvent::Hello(answer) => {
+                let protocol::Hello { held, claims } = self.protocol.hello();
+                // The link may have given up.
+                drop(answer.send(v1::Hello {
+                    capabilities: Some(self.capabilities.clone()),
+                    held: held.into_iter().map(Into::into).collect(),
+                    claims: claims.into_iter().map(Into::into).collect(),
+                    process: Bytes::copy_from_slice(&machine.process),
+                }));
+            }
+            LinkEvent::Attached(attached) => {
+                machine.pilot.meets();
+                self.handle(Event::Connected((&attached.welcome).into()));
+                self.connection.attach(attached);
+            }
+            LinkEvent::Message(message) => self.on_message(message, machine),
+            LinkEvent::Detached(SessionError::Copied) => {
+                return Err(WorkerError::Copied(self.index.0));
+            }
+            LinkEvent::Detached(reason) => {
+                self.handle(Event::Disconnected);
+                self.connection.detach(&reason);
+                // With other projects the worker goes on, and its status names the refusal.
+                if !machine.is_shared && !self.was_enrolled && reason.needs_a_person() {
+                    return Err(WorkerError::Refused(Box::new(reason)));
+                }
+            }
+        }
+        Ok(())
+    }
+
+    fn on_message(&mut self, message: Message, machine: &Machine) {
+        let mut credit_micro = None;
+        match &message {
+            Message::Notices(notices) => self.site.hear(notices),
+            Message::Drain(_) => tracing::info!("the coordinator is about to stop"),
+            Message::Acknowledged(acknowledged) => {
+                credit_micro = Some(acknowledged.credit_micro);
+                for v1::RefusedReport { replica, reason } in &acknowledged.refused {
+                    tracing::warn!(?replica, reason, "a report was refused");
+                }
+            }
+            _ => {}
+        }
+        let mut invalid = |error| tracing::warn!(%error, "the coordinator sent an invalid item");
+        let Some(message) = convert::inbound(message, &mut invalid) else { return };
+        let before = self.protocol.acknowledged();
+        self.handle(Event::Received(message));
+        if let Some(credit_micro) = credit_micro {
+            let reports = self.protocol.acknowledged() - before;
+            self.earnings.on_acknowledged(reports, credit_micro, &machine.status);
+            self.cache.trim();
         }
     }
 }
 
-/// Until there is room for a message; for ever if that is not waited for.
-fn room(coordinator: Option<&Attached>) -> impl Future<Output = ()> + use<> {
-    let outgoing = coordinator.map(|attached| attached.outgoing.clone());
-    async move {
-        match outgoing {
-            // An error means that the stream is lost, and the link will say so.
-            Some(outgoing) => drop(outgoing.reserve().await),
-            None => std::future::pending().await,
-        }
+struct ChoosingPeers<'a> {
+    identity: &'a Identity,
+    peers: &'a Peers,
+}
+
+impl protocol::Peers for ChoosingPeers<'_> {
+    fn keys(&self) -> (Key, BTreeSet<Key>) {
+        (key(self.identity), self.peers.met())
     }
+
+    fn have_done(&self, manifest: &Digest, unit: u32) -> bool {
+        self.peers.have_done(manifest, unit)
+    }
+}
+
+fn key(identity: &Identity) -> Key {
+    Key(*identity.public_key().as_bytes())
 }

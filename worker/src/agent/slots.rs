@@ -1,130 +1,92 @@
-//! The slots at work, and what follows from what comes of one: what ran is reported, what still runs is saved.
+//! Connects slots and state machines: starts runs, and turns what slots report into events.
 //!
-//! `crew` has a task for each slot, `compiler` one beside them, `share` divides them among the projects.
+//! `pool` has a task for each slot, `compiler` one for large modules, and `share` divides the
+//! slots among the projects.
 
 mod compiler;
-mod crew;
+mod pool;
 mod share;
 
-use manyhands_core::base::id::ReplicaId;
 use manyhands_core::base::time::Span;
+use manyhands_core::worker::protocol::{Failure, FailureKind, RunEvent};
 
 pub(super) use self::compiler::{Module, ToCompiler, Warming};
-pub(super) use self::crew::{Crew, folder};
-use super::leases::Phase;
-use super::reports;
-use super::turn::Turn;
-use crate::WorkerError;
-use crate::sandbox::{HostErrorKind, Outcome, RunReport};
+pub(super) use self::pool::{SlotPool, folder};
+use super::machine::{Machine, RunState};
+use super::project::Project;
+use super::{failure, run_spec};
+use crate::sandbox::Outcome;
 use crate::slots::SlotEvent;
 
-impl Turn<'_> {
-    pub(super) async fn on_slot(
-        &mut self,
-        slot: usize,
-        replica: ReplicaId,
-        event: SlotEvent,
-    ) -> Result<(), WorkerError> {
-        if self.machine.seats[slot].is_some_and(|seat| seat.is_abandoned) {
-            if matches!(event, SlotEvent::Ended(_) | SlotEvent::Killed) {
-                self.machine.clear_folder(slot);
-                self.machine.free(slot);
-            }
-            return Ok(());
-        }
-        match event {
-            SlotEvent::Started { .. } => {
-                if let Some(held) = self.project.board.get_mut(replica) {
-                    held.unread = None;
-                }
-                self.project.fetching.on_unpinned();
-                Ok(())
-            }
-            SlotEvent::Progress { ppm, cpu_ms, .. } => {
-                if let Some(held) = self.project.board.get_mut(replica) {
-                    (held.progress_ppm, held.cpu_ms) = (ppm, cpu_ms);
-                }
-                self.machine.used(slot, cpu_ms);
-                Ok(())
-            }
-            SlotEvent::Checkpointed(checkpointed) => {
-                self.keep_checkpoint(replica, &checkpointed);
-                self.machine.on_saved_before_stop(slot);
-                Ok(())
-            }
-            SlotEvent::Ended(run) => {
-                self.project.run_time.note(Span(run.usage.wall_ms));
-                self.project.computed_ms =
-                    self.project.computed_ms.saturating_add(run.usage.cpu_ms);
-                self.machine.used(slot, run.usage.cpu_ms);
-                // Large outputs lie in the slot's folder until they are taken over.
-                if reports::is_small(&run, self.project.terms) {
-                    self.machine.free(slot);
-                }
-                self.on_run(slot, replica, run).await
-            }
-            SlotEvent::Killed => {
-                self.machine.free(slot);
-                self.on_drained(replica);
-                let runs_here = |phase: &Phase| matches!(phase, Phase::Running(at) if *at == slot);
-                if self.project.board.get(replica).is_some_and(|held| runs_here(&held.phase)) {
-                    // Its memory was wanted back; it goes on from its checkpoint, if it has one.
-                    self.project.board.make_waiting(replica);
-                }
-                Ok(())
-            }
-        }
-    }
+/// Assumed run time until a project's first run has ended.
+const RUN_TIME_GUESS: Span = Span::minutes(1);
 
-    /// A slot is free again, and this is what its replica came to.
-    async fn on_run(
-        &mut self,
-        slot: usize,
-        replica: ReplicaId,
-        run: RunReport,
-    ) -> Result<(), WorkerError> {
-        let held = self.project.board.get(replica);
-        // Taken back while it ran, and perhaps granted again since.
-        if !held.is_some_and(|held| matches!(held.phase, Phase::Running(at) if at == slot)) {
-            self.machine.free(slot);
-            return Ok(());
+/// Starts a project's next lease in a free slot. Returns `false` if it has none.
+fn start_run(slot: usize, project: &mut Project, machine: &mut Machine) -> bool {
+    let Some(run) = project.protocol.start_run() else { return false };
+    let replica = run.grant.lease.replica;
+    machine.release(slot);
+    match run_spec::build(&run, &folder(&machine.slots_folder, slot), &machine.config) {
+        Ok(spec) => {
+            let expected = project.protocol.run_time().average().unwrap_or(RUN_TIME_GUESS);
+            machine.assign(slot, (project.index, replica), expected);
+            machine.pool.run(slot, spec);
         }
-        match &run.outcome {
-            Outcome::Drained(checkpointed) => {
-                self.keep_checkpoint(replica, checkpointed);
-                Ok(())
-            }
-            Outcome::HostError(error) => {
-                if error.kind == HostErrorKind::Checkpoint
-                    && self.forget_checkpoint(replica).await?
-                {
-                    tracing::warn!(%replica, %error, "starting from the beginning");
-                    self.project.board.make_waiting(replica);
-                    return Ok(());
-                }
-                self.repair(slot, replica, error.kind);
-                self.make_report(replica, run).await
-            }
-            Outcome::Success(_) | Outcome::AppError(_) | Outcome::Halted(_) => {
-                self.make_report(replica, run).await
-            }
+        Err(error) => {
+            project.on_run(replica, RunEvent::Failed(Failure::new(FailureKind::Host, &error)));
         }
     }
+    true
+}
 
-    /// Removes what would make the next run fail in the same way.
-    fn repair(&mut self, slot: usize, replica: ReplicaId, kind: HostErrorKind) {
-        self.machine.clear_folder(slot);
-        match kind {
-            HostErrorKind::Module | HostErrorKind::Input => {
-                self.project.cache.invalidate();
-                self.project.board.unload_jobs(|id, _| id == replica.unit.job);
-                self.project.board.fetch_again(replica.unit.job);
-            }
-            HostErrorKind::Disk => self.free_disk_space(),
-            HostErrorKind::Checkpoint
-            | HostErrorKind::Memory
-            | HostErrorKind::Engine
-            | HostErrorKind::Slot => {}
+/// Passes an event of a slot to the project whose replica has the slot.
+pub(super) fn on_event(
+    (slot, event): (usize, SlotEvent),
+    projects: &mut [Project],
+    machine: &mut Machine,
+) {
+    let Some(assignment) = &mut machine.assignments[slot] else { return };
+    let (project, replica) = (&mut projects[assignment.project.0], assignment.replica);
+    if assignment.state == RunState::Abandoned {
+        if matches!(event, SlotEvent::Ended(_) | SlotEvent::Killed) {
+            machine.clear_folder(slot);
+            machine.free(slot);
         }
+        return;
     }
+    let event = match event {
+        SlotEvent::Started { .. } => RunEvent::Started,
+        SlotEvent::Progress { ppm, cpu_ms, .. } => {
+            machine.used(slot, cpu_ms);
+            RunEvent::Progress(ppm, Span(cpu_ms))
+        }
+        SlotEvent::Checkpointed(checkpointed) => {
+            machine.on_saved_before_stop(slot);
+            RunEvent::Checkpointed(checkpointed.path)
+        }
+        SlotEvent::Killed => RunEvent::Stopped,
+        SlotEvent::Ended(run) => {
+            assignment.state = RunState::StoringOutputs;
+            machine.used(slot, run.usage.cpu_ms);
+            project.computed_ms = project.computed_ms.saturating_add(run.usage.cpu_ms);
+            project.on_run(replica, RunEvent::Took(Span(run.usage.wall_ms)));
+            match run.outcome {
+                Outcome::Drained(checkpointed) => {
+                    project.on_run(replica, RunEvent::Checkpointed(checkpointed.path));
+                    RunEvent::Stopped
+                }
+                Outcome::HostError(error) => {
+                    machine.clear_folder(slot);
+                    RunEvent::Failed(failure::of_run(&error))
+                }
+                Outcome::Success(_) | Outcome::AppError(_) | Outcome::Halted(_) => {
+                    RunEvent::Finished(Box::new(run))
+                }
+            }
+        }
+    };
+    if matches!(event, RunEvent::Stopped | RunEvent::Failed(_)) {
+        machine.free(slot);
+    }
+    project.on_run(replica, event);
 }

@@ -1,86 +1,120 @@
-//! A project's background tasks, each tied to the job or replica that it works for.
-//!
-//! A cancelled task never delivers its result, even if it had finished already. So a result cannot
-//! reach a later job or replica that reuses the number.
+//! Runs the tasks that a project's state machine spawns.
 
 use std::collections::BTreeMap;
+use std::path::Path;
+use std::sync::Arc;
 
-use manyhands_core::base::id::{JobId, ReplicaId};
+use futures_util::future::BoxFuture;
+use manyhands_core::base::digest::Digest;
+use manyhands_core::base::id::ReplicaId;
+use manyhands_core::unit::replica::CheckpointRef;
+use manyhands_core::worker::protocol::{
+    Failure, FailureKind, Fetch, JobDescription, Task, TaskId, TaskOutput,
+};
+use manyhands_core::worker::selfchosen::is_unnumbered;
+use manyhands_net::link::Channel;
+use manyhands_proto::identity::Identity;
 use tokio::task::{AbortHandle, JoinSet};
 
-use super::Done;
+use super::connection::Connection;
+use super::inputs::{self, BlobSource};
+use super::job::{self, Job, PreparedModules, Toolchain};
+use super::machine::Machine;
+use super::outputs::{self, OutputOptions};
+use super::resources::Native;
+use super::{failure, fault};
+use crate::cache::{self, Cache, Pin, UploadError};
+use crate::link::Attached;
+use crate::sandbox::{RunReport, checkpoint};
 
-/// What a task does.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Task {
-    LoadJob(JobId),
-    FetchInputs(ReplicaId),
-    /// Stores or uploads a checkpoint.
-    Checkpoint(ReplicaId),
-    StoreOutputs(ReplicaId),
-    UploadOutputs(ReplicaId),
-    /// Uploads blobs that the coordinator has lost.
-    Resupply,
+pub(super) type TaskResult = Result<TaskOutput<Native>, Failure>;
+
+/// A task that has finished.
+#[derive(Debug)]
+pub(super) struct Finished {
+    pub(super) id: TaskId,
+    pub(super) result: TaskResult,
+    /// The replica whose slot is free now that its outputs are stored.
+    pub(super) frees_slot: Option<ReplicaId>,
 }
 
-impl Task {
-    pub(super) fn replica(self) -> Option<ReplicaId> {
-        match self {
-            Self::LoadJob(_) | Self::Resupply => None,
-            Self::FetchInputs(replica)
-            | Self::Checkpoint(replica)
-            | Self::StoreOutputs(replica)
-            | Self::UploadOutputs(replica) => Some(replica),
+/// Most units need no I/O to start or to report, and a tokio task would cost more than they do.
+enum Work {
+    Inline(BoxFuture<'static, TaskResult>),
+    Background(BoxFuture<'static, TaskResult>),
+}
+
+#[derive(Debug)]
+pub(super) struct TaskRunner {
+    cache: Cache,
+    identity: Identity,
+    prepared: PreparedModules,
+    set: JoinSet<Finished>,
+    running: BTreeMap<TaskId, AbortHandle>,
+}
+
+impl TaskRunner {
+    pub(super) fn new(cache: Cache, identity: Identity) -> Self {
+        let (prepared, set, running) = Default::default();
+        Self { cache, identity, prepared, set, running }
+    }
+
+    /// Starts a task. Returns its result if it needed no I/O.
+    pub(super) async fn start(
+        &mut self,
+        (id, task): (TaskId, Task<Native>),
+        connection: &Connection,
+        machine: &Machine,
+    ) -> Option<Finished> {
+        let attached = connection.attached.as_ref();
+        let source = || BlobSource::new(self.cache.clone(), attached.map(Attached::origin));
+        let channel = || attached.map(|attached| attached.channel.clone());
+        let mut frees_slot = None;
+        let work = match task {
+            Task::LoadJob(job) => self.load_job(job, source(), machine),
+            Task::FetchInputs(fetch) => fetch_inputs(fetch, source),
+            Task::StoreCheckpoint(replica, path) => self.store_checkpoint(replica, &path),
+            Task::StoreOutputs(replica, job, run) => {
+                frees_slot = Some(replica);
+                let options = OutputOptions {
+                    inline_bytes_max: connection.inline_bytes_max,
+                    checkpoint_bytes_max: machine.config.checkpoint_upload_bytes_max,
+                    lies: fault::lies(machine.config.fault.as_ref(), replica.unit)
+                        .inspect_err(|error| tracing::error!(%error, "cannot use the ring's file"))
+                        .unwrap_or(false),
+                };
+                self.store_outputs(replica, job, *run, options)
+            }
+            Task::UploadCheckpoint(replica, _, blob) => upload(channel(), replica, vec![blob]),
+            Task::UploadOutputs(replica, blobs) => upload(channel(), replica, blobs),
+            Task::Resupply(digests) => resupply(channel(), self.cache.clone(), digests),
+        };
+        let finished = move |result| Finished { id, result, frees_slot };
+        match work {
+            Work::Inline(work) => return Some(finished(work.await)),
+            Work::Background(work) => {
+                self.running.insert(id, self.set.spawn(async move { finished(work.await) }));
+            }
         }
+        None
     }
 
-    pub(super) fn is_download(self) -> bool {
-        matches!(self, Self::LoadJob(_) | Self::FetchInputs(_))
-    }
-
-    pub(super) fn is_upload(self) -> bool {
-        matches!(self, Self::UploadOutputs(_))
-    }
-}
-
-#[derive(Debug, Default)]
-pub(super) struct Tasks {
-    set: JoinSet<(u64, Done)>,
-    pending: BTreeMap<u64, (Task, AbortHandle)>,
-    spawned: u64,
-}
-
-impl Tasks {
-    pub(super) fn spawn(&mut self, task: Task, work: impl Future<Output = Done> + Send + 'static) {
-        self.spawned += 1;
-        let (number, work) = (self.spawned, Box::pin(work));
-        let handle = self.set.spawn(async move { (number, work.await) });
-        self.pending.insert(number, (task, handle));
-    }
-
-    pub(super) fn cancel(&mut self, matches: impl Fn(Task) -> bool) {
-        for (_, (_, handle)) in self.pending.extract_if(.., |_, (task, _)| matches(*task)) {
+    pub(super) fn cancel(&mut self, id: TaskId) {
+        if let Some(handle) = self.running.remove(&id) {
             handle.abort();
         }
     }
 
-    pub(super) fn count(&self, matches: impl Fn(Task) -> bool) -> usize {
-        self.pending.values().filter(|(task, _)| matches(*task)).count()
-    }
-
-    pub(super) fn contains(&self, wanted: Task) -> bool {
-        self.count(|task| task == wanted) > 0
-    }
-
-    pub(super) fn is_empty(&self) -> bool {
-        self.pending.is_empty()
-    }
-
-    /// The next result; `None` if no task is left. Cancel-safe.
-    pub(super) async fn next(&mut self) -> Option<Done> {
+    /// The next task that finishes and was not cancelled; `None` if none is left. Cancel-safe.
+    pub(super) async fn next(&mut self) -> Option<Finished> {
         loop {
             match self.set.join_next().await? {
-                Ok((number, done)) if self.pending.remove(&number).is_some() => return Some(done),
+                Ok(finished) if self.running.remove(&finished.id).is_some() => {
+                    if let Ok(TaskOutput::Job(job)) = &finished.result {
+                        self.prepared.insert(&job.program);
+                    }
+                    return Some(finished);
+                }
                 Err(error) if error.is_panic() => std::panic::resume_unwind(error.into_panic()),
                 Ok(_) | Err(_) => {}
             }
@@ -90,4 +124,101 @@ impl Tasks {
     pub(super) async fn shutdown(&mut self) {
         self.set.shutdown().await;
     }
+
+    fn load_job(&self, description: JobDescription, source: BlobSource, machine: &Machine) -> Work {
+        let memory_bytes = machine.config.slot_memory_bytes;
+        let toolchain = Toolchain {
+            compiler: machine.pool.compiler.takes(),
+            folder: machine.programs_folder.clone(),
+            prepared: self.prepared.clone(),
+        };
+        Work::Background(Box::pin(async move {
+            let loaded = job::load(&source, &toolchain, &description, memory_bytes).await;
+            loaded.map(|job| TaskOutput::Job(Arc::new(job))).map_err(|error| {
+                tracing::warn!(job = %description.id, %error, "cannot load a job");
+                failure::of_job(&error)
+            })
+        }))
+    }
+
+    fn store_checkpoint(&self, replica: ReplicaId, path: &Path) -> Work {
+        let adopted = self.cache.adopt(path);
+        let stored = async move {
+            let pin = adopted.await.map_err(|error| failure::of_cache(&error))?;
+            // The slot may have replaced the file since it told of it, so the file is read.
+            let path = pin.path();
+            let found = cache::blocking(move || checkpoint::inspect(&path)).await;
+            let found = found.map_err(|error| Failure::new(FailureKind::Host, &error))?;
+            let (digest, bytes, state_hash) = (pin.digest(), pin.bytes(), Digest(found.state_hash));
+            let checkpoint = CheckpointRef { digest, step: found.step, bytes, state_hash };
+            Ok(TaskOutput::Checkpoint(checkpoint, Arc::new(pin)))
+        };
+        Work::Background(Box::pin(async move {
+            stored.await.inspect_err(|Failure { message, .. }| {
+                tracing::warn!(%replica, error = message, "cannot keep a checkpoint");
+            })
+        }))
+    }
+
+    fn store_outputs(
+        &self,
+        replica: ReplicaId,
+        job: Arc<Job>,
+        run: RunReport,
+        options: OutputOptions,
+    ) -> Work {
+        let work = if outputs::are_inline(&run, options) { Work::Inline } else { Work::Background };
+        let seal = || Box::new(self.identity.seal_salt(&job.digest, replica.unit.index));
+        let (salt, cache) = (is_unnumbered(replica).then(seal), self.cache.clone());
+        work(Box::pin(async move {
+            let stored = outputs::report(replica, &job.manifest, run, options, &cache).await;
+            let (mut report, blobs) = stored.map_err(|error| failure::of_output(&error))?;
+            report.salt = salt;
+            Ok(TaskOutput::Report(report, blobs.into_iter().map(Arc::new).collect()))
+        }))
+    }
+}
+
+fn fetch_inputs(fetch: Fetch<Native>, source: impl FnOnce() -> BlobSource) -> Work {
+    if let Some(inputs) = inputs::of_job_alone(&fetch) {
+        return Work::Inline(Box::pin(async { Ok(TaskOutput::Inputs { inputs, resumes: false }) }));
+    }
+    let source = source();
+    Work::Background(Box::pin(async move {
+        let inputs = inputs::fetch(&fetch, &source).await.map_err(|error| {
+            tracing::info!(replica = %fetch.replica, %error, "cannot fetch a unit's inputs");
+            failure::of_fetch(&error)
+        })?;
+        Ok(TaskOutput::Inputs { resumes: inputs.resume.is_some(), inputs })
+    }))
+}
+
+fn upload(channel: Option<Channel>, replica: ReplicaId, blobs: Vec<Arc<Pin>>) -> Work {
+    let uploaded = async move {
+        let channel = channel.ok_or(UploadError::Interrupted)?;
+        for blob in blobs {
+            cache::upload(&channel, &blob).await?;
+        }
+        Ok(TaskOutput::Uploaded)
+    };
+    Work::Background(Box::pin(async move {
+        uploaded.await.map_err(|error| {
+            tracing::info!(%replica, %error, "an upload failed");
+            failure::of_upload(&error)
+        })
+    }))
+}
+
+fn resupply(channel: Option<Channel>, cache: Cache, digests: Vec<Digest>) -> Work {
+    Work::Background(Box::pin(async move {
+        for digest in digests {
+            if let Some(channel) = &channel
+                && let Ok(Some(pin)) = cache.get(digest).await
+                && let Err(error) = cache::upload(channel, &pin).await
+            {
+                tracing::debug!(%digest, %error, "cannot upload a lost blob");
+            }
+        }
+        Ok(TaskOutput::Uploaded)
+    }))
 }

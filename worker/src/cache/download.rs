@@ -58,10 +58,6 @@ pub(crate) enum DownloadError {
 }
 
 impl DownloadError {
-    pub(crate) fn cache(&self) -> Option<&CacheError> {
-        if let Self::Cache(error) = self { Some(error) } else { None }
-    }
-
     /// Whether the same request may succeed later, without anything changing here.
     pub(crate) fn passes(&self) -> bool {
         match self {

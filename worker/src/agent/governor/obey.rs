@@ -3,12 +3,12 @@
 use manyhands_core::job::requirement::Kind;
 use manyhands_core::worker::governor::reason::Reason;
 use manyhands_core::worker::governor::{Doing, Memory, Stop, Wish};
+use manyhands_core::worker::protocol::Phase;
 use tokio::time::Instant;
 
 use super::pace::Pace;
 use super::{Hold, SAVING_MAX, WARM};
 use crate::agent::Agent;
-use crate::agent::leases::Phase;
 use crate::agent::machine::Machine;
 use crate::agent::project::Project;
 
@@ -31,10 +31,11 @@ impl Agent {
 
     /// What the worker does, as the governor counts it.
     fn doing(&self) -> Doing {
-        let Machine { seats, governing, draining, .. } = &self.machine;
-        let seats = seats.iter().enumerate();
-        let running =
-            seats.filter(|(slot, seat)| seat.is_some() && !governing.holds[*slot].is_still());
+        let Machine { assignments, governing, draining, .. } = &self.machine;
+        let assignments = assignments.iter().enumerate();
+        let running = assignments.filter(|(slot, assignment)| {
+            assignment.is_some() && !governing.holds[*slot].is_still()
+        });
         let running = u32::try_from(running.count()).unwrap_or(u32::MAX);
         if running > 0 {
             return Doing::Computing(running);
@@ -42,12 +43,12 @@ impl Agent {
         let is_finishing = draining.is_some() || governing.wished() == Wish::Finish;
         let is_any = |what: fn(&Project) -> bool| self.projects.iter().any(what);
         // Work may come from whoever is there; what keeps it is said only where nobody is.
-        let is_there = is_any(|project| project.coordinator.is_some());
+        let is_there = is_any(|project| project.connection.attached.is_some());
         Doing::Waiting(match () {
             () if is_finishing => Reason::Finishing,
             () if is_there && is_any(is_fetching) => Reason::Fetching,
             () if is_there => Reason::NoWork,
-            () if is_any(|project| project.refused.is_some()) => Reason::Refused,
+            () if is_any(|project| project.connection.refused.is_some()) => Reason::Refused,
             () => Reason::Away,
         })
     }
@@ -60,11 +61,11 @@ impl Agent {
         }
         let allowed = self.machine.governing.decision.slots as usize;
         let mut running = 0;
-        for slot in 0..self.machine.seats.len() {
-            let is_seated = self.machine.seats[slot].is_some();
-            let may_run = is_seated && running < allowed;
+        for slot in 0..self.machine.assignments.len() {
+            let is_busy = self.machine.assignments[slot].is_some();
+            let may_run = is_busy && running < allowed;
             running += usize::from(may_run);
-            if is_seated {
+            if is_busy {
                 self.machine.governing.used_at[slot] = Instant::now();
             }
             if may_run {
@@ -75,7 +76,7 @@ impl Agent {
             }
         }
         let percent = if allowed == 0 { 0 } else { self.machine.governing.decision.cpu_percent };
-        self.machine.crew.compiler.pace(Pace::percent(percent));
+        self.machine.pool.compiler.pace(Pace::percent(percent));
         if running == 0 {
             self.machine.governing.hurry(false);
         }
@@ -88,7 +89,7 @@ impl Machine {
     pub(in crate::agent) fn release(&mut self, slot: usize) {
         self.governing.holds[slot] = Hold::Runs;
         self.governing.hurry(true);
-        self.crew.pace(slot, Pace::percent(self.governing.decision.cpu_percent));
+        self.pool.pace(slot, Pace::percent(self.governing.decision.cpu_percent));
     }
 
     /// Keeps a slot from running; what runs there may be saved before, if that disturbs nobody.
@@ -97,7 +98,7 @@ impl Machine {
         let is_gentle = self.governing.decision.stop == Stop::Saved;
         let next = match hold {
             Hold::Runs if is_gentle && can_be_saved => {
-                self.crew.save(slot);
+                self.pool.save(slot);
                 Hold::Saving(Instant::now() + SAVING_MAX)
             }
             Hold::Saving(until) if is_gentle && Instant::now() < until => hold,
@@ -106,7 +107,7 @@ impl Machine {
         };
         self.governing.holds[slot] = next;
         if next == Hold::Stopped {
-            self.crew.pace(slot, Pace::STOPPED);
+            self.pool.pace(slot, Pace::STOPPED);
         }
     }
 
@@ -114,7 +115,7 @@ impl Machine {
     pub(in crate::agent) fn on_saved_before_stop(&mut self, slot: usize) {
         if matches!(self.governing.holds[slot], Hold::Saving(_)) {
             self.governing.holds[slot] = Hold::Stopped;
-            self.crew.pace(slot, Pace::STOPPED);
+            self.pool.pace(slot, Pace::STOPPED);
         }
     }
 }
@@ -122,22 +123,23 @@ impl Machine {
 impl Agent {
     /// Whether a step program is in the slot: nothing else is ever saved.
     fn can_be_saved(&self, slot: usize) -> bool {
-        let seat = self.machine.seats[slot];
-        let job =
-            seat.and_then(|seat| self.projects[seat.project.0].board.loaded_job(seat.replica));
+        let assignment = self.machine.assignments[slot];
+        let job = assignment.and_then(|it| {
+            self.projects[it.project.0].protocol.leases().get(it.replica)?.job.as_ref()
+        });
         job.is_some_and(|job| job.manifest.draft().app.kind == Kind::Step)
     }
 
     /// Ends the processes of stopped slots, as far as the governor wants their memory, and those of slots that nothing
     /// was in for a while. What ran there goes on from its newest checkpoint, or begins anew.
     fn give_memory_back(&mut self) {
-        for slot in 0..self.machine.seats.len() {
+        for slot in 0..self.machine.assignments.len() {
             if self.machine.governing.holds[slot] != Hold::Stopped {
                 continue;
             }
-            let is_saved = self.machine.seats[slot].is_none_or(|seat| {
-                let held = self.projects[seat.project.0].board.get(seat.replica);
-                held.is_some_and(|held| held.checkpoint.is_some())
+            let is_saved = self.machine.assignments[slot].is_none_or(|assignment| {
+                let checkpoints = self.projects[assignment.project.0].protocol.checkpoints();
+                checkpoints.newest(assignment.replica).is_some()
             });
             let is_wanted = match self.machine.governing.decision.memory {
                 Memory::Kept => false,
@@ -147,13 +149,13 @@ impl Agent {
             let is_unused = self.machine.governing.used_at[slot].elapsed() > WARM;
             if is_wanted || is_unused {
                 self.machine.governing.holds[slot] = Hold::Emptied;
-                self.machine.crew.kill(slot);
+                self.machine.pool.kill(slot);
             }
         }
     }
 }
 
 fn is_fetching(project: &Project) -> bool {
-    let phases = project.board.leases().map(|(_, held)| &held.phase);
-    phases.into_iter().any(|phase| matches!(phase, Phase::Waiting | Phase::Fetching))
+    let mut leases = project.protocol.leases().iter();
+    leases.any(|(_, lease)| matches!(lease.phase, Phase::Waiting | Phase::Fetching))
 }

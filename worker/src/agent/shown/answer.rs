@@ -6,19 +6,18 @@ use manyhands_core::worker::governor::hours::Day;
 use crate::agent::Agent;
 use crate::agent::machine::Machine;
 use crate::agent::project::Project;
-use crate::clock;
 use crate::control::snapshot::DayShown;
 use crate::control::{Asked, Question, Request};
-use crate::diary;
 use crate::peers::PeersView;
+use crate::{clock, diary};
 
 impl Agent {
     /// Does what is asked, and answers.
     pub(in crate::agent) fn on_question(&mut self, question: Question) {
         let Question { asked, answer } = question;
         if let Asked::Request(Request::Site { project }) = asked
-            && let Some(Project { coordinator: Some(attached), site, .. }) =
-                self.projects.get_mut(project)
+            && let Some(Project { connection, site, .. }) = self.projects.get_mut(project)
+            && let Some(attached) = &connection.attached
         {
             return site.ask_for_link(attached.channel.clone(), answer);
         }

@@ -1,7 +1,9 @@
 //! What a project credited this host with.
 
 use manyhands_core::base::time::Span;
+use tokio::sync::watch;
 
+use crate::control::Status;
 use crate::control::snapshot::Credit;
 use crate::diary::Diary;
 
@@ -22,8 +24,24 @@ impl Earnings {
         Self { diary, before: all.unwrap_or(0), all }
     }
 
+    /// Counts acknowledged reports; `credit_micro` is all the credit that this host has.
+    pub(in crate::agent) fn on_acknowledged(
+        &mut self,
+        reports: u64,
+        credit_micro: u64,
+        status: &watch::Sender<Status>,
+    ) {
+        let before = self.credit().since_start_micro;
+        self.earned(credit_micro);
+        let after = self.credit().since_start_micro;
+        status.send_modify(|status| {
+            status.reported += reports;
+            status.credit_micro = status.credit_micro.saturating_add(after).saturating_sub(before);
+        });
+    }
+
     /// Takes up how much credit this host has, in millionths.
-    pub(super) fn earned(&mut self, credit_micro: u64) {
+    fn earned(&mut self, credit_micro: u64) {
         self.all = Some(credit_micro);
     }
 

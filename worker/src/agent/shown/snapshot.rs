@@ -1,16 +1,16 @@
 //! Making snapshots: all that a worker shows of itself, while somebody watches.
 
+use manyhands_core::api::reply::LeaseGrant;
 use manyhands_core::base::limits::NAME_BYTES_MAX;
 use manyhands_core::worker::governor::Wish;
+use manyhands_core::worker::protocol::JobDescription;
 use manyhands_core::worker::selfchosen::is_unnumbered;
 use manyhands_proto::identity::PublicKey;
-use manyhands_proto::v1;
 
 use crate::agent::Agent;
 use crate::agent::governor::{Governing, Hold};
-use crate::agent::leases::Held as Lease;
-use crate::agent::machine::Seat;
-use crate::agent::project::{Project, ProjectIndex};
+use crate::agent::machine::{Assignment, ProjectIndex};
+use crate::agent::project::Project;
 use crate::clock;
 use crate::control::snapshot::{
     Coordinator, DayShown, Governed, Held, Network, ProjectShown, Sensor, Sharing, Slot, SlotState,
@@ -45,9 +45,9 @@ impl Agent {
             nickname: self.machine.config.nickname.clone(),
             coordinator: first.coordinator,
             governor: self.governed(),
-            slots: (0..self.machine.seats.len()).map(|slot| self.shown_slot(slot)).collect(),
+            slots: (0..self.machine.assignments.len()).map(|slot| self.shown_slot(slot)).collect(),
             held: self.shown_held(),
-            compiling: self.machine.crew.compiler.shown(),
+            compiling: self.machine.pool.compiler.shown(),
             sensors: sensors.collect(),
             blind: governor.blind(),
             last_error: self.machine.last_error.clone(),
@@ -64,18 +64,18 @@ impl Agent {
 
     fn shown_project(&self, at: ProjectIndex) -> ProjectShown {
         let project = &self.projects[at.0];
-        let seats = self.machine.seats.iter().flatten();
+        let assignments = self.machine.assignments.iter().flatten();
         ProjectShown {
             name: project.name.clone(),
             share: project.share,
             coordinator: Coordinator {
-                place: project.place(),
-                is_connected: project.coordinator.is_some(),
-                refused: project.refused.clone(),
-                away: project.away.clone(),
+                place: project.address(),
+                is_connected: project.connection.attached.is_some(),
+                refused: project.connection.refused.clone(),
+                away: project.connection.away.clone(),
             },
-            slots: seats.filter(|seat| seat.project == at).count(),
-            units: project.board.open(),
+            slots: assignments.filter(|assignment| assignment.project == at).count(),
+            units: project.protocol.leases().open(),
             computed_ms: project.computed_ms,
             credit: project.earnings.credit(),
         }
@@ -111,10 +111,11 @@ impl Agent {
     fn shown_held(&self) -> Held {
         let count = |of: fn(&Project) -> usize| self.projects.iter().map(of).sum::<usize>();
         Held {
-            units: count(|project| project.board.open()).saturating_sub(self.machine.seated()),
-            ready: count(|project| project.board.ready()),
-            reports: count(|project| project.board.len().saturating_sub(project.board.open())),
-            chosen: count(|project| project.chosen.waiting()),
+            units: count(|project| project.protocol.leases().open())
+                .saturating_sub(self.machine.busy()),
+            ready: count(|project| project.protocol.leases().ready()),
+            reports: count(|project| project.protocol.leases().ended()),
+            chosen: count(|project| project.protocol.unclaimed()),
             reported: self.machine.status.borrow().reported,
             computed_ms: self.projects.iter().map(|project| project.computed_ms).sum(),
         }
@@ -134,27 +135,26 @@ impl Agent {
 
     /// What a slot computes, for whom and why.
     fn work(&self, slot: usize) -> Option<Work> {
-        let Seat { project, replica, .. } = self.machine.seats[slot]?;
+        let Assignment { project, replica, .. } = self.machine.assignments[slot]?;
         let project = &self.projects[project.0];
-        let held = project.board.get(replica)?;
-        let named = project.board.job(replica.unit.job)?;
-        let job = project.board.loaded_job(replica)?;
-        let draft = job.manifest.draft();
+        let held = project.protocol.leases().get(replica)?;
+        let description = project.protocol.jobs().description(replica.unit.job)?;
+        let draft = held.job.as_ref()?.manifest.draft();
         Some(Work {
             project: project.name.clone(),
             replica: replica.to_string(),
             job: draft.name.clone(),
             description: draft.description.clone(),
-            submitter: submitter(&named.leased),
-            why: why(held),
+            submitter: submitter(description),
+            why: why(&held.grant.lease),
             progress_ppm: held.progress_ppm,
-            cpu_ms: held.cpu_ms,
+            cpu_ms: held.cpu.0,
         })
     }
 }
 
 /// Who submitted a job: by the coordinator's word, or else by the key that signed it.
-fn submitter(leased: &v1::LeasedJob) -> String {
+fn submitter(leased: &JobDescription) -> String {
     if !leased.submitter_name.is_empty() {
         return leased.submitter_name.chars().take(NAME_BYTES_MAX).collect();
     }
@@ -165,17 +165,17 @@ fn submitter(leased: &v1::LeasedJob) -> String {
 }
 
 /// Why a unit is computed here, as far as a host may know: which copies check others is kept from all.
-fn why(held: &Lease) -> String {
-    let unit = held.grant.replica.unit.index;
-    if is_unnumbered(held.grant.replica) {
+fn why(lease: &LeaseGrant) -> String {
+    let unit = lease.replica.unit.index;
+    if is_unnumbered(lease.replica) {
         return format!("unit {unit}, chosen by this machine while the coordinator is away");
     }
-    let copy = held.grant.replica.number + 1;
-    if let Some(replay) = held.grant.replay {
+    let copy = lease.replica.number + 1;
+    if let Some(replay) = lease.replay {
         let step = replay.until_step;
         return format!("to settle a dispute: how unit {unit} stands after step {step}");
     }
-    match held.grant.resume_from {
+    match lease.resume_from {
         Some(checkpoint) => {
             let step = checkpoint.step;
             format!("copy {copy} of unit {unit}, which goes on from step {step}, saved elsewhere")
@@ -192,15 +192,22 @@ mod tests {
 
     #[test]
     fn a_submitter_without_a_name_is_called_by_the_key() {
-        let named = v1::LeasedJob { submitter_name: "ada".to_owned(), ..Default::default() };
-        assert_eq!(submitter(&named), "ada");
-        assert_eq!(submitter(&v1::LeasedJob::default()), "nobody");
+        let job = |name: &str| JobDescription {
+            id: manyhands_core::base::id::JobId(1),
+            manifest: manyhands_core::base::digest::Digest([0; 32]),
+            manifest_bytes: 0,
+            submitter: Vec::new(),
+            signature: Vec::new(),
+            submitter_name: name.to_owned(),
+        };
+        assert_eq!(submitter(&job("ada")), "ada");
+        assert_eq!(submitter(&job("")), "nobody");
     }
 
     #[test]
     fn the_reason_for_a_unit_says_no_more_than_a_host_may_know() {
         let replica = manyhands_core::base::id::JobId(1).unit(17).replica(1);
-        let grant = manyhands_core::api::reply::LeaseGrant {
+        let grant = LeaseGrant {
             replica,
             deadline_at: Timestamp(1),
             hard_deadline_at: Timestamp(2),
@@ -208,7 +215,6 @@ mod tests {
             replay: None,
             raised: Default::default(),
         };
-        let held = Lease::new(grant, crate::agent::leases::Phase::Waiting);
-        assert_eq!(why(&held), "copy 2 of unit 17, chosen by the coordinator");
+        assert_eq!(why(&grant), "copy 2 of unit 17, chosen by the coordinator");
     }
 }

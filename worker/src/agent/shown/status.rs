@@ -1,20 +1,20 @@
 //! Showing what this worker does.
 
 use manyhands_core::worker::governor::Decision;
+use manyhands_core::worker::protocol::Phase;
 
 use crate::agent::Agent;
-use crate::agent::leases::Phase;
-use crate::agent::machine::Seat;
-use crate::agent::project::{Project, ProjectIndex};
-use crate::agent::turn::Turn;
+use crate::agent::machine::{Assignment, ProjectIndex};
+use crate::agent::project::Project;
 use crate::control::{CoordinatorStatus, Governed, Running};
 
 impl Agent {
     /// Tells whoever watches, if something changed.
     pub(in crate::agent) fn tell_status(&self) {
         let draining = self.machine.draining.is_some();
-        let open: usize = self.projects.iter().map(|project| project.board.open()).sum();
-        let waiting = open.saturating_sub(self.machine.seated());
+        let open: usize =
+            self.projects.iter().map(|project| project.protocol.leases().open()).sum();
+        let waiting = open.saturating_sub(self.machine.busy());
         self.machine.status.send_if_modified(|status| {
             let mut changed = status.draining != draining;
             (status.draining, status.waiting) = (draining, waiting);
@@ -22,7 +22,7 @@ impl Agent {
             for (shown, project) in status.coordinators.iter_mut().zip(&self.projects) {
                 changed |= tell_coordinator(shown, project);
             }
-            status.slots.resize(self.machine.seats.len(), None);
+            status.slots.resize(self.machine.assignments.len(), None);
             for (slot, shown) in status.slots.iter_mut().enumerate() {
                 changed |= self.tell_slot(slot, shown);
             }
@@ -32,13 +32,15 @@ impl Agent {
 
     /// Tells what a slot does; whether that is something else than before.
     fn tell_slot(&self, slot: usize, shown: &mut Option<Running>) -> bool {
-        let seat = self.machine.seats[slot];
-        let is_same =
-            |seat: Seat, shown: &Running| seat.is_of(ProjectIndex(shown.project), shown.replica);
-        match (shown.as_mut(), seat) {
+        let assignment = self.machine.assignments[slot];
+        let is_same = |assignment: Assignment, shown: &Running| {
+            assignment.is_of(ProjectIndex(shown.project), shown.replica)
+        };
+        match (shown.as_mut(), assignment) {
             // After most events it is only a little further.
-            (Some(shown), Some(seat)) if is_same(seat, shown) => {
-                let held = self.projects[seat.project.0].board.get(seat.replica);
+            (Some(shown), Some(assignment)) if is_same(assignment, shown) => {
+                let held =
+                    self.projects[assignment.project.0].protocol.leases().get(assignment.replica);
                 let progress_ppm = held.map_or(0, |held| held.progress_ppm);
                 let now = (progress_ppm, self.machine.governing.is_held(slot));
                 let changed = (shown.progress_ppm, shown.stopped) != now;
@@ -67,38 +69,23 @@ impl Agent {
 
     /// What a slot computes.
     fn running(&self, slot: usize) -> Option<Running> {
-        let Seat { project, replica, .. } = self.machine.seats[slot]?;
-        let board = &self.projects[project.0].board;
-        let held = board.get(replica)?;
-        let job = board.loaded_job(replica)?.manifest.draft().name.clone();
+        let Assignment { project, replica, .. } = self.machine.assignments[slot]?;
+        let held = self.projects[project.0].protocol.leases().get(replica)?;
+        let job = held.job.as_ref()?.manifest.draft().name.clone();
         let (progress_ppm, stopped) = (held.progress_ppm, self.machine.governing.is_held(slot));
         let running = Running { project: project.0, replica, job, progress_ppm, stopped };
-        matches!(held.phase, Phase::Running(_)).then_some(running)
-    }
-}
-
-impl Turn<'_> {
-    /// Counts reports that were acknowledged; `credit_micro` is all that this host has.
-    pub(in crate::agent) fn tell_acknowledged(&mut self, reports: usize, credit_micro: u64) {
-        let before = self.project.earnings.credit().since_start_micro;
-        self.project.earnings.earned(credit_micro);
-        let after = self.project.earnings.credit().since_start_micro;
-        self.machine.status.send_modify(|status| {
-            status.reported += reports as u64;
-            let all = status.credit_micro.saturating_add(after);
-            status.credit_micro = all.saturating_sub(before);
-        });
+        (held.phase == Phase::Running).then_some(running)
     }
 }
 
 /// Tells of a project's coordinator; whether that is something else than before.
 fn tell_coordinator(shown: &mut CoordinatorStatus, project: &Project) -> bool {
-    let found = project.coordinator.as_ref();
+    let found = project.connection.attached.as_ref();
     let now = CoordinatorStatus {
         connected: found.is_some(),
         place: found.map_or_else(|| shown.place.clone(), |found| found.endpoint.to_string()),
-        refused: project.refused.clone(),
-        away: project.away.clone(),
+        refused: project.connection.refused.clone(),
+        away: project.connection.away.clone(),
     };
     let changed = *shown != now;
     *shown = now;

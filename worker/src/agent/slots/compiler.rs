@@ -15,8 +15,8 @@ use crate::agent::governor::{Pace, Paced};
 use crate::cache::blocking;
 use crate::control::snapshot::Compiling;
 use crate::sandbox::{
-    AppErrorKind, Content, Furniture, HostError, HostErrorKind, Limit, Outcome, Output, RunReport,
-    eviction,
+    AppErrorKind, Content, GuestEnvironment, HostError, HostErrorKind, Limit, Outcome, Output,
+    RunReport, eviction,
 };
 use crate::slots::{CompileLimits, InputFile, RunControl, RunSpec, Slot, SlotCommand, SlotEvent};
 
@@ -177,7 +177,7 @@ impl Work {
         if let Some(Warming { inputs, memory_bytes, image }) = &module.warming {
             (spec.inputs, spec.image) = (inputs.clone(), Some(image.clone()));
             spec.limits.memory_bytes = *memory_bytes;
-            spec.furniture = Some(Furniture::default());
+            spec.furniture = Some(GuestEnvironment::default());
         }
         let mut run =
             slot.start(&spec).await.map_err(|error| HostError::new(HostErrorKind::Slot, error))?;

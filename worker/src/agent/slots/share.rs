@@ -2,15 +2,12 @@
 
 use std::collections::BTreeSet;
 
-use manyhands_core::base::time::Span;
 use manyhands_core::schedule::share;
 
-use crate::WorkerError;
+use super::start_run;
 use crate::agent::Agent;
-use crate::agent::project::ProjectIndex;
-
-/// What a unit is taken to need before one of its project has ended.
-const RUN_TIME_GUESS: Span = Span::minutes(1);
+use crate::agent::machine::ProjectIndex;
+use crate::agent::project::Project;
 
 impl Agent {
     /// Each project begins where an earlier process left it.
@@ -29,21 +26,20 @@ impl Agent {
     }
 
     /// Gives each free slot the next replica that can run.
-    pub(in crate::agent) async fn fill_slots(&mut self) -> Result<(), WorkerError> {
-        if self.machine.draining.is_some() {
-            return Ok(());
+    pub(in crate::agent) fn fill_slots(&mut self) {
+        let Self { machine, projects, .. } = self;
+        if machine.draining.is_some() {
+            return;
         }
-        self.machine.shares.look(&self.with_work());
-        while self.machine.may_start()
-            && let Some(slot) = self.machine.seats.iter().position(Option::is_none)
-            && let Some(at) = self.next_in_turn()
-            && let Some((replica, ready)) = self.projects[at.0].board.run_next(slot)
-        {
-            self.machine.release(slot);
-            let expected = self.projects[at.0].run_time.average().unwrap_or(RUN_TIME_GUESS);
-            self.turn(at).start_run(slot, replica, ready, expected).await?;
-        }
-        Ok(())
+        let indices = |projects: &[Project], matches: fn(&Project) -> bool| {
+            projects.iter().filter(|it| matches(it)).map(|it| it.index).collect::<BTreeSet<_>>()
+        };
+        machine.shares.look(&indices(projects, Project::has_work));
+        while machine.may_start()
+            && let Some(slot) = machine.assignments.iter().position(Option::is_none)
+            && let Some(at) = machine.shares.next(indices(projects, Project::can_start))
+            && start_run(slot, &mut projects[at.0], machine)
+        {}
     }
 
     /// For how many slots a project is to have leases.
@@ -53,19 +49,5 @@ impl Agent {
         let others: Vec<u32> = others.collect();
         let slots = self.machine.governing.decision.slots;
         share::slots_for(self.projects[at.0].share, &others, slots)
-    }
-
-    fn with_work(&self) -> BTreeSet<ProjectIndex> {
-        self.indices().filter(|at| self.projects[at.0].has_work()).collect()
-    }
-
-    fn next_in_turn(&mut self) -> Option<ProjectIndex> {
-        let mut ready = Vec::new();
-        for at in self.indices() {
-            if self.projects[at.0].board.has_ready() && !self.projects[at.0].has_output_backlog() {
-                ready.push(at);
-            }
-        }
-        self.machine.shares.next(ready)
     }
 }

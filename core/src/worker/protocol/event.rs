@@ -1,0 +1,198 @@
+//! What a driver tells the protocol.
+
+use super::action::TaskId;
+use super::message::{Grant, Inbound, JobDescription, Report, Welcome};
+use super::resources::Resources;
+use crate::api::command::Outcome;
+use crate::base::digest::Digest;
+use crate::base::id::ReplicaId;
+use crate::base::key::Key;
+use crate::base::time::Span;
+use crate::host::availability::AvailabilityForecast;
+use crate::unit::replica::{CheckpointRef, Usage};
+use crate::worker::retained::Retained;
+
+/// Something that happened outside the protocol.
+#[derive(Debug)]
+pub enum Event<R: Resources> {
+    /// The coordinator of this name knows the host by this number.
+    Enrolled(String, u64),
+    /// A stream is open. It delivers messages in order until it breaks.
+    Connected(Welcome),
+    /// The stream has broken.
+    Disconnected,
+    /// A message has arrived.
+    Received(Inbound),
+    /// The spool has synced all changes up to this number.
+    Synced(u64),
+    /// The spool cannot be written, for this reason. It keeps trying.
+    SyncFailed(String),
+    /// A task has finished.
+    Finished(TaskId, Result<TaskOutput<R>, Failure>),
+    /// Something happened in the slot of a replica.
+    Run(ReplicaId, RunEvent<R>),
+    /// The worker is shutting down: return every lease once its run has stopped.
+    Drain,
+}
+
+/// What a task produced.
+#[derive(Debug)]
+pub enum TaskOutput<R: Resources> {
+    /// Of `LoadJob`.
+    Job(R::Job),
+    /// Of `FetchInputs`.
+    Inputs {
+        /// The inputs.
+        inputs: R::Inputs,
+        /// Whether they include a checkpoint.
+        resumes: bool,
+    },
+    /// Of `StoreCheckpoint`.
+    Checkpoint(CheckpointRef, R::Blob),
+    /// Of `StoreOutputs`: the report and its blobs. A self-chosen unit's report needs a salt.
+    Report(Report, Vec<R::Blob>),
+    /// Of an upload.
+    Uploaded,
+}
+
+/// What happens in a slot.
+#[derive(Debug)]
+pub enum RunEvent<R: Resources> {
+    /// The slot has read the inputs.
+    Started,
+    /// The program's progress in millionths, and its CPU time.
+    Progress(u32, Span),
+    /// The program's state was saved.
+    Checkpointed(R::RawCheckpoint),
+    /// The wall time of a run that has ended. One of the following comes next.
+    Took(Span),
+    /// The program ended.
+    Finished(R::RawOutputs),
+    /// The machine failed.
+    Failed(Failure),
+    /// The driver stopped the run, to free its memory or to shut down.
+    Stopped,
+}
+
+/// Why a task or a run failed.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Failure {
+    /// Decides what the protocol does about it.
+    pub kind: FailureKind,
+    /// For the report and the machine's owner.
+    pub message: String,
+}
+
+/// The failures that the protocol tells apart.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum FailureKind {
+    /// A connection failed. A retry may succeed.
+    Transient,
+    /// Pinned blobs fill the cache.
+    CacheFull,
+    /// The disk is full.
+    DiskFull,
+    /// A cached file is damaged or missing.
+    CacheCorrupt,
+    /// The checkpoint cannot be resumed.
+    BadCheckpoint,
+    /// Any other fault of this machine.
+    Host,
+    /// Every host would fail in the same way. The message must not depend on the machine.
+    Program,
+}
+
+impl Failure {
+    /// A failure with the text of an error.
+    pub fn new(kind: FailureKind, error: &impl ToString) -> Self {
+        Self { kind, message: error.to_string() }
+    }
+
+    /// The report of a replica that this failure ends.
+    pub(super) fn report(&self, replica: ReplicaId) -> Report {
+        let mut report = Report::host_error(replica, &self.message);
+        if let (FailureKind::Program, Outcome::HostError { message }) = (self.kind, &report.outcome)
+        {
+            let (error, message) = (Digest::of(message.as_bytes()), message.clone());
+            report.outcome = Outcome::AppError { error, message, usage: Usage::default() };
+        }
+        report
+    }
+}
+
+/// Settings that hold for the life of a process.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Config {
+    /// The host's key.
+    pub key: Key,
+    /// The machine's slots.
+    pub slots: u32,
+    /// Larger checkpoints are not uploaded.
+    pub checkpoint_upload_bytes_max: u64,
+    /// How long the coordinator must be away before the worker chooses units itself, if ever.
+    pub choose_after: Option<Span>,
+    /// Seeds the jitter of retries.
+    pub seed: u64,
+}
+
+/// What the governor and the other projects currently leave to this project.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Conditions {
+    /// Its share of the slots; `None` before the governor's first decision.
+    pub slots: Option<u32>,
+    /// The slots that self-chosen units may fill.
+    pub offline_slots: u32,
+    /// Whether it may request leases.
+    pub requests_leases: bool,
+    /// Whether leases that have not started would wait so long that others should have them.
+    pub returns_queue: bool,
+    /// Which transfers of blobs are allowed.
+    pub network: Network,
+    /// The machine's expected availability.
+    pub outlook: AvailabilityForecast,
+}
+
+impl Conditions {
+    /// Before the governor's first decision.
+    pub const UNKNOWN: Self = Self {
+        slots: None,
+        offline_slots: 0,
+        requests_leases: false,
+        returns_queue: false,
+        network: Network::Forbidden,
+        outlook: AvailabilityForecast::ALWAYS,
+    };
+}
+
+/// Which transfers of blobs are allowed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Network {
+    /// All.
+    Allowed,
+    /// No downloads.
+    UploadOnly,
+    /// None.
+    Forbidden,
+}
+
+/// What an earlier process left in the spool, with its blobs pinned.
+#[derive(Debug)]
+pub struct Recovered<R: Resources> {
+    /// The jobs of the leases.
+    pub jobs: Vec<JobDescription>,
+    /// Leases without a report, in the order of replicas.
+    pub leases: Vec<Grant>,
+    /// The newest checkpoints of those leases, if they are still cached.
+    pub checkpoints: Vec<(ReplicaId, CheckpointRef, R::Blob)>,
+    /// Unacknowledged reports, oldest first, each with those of its blobs that are still cached.
+    pub reports: Vec<(Report, Vec<R::Blob>)>,
+    /// Checkpoints of ended leases, oldest first.
+    pub retained: Vec<Retained>,
+}
+
+impl<R: Resources> Default for Recovered<R> {
+    fn default() -> Self {
+        let (jobs, leases, checkpoints, reports, retained) = Default::default();
+        Self { jobs, leases, checkpoints, reports, retained }
+    }
+}

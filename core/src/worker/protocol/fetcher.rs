@@ -1,0 +1,111 @@
+//! Schedules the downloads of jobs and inputs, and decides which failures are worth a retry.
+
+use super::action::{Action, ActionQueue, Fetch, Pending, Task};
+use super::backoff::Backoff;
+use super::checkpoints::CheckpointTable;
+use super::event::FailureKind;
+use super::jobs::{JobCache, JobState};
+use super::leases::{LeaseTable, Phase};
+use super::resources::Resources;
+use crate::base::id::JobId;
+use crate::base::time::Timestamp;
+
+/// Concurrent downloads of jobs and inputs.
+const DOWNLOADS_MAX: usize = 4;
+
+#[derive(Debug)]
+pub(super) struct Fetcher {
+    /// Whether a download waits for other leases to unpin their blobs.
+    needs_space: bool,
+    pub(super) backoff: Backoff,
+}
+
+impl Fetcher {
+    pub(super) fn new(seed: u64) -> Self {
+        Self { needs_space: false, backoff: Backoff::new(seed) }
+    }
+
+    /// Whether another download may start.
+    pub(super) fn has_capacity<R: Resources>(
+        &self,
+        leases: &LeaseTable<R>,
+        actions: &ActionQueue<R>,
+        now: Timestamp,
+    ) -> bool {
+        // Downloads that compete for the last space could otherwise block each other for ever.
+        let max = if self.needs_space && !leases.has_fetched() { 1 } else { DOWNLOADS_MAX };
+        actions.count_pending(Pending::is_download) < max && self.backoff.ends_at(now).is_none()
+    }
+
+    /// Blobs were unpinned, so a download that found the cache full may fit now.
+    pub(super) fn on_unpinned(&mut self) {
+        if self.needs_space {
+            self.backoff.reset();
+        }
+    }
+
+    /// Frees what it can after a download for `job` failed. Returns whether a retry can succeed.
+    pub(super) fn should_retry<R: Resources>(
+        &mut self,
+        (job, failure): (JobId, FailureKind),
+        jobs: &mut JobCache<R>,
+        leases: &LeaseTable<R>,
+        actions: &ActionQueue<R>,
+    ) -> bool {
+        if failure != FailureKind::CacheFull {
+            return failure == FailureKind::Transient;
+        }
+        self.needs_space = true;
+        jobs.unload(|other| other.description.id != job)
+            || leases.has_fetched()
+            || actions.count_pending(Pending::is_download) > 0
+    }
+
+    /// A download has ended, and will be retried or not.
+    pub(super) fn on_finished(&mut self, retries: bool, now: Timestamp) {
+        if retries { self.backoff.failed(now) } else { self.backoff.reset() }
+    }
+
+    /// No lease waits for a download any more.
+    pub(super) fn on_idle(&mut self) {
+        self.needs_space = false;
+    }
+}
+
+/// Starts the download that the first waiting lease needs: its job, or else its inputs.
+pub(super) fn start_next<R: Resources>(
+    jobs: &mut JobCache<R>,
+    leases: &mut LeaseTable<R>,
+    checkpoints: &CheckpointTable<R>,
+    actions: &mut ActionQueue<R>,
+) -> Option<()> {
+    let (replica, cached) = leases.waiting().iter().find_map(|(id, queue)| {
+        let job = jobs.get(*id).filter(|job| !matches!(job.state, JobState::Loading))?;
+        Some((*queue.front()?, job))
+    })?;
+    let JobState::Loaded(job) = &cached.state else {
+        jobs.load(replica.unit.job, actions);
+        return Some(());
+    };
+    let lease = leases.set_phase(replica, Phase::Fetching)?;
+    lease.job = Some(job.clone());
+    let (resume, retained) =
+        checkpoints.resume_points(cached.description.manifest, &lease.grant.lease);
+    actions.spawn(Task::FetchInputs(Fetch { replica, job: job.clone(), resume, retained }));
+    Some(())
+}
+
+/// Removes from the cache what would make the next attempt fail in the same way.
+pub(super) fn repair_cache<R: Resources>(
+    failure: FailureKind,
+    jobs: &mut JobCache<R>,
+    checkpoints: &CheckpointTable<R>,
+    actions: &mut ActionQueue<R>,
+) {
+    if failure == FailureKind::DiskFull {
+        jobs.unload(|job| !job.has_leases);
+        actions.push(Action::Evict(checkpoints.retained_blobs()));
+    } else if failure == FailureKind::CacheCorrupt {
+        actions.push(Action::VerifyCache);
+    }
+}

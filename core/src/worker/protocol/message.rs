@@ -1,0 +1,212 @@
+//! The messages of a worker's stream, as domain values.
+
+use crate::api::command::{Outcome, Renewal};
+use crate::api::reply::LeaseGrant;
+use crate::base::digest::Digest;
+use crate::base::id::{JobId, ReplicaId, UnitId};
+use crate::base::limits::MESSAGE_BYTES_MAX;
+use crate::base::time::Span;
+use crate::host::availability::AvailabilityForecast;
+use crate::job::private::InputKey;
+use crate::worker::selfchosen::Salt;
+
+/// The first message of a stream.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Hello {
+    /// Every lease that the worker holds, including those whose report is unacknowledged.
+    pub held: Vec<ReplicaId>,
+    /// The units that it computed while the coordinator was away.
+    pub claims: Vec<Claim>,
+}
+
+/// The coordinator's answer to [`Hello`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Welcome {
+    /// The interval between renewals.
+    pub heartbeat: Span,
+    /// The most items in one message.
+    pub batch_max: usize,
+    /// Whether the coordinator knows [`Outcome::Returned`].
+    pub takes_back: bool,
+}
+
+/// From the coordinator.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Inbound {
+    /// New leases.
+    Leases {
+        /// Their jobs, unless this stream has described them before.
+        jobs: Vec<JobDescription>,
+        /// The leases.
+        leases: Vec<Grant>,
+    },
+    /// The answer to a [`Claim`].
+    Claimed {
+        /// Leases for the units that the coordinator accepts.
+        leases: Vec<LeaseGrant>,
+        /// The units that it does not.
+        taken: Vec<UnitId>,
+    },
+    /// The coordinator has stored or refused each report of a batch.
+    Acknowledged {
+        /// The batch's number.
+        batch: u64,
+        /// The reports that it refused.
+        refused: Vec<ReplicaId>,
+    },
+    /// These leases are still valid.
+    Renewed(Vec<ReplicaId>),
+    /// These leases have ended.
+    Abort(Vec<ReplicaId>),
+    /// Return those of these leases that have not started.
+    CallBack(Vec<ReplicaId>),
+    /// A job has no more units.
+    JobEnded(JobId),
+    /// Upload these blobs, if they are cached.
+    LostBlobs(Vec<Digest>),
+    /// Send any message, to show that this process is alive.
+    Probe,
+}
+
+/// To the coordinator.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Outbound {
+    /// Replaces the standing request for leases.
+    Want(Want),
+    /// Renews leases.
+    Renew(Vec<Renewal>),
+    /// Ends leases. The driver signs the batch.
+    Reports {
+        /// The number that the acknowledgement will name.
+        batch: u64,
+        /// The reports.
+        reports: Vec<Report>,
+    },
+    /// Asks for leases on units that are computed already.
+    Claim(Claim),
+}
+
+/// A request for leases, which stands until it is granted or replaced.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Want {
+    /// How many.
+    pub leases: u32,
+    /// The machine's expected availability.
+    pub outlook: AvailabilityForecast,
+    /// The slots that may compute for this project, if that is known yet.
+    pub slots: Option<u32>,
+}
+
+/// Self-chosen units of one job.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Claim {
+    /// The job.
+    pub job: JobId,
+    /// Each unit's index and sealed answer.
+    pub units: Vec<(u32, Digest)>,
+}
+
+/// What a worker needs to download and verify a job's manifest.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct JobDescription {
+    /// The coordinator's number for it. A restore from a backup may reuse it for another job.
+    pub id: JobId,
+    /// The digest that identifies it.
+    pub manifest: Digest,
+    /// The manifest's size; 0 if the coordinator has lost it.
+    pub manifest_bytes: u64,
+    /// The submitter's key, unverified.
+    pub submitter: Vec<u8>,
+    /// The submitter's signature of the digest, unverified.
+    pub signature: Vec<u8>,
+    /// The submitter's name, for display.
+    pub submitter_name: String,
+}
+
+/// A lease as a worker receives it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Grant {
+    /// Its terms.
+    pub lease: LeaseGrant,
+    /// The keys of the unit's private inputs, in their order.
+    pub keys: Vec<InputKey>,
+}
+
+/// The end of one lease.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Report {
+    /// The lease.
+    pub replica: ReplicaId,
+    /// How it ended.
+    pub outcome: Outcome,
+    /// The manifest that the answer was computed from.
+    pub manifest: Option<Digest>,
+    /// Seals and opens the answer to a self-chosen unit.
+    pub salt: Option<Box<Salt>>,
+}
+
+impl Report {
+    /// A report of only an outcome.
+    #[must_use]
+    pub fn new(replica: ReplicaId, outcome: Outcome) -> Self {
+        Self { replica, outcome, manifest: None, salt: None }
+    }
+
+    /// This machine could not compute the replica.
+    #[must_use]
+    pub fn host_error(replica: ReplicaId, message: &str) -> Self {
+        Self::new(replica, Outcome::HostError { message: message_tail(message) })
+    }
+
+    /// The digests of the blobs that the coordinator must have before it accepts the report.
+    #[must_use]
+    pub fn blobs(&self) -> Vec<Digest> {
+        match &self.outcome {
+            Outcome::Success { outputs, .. } => {
+                outputs.iter().filter(|it| it.inline.is_none()).map(|it| it.digest).collect()
+            }
+            Outcome::Replayed { state, .. } => state.iter().map(|it| it.digest).collect(),
+            Outcome::AppError { .. }
+            | Outcome::HostError { .. }
+            | Outcome::Aborted
+            | Outcome::Returned => Vec::new(),
+        }
+    }
+
+    /// An upper bound of its size on the wire.
+    #[must_use]
+    pub fn size_bytes(&self) -> usize {
+        const REPORT_OVERHEAD_BYTES: usize = 320;
+        const OUTPUT_OVERHEAD_BYTES: usize = 64;
+        let content = match &self.outcome {
+            Outcome::Success { outputs, .. } => outputs
+                .iter()
+                .map(|it| it.name.len() + it.inline.as_ref().map_or(0, Vec::len))
+                .map(|bytes| bytes + OUTPUT_OVERHEAD_BYTES)
+                .sum(),
+            Outcome::AppError { message, .. } | Outcome::HostError { message } => message.len(),
+            Outcome::Aborted | Outcome::Returned | Outcome::Replayed { .. } => 0,
+        };
+        REPORT_OVERHEAD_BYTES + content
+    }
+}
+
+/// The end of an error message, as much as a report may carry. The end usually names the cause.
+#[must_use]
+pub fn message_tail(message: &str) -> String {
+    let from = message.ceil_char_boundary(message.len().saturating_sub(MESSAGE_BYTES_MAX));
+    message[from..].to_owned()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn long_messages_keep_their_end() {
+        let tail = message_tail(&format!("ä{}the end", "x".repeat(MESSAGE_BYTES_MAX - 8)));
+        assert!(tail.starts_with('x') && tail.ends_with("the end"), "{tail}");
+        assert!(tail.len() <= MESSAGE_BYTES_MAX);
+        assert_eq!(message_tail("ä"), "ä");
+    }
+}

@@ -1,0 +1,346 @@
+//! Moves each lease from its grant to its acknowledged report. These are the transitions that
+//! span the lease table, the job cache, the checkpoints and the report queue.
+
+use super::action::{Action, ActionQueue, Change, Pending, Task};
+use super::checkpoints::CheckpointTable;
+use super::event::{Config, Failure, FailureKind, Recovered, RunEvent};
+use super::fetcher::{self, Fetcher};
+use super::jobs::JobCache;
+use super::leases::{LeaseTable, Phase};
+use super::message::{Grant, JobDescription, Report};
+use super::offline::OfflineWork;
+use super::reports::{ReportQueue, Stored};
+use super::resources::Resources;
+use crate::api::command::Outcome;
+use crate::base::id::{JobId, ReplicaId};
+use crate::base::time::Timestamp;
+use crate::unit::replica::CheckpointRef;
+use crate::worker::fetch::RunTime;
+use crate::worker::selfchosen::{is_unnumbered, unnumbered};
+
+#[derive(Debug)]
+pub(super) struct Pipeline<R: Resources> {
+    pub(super) leases: LeaseTable<R>,
+    pub(super) jobs: JobCache<R>,
+    pub(super) checkpoints: CheckpointTable<R>,
+    pub(super) reports: ReportQueue<R>,
+    pub(super) offline: OfflineWork<R>,
+    pub(super) fetcher: Fetcher,
+    pub(super) actions: ActionQueue<R>,
+    pub(super) run_time: RunTime,
+}
+
+impl<R: Resources> Pipeline<R> {
+    pub(super) fn recover(config: &Config, recovered: Recovered<R>, now: Timestamp) -> Self {
+        let Recovered { jobs, leases, checkpoints, reports, retained } = recovered;
+        let mut this = Self {
+            leases: LeaseTable::new(),
+            jobs: JobCache::new(),
+            checkpoints: CheckpointTable::new(config.checkpoint_upload_bytes_max, retained),
+            reports: ReportQueue::new(config.seed),
+            offline: OfflineWork::new(config.key, config.choose_after, now),
+            fetcher: Fetcher::new(!config.seed),
+            actions: ActionQueue::new(),
+            run_time: RunTime::default(),
+        };
+        let ids: Vec<JobId> = jobs.iter().map(|job| job.id).collect();
+        jobs.into_iter().for_each(|job| this.jobs.describe(job));
+        reports
+            .into_iter()
+            .for_each(|(report, blobs)| this.recover_report(Stored { report, blobs }));
+        for (replica, checkpoint, blob) in checkpoints {
+            this.checkpoints.restore(replica, checkpoint, blob);
+        }
+        for (nth, grant) in leases.into_iter().enumerate() {
+            // The spool does not say which leases had a slot, but they start in their order.
+            this.recover_lease(grant, nth < config.slots as usize);
+        }
+        ids.into_iter().for_each(|id| this.release_job(id));
+        this
+    }
+
+    fn recover_report(&mut self, stored: Stored<R>) {
+        let replica = stored.report.replica;
+        self.jobs.acquire(replica.unit, &mut self.actions);
+        self.leases.insert_ended(replica);
+        let is_complete = stored.blobs.len() == stored.report.blobs().len();
+        let can_claim = is_complete && self.offline.commitment(&stored.report).is_some();
+        if is_unnumbered(replica) && !can_claim {
+            self.settle(replica);
+        } else if is_complete {
+            self.deliver(stored);
+        } else {
+            let message = "an output was lost before it could be handed over";
+            self.actions.push(Action::ShowError(message.to_owned()));
+            self.reports.outbox.push(Report::host_error(replica, message));
+        }
+    }
+
+    fn recover_lease(&mut self, grant: Grant, had_slot: bool) {
+        let replica = grant.lease.replica;
+        if self.leases.get(replica).is_some() {
+            return;
+        }
+        if !self.jobs.acquire(replica.unit, &mut self.actions) {
+            return self.settle(replica);
+        }
+        let has_started = had_slot || self.checkpoints.newest(replica).is_some();
+        self.leases.insert(grant).has_started = has_started;
+    }
+
+    /// Takes a job's description, and drops any other job that had its number. Returns the dropped
+    /// replicas that the coordinator still counts as leased.
+    pub(super) fn describe(&mut self, job: JobDescription) -> Vec<ReplicaId> {
+        let (id, mut still_leased) = (job.id, Vec::new());
+        if self.jobs.manifest(id).is_some_and(|known| known != job.manifest) {
+            for replica in self.leases.select(|replica, _| replica.unit.job == id) {
+                self.actions.push(Action::Log(replica, "dropped: its job's number was reused"));
+                still_leased.extend(self.leases.is_confirmed(replica).then_some(replica));
+                self.discard(replica);
+            }
+            self.jobs.remove(id, &mut self.actions);
+            self.fetcher.backoff.reset();
+        }
+        self.jobs.describe(job);
+        if let Some((held, _)) = self.leases.of_job(id).next() {
+            self.jobs.acquire(held.unit, &mut self.actions);
+        }
+        still_leased
+    }
+
+    /// Adds a lease that is not held yet.
+    pub(super) fn accept(&mut self, grant: Grant) {
+        let replica = grant.lease.replica;
+        if self.jobs.acquire(replica.unit, &mut self.actions) {
+            self.actions.persist(Change::Leased(grant.clone()));
+            self.leases.insert(grant);
+        } else {
+            let message = "the coordinator leased a unit of a job that it did not describe";
+            self.reports.outbox.push(Report::host_error(replica, message));
+        }
+    }
+
+    /// Reports a self-chosen answer under the lease that the coordinator has granted for it.
+    pub(super) fn accept_claim(&mut self, replica: ReplicaId) {
+        if self.leases.get(replica).is_some() {
+            return;
+        }
+        let Some(mut stored) = self.offline.remove(unnumbered(replica.unit)) else {
+            return self.reports.outbox.push(Report::new(replica, Outcome::Aborted));
+        };
+        stored.report.replica = replica;
+        self.leases.insert_ended(replica);
+        self.leases.confirm(replica);
+        // In this order, a crash between the two changes only makes the worker claim it again.
+        self.reports.persist(stored, &mut self.actions);
+        self.settle(unnumbered(replica.unit));
+    }
+
+    pub(super) fn on_job(&mut self, id: JobId, loaded: Result<R::Job, Failure>, now: Timestamp) {
+        let failure = loaded.as_ref().err().cloned();
+        let retries = self.should_retry(id, failure.as_ref(), now);
+        self.jobs.on_loaded(id, loaded.ok());
+        match failure {
+            None => self.offline.choosing.begins_anew(),
+            Some(_) if retries => {}
+            Some(failure) => {
+                for replica in self.leases.waiting().get(&id).cloned().unwrap_or_default() {
+                    self.finish(failure.report(replica), Vec::new());
+                }
+            }
+        }
+    }
+
+    pub(super) fn on_inputs(
+        &mut self,
+        replica: ReplicaId,
+        fetched: Result<(R::Inputs, bool), Failure>,
+        now: Timestamp,
+    ) {
+        let retries = self.should_retry(replica.unit.job, fetched.as_ref().err(), now);
+        if !retries && self.leases.waiting().is_empty() {
+            self.fetcher.on_idle();
+        }
+        match fetched {
+            Ok((inputs, resumes)) => self.leases.make_ready(replica, inputs, resumes),
+            Err(_) if retries => self.leases.requeue(replica),
+            Err(failure) => self.finish(failure.report(replica), Vec::new()),
+        }
+    }
+
+    fn should_retry(&mut self, job: JobId, failure: Option<&Failure>, now: Timestamp) -> bool {
+        let Self { jobs, leases, checkpoints, fetcher, actions, .. } = self;
+        let retries = failure.is_some_and(|failure| {
+            fetcher::repair_cache(failure.kind, jobs, checkpoints, actions);
+            fetcher.should_retry((job, failure.kind), jobs, leases, actions)
+        });
+        fetcher.on_finished(retries, now);
+        retries
+    }
+
+    pub(super) fn on_run(&mut self, replica: ReplicaId, event: RunEvent<R>) {
+        let lease = self.leases.get_mut(replica);
+        let Some(lease) = lease.filter(|lease| lease.phase == Phase::Running) else { return };
+        match event {
+            RunEvent::Started => {
+                lease.inputs = None;
+                self.fetcher.on_unpinned();
+            }
+            RunEvent::Progress(ppm, cpu) => (lease.progress_ppm, lease.cpu) = (ppm, cpu),
+            RunEvent::Checkpointed(raw) => self.actions.spawn(Task::StoreCheckpoint(replica, raw)),
+            RunEvent::Took(wall) => self.run_time.note(wall),
+            RunEvent::Finished(raw) => {
+                if let Some(job) = lease.job.clone() {
+                    self.actions.spawn(Task::StoreOutputs(replica, job, raw));
+                }
+            }
+            RunEvent::Failed(failure) => self.on_run_failed(replica, &failure),
+            RunEvent::Stopped => self.leases.requeue(replica),
+        }
+    }
+
+    pub(super) fn on_run_failed(&mut self, replica: ReplicaId, failure: &Failure) {
+        if failure.kind == FailureKind::BadCheckpoint && self.discard_checkpoints(replica) {
+            self.actions.push(Action::Log(replica, "its checkpoint is unusable: starting over"));
+            return self.leases.requeue(replica);
+        }
+        self.repair_cache(failure.kind);
+        if failure.kind == FailureKind::CacheCorrupt {
+            self.jobs.unload(|job| job.description.id == replica.unit.job);
+            self.leases.fetch_again(replica.unit.job);
+        }
+        self.finish(failure.report(replica), Vec::new());
+    }
+
+    /// Records a checkpoint that is in the cache now. Returns whether it is the lease's newest.
+    pub(super) fn on_checkpoint(
+        &mut self,
+        replica: ReplicaId,
+        stored: Option<(CheckpointRef, R::Blob)>,
+    ) -> bool {
+        let Some(stored) = stored else {
+            self.jobs.unload(|job| !job.has_leases);
+            return false;
+        };
+        self.leases.is_open(replica) && self.checkpoints.insert(replica, stored, &mut self.actions)
+    }
+
+    /// Ends an open lease with its report.
+    pub(super) fn finish(&mut self, mut report: Report, blobs: Vec<R::Blob>) {
+        let replica = report.replica;
+        if !self.leases.is_open(replica) {
+            return;
+        }
+        report.manifest = self.jobs.manifest(replica.unit.job);
+        let mut is_host_error = false;
+        if let Outcome::HostError { message } = &report.outcome {
+            is_host_error = true;
+            self.actions.push(Action::ShowError(message.clone()));
+            self.retain_checkpoint(replica);
+        }
+        if is_unnumbered(replica) && self.offline.commitment(&report).is_none() {
+            self.offline.choosing.begins_anew();
+            return self.settle(replica);
+        }
+        self.leases.set_phase(replica, Phase::Ended);
+        self.reports.persist(Stored { report, blobs }, &mut self.actions);
+        if !is_host_error {
+            self.discard_checkpoints(replica);
+        }
+    }
+
+    /// Returns an unfinished lease. The spool keeps it until that is acknowledged.
+    pub(super) fn give_back(&mut self, replica: ReplicaId, if_not_started: Outcome) {
+        // A self-chosen unit stays for the next process.
+        if is_unnumbered(replica) {
+            return;
+        }
+        let Some(lease) = self.leases.set_phase(replica, Phase::Ended) else { return };
+        let outcome = if lease.has_started { Outcome::Aborted } else { if_not_started };
+        self.reports.outbox.push(Report::new(replica, outcome));
+    }
+
+    /// Releases the reports that the spool has synced.
+    pub(super) fn release_reports(&mut self, through: u64) {
+        while let Some(stored) = self.reports.pop_synced(through) {
+            self.deliver(stored);
+        }
+    }
+
+    fn deliver(&mut self, stored: Stored<R>) {
+        if is_unnumbered(stored.report.replica) {
+            self.offline.insert(stored);
+        } else {
+            self.reports.send(stored);
+        }
+    }
+
+    /// Forgets a replica, and its report even if that has been sent.
+    pub(super) fn discard(&mut self, replica: ReplicaId) {
+        self.reports.outbox.remove(replica);
+        self.settle(replica);
+    }
+
+    /// Forgets a replica, and stops whatever works for it.
+    pub(super) fn settle(&mut self, replica: ReplicaId) {
+        self.retain_checkpoint(replica);
+        self.checkpoints.release(replica);
+        self.reports.cancel(replica);
+        self.offline.remove(replica);
+        self.actions.cancel(|task| task.replica() == Some(replica));
+        self.fetcher.on_unpinned();
+        let lease = self.leases.remove(replica);
+        if lease.as_ref().is_some_and(|lease| lease.phase == Phase::Running) {
+            self.actions.push(Action::Kill(replica));
+        }
+        self.actions.persist(Change::Settled(replica));
+        if lease.is_some() {
+            self.release_job(replica.unit.job);
+        }
+    }
+
+    fn release_job(&mut self, id: JobId) {
+        if self.leases.of_job(id).next().is_none() {
+            self.jobs.release(id, &mut self.actions);
+        }
+    }
+
+    /// Remembers a lease's checkpoint for a later lease of its unit.
+    pub(super) fn retain_checkpoint(&mut self, replica: ReplicaId) {
+        let manifest = self.jobs.manifest(replica.unit.job);
+        if let Some((manifest, lease)) = manifest.zip(self.leases.get(replica)) {
+            self.checkpoints.retain(manifest, &lease.grant.lease, &mut self.actions);
+        }
+    }
+
+    /// Forgets every checkpoint that a lease could resume from. Returns whether there was one.
+    fn discard_checkpoints(&mut self, replica: ReplicaId) -> bool {
+        let manifest = self.jobs.manifest(replica.unit.job);
+        let Some((manifest, lease)) = manifest.zip(self.leases.get_mut(replica)) else {
+            return false;
+        };
+        let was_granted = lease.grant.lease.resume_from.take().is_some();
+        self.checkpoints.discard(manifest, replica, &mut self.actions) || was_granted
+    }
+
+    pub(super) fn repair_cache(&mut self, failure: FailureKind) {
+        fetcher::repair_cache(failure, &mut self.jobs, &self.checkpoints, &mut self.actions);
+    }
+
+    /// Starts a download, if a lease waits for one and there is capacity.
+    pub(super) fn start_download(&mut self, now: Timestamp) {
+        let Self { jobs, leases, checkpoints, fetcher, actions, .. } = self;
+        if !leases.waiting().is_empty() && fetcher.has_capacity(leases, actions, now) {
+            fetcher::start_next(jobs, leases, checkpoints, actions);
+        }
+    }
+
+    /// The open leases that neither run nor have a checkpoint on its way.
+    pub(super) fn stopped_leases(&self) -> Vec<ReplicaId> {
+        self.leases.select(|replica, lease| {
+            let is_saving = |task: Pending| task.saves_checkpoint_of(replica);
+            !matches!(lease.phase, Phase::Running | Phase::Ended)
+                && self.actions.count_pending(is_saving) == 0
+        })
+    }
+}

@@ -1,0 +1,117 @@
+//! The report queue. A report is synced to the spool, then its blobs are uploaded, and then it is
+//! sent until it is acknowledged.
+
+use std::collections::VecDeque;
+
+use super::action::{Action, ActionQueue, Change, Task};
+use super::backoff::Backoff;
+use super::event::{Failure, FailureKind};
+use super::message::Report;
+use super::outbox::Outbox;
+use super::resources::Resources;
+use crate::base::id::ReplicaId;
+use crate::base::time::Timestamp;
+
+/// Reports whose blobs are uploaded concurrently.
+const UPLOADS_MAX: usize = 2;
+
+/// A report, and the pins of its blobs.
+#[derive(Debug)]
+pub(super) struct Stored<R: Resources> {
+    pub(super) report: Report,
+    pub(super) blobs: Vec<R::Blob>,
+}
+
+#[derive(Debug)]
+pub(super) struct ReportQueue<R: Resources> {
+    /// Each with the number of its change to the spool.
+    unsynced: VecDeque<(u64, Stored<R>)>,
+    to_upload: VecDeque<Stored<R>>,
+    uploading: Vec<Stored<R>>,
+    pub(super) outbox: Outbox,
+    pub(super) backoff: Backoff,
+}
+
+impl<R: Resources> ReportQueue<R> {
+    pub(super) fn new(seed: u64) -> Self {
+        let (unsynced, to_upload, uploading, outbox) = Default::default();
+        Self { unsynced, to_upload, uploading, outbox, backoff: Backoff::new(seed) }
+    }
+
+    /// Writes a report to the spool. It waits here until that is synced.
+    pub(super) fn persist(&mut self, stored: Stored<R>, actions: &mut ActionQueue<R>) {
+        actions.persist(Change::Finished(stored.report.clone()));
+        self.unsynced.push_back((actions.persisted(), stored));
+    }
+
+    /// Takes the next report that is synced.
+    pub(super) fn pop_synced(&mut self, through: u64) -> Option<Stored<R>> {
+        self.unsynced.pop_front_if(|(change, _)| *change <= through).map(|(_, stored)| stored)
+    }
+
+    /// Queues a report for the coordinator.
+    pub(super) fn send(&mut self, stored: Stored<R>) {
+        if stored.blobs.is_empty() {
+            self.outbox.push(stored.report);
+        } else {
+            self.to_upload.push_back(stored);
+        }
+    }
+
+    pub(super) fn start_uploads(&mut self, actions: &mut ActionQueue<R>, now: Timestamp) {
+        while self.uploading.len() < UPLOADS_MAX
+            && self.backoff.ends_at(now).is_none()
+            && let Some(stored) = self.to_upload.pop_front()
+        {
+            actions.spawn(Task::UploadOutputs(stored.report.replica, stored.blobs.clone()));
+            self.uploading.push(stored);
+        }
+    }
+
+    pub(super) fn on_uploaded(
+        &mut self,
+        replica: ReplicaId,
+        failure: Option<Failure>,
+        actions: &mut ActionQueue<R>,
+        now: Timestamp,
+    ) {
+        let found = self.uploading.extract_if(.., |it| it.report.replica == replica).next();
+        let Some(stored) = found else { return };
+        match failure {
+            None => {
+                self.backoff.reset();
+                self.outbox.push(stored.report);
+            }
+            Some(Failure { kind: FailureKind::Transient, .. }) => {
+                self.backoff.failed(now);
+                self.to_upload.push_back(stored);
+            }
+            Some(Failure { message, .. }) => {
+                self.outbox.push(Report::host_error(replica, &message));
+                actions.push(Action::VerifyCache);
+                actions.push(Action::ShowError(message));
+            }
+        }
+    }
+
+    pub(super) fn on_connected(&mut self) {
+        self.outbox.requeue();
+        self.backoff.reset();
+    }
+
+    /// Drops a replica's report before it reaches the outbox.
+    pub(super) fn cancel(&mut self, replica: ReplicaId) {
+        self.unsynced.retain(|(_, stored)| stored.report.replica != replica);
+        self.to_upload.retain(|stored| stored.report.replica != replica);
+        self.uploading.retain(|stored| stored.report.replica != replica);
+    }
+
+    pub(super) fn is_synced(&self) -> bool {
+        self.unsynced.is_empty()
+    }
+
+    /// Whether the coordinator has acknowledged every synced report.
+    pub(super) fn is_delivered(&self) -> bool {
+        self.to_upload.is_empty() && self.uploading.is_empty() && self.outbox.is_empty()
+    }
+}

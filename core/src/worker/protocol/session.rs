@@ -1,0 +1,86 @@
+//! The state of one stream to the coordinator: its terms, the renewals that are due, and the
+//! standing request for leases.
+
+use std::collections::VecDeque;
+
+use super::event::Conditions;
+use super::message::{Want, Welcome};
+use crate::base::id::ReplicaId;
+use crate::base::limits::BATCH_MAX;
+use crate::base::time::{Span, Timestamp};
+use crate::host::availability::AvailabilityForecast;
+use crate::worker::fetch::{self, RunTime, Situation};
+
+/// The shortest interval between heartbeats, whatever a coordinator asks for.
+const HEARTBEAT_MIN: Span = Span::seconds(1);
+
+#[derive(Debug)]
+pub(super) struct Session {
+    pub(super) terms: Welcome,
+    pub(super) heartbeat_at: Timestamp,
+    /// Leases to renew with the next messages.
+    pub(super) renewals: VecDeque<ReplicaId>,
+    /// The last request, less the leases that have arrived since.
+    requested: Want,
+}
+
+impl Session {
+    pub(super) fn new(welcome: Welcome, now: Timestamp) -> Self {
+        let heartbeat = welcome.heartbeat.max(HEARTBEAT_MIN);
+        let batch_max = welcome.batch_max.clamp(1, BATCH_MAX);
+        Self {
+            terms: Welcome { heartbeat, batch_max, ..welcome },
+            heartbeat_at: now.plus(heartbeat),
+            renewals: VecDeque::new(),
+            requested: Want { leases: 0, outlook: AvailabilityForecast::ALWAYS, slots: None },
+        }
+    }
+
+    /// Whether a heartbeat is due. If so, the next interval starts.
+    pub(super) fn take_heartbeat(&mut self, now: Timestamp) -> bool {
+        let is_due = now >= self.heartbeat_at;
+        if is_due {
+            self.heartbeat_at = now.plus(self.terms.heartbeat);
+        }
+        is_due
+    }
+
+    pub(super) fn on_granted(&mut self, leases: usize) {
+        // Audits arrive without a request, so more may come than were requested.
+        let leases = u32::try_from(leases).unwrap_or(u32::MAX);
+        self.requested.leases = self.requested.leases.saturating_sub(leases);
+    }
+
+    /// Makes the next call of [`next_want`](Self::next_want) repeat the request.
+    pub(super) fn repeat_want(&mut self) {
+        self.requested.slots = None;
+    }
+
+    /// A new request, if it differs enough from the standing one to be worth a message. `held`
+    /// includes unacknowledged reports, since a `Hello` must be able to name them all.
+    pub(super) fn next_want(
+        &mut self,
+        conditions: &Conditions,
+        held: usize,
+        run_time: RunTime,
+    ) -> Option<Want> {
+        let Conditions { slots, requests_leases, outlook, .. } = *conditions;
+        let standing = self.requested;
+        let usable = slots.filter(|_| requests_leases).unwrap_or(0) as usize;
+        let situation =
+            Situation { slots: usable, held, run_time, round_trip: Span::ZERO, outlook };
+        let most = u32::try_from(self.terms.batch_max).unwrap_or(u32::MAX);
+        let wanted = u32::from(fetch::wanted(&situation)).min(most);
+        // A message for each finished unit would be too many. Doubling makes it one per refill.
+        let grows = wanted > 0 && wanted >= standing.leases.saturating_mul(2);
+        let ends = !requests_leases && standing.leases > 0;
+        let has_new_outlook = standing.leases > 0 && outlook.is_news_after(&standing.outlook);
+        let is_paused = |slots: Option<u32>| slots.map(|slots| slots == 0);
+        let pauses_or_resumes = slots.is_some() && is_paused(slots) != is_paused(standing.slots);
+        (grows || ends || has_new_outlook || pauses_or_resumes).then(|| {
+            let leases = if grows || ends { wanted } else { standing.leases };
+            self.requested = Want { leases, outlook, slots };
+            self.requested
+        })
+    }
+}

@@ -1,0 +1,192 @@
+//! A worker's stream, as its state machine sends and receives it.
+
+use manyhands_core::api::command::ReplicaReport;
+use manyhands_core::api::reply::LeaseGrant;
+use manyhands_core::base::id::JobId;
+use manyhands_core::base::limits::BATCH_MAX;
+use manyhands_core::base::time::Span;
+use manyhands_core::trust::statement::Statement;
+use manyhands_core::worker::protocol::{
+    Claim, Grant, Inbound, JobDescription, Outbound, Report, Want, Welcome,
+};
+
+use super::{claim_message, input_keys};
+use crate::convert::error::WireError;
+use crate::convert::field::{digest, digest_bytes, if_any};
+use crate::v1::{self, coordinator_message, worker_message};
+
+/// A coordinator's message, if it concerns the state machine. Items that break a rule are left out
+/// and passed to `invalid`, so that they do not hold up the others.
+pub fn inbound(
+    message: coordinator_message::Message,
+    invalid: &mut dyn FnMut(WireError),
+) -> Option<Inbound> {
+    use coordinator_message::Message;
+    Some(match message {
+        Message::Leases(v1::Leases { leases, jobs }) => Inbound::Leases {
+            jobs: valid(jobs.into_iter().take(BATCH_MAX), invalid),
+            leases: valid(leases, invalid),
+        },
+        Message::Claimed(v1::Claimed { job, leases, taken }) => Inbound::Claimed {
+            leases: valid(leases, invalid),
+            taken: taken.into_iter().map(|index| JobId(job).unit(index)).collect(),
+        },
+        Message::Acknowledged(v1::Acknowledged { batch, refused, .. }) => Inbound::Acknowledged {
+            batch,
+            refused: valid(refused.into_iter().filter_map(|it| it.replica), invalid),
+        },
+        Message::Renewed(v1::Renewed { leases }) => {
+            Inbound::Renewed(valid(leases.into_iter().filter_map(|it| it.replica), invalid))
+        }
+        Message::Abort(v1::Abort { replicas }) => Inbound::Abort(valid(replicas, invalid)),
+        Message::CallBack(v1::CallBack { replicas }) => {
+            Inbound::CallBack(valid(replicas.into_iter().take(BATCH_MAX), invalid))
+        }
+        Message::Ended(v1::JobEnded { job }) => Inbound::JobEnded(JobId(job)),
+        Message::LostBlobs(v1::LostBlobs { digests }) => {
+            let digests = digests.iter().take(BATCH_MAX).map(|it| digest("digests", it));
+            Inbound::LostBlobs(digests.filter_map(|it| it.map_err(&mut *invalid).ok()).collect())
+        }
+        Message::Probe(v1::Probe {}) => Inbound::Probe,
+        Message::Welcome(_) | Message::Drain(_) | Message::Notices(_) => return None,
+    })
+}
+
+fn valid<W, T: TryFrom<W, Error = WireError>>(
+    items: impl IntoIterator<Item = W>,
+    invalid: &mut dyn FnMut(WireError),
+) -> Vec<T> {
+    items.into_iter().filter_map(|item| T::try_from(item).map_err(&mut *invalid).ok()).collect()
+}
+
+impl From<Outbound> for worker_message::Message {
+    /// A batch of reports is not signed yet: see [`sign`](crate::statement::sign).
+    fn from(message: Outbound) -> Self {
+        match message {
+            Outbound::Want(Want { leases, outlook, slots }) => {
+                Self::Want(v1::Want { leases, outlook: Some(outlook.into()), slots })
+            }
+            Outbound::Renew(renewals) => {
+                Self::Renew(v1::Renew { renewals: renewals.into_iter().map(Into::into).collect() })
+            }
+            Outbound::Reports { batch, reports } => {
+                let reports = reports.into_iter().map(Into::into).collect();
+                Self::Reports(v1::Reports { batch, reports, ..Default::default() })
+            }
+            Outbound::Claim(claim) => Self::Claim(claim.into()),
+        }
+    }
+}
+
+impl From<Claim> for v1::Claim {
+    fn from(claim: Claim) -> Self {
+        claim_message(claim.job, &claim.units)
+    }
+}
+
+impl From<&v1::Welcome> for Welcome {
+    fn from(wire: &v1::Welcome) -> Self {
+        let batch_max = usize::try_from(wire.batch_max).unwrap_or(BATCH_MAX);
+        Self { heartbeat: Span(wire.heartbeat_ms), batch_max, takes_back: wire.takes_back }
+    }
+}
+
+impl From<JobDescription> for v1::LeasedJob {
+    fn from(job: JobDescription) -> Self {
+        Self {
+            job: job.id.0,
+            manifest: digest_bytes(&job.manifest),
+            manifest_bytes: job.manifest_bytes,
+            submitter: job.submitter.into(),
+            signature: job.signature.into(),
+            submitter_name: job.submitter_name,
+        }
+    }
+}
+
+impl TryFrom<v1::LeasedJob> for JobDescription {
+    type Error = WireError;
+
+    fn try_from(wire: v1::LeasedJob) -> Result<Self, WireError> {
+        Ok(Self {
+            id: JobId(wire.job),
+            manifest: digest("manifest", &wire.manifest)?,
+            manifest_bytes: wire.manifest_bytes,
+            submitter: wire.submitter.into(),
+            signature: wire.signature.into(),
+            submitter_name: wire.submitter_name,
+        })
+    }
+}
+
+impl From<Grant> for v1::Lease {
+    fn from(grant: Grant) -> Self {
+        let input_keys = grant.keys.iter().map(|key| key.0.to_vec().into()).collect();
+        Self { input_keys, ..grant.lease.into() }
+    }
+}
+
+impl TryFrom<v1::Lease> for Grant {
+    type Error = WireError;
+
+    fn try_from(wire: v1::Lease) -> Result<Self, WireError> {
+        Ok(Self { keys: input_keys(&wire)?, lease: LeaseGrant::try_from(wire)? })
+    }
+}
+
+impl From<Report> for v1::Report {
+    /// An answer gets the statement that the batch's signature will cover.
+    fn from(report: Report) -> Self {
+        let Report { replica, outcome, manifest, salt } = report;
+        let answer = manifest.zip(outcome.class());
+        let mut wire =
+            Self::from(ReplicaReport { salt, ..ReplicaReport::unsigned(replica, outcome) });
+        if let Some((manifest, class)) = answer {
+            wire.manifest = digest_bytes(&manifest);
+            wire.statement = digest_bytes(&Statement { manifest, replica, class }.digest());
+        }
+        wire
+    }
+}
+
+impl TryFrom<v1::Report> for Report {
+    type Error = WireError;
+
+    fn try_from(wire: v1::Report) -> Result<Self, WireError> {
+        let manifest = if_any(&wire.manifest, |bytes| digest("manifest", bytes))?;
+        let ReplicaReport { replica, outcome, salt, .. } = wire.try_into()?;
+        Ok(Self { manifest, salt, ..Self::new(replica, outcome) })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use manyhands_core::api::command::Outcome;
+    use manyhands_core::base::digest::Digest;
+    use manyhands_core::unit::replica::{Output, Usage};
+    use prost::Message as _;
+
+    use super::*;
+    use crate::statement;
+
+    #[test]
+    fn a_report_survives_the_spool_with_its_statement_and_within_its_size_bound() {
+        let replica = JobId(u64::MAX).unit(u32::MAX).replica(u16::MAX - 1);
+        let max = u64::MAX;
+        let usage =
+            Usage { cpu_ms: max, wall_ms: max, memory_bytes_peak: max, work: max, steps: max };
+        let outputs =
+            vec![Output::blob("b", Digest([2; 32]), 9), Output::inline("a", vec![7; 300])];
+        let report = Report {
+            manifest: Some(Digest([1; 32])),
+            salt: Some(Box::new([3; 32])),
+            ..Report::new(replica, Outcome::Success { outputs, usage })
+        };
+        let wire = v1::Report::from(report.clone());
+        let mut stated = wire.clone();
+        statement::state(&mut stated, &Digest([1; 32])).unwrap();
+        assert_eq!(wire, stated);
+        assert!(wire.encoded_len() <= report.size_bytes());
+        assert_eq!(Report::try_from(wire), Ok(report));
+    }
+}

@@ -1,0 +1,65 @@
+//! A project's connection to its coordinator: the open stream, or why there is none.
+
+use manyhands_core::base::limits::INLINE_BYTES_MAX;
+use manyhands_core::worker::protocol::Outbound;
+use manyhands_proto::identity::Identity;
+use manyhands_proto::v1::worker_message::Message;
+use manyhands_proto::{statement, v1};
+
+use crate::link::{Attached, SessionError};
+
+#[derive(Debug)]
+pub(super) struct Connection {
+    pub(super) attached: Option<Attached>,
+    /// Why the coordinator gives this host no work for a while, in its own words.
+    pub(super) refused: Option<String>,
+    /// Any other reason why there is no stream.
+    pub(super) away: Option<String>,
+    /// Larger outputs are uploaded as blobs.
+    pub(super) inline_bytes_max: u64,
+    /// Whether the stream's queue was full at the last attempt to send.
+    is_blocked: bool,
+}
+
+impl Connection {
+    pub(super) fn new() -> Self {
+        let inline_bytes_max = INLINE_BYTES_MAX as u64;
+        Self { attached: None, refused: None, away: None, inline_bytes_max, is_blocked: false }
+    }
+
+    pub(super) fn attach(&mut self, attached: Attached) {
+        tracing::info!(host = attached.welcome.host, "attached to the coordinator");
+        let inline_bytes_max = attached.welcome.inline_bytes_max.min(INLINE_BYTES_MAX as u64);
+        *self = Self { attached: Some(attached), inline_bytes_max, ..Self::new() };
+    }
+
+    pub(super) fn detach(&mut self, reason: &SessionError) {
+        self.attached = None;
+        self.refused = reason.pushback().map(|_| reason.to_string());
+        self.away = self.refused.is_none().then(|| reason.to_string());
+    }
+
+    /// Sends what `next` returns, while the stream's queue has room.
+    pub(super) fn send(&mut self, identity: &Identity, mut next: impl FnMut() -> Option<Outbound>) {
+        let Some(Attached { outgoing, .. }) = &self.attached else { return };
+        while let Ok(permit) = outgoing.try_reserve()
+            && let Some(message) = next()
+        {
+            let mut message = Message::from(message);
+            if let Message::Reports(reports) = &mut message {
+                statement::sign(identity, reports);
+            }
+            permit.send(v1::WorkerMessage { message: Some(message) });
+        }
+        self.is_blocked = outgoing.capacity() == 0 && !outgoing.is_closed();
+    }
+
+    /// Waits until a full queue has room again; for ever if it is not full.
+    pub(super) async fn writable(&self) {
+        match self.attached.as_ref().filter(|_| self.is_blocked) {
+            // An error means that the stream is lost, and the link will say so.
+            Some(attached) => drop(attached.outgoing.reserve().await),
+            None => std::future::pending().await,
+        }
+    }
+}

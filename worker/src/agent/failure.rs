@@ -1,0 +1,72 @@
+//! Classifies this machine's errors as the failures that the state machine tells apart.
+
+use manyhands_core::worker::protocol::{Failure, FailureKind};
+
+use super::inputs::FetchError;
+use super::job::JobError;
+use crate::cache::{CacheError, DownloadError, UploadError};
+use crate::sandbox::{HostError, HostErrorKind};
+
+pub(super) fn of_cache(error: &CacheError) -> Failure {
+    Failure::new(cache_kind(error), error)
+}
+
+pub(super) fn of_job(error: &JobError) -> Failure {
+    let kind = match error {
+        JobError::Blob(error) => download_kind(error),
+        JobError::Cache(error) => cache_kind(error),
+        JobError::Module(_) | JobError::Profile { .. } | JobError::Kind { .. } => {
+            FailureKind::Program
+        }
+        _ => FailureKind::Host,
+    };
+    Failure::new(kind, error)
+}
+
+pub(super) fn of_fetch(error: &FetchError) -> Failure {
+    match error {
+        FetchError::Blob(download) => Failure::new(download_kind(download), error),
+        FetchError::NoSuchUnit(_) => Failure::new(FailureKind::Host, error),
+    }
+}
+
+pub(super) fn of_run(error: &HostError) -> Failure {
+    let kind = match error.kind {
+        HostErrorKind::Module | HostErrorKind::Input => FailureKind::CacheCorrupt,
+        HostErrorKind::Disk => FailureKind::DiskFull,
+        HostErrorKind::Checkpoint => FailureKind::BadCheckpoint,
+        HostErrorKind::Memory | HostErrorKind::Engine | HostErrorKind::Slot => FailureKind::Host,
+    };
+    Failure::new(kind, error)
+}
+
+pub(super) fn of_output(error: &CacheError) -> Failure {
+    let is_full = matches!(error, CacheError::DiskFull(_));
+    let kind = if is_full { FailureKind::DiskFull } else { FailureKind::Host };
+    Failure { kind, message: format!("cannot store an output: {error}") }
+}
+
+pub(super) fn of_upload(error: &UploadError) -> Failure {
+    let kind = match error {
+        UploadError::Interrupted => FailureKind::Transient,
+        UploadError::Refused(_) | UploadError::Unreadable(_) => FailureKind::CacheCorrupt,
+    };
+    Failure { kind, message: format!("cannot upload an output: {error}") }
+}
+
+fn download_kind(error: &DownloadError) -> FailureKind {
+    match error {
+        DownloadError::Cache(error) => cache_kind(error),
+        error if error.passes() => FailureKind::Transient,
+        _ => FailureKind::Host,
+    }
+}
+
+fn cache_kind(error: &CacheError) -> FailureKind {
+    match error {
+        CacheError::Full { .. } => FailureKind::CacheFull,
+        CacheError::DiskFull(_) => FailureKind::DiskFull,
+        CacheError::Io { .. } => FailureKind::CacheCorrupt,
+        CacheError::TooSmall { .. } => FailureKind::Host,
+    }
+}

@@ -1,0 +1,106 @@
+//! Builds what a slot needs to run a lease.
+
+use std::path::Path;
+
+use bytes::Bytes;
+use manyhands_core::host::lease::Replay;
+use manyhands_core::job::manifest::{Artefact, UnitSpec};
+use manyhands_core::job::private::InputKey;
+use manyhands_core::job::requirement::Kind;
+use manyhands_core::worker::protocol::{Grant, Run};
+
+use super::inputs::FetchError;
+use super::resources::Native;
+use crate::config::Config;
+use crate::sandbox::Halt;
+use crate::slots::{InputFile, RunSpec};
+use crate::{clock, guest};
+
+/// Why a lease cannot run.
+#[derive(Debug, thiserror::Error)]
+pub(super) enum RunSpecError {
+    #[error(transparent)]
+    Fetch(#[from] FetchError),
+    #[error("the unit has {inputs} private inputs, and {keys} keys came with its lease")]
+    Keys { inputs: usize, keys: usize },
+    #[error("the unit's raised limits do not fit this worker's slots")]
+    RaisedLimits,
+    #[error("a replay of a program that has no steps")]
+    Replay,
+}
+
+/// The slot writes its checkpoints and large outputs to `folder`.
+pub(super) fn build(
+    run: &Run<Native>,
+    folder: &Path,
+    config: &Config,
+) -> Result<RunSpec, RunSpecError> {
+    let Run { grant: Grant { lease, keys }, job, inputs } = run;
+    let (draft, index, raised) = (job.manifest.draft(), lease.replica.unit.index, lease.raised);
+    if raised.check(draft).is_err() || raised.memory_bytes > Some(config.slot_memory_bytes) {
+        return Err(RunSpecError::RaisedLimits);
+    }
+    if lease.replay.is_some() && draft.app.kind != Kind::Step {
+        return Err(RunSpecError::Replay);
+    }
+    let unit = job.manifest.unit(index).ok_or(FetchError::NoSuchUnit(index))?;
+    let mut keys = Keys::of(&unit, keys)?;
+    let files = inputs.files.iter().zip(&unit.inputs).zip(&draft.inputs);
+    let files = files.map(|(((path, pin), (_, artefact)), written)| InputFile {
+        guest_path: path.clone(),
+        host_path: pin.path(),
+        digest: pin.digest().0,
+        key: keys.next_for(artefact),
+        is_common: written.source.is_fixed(),
+    });
+    let mut files: Vec<InputFile> = files.collect();
+    files.extend(inputs.stdin.iter().zip(&unit.stdin).map(|(pin, artefact)| InputFile {
+        guest_path: InputFile::STDIN.to_owned(),
+        host_path: pin.path(),
+        digest: pin.digest().0,
+        key: keys.next_for(artefact),
+        is_common: false,
+    }));
+    let mut limits = guest::limits(draft);
+    limits.memory_bytes = raised.memory_bytes.unwrap_or(limits.memory_bytes);
+    limits.cpu_ms = raised.cpu_ms.map_or(limits.cpu_ms, |cpu| cpu.0);
+    Ok(RunSpec {
+        module_path: job.program.module.path(),
+        module_digest: job.program.module.digest().0,
+        args: guest::args(&unit),
+        stdin: Bytes::new(),
+        inputs: files,
+        seed: job.manifest.unit_seed(&job.digest, index),
+        limits,
+        furniture: guest::furniture(draft, &unit),
+        resume: inputs.resume.as_ref().map(|pin| pin.path()),
+        checkpoint_folder: (draft.app.kind == Kind::Step).then(|| folder.to_owned()),
+        checkpoint_interval: clock::duration(config.checkpoint_interval),
+        output_folder: folder.to_owned(),
+        wants_state_hash: false,
+        halt: lease.replay.map(|Replay { until_step: step, keep_state }| Halt {
+            step,
+            folder: keep_state.then(|| folder.to_owned()),
+        }),
+        compile: None,
+        image: job.program.image.clone(),
+    })
+}
+
+/// Keys of private inputs, in the order in which a unit has those.
+struct Keys<'a>(std::slice::Iter<'a, InputKey>);
+
+impl<'a> Keys<'a> {
+    /// As many as the unit needs.
+    fn of(unit: &UnitSpec, keys: &'a [InputKey]) -> Result<Self, RunSpecError> {
+        let inputs = unit.salts().count();
+        if inputs == keys.len() {
+            return Ok(Self(keys.iter()));
+        }
+        Err(RunSpecError::Keys { inputs, keys: keys.len() })
+    }
+
+    fn next_for(&mut self, artefact: &Artefact) -> Option<InputKey> {
+        artefact.salt.and_then(|_| self.0.next().copied())
+    }
+}
