@@ -7,10 +7,10 @@ use std::path::{Path, PathBuf};
 
 use clap::Args;
 use manyhands::session::Session;
+use manyhands_net::link::Endpoint;
 use manyhands_os::advice;
 use manyhands_proto::identity::Identity;
 use manyhands_proto::invite::{Invite, InviteError, Token};
-use manyhands_proto::link::Endpoint;
 use manyhands_proto::v1;
 
 use crate::context::Context;
