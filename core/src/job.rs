@@ -88,7 +88,7 @@ pub struct Job {
     pub expiry: Expiry,
 }
 
-/// What [retention](crate::job::retention) records about an ended job.
+/// What [`retention`] records about an ended job.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Expiry {
     /// The job's `ended_at` when all its results were last fetched. A job that is reopened ends at
