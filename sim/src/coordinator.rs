@@ -36,7 +36,7 @@ pub struct Coordinator {
     settings: Settings,
     engine: Engine,
     chance: Chance,
-    seats: Vec<Seat>,
+    sessions: Vec<Session>,
     /// What those hosts expect of themselves who are not always there, by place.
     outlooks: BTreeMap<u32, AvailabilityForecast>,
     /// The place of each host, by its id from 1 on.
@@ -75,7 +75,7 @@ pub enum Life {
 
 /// The connection of the host at a place.
 #[derive(Clone, Copy, Debug, Default)]
-struct Seat {
+struct Session {
     /// Which of the host's connections it is; 0 if there is none.
     connection: u32,
     /// Leases that the host still wants.
@@ -145,7 +145,7 @@ impl Coordinator {
             settings,
             engine: Engine::new(settings, [0; 32]),
             chance,
-            seats: vec![Seat::default(); usize::try_from(hosts).unwrap_or(usize::MAX)],
+            sessions: vec![Session::default(); usize::try_from(hosts).unwrap_or(usize::MAX)],
             outlooks: BTreeMap::new(),
             places: Vec::new(),
             described: BTreeMap::new(),
@@ -224,8 +224,8 @@ impl Coordinator {
         self.looks = Looks::default();
         self.outlooks.clear();
         self.described.clear();
-        for (place, seat) in (0..).zip(&mut self.seats) {
-            let Seat { connection, .. } = std::mem::take(seat);
+        for (place, session) in (0..).zip(&mut self.sessions) {
+            let Session { connection, .. } = std::mem::take(session);
             if connection > 0 {
                 let message = Downlink::Closed { why: Ending::Lost };
                 self.out.push(Outgoing::Message { place, connection, message });
@@ -329,18 +329,18 @@ impl Coordinator {
 
     /// Sends to a host, if it is connected.
     fn send(&mut self, host: HostId, message: Inbound) {
-        if let Some(place) = self.place(host).filter(|place| self.seat(*place).host == Some(host)) {
+        if let Some(place) = self.place(host).filter(|place| self.session(*place).host == Some(host)) {
             self.send_to(place, Downlink::Message(message));
         }
     }
 
     fn send_to(&mut self, place: u32, message: Downlink) {
-        let connection = self.seat(place).connection;
+        let connection = self.session(place).connection;
         self.out.push(Outgoing::Message { place, connection, message });
     }
 
-    fn seat(&mut self, place: u32) -> &mut Seat {
-        &mut self.seats[usize::try_from(place).unwrap_or(usize::MAX)]
+    fn session(&mut self, place: u32) -> &mut Session {
+        &mut self.sessions[usize::try_from(place).unwrap_or(usize::MAX)]
     }
 
     fn admit_scientist(&mut self) -> Result<(), Fault> {

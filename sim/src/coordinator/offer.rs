@@ -92,19 +92,19 @@ impl Coordinator {
     /// It is a host's turn: it gets one lease more than it wanted.
     pub(super) fn call(&mut self, host: HostId, now: Timestamp) -> Result<(), Fault> {
         let Some(place) = self.place(host) else { return Ok(()) };
-        if self.seat(place).host != Some(host) {
+        if self.session(place).host != Some(host) {
             return Ok(());
         }
         self.leave_line(place);
-        let seat = self.seat(place);
-        seat.want = seat.want.saturating_add(1);
+        let session = self.session(place);
+        session.want = session.want.saturating_add(1);
         self.serve(place, now).map(drop)
     }
 
     /// A host that was served may have more of what it wanted.
     pub(super) fn refill(&mut self, host: HostId, now: Timestamp) -> Result<(), Fault> {
         let Some(place) = self.place(host) else { return Ok(()) };
-        if self.seat(place).host == Some(host) {
+        if self.session(place).host == Some(host) {
             self.leave_line(place);
             self.serve(place, now)?;
         }
@@ -118,7 +118,7 @@ impl Coordinator {
         while left > 0
             && let Some(place) = self.line.next(before)
         {
-            self.seat(place).ticket = None;
+            self.session(place).ticket = None;
             let granted = self.serve(place, now)?;
             left = left.saturating_sub(granted);
         }
@@ -152,7 +152,7 @@ impl Coordinator {
                     if sum > before {
                         self.send_leases(host, place, leased);
                     }
-                    self.seat(place).want > 0
+                    self.session(place).want > 0
                         && !is_served
                         && (sum > before || self.waits(place, has_unseen, now))
                 }
@@ -165,13 +165,13 @@ impl Coordinator {
 
     /// One request for all that a host wants; nothing if it wants nothing, or is not there any more.
     fn ask(&mut self, place: u32, now: Timestamp) -> Result<Option<(HostId, Leased)>, Fault> {
-        let seat = *self.seat(place);
-        let Some(host) = seat.host.filter(|_| seat.connection > 0 && seat.want > 0) else {
+        let session = *self.session(place);
+        let Some(host) = session.host.filter(|_| session.connection > 0 && session.want > 0) else {
             return Ok(None);
         };
         self.looks.ask(place);
         let outlook = self.outlooks.get(&place).copied().unwrap_or(AvailabilityForecast::ALWAYS);
-        let request = Request { host, count: seat.want, block: seat.block, outlook };
+        let request = Request { host, count: session.want, block: session.block, outlook };
         let request = Command::Request(request);
         match self.decide(request, now)? {
             None => Ok(None),
@@ -200,8 +200,8 @@ impl Coordinator {
 
     fn granted(&mut self, place: u32, leased: &Leased) -> u32 {
         let granted = u16::try_from(leased.leases.len()).unwrap_or(u16::MAX);
-        let seat = self.seat(place);
-        seat.want = seat.want.saturating_sub(granted);
+        let session = self.session(place);
+        session.want = session.want.saturating_sub(granted);
         if granted > 0 {
             self.looks.forget(place);
         }
@@ -219,7 +219,7 @@ impl Coordinator {
             None
         };
         let ticket = self.line.join(place);
-        self.seat(place).ticket = Some(ticket);
+        self.session(place).ticket = Some(ticket);
         self.out.extend(look_at.map(|at| Outgoing::Look { place, at }));
         false
     }

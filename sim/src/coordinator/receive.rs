@@ -17,7 +17,7 @@ use manyhands_core::schedule::host_tracker::Presence;
 use manyhands_core::store::Store as _;
 use manyhands_core::worker::protocol::{self, Hello, Inbound, Outbound, Want};
 
-use super::{Coordinator, Fault, Life, Outgoing, Seat, confused, position};
+use super::{Coordinator, Fault, Life, Outgoing, Session, confused, position};
 use crate::message::{Downlink, Ending, Envelope, Uplink};
 use crate::scenario::Population;
 use crate::workload::PROFILE;
@@ -41,18 +41,18 @@ impl Coordinator {
             self.refuse(place, connection);
             return Ok(());
         }
-        let seated = self.seat(place).connection;
+        let current = self.session(place).connection;
         if let Uplink::Hello { key, hello } = message {
             // A connection has one Hello; a copy that comes later would take back what came since.
-            if connection > seated {
+            if connection > current {
                 self.greet(place, connection, enrolment(place, key, from), now)?;
                 self.reconcile(place, hello, now)?;
             }
             return Ok(());
         }
-        let host = self.seat(place).host.filter(|_| seated == connection);
+        let host = self.session(place).host.filter(|_| current == connection);
         let Some(host) = host else {
-            if connection > seated {
+            if connection > current {
                 self.refuse(place, connection);
             }
             return Ok(());
@@ -60,11 +60,11 @@ impl Coordinator {
         match message {
             Uplink::Message(Outbound::Want(Want { leases, outlook, slots })) => {
                 let narrow = |count| u16::try_from(count).unwrap_or(u16::MAX);
-                if let Some(slots) = slots.map(narrow).filter(|it| *it != self.seat(place).slots) {
+                if let Some(slots) = slots.map(narrow).filter(|it| *it != self.session(place).slots) {
                     self.come(place, slots, now)?;
                 }
                 self.leave_line(place);
-                self.seat(place).want = narrow(leases);
+                self.session(place).want = narrow(leases);
                 if outlook == AvailabilityForecast::ALWAYS {
                     self.outlooks.remove(&place);
                 } else {
@@ -78,7 +78,7 @@ impl Coordinator {
                 self.report(place, (batch, reports), from, now)?;
             }
             Uplink::Bye => {
-                self.unseat(place);
+                self.end_session(place);
                 self.tell(Command::Go(host), now)?;
             }
             Uplink::Hello { .. } => {}
@@ -88,7 +88,7 @@ impl Coordinator {
 
     /// Ends a host's connection.
     pub(super) fn close(&mut self, place: u32, why: Ending) {
-        let Seat { connection, .. } = self.unseat(place);
+        let Session { connection, .. } = self.end_session(place);
         let message = Downlink::Closed { why };
         self.out.push(Outgoing::Message { place, connection, message });
     }
@@ -99,16 +99,16 @@ impl Coordinator {
         self.out.push(Outgoing::Message { place, connection, message });
     }
 
-    /// Takes a host's seat away, with all that it wished for there.
-    fn unseat(&mut self, place: u32) -> Seat {
+    /// Ends a host's session, and with it its request for leases.
+    fn end_session(&mut self, place: u32) -> Session {
         self.leave_line(place);
         self.looks.forget(place);
         self.described.values_mut().for_each(|places| _ = places.remove(&place));
-        std::mem::take(self.seat(place))
+        std::mem::take(self.session(place))
     }
 
     pub(super) fn leave_line(&mut self, place: u32) {
-        if let Some(ticket) = self.seat(place).ticket.take() {
+        if let Some(ticket) = self.session(place).ticket.take() {
             self.line.leave(ticket);
         }
     }
@@ -130,23 +130,23 @@ impl Coordinator {
         // A crash can leave a gap in the ids, and a restore can give an id to another host.
         self.places.resize(self.places.len().max(position(host) + 1), place);
         self.places[position(host)] = place;
-        self.unseat(place);
-        *self.seat(place) = Seat { connection, host: Some(host), block, ..Seat::default() };
+        self.end_session(place);
+        *self.session(place) = Session { connection, host: Some(host), block, ..Session::default() };
         self.send_to(place, Downlink::Welcome(host));
         self.come(place, slots, now)
     }
 
     /// A host computes so many replicas side by side from now on.
     fn come(&mut self, place: u32, slots: u16, now: Timestamp) -> Result<(), Fault> {
-        let Some(host) = self.seat(place).host else { return Ok(()) };
-        self.seat(place).slots = slots;
+        let Some(host) = self.session(place).host else { return Ok(()) };
+        self.session(place).slots = slots;
         let presence = Presence { host, slots, gives_back: true };
         self.tell(Command::Come(presence), now).map(drop)
     }
 
     /// Takes back what the host does not hold any more, and says what is no longer its own.
     fn reconcile(&mut self, place: u32, hello: Hello, now: Timestamp) -> Result<(), Fault> {
-        let Some(id) = self.seat(place).host else { return Ok(()) };
+        let Some(id) = self.session(place).host else { return Ok(()) };
         let mut held: BTreeSet<ReplicaId> = hello.held.into_iter().collect();
         for claim in hello.claims {
             held.extend(self.claim(place, claim, now)?);
@@ -177,7 +177,7 @@ impl Coordinator {
         protocol::Claim { job, units }: protocol::Claim,
         now: Timestamp,
     ) -> Result<Vec<ReplicaId>, Fault> {
-        let Seat { host, block, .. } = *self.seat(place);
+        let Session { host, block, .. } = *self.session(place);
         let Some(host) = host else { return Ok(Vec::new()) };
         let asked = units.iter().map(|(index, _)| job.unit(*index)).collect();
         let claimed = match self.tell(Command::Claim(Claim { host, block, job, units }), now)? {
@@ -221,7 +221,7 @@ impl Coordinator {
         from: &Population,
         now: Timestamp,
     ) -> Result<(), Fault> {
-        let Some(host) = self.seat(place).host else { return Ok(()) };
+        let Some(host) = self.session(place).host else { return Ok(()) };
         let (mut reports, mut refused) = (Vec::new(), Vec::new());
         for protocol::Report { replica, outcome, manifest, salt } in sent {
             // The real coordinator finds this out from the signed statement.

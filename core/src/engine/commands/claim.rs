@@ -2,7 +2,7 @@
 //!
 //! What it gets are leases like any others, so that reports, credit and blame are those of all work. What is
 //! different is what its answer is worth: `audit.rs` has a second host asked about every one of them.
-//! `agent/selfchosen/SELFCHOSEN.md` says why that is enough.
+//! `worker/selfchosen/SELFCHOSEN.md` says why that is enough.
 
 use std::collections::BTreeMap;
 

@@ -1,5 +1,5 @@
 //! Units that the worker chooses itself while the coordinator is away, and claims when it is back.
-//! `selfchosen/SELFCHOSEN.md` explains why this is safe.
+//! `worker/selfchosen/SELFCHOSEN.md` explains why this is safe.
 //!
 //! Until then they are leases without a replica number. They use slots, checkpoints and the spool
 //! like any other lease; only the messages to the coordinator leave them out.
