@@ -1,11 +1,10 @@
 //! The only writer: a command goes in, a reply and effects come out.
 //!
-//! Every command has its file, and every file the same shape: `load` reads what it needs from the
-//! store, `decide` is a pure function of what was read, and only [`Engine::handle`] writes. So all
-//! that a command can do is seen in its `decide`, and it either happens as a whole or not at all.
+//! Each command is one file with the same shape: `load` reads from the store, `decide` has no access
+//! to it, and only [`Engine::handle`] writes. Both may update the in-memory scheduling state.
 //!
-//! Its files stand on five floors, and each uses only its own floor and those below: [`commands`], whom to believe ([`trust`]),
-//! who gets what ([`work`]), the life of a [`unit`], and the [`ground`].
+//! There are five layers, each using only those after it: `commands`, `trust`, `work`, `unit` and
+//! `ground`.
 //!
 //! `engine/QUORUM.md` states what must hold of a unit, and why it does.
 

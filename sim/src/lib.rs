@@ -1,14 +1,14 @@
 //! The core of Manyhands under virtual hosts, from one seed.
 //!
-//! The engine and the worker's pure half are the real ones, with the engine's memory store; what is
-//! virtual is time, the network, the machines and the people. One thread takes one event after the
-//! other, so a run is a function of its [`scenario`] and its seed, and a failure can be had again.
+//! The engine and the worker's state machine are the real ones. Time, the network, disks and slots
+//! are simulated. One thread handles one event after the other, so a run is a function of its
+//! [`scenario`] and its seed, and a failure can be reproduced.
 //!
 //! ```text
 //! scenario + seed ──► world ──► report
 //!                       │ agenda: what happens when
-//!                       ├ coordinator: the shell of core::engine
-//!                       ├ host: the shell of core::agent, or a liar (ring: what liars know)
+//!                       ├ coordinator: drives core::engine
+//!                       ├ host: drives core::worker::protocol (ring: what attackers share)
 //!                       ├ network: late, lost, doubled
 //!                       └ check: core::invariant all along, and that everything ends
 //! ```
