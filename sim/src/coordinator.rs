@@ -329,7 +329,9 @@ impl Coordinator {
 
     /// Sends to a host, if it is connected.
     fn send(&mut self, host: HostId, message: Inbound) {
-        if let Some(place) = self.place(host).filter(|place| self.session(*place).host == Some(host)) {
+        if let Some(place) =
+            self.place(host).filter(|place| self.session(*place).host == Some(host))
+        {
             self.send_to(place, Downlink::Message(message));
         }
     }

@@ -60,7 +60,8 @@ impl Coordinator {
         match message {
             Uplink::Message(Outbound::Want(Want { leases, outlook, slots })) => {
                 let narrow = |count| u16::try_from(count).unwrap_or(u16::MAX);
-                if let Some(slots) = slots.map(narrow).filter(|it| *it != self.session(place).slots) {
+                if let Some(slots) = slots.map(narrow).filter(|it| *it != self.session(place).slots)
+                {
                     self.come(place, slots, now)?;
                 }
                 self.leave_line(place);
@@ -131,7 +132,8 @@ impl Coordinator {
         self.places.resize(self.places.len().max(position(host) + 1), place);
         self.places[position(host)] = place;
         self.end_session(place);
-        *self.session(place) = Session { connection, host: Some(host), block, ..Session::default() };
+        *self.session(place) =
+            Session { connection, host: Some(host), block, ..Session::default() };
         self.send_to(place, Downlink::Welcome(host));
         self.come(place, slots, now)
     }
@@ -236,6 +238,10 @@ impl Coordinator {
                 self.given_back.insert((place, replica));
             }
             reports.push(ReplicaReport { salt, ..ReplicaReport::unsigned(replica, outcome) });
+        }
+        if reports.is_empty() {
+            self.send(host, Inbound::Acknowledged { batch, refused });
+            return Ok(());
         }
         let replicas: Vec<ReplicaId> = reports.iter().map(|report| report.replica).collect();
         // The effects follow the acknowledgement: they may lease a returned replica again.
