@@ -26,6 +26,7 @@ mod tasks;
 use std::path::PathBuf;
 use std::task::Poll;
 
+use manyhands_core::base::time::Timestamp;
 use manyhands_core::worker::governor::{Decision, Wish};
 use manyhands_core::worker::protocol::{Conditions, Network};
 use tokio::sync::{mpsc, watch};
@@ -117,17 +118,21 @@ impl Agent {
             }
             self.end_if_finished();
             self.end_if_idle();
+            let polled_at = clock::monotonic();
             self.advance().await?;
             if self.is_drained() {
                 return Ok(());
             }
-            self.wait(stop).await?;
+            self.wait(stop, self.wakes_at(polled_at)).await?;
         }
     }
 
     /// Waits for one event, and does what follows from it.
-    async fn wait(&mut self, stop: &mut watch::Receiver<Stop>) -> Result<(), WorkerError> {
-        let wakes_at = self.wakes_at();
+    async fn wait(
+        &mut self,
+        stop: &mut watch::Receiver<Stop>,
+        wakes_at: Option<Instant>,
+    ) -> Result<(), WorkerError> {
         let Self { machine, projects, polled_first } = self;
         tokio::select! {
             (at, wakeup) = wait_for_any(projects, *polled_first) => {
@@ -159,9 +164,8 @@ impl Agent {
     }
 
     /// The next timeout of a state machine or of the drain.
-    fn wakes_at(&self) -> Option<Instant> {
-        let now = clock::monotonic();
-        let timeouts = self.projects.iter().filter_map(|it| it.protocol.next_timeout(now));
+    fn wakes_at(&self, polled_at: Timestamp) -> Option<Instant> {
+        let timeouts = self.projects.iter().filter_map(|it| it.protocol.next_timeout(polled_at));
         timeouts.map(clock::instant).chain(self.drain_wakes_at()).min()
     }
 

@@ -198,7 +198,7 @@ impl<R: Resources> Protocol<R> {
             .or_else(|| session.next_want(&conditions, leases.len(), *run_time).map(Outbound::Want))
     }
 
-    /// When to poll again if no event comes first.
+    /// When to poll again if no event comes first. `now` must not be later than the last poll.
     #[must_use]
     pub fn next_timeout(&self, now: Timestamp) -> Option<Timestamp> {
         let Pipeline { fetcher, reports, offline, .. } = &self.pipeline;

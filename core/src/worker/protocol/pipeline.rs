@@ -231,7 +231,8 @@ impl<R: Resources> Pipeline<R> {
         if !self.leases.is_open(replica) {
             return;
         }
-        report.manifest = self.jobs.manifest(replica.unit.job);
+        let manifest = self.jobs.manifest(replica.unit.job);
+        report.manifest = manifest;
         let mut is_host_error = false;
         if let Outcome::HostError { message } = &report.outcome {
             is_host_error = true;
@@ -244,8 +245,8 @@ impl<R: Resources> Pipeline<R> {
         }
         self.leases.set_phase(replica, Phase::Ended);
         self.reports.persist(Stored { report, blobs }, &mut self.actions);
-        if !is_host_error {
-            self.discard_checkpoints(replica);
+        if let Some(manifest) = manifest.filter(|_| !is_host_error) {
+            self.checkpoints.discard(manifest, replica, &mut self.actions);
         }
     }
 
