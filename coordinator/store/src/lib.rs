@@ -147,7 +147,11 @@ impl SqliteStore {
     ///
     /// # Errors
     /// When the database fails; what was committed is safe even then.
-    pub fn close(self) -> Result<(), TransactionError> {
+    pub fn close(mut self) -> Result<(), TransactionError> {
+        // SQLite does this by itself only for the last connection, and a reader may still be open.
+        if let Err(error) = self.fold_in() {
+            tracing::warn!(%error, "the write-ahead log stays beside the database");
+        }
         self.connection.close().map_err(|(_connection, error)| error.into())
     }
 }

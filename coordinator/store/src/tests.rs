@@ -28,6 +28,19 @@ fn an_empty_database_is_made_and_opened_again() {
 }
 
 #[test]
+fn close_empties_the_log_while_another_connection_is_open() {
+    let dir = tempfile::tempdir().unwrap();
+    let path = dir.path().join("c.db");
+    let store = SqliteStore::open(&path).unwrap();
+    let reader = Connection::open(&path).unwrap();
+    reader.pragma_query_value(None, "user_version", |row| row.get::<_, u32>(0)).unwrap();
+    let log_bytes = || fs::metadata(dir.path().join("c.db-wal")).unwrap().len();
+    assert!(log_bytes() > 0);
+    store.close().unwrap();
+    assert_eq!(log_bytes(), 0);
+}
+
+#[test]
 fn a_database_from_a_newer_version_is_left_untouched() {
     let dir = tempfile::tempdir().unwrap();
     let path = dir.path().join("c.db");
