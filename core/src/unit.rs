@@ -12,6 +12,8 @@ pub(crate) mod resume;
 pub mod transition;
 pub mod validate;
 
+use std::collections::BTreeSet;
+
 use crate::base::id::{HostId, ReplicaId, UnitId};
 use crate::base::limits::{QUESTIONS_FROM, REPLICAS_MAX};
 use crate::base::time::Timestamp;
@@ -162,6 +164,13 @@ impl WorkUnit {
     /// The current replicas that failed in this way.
     pub fn failed_by(&self, failure: Failure) -> impl Iterator<Item = &Replica> {
         self.copies().filter(move |replica| replica.failure == Some(failure))
+    }
+
+    /// How many hosts reached a machine-dependent limit. One host may have done so twice, under an
+    /// expired lease and under the next.
+    #[must_use]
+    pub fn hosts_over_limit(&self) -> usize {
+        self.failed_by(Failure::Limit).map(|it| it.host).collect::<BTreeSet<_>>().len()
     }
 
     /// The limits that replace the manifest's.

@@ -192,7 +192,7 @@ fn give_up_reason(unit: &WorkUnit, answers: usize) -> FailReason {
         return FailReason::NoAgreement { replicas, answers };
     }
     if let Some(limit) = unit.failed_by(Failure::Limit).find_map(Replica::host_error) {
-        let hosts = hosts(unit.failed_by(Failure::Limit).count());
+        let hosts = hosts(unit.hosts_over_limit());
         let key = if limit == MachineLimit::CpuTime.to_string() { " (`limits.cpu`)" } else { "" };
         return FailReason::Limit { message: format!("{limit} on {hosts}{key}") };
     }

@@ -53,6 +53,26 @@ fn a_unit_fails_when_every_host_reached_the_limit() {
 }
 
 #[test]
+fn one_host_that_reaches_a_limit_twice_does_not_fail_a_unit() {
+    let mut grid = Grid::new();
+    let job = grid.job(1, quorum_of(2));
+    let [slow, _off, _also_off] = std::array::from_fn(|_| grid.host());
+    let expired = grid.lease_one(slow).replica;
+    grid.wait(Span::hours(24));
+    grid.take_aborts();
+    let retaken = retake(&mut grid, slow).replica;
+    let limit = MachineLimit::CpuTime;
+    let (error, message, usage) = (limit.digest(), limit.to_string(), Usage::default());
+    let outcome = Outcome::AppError { error, message, usage };
+    for replica in [expired, retaken] {
+        assert_eq!(grid.report(slow, replica, outcome.clone()), Reported::Accepted);
+    }
+    grid.wait(Span::hours(1));
+    assert_eq!(grid.lease(slow, 1), []);
+    assert_eq!(grid.unit_row(job.unit(0)).state, UnitState::Open);
+}
+
+#[test]
 fn a_unit_waits_a_month_for_a_host_that_is_switched_off() {
     let mut grid = Grid::new();
     let job = grid.job(1, quorum_of(2));

@@ -13,7 +13,6 @@ use crate::store::{Store, StoreError};
 use crate::unit::WorkUnit;
 use crate::unit::eligibility::Eligibility;
 use crate::unit::party::Parties;
-use crate::unit::replica::Failure;
 use crate::unit::validate::Rule;
 
 /// Connected hosts that a scan reads first. In a large grid one of them settles the question.
@@ -62,7 +61,7 @@ impl Voters<'_> {
     ) -> Result<(), StoreError> {
         let answers = |unit: &WorkUnit| unit.voices().filter(|it| it.class().is_some()).count();
         units.retain(|unit| {
-            let reached = unit.failed_by(Failure::Limit).count();
+            let reached = unit.hosts_over_limit();
             reached > 0
                 && unit.leased().next().is_none()
                 && reached + answers(unit) >= Rule::of(&self.job.policy).voices_min(unit)
