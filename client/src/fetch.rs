@@ -17,9 +17,11 @@ use manyhands_proto::v1::{self, unit_outputs};
 use self::index::Index;
 pub use self::outcome::{CHANGES_NAMED_MAX, FetchError, Fetched, REASONS_MAX, Reason};
 use crate::download::{self, Got, Wanted};
-use crate::layout::{INDEX_FILE, Layout};
+use crate::layout::{INDEX_FILE, LOST, Layout, TEMPORARY};
 use crate::local_names::LocalNames;
 use crate::session::Session;
+
+const DONE: &str = "done";
 
 /// The description of a job, checked against its digest.
 ///
@@ -40,6 +42,20 @@ pub async fn outputs(
     job: u64,
     manifest: &Manifest,
     dir: &Path,
+    on_unit: impl FnMut(u32),
+) -> Result<Fetched, FetchError> {
+    outputs_with(session, job, manifest, (dir, false), on_unit).await
+}
+
+/// As [`outputs`], which leaves temporary outputs out; this gets them if `wants_temporary`.
+///
+/// # Errors
+/// As [`outputs`].
+pub async fn outputs_with(
+    session: &Session,
+    job: u64,
+    manifest: &Manifest,
+    (dir, wants_temporary): (&Path, bool),
     mut on_unit: impl FnMut(u32),
 ) -> Result<Fetched, FetchError> {
     let layout = Layout::of(manifest);
@@ -59,7 +75,8 @@ pub async fn outputs(
         }
         next = number + 1;
         match unit.end {
-            Some(unit_outputs::End::Canonical(canonical)) => {
+            Some(unit_outputs::End::Canonical(mut canonical)) => {
+                let temporary = std::mem::take(&mut canonical.temporary);
                 let mut outputs = canonical_outputs(canonical)?;
                 outputs.retain(is_kept);
                 if outputs.is_empty() {
@@ -69,8 +86,21 @@ pub async fn outputs(
                 for output in outputs {
                     unwritten.retain(|written| !manifest.stands_for(written, &output.name));
                     let path = names.get(&layout.path(number, &output.name));
-                    let is_there = file(session, dir, &path, &output, &mut fetched).await?;
-                    index.output(number, &output, &path, is_there)?;
+                    let outcome = match temporary.contains(&output.name) {
+                        true => {
+                            temporary_file(
+                                session,
+                                (dir, wants_temporary),
+                                &path,
+                                &output,
+                                &mut fetched,
+                            )
+                            .await?
+                        }
+                        false if file(session, dir, &path, &output, &mut fetched).await? => DONE,
+                        false => LOST,
+                    };
+                    index.output(number, &output, &path, outcome)?;
                 }
                 fetched.units_done += 1;
             }
@@ -122,6 +152,24 @@ impl Fetched {
             self.reasons.push(Reason { words, first: unit, units: 1 });
         }
     }
+}
+
+/// Fetches a temporary output if it is wanted and not discarded. Returns its outcome.
+async fn temporary_file(
+    session: &Session,
+    (dir, is_wanted): (&Path, bool),
+    path: &str,
+    output: &Output,
+    fetched: &mut Fetched,
+) -> Result<&'static str, FetchError> {
+    let lost = (fetched.files_lost, fetched.lost.len());
+    if (is_wanted || dir.join(path).is_file()) && file(session, dir, path, output, fetched).await? {
+        return Ok(DONE);
+    }
+    fetched.files_lost = lost.0;
+    fetched.lost.truncate(lost.1);
+    fetched.files_temporary += 1;
+    Ok(TEMPORARY)
 }
 
 /// Fetches one output; `false` if the coordinator has lost it.

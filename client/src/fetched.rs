@@ -15,7 +15,7 @@ use manyhands_core::unit::results::{Results, ResultsDigest};
 
 pub use self::error::FetchedError;
 use self::table::{Cells, Table};
-use crate::layout::INDEX_FILE;
+use crate::layout::{INDEX_FILE, TEMPORARY};
 
 /// Bytes read at once while a file is hashed.
 const READ_BYTES: usize = 256 * 1024;
@@ -25,6 +25,19 @@ const READ_BYTES: usize = 256 * 1024;
 /// # Errors
 /// The first file or line that is not as it should be.
 pub fn digest(dir: &Path) -> Result<ResultsDigest, FetchedError> {
+    digest_without(dir, &[]).map(|(digest, _)| digest)
+}
+
+/// As [`digest`], but outputs of these names may be listed as temporary, without a file. Also
+/// returns how many are.
+///
+/// # Errors
+/// As [`digest`].
+pub fn digest_without(
+    dir: &Path,
+    intermediate: &[String],
+) -> Result<(ResultsDigest, u64), FetchedError> {
+    let mut absent = 0;
     let mut table = Table::open(&dir.join(INDEX_FILE))?;
     let mut results = Results::default();
     let mut last: Option<(u32, String, usize)> = None;
@@ -41,11 +54,19 @@ pub fn digest(dir: &Path) -> Result<ResultsDigest, FetchedError> {
         if place > OUTPUTS_MAX {
             return Err(table.blame(format!("a unit has more than {OUTPUTS_MAX} outputs")));
         }
-        check(&dir.join(&file.path), &file)?;
+        if cells.outcome != TEMPORARY {
+            check(&dir.join(&file.path), &file)?;
+        } else if intermediate.contains(&file.name) {
+            absent += 1;
+        } else {
+            let name = &file.name;
+            return Err(table
+                .blame(format!("`{name}` was not fetched, and no unit in this receipt reads it")));
+        }
         results.add(file.unit, &file.name, &file.digest, file.bytes);
         last = Some((file.unit, file.name, place));
     }
-    Ok(results.digest())
+    Ok((results.digest(), absent))
 }
 
 /// One output of one unit, as the table has it.
@@ -62,7 +83,7 @@ fn output(cells: &Cells) -> Result<Option<Output>, String> {
     if cells.outcome == crate::layout::LOST {
         return Err(format!("`{}` was lost at the coordinator: fetch again", cells.file));
     }
-    if cells.outcome != "done" {
+    if cells.outcome != "done" && cells.outcome != TEMPORARY {
         let is_failure = cells.outcome.starts_with("failed: ");
         return if is_failure { Ok(None) } else { Err("unknown outcome".to_owned()) };
     }

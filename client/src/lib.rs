@@ -25,6 +25,7 @@ pub mod local_names;
 pub mod overwrite;
 mod patience;
 pub mod profile;
+pub mod provenance;
 pub mod quantity;
 pub mod receipt;
 #[cfg(feature = "program")]
@@ -32,5 +33,6 @@ pub mod rehearsal;
 pub mod session;
 pub mod submission;
 pub mod upload;
+pub mod workflow;
 
 pub use manyhands_core::job::output_layout as layout;

@@ -4,6 +4,7 @@ use std::fmt;
 use std::time::Duration;
 
 use indicatif::{MultiProgress, ProgressBar, ProgressState, ProgressStyle};
+use manyhands::workflow::stage_name;
 use manyhands_core::base::time::Span;
 use manyhands_proto::v1;
 
@@ -20,6 +21,8 @@ pub(crate) struct Progress {
     screen: MultiProgress,
     bar: ProgressBar,
     status: ProgressBar,
+    /// One line for each stage of a workflow.
+    stages: Vec<ProgressBar>,
     /// Tenths of the job that plain lines have already told, and what it waited for then.
     told: Option<(u64, String)>,
     /// The most units that had ended at once: audits and catches open some again.
@@ -32,7 +35,7 @@ impl Progress {
         let screen = MultiProgress::new();
         let bar = screen.add(ProgressBar::no_length().with_style(bar_style(terminal)));
         let status = screen.add(ProgressBar::no_length().with_style(line_style()));
-        Self { terminal, screen, bar, status, told: None, ended_most: 0 }
+        Self { terminal, screen, bar, status, stages: Vec::new(), told: None, ended_most: 0 }
     }
 
     /// One more line below the bar, for whoever knows more than the job does.
@@ -56,6 +59,21 @@ impl Progress {
         self.bar
             .set_message(job.left_ms.map_or_else(String::new, |it| format!("{} left", Span(it))));
         self.status.set_message(self.status_line(job, &units));
+        while self.stages.len() < job.stages.len() {
+            self.stages.push(self.add_line());
+        }
+        let width = job.stages.iter().map(|it| stage_name(it).chars().count()).max().unwrap_or(0);
+        for (line, stage) in self.stages.iter().zip(&job.stages) {
+            let units = stage.units.unwrap_or_default();
+            let (name, failed) =
+                (plain(stage_name(stage)), Style::Bad.paint(&failures(&units), self.terminal));
+            line.set_message(format!(
+                "  {name:width$}  {} of {} done, {} running{failed}",
+                units.done + units.validated,
+                units.total,
+                units.open
+            ));
+        }
         Ok(())
     }
 
@@ -63,6 +81,7 @@ impl Progress {
     pub(crate) fn finish(&self) {
         self.bar.finish_and_clear();
         self.status.finish_and_clear();
+        self.stages.iter().for_each(ProgressBar::finish_and_clear);
     }
 
     /// A line above the display.
@@ -82,8 +101,15 @@ impl Progress {
         }
         self.told = Some(now);
         let expected = expected(job).map_or_else(String::new, |it| format!("; {it}"));
+        let stage = |it: &v1::Job| {
+            let units = it.units.unwrap_or_default();
+            format!("{} {}/{}", plain(stage_name(it)), ended(&units), units.total)
+        };
+        let stages: Vec<String> = job.stages.iter().map(stage).collect();
+        let stages =
+            if stages.is_empty() { String::new() } else { format!(" ({})", stages.join(", ")) };
         self.terminal.line(&format!(
-            "job {}: {} of {} units, {} replicas in flight{}{}{expected}",
+            "job {}: {} of {} units{stages}, {} replicas in flight{}{}{expected}",
             job.id,
             ended(units),
             units.total,

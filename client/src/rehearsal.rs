@@ -103,7 +103,7 @@ impl CompiledJob {
     }
 }
 
-/// Reads the inputs of unit `index`.
+/// Reads the inputs of unit `index`, except those from other units.
 ///
 /// # Errors
 /// When there is no such unit, or an input cannot be read.
@@ -127,9 +127,13 @@ fn unit(job: &JobFile, spec: &UnitSpec) -> Result<Unit, RehearsalError> {
         None => Ok(Bytes::new()),
     };
     let written = &job.manifest.draft().inputs;
-    let inputs = spec.inputs.iter().zip(written).map(|((path, artefact), written)| {
+    let inputs = spec.inputs.iter().enumerate().map(|(number, (path, artefact))| {
         let input = Input::new(path, read(artefact)?);
-        Ok(if written.source.is_fixed() { input.common() } else { input })
+        Ok(if written.get(number).is_some_and(|it| it.source.is_fixed()) {
+            input.common()
+        } else {
+            input
+        })
     });
     Ok(Unit {
         args: guest::args(spec),

@@ -47,7 +47,9 @@ pub async fn submit_reusing(
     job_file: JobFile,
     source: Option<u64>,
 ) -> Result<(v1::SubmitReply, Uploaded), SubmitError> {
-    let has_seed = job_file.manifest.seed().is_some();
+    let has_seed = job_file.manifest.seed().is_some().then_some("`seed`");
+    let is_dependent = !job_file.manifest.dependencies().is_empty();
+    let new_feature = is_dependent.then_some("inputs from other units").or(has_seed);
     let uploaded = upload::put_missing(&session.blobs(), job_file.blobs).await?;
     let digest = job_file.digest;
     let signature = identity.sign(MANIFEST_SIGNATURE, digest.as_bytes());
@@ -62,19 +64,19 @@ pub async fn submit_reusing(
         }
         None => session.jobs().submit(request).await,
     };
-    let reply = reply.map_err(|status| explain(status, has_seed))?.into_inner();
+    let reply = reply.map_err(|status| explain(status, new_feature))?.into_inner();
     match reply.missing.len() {
         0 => Ok((reply, uploaded)),
         lost => Err(SubmitError::Lost(lost)),
     }
 }
 
-/// A coordinator that predates `seed` refuses the unknown field as a non-canonical encoding.
-fn explain(status: Status, has_seed: bool) -> Status {
-    if has_seed && status.message().ends_with(&Fault::NotCanonical.to_string()) {
-        return Status::failed_precondition(
-            "the coordinator is too old for `seed`: ask its operator to update it, or remove the key",
-        );
+/// A coordinator that predates a feature refuses its field as a non-canonical encoding.
+fn explain(status: Status, feature: Option<&str>) -> Status {
+    match feature.filter(|_| status.message().ends_with(&Fault::NotCanonical.to_string())) {
+        Some(feature) => Status::failed_precondition(format!(
+            "the coordinator is too old for {feature}: ask its operator to update it, or remove the key"
+        )),
+        None => status,
     }
-    status
 }

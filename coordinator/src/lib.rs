@@ -69,4 +69,4 @@ pub use engine::OpenEngineError;
 pub use folder::FolderError;
 pub use project::ProjectError;
 pub use serve::{Coordinator, RunError, run};
-pub use site::{JobReader, SiteError, UploadedJob};
+pub use site::{JobReader, SiteError, UploadedJob, UploadedStage};

@@ -6,7 +6,7 @@ use manyhands_core::base::digest::Digest;
 use manyhands_core::base::id::JobId;
 use manyhands_core::base::limits::PAGE_MAX;
 use manyhands_core::job::Job;
-use manyhands_core::job::manifest::{Draft, Source, Values};
+use manyhands_core::job::manifest::Manifest;
 use manyhands_core::store::{Store, StoreError};
 use manyhands_core::unit::WorkUnit;
 use manyhands_core::unit::dispute::Dispute;
@@ -80,7 +80,7 @@ impl References {
             Some(bytes) => decode_manifest(&bytes?),
         };
         let Ok(manifest) = manifest else { return Ok(()) };
-        for input in named(manifest.draft()) {
+        for input in named(&manifest) {
             self.blobs.insert(input);
             if !blobs.contains(&input) {
                 lose(Lost::Input(input));
@@ -95,15 +95,16 @@ impl References {
     }
 
     fn add_unit(&mut self, unit: &WorkUnit, blobs: &Blobs) {
-        unit.replicas.iter().for_each(|replica| mark_replica(replica, &mut self.blobs));
+        // While a unit is computed again, its new outputs have the names of the discarded ones.
+        let discarded = if unit.canonical().is_some() { unit.discarded() } else { &[] };
+        unit.replicas.iter().for_each(|replica| mark_replica(replica, discarded, &mut self.blobs));
         let (job, index) = (unit.id.job, unit.id.index);
         let Some(canonical) = unit.canonical() else { return };
         if !canonical.has_intact_outputs() {
             self.damage.insert(Damage { job, lost: Lost::InlineOutput { unit: index } });
             return;
         }
-        let stored = canonical.outputs().iter().filter(|output| output.inline.is_none());
-        for blob in stored.map(|output| output.digest).filter(|blob| !blobs.contains(blob)) {
+        for blob in stored(canonical, discarded).filter(|blob| !blobs.contains(blob)) {
             self.damage.insert(Damage { job, lost: Lost::Output { unit: index, blob } });
         }
     }
@@ -123,20 +124,9 @@ pub(crate) fn listed(store: &dyn Store) -> Result<Vec<Job>, StoreError> {
 }
 
 /// Every blob that a manifest names, each once.
-pub(crate) fn named(draft: &Draft) -> Vec<Digest> {
-    let mut named = BTreeSet::from([draft.app.module]);
-    let sources = draft.inputs.iter().map(|input| &input.source).chain(&draft.stdin);
-    named.extend(sources.filter_map(|source| match source {
-        Source::Fixed(artefact) => Some(artefact.digest),
-        Source::Axis(_) => None,
-    }));
-    for axis in &draft.axes {
-        match &axis.values {
-            Values::Files(artefacts) => named.extend(artefacts.iter().map(|a| a.digest)),
-            Values::List(_) | Values::Range { .. } | Values::Table(_) => {}
-        }
-    }
-    named.into_iter().collect()
+pub(crate) fn named(manifest: &Manifest) -> Vec<Digest> {
+    let files = manifest.files().map(|file| file.digest);
+    files.chain([manifest.draft().app.module]).collect::<BTreeSet<_>>().into_iter().collect()
 }
 
 /// States that parties handed over, from which they and judges go on.
@@ -157,9 +147,14 @@ fn mark_disputes(
     }
 }
 
-fn mark_replica(replica: &Replica, referred: &mut BTreeSet<Digest>) {
+/// The outputs that are kept as blobs.
+fn stored(replica: &Replica, discarded: &[String]) -> impl Iterator<Item = Digest> {
     let blobs = replica.outputs().iter().filter(|output| output.inline.is_none());
-    referred.extend(blobs.map(|output| output.digest));
+    blobs.filter(|output| !discarded.contains(&output.name)).map(|output| output.digest)
+}
+
+fn mark_replica(replica: &Replica, discarded: &[String], referred: &mut BTreeSet<Digest>) {
+    referred.extend(stored(replica, discarded));
     let checkpoints = replica.resumed_from.iter().chain(&replica.checkpoint);
     referred.extend(checkpoints.map(|checkpoint| checkpoint.digest));
 }

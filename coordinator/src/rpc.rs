@@ -17,7 +17,7 @@ use std::sync::atomic::AtomicBool;
 pub(crate) use admin::Admin;
 pub(crate) use blobs::off_runtime;
 pub(crate) use callers::{Callers, engine_key};
-pub(crate) use jobs::{Jobs, reuse, submit_for};
+pub(crate) use jobs::{Jobs, reuse, submit_for, workflow};
 use manyhands_core::api::command::Command;
 use manyhands_core::api::reply::Reply;
 use manyhands_core::base::digest::Digest;

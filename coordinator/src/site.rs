@@ -29,6 +29,6 @@ mod texts;
 mod validity;
 mod visit;
 
-pub use self::ground::{JobReader, UploadedJob};
+pub use self::ground::{JobReader, UploadedJob, UploadedStage};
 pub use self::server::SiteError;
 pub(crate) use self::server::{CONNECTIONS_MAX, Site};

@@ -8,6 +8,7 @@ use manyhands_core::api::reply::Reply;
 use manyhands_core::base::id::JobId;
 use manyhands_core::base::key::Key;
 use manyhands_core::job::retention::Action;
+use manyhands_core::query::temporary_since;
 use manyhands_core::store::Store as _;
 
 use crate::blobs::{BlobError, BlobStats, Swept};
@@ -23,6 +24,9 @@ pub(crate) async fn run(shared: Arc<Shared>, database: PathBuf) {
         tokio::time::sleep(shared.config.blobs.sweep).await;
         if let Err(error) = retire(&shared).await {
             tracing::error!(%error, "jobs that are kept no longer are still there");
+        }
+        if let Err(error) = discard(&shared).await {
+            tracing::error!(%error, "temporary outputs were not discarded");
         }
         let (blobs, secrets) = (shared.blobs.clone(), shared.secrets.clone());
         let (grace, database) = (shared.config.blobs.grace, database.clone());
@@ -61,6 +65,24 @@ async fn retire(shared: &Shared) -> Result<(), EngineError> {
                     tracing::warn!(%job, %grace, "unfetched results will be deleted after the grace");
                 }
             }
+        }
+    }
+    Ok(())
+}
+
+/// Discards temporary outputs that nothing has needed for the grace period of blobs. Until then, an
+/// edited later stage can read them without recomputing them.
+async fn discard(shared: &Shared) -> Result<(), EngineError> {
+    let (grace, now) = (shared.config.blobs.grace.as_millis(), clock::engine::now());
+    let jobs = shared.reader.read(|store| listed(store)).await?;
+    for job in jobs
+        .into_iter()
+        .filter(|job| job.workflow.temporary_until > 0 && !job.workflow.is_discarded)
+    {
+        let id = job.id;
+        let since = shared.reader.read(move |store| temporary_since(store, &job)).await?;
+        if since.is_some_and(|since| u128::from(now.since(since).0) >= grace) {
+            shared.engine.ask(Command::Discard(id)).await?;
         }
     }
     Ok(())

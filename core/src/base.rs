@@ -10,7 +10,7 @@ pub mod id;
 pub mod key;
 pub mod limits;
 pub mod path;
-pub(crate) mod plural;
+pub mod plural;
 pub mod quantity;
 pub mod size;
 pub mod splitmix;

@@ -3,8 +3,8 @@
 //! Each command is one file with the same shape: `load` reads from the store, `decide` has no access
 //! to it, and only [`Engine::handle`] writes. Both may update the in-memory scheduling state.
 //!
-//! There are five layers, each using only those after it: `commands`, `trust`, `work`, `unit` and
-//! `ground`.
+//! There are six layers, each using only those after it: `commands`, `workflow`, `trust`, `work`,
+//! `unit` and `ground`.
 //!
 //! `engine/QUORUM.md` states what must hold of a unit, and why it does.
 
@@ -13,16 +13,17 @@ mod ground;
 mod trust;
 mod unit;
 mod work;
+mod workflow;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use rand_chacha::ChaCha8Rng;
 use rand_core::SeedableRng;
 
 use self::commands::{
-    adjust, administer, admit, allot, appoint, assimilate, cancel, claim, copy, delete, enrol,
-    expire, expiry, extend, foresee, forget, invite, pardon, pause, recover, renew, repair, report,
-    request, retry, revoke, submit,
+    adjust, administer, admit, allot, appoint, assimilate, cancel, claim, copy, define, delete,
+    discard, enrol, expire, expiry, extend, foresee, forget, invite, pardon, pause, recover, renew,
+    repair, report, request, retry, revoke, submit,
 };
 use self::ground::context::{Context, Decision};
 use self::ground::effects::Effects;
@@ -54,6 +55,8 @@ pub struct Engine {
     locality: Locality,
     /// Done units that wait for a host to recompute their lost outputs.
     repairs: BTreeSet<UnitId>,
+    /// For blocked units with many predecessors: how many of those were found to have ended.
+    frontiers: BTreeMap<UnitId, u32>,
     /// Whether no work is given out, as the operator wishes.
     is_paused: bool,
     /// The earliest `Expire` that was asked for and has not come.
@@ -75,6 +78,7 @@ impl Engine {
             crowd: HostTracker::default(),
             locality: Locality::default(),
             repairs: BTreeSet::new(),
+            frontiers: BTreeMap::new(),
             is_paused: false,
             timer_at: None,
             announced_until: Timestamp(0),
@@ -103,22 +107,18 @@ impl Engine {
             crowd: &mut self.crowd,
             locality: &mut self.locality,
             repairs: &mut self.repairs,
+            frontiers: &mut self.frontiers,
+            changes: Vec::new(),
             is_paused: &mut self.is_paused,
             announced_until: &mut self.announced_until,
             effects: Effects::default(),
         };
         let Decision { reply, writes } = decide(store, command, &mut cx)?;
-        let mut effects = cx.effects;
-        for write in &writes {
-            if let Write::PutHost(host) = write
-                && self.crowd.keep(host, now)
-            {
-                effects.refill(host.id);
-            }
-        }
-        if !writes.is_empty() {
-            store.apply(writes)?;
-        }
+        apply(store, writes, &mut cx)?;
+        // Dependent units follow in the same transaction, as far as one command's budget goes.
+        let writes = workflow::propagate(store, is_expire, &mut cx)?;
+        apply(store, writes, &mut cx)?;
+        let effects = cx.effects;
         let due_at = if is_expire {
             self.timer_at = None;
             let stored = expire::next_at(store, now)?;
@@ -162,6 +162,21 @@ impl Engine {
     }
 }
 
+fn apply(
+    store: &mut dyn Store,
+    writes: Vec<Write>,
+    cx: &mut Context<'_>,
+) -> Result<(), StoreError> {
+    for write in &writes {
+        if let Write::PutHost(host) = write
+            && cx.crowd.keep(host, cx.now)
+        {
+            cx.effects.refill(host.id);
+        }
+    }
+    if writes.is_empty() { Ok(()) } else { store.apply(writes) }
+}
+
 fn decide(
     store: &dyn Store,
     command: Command,
@@ -174,6 +189,10 @@ fn decide(
         Command::Submit(submit) => submit::decide(&submit::load(store, &submit, cx)?, &submit, cx),
         Command::Extend(extend) => extend::decide(&extend::load(store, &extend, cx)?, &extend, cx),
         Command::CopyResults(batch) => copy::decide(copy::load(store, &batch)?, &batch, cx),
+        Command::DefineWorkflow(workflow) => {
+            define::decide(define::load(store, &workflow)?, workflow)
+        }
+        Command::Discard(job) => discard::decide(store.job(job)?.as_ref(), job, cx),
         Command::Adjust(adjust) => adjust::decide(adjust::load(store, &adjust, cx)?, adjust, cx),
         Command::Request(request) => {
             request::decide(request::load(store, &request, cx)?, request, cx)

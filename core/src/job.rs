@@ -16,6 +16,7 @@ pub mod requirement;
 pub mod retention;
 pub mod reuse;
 pub mod shape;
+pub mod workflow;
 
 use crate::base::counter;
 use crate::base::digest::Digest;
@@ -28,6 +29,7 @@ use crate::job::policy::Policy;
 use crate::job::raised_limits::RaisedLimits;
 use crate::job::requirement::{Kind, Requirement};
 use crate::job::shape::Shape;
+use crate::job::workflow::WorkflowState;
 
 /// What the engine needs to know of a manifest, and how far the job has come.
 ///
@@ -86,6 +88,8 @@ pub struct Job {
     pub reused: u32,
     /// What retention knows about it.
     pub expiry: Expiry,
+    /// How it is connected to other jobs.
+    pub workflow: WorkflowState,
 }
 
 /// What [`retention`] records about an ended job.
@@ -150,7 +154,7 @@ pub struct Settling {
 /// Units of a job by state.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Counts {
-    /// Never given to a host: they have no row.
+    /// Not given to a host yet. They have no row, unless they are blocked or released.
     pub waiting: u32,
     /// Given to at least one host, without a canonical replica yet.
     pub open: u32,
@@ -212,6 +216,7 @@ impl Job {
     #[must_use]
     pub fn begun_until(&self) -> u32 {
         match (self.order, self.order_at()) {
+            _ if self.workflow.is_dependent => self.units_total,
             (Order(None), in_order) if self.begun_ahead <= in_order => in_order,
             (Order(_), _) => self.units_total,
         }
@@ -278,5 +283,39 @@ impl Counts {
     pub fn total(&self) -> u32 {
         let live = self.waiting.saturating_add(self.open).saturating_add(self.validated);
         live.saturating_add(self.ended())
+    }
+}
+
+impl Job {
+    /// Whether other units may read its units.
+    #[must_use]
+    pub fn has_dependents(&self) -> bool {
+        self.workflow.generation_units.is_some() || !self.workflow.readers.is_empty()
+    }
+
+    /// A job that reads this one or has it as a stage, so that it must not be deleted.
+    #[must_use]
+    pub fn needed_by(&self) -> Option<JobId> {
+        self.workflow.member_of.iter().chain(&self.workflow.readers).next().copied()
+    }
+
+    /// Whether an output of a unit is temporary.
+    #[must_use]
+    pub fn is_temporary(&self, index: u32, output: &str) -> bool {
+        let WorkflowState { temporary, temporary_until, .. } = &self.workflow;
+        index < *temporary_until
+            && temporary.iter().any(|it| manifest::kept::stands_for(it, output))
+    }
+
+    /// Whether its dependent units may be released or failed: it is not cancelled or being retried.
+    #[must_use]
+    pub fn may_release(&self) -> bool {
+        matches!(self.state, JobState::Open | JobState::Finished)
+    }
+
+    /// Whether it has finished, with outputs for all units.
+    #[must_use]
+    pub fn is_complete(&self) -> bool {
+        self.state == JobState::Finished && self.counts.done == self.units_total
     }
 }

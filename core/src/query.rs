@@ -25,6 +25,7 @@ mod receipt;
 mod scientist;
 mod survey;
 mod why;
+mod workflow;
 
 pub use assurance::Assurance;
 pub use disputes::{BrokenEngine, Disputes};
@@ -37,6 +38,9 @@ pub use receipt::Receipt;
 pub use scientist::{Scientist, begun, bounded, overfull};
 pub use survey::{Reused, Survey, Voice};
 pub use why::Subject;
+pub use workflow::{
+    InputsPage, awaited_source, has_unstarted, inputs, own_stages, stages, temporary_since,
+};
 
 /// Something to read. Pages have at most [`PAGE_MAX`] rows.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -12,6 +12,8 @@ pub mod invariant;
 #[cfg(feature = "model")]
 pub mod memory;
 
+use std::sync::Arc;
+
 use crate::account::Account;
 use crate::account::invite::Invite;
 use crate::api::audit_log::AuditLogEntry;
@@ -23,6 +25,7 @@ use crate::credit::ledger::{Head, LedgerRow};
 use crate::host::Host;
 use crate::host::volunteer::Volunteer;
 use crate::job::Job;
+use crate::job::workflow::{Links, Update};
 use crate::trust::job_stats::HostJobStats;
 use crate::trust::statement::Equivocation;
 use crate::unit::WorkUnit;
@@ -33,6 +36,12 @@ use crate::unit::dispute::Dispute;
 pub enum Write {
     /// A job, by its id.
     PutJob(Box<Job>),
+    /// The edges of a new dependent job.
+    PutLinks(JobId, Arc<Links>),
+    /// Appends to the queue of updates.
+    PushUpdate(Update),
+    /// Removes so many updates from the front of the queue.
+    PopUpdates(usize),
     /// A unit with its replicas, by its id.
     PutUnit(WorkUnit),
     /// A host with its leases, by its id.
@@ -126,7 +135,12 @@ pub trait Store {
     /// Jobs whose units are gone through, to be taken back, opened again or emptied, the oldest first. Must not cost more for other jobs.
     fn jobs_swept(&self, limit: usize) -> Result<Vec<Job>, StoreError>;
 
-    /// A unit, if it was ever leased.
+    /// The edges of a dependent job. Asking again must be cheap.
+    fn links(&self, job: JobId) -> Result<Option<Arc<Links>>, StoreError>;
+    /// The front of the queue of updates.
+    fn updates(&self, limit: usize) -> Result<Vec<Update>, StoreError>;
+
+    /// A unit, if it has a row.
     fn unit(&self, id: UnitId) -> Result<Option<WorkUnit>, StoreError>;
     /// Units of a job by index, from `from` on.
     fn units(&self, job: JobId, from: u32, limit: usize) -> Result<Vec<WorkUnit>, StoreError>;
@@ -138,6 +152,8 @@ pub trait Store {
         from: u32,
         limit: usize,
     ) -> Result<Vec<WorkUnit>, StoreError>;
+    /// Released units of a job by index. Must not cost more for units in other states.
+    fn units_released(&self, job: JobId, limit: usize) -> Result<Vec<WorkUnit>, StoreError>;
     /// Validated units by id, after `after`. Must not cost more for units in other states.
     fn units_validated(
         &self,

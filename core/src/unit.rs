@@ -3,6 +3,7 @@
 //! A [`WorkUnit`] owns its [`replica`]s. [`eligibility`] says which [`party`] may compute one,
 //! [`validate`] chooses the accepted answer, and [`transition`] moves the unit to its next state.
 
+mod dataflow;
 pub mod dispute;
 pub mod eligibility;
 pub mod party;
@@ -14,6 +15,7 @@ pub mod validate;
 
 use std::collections::BTreeSet;
 
+use crate::base::digest::Digest;
 use crate::base::id::{HostId, ReplicaId, UnitId};
 use crate::base::limits::{QUESTIONS_FROM, REPLICAS_MAX};
 use crate::base::time::Timestamp;
@@ -31,7 +33,7 @@ const LOST_KEPT: usize = 128;
 
 /// One unit and all its replicas, read and written as one row.
 ///
-/// The row exists from the unit's first lease on.
+/// The row exists from the unit's first lease on, or from its release if it is dependent.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct WorkUnit {
     /// Its job and its position there.
@@ -58,6 +60,8 @@ pub struct WorkUnit {
     pub first: u16,
     /// Limits that `retry` raised for it. Boxed, because few units have any.
     pub raised: Option<Box<RaisedLimits>>,
+    /// Its inputs and its result, as far as workflows need them.
+    pub dataflow: Option<Box<Dataflow>>,
 }
 
 /// Reserves a unit's next replica for a randomly drawn host, so that nobody chooses whom they
@@ -75,6 +79,11 @@ pub struct AuditAssignment {
 /// Where a work unit is in its life. Ends are left only if the unit is opened again.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum UnitState {
+    /// A dependent unit that waits for its predecessors again. Before its first release it has no
+    /// row.
+    Blocked,
+    /// A dependent unit whose predecessors are done, and that waits for its first host.
+    Released,
     /// No quorum yet.
     Open,
     /// A quorum agrees; the outputs are not yet handed to the job.
@@ -119,6 +128,12 @@ pub enum FailReason {
         /// What the last host that failed said, or that none did.
         message: String,
     },
+    /// A predecessor failed, was cancelled, or did not write the output that it reads.
+    #[error("{message}")]
+    Input {
+        /// Which unit, and what became of it.
+        message: String,
+    },
     /// All tries were used up, and the answers differ.
     #[error("{replicas} replicas gave {answers} different answers and no quorum for any")]
     NoAgreement {
@@ -144,6 +159,7 @@ impl WorkUnit {
             reopened: 0,
             first: 0,
             raised: None,
+            dataflow: None,
         }
     }
 
@@ -293,7 +309,11 @@ impl WorkUnit {
             UnitState::Validated { canonical } | UnitState::Done { canonical } => {
                 self.replica(canonical)
             }
-            UnitState::Open | UnitState::Failed { .. } | UnitState::Cancelled => None,
+            UnitState::Blocked
+            | UnitState::Released
+            | UnitState::Open
+            | UnitState::Failed { .. }
+            | UnitState::Cancelled => None,
         }
     }
 
@@ -384,4 +404,16 @@ impl WorkUnit {
             }
         }
     }
+}
+
+/// The part of a unit's row that concerns workflows.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Dataflow {
+    /// The digest of the inputs that its current replicas take from its predecessors.
+    pub inputs: Option<Digest>,
+    /// The canonical replica from before the unit was reopened. Its dependents rely on that result
+    /// until the unit has ended again.
+    pub previous: Option<u16>,
+    /// The names of the temporary outputs whose bytes were discarded.
+    pub discarded: Vec<String>,
 }

@@ -129,7 +129,7 @@ fn coordinator_and_worker_meet_only_in_the_core_and_on_the_wire() {
 }
 
 /// The floors of the engine, from the top.
-const FLOORS: [&str; 5] = ["commands", "trust", "work", "unit", "ground"];
+const FLOORS: [&str; 6] = ["commands", "workflow", "trust", "work", "unit", "ground"];
 
 #[test]
 fn the_engine_uses_what_is_on_the_same_floor_or_below() {

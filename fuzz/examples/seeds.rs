@@ -179,7 +179,7 @@ fn stream() -> Result<(), Failure> {
         hard_deadline_at_ms: 20,
         replay: Some(v1::Replay { until_step: 9, keep_state: true }),
         input_keys: vec![vec![5; 32].into()],
-        raised: None,
+        ..Default::default()
     };
     say("work", "lease", &lease)?;
     let has = v1::Capabilities {
@@ -288,7 +288,37 @@ fn manifest() -> Result<(), Failure> {
         secret: vec![3; 32].into(),
         ..Default::default()
     };
-    say("manifest", "sweep", &manifest)
+    say("manifest", "sweep", &manifest)?;
+    say("manifest", "stage", &stage(manifest))
+}
+
+/// The job, with generations and both ways of reading another job.
+fn stage(mut manifest: v1::Manifest) -> v1::Manifest {
+    use v1::dependency::{At, AxisMatch, Grid, Listed, Origin, Previous, Stage};
+    use v1::dependency::{axis_match::Kind, stage::Selection};
+
+    let kinds =
+        [Kind::Same(0), Kind::At(At { position: 1, length: 3 }), Kind::All(manifest.axes[0].clone())];
+    let grid = Grid { axes: kinds.map(|kind| AxisMatch { kind: Some(kind) }).into() };
+    let listed = Listed { units_total: 4, units: vec![0, 2], predecessors: vec![3, 1] };
+    let stage = |selection| {
+        let manifest = vec![5; 32].into();
+        Origin::Stage(Stage { manifest, is_first_only: false, selection: Some(selection) })
+    };
+    let origins = [
+        ("previous", Origin::Previous(Previous { first: None })),
+        ("grid", stage(Selection::Grid(grid))),
+        ("listed", stage(Selection::Listed(listed))),
+    ];
+    manifest.dependencies.extend(origins.map(|(path, origin)| v1::Dependency {
+        output: "stdout".to_owned(),
+        path: Some(path.to_owned()),
+        origin: Some(origin),
+    }));
+    manifest.app.iter_mut().for_each(|app| app.profile = 5);
+    manifest.policy.iter_mut().for_each(|policy| policy.confidence = None);
+    manyhands_proto::convert::decode_manifest(&manifest.encode_to_vec()).expect("a valid manifest");
+    manifest
 }
 
 fn evidence() -> Result<(), Failure> {

@@ -106,6 +106,14 @@ pub fn manifest(bytes: &[u8]) {
     for index in 0..UNITS_MAX {
         drop(manifest.unit(index));
     }
+    let dependencies = manifest.dependencies();
+    for index in 0..UNITS_MAX.min(manifest.units_total()) {
+        for input in dependencies.predecessors(index).take(4) {
+            assert!(input.unit < dependencies.source_units(input.dependency));
+            assert!(dependencies.dependent(input.dependency, input.unit, 0).is_some());
+            drop(dependencies.path(input));
+        }
+    }
 }
 
 /// Receipts, and lines of an exported ledger.

@@ -118,6 +118,21 @@ enum Command {
         #[arg(long)]
         only: Option<String>,
     },
+    /// Show the makespan of trajectories as one job with generations, and round by round
+    Generations {
+        /// Independent trajectories.
+        #[arg(long, default_value_t = 1_000)]
+        trajectories: u32,
+        /// Units of each trajectory.
+        #[arg(long, default_value_t = 100)]
+        generations: u32,
+        /// Machines.
+        #[arg(long, default_value_t = 500)]
+        hosts: u32,
+        /// The seed of the runs.
+        #[arg(long, default_value_t = 1)]
+        seed: u64,
+    },
     /// Measure how large a grid can be simulated.
     Scale {
         /// How many hosts.
@@ -159,6 +174,11 @@ fn main() -> ExitCode {
         Command::Tail { seeds, only } => tail::table(seeds, only.as_deref())
             .map(|table| table.to_string())
             .map_err(|error| error.to_string()),
+        Command::Generations { trajectories, generations, hosts, seed } => {
+            tail::generations::Study { trajectories, generations, hosts }
+                .figures(seed)
+                .map_err(|error| error.to_string())
+        }
         Command::Scale { hosts, days } => {
             scale::measure(hosts, days).map(|scale| scale.to_string()).map_err(|e| e.to_string())
         }

@@ -101,6 +101,15 @@ pub struct JobPlan {
     /// Jobs of higher priority are served first.
     #[serde(default)]
     pub priority: u8,
+    /// Its units are so many generations of trajectories; 0 for independent units.
+    #[serde(default)]
+    pub generations: u32,
+    /// Each unit reads so many units of the job before it in the file; 0 for none.
+    #[serde(default)]
+    pub gathers: u32,
+    /// It is submitted only when all earlier jobs have ended.
+    #[serde(default)]
+    pub after_earlier: bool,
 }
 
 /// A confidence, in the words of [`Confidence`].
@@ -261,6 +270,7 @@ impl JobPlan {
     pub fn axes(&self) -> Vec<u32> {
         match self.sweep.map(|sweep| sweep.values(self.units)) {
             Some(values) if values < self.units => vec![self.units / values, values],
+            _ if self.generations > 0 => vec![self.generations, self.units / self.generations],
             Some(_) | None => vec![self.units],
         }
     }

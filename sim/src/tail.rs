@@ -4,6 +4,7 @@
 //! computed twice is computed for the job's end or because a machine went away.
 
 mod bound;
+pub mod generations;
 mod outcome;
 mod rule;
 mod show;

@@ -14,7 +14,10 @@ use manyhands_core::base::id::{JobId, UnitId};
 use manyhands_core::base::key::{Key, Signature};
 use manyhands_core::base::time::{Span, Timestamp};
 use manyhands_core::credit;
-use manyhands_core::job::manifest::{AppVersion, Axis, Draft, Manifest, ManifestError, Values};
+use manyhands_core::job::manifest::dependency::{AxisMatch, Origin, Selection};
+use manyhands_core::job::manifest::{
+    AppVersion, Axis, Dependency, Draft, Manifest, ManifestError, Values, profile,
+};
 use manyhands_core::unit::WorkUnit;
 use manyhands_core::unit::replica::{CheckpointRef, Output, Replica, Usage};
 
@@ -30,7 +33,7 @@ pub const STEPS: u64 = 1_000;
 /// The size of every checkpoint.
 pub const CHECKPOINT_BYTES: u64 = 1_000_000;
 
-/// The determinism profile of every program.
+/// The determinism profile of every job of independent units.
 pub const PROFILE: u32 = 1;
 
 const OUTPUT_BYTES: u64 = 1_000;
@@ -112,7 +115,10 @@ impl Workload {
 
     /// The command that submits the job at a place.
     pub(crate) fn submission(&self, place: usize) -> Result<Submit, ManifestError> {
-        Ok(Submit { digest: self.digests[place], ..submission(place, &self.jobs[place])? })
+        let (plan, before) = (&self.jobs[place], self.digests[place.saturating_sub(1)]);
+        let submit = submission(place, plan)?;
+        let manifest = submit.manifest.with_dependencies(dependencies(plan, before))?;
+        Ok(Submit { digest: self.digests[place], manifest, ..submit })
     }
 
     /// Gives the jobs from this place on new manifests.
@@ -233,7 +239,11 @@ pub fn submission(place: usize, plan: &JobPlan) -> Result<Submit, ManifestError>
             module_bytes: 1_000,
             kind: plan.kind(),
             memory_bytes_max: MEMORY_BYTES,
-            profile: PROFILE,
+            profile: if plan.generations > 0 || plan.gathers > 0 {
+                profile::DEPENDENT
+            } else {
+                PROFILE
+            },
         },
         args: axes.iter().map(|axis| format!("{{{}}}", axis.name)).collect(),
         env: BTreeMap::new(),
@@ -248,6 +258,25 @@ pub fn submission(place: usize, plan: &JobPlan) -> Result<Submit, ManifestError>
     let manifest = Manifest::new(draft)?;
     let (submitter, signature) = (SCIENTIST, Signature([0; 64]));
     Ok(Submit { manifest, digest, submitter, signature, stored_bytes: 0 })
+}
+
+/// What a job's units read; `before` is the manifest of the job before it.
+fn dependencies(plan: &JobPlan, before: Digest) -> Vec<Dependency> {
+    let values = Values::Range { start: 1, end: plan.gathers.into(), step: 1 };
+    let grid = vec![AxisMatch::Same(0), AxisMatch::All(Axis { name: "part".to_owned(), values })];
+    let stage =
+        Origin::Stage { manifest: before, selection: Selection::Grid(grid), is_first_only: false };
+    let origins = [
+        (plan.generations, Origin::Previous { first: None }, "state"),
+        (plan.gathers, stage, "parts"),
+    ];
+    let used = origins.into_iter().filter(|(count, ..)| *count > 0);
+    used.map(|(_, origin, path)| Dependency {
+        origin,
+        output: "answer".to_owned(),
+        path: Some(path.to_owned()),
+    })
+    .collect()
 }
 
 fn place(job: JobId) -> usize {

@@ -306,6 +306,11 @@ impl<'a> World<'a> {
         if place < self.jobs_submitted {
             return Ok(());
         }
+        let is_idle = || self.coordinator.store.jobs_open(1).is_ok_and(|open| open.is_empty());
+        if self.jobs[place].after_earlier && (place > self.jobs_submitted || !is_idle()) {
+            self.submit_later(place);
+            return Ok(());
+        }
         let submit = self.workload.submission(place)?;
         // Job numbers must follow the order of the plans.
         let is_in = place == self.jobs_submitted

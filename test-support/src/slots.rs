@@ -37,6 +37,7 @@ pub fn run_spec(folder: &Path, wasm: &[u8]) -> RunSpec {
     let module_path = folder.join("module.wasm");
     fs::write(&module_path, prepared.bytes).unwrap();
     RunSpec {
+        inline_inputs: Vec::new(),
         furniture: None,
         module_path,
         module_digest: prepared.digest,

@@ -204,15 +204,26 @@ impl Cache {
     /// # Errors
     /// [`CacheError`]: no room in the cache or on the disk.
     pub(crate) async fn put(&self, content: Bytes) -> Result<Pin, CacheError> {
-        self.write(content, Shared::reserve).await
+        self.write(content, Shared::reserve, keep).await
+    }
+
+    /// Like [`put`](Self::put), but without a flush: an input can be fetched again, and every blob
+    /// is hashed before its first use after a restart.
+    pub(crate) async fn put_input(&self, content: Bytes) -> Result<Pin, CacheError> {
+        self.write(content, Shared::reserve, keep_unflushed).await
     }
 
     /// Like [`put`](Self::put), but may exceed the cap: a finished result is never thrown away.
     pub(crate) async fn put_output(&self, content: Bytes) -> Result<Pin, CacheError> {
-        self.write(content, Shared::reserve_output).await
+        self.write(content, Shared::reserve_output, keep).await
     }
 
-    async fn write(&self, content: Bytes, reserve: Reserve) -> Result<Pin, CacheError> {
+    async fn write(
+        &self,
+        content: Bytes,
+        reserve: Reserve,
+        keep: fn(&Path, &Path, &[u8]) -> io::Result<()>,
+    ) -> Result<Pin, CacheError> {
         let digest = Digest::of(&content);
         if let Some(pin) = self.get(digest).await? {
             return Ok(pin);
@@ -412,6 +423,12 @@ fn scan(dir: &Path, state: State, index: &mut Index) -> Result<(), CacheError> {
 }
 
 /// Writes beside, syncs, renames: the name never stands for half of the bytes.
+fn keep_unflushed(root: &Path, path: &Path, content: &[u8]) -> io::Result<()> {
+    let mut file = tempfile::NamedTempFile::new_in(root.join("new"))?;
+    file.write_all(content)?;
+    disk::persist(file.into_temp_path(), path)
+}
+
 fn keep(root: &Path, path: &Path, content: &[u8]) -> io::Result<()> {
     let mut file = tempfile::NamedTempFile::new_in(root.join("new"))?;
     file.write_all(content)?;
@@ -440,7 +457,7 @@ pub(crate) async fn blocking<T: Send + 'static>(work: impl FnOnce() -> T + Send 
 }
 
 /// Whether a refused call may succeed later as it is: the connection failed, not the request.
-fn passes(code: Code) -> bool {
+pub(crate) fn passes(code: Code) -> bool {
     matches!(
         code,
         Code::Unavailable

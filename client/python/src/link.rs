@@ -5,10 +5,10 @@ use std::path::PathBuf;
 use std::sync::OnceLock;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-use manyhands::job_file::{FileCache, JobFile};
+use manyhands::job_file::{FileCache, WorkflowFile};
 use manyhands::profile::Profile;
 use manyhands::session::Session;
-use manyhands::{fetch, following, submission};
+use manyhands::{fetch, following, submission, workflow};
 use manyhands_core::base::time::Timestamp;
 use manyhands_proto::identity::Identity;
 use manyhands_proto::v1;
@@ -96,7 +96,10 @@ impl Link {
         let secret = self.identity.job_secret(coordinator.as_ref());
         let cache = runtimes(py)?;
         let (reply, _uploaded) = py.detach(move || {
-            let job_file = JobFile::read_cached(&job_file, secret, cache)?;
+            let file = WorkflowFile::read(&job_file)?;
+            let sources =
+                self.runtime.block_on(workflow::sources(&self.session, file.jobs_read()))?;
+            let job_file = file.describe(secret, cache, &sources)?.into_job(&job_file)?;
             let submitting = submission::submit(&self.session, &self.identity, job_file);
             Ok::<_, Refusal>(self.runtime.block_on(submitting)?)
         })?;
@@ -141,7 +144,10 @@ impl Link {
 
     /// Calls `take(unit, results, failure)` for each unit that has ended, from the unit `first` on and without those that
     /// are in `known`: with the bytes that the unit left, or with the reason why there are none.
-    #[expect(clippy::too_many_arguments, reason = "Python passes four of them")]
+    /// Units in `deferred` get neither, if their bytes would have to be downloaded. `last` is the
+    /// last unit that is wanted.
+    #[pyo3(signature = (job, first, known, take, deferred=None, last=u32::MAX))]
+    #[expect(clippy::too_many_arguments, reason = "Python passes six of them")]
     fn results(
         &self,
         py: Python<'_>,
@@ -149,11 +155,20 @@ impl Link {
         first: u32,
         known: &Bound<'_, PyAny>,
         take: &Bound<'_, PyAny>,
+        deferred: Option<&Bound<'_, PyAny>>,
+        last: u32,
     ) -> Result<(), Refusal> {
         let mut results =
             py.detach(|| self.runtime.block_on(Results::open(&self.session, job, first)))?;
         while let Some(unit) = py.detach(|| self.runtime.block_on(results.next()))? {
+            if unit.number > last {
+                break;
+            }
             if known.contains(unit.number)? {
+                continue;
+            }
+            if unit.is_remote() && deferred.map_or(Ok(false), |it| it.contains(unit.number))? {
+                take.call1((unit.number, py.None(), py.None()))?;
                 continue;
             }
             match py.detach(|| self.runtime.block_on(unit.content(&self.session)))? {

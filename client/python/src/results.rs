@@ -61,6 +61,11 @@ impl Results {
 }
 
 impl Ended {
+    /// Whether it has results that would have to be downloaded.
+    pub(crate) fn is_remote(&self) -> bool {
+        self.output.as_ref().is_ok_and(|output| output.inline.is_none())
+    }
+
     /// The bytes that it left, checked against their digest, or why there are none.
     pub(crate) async fn content(
         &self,

@@ -7,19 +7,21 @@ mod findings;
 mod format;
 mod keep;
 mod native;
+mod path;
 mod report;
 mod sample;
 mod scratch;
 mod show;
 mod show_native;
 
+use std::collections::BTreeSet;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use clap::Args;
-use manyhands::job_file::JobFile;
-use manyhands::rehearsal::{self, CompiledJob, RehearsalError};
+use manyhands::job_file::{JobFile, Workflow};
+use manyhands::rehearsal::RehearsalError;
 use manyhands_core::job::manifest::Manifest;
 use manyhands_core::job::private::JobSecret;
 use manyhands_worker::guest;
@@ -29,13 +31,14 @@ use self::compare::{Agreement, Rules};
 use self::findings::Findings;
 use self::keep::keep;
 use self::native::NativeProgram;
+use self::path::{LocalPath, blocking};
 use self::report::CheckRow;
 use self::sample::{NativeRow, SampleRow};
 use super::submit;
 use crate::context::Context;
 use crate::failure::Failure;
 use crate::signals::Signals;
-use crate::terminal::Terminal;
+use crate::terminal::{Terminal, plain};
 use crate::typed::typed;
 
 /// Most units that `--samples` may ask for.
@@ -51,13 +54,17 @@ const INTERRUPTED: i32 = 130;
 ///
 /// The program runs in the same sandbox as on a volunteer's machine. Nothing is sent. With
 /// --native, sample units also run with your native build, in a scratch folder with copies of their
-/// inputs, and must give the same results.
+/// inputs, and must give the same results. Of a workflow, one path runs: a unit of each stage, and
+/// two generations.
 #[derive(Debug, Args)]
 #[command(after_help = "Example: manyhands check examples/mersenne/job.toml --unit 12")]
 pub(crate) struct Check {
     /// The job file
     #[arg(value_name = "JOB.toml")]
     job_file: PathBuf,
+    /// Of a workflow: check only this stage, after the units that it needs
+    #[arg(long, value_name = "NAME")]
+    stage: Option<String>,
     /// Which unit, from 0; the first one unless given
     #[arg(long, value_name = "N", conflicts_with = "set", value_parser = typed::<u32>)]
     unit: Option<u32>,
@@ -95,16 +102,78 @@ impl Check {
     pub(crate) async fn run(self, context: &Context) -> Result<(), Failure> {
         let native = self.native.as_deref().map(NativeProgram::find).transpose()?;
         // Nothing leaves this machine, so private inputs need no real secret.
-        let job_file = submit::read(self.job_file.clone(), JobSecret([0; 32])).await?;
-        submit::doubt(context, &job_file);
-        let checking = self.check(Arc::new(job_file), native.as_ref(), context.terminal);
-        let row = if native.is_some() { until_signal(checking).await? } else { checking.await? };
-        if self.json {
-            context.terminal.json(&row)?;
-        } else {
-            show::show(context.terminal, &row)?;
+        let (workflow, sources) =
+            submit::read_workflow(context, self.job_file.clone(), JobSecret([0; 32])).await?;
+        let checked = self.stages(&workflow)?;
+        let session = if sources.is_empty() { None } else { Some(context.session().await?.0) };
+        let (names, jobs): (Vec<_>, Vec<_>) =
+            workflow.stages.into_iter().map(|it| (it.name, Arc::new(it.job))).unzip();
+        let (terminal, is_single) = (context.terminal, checked.len() == 1);
+        let mut path = LocalPath::new(jobs.clone(), (sources, session), terminal);
+        let (mut rows, mut verdict) = (Vec::new(), Ok(()));
+        for stage in checked {
+            let keep = self
+                .keep
+                .as_ref()
+                .map(|it| if is_single { it.clone() } else { it.join(&names[stage]) });
+            if !self.json && !rows.is_empty() {
+                terminal.line("")?;
+            }
+            let checking = self.check((&jobs[stage], &mut path), native.as_ref(), keep, terminal);
+            let row =
+                if native.is_some() { until_signal(checking).await? } else { checking.await? };
+            if !self.json {
+                show::show(terminal, &row)?;
+            }
+            let excused = row.message.as_ref().filter(|_| path.is_partial);
+            if let Some(message) = excused {
+                terminal.note(&format!(
+                    "warning: stage `{}` could not be checked; it may need the files that it did \
+                     not get here: {}",
+                    names[stage],
+                    plain(message)
+                ));
+            }
+            let is_last = excused.is_some();
+            verdict = if is_last { row.findings.verdict() } else { report::verdict(&row) };
+            rows.push(row);
+            if is_last || verdict.is_err() {
+                break;
+            }
         }
-        report::verdict(&row)
+        match rows.as_slice() {
+            [row] if self.json && is_single => terminal.json(row)?,
+            _ if self.json => terminal.json(&rows)?,
+            _ => {}
+        }
+        verdict
+    }
+
+    /// The numbers of the stages to check.
+    fn stages(&self, workflow: &Workflow) -> Result<Vec<usize>, Failure> {
+        let names: Vec<&str> = workflow.stages.iter().map(|stage| stage.name.as_str()).collect();
+        let hint = match names.as_slice() {
+            [""] => "the job file has no stages".to_owned(),
+            _ => format!("`--stage` takes one of {}", names.join(", ")),
+        };
+        if let Some(name) = &self.stage {
+            let found = names.iter().position(|it| it == name).map(|stage| vec![stage]);
+            return found.ok_or_else(|| {
+                Failure::bad_input(format!("there is no stage {name:?}")).hint(hint)
+            });
+        }
+        let modules: BTreeSet<_> =
+            workflow.stages.iter().map(|it| it.job.manifest.draft().app.module).collect();
+        let is_ambiguous = self.unit.is_some()
+            || !self.set.is_empty()
+            || (self.native.is_some() && modules.len() > 1);
+        if names.len() > 1 && is_ambiguous {
+            return Err(Failure::bad_input(
+                "say which stage `--unit`, `--set` or `--native` is for",
+            )
+            .hint(hint));
+        }
+        Ok((0..names.len()).collect())
     }
 
     /// The units to run; there is at least one.
@@ -115,22 +184,28 @@ impl Check {
                     .hint("`--set` takes the name of an axis or column, and one of its values as the program gets it")
             });
         }
+        // The second generation is the first that reads another one.
+        let second = job.dependencies().generation_units().filter(|it| *it < job.units_total());
+        let (from, count) = second.map_or_else(|| (0, job.units_total()), |width| (width, width));
         Ok(match self.unit {
-            None if self.native.is_some() => sample::spread(job.units_total(), self.samples),
-            unit => vec![unit.unwrap_or(0)],
+            None if self.native.is_some() => {
+                sample::spread(count, self.samples).iter().map(|it| from + it).collect()
+            }
+            unit => vec![unit.unwrap_or(from)],
         })
     }
 
     /// Runs the first unit twice and any others once, each followed by its native run.
     async fn check(
         &self,
-        job: Arc<JobFile>,
+        (job, path): (&Arc<JobFile>, &mut LocalPath),
         native: Option<&NativeProgram>,
+        folder: Option<PathBuf>,
         terminal: Terminal,
     ) -> Result<CheckRow, Failure> {
         let units = self.units(&job.manifest)?;
-        let (first, mut unit) = (units[0], rehearsal::load_unit(&job, units[0])?);
-        let compiled = Arc::new(blocking(&job, CompiledJob::new).await??);
+        let (first, mut unit) = (units[0], path.load(job, units[0]).await?);
+        let compiled = path.compiled(job).await?;
         let copy = unit.clone();
         let (rehearsal, diagnostics) = blocking(&compiled, move |it| it.run_twice(&copy)).await?;
         let mut findings = Findings::default();
@@ -141,11 +216,12 @@ impl Check {
         {
             return Err(Failure::failed(format!("unit {first} would fail on the grid: {why}")));
         }
-        if let Some(folder) = &self.keep {
+        path.record(job, first, &run);
+        if let Some(folder) = &folder {
             keep(folder, &sample::outputs(&run), &run.log, terminal)?;
         }
         let Some(program) = native else {
-            return Ok(report::row(&job, first, &rehearsal, findings, None));
+            return Ok(report::row(job, first, &rehearsal, findings, None));
         };
         let mut sampler = Sampler {
             job: &job.manifest,
@@ -156,13 +232,13 @@ impl Check {
                 mask: self.mask.clone(),
                 skip: self.skip.clone(),
             },
-            keep: self.keep.clone(),
+            keep: folder,
             terminal,
             samples: Vec::new(),
         };
         for index in units {
             if index != first {
-                unit = rehearsal::load_unit(&job, index)?;
+                unit = path.load(job, index).await?;
                 let copy = unit.clone();
                 let diagnostics;
                 (run, diagnostics) = blocking(&compiled, move |it| it.run_once(copy)).await?;
@@ -172,7 +248,7 @@ impl Check {
         }
         let native =
             NativeRow::new(program.path.display().to_string(), sampler.rules, sampler.samples);
-        Ok(report::row(&job, first, &rehearsal, findings, Some(native)))
+        Ok(report::row(job, first, &rehearsal, findings, Some(native)))
     }
 }
 
@@ -208,16 +284,6 @@ impl Sampler<'_> {
         self.samples.push(row);
         Ok(())
     }
-}
-
-/// Runs `work` on a thread that may block.
-async fn blocking<S: Send + Sync + 'static, T: Send + 'static>(
-    shared: &Arc<S>,
-    work: impl FnOnce(&S) -> T + Send + 'static,
-) -> Result<T, Failure> {
-    let shared = Arc::clone(shared);
-    let result = tokio::task::spawn_blocking(move || work(&shared)).await;
-    result.map_err(|error| Failure::failed(format!("the check broke off: {error}")))
 }
 
 /// On a signal, drops `work` to kill the native program and delete its folder, and then exits.

@@ -3,6 +3,7 @@
 use std::io::{self, IsTerminal as _};
 
 use clap::Args;
+use manyhands::workflow;
 use manyhands_proto::v1;
 
 use crate::context::Context;
@@ -13,7 +14,7 @@ use crate::typed::typed;
 
 /// Delete a job that has ended, with its results
 ///
-/// They cannot be brought back. What volunteers earned with it stays theirs.
+/// They cannot be brought back. Of a workflow, all stages are deleted that no other job needs. What volunteers earned with it stays theirs.
 #[derive(Debug, Args)]
 #[command(after_help = "Example: manyhands delete 3")]
 pub(crate) struct Delete {
@@ -30,6 +31,7 @@ impl Delete {
         let (session, _) = context.session().await?;
         let Self { job, yes } = self;
         let found = session.jobs().get(v1::GetJobRequest { job }).await?.into_inner();
+        let found = workflow::total(&found);
         if found.ended_at_ms.is_none() {
             return Err(Failure::failed(format!("job {job} has not ended"))
                 .hint(format!("`manyhands cancel {job}` ends it")));
@@ -38,6 +40,15 @@ impl Delete {
             confirm(&found)?;
         }
         session.jobs().delete(v1::DeleteRequest { job }).await?;
+        for stage in found.stages.iter().filter(|stage| stage.id != job) {
+            if session.jobs().get(v1::GetJobRequest { job: stage.id }).await.is_ok() {
+                let name = plain(workflow::stage_name(stage));
+                context.terminal.note(&format!(
+                    "stage {name} stays as job {}: it belongs to another job too",
+                    stage.id
+                ));
+            }
+        }
         context.terminal.line(&format!("job {job} is deleted"))
     }
 }
@@ -49,7 +60,12 @@ fn confirm(job: &v1::Job) -> Result<(), Failure> {
             .hint("--yes deletes it without asking"));
     }
     let done = job.units.unwrap_or_default().done;
-    let name = plain(&job.name);
+    let name = match job.stages.len() {
+        0 => plain(&job.name),
+        stages => {
+            format!("{} and the {} other stages of its workflow", plain(&job.name), stages - 1)
+        }
+    };
     let question =
         format!("Delete job {} {name} with the results of {done} units for good? [y/N] ", job.id);
     if question::says_yes(&question)? {

@@ -1,11 +1,13 @@
 //! `manyhands fetch`: a job's outputs as files.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use clap::Args;
 use indicatif::ProgressBar;
 use manyhands::fetch::{self, FetchError, Fetched, Reason};
 use manyhands::layout::{INDEX_FILE, Layout};
+use manyhands::session::Session;
+use manyhands::workflow;
 use manyhands_core::base::size::Size;
 use manyhands_proto::v1;
 
@@ -19,7 +21,8 @@ use crate::typed::typed;
 /// Get a job's outputs as files, and a table of them
 ///
 /// If units have one output each, the files are named UNIT-NAME. If they have several, each unit gets a
-/// folder. results.csv lists every unit with its parameters. Fetching again gets only what is missing.
+/// folder. results.csv lists every unit with its parameters. Fetching again gets only what is missing. Each stage of a
+/// workflow gets a folder of its own.
 #[derive(Debug, Args)]
 #[command(after_help = "Example: manyhands fetch 3 --to results")]
 pub(crate) struct Fetch {
@@ -29,13 +32,16 @@ pub(crate) struct Fetch {
     /// The folder for the files [default: job-ID]
     #[arg(long, value_name = "DIR")]
     to: Option<PathBuf>,
+    /// Also get the temporary outputs of a workflow, as far as they have not been discarded
+    #[arg(long)]
+    temporary: bool,
 }
 
 impl Fetch {
     pub(crate) async fn run(self, context: &Context) -> Result<(), Failure> {
         let (session, _) = context.session().await?;
         let job = session.jobs().get(v1::GetJobRequest { job: self.job }).await?.into_inner();
-        let dir = self.to.unwrap_or_else(|| PathBuf::from(format!("job-{}", job.id)));
+        let dir = self.to.clone().unwrap_or_else(|| PathBuf::from(format!("job-{}", job.id)));
         if dir.is_file() {
             return Err(Failure::bad_input(format!(
                 "{}: this is a file, not a folder",
@@ -43,8 +49,24 @@ impl Fetch {
             ))
             .hint("name another folder with --to"));
         }
-        let bar = bar(context, &job);
-        let manifest = fetch::manifest(&session, &job).await.map_err(|error| match error {
+        let mut result = Ok(());
+        for (stage, folder) in workflow::stages(&job).zip(workflow::folders(&job)) {
+            let dir = if folder.is_empty() { dir.clone() } else { dir.join(folder) };
+            // One stage's lost file does not keep the other stages back.
+            result = result.and(self.stage(context, &session, stage, &dir).await);
+        }
+        result
+    }
+
+    async fn stage(
+        &self,
+        context: &Context,
+        session: &Session,
+        job: &v1::Job,
+        dir: &Path,
+    ) -> Result<(), Failure> {
+        let bar = bar(context, job);
+        let manifest = fetch::manifest(session, job).await.map_err(|error| match error {
             FetchError::Download(error) if error.is_lost_blob() => {
                 Failure::failed(format!("the manifest of job {} is lost: {error}", job.id))
                     .hint("submit the job file again: that restores it, and recomputes nothing")
@@ -52,7 +74,8 @@ impl Fetch {
             other => other.into(),
         })?;
         let count = |unit: u32| bar.set_position(unit.into());
-        let fetched = fetch::outputs(&session, job.id, &manifest, &dir, count).await;
+        let fetched =
+            fetch::outputs_with(session, job.id, &manifest, (dir, self.temporary), count).await;
         bar.finish_and_clear();
         let fetched = match fetched {
             Err(FetchError::Incomplete(fetched)) => *fetched,
@@ -66,7 +89,7 @@ impl Fetch {
         }
         terminal.line(&format!(
             "{}: {}, and {INDEX_FILE} with the parameters of each",
-            shown(&dir),
+            shown(dir),
             layout.describe()
         ))?;
         for Reason { words, first, units } in &fetched.reasons {
@@ -81,11 +104,11 @@ impl Fetch {
                 .for_each(|file| terminal.note(&format!("not fetched: {}", plain(file))));
             return Err(FetchError::Incomplete(Box::new(fetched)).into());
         }
-        if let Err(error) = fetch::confirm(&session, &job, &dir).await {
+        if let Err(error) = fetch::confirm(session, job, dir).await {
             terminal
                 .note(&format!("the coordinator still counts the results as unfetched: {error}"));
         }
-        if !is_over(&job) {
+        if !is_over(job) {
             terminal.note("the job goes on: fetch again later to get the rest");
             return Ok(());
         }
@@ -110,6 +133,9 @@ pub(crate) fn describe(fetched: &Fetched) -> String {
     );
     if fetched.files_changed > 0 {
         text.push_str(&format!("; {} files changed", fetched.files_changed));
+    }
+    if fetched.files_temporary > 0 {
+        text.push_str(&format!("; temporary files left out: {}", fetched.files_temporary));
     }
     if fetched.units_failed > 0 {
         text.push_str(&format!("; {} units failed", fetched.units_failed));

@@ -38,7 +38,11 @@ impl Retry {
         let Self { job, memory, cpu, watch } = self;
         let raised = RaisedLimits { memory_bytes: memory, cpu_ms: cpu };
         let raised = (!raised.is_empty()).then(|| raised.into());
-        let reply = session.jobs().retry(v1::RetryRequest { job, raised }).await?.into_inner();
+        let reply = session
+            .jobs()
+            .retry(v1::RetryRequest { job, raised, is_stage_only: false })
+            .await?
+            .into_inner();
         if reply.units > 0 && reply.raised != raised {
             let old = "this coordinator cannot raise limits, and retries with the old ones";
             return Err(Failure::failed(old).hint("ask its operator to update it"));

@@ -1,22 +1,23 @@
 //! `manyhands submit`: from a job file to a job.
 
+mod job;
 mod reuse;
+mod stages;
 
+use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 use clap::Args;
-use manyhands::job_file::{JobFile, JobFileError};
+use manyhands::job_file::{FileCache, JobFile, JobFileError, SourceJob, Workflow, WorkflowFile};
 use manyhands::session::Session;
-use manyhands::submission::{self, SubmitError};
+use manyhands::submission::SubmitError;
 use manyhands::upload::UploadError;
 use manyhands_core::base::size::Size;
-use manyhands_core::job::policy::Policy;
 use manyhands_core::job::private::JobSecret;
-use manyhands_core::trust::{Confidence, Plan};
 use manyhands_proto::identity::Identity;
 use manyhands_proto::v1;
-use serde::Serialize;
 
+pub(crate) use self::job::{Submitted, submit};
 use super::watch;
 use crate::context::Context;
 use crate::failure::Failure;
@@ -26,7 +27,7 @@ use crate::typed::typed;
 /// Submit the job that a job file describes
 ///
 /// The whole job file is checked first: if anything is wrong, nothing is submitted. Submitting the same job
-/// again finds the one that exists.
+/// again finds the one that exists. Of a workflow, only changed stages and those that read them are computed again.
 #[derive(Debug, Args)]
 #[command(after_help = "Example: manyhands submit examples/mersenne/job.toml --watch")]
 pub(crate) struct Submit {
@@ -44,66 +45,123 @@ pub(crate) struct Submit {
     json: bool,
 }
 
-/// A submitted job.
-#[derive(Clone, Debug, Serialize)]
-pub(crate) struct Submitted {
-    /// The job's number.
-    pub(crate) job: u64,
-    /// Whether the same manifest was submitted before.
-    pub(crate) existed: bool,
-    pub(crate) name: String,
-    pub(crate) units: u32,
-    /// Answers that must agree; none where a confidence decides.
-    pub(crate) quorum: Option<u8>,
-    /// What was asked for instead, as in the job file.
-    pub(crate) confidence: Option<String>,
-    /// What follows from it, for people.
-    pub(crate) plan: Option<String>,
-    /// Hexadecimal BLAKE3 of the manifest.
-    pub(crate) manifest: String,
-    pub(crate) uploaded_blobs: usize,
-    pub(crate) uploaded_bytes: u64,
-    /// What has to change before the job can end.
-    pub(crate) cannot_end: Option<String>,
-    /// With `--reuse`: the units that have a result from an earlier job.
-    pub(crate) reused: Option<u64>,
-}
-
 impl Submit {
     pub(crate) async fn run(self, context: &Context) -> Result<(), Failure> {
         // Who has joined nothing is told so below, after what is wrong with the file.
         let secret = context.job_secret().unwrap_or(JobSecret([0; 32]));
-        let job_file = read(self.job_file, secret).await?;
-        doubt(context, &job_file);
+        let (mut workflow, sources) = read_workflow(context, self.job_file.clone(), secret).await?;
         let (session, identity) = context.session().await?;
+        let job = match workflow.is_plain_job().then(|| workflow.stages.pop()).flatten() {
+            Some(stage) => self.submit_job(context, (&session, &identity), stage.job).await?,
+            None => {
+                check_sources(context, &session, &sources).await?;
+                self.submit_workflow(context, (&session, &identity), workflow).await?
+            }
+        };
+        if self.watch {
+            let job = watch::until_over(context, &session, job).await?;
+            return watch::conclude(context, &job);
+        }
+        if !self.json {
+            context.terminal.note(&format!("`manyhands watch {job}` shows how far it is"));
+        }
+        Ok(())
+    }
+
+    async fn submit_workflow(
+        &self,
+        context: &Context,
+        (session, identity): (&Session, &Identity),
+        workflow: Workflow,
+    ) -> Result<u64, Failure> {
+        if self.reuse.is_some() {
+            return Err(Failure::bad_input("--reuse cannot be used for a workflow")
+                .hint("leave it out: unchanged stages are never computed again"));
+        }
+        let submitted = stages::submit_all(session, identity, workflow).await?;
+        if self.json {
+            context.terminal.json(&submitted)
+        } else {
+            stages::tell(context, &submitted)
+        }?;
+        Ok(submitted.job)
+    }
+
+    async fn submit_job(
+        &self,
+        context: &Context,
+        (session, identity): (&Session, &Identity),
+        job_file: JobFile,
+    ) -> Result<u64, Failure> {
         let has_seed = job_file.manifest.seed().is_some();
         let earlier = match self.reuse {
-            None if !self.json => reuse::candidate(&session, &identity, &job_file).await,
+            None if !self.json => reuse::candidate(session, identity, &job_file).await,
             _ => None,
         };
-        let mut submitted = submit(&session, &identity, job_file, self.reuse).await?;
+        let mut submitted = submit(session, identity, job_file, self.reuse).await?;
         if self.reuse.is_some() {
-            submitted.reused = Some(reuse::until_copied(&session, submitted.job).await?);
+            submitted.reused = Some(reuse::until_copied(session, submitted.job).await?);
         }
         if submitted.existed {
-            ended_before(context, &session, submitted.job).await?;
+            ended_before(context, session, submitted.job).await?;
         }
         if self.json {
-            return context.terminal.json(&submitted);
+            return context.terminal.json(&submitted).map(|()| submitted.job);
         }
         tell(context, &submitted)?;
         tell_reuse(context, &submitted, has_seed, earlier)?;
         if let Some(wait) = &submitted.cannot_end {
             context.terminal.note(&format!("the job cannot end for now: {wait}"));
         }
-        if self.watch {
-            let job = watch::until_over(context, &session, submitted.job).await?;
-            return watch::conclude(context, &job);
-        }
-        let job = submitted.job;
-        context.terminal.note(&format!("`manyhands watch {job}` shows how far it is"));
-        Ok(())
+        Ok(submitted.job)
     }
+}
+
+/// Reads a job file with or without stages, and the manifests of the submitted jobs that it reads.
+pub(super) async fn read_workflow(
+    context: &Context,
+    path: PathBuf,
+    secret: JobSecret,
+) -> Result<(Workflow, BTreeMap<u64, SourceJob>), Failure> {
+    let file = WorkflowFile::read(&path)?;
+    let sources = match file.jobs_read() {
+        numbers if numbers.is_empty() => BTreeMap::new(),
+        numbers => manyhands::workflow::sources(&context.session().await?.0, numbers).await?,
+    };
+    let describe =
+        move || file.describe(secret, &FileCache::new(None), &sources).map(|it| (it, sources));
+    let described = tokio::task::spawn_blocking(describe).await;
+    let (workflow, sources) = described
+        .map_err(|error| Failure::failed(format!("reading the job file failed: {error}")))??;
+    // What is probably not meant as it is written.
+    for doubt in workflow.stages.iter().flat_map(|stage| &stage.job.doubts) {
+        context.terminal.note(&plain(doubt));
+    }
+    Ok((workflow, sources))
+}
+
+/// Refuses to read a cancelled job, and warns of one with failed units.
+async fn check_sources(
+    context: &Context,
+    session: &Session,
+    sources: &BTreeMap<u64, SourceJob>,
+) -> Result<(), Failure> {
+    for job in sources.keys().copied() {
+        let found = session.jobs().get(v1::GetJobRequest { job }).await?.into_inner();
+        let v1::UnitCounts { failed, cancelled, total, .. } = found.units.unwrap_or_default();
+        if cancelled > 0 {
+            let message = format!(
+                "the job file reads job {job}, which was cancelled: {cancelled} of its {total} units have no outputs"
+            );
+            return Err(
+                Failure::failed(message).hint(format!("`manyhands retry {job}` computes them"))
+            );
+        }
+        if failed > 0 {
+            context.terminal.note(&format!("{failed} of the {total} units of job {job} failed, so the units that read them will fail too"));
+        }
+    }
+    Ok(())
 }
 
 /// Reads a job file off the async threads: it may hash many large files.
@@ -113,40 +171,6 @@ pub(crate) async fn read(path: PathBuf, secret: JobSecret) -> Result<JobFile, Fa
         Ok(job_file) => Ok(job_file?),
         Err(error) => Err(Failure::failed(format!("reading the job file failed: {error}"))),
     }
-}
-
-/// Tells what is probably not meant as it is written.
-pub(super) fn doubt(context: &Context, job_file: &JobFile) {
-    for doubt in &job_file.doubts {
-        context.terminal.note(&plain(doubt));
-    }
-}
-
-/// Puts what the coordinator lacks, then submits.
-pub(crate) async fn submit(
-    session: &Session,
-    identity: &Identity,
-    job_file: JobFile,
-    source: Option<u64>,
-) -> Result<Submitted, Failure> {
-    let (draft, digest) = (job_file.manifest.draft(), job_file.digest);
-    let (name, units) = (draft.name.clone(), job_file.manifest.units_total());
-    let (confidence, quorum) = (draft.policy.confidence, draft.policy.quorum);
-    let (reply, uploaded) = submission::submit_reusing(session, identity, job_file, source).await?;
-    Ok(Submitted {
-        job: reply.job,
-        existed: reply.existed,
-        name,
-        units,
-        quorum: confidence.is_none().then_some(quorum),
-        confidence: confidence.map(|it| it.to_string()),
-        plan: confidence.map(|it| plan(&it, units)),
-        manifest: digest.to_string(),
-        uploaded_blobs: uploaded.blobs,
-        uploaded_bytes: uploaded.size_bytes,
-        cannot_end: Some(plain(&reply.cannot_end)).filter(|it| !it.is_empty()),
-        reused: None,
-    })
 }
 
 /// Says what became of a job that is submitted again; an error if nothing will come of that.
@@ -204,37 +228,6 @@ fn tell_reuse(
         );
     }
     Ok(())
-}
-
-impl Submitted {
-    /// How sure the answers are to be.
-    pub(crate) fn sure(&self) -> String {
-        match (&self.confidence, self.quorum) {
-            (Some(confidence), _) => format!("confidence {confidence}"),
-            (None, quorum) => {
-                format!("quorum {}", quorum.unwrap_or_else(|| Policy::default().quorum))
-            }
-        }
-    }
-}
-
-/// What a confidence means for the hosts of a job with so many units, and what it costs on the
-/// fewest that it takes and on ten times as many.
-fn plan(confidence: &Confidence, units: u32) -> String {
-    let plan = Plan::new(confidence);
-    let Plan { probation, audits, lead, .. } = plan;
-    let few = plan.founders();
-    let copies = |hosts| {
-        let copies = plan.copies_per_hundred_units(units, hosts);
-        format!("{}.{:02}", copies / 100, copies % 100)
-    };
-    let (at_few, at_many) = (copies(few), copies(few * 10));
-    format!(
-        "plan: of each host, {probation} answers are only compared, and {audits} of the later ones audited at the end; \
-         where answers differ, one must lead by {lead}; about {at_few} copies a unit on {few} hosts, \
-         {at_many} on {}",
-        few * 10
-    )
 }
 
 impl From<JobFileError> for Failure {

@@ -1,20 +1,23 @@
 //! `manyhands verify`: a receipt, and the outputs that it is of, without a coordinator.
 
+mod outputs;
+mod workflow;
+
 use std::fs::File;
 use std::io::Read as _;
 use std::path::{Path, PathBuf};
 
 use clap::Args;
-use manyhands::fetched::{self, FetchedError};
-use manyhands::layout::INDEX_FILE;
+use manyhands::fetched::FetchedError;
+use manyhands::provenance::{self, Provenance};
 use manyhands_core::base::text::decode;
 use manyhands_core::query::Disputes;
-use manyhands_core::unit::results::ResultsDigest;
 use manyhands_os::advice;
-use manyhands_proto::document::receipt::{Outputs, Receipt};
+use manyhands_proto::document::receipt::Receipt;
 use manyhands_proto::document::{DOCUMENT_BYTES_MAX, Signed};
 use manyhands_proto::identity::PublicKey;
 
+use self::outputs::check_outputs;
 use crate::context::{Context, shown};
 use crate::failure::Failure;
 use crate::signer::{self, Signer};
@@ -36,6 +39,9 @@ pub(crate) struct Verify {
     /// A folder that `manyhands fetch` made
     #[arg(long, value_name = "DIR")]
     outputs: Option<PathBuf>,
+    /// Of a workflow: check that this job file and its files are the original inputs
+    #[arg(long, value_name = "JOB.toml")]
+    inputs: Option<PathBuf>,
 }
 
 impl Verify {
@@ -45,12 +51,25 @@ impl Verify {
         let bytes = read(&self.receipt).map_err(|error| wrong(advice::file(&error)))?;
         // Windows PowerShell redirects output as UTF-16 with CRLF.
         let bytes = decode(bytes.clone()).map_or(bytes, |text| text.replace("\r\n", "\n").into());
+        if Provenance::is_claimed_by(&bytes) {
+            let (outputs, inputs) = (self.outputs.as_deref(), self.inputs.as_deref());
+            let arguments =
+                workflow::Arguments { receipt: &self.receipt, key: self.key, outputs, inputs };
+            return workflow::verify(arguments, context, &bytes).await;
+        }
+        if self.inputs.is_some() {
+            return Err(wrong("--inputs is for the receipt of a workflow".to_owned()));
+        }
         let Signed { signer, body } =
             Receipt::open(&bytes).map_err(|error| wrong(error.to_string()))?;
         let signer = Signer::known(context, signer, self.key, &file)?;
         let checked = match &self.outputs {
             None => None,
-            Some(dir) => Some(check_outputs(&body, dir.clone()).await?),
+            Some(dir) => Some(format!(
+                "the {} files that {} lists are its outputs",
+                check_outputs(&body, dir.clone(), Vec::new()).await?.0,
+                shown(dir)
+            )),
         };
         context.terminal.line(&sentence(&body, &signer, checked.as_deref()))?;
         signer::advise(context, &signer);
@@ -61,35 +80,15 @@ impl Verify {
 /// No more than a receipt may have, and a byte to tell that there is more.
 fn read(path: &Path) -> std::io::Result<Vec<u8>> {
     let mut bytes = Vec::new();
-    let max = DOCUMENT_BYTES_MAX as u64 + 1;
-    File::open(path)?.take(max).read_to_end(&mut bytes).map(|_read| bytes)
-}
-
-/// Compares the folder with the receipt; what was found, in words.
-async fn check_outputs(receipt: &Receipt, dir: PathBuf) -> Result<String, Failure> {
-    let Some(outputs) = &receipt.outputs else {
-        return Err(Failure::bad_input(
-            "this receipt names no outputs: it was written before its job had ended",
-        )
-        .hint("when the job has ended, get a new one with `manyhands receipt JOB --json`"));
-    };
-    let folder = shown(&dir);
-    let digesting = tokio::task::spawn_blocking(move || fetched::digest(&dir)).await;
-    let found = digesting.map_err(|error| Failure::failed(error.to_string()))??;
-    if is_same(outputs, &found) {
-        return Ok(format!("the {} files that {folder} lists are its outputs", found.files));
+    let mut file = File::open(path)?.take(DOCUMENT_BYTES_MAX as u64 + 1);
+    file.read_to_end(&mut bytes)?;
+    // In UTF-16, every other byte of its name is zero.
+    let start: Vec<u8> = bytes.iter().copied().filter(|byte| *byte != 0).take(128).collect();
+    if Provenance::is_claimed_by(&start) {
+        file.set_limit(provenance::BYTES_MAX);
+        file.read_to_end(&mut bytes)?;
     }
-    Err(Failure::bad_input(format!(
-        "{folder}: {} files, {} bytes, digest {}: these are not the outputs of the receipt, which \
-         has {} files, {} bytes, digest {}",
-        found.files, found.bytes, found.digest, outputs.files, outputs.size_bytes, outputs.digest
-    ))
-    .hint(format!("every file is as {INDEX_FILE} says, so that is another fetch's, or edited")))
-}
-
-fn is_same(outputs: &Outputs, found: &ResultsDigest) -> bool {
-    let found = (found.digest.to_string(), found.files, found.bytes);
-    found == (outputs.digest.clone(), outputs.files, outputs.size_bytes)
+    Ok(bytes)
 }
 
 /// What is proved, and what is not.

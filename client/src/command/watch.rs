@@ -2,6 +2,7 @@
 
 use clap::Args;
 use manyhands::session::Session;
+use manyhands::workflow;
 use manyhands_proto::v1;
 
 use crate::context::Context;
@@ -28,7 +29,8 @@ impl Watch {
     }
 }
 
-/// Shows the job's progress until it is over, and gives its last state.
+/// Shows the job's progress until it is over, and gives its last state. A workflow counts as one
+/// job.
 pub(crate) async fn until_over(
     context: &Context,
     session: &Session,
@@ -37,6 +39,7 @@ pub(crate) async fn until_over(
     let mut progress = Progress::new(context.terminal);
     let mut states = session.jobs().watch(v1::GetJobRequest { job }).await?.into_inner();
     while let Some(job) = states.message().await? {
+        let job = workflow::total(&job);
         progress.show(&job)?;
         if is_over(&job) {
             progress.finish();

@@ -10,7 +10,7 @@ use manyhands_os::disk;
 use tempfile::NamedTempFile;
 
 use super::FetchError;
-use crate::layout::{INDEX_FILE, LOST, titles};
+use crate::layout::{INDEX_FILE, LOST, TEMPORARY, titles};
 use crate::overwrite::{is_contained, set_aside};
 
 /// The table while it is written; it appears under its name when it is whole.
@@ -47,13 +47,10 @@ impl<'a> Index<'a> {
         unit: u32,
         output: &Output,
         path: &str,
-        is_there: bool,
+        outcome: &str,
     ) -> Result<(), FetchError> {
         let (bytes, digest) = (output.bytes.to_string(), output.digest.to_string());
-        self.line(
-            unit,
-            &[if is_there { "done" } else { LOST }, &output.name, path, &bytes, &digest],
-        )
+        self.line(unit, &[outcome, &output.name, path, &bytes, &digest])
     }
 
     /// A unit that is done and left nothing.
@@ -83,7 +80,7 @@ impl<'a> Index<'a> {
             // Rows of lost outputs and failed units are expected to change.
             let is_data = |line: &[u8]| {
                 let line = String::from_utf8_lossy(line);
-                ![&format!(",{LOST},"), ",failed: ", ",\"failed: "]
+                ![&format!(",{LOST},"), &format!(",{TEMPORARY},"), ",failed: ", ",\"failed: "]
                     .iter()
                     .any(|it| line.contains(it))
             };

@@ -35,6 +35,8 @@ pub struct Fetched {
     pub files_present: u64,
     /// Files that are damaged or missing at the coordinator.
     pub files_lost: u64,
+    /// Temporary outputs, which were left out.
+    pub files_temporary: u64,
     /// The first [`CHANGES_NAMED_MAX`] of them.
     pub lost: Vec<String>,
     /// Bytes of all files.

@@ -3,6 +3,7 @@
 use std::ops::Range;
 
 use manyhands_core::job::manifest::ManifestError;
+use manyhands_core::job::manifest::dependency::DependencyError;
 use toml::Spanned;
 
 use super::inputs::below;
@@ -17,6 +18,12 @@ pub(super) fn span(written: &Written, error: &ManifestError) -> Option<Range<usi
         ManifestError::NoSecret { .. } => None,
         ManifestError::Variable { name } => written.env.get(name).map(Spanned::span),
         ManifestError::Profile { .. } => written.profile.as_ref().map(Spanned::span),
+        ManifestError::Dependency(DependencyError::Confidence) => {
+            written.confidence.as_ref().map(Spanned::span)
+        }
+        ManifestError::Dependency(_) => {
+            written.dependent_inputs().first().map(|(input, _)| input.span())
+        }
         ManifestError::Policy(error) => policy_span(written, error.field),
         ManifestError::OutOfBounds { field, .. } => field_span(written, field),
         ManifestError::Twice { field, name } => twice_span(written, field, name),
@@ -56,6 +63,7 @@ fn field_span(written: &Written, field: &str) -> Option<Range<usize>> {
             };
             written.input.iter().find(at).or_else(|| written.input.first()).map(Spanned::span)
         }
+        "input" => written.dependent_inputs().first().map(|(input, _)| input.span()),
         "outputs" => written.outputs.first().map(Spanned::span),
         "stdin" => written.stdin.as_ref().map(Spanned::span),
         "axis" => axis_span(written, rest.trim().trim_matches('"')),

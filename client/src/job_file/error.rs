@@ -15,6 +15,7 @@ use thiserror::Error;
 
 use super::confidence::ConfidenceTextError;
 use super::table::TableError;
+use super::workflow_error::WorkflowError;
 use crate::quantity::QuantityError;
 
 /// The first thing that is wrong with a job file.
@@ -209,6 +210,9 @@ pub enum Problem {
         /// What the job file allows.
         allowed_bytes: u64,
     },
+    /// Stages, or inputs from other units, do not fit together.
+    #[error(transparent)]
+    Workflow(#[from] WorkflowError),
     /// A rule of all jobs.
     #[error("{}", wording::manifest(.0))]
     Manifest(#[from] ManifestError),

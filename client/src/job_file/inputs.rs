@@ -9,14 +9,18 @@ use super::files::Files;
 use super::source::SourceText;
 use super::written;
 
-/// All inputs, in the order they were written, globs in the order of paths.
+/// The keys of which an `[[input]]` has one.
+pub(super) const CHOICES: &str =
+    "`file`, `files` and `axis`, or in a workflow `stage`, `job` and `previous`";
+
+/// The inputs that are files, in the order they were written, globs in the order of paths.
 pub(super) fn inputs(
     source: &SourceText,
     files: &mut Files<'_>,
     written: &[Spanned<written::Input>],
 ) -> Result<Vec<Input>, JobFileError> {
     let mut inputs = Vec::new();
-    for input in written {
+    for input in written.iter().filter(|input| !input.get_ref().is_dependent()) {
         inputs.extend(one(source, files, input)?);
     }
     Ok(inputs)
@@ -56,7 +60,7 @@ fn one(
             };
             Ok(vec![Input { path, source: Source::Axis(axis.get_ref().clone()) }])
         }
-        _ => Err(fail(Problem::OneOf { key: "input", choices: "`file`, `files` and `axis`" })),
+        _ => Err(fail(Problem::OneOf { key: "input", choices: CHOICES })),
     }
 }
 
@@ -82,16 +86,19 @@ pub(super) fn outputs(written: &[Spanned<String>]) -> Vec<String> {
     files.map(|path| kept(path)).collect()
 }
 
-/// The standard input.
+/// The standard input, unless it comes from another unit.
 pub(super) fn stdin(
     source: &SourceText,
     files: &mut Files<'_>,
     written: &Spanned<written::Stdin>,
-) -> Result<Source, JobFileError> {
+) -> Result<Option<Source>, JobFileError> {
     let stdin = written.get_ref();
+    if written::Input::from(stdin.clone()).is_dependent() {
+        return Ok(None);
+    }
     match (&stdin.file, &stdin.axis) {
-        (Some(file), None) => files.one("stdin.file", file).map(Source::Fixed),
-        (None, Some(axis)) => Ok(Source::Axis(axis.get_ref().clone())),
+        (Some(file), None) => files.one("stdin.file", file).map(Source::Fixed).map(Some),
+        (None, Some(axis)) => Ok(Some(Source::Axis(axis.get_ref().clone()))),
         _ => {
             let problem = Problem::OneOf { key: "stdin", choices: "`file` and `axis`" };
             Err(source.error(written.span(), problem))

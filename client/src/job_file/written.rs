@@ -7,8 +7,8 @@ use std::collections::BTreeMap;
 use serde::Deserialize;
 use toml::Spanned;
 
-/// The whole file.
-#[derive(Debug, Deserialize)]
+/// The whole file, or one `[[stage]]` of it.
+#[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct Written {
     /// The job's name for people.
@@ -16,6 +16,7 @@ pub(super) struct Written {
     /// What it is for.
     pub(super) description: Option<Spanned<String>>,
     /// The wasm module, relative to the job file.
+    #[serde(default = "absent")]
     pub(super) module: Spanned<String>,
     /// `command` or `step`. May be left out: the module's exports tell.
     pub(super) kind: Option<Spanned<Kind>>,
@@ -29,7 +30,7 @@ pub(super) struct Written {
     /// `"*.png"`, and folders. What the program prints is always kept, as `stdout`.
     #[serde(default)]
     pub(super) outputs: Vec<Spanned<String>>,
-    /// What the program finds around it: 2 to 4. May be left out: the program and the job tell.
+    /// What the program finds around it: 2 to 5. May be left out: the program and the job tell.
     pub(super) profile: Option<Spanned<u32>>,
     /// Makes a unit's random numbers depend only on this number and the unit's parameters.
     pub(super) seed: Option<u64>,
@@ -58,6 +59,17 @@ pub(super) struct Written {
     /// What one unit may cost.
     #[serde(default)]
     pub(super) limits: Limits,
+    /// Outputs that only later units need. They are not fetched, and are discarded once those units
+    /// have finished.
+    #[serde(default)]
+    pub(super) temporary: Vec<Spanned<String>>,
+    /// The stages of a workflow. The file's other keys are their defaults.
+    #[serde(default)]
+    pub(super) stage: Vec<Spanned<Written>>,
+}
+
+fn absent() -> Spanned<String> {
+    Spanned::new(0..0, String::new())
 }
 
 /// How the program is driven.
@@ -70,18 +82,32 @@ pub(super) enum Kind {
     Step,
 }
 
-/// Standard input: exactly one of the two.
-#[derive(Debug, Deserialize)]
+/// Standard input. Its keys are those of an [`Input`].
+#[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct Stdin {
     /// A file, the same for every unit.
     pub(super) file: Option<Spanned<String>>,
     /// The unit's file on this axis.
     pub(super) axis: Option<Spanned<String>>,
+    stage: Option<Spanned<String>>,
+    job: Option<Spanned<u64>>,
+    previous: Option<Spanned<String>>,
+    output: Option<Spanned<String>>,
+    #[serde(default)]
+    at: BTreeMap<String, Spanned<toml::Value>>,
+    first: Option<Box<Spanned<Input>>>,
 }
 
-/// One `[[input]]`: exactly one of `file`, `files` and `axis`.
-#[derive(Debug, Deserialize)]
+impl From<Stdin> for Input {
+    fn from(stdin: Stdin) -> Self {
+        let Stdin { file, axis, stage, job, previous, output, at, first } = stdin;
+        Self { file, axis, stage, job, previous, output, at, first, ..Self::default() }
+    }
+}
+
+/// One `[[input]]`: exactly one of `file`, `files`, `axis`, `stage`, `job` and `previous`.
+#[derive(Clone, Debug, Default, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct Input {
     /// Where the program finds it, such as `"sky.fil"` or `"/in/sky.fil"`; with `files`, the folder of all of them. May be
@@ -93,10 +119,67 @@ pub(super) struct Input {
     pub(super) files: Option<Spanned<Patterns>>,
     /// The unit's file on this axis.
     pub(super) axis: Option<Spanned<String>>,
+    /// An output of this stage. Its axes become this stage's, unless they are gathered or in `at`.
+    pub(super) stage: Option<Spanned<String>>,
+    /// The same of a job that was submitted before.
+    pub(super) job: Option<Spanned<u64>>,
+    /// An output of the unit one step earlier on this axis, which counts the generations.
+    pub(super) previous: Option<Spanned<String>>,
+    /// Which output. Default: `path`, or the only one there is.
+    pub(super) output: Option<Spanned<String>>,
+    /// With `stage` or `job`: one unit reads the outputs of all units.
+    #[serde(default)]
+    pub(super) gather: bool,
+    /// With `stage` or `job`: one unit reads the outputs of all units with the same values on these
+    /// axes.
+    pub(super) group_by: Option<Spanned<Vec<Spanned<String>>>>,
+    /// With `stage` or `job`: only the units with these values, such as `{ generation = "last" }`.
+    #[serde(default)]
+    pub(super) at: BTreeMap<String, Spanned<toml::Value>>,
+    /// With `stage` or `job`: pairs of a unit and a unit that it reads, instead of matching axes.
+    pub(super) pairs: Option<Vec<(u32, u32)>>,
+    /// With `previous`: what the first generation reads. Default: nothing.
+    pub(super) first: Option<Box<Spanned<Input>>>,
+}
+
+impl Input {
+    /// Whether it has a key of an input that comes from other units.
+    pub(super) fn is_dependent(&self) -> bool {
+        let has_origin = self.stage.is_some() || self.job.is_some() || self.previous.is_some();
+        let selects =
+            self.gather || self.group_by.is_some() || self.pairs.is_some() || !self.at.is_empty();
+        has_origin || selects || self.output.is_some() || self.first.is_some()
+    }
+}
+
+impl Written {
+    /// The inputs that come from other units, each with whether it is the standard input.
+    pub(super) fn dependent_inputs(&self) -> Vec<(Spanned<Input>, bool)> {
+        let stdin = self
+            .stdin
+            .iter()
+            .map(|it| (Spanned::new(it.span(), it.get_ref().clone().into()), true));
+        let files = self
+            .input
+            .iter()
+            .filter(|it| it.get_ref().is_dependent())
+            .map(|it| (it.clone(), false));
+        files.chain(stdin).filter(|(input, _)| input.get_ref().is_dependent()).collect()
+    }
+
+    /// Those inputs, and what their first generations read.
+    pub(super) fn origins(&self) -> Vec<Input> {
+        let inputs = self.dependent_inputs().into_iter().map(|(input, _)| input.into_inner());
+        inputs
+            .flat_map(|mut input| {
+                input.first.take().map(|it| it.into_inner()).into_iter().chain([input])
+            })
+            .collect()
+    }
 }
 
 /// One `[[axis]]`: exactly one of `values`, `range`, `files` and `table`.
-#[derive(Debug, Deserialize)]
+#[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct Axis {
     /// What placeholders and inputs call it. May be left out with `table`.
@@ -136,7 +219,7 @@ fn one() -> i64 {
 }
 
 /// A glob such as `"data/*.fil"`, or several.
-#[derive(Debug, Deserialize)]
+#[derive(Clone, Debug, Deserialize)]
 #[serde(untagged)]
 pub(super) enum Patterns {
     /// One.
@@ -146,7 +229,7 @@ pub(super) enum Patterns {
 }
 
 /// `[quorum]`.
-#[derive(Debug, Default, Deserialize)]
+#[derive(Clone, Debug, Default, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct Quorum {
     /// Equal answers of different volunteers that are needed. Default: 2.
@@ -157,7 +240,7 @@ pub(super) struct Quorum {
 }
 
 /// `[limits]` of one unit.
-#[derive(Debug, Default, Deserialize)]
+#[derive(Clone, Debug, Default, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct Limits {
     /// From handing out to report, such as `"1 day"`. Default: 7 days.

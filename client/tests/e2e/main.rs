@@ -41,5 +41,6 @@ mod sharing;
 mod standing;
 mod updating;
 mod volunteers;
+mod workflows;
 
 use manyhands_test_support::{browser, governed, grid, http, process, random};

@@ -184,6 +184,7 @@ fn the_commands_of_the_pages_do_what_is_written() {
     assert!(verified.contains("are its outputs"), "{verified}");
     reader.types("manyhands ledger export ledger.jsonl");
     reader.types("manyhands ledger verify ledger.jsonl --key KEY");
+    run_workflow(&mut reader, &short);
 
     let listed = reader.types("manyhands scientists --data grid");
     assert!(listed.contains("STORED"), "{listed}");
@@ -225,6 +226,23 @@ fn the_commands_of_the_pages_do_what_is_written() {
         reader.written, known,
         "each command of the pages is run here, or left out with a reason"
     );
+}
+
+/// Two stages with the program of that job file become jobs 3 and 4.
+fn run_workflow(reader: &mut Reader, job_file: &str) {
+    let module = job_file.lines().find(|line| line.starts_with("module")).unwrap();
+    let stage =
+        |name| format!("[[stage]]\nname = '{name}'\nargs = ['7']\noutputs = ['result.txt']");
+    let [first, second] = ["first", "second"].map(stage);
+    let study = format!(
+        "name = 'study'\n{module}\n{first}\n{second}\nstdin = {{ stage = 'first', output = 'result.txt' }}"
+    );
+    fs::write(reader.dir.path().join("job.toml"), study).unwrap();
+    assert!(reader.types("manyhands submit job.toml --watch").contains("job 4 is finished"));
+    reader.types("manyhands fetch 4 --to study");
+    reader.types("manyhands receipt 4 --json > receipt.json");
+    let verify = "manyhands verify receipt.json --outputs study --inputs job.toml --key KEY";
+    assert!(reader.types(verify).contains("are the original inputs"));
 }
 
 #[test]

@@ -147,7 +147,7 @@ impl Chaos {
     /// The outputs of a job, once it has ended.
     fn results(&self, job: JobNumber) -> BTreeMap<String, Vec<u8>> {
         let mut files = self.grid.finish(job);
-        files.remove("results.csv");
+        files.retain(|name, _| !name.ends_with("results.csv") && !name.contains("/."));
         files
     }
 

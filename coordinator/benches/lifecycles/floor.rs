@@ -56,6 +56,7 @@ pub(crate) fn unit(index: u32, step: u32) -> WorkUnit {
         _ => UnitState::Done { canonical: 0 },
     };
     WorkUnit {
+        dataflow: None,
         id: id(index),
         reused_from: None,
         state,

@@ -6,6 +6,7 @@ use std::path::Path;
 use bytes::Bytes;
 use manyhands_coordinator::{Config, Coordinator, SiteConfig};
 use manyhands_core::base::digest::Digest;
+use manyhands_core::job::manifest::Manifest;
 use manyhands_net::link::{self, KEY_HEADER};
 use manyhands_proto::convert::{MANIFEST_SIGNATURE, encode_manifest};
 use manyhands_proto::identity::Identity;
@@ -76,8 +77,12 @@ impl Grid {
 
     /// Submits a job of so many units, as the operator.
     pub(crate) async fn submit(&self, units: u32) -> u64 {
+        self.submit_manifest(&manifest("lifecycles", units)).await
+    }
+
+    pub(crate) async fn submit_manifest(&self, manifest: &Manifest) -> u64 {
         let (operator, channel) = self.operator().await;
-        let (manifest, digest) = encode_manifest(&manifest("lifecycles", units)).unwrap();
+        let (manifest, digest) = encode_manifest(manifest).unwrap();
         let mut blobs = BlobsClient::new(channel.clone());
         for bytes in [Bytes::from_static(MODULE), manifest] {
             let (digest, size_bytes) = (digest_bytes(Digest::of(&bytes)), bytes.len() as u64);

@@ -1,11 +1,14 @@
 //! A thousand hosts that compute nothing.
 
+use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
 use bytes::Bytes;
 use manyhands_core::base::digest::Digest;
+use manyhands_core::job::manifest::dependency::question;
+use manyhands_core::job::manifest::profile;
 use manyhands_proto::identity::Identity;
 use manyhands_proto::statement;
 use manyhands_proto::v1;
@@ -153,20 +156,44 @@ impl Load {
 async fn host(number: usize, channel: Channel, run: Arc<Run>) {
     let mut stream = Stream::attach(number, channel).await;
     stream.round(run.replicas, Vec::new()).await;
-    let mut leases = stream.answers(false, &run).await.unwrap();
+    let mut leases = stream.answers(false, &run.is_over).await.unwrap();
     // Of a job of which nothing is known yet a host gets less than it wants.
     while leases.len() < run.replicas as usize / 4 {
         stream.round(run.replicas, stream.successes(leases)).await;
-        leases = stream.answers(true, &run).await.unwrap();
+        leases = stream.answers(true, &run.is_over).await.unwrap();
     }
     run.start.wait().await;
     while !run.is_over.load(Ordering::Relaxed) {
         let turn = run.pace.lock().unwrap().as_mut().map_or_else(Instant::now, Pace::turn);
         tokio::time::sleep_until(turn.into()).await;
         stream.round(run.replicas, stream.successes(leases)).await;
-        let Some(more) = stream.answers(true, &run).await else { return };
+        let Some(more) = stream.answers(true, &run.is_over).await else { return };
         run.latencies.lock().unwrap().push(turn.elapsed());
         leases = more;
+    }
+}
+
+/// Hosts that take whatever jobs there are, as fast as they can.
+pub(crate) struct Hosts {
+    is_over: Arc<AtomicBool>,
+    tasks: JoinSet<()>,
+}
+
+impl Hosts {
+    /// Each of them asks for `replicas` at a time.
+    pub(crate) async fn connect(grid: &Grid, count: usize, replicas: u32) -> Self {
+        let (mut hosts, channel) =
+            (Self { is_over: Arc::default(), tasks: JoinSet::new() }, grid.channel().await);
+        for number in 0..count {
+            let stream = Stream::attach(number, channel.clone()).await;
+            hosts.tasks.spawn(stream.work(replicas, Arc::clone(&hosts.is_over)));
+        }
+        hosts
+    }
+
+    pub(crate) async fn stop(self) {
+        self.is_over.store(true, Ordering::Relaxed);
+        tokio::time::timeout(PATIENCE, self.tasks.join_all()).await.unwrap();
     }
 }
 
@@ -175,22 +202,33 @@ pub(crate) struct Stream {
     to: mpsc::Sender<v1::WorkerMessage>,
     from: Streaming<v1::CoordinatorMessage>,
     identity: Identity,
-    /// Of the one job there is.
-    manifest: Digest,
+    /// By job.
+    manifests: BTreeMap<u64, Digest>,
 }
 
 impl Stream {
     pub(crate) async fn attach(number: usize, channel: Channel) -> Self {
         let mut work = WorkClient::new(channel);
-        let enrol = enrolment(&format!("host {number}"), "");
+        let mut enrol = enrolment(&format!("host {number}"), "");
+        enrol.capabilities.as_mut().unwrap().profiles.push(profile::DEPENDENT);
         work.enrol(as_host(number, enrol)).await.unwrap();
         let (to, messages) = mpsc::channel(4);
         let stream = as_host(number, ReceiverStream::new(messages));
         say(&to, Out::Hello(v1::Hello::default())).await;
         let from = work.attach(stream).await.unwrap().into_inner();
-        let mut stream = Self { to, from, identity: identity(number), manifest: Digest([0; 32]) };
+        let mut stream = Self { to, from, identity: identity(number), manifests: BTreeMap::new() };
         assert!(matches!(stream.next().await, Some(In::Welcome(_))));
         stream
+    }
+
+    async fn work(mut self, replicas: u32, is_over: Arc<AtomicBool>) {
+        let mut reports = Vec::new();
+        loop {
+            let has_reported = !reports.is_empty();
+            self.round(replicas, reports).await;
+            let Some(leases) = self.answers(has_reported, &is_over).await else { return };
+            reports = self.successes(leases);
+        }
     }
 
     pub(crate) async fn next(&mut self) -> Option<In> {
@@ -199,8 +237,13 @@ impl Stream {
 
     /// Reports of all these, as if they had been computed.
     fn successes(&self, leases: Vec<v1::Lease>) -> Vec<v1::Report> {
-        let ended =
-            leases.into_iter().map(|lease| stated_success(lease.replica.unwrap(), &self.manifest));
+        let ended = leases.into_iter().map(|lease| {
+            let (replica, inputs) = (lease.replica.unwrap(), lease.inputs_digest[..].try_into());
+            stated_success(
+                replica,
+                &question(self.manifests[&replica.job], inputs.ok().map(Digest)),
+            )
+        });
         ended.collect()
     }
 
@@ -216,7 +259,11 @@ impl Stream {
 
     /// Waits for leases, and for the acknowledgement of reports if there were any; `None` when the
     /// run is over.
-    async fn answers(&mut self, has_reported: bool, run: &Run) -> Option<Vec<v1::Lease>> {
+    async fn answers(
+        &mut self,
+        has_reported: bool,
+        is_over: &AtomicBool,
+    ) -> Option<Vec<v1::Lease>> {
         let (mut is_acknowledged, mut leases) = (!has_reported, Vec::new());
         while !is_acknowledged || leases.is_empty() {
             let next = tokio::time::timeout(Duration::from_secs(1), self.next()).await;
@@ -226,14 +273,15 @@ impl Stream {
                     is_acknowledged = true;
                 }
                 Ok(Some(In::Leases(granted))) => {
-                    if let Some(job) = granted.jobs.last() {
-                        self.manifest = Digest(job.manifest[..].try_into().unwrap());
+                    for job in &granted.jobs {
+                        self.manifests
+                            .insert(job.job, Digest(job.manifest[..].try_into().unwrap()));
                     }
                     leases.extend(granted.leases);
                 }
                 Ok(Some(In::Ended(_) | In::Notices(_))) => {}
                 Ok(other) => panic!("{other:?}"),
-                Err(_nothing) if run.is_over.load(Ordering::Relaxed) => return None,
+                Err(_nothing) if is_over.load(Ordering::Relaxed) => return None,
                 Err(_nothing) => {}
             }
         }

@@ -18,6 +18,7 @@ mod load;
 mod memory;
 mod receipt;
 mod site;
+mod workflows;
 
 use std::time::Duration;
 
@@ -46,6 +47,9 @@ fn main() {
     }
     if std::env::args().any(|argument| argument == "site") {
         return runtime().block_on(Box::pin(site::measure()));
+    }
+    if std::env::args().any(|argument| argument == "workflows") {
+        return runtime().block_on(Box::pin(workflows::measure()));
     }
     receipt();
     if std::env::args().any(|argument| argument == "receipt") {

@@ -54,12 +54,23 @@ impl Reader {
         &self,
         rows: impl FnOnce(&SqliteStore) -> Result<T, StoreError> + Send + 'static,
     ) -> Result<T, EngineError> {
+        let found = self.read_unflushed(rows).await;
+        self.on_disk.reached().await?;
+        found
+    }
+
+    /// Reads rows that may not be durable yet, for a caller who verifies them against durable ones.
+    ///
+    /// # Errors
+    /// When the store fails or is closed.
+    pub(crate) async fn read_unflushed<T: Send + 'static>(
+        &self,
+        rows: impl FnOnce(&SqliteStore) -> Result<T, StoreError> + Send + 'static,
+    ) -> Result<T, EngineError> {
         let (answer, answered) = oneshot::channel();
         let question: Question = Box::new(move |store| drop(answer.send(rows(store))));
         self.questions.send(question).await.map_err(|_unsent| EngineError::Closed)?;
-        let found = answered.await.map_err(|_gone| EngineError::Closed)?;
-        self.on_disk.reached().await?;
-        found.map_err(|error| {
+        answered.await.map_err(|_gone| EngineError::Closed)?.map_err(|error| {
             tracing::error!(%error, "a question could not be answered");
             EngineError::Failed
         })

@@ -6,16 +6,14 @@ pub(crate) mod reuse;
 mod submit;
 mod view;
 mod watch;
+pub(crate) mod workflow;
 
 use std::pin::Pin;
 use std::sync::Arc;
 
 use futures_util::stream::Stream;
 use manyhands_core::account::rank::Rank;
-use manyhands_core::api::command::{
-    Adjust, Administer, Admit, Cancel, Command, Delete, ExpiryMark, Retry,
-};
-use manyhands_core::api::refusal::Refusal;
+use manyhands_core::api::command::{Adjust, Administer, Admit, Command, ExpiryMark};
 use manyhands_core::api::reply::Reply;
 use manyhands_core::base::digest::Digest;
 use manyhands_core::base::id::JobId;
@@ -33,7 +31,6 @@ use tonic::{Request, Response, Status};
 use super::admin::page;
 use super::callers::engine_key;
 use super::{RpcResult, Shared, status};
-use crate::rpc::read_manifest;
 
 /// The service `Jobs`.
 #[derive(Debug)]
@@ -89,6 +86,17 @@ impl v1::jobs_server::Jobs for Jobs {
         submit::submit(&self.0, key, request, Some(JobId(source))).await.map(Response::new)
     }
 
+    async fn define_workflow(
+        &self,
+        request: Request<v1::DefineWorkflowRequest>,
+    ) -> RpcResult<v1::DefineWorkflowReply> {
+        let key = self.0.callers.member(&request).await?;
+        let stages =
+            request.into_inner().stages.into_iter().map(|it| (JobId(it.job), it.temporary));
+        let job = workflow::define(&self.0, key, stages.collect()).await?;
+        Ok(Response::new(v1::DefineWorkflowReply { job: job.0 }))
+    }
+
     async fn adjust(&self, request: Request<v1::AdjustRequest>) -> RpcResult<v1::Job> {
         let key = self.0.callers.key(&request)?;
         let v1::AdjustRequest { job: id, held: is_held, priority, deadline_ms } =
@@ -96,13 +104,9 @@ impl v1::jobs_server::Jobs for Jobs {
         let too_high = |_| Status::invalid_argument("priority: must be between 0 and 255");
         let priority = priority.map(u8::try_from).transpose().map_err(too_high)?;
         let (id, deadline_ms) = (JobId(id), deadline_ms.map(Span));
-        let adjust = |job, by| Command::Adjust(Adjust { job, by, is_held, priority, deadline_ms });
-        match self.0.execute(self.order(key, id, adjust).await?).await? {
-            Reply::Adjusted => {
-                view::message(&self.0, job(&self.0, id).await?).await.map(Response::new)
-            }
-            _ => Err(status::confused()),
-        }
+        let adjust = Adjust { job: id, by: engine_key(key), is_held, priority, deadline_ms };
+        workflow::adjust(self, key, adjust).await?;
+        view::message(&self.0, job(&self.0, id).await?).await.map(Response::new)
     }
 
     async fn list(&self, request: Request<v1::ListJobsRequest>) -> RpcResult<v1::ListJobsReply> {
@@ -156,7 +160,7 @@ impl v1::jobs_server::Jobs for Jobs {
             let refused = "the outputs of a job are for those who submitted it";
             return Err(Status::permission_denied(refused));
         }
-        Ok(Response::new(Box::pin(outputs::stream(Arc::clone(&self.0), job.id, from))))
+        Ok(Response::new(Box::pin(outputs::stream(Arc::clone(&self.0), job, from))))
     }
 
     async fn confirm_fetch(
@@ -180,14 +184,8 @@ impl v1::jobs_server::Jobs for Jobs {
     async fn cancel(&self, request: Request<v1::CancelRequest>) -> RpcResult<v1::Job> {
         let key = self.0.callers.key(&request)?;
         let id = JobId(request.into_inner().job);
-        let cancel = self.order(key, id, |job, by| Command::Cancel(Cancel { job, by })).await?;
-        match self.0.execute(cancel).await? {
-            Reply::Cancelling { .. } => {
-                let job = job(&self.0, id).await?;
-                view::message(&self.0, job).await.map(Response::new)
-            }
-            _ => Err(status::confused()),
-        }
+        workflow::cancel(self, key, id).await?;
+        view::message(&self.0, job(&self.0, id).await?).await.map(Response::new)
     }
 
     async fn retry(&self, request: Request<v1::RetryRequest>) -> RpcResult<v1::RetryReply> {
@@ -195,37 +193,17 @@ impl v1::jobs_server::Jobs for Jobs {
         let request = request.into_inner();
         let (id, raised) =
             (JobId(request.job), RaisedLimits::from(request.raised.unwrap_or_default()));
-        let retry =
-            self.order(key, id, |job, by| Command::Retry(Retry { job, by, raised })).await?;
-        if !raised.is_empty() {
-            let job = job(&self.0, id).await?;
-            if matches!(retry, Command::Retry(Retry { by, .. }) if by != job.submitter) {
-                return Err(status::refused(&Refusal::NotSubmitter(id)));
-            }
-            let manifest = read_manifest(&self.0, job.manifest).await?;
-            raised
-                .check(manifest.draft())
-                .map_err(|it| Status::invalid_argument(it.to_string()))?;
-        }
-        match self.0.execute(retry).await? {
-            Reply::Retrying { units } => {
-                Ok(Response::new(v1::RetryReply { units: units.into(), raised: request.raised }))
-            }
-            _ => Err(status::confused()),
-        }
+        let units = workflow::retry(self, key, (id, request.is_stage_only), raised).await?;
+        Ok(Response::new(v1::RetryReply { units, raised: request.raised }))
     }
 
     async fn delete(&self, request: Request<v1::DeleteRequest>) -> RpcResult<v1::DeleteReply> {
         let key = self.0.callers.key(&request)?;
         let id = JobId(request.into_inner().job);
-        let delete = self.order(key, id, |job, by| Command::Delete(Delete { job, by })).await?;
-        match self.0.execute(delete).await? {
-            Reply::Deleted => {
-                tracing::info!(job = %id, by = %key, "a job was deleted");
-                Ok(Response::new(v1::DeleteReply {}))
-            }
-            _ => Err(status::confused()),
+        for job in workflow::delete(self, key, id).await? {
+            tracing::info!(%job, by = %key, "a job was deleted");
         }
+        Ok(Response::new(v1::DeleteReply {}))
     }
 
     async fn why(&self, request: Request<v1::WhyRequest>) -> RpcResult<v1::WhyReply> {

@@ -34,6 +34,9 @@ fn code(refusal: &Refusal) -> Code {
         | Refusal::Ended(_)
         | Refusal::StillCopying { .. }
         | Refusal::NotAudited(_)
+        | Refusal::DependentReuse
+        | Refusal::Needed { .. }
+        | Refusal::SourceUnits { .. }
         | Refusal::InviteExpired
         | Refusal::InviteUsedUp
         | Refusal::LeaseExpired(_)
@@ -47,6 +50,7 @@ fn code(refusal: &Refusal) -> Code {
         | Refusal::NoCheckpoints { .. } => Code::FailedPrecondition,
         Refusal::UnknownJob(_)
         | Refusal::Deleted(_)
+        | Refusal::UnknownSource(_)
         | Refusal::UnknownUnit { .. }
         | Refusal::UnknownLease(_)
         | Refusal::NeverEnrolled(_)

@@ -3,6 +3,7 @@
 mod claims;
 mod forgetting;
 mod hello;
+mod inputs;
 mod leases;
 mod reports;
 mod session;
@@ -61,6 +62,11 @@ impl v1::work_server::Work for Work {
             }
             _ => Err(status::confused()),
         }
+    }
+
+    async fn inputs(&self, request: Request<v1::InputsRequest>) -> RpcResult<v1::UnitInputs> {
+        let key = engine_key(self.0.callers.key(&request)?);
+        inputs::page(&self.0, key, request.into_inner()).await.map(Response::new)
     }
 
     async fn kept(&self, request: Request<v1::KeptRequest>) -> RpcResult<v1::KeptReply> {

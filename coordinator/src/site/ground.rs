@@ -41,6 +41,19 @@ pub struct UploadedJob {
     pub secret: Option<JobSecret>,
     /// What is probably not meant as it is written.
     pub doubts: Vec<String>,
+    /// If it is a workflow: all its stages in the order of submission, the last being `manifest`.
+    pub stages: Vec<UploadedStage>,
+}
+
+/// One stage of an uploaded workflow.
+#[derive(Debug)]
+pub struct UploadedStage {
+    /// Its manifest, which is among the blobs now.
+    pub manifest: Digest,
+    /// The secret that it was given, if its inputs are private.
+    pub secret: Option<JobSecret>,
+    /// Its temporary outputs.
+    pub temporary: Vec<String>,
 }
 
 /// What is known before the coordinator serves.

@@ -12,6 +12,7 @@ mod raised_limits;
 mod replica;
 mod statement;
 mod unit;
+mod workflow;
 
 pub(super) use dispute::{DisputeBody, dispute};
 pub(super) use host::{HostBody, host};
@@ -22,3 +23,4 @@ pub(super) use job::{
 pub(super) use joining::{AccountBody, InviteBody, account, invite, invited_volunteer};
 pub(super) use statement::{EvidenceBody, evidence};
 pub(super) use unit::{UnitBody, unit, unit_state_column};
+pub(super) use workflow::{LinksBody, UpdateBody, links, update};

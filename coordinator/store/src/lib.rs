@@ -14,7 +14,9 @@ mod ledger;
 mod open;
 mod read;
 mod recent;
+mod select;
 mod shown;
+mod workflows;
 mod write;
 
 #[cfg(test)]

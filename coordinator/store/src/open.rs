@@ -14,7 +14,7 @@ use super::{forgetting, ledger};
 const APPLICATION_ID: i32 = 0x4d48_4e44;
 
 /// How many steps [`migrations`] has.
-const FORMAT: usize = 14;
+const FORMAT: usize = 15;
 
 /// The first format whose free pages are clean.
 const CLEAN_SINCE: usize = 11;
@@ -216,6 +216,7 @@ fn migrations() -> Migrations<'static> {
         M::up(include_str!("../migrations/0012_administrators.sql")),
         M::up(include_str!("../migrations/0013_deleted.sql")),
         M::up(include_str!("../migrations/0014_adjusted.sql")),
+        M::up(include_str!("../migrations/0015_workflows.sql")),
     ];
     Migrations::new(steps.to_vec())
 }

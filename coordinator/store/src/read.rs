@@ -1,5 +1,7 @@
 //! Rows on their way out: the core's port.
 
+use std::sync::Arc;
+
 use manyhands_core::account::Account;
 use manyhands_core::account::invite::Invite;
 use manyhands_core::api::audit_log::AuditLogEntry;
@@ -12,14 +14,15 @@ use manyhands_core::credit::ledger::{Head, LedgerRow};
 use manyhands_core::host::Host;
 use manyhands_core::host::volunteer::Volunteer;
 use manyhands_core::job::Job;
+use manyhands_core::job::workflow::{Links, Update};
 use manyhands_core::store::{LastIds, Store, StoreError, Voucher, Write};
 use manyhands_core::trust::job_stats::HostJobStats;
 use manyhands_core::trust::statement::Equivocation;
 use manyhands_core::unit::WorkUnit;
 use manyhands_core::unit::dispute::Dispute;
-use rusqlite::{Params, Row, params};
+use rusqlite::{Params, params};
 
-use super::codec::{backend, key, narrow, signed, stamp, unit_id, unit_key, unsigned};
+use super::codec::{key, narrow, signed, stamp, unit_id, unit_key, unsigned};
 use super::{SqliteStore, body, disputes, ledger};
 
 /// A query for whole rows of one kind, put together when this is compiled.
@@ -38,32 +41,7 @@ macro_rules! rows {
     };
 }
 
-/// A row as a tuple of SQLite values. It is decoded outside SQLite's callback, with our errors.
-pub(super) trait Columns: for<'a> TryFrom<&'a Row<'a>, Error = rusqlite::Error> {}
-
-impl<T: for<'a> TryFrom<&'a Row<'a>, Error = rusqlite::Error>> Columns for T {}
-
 impl SqliteStore {
-    pub(super) fn list<R: Columns, T>(
-        &self,
-        sql: &str,
-        params: impl Params,
-        decode: fn(R) -> Result<T, StoreError>,
-    ) -> Result<Vec<T>, StoreError> {
-        let mut statement = self.connection.prepare_cached(sql).map_err(backend)?;
-        let rows = statement.query_map(params, |row| R::try_from(row)).map_err(backend)?;
-        rows.map(|row| decode(row.map_err(backend)?)).collect()
-    }
-
-    pub(super) fn one<R: Columns, T>(
-        &self,
-        sql: &str,
-        params: impl Params,
-        decode: fn(R) -> Result<T, StoreError>,
-    ) -> Result<Option<T>, StoreError> {
-        Ok(self.list(sql, params, decode)?.pop())
-    }
-
     fn unit_ids(&self, sql: &str, params: impl Params) -> Result<Vec<UnitId>, StoreError> {
         self.list(sql, params, |(key,)| unit_id(key))
     }
@@ -180,6 +158,15 @@ impl Store for SqliteStore {
         self.jobs_where(sql, [body::JOB_SWEPT, body::JOB_DELETING, signed(limit as u64)])
     }
 
+    fn links(&self, job: JobId) -> Result<Option<Arc<Links>>, StoreError> {
+        self.cached_links(job)
+    }
+
+    fn updates(&self, limit: usize) -> Result<Vec<Update>, StoreError> {
+        let sql = "select body from update_queue order by id limit ?1";
+        self.list(sql, [signed(limit as u64)], body::update)
+    }
+
     fn unit(&self, id: UnitId) -> Result<Option<WorkUnit>, StoreError> {
         if let Some(unit) = self.recent.units.take(unit_key(id)) {
             return Ok(Some(unit));
@@ -205,6 +192,15 @@ impl Store for SqliteStore {
             rows!(unit "indexed by unit_ready
              where ready_at <= ?1 and id between ?2 and ?3 order by id limit ?4"),
             params![stamp(now), first, last, signed(limit as u64)],
+        )
+    }
+
+    fn units_released(&self, job: JobId, limit: usize) -> Result<Vec<WorkUnit>, StoreError> {
+        let (first, last) = keys(job, 0);
+        self.units_where(
+            rows!(unit "indexed by unit_released
+             where state = 6 and id between ?1 and ?2 order by id limit ?3"),
+            params![first, last, signed(limit as u64)],
         )
     }
 

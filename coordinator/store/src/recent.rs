@@ -1,8 +1,10 @@
 //! Caches recently written rows, which are usually read again soon, to avoid decoding them.
 
 use std::cell::RefCell;
+use std::sync::Arc;
 
 use manyhands_core::host::Host;
+use manyhands_core::job::workflow::Links;
 use manyhands_core::unit::WorkUnit;
 
 /// Slots for units. One with two answers takes about 1.5 KiB.
@@ -11,16 +13,24 @@ const UNITS: usize = 32_768;
 /// Slots for hosts.
 const HOSTS: usize = 1_024;
 
+/// Slots for the links of dependent jobs.
+const LINKS: usize = 128;
+
 /// What the database has, for those who ask soon. Valid only beside the one connection that writes.
 #[derive(Debug)]
 pub(super) struct Recent {
     pub(super) units: RowCache<WorkUnit>,
     pub(super) hosts: RowCache<Host>,
+    pub(super) links: RowCache<Arc<Links>>,
 }
 
 impl Default for Recent {
     fn default() -> Self {
-        Self { units: RowCache::new(UNITS), hosts: RowCache::new(HOSTS) }
+        Self {
+            units: RowCache::new(UNITS),
+            hosts: RowCache::new(HOSTS),
+            links: RowCache::new(LINKS),
+        }
     }
 }
 
@@ -29,6 +39,7 @@ impl Recent {
     pub(super) fn clear(&self) {
         self.units.clear();
         self.hosts.clear();
+        self.links.clear();
     }
 }
 

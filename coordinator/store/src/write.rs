@@ -22,6 +22,9 @@ impl SqliteStore {
     pub(super) fn write(&self, write: Write) -> Result<(), StoreError> {
         match write {
             Write::PutJob(job) => self.put_job(&job),
+            Write::PutLinks(job, links) => self.put_links(job, links),
+            Write::PushUpdate(update) => self.push_update(update),
+            Write::PopUpdates(count) => self.pop_updates(count),
             Write::PutUnit(unit) => self.put_unit(unit),
             Write::PutHost(host) => self.put_host(*host),
             Write::PutVolunteer(volunteer) => self.put_volunteer(&volunteer),

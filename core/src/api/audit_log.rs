@@ -59,6 +59,8 @@ pub fn describe(command: &Command) -> (String, Option<Key>) {
         | Command::Submit(_)
         | Command::Extend(_)
         | Command::CopyResults(_)
+        | Command::DefineWorkflow(_)
+        | Command::Discard(_)
         | Command::Come(_)
         | Command::Go(_)
         | Command::Foresee(_)

@@ -14,6 +14,7 @@ use crate::job::manifest::Manifest;
 use crate::job::raised_limits::RaisedLimits;
 use crate::job::requirement::Capabilities;
 pub use crate::job::reuse::CopyResults;
+pub use crate::job::workflow::DefineWorkflow;
 use crate::schedule::host_tracker::Presence;
 use crate::trust::commitment::Salt;
 use crate::trust::statement::{Class, Proof};
@@ -34,6 +35,10 @@ pub enum Command {
     Extend(Box<Extend>),
     /// Copies the next batch of reused results.
     CopyResults(CopyResults),
+    /// Makes one workflow of submitted jobs.
+    DefineWorkflow(DefineWorkflow),
+    /// Discards a job's temporary outputs, if it and its readers are complete.
+    Discard(JobId),
     /// Holds or releases a job, or changes its priority or deadline.
     Adjust(Adjust),
     /// A host is connected, or computes more or less than it did. Nothing of it is stored.
@@ -207,7 +212,7 @@ pub struct ReplicaReport {
 /// That a host signed its answer.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Signed {
-    /// The manifest whose unit it says that it computed.
+    /// The [question](crate::job::manifest::dependency::question) that it says it answered.
     pub manifest: Digest,
     /// The signature, and the way from the statement to it.
     pub proof: Proof,

@@ -38,6 +38,35 @@ pub enum Refusal {
     /// The results of a job with a confidence are audited when it finishes.
     #[error("job {0} has a confidence and has not finished, so its results are not audited yet")]
     NotAudited(JobId),
+    /// A manifest reads a job that does not exist.
+    #[error(
+        "it reads the outputs of a job that was deleted or never submitted (manifest {0}): submit \
+         that job again"
+    )]
+    UnknownSource(Digest),
+    /// A manifest describes the job that it reads wrongly.
+    #[error("it reads job {job} as if that had {assumed} units, but it has {units_total}")]
+    SourceUnits {
+        /// The job that is read.
+        job: JobId,
+        /// How many units the dependency assumes.
+        assumed: u32,
+        /// How many there are.
+        units_total: u32,
+    },
+    /// The inputs of a dependent unit are unknown when it is submitted.
+    #[error("units that read other units cannot be reused")]
+    DependentReuse,
+    /// Another job needs this one.
+    #[error(
+        "job {job} is needed by job {by}, which reads it or has it as a stage: delete job {by} first"
+    )]
+    Needed {
+        /// The job that was to be deleted.
+        job: JobId,
+        /// The job that needs it.
+        by: JobId,
+    },
     /// The job has no such unit.
     #[error("there is no unit {unit}; the job has {units_total} units, from 0")]
     UnknownUnit {

@@ -33,8 +33,10 @@ pub enum Reply {
         /// Whether it is new; the same manifest was handed in before if not.
         is_new: bool,
     },
-    /// To `Come`, `Go`, `Pause`, `MarkExpiry` and `Repair`.
+    /// To `Come`, `Go`, `Pause`, `MarkExpiry`, `Repair` and `Discard`.
     Noted,
+    /// To `DefineWorkflow`: the job whose number is the workflow's.
+    WorkflowDefined(JobId),
     /// To `Foresee`.
     Foreseen(Forecast),
     /// To `Request`.
@@ -123,6 +125,8 @@ pub struct LeaseGrant {
     pub replay: Option<Replay>,
     /// Limits that replace the manifest's.
     pub raised: RaisedLimits,
+    /// Of a dependent unit: the digest of the inputs from its predecessors.
+    pub inputs: Option<Digest>,
 }
 
 /// Why a host gets no work.

@@ -26,6 +26,18 @@ pub const COLUMNS_MAX: usize = 256;
 pub const ENV_MAX: usize = 256;
 /// Most inputs of a unit.
 pub const INPUTS_MAX: usize = 20_000;
+/// Most inputs of a job that are outputs of other units, as they are written in its manifest.
+pub const DEPENDENCIES_MAX: usize = 1_000;
+/// Most inputs that all units of a job together take from other units.
+pub const EDGES_MAX: u64 = 100_000_000;
+/// Most pairs of a unit and its predecessor that a manifest lists one by one.
+pub const LISTED_EDGES_MAX: usize = 1_000_000;
+/// Most stages of a workflow.
+pub const STAGES_MAX: usize = 100;
+/// Most patterns of temporary outputs of a stage.
+pub const TEMPORARY_MAX: usize = 64;
+/// Most jobs that read one job, and most workflows that have it as a stage.
+pub const READERS_MAX: usize = 10_000;
 /// Most inputs of a unit that are private.
 pub const PRIVATE_INPUTS_MAX: usize = 64;
 /// Most outputs of a unit, standard output included.
@@ -107,5 +119,10 @@ pub const PROBATION_LEASES_MAX: usize = 16;
 pub const PROFILES_MAX: usize = 16;
 /// Most results that one command copies from another job.
 pub const REUSE_BATCH: usize = 200;
+/// Unit rows that one command reads to update dependent units. It finishes the unit that it is at,
+/// which may have [`INPUTS_MAX`] predecessors.
+pub const UPDATE_READS: usize = 4_000;
+/// Queued updates of dependent units that one `Expire` takes.
+pub const UPDATE_BATCH: usize = 200;
 /// Units that wait for a host to recompute their lost outputs.
 pub const REPAIR_BATCH: usize = 256;

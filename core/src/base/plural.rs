@@ -7,7 +7,7 @@ pub(crate) fn counted(number: usize, noun: &str) -> String {
 }
 
 /// Such as `1 unit` or `3 units`.
-pub(crate) fn units(number: u32) -> String {
+pub fn units(number: u32) -> String {
     counted(number as usize, "unit")
 }
 

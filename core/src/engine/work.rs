@@ -8,6 +8,7 @@ pub(super) mod fresh;
 pub(super) mod hold;
 pub(super) mod lease_budget;
 mod ready;
+pub(super) mod released;
 pub(super) mod repair;
 pub(super) mod role;
 pub(super) mod search;

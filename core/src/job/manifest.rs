@@ -7,6 +7,7 @@
 pub mod artefact;
 pub mod axis;
 mod check;
+pub mod dependency;
 pub mod draft;
 pub mod error;
 pub mod kept;
@@ -19,6 +20,7 @@ pub mod unit;
 
 pub use artefact::{AppVersion, Artefact, Input, Source};
 pub use axis::{Axis, Values};
+pub use dependency::{Dependencies, Dependency};
 pub use draft::Draft;
 pub use error::ManifestError;
 pub use table::Table;
@@ -40,6 +42,7 @@ pub struct Manifest {
     env: Vec<(String, Template)>,
     units_total: u32,
     seed: Option<seed::Seed>,
+    dependencies: Dependencies,
 }
 
 impl Manifest {
@@ -55,7 +58,50 @@ impl Manifest {
         check::privacy(&draft)?;
         check::profile(&draft)?;
         draft.policy.check()?;
-        Ok(Self { draft, args, env, units_total, seed: None })
+        Ok(Self {
+            draft,
+            args,
+            env,
+            units_total,
+            seed: None,
+            dependencies: Dependencies::default(),
+        })
+    }
+
+    /// Sets the inputs that units take from other units.
+    ///
+    /// # Errors
+    /// If they do not fit the rest of the manifest, or exceed a limit.
+    pub fn with_dependencies(self, list: Vec<Dependency>) -> Result<Self, ManifestError> {
+        let dependencies = Dependencies::new(self.lengths().collect(), list)?;
+        if !dependencies.is_empty() {
+            dependency::against_draft(&dependencies, &self.draft)?;
+        }
+        Ok(Self { dependencies, ..self })
+    }
+
+    /// The inputs that units take from other units.
+    #[must_use]
+    pub fn dependencies(&self) -> &Dependencies {
+        &self.dependencies
+    }
+
+    /// The files that are named one by one, as inputs of all units or of the first generation.
+    pub fn fixed_files(&self) -> impl Iterator<Item = &Artefact> {
+        let own = self.draft.inputs.iter().map(|input| &input.source).chain(&self.draft.stdin);
+        let firsts = self.dependencies.list().iter().filter_map(Dependency::first);
+        own.chain(firsts).filter_map(|source| match source {
+            Source::Fixed(file) => Some(file),
+            Source::Axis(_) => None,
+        })
+    }
+
+    /// All files that the manifest names, but for the program.
+    pub fn files(&self) -> impl Iterator<Item = &Artefact> {
+        self.fixed_files().chain(self.draft.axes.iter().flat_map(|axis| match &axis.values {
+            Values::Files(files) => files.as_slice(),
+            Values::List(_) | Values::Range { .. } | Values::Table(_) => &[],
+        }))
     }
 
     /// Sets the job's seed; see [`unit_seed`](Self::unit_seed).
@@ -81,7 +127,7 @@ impl Manifest {
     #[must_use]
     pub fn unit_seed(&self, digest: &Digest, index: u32) -> [u8; 32] {
         match &self.seed {
-            Some(seed) => seed.of_unit(&unit::positions(&self.draft.axes, index)),
+            Some(seed) => seed.of_unit(&axis::positions(&self.draft.axes, index)),
             None => unit_seed(digest, index),
         }
     }
@@ -120,9 +166,12 @@ impl Manifest {
     /// How long the axes of the grid are.
     #[must_use]
     pub fn shape(&self) -> Shape {
-        let lengths = self.draft.axes.iter().map(|axis| axis.values.count());
+        Shape::new(self.lengths())
+    }
+
+    fn lengths(&self) -> impl Iterator<Item = u32> {
         // Their product is a number of units, which is far smaller.
-        Shape::new(lengths.map(|length| u32::try_from(length).unwrap_or(u32::MAX)))
+        self.draft.axes.iter().map(|axis| u32::try_from(axis.values.count()).unwrap_or(u32::MAX))
     }
 
     /// Which units read the same file, if files are on an axis and more than one unit reads each. Of several such axes,
@@ -139,10 +188,12 @@ impl Manifest {
         unit.iter().flat_map(UnitSpec::salts).map(|salt| secret.key(&salt)).collect()
     }
 
-    /// What unit `index` is; `None` if there is no such unit.
+    /// What unit `index` is, without the inputs from its predecessors; `None` if there is no such
+    /// unit.
     #[must_use]
     pub fn unit(&self, index: u32) -> Option<UnitSpec> {
-        (index < self.units_total).then(|| unit::spec(&self.draft, &self.args, &self.env, index))
+        let Self { draft, args, env, dependencies, .. } = self;
+        (index < self.units_total).then(|| unit::spec(draft, args, env, dependencies, index))
     }
 
     /// The first unit that has these values, by the names of axes and columns.

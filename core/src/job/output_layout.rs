@@ -15,6 +15,9 @@ pub const INDEX_FILE: &str = "results.csv";
 /// The outcome in that table of an output that is damaged or missing at the coordinator.
 pub const LOST: &str = "lost";
 
+/// The outcome in that table of a temporary output, which is not fetched.
+pub const TEMPORARY: &str = "temporary";
+
 /// How a job's outputs are laid out.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Layout {

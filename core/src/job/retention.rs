@@ -23,7 +23,7 @@ pub struct Retention {
 pub struct Held {
     /// Which.
     pub job: JobId,
-    /// When it ended, if it has.
+    /// When it ended, if it has and no other job needs it.
     pub ended_at: Option<Timestamp>,
     /// What it holds.
     pub bytes: u64,
@@ -40,7 +40,7 @@ pub enum Action {
 
 impl From<&Job> for Held {
     fn from(job: &Job) -> Self {
-        let ended_at = job.ended_at.filter(|_| job.is_ended());
+        let ended_at = job.ended_at.filter(|_| job.is_ended() && job.needed_by().is_none());
         Self { job: job.id, ended_at, bytes: job.stored_bytes }
     }
 }
@@ -107,7 +107,7 @@ impl Retention {
     /// The warning for a job whose unfetched results may be deleted.
     #[must_use]
     pub fn warning(&self, job: &Job, grace: Span, now: Timestamp) -> Option<String> {
-        if !self.awaits_fetch(job) {
+        if !self.awaits_fetch(job) || job.needed_by().is_some() {
             return None;
         }
         let by_time = self.kept_until(job, grace, now).map(|at| format!("in {}", at.since(now)));

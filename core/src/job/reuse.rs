@@ -30,6 +30,9 @@ pub enum Mismatch {
         Size(*.0)
     )]
     Memory(u64),
+    /// A dependent unit's inputs are unknown when it is submitted.
+    #[error("units that read other units cannot be reused; unchanged stages are never recomputed")]
+    Dependent,
     /// The source's results may exceed the new limit.
     #[error("`limits.output` is lower than in that job")]
     OutputLimit,
@@ -45,6 +48,9 @@ pub enum Mismatch {
 /// # Errors
 /// The first difference that rules reuse out.
 pub fn check(source: &Manifest, target: &Manifest) -> Result<(), Mismatch> {
+    if !source.dependencies().is_empty() || !target.dependencies().is_empty() {
+        return Err(Mismatch::Dependent);
+    }
     let (old, new) = (source.draft(), target.draft());
     let same = [
         ("seed", source.seed() == target.seed()),

@@ -9,7 +9,7 @@ use crate::job::{Counts, Tally};
 use crate::trust::job_stats::HostJobStats;
 use crate::trust::{Confidence, Reached};
 use crate::unit::replica::{Replica, Verdict};
-use crate::unit::results::{Results, is_kept};
+use crate::unit::results::{Results, UnitInputs, is_kept};
 use crate::unit::{UnitState, WorkUnit};
 
 /// A job as far as its units were read. Its numbers agree with each other even if the job moved on
@@ -30,6 +30,8 @@ pub struct Survey {
     pub parts: BTreeMap<HostId, HostJobStats>,
     /// The outputs.
     pub results: Results,
+    /// The inputs from which the dependent units computed them.
+    pub inputs: UnitInputs,
     /// What disputes about the units came to. They are rows of their own, which whoever surveys reads too.
     pub disputes: Disputes,
     /// Reused results, by the job that computed them. The other fields include them.
@@ -67,12 +69,16 @@ impl Survey {
     pub fn add(&mut self, unit: &WorkUnit) {
         self.counts.waiting = self.counts.waiting.saturating_sub(1);
         *match &unit.state {
+            UnitState::Blocked | UnitState::Released => &mut self.counts.waiting,
             UnitState::Open => &mut self.counts.open,
             UnitState::Validated { .. } => &mut self.counts.validated,
             UnitState::Done { .. } => &mut self.counts.done,
             UnitState::Failed { .. } => &mut self.counts.failed,
             UnitState::Cancelled => &mut self.counts.cancelled,
         } += 1;
+        if unit.is_waiting() {
+            return;
+        }
         *self.copies.entry(number(unit.copies().count())).or_default() += 1;
         self.tally.reopened = self.tally.reopened.saturating_add(unit.reopened.into());
         unit.copies().for_each(|replica| self.hear(replica));
@@ -91,6 +97,9 @@ impl Survey {
                 let reused = self.reused.entry(origin.job).or_default();
                 reused.units += 1;
                 reused.valid += u32::from(number(agreeing));
+            }
+            if let Some(inputs) = unit.inputs() {
+                self.inputs.add(unit.id.index, &inputs);
             }
             for output in canonical.outputs().iter().filter(|output| is_kept(output)) {
                 self.results.add(unit.id.index, &output.name, &output.digest, output.bytes);

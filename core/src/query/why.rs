@@ -1,7 +1,7 @@
 //! One sentence on why something does not move.
 
 use super::listed::job;
-use super::{Disputes, disputed};
+use super::{Disputes, disputed, has_unstarted, workflow};
 use crate::api::refusal::Refusal;
 use crate::api::reply::Idle;
 use crate::base::id::{HostId, JobId, UnitId};
@@ -88,8 +88,10 @@ fn explain_job(job: &Job) -> String {
         JobState::Open => {
             let begun = counts.open + counts.validated;
             let (waiting, ended) = (counts.waiting, counts.ended());
+            let awaited =
+                if job.workflow.is_dependent { "their inputs or a host" } else { "a host" };
             format!(
-                "job {id} goes on: of {}, {waiting} wait for a host, {begun} have begun, \
+                "job {id} goes on: of {}, {waiting} wait for {awaited}, {begun} have begun, \
                  {ended} have ended",
                 units(job.units_total),
             )
@@ -110,6 +112,11 @@ fn explain_unit(store: &dyn Store, id: UnitId, now: Timestamp) -> Found<String> 
     if let Some(origin) = unit.as_ref().and_then(|unit| unit.reused_from) {
         return Ok(Ok(format!("unit {id} needs no host: it reuses the result of unit {origin}")));
     }
+    let is_blocked = unit.as_ref().is_none_or(|unit| unit.state == UnitState::Blocked);
+    if is_blocked && job.workflow.is_dependent && job.counts.waiting > 0 {
+        return workflow::explain_blocked(store, id).map(Ok);
+    }
+    let unit = unit.filter(|unit| !unit.is_waiting());
     let wants_host = unit.as_ref().is_none_or(|it| it.ready_at.is_some() || it.turn.is_some());
     if let Some(wait) = Wait::of_paused(&job).filter(|_| wants_host) {
         return Ok(Ok(format!("unit {id} waits for its job; {wait}")));
@@ -135,7 +142,9 @@ fn explain_fresh(store: &dyn Store, job: &Job, id: UnitId) -> Result<String, Sto
     // Where the order is secret, how many come before is secret, too.
     // Where units go to hosts for their files, none is behind another.
     let place = match (job.order, job.file_axis) {
-        (Order(None), None) => format!(", behind {}", units(id.index.saturating_sub(next))),
+        (Order(None), None) if !job.workflow.is_dependent => {
+            format!(", behind {}", units(id.index.saturating_sub(next)))
+        }
         (Order(_), _) => String::new(),
     };
     Ok(format!("unit {id} waits for its first host{place}; {hosts}"))
@@ -149,6 +158,7 @@ fn explain_begun(
 ) -> Result<String, StoreError> {
     let id = unit.id;
     Ok(match &unit.state {
+        UnitState::Blocked | UnitState::Released => explain_fresh(store, job, id)?,
         UnitState::Open => explain_open(store, job, unit, now)?,
         UnitState::Validated { canonical } | UnitState::Done { canonical } => {
             let canonical = unit.replica_id(*canonical);
@@ -348,7 +358,7 @@ fn idle(store: &dyn Store, host: &Host, now: Timestamp) -> Result<Option<Idle>, 
                     continue;
                 }
                 let ready = store.units_ready(job.id, now, 0, limit)?;
-                let has_fresh = job.counts.waiting > 0 && bound.is_none();
+                let has_fresh = has_unstarted(store, job)? && bound.is_none();
                 if has_fresh
                     || ready.iter().any(|unit| unit.eligibility(host) != Eligibility::Barred)
                 {

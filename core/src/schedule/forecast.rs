@@ -27,6 +27,9 @@ pub enum Wait {
     /// Results are being copied from this job.
     #[error("it is copying the results that it reuses from job {0}")]
     Reusing(JobId),
+    /// Its remaining units need results of this job.
+    #[error("it waits for results of job {0}")]
+    Source(JobId),
     /// The operator gives nothing out for a while.
     #[error("the grid is paused by its operator: what is begun is finished, and the rest waits")]
     Paused,
@@ -148,6 +151,7 @@ impl Wait {
             | Self::SharedNetwork { .. } => true,
             Self::Held(_)
             | Self::Reusing(_)
+            | Self::Source(_)
             | Self::Paused
             | Self::Away { .. }
             | Self::HostErrors { .. }

@@ -4,13 +4,16 @@
 //! of it: whatever is forgotten is found again from the rows of units, or given in the order of the job.
 //! `engine/LOCALITY.md` says what follows from it, and what must not.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, VecDeque};
 
-use crate::base::id::{HostId, JobId};
+use crate::base::id::{HostId, JobId, UnitId};
 use crate::base::limits::JOBS_OPEN_MAX;
 
 /// Files of all jobs that one host is known to have.
 pub const FILES_PER_HOST_MAX: usize = 16;
+
+/// Released units for which one host is known to have the input.
+const SUCCESSORS_PER_HOST_MAX: usize = 64;
 
 /// Hosts of which something is known.
 const HOSTS_MAX: usize = 65_536;
@@ -26,6 +29,8 @@ type File = (JobId, u32);
 pub struct Locality {
     /// What each host was leased, the newest last.
     hosts: BTreeMap<HostId, Vec<File>>,
+    /// The released units whose input each host has computed, the newest last.
+    successors: BTreeMap<HostId, VecDeque<UnitId>>,
     /// From which of a file's units on to look for one that nobody had.
     nexts: BTreeMap<File, u32>,
     /// The file that the next host without one is given.
@@ -49,6 +54,37 @@ impl Locality {
     /// Takes everything away that is known of the host.
     pub fn forget(&mut self, host: HostId) {
         self.hosts.remove(&host);
+        self.successors.remove(&host);
+    }
+
+    /// Records that the host has computed the largest input of a released unit.
+    pub fn note_successor(&mut self, host: HostId, unit: UnitId) {
+        let units = self.successors.entry(host).or_default();
+        if !units.contains(&unit) {
+            units.push_back(unit);
+        }
+        if units.len() > SUCCESSORS_PER_HOST_MAX {
+            units.pop_front();
+        }
+        if self.successors.len() > HOSTS_MAX {
+            self.successors.pop_first();
+        }
+    }
+
+    /// Records that the unit has started.
+    pub fn forget_successor(&mut self, host: HostId, unit: UnitId) {
+        if let Some(units) = self.successors.get_mut(&host) {
+            units.retain(|known| *known != unit);
+        }
+    }
+
+    /// The indexes of the job's units whose input the host has computed, in ascending order.
+    #[must_use]
+    pub fn successors(&self, host: HostId, job: JobId) -> Vec<u32> {
+        let units = self.successors.get(&host).into_iter().flatten();
+        let mut indexes: Vec<u32> = units.filter(|it| it.job == job).map(|it| it.index).collect();
+        indexes.sort_unstable();
+        indexes
     }
 
     /// The files of the job that the host was leased, the newest first.

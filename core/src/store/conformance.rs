@@ -12,6 +12,7 @@ pub mod scientists;
 mod story;
 pub mod trusted;
 mod twin;
+mod workflows;
 
 use super::Store;
 

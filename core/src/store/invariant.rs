@@ -12,6 +12,7 @@ mod snapshot;
 mod stored;
 mod unit;
 mod violation;
+mod workflow;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -52,6 +53,7 @@ pub fn check(store: &dyn Store) -> Result<(), Violation> {
     job_stats::check(store, &snapshot.units, &snapshot.jobs)?;
     stored::check(&snapshot.units, &snapshot.jobs)?;
     reuse::check(&snapshot)?;
+    workflow::check(store, &snapshot)?;
     check_leases(&snapshot)?;
     ledger::check(store, &snapshot)
 }
@@ -68,7 +70,7 @@ pub fn check_step(before: &dyn Store, after: &dyn Store) -> Result<(), Violation
         let new = new.ok_or_else(|| broken(format_args!("unit {} has vanished", old.id)))?;
         let is_discarded = old.reused_from.is_some() && new.reopened > old.reopened;
         if !is_discarded {
-            unit::check_step(old, new, &after.hosts)?;
+            unit::check_step(old, new, (&after.jobs[&old.id.job], &after.hosts))?;
         }
     }
     before.hosts.values().try_for_each(|old| host::check_step(old, &after.hosts))?;
@@ -83,8 +85,11 @@ pub fn check_step(before: &dyn Store, after: &dyn Store) -> Result<(), Violation
         let is_retried = has_failed
             && new.is_some_and(|new| new.ended_at.is_none_or(|at| Some(at) > old.ended_at));
         let is_deleted = new.is_some_and(|new| new.deleted_at.is_some());
+        // Its units follow their predecessors, which `workflow` checks.
+        let follows =
+            new.is_some_and(|new| new.workflow.is_dependent || new.workflow.temporary_until > 0);
         ensure(
-            is_same || is_reopened || is_retried || is_deleted,
+            is_same || is_reopened || is_retried || is_deleted || follows,
             format_args!("job {id} changed after its end"),
         )?;
     }
@@ -104,7 +109,15 @@ fn is_as_before(old: &Job, new: &Job) -> bool {
     let policy = Policy { priority, deadline_ms, lease_ms, ..old.policy };
     may_be_later
         && stored_bytes >= old.stored_bytes
-        && *new == Job { tally, stored_bytes, policy, expiry, ..old.clone() }
+        && *new
+            == Job {
+                tally,
+                stored_bytes,
+                policy,
+                expiry,
+                workflow: new.workflow.clone(),
+                ..old.clone()
+            }
 }
 
 /// The counts of a job are those of its units, and each unit is counted once.
@@ -112,8 +125,9 @@ fn check_counts<'a>(job: &Job, units: impl Iterator<Item = &'a WorkUnit>) -> Res
     let mut rows = 0_u32;
     let mut found = Counts { waiting: job.counts.waiting, ..Counts::default() };
     for unit in units {
-        rows += 1;
+        rows += u32::from(!unit.is_waiting());
         match unit.state {
+            UnitState::Blocked | UnitState::Released => {}
             UnitState::Open => found.open += 1,
             UnitState::Validated { .. } => found.validated += 1,
             UnitState::Done { .. } => found.done += 1,
@@ -159,7 +173,8 @@ fn check_end(job: &Job) -> Result<(), Violation> {
         return ensure(job.is_taken_back(), format_args!("job {} was deleted and goes on", job.id));
     }
     let has_ended = job.counts.ended() == job.units_total;
-    let goes_on = matches!(job.state, JobState::Settling(_) | JobState::Retrying { .. });
+    let goes_on = matches!(job.state, JobState::Settling(_) | JobState::Retrying { .. })
+        || (job.state == JobState::Open && job.workflow.updates > 0);
     let has_ended = has_ended && !goes_on;
     ensure(job.is_ended() == has_ended, format_args!("job {}: its end", job.id))?;
     ensure(job.ended_at.is_some() == has_ended, format_args!("job {}: ended_at", job.id))

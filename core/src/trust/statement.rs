@@ -42,7 +42,8 @@ pub enum Class {
 /// contradict itself.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Statement {
-    /// The digest of the job's manifest.
+    /// The digest of the job's manifest. For a dependent unit it also covers the inputs: see
+    /// [`question`](crate::job::manifest::dependency::question).
     pub manifest: Digest,
     /// The replica, by the coordinator's numbers.
     pub replica: ReplicaId,

@@ -1,10 +1,8 @@
 //! One digest over all outputs of a job, to verify fetched files.
 
 use crate::base::digest::Digest;
+pub use crate::job::manifest::kept::STDOUT;
 use crate::unit::replica::Output;
-
-/// The name of what a program printed.
-pub const STDOUT: &str = "stdout";
 
 /// What the digest is for. Another layout gets another name.
 const CONTEXT: &str = "manyhands 2026 outputs of a job v1";
@@ -58,6 +56,26 @@ impl Results {
     pub fn digest(&self) -> ResultsDigest {
         let digest = Digest(self.hasher.finalize().into());
         ResultsDigest { digest, files: self.files, bytes: self.bytes }
+    }
+}
+
+/// A digest over the inputs from which a job's dependent units computed their results.
+#[derive(Clone, Debug, Default)]
+pub struct UnitInputs(Option<Box<blake3::Hasher>>);
+
+impl UnitInputs {
+    /// Adds the next unit that has a result, with the digest of its inputs.
+    pub fn add(&mut self, unit: u32, inputs: &Digest) {
+        let new = || {
+            Box::new(blake3::Hasher::new_derive_key("manyhands 2026 inputs of a job's units v1"))
+        };
+        self.0.get_or_insert_with(new).update(&unit.to_le_bytes()).update(inputs.as_bytes());
+    }
+
+    /// The digest; `None` if no unit was added.
+    #[must_use]
+    pub fn digest(&self) -> Option<Digest> {
+        self.0.as_ref().map(|hasher| Digest(hasher.finalize().into()))
     }
 }
 

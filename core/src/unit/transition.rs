@@ -115,6 +115,7 @@ pub fn stands(unit: &WorkUnit, policy: &Policy, counts: impl Fn(&Replica) -> boo
 
 /// Opens a unit again that had an answer; returns the verdicts that are taken back, by number.
 pub fn reopen(unit: &mut WorkUnit) -> Vec<(u16, Verdict)> {
+    unit.keep_result();
     unit.state = UnitState::Open;
     (unit.ready_at, unit.turn) = (None, None);
     let mut taken_back = Vec::new();
@@ -142,6 +143,14 @@ pub fn retry(unit: &mut WorkUnit, now: Timestamp) -> Vec<u16> {
     unit.first = unit.next_number();
     unit.state = UnitState::Open;
     (unit.ready_at, unit.turn, unit.test) = (Some(now), None, Test::None);
+    aborted
+}
+
+/// As [`retry`], but the unit waits for its predecessors first.
+pub fn block(unit: &mut WorkUnit) -> Vec<u16> {
+    let aborted = retry(unit, Timestamp(0));
+    (unit.state, unit.ready_at) = (UnitState::Blocked, None);
+    unit.edit_dataflow(|it| it.inputs = None);
     aborted
 }
 

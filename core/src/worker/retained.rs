@@ -11,7 +11,7 @@ use crate::unit::replica::CheckpointRef;
 /// Checkpoints that are retained at most; the oldest is dropped first.
 const RETAINED_MAX: usize = 256;
 
-/// A unit by its job's manifest and its index. Unlike a job number, this survives a restore.
+/// A unit by its question and its index. Unlike a job number, this survives a restore.
 pub type UnitKey = (Digest, u32);
 
 /// The last checkpoint of an ended lease.
@@ -95,6 +95,7 @@ mod tests {
 
     fn grant(resume: Option<u8>) -> LeaseGrant {
         LeaseGrant {
+            inputs: None,
             replica: JobId(1).unit(7).replica(0),
             deadline_at: Timestamp(1),
             hard_deadline_at: Timestamp(1),

@@ -38,3 +38,4 @@ mod scientists;
 mod seldom;
 mod selfchosen;
 mod turns;
+mod workflows;

@@ -87,6 +87,15 @@ impl From<Job> for v1::Job {
             deadline_ms: Some(job.policy.deadline_ms.0),
             reused: job.reused.into(),
             reusing: job.reusing.map(|cursor| cursor.source.0),
+            stages: job
+                .workflow
+                .stages
+                .iter()
+                .map(|id| Self { id: id.0, ..Self::default() })
+                .collect(),
+            sources: job.workflow.sources.iter().map(|id| id.0).collect(),
+            temporary: job.workflow.temporary,
+            is_dependent: job.workflow.is_dependent,
         }
     }
 }
@@ -130,7 +139,7 @@ impl TryFrom<v1::BrokenEngine> for BrokenEngine {
 pub fn canonical(unit: UnitId, outputs: Vec<Output>) -> v1::UnitOutputs {
     let answer = digest_bytes(&replica::answer(&outputs));
     let outputs = outputs.into_iter().map(Into::into).collect();
-    let canonical = unit_outputs::Canonical { outputs, answer };
+    let canonical = unit_outputs::Canonical { outputs, answer, temporary: Vec::new() };
     v1::UnitOutputs { unit: unit.index, end: Some(unit_outputs::End::Canonical(canonical)) }
 }
 

@@ -6,14 +6,15 @@
 
 mod app;
 mod axis;
+mod dependency;
 mod policy;
 mod source;
 
 use bytes::Bytes;
 use manyhands_core::base::digest::Digest;
 use manyhands_core::base::limits::{
-    ARGS_MAX, AXES_MAX, AXIS_VALUES_MAX, COLUMNS_MAX, DESCRIPTION_BYTES_MAX, ENV_MAX, INPUTS_MAX,
-    NAME_BYTES_MAX, OUTPUTS_MAX,
+    ARGS_MAX, AXES_MAX, AXIS_VALUES_MAX, COLUMNS_MAX, DEPENDENCIES_MAX, DESCRIPTION_BYTES_MAX,
+    ENV_MAX, INPUTS_MAX, NAME_BYTES_MAX, OUTPUTS_MAX,
 };
 use manyhands_core::job::manifest::{Draft, Manifest};
 use prost::Message as _;
@@ -31,7 +32,7 @@ pub const MANIFEST_SIGNATURE: Context = Context::new("manyhands manifest v1");
 pub const MANIFEST_BYTES_MAX: usize = 64 * 1024 * 1024;
 
 /// What is counted before a manifest is decoded.
-const LISTS: [List; 8] = [
+const LISTS: [List; 13] = [
     ("args", &[4], ARGS_MAX),
     ("inputs", &[5], INPUTS_MAX),
     ("outputs", &[7], OUTPUTS_MAX),
@@ -40,6 +41,11 @@ const LISTS: [List; 8] = [
     ("axes.files.files", &[8, 4, 1], AXES_MAX * AXIS_VALUES_MAX),
     ("axes.table.columns", &[8, 5, 1], AXES_MAX * COLUMNS_MAX),
     ("env", &[11], ENV_MAX),
+    ("dependencies", &[13], DEPENDENCIES_MAX),
+    ("dependencies.axes", &[13, 4, 3, 1], DEPENDENCIES_MAX * AXES_MAX),
+    ("dependencies.axes.list.values", &[13, 4, 3, 1, 3, 2, 1], AXES_MAX * AXIS_VALUES_MAX),
+    ("dependencies.axes.files.files", &[13, 4, 3, 1, 3, 4, 1], AXES_MAX * AXIS_VALUES_MAX),
+    ("dependencies.axes.table.columns", &[13, 4, 3, 1, 3, 5, 1], DEPENDENCIES_MAX * COLUMNS_MAX),
 ];
 
 /// A manifest's bytes and their digest, which is the job's name everywhere.
@@ -47,7 +53,9 @@ const LISTS: [List; 8] = [
 /// # Errors
 /// When the encoding would be larger than [`MANIFEST_BYTES_MAX`].
 pub fn encode_manifest(manifest: &Manifest) -> Result<(Bytes, Digest), WireError> {
-    let wire = v1::Manifest { seed: manifest.seed(), ..manifest.draft().clone().into() };
+    let dependencies = manifest.dependencies().list().iter().cloned().map(Into::into).collect();
+    let wire =
+        v1::Manifest { seed: manifest.seed(), dependencies, ..manifest.draft().clone().into() };
     let actual = wire.encoded_len();
     if actual > MANIFEST_BYTES_MAX {
         return Err(WireError::new("manifest", Fault::TooLong { max: MANIFEST_BYTES_MAX, actual }));
@@ -64,14 +72,18 @@ pub fn encode_manifest(manifest: &Manifest) -> Result<(Bytes, Digest), WireError
 pub fn decode_manifest(bytes: &[u8]) -> Result<Manifest, WireError> {
     bounded("manifest", MANIFEST_BYTES_MAX, bytes)?;
     items::check(bytes, &LISTS).map_err(|error| error.within("manifest"))?;
-    let wire =
+    let mut wire =
         v1::Manifest::decode(bytes).map_err(|error| WireError::undecodable("manifest", error))?;
     if wire.encode_to_vec() != bytes || !wire.env.is_sorted_by(|one, next| one.name < next.name) {
         return Err(WireError::new("manifest", Fault::NotCanonical));
     }
     let seed = wire.seed;
+    let dependencies =
+        list("dependencies", DEPENDENCIES_MAX, std::mem::take(&mut wire.dependencies));
+    let dependencies = dependencies.map_err(|error| error.within("manifest"))?;
     let draft = Draft::try_from(wire).map_err(|error| error.within("manifest"))?;
-    let manifest = Manifest::new(draft).and_then(|manifest| manifest.with_seed(seed));
+    let manifest = Manifest::new(draft)
+        .and_then(|manifest| manifest.with_seed(seed)?.with_dependencies(dependencies));
     manifest.map_err(|error| WireError::domain("manifest", &error))
 }
 
@@ -90,6 +102,7 @@ impl From<Draft> for v1::Manifest {
             secret: draft.secret.as_ref().map_or_else(Bytes::new, digest_bytes),
             env: draft.env.into_iter().map(|(name, value)| v1::Variable { name, value }).collect(),
             seed: None,
+            dependencies: Vec::new(),
         }
     }
 }

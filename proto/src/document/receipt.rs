@@ -30,6 +30,9 @@ const DOCUMENT: &str = "manyhands receipt 2";
 /// The layout with `reused`. Other receipts keep layout 2, which earlier releases can verify.
 const REUSE_SIGNATURE: Context = Context::new("manyhands receipt v3");
 const REUSE_DOCUMENT: &str = "manyhands receipt 3";
+/// The layout with `inputs`, for jobs whose units read other units.
+const DEPENDENT_SIGNATURE: Context = Context::new("manyhands receipt v4");
+const DEPENDENT_DOCUMENT: &str = "manyhands receipt 4";
 /// Receipts of before say nothing of disputes.
 const OLD_SIGNATURE: Context = Context::new("manyhands receipt v1");
 const OLD_DOCUMENT: &str = "manyhands receipt 1";
@@ -71,6 +74,10 @@ pub struct Receipt {
     /// All outputs, once the job has ended.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub outputs: Option<Outputs>,
+    /// Of a job whose units read other units: one digest over the inputs from which they computed
+    /// their outputs.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub inputs: Option<String>,
     /// Hosts whose answers were judged, by number; the first 10,000.
     pub hosts: Vec<HostFacts>,
     /// How many such hosts there are.
@@ -253,8 +260,10 @@ impl Receipt {
             hosts.iter().filter(|(host, voice)| !host.is_suspended() && voice.valid > 0).collect();
         let volunteers: BTreeSet<_> = sound.iter().map(|(_, voice)| voice.volunteer).collect();
         let isas: BTreeSet<_> = sound.iter().map(|(host, _)| &host.capabilities.isa).collect();
+        let inputs = survey.inputs.digest().map(|digest| digest.to_string());
         Self {
-            document: DOCUMENT.to_owned(),
+            document: if inputs.is_some() { DEPENDENT_DOCUMENT } else { DOCUMENT }.to_owned(),
+            inputs,
             summary,
             job: JobFacts::from(job),
             policy: PolicyFacts {
@@ -302,8 +311,12 @@ impl Receipt {
     /// # Errors
     /// When a number is too large to be written.
     pub fn sign(&self, identity: &Identity) -> Result<Vec<u8>, DocumentError> {
-        let has_reused = self.document == REUSE_DOCUMENT;
-        sign(identity, if has_reused { REUSE_SIGNATURE } else { RECEIPT_SIGNATURE }, self)
+        let context = match self.document.as_str() {
+            REUSE_DOCUMENT => REUSE_SIGNATURE,
+            DEPENDENT_DOCUMENT => DEPENDENT_SIGNATURE,
+            _ => RECEIPT_SIGNATURE,
+        };
+        sign(identity, context, self)
     }
 
     /// Reads a document of any known layout, checks its signature, and that what it says agrees
@@ -316,6 +329,7 @@ impl Receipt {
         let (layout, context) = match document.get("document").and_then(Value::as_str) {
             Some(OLD_DOCUMENT) => (OLD_DOCUMENT, OLD_SIGNATURE),
             Some(REUSE_DOCUMENT) => (REUSE_DOCUMENT, REUSE_SIGNATURE),
+            Some(DEPENDENT_DOCUMENT) => (DEPENDENT_DOCUMENT, DEPENDENT_SIGNATURE),
             Some(other) if other != DOCUMENT && other.starts_with(LAYOUTS) => {
                 return Err(DocumentError::Layout(other.chars().take(LAYOUT_SHOWN_MAX).collect()));
             }
@@ -328,6 +342,9 @@ impl Receipt {
         }
         if signed.body.reused.is_empty() == (layout == REUSE_DOCUMENT) {
             return Err(DocumentError::Shape("`reused` and `document`".to_owned()));
+        }
+        if signed.body.inputs.is_some() != (layout == DEPENDENT_DOCUMENT) {
+            return Err(DocumentError::Shape("`inputs` and `document`".to_owned()));
         }
         check::check(&signed.body)?;
         Ok(signed)

@@ -194,7 +194,8 @@ impl Coordinator {
             JobDescription { id, manifest, manifest_bytes, submitter, signature, submitter_name }
         };
         let jobs = new.map(describe).collect();
-        let leases = leased.leases.into_iter().map(|lease| Grant { lease, keys: Vec::new() });
+        let leases =
+            leased.leases.into_iter().map(|lease| Grant { lease, keys: Vec::new(), inputs: None });
         self.send(host, Inbound::Leases { jobs, leases: leases.collect() });
     }
 

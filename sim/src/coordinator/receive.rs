@@ -12,6 +12,7 @@ use manyhands_core::base::key::Key;
 use manyhands_core::base::limits::BATCH_MAX;
 use manyhands_core::base::time::Timestamp;
 use manyhands_core::host::availability::AvailabilityForecast;
+use manyhands_core::job::manifest::profile::DEPENDENT;
 use manyhands_core::job::requirement::Capabilities;
 use manyhands_core::schedule::host_tracker::Presence;
 use manyhands_core::store::Store as _;
@@ -282,7 +283,7 @@ fn enrolment(place: u32, key: Key, of: &Population) -> Enrol {
     let capabilities = Capabilities {
         slots: of.slots,
         memory_bytes: 1 << 30,
-        profiles: BTreeSet::from([PROFILE]),
+        profiles: BTreeSet::from([PROFILE, DEPENDENT]),
         isa: of.isa.clone(),
         os: "linux".to_owned(),
         version: "0.1.0".to_owned(),

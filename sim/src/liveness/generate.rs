@@ -26,6 +26,7 @@ pub fn scenario(seed: u64) -> String {
     let healed_at = 60 * (1 + chance.below(48));
     let mut generator = Generator { chance, hosts, healed_at, votes_min: u64::MAX, work: 0 };
     let jobs: String = (0..generator.pick(&[1, 1, 2, 3])).map(|_| generator.job()).collect();
+    let jobs = jobs + &generator.workflow();
     let reliable: String = (0..hosts).map(|_| generator.reliable_host()).collect();
     let (others, faults) =
         (generator.other_hosts(), generator.faults(reliable.contains("disk_full")));
@@ -78,6 +79,33 @@ impl Generator {
              resumable = {resumable}\nfailing = {failing:?}\nreplicas_max = {replicas_max}\n\
              {policy}\n",
             2 * cost,
+        )
+    }
+
+    /// Sometimes, trajectories of a few generations and a stage that gathers them.
+    fn workflow(&mut self) -> String {
+        if !self.chance.happens(0.4) {
+            return String::new();
+        }
+        let quorum = self.pick(&[1, 2, 2, 3]).min(self.hosts);
+        self.votes_min = self.votes_min.min(quorum);
+        let (trajectories, generations) =
+            (1 + self.chance.below(2 * self.hosts), 2 + self.chance.below(5));
+        let (cost, lease) = (self.pick(&[2, 30]), 10);
+        // Each generation may wait for a host that has left, or be computed again after a retraction.
+        self.work += (generations + 1)
+            * (3 * cost * quorum * (trajectories.div_ceil(self.hosts) + 1) + 2 * lease);
+        let common = format!(
+            "\n[[jobs]]\nsubmit_at = '{}m'\ncost = '{cost}m'\nspread = 0.5\ncpu = '{}m'\nlease = '{lease}m'\n\
+             resumable = {}\nfailing = {:?}\nreplicas_max = 64\nquorum = {quorum}\n",
+            self.chance.below(self.healed_at / 2),
+            2 * cost,
+            self.chance.happens(0.5),
+            self.pick(&[0.0, 0.0, 0.05]),
+        );
+        let units = trajectories * generations;
+        format!(
+            "{common}units = {units}\ngenerations = {generations}\n{common}units = {generations}\ngathers = {trajectories}\n"
         )
     }
 

@@ -6,7 +6,7 @@ use manyhands_core::base::time::Timestamp;
 use manyhands_core::host::Host as CoreHost;
 use manyhands_core::store::{Store as _, StoreError};
 use manyhands_core::unit::replica::{Replica, Verdict};
-use manyhands_core::unit::{UnitState, WorkUnit};
+use manyhands_core::unit::{FailReason, UnitState, WorkUnit};
 
 use super::guesses::FirstAnswers;
 use super::lives::Lives;
@@ -118,8 +118,10 @@ impl Run<'_> {
                 }
             }
             UnitState::Failed { .. } if self.workload.fails(unit.id) => report.units.failed += 1,
+            // The unit that it depends on is counted for what it is.
+            UnitState::Failed { reason: FailReason::Input { .. } } => report.units.failed += 1,
             UnitState::Failed { .. } => report.units.spoilt += 1,
-            UnitState::Open | UnitState::Cancelled => {}
+            UnitState::Blocked | UnitState::Released | UnitState::Open | UnitState::Cancelled => {}
         }
         for replica in &unit.replicas {
             if let Some(population) = self.population(replica.host) {

@@ -29,6 +29,17 @@ pub(super) fn check(scenario: &Scenario) -> Result<(), ScenarioError> {
     for job in &scenario.jobs {
         check_job(job)?;
     }
+    let before = [0].into_iter().chain(scenario.jobs.iter().map(|job| job.units));
+    for (job, before) in scenario.jobs.iter().zip(before) {
+        if job.generations > 0 && (job.units % job.generations > 0 || job.sweep.is_some()) {
+            return Err(wrong("jobs.generations", "must divide `units`, and excludes `sweep`"));
+        }
+        if job.gathers > 0
+            && (job.axes().len() > 1 || job.units.checked_mul(job.gathers) != Some(before))
+        {
+            return Err(wrong("jobs.gathers", "times `units` must be the units of the job before"));
+        }
+    }
     let hosts: u64 = scenario.hosts.iter().map(|population| u64::from(population.count)).sum();
     if !(1..=HOSTS_MAX).contains(&hosts) {
         let reason = format!("there are {hosts}; there must be between 1 and {HOSTS_MAX}");

@@ -4,6 +4,7 @@ use manyhands_core::base::id::{JobId, UnitId};
 use manyhands_core::base::time::{Span, Timestamp};
 
 use super::bound::{Shift, bound};
+use crate::attendance::Stay;
 use crate::scenario::Scenario;
 use crate::world::{Computed, Failure, World};
 
@@ -48,14 +49,7 @@ pub fn run(scenario: &Scenario, seed: u64) -> Result<Outcome, Failure> {
     let submitted_at = job.map_or(Timestamp(0), |job| job.submitted_at);
     world.run_until(ended_at.plus(STOPPED_AFTER).since(Timestamp(0)))?;
     let needed = Needed::of(&world, id);
-    let shifts: Vec<Shift> = world
-        .attendance()
-        .stays()
-        .map(|stay| {
-            let (speed, slots) = world.speed(stay.place);
-            Shift { stay, speed, slots }
-        })
-        .collect();
+    let shifts = shifts(&world);
     let computed = since(world.computed(), before);
     let share = |part: Span| part.0 as f64 / computed.all.0.max(1) as f64;
     Ok(Outcome {
@@ -64,6 +58,15 @@ pub fn run(scenario: &Scenario, seed: u64) -> Result<Outcome, Failure> {
         again: share(computed.all.minus(computed.cut_off).minus(needed.all)),
         cut_off: share(computed.cut_off),
     })
+}
+
+/// When each host could compute, and how fast.
+pub(super) fn shifts(world: &World<'_>) -> Vec<Shift> {
+    let shift = |stay: Stay| {
+        let (speed, slots) = world.speed(stay.place);
+        Shift { stay, speed, slots }
+    };
+    world.attendance().stays().map(shift).collect()
 }
 
 fn since(now: Computed, before: Computed) -> Computed {

@@ -63,7 +63,7 @@ pub type Place = Location;
 ///
 /// A module that a lower profile allows is prepared to the same bytes under each higher one. So a higher
 /// number allows more, and [`Report::profile_min`] says which one a module needs.
-pub const PROFILES: [u32; 3] = [2, 3, 4];
+pub const PROFILES: [u32; 4] = [2, 3, 4, 5];
 
 /// The lowest profile, which every host of this release knows.
 pub const PROFILE: u32 = PROFILES[0];

@@ -26,7 +26,9 @@ pub(super) fn of_job(error: &JobError) -> Failure {
 pub(super) fn of_fetch(error: &FetchError) -> Failure {
     match error {
         FetchError::Blob(download) => Failure::new(download_kind(download), error),
-        FetchError::NoSuchUnit(_) => Failure::new(FailureKind::Host, error),
+        FetchError::NoSuchUnit(_) | FetchError::List(_) => Failure::new(FailureKind::Host, error),
+        FetchError::Outdated => Failure::new(FailureKind::Outdated, error),
+        FetchError::Unreachable => Failure::new(FailureKind::Transient, error),
     }
 }
 

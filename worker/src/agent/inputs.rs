@@ -1,5 +1,7 @@
 //! Downloads the inputs of a unit while it waits for a slot.
 
+pub(super) mod dependent;
+
 use std::sync::Arc;
 
 use manyhands_core::base::digest::Digest;
@@ -43,6 +45,8 @@ pub(super) struct Inputs {
     pub(super) files: Vec<(String, Arc<Pin>)>,
     /// The standard input, if it is not empty.
     pub(super) stdin: Option<Arc<Pin>>,
+    /// The inputs from the unit's predecessors.
+    pub(super) dependent: dependent::Files,
     /// The checkpoint to go on from.
     pub(super) resume: Option<Arc<Pin>>,
 }
@@ -56,6 +60,15 @@ pub(super) enum FetchError {
     /// The job ends before.
     #[error("the job has no unit {0}")]
     NoSuchUnit(u32),
+    /// A predecessor's result has changed since the lease was granted.
+    #[error("the unit's inputs have been withdrawn")]
+    Outdated,
+    /// There is no connection, or it was lost.
+    #[error("the coordinator cannot be reached for the list of the unit's inputs")]
+    Unreachable,
+    /// The coordinator refuses the list, or sends an invalid one.
+    #[error("the coordinator does not list the unit's inputs: {0}")]
+    List(String),
 }
 
 /// The inputs of a unit that reads only its job's blobs, which is the common case.
@@ -70,7 +83,12 @@ pub(super) fn of_job_alone(fetch: &Fetch<Native>) -> Option<Inputs> {
         Some(blob) => Some(pin(blob)?),
         None => None,
     };
-    Some(Inputs { files: files.collect::<Option<_>>()?, stdin, resume: None })
+    Some(Inputs {
+        files: files.collect::<Option<_>>()?,
+        stdin,
+        dependent: dependent::at_hand(fetch)?,
+        resume: None,
+    })
 }
 
 /// Downloads whatever the cache lacks. Without a usable checkpoint the unit starts over.
@@ -88,7 +106,8 @@ pub(super) async fn fetch(
             None => source.obtain(digest, bytes).await.map(Arc::new),
         }
     };
-    let mut inputs = Inputs::default();
+    let mut inputs =
+        Inputs { dependent: dependent::fetch(fetch, source).await?, ..Inputs::default() };
     for (path, blob) in unit.inputs {
         inputs.files.push((path, pin(blob.digest, blob.bytes).await?));
     }

@@ -10,6 +10,7 @@ use manyhands_core::job::requirement::Kind;
 use manyhands_core::worker::protocol::{Grant, Run};
 
 use super::inputs::FetchError;
+use super::inputs::dependent::Content;
 use super::resources::Native;
 use crate::config::Config;
 use crate::sandbox::Halt;
@@ -35,7 +36,7 @@ pub(super) fn build(
     folder: &Path,
     config: &Config,
 ) -> Result<RunSpec, RunSpecError> {
-    let Run { grant: Grant { lease, keys }, job, inputs } = run;
+    let Run { grant: Grant { lease, keys, .. }, job, inputs } = run;
     let (draft, index, raised) = (job.manifest.draft(), lease.replica.unit.index, lease.raised);
     if raised.check(draft).is_err() || raised.memory_bytes > Some(config.slot_memory_bytes) {
         return Err(RunSpecError::RaisedLimits);
@@ -45,13 +46,13 @@ pub(super) fn build(
     }
     let unit = job.manifest.unit(index).ok_or(FetchError::NoSuchUnit(index))?;
     let mut keys = Keys::of(&unit, keys)?;
-    let files = inputs.files.iter().zip(&unit.inputs).zip(&draft.inputs);
-    let files = files.map(|(((path, pin), (_, artefact)), written)| InputFile {
+    let files = inputs.files.iter().zip(&unit.inputs).enumerate();
+    let files = files.map(|(number, ((path, pin), (_, artefact)))| InputFile {
         guest_path: path.clone(),
         host_path: pin.path(),
         digest: pin.digest().0,
         key: keys.next_for(artefact),
-        is_common: written.source.is_fixed(),
+        is_common: draft.inputs.get(number).is_some_and(|input| input.source.is_fixed()),
     });
     let mut files: Vec<InputFile> = files.collect();
     files.extend(inputs.stdin.iter().zip(&unit.stdin).map(|(pin, artefact)| InputFile {
@@ -61,6 +62,7 @@ pub(super) fn build(
         key: keys.next_for(artefact),
         is_common: false,
     }));
+    let inline_inputs = add_dependent(&inputs.dependent, &mut files);
     let mut limits = guest::limits(draft);
     limits.memory_bytes = raised.memory_bytes.unwrap_or(limits.memory_bytes);
     limits.cpu_ms = raised.cpu_ms.map_or(limits.cpu_ms, |cpu| cpu.0);
@@ -70,6 +72,7 @@ pub(super) fn build(
         args: guest::args(&unit),
         stdin: Bytes::new(),
         inputs: files,
+        inline_inputs,
         seed: job.manifest.unit_seed(&job.digest, index),
         limits,
         furniture: guest::furniture(draft, &unit),
@@ -85,6 +88,31 @@ pub(super) fn build(
         compile: None,
         image: job.program.image.clone(),
     })
+}
+
+/// Adds the cached inputs from predecessors to `files`, and returns those that are in memory.
+fn add_dependent(
+    inputs: &[(Option<String>, Content)],
+    files: &mut Vec<InputFile>,
+) -> Vec<(String, Bytes)> {
+    let mut inline = Vec::new();
+    for (path, content) in inputs {
+        let guest_path = path.as_deref().unwrap_or(InputFile::STDIN).to_owned();
+        match content {
+            Content::Memory(bytes) => inline.push((guest_path, bytes.clone())),
+            Content::Cached(pin) => {
+                let (host_path, digest) = (pin.path(), pin.digest().0);
+                files.push(InputFile {
+                    guest_path,
+                    host_path,
+                    digest,
+                    key: None,
+                    is_common: false,
+                });
+            }
+        }
+    }
+    inline
 }
 
 /// Keys of private inputs, in the order in which a unit has those.

@@ -22,8 +22,8 @@ use manyhands_proto::slot::v1;
 
 use super::InputFile;
 use crate::sandbox::{
-    CheckpointPlan, Content, Control, GUEST_THREAD_STACK_BYTES, HostError, HostErrorKind, Outcome,
-    Output, Program, Requests, RunReport, Sandbox, Unit, Usage, run_here,
+    CheckpointPlan, Content, Control, GUEST_THREAD_STACK_BYTES, HostError, HostErrorKind, Input,
+    Outcome, Output, Program, Requests, RunReport, Sandbox, Unit, Usage, run_here,
 };
 use crate::slots::cache::SlotCache;
 use crate::slots::command::RunSpec;
@@ -191,6 +191,7 @@ fn run_one(
     system::limit_cpu_time(Duration::from_millis(spec.limits.cpu_ms)).map_err(engine)?;
     let notes = Arc::clone(notes);
     let mut inputs = programs.cache.read(&spec.inputs)?;
+    inputs.extend(spec.inline_inputs.into_iter().map(|(path, content)| Input::new(&path, content)));
     let stdin = inputs.extract_if(.., |input| input.path() == InputFile::STDIN).next();
     let interval = spec.checkpoint_interval;
     let unit = Unit {

@@ -46,6 +46,8 @@ pub struct RunSpec {
     pub stdin: Bytes,
     /// The guest's files below `/in`.
     pub inputs: Vec<InputFile>,
+    /// More of them, small enough to travel with their paths in the frame.
+    pub inline_inputs: Vec<(String, Bytes)>,
     /// Where the guest's random bytes come from.
     pub seed: [u8; 32],
     /// What the guest is granted.
@@ -96,6 +98,7 @@ impl RunSpec {
             args: Vec::new(),
             stdin: Bytes::new(),
             inputs: Vec::new(),
+            inline_inputs: Vec::new(),
             seed: [0; 32],
             limits: Limits { cpu_ms, ..Limits::default() },
             furniture: None,

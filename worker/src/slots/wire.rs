@@ -60,7 +60,11 @@ pub(super) fn from_spec(spec: &RunSpec, number: u64) -> v1::Run {
     });
     let Limits { memory_bytes, output_bytes, scratch_bytes, files, log_bytes, cpu_ms } =
         spec.limits;
+    let inline = spec.inline_inputs.iter().cloned();
     v1::Run {
+        inline_inputs: inline
+            .map(|(guest_path, content)| v1::InlineInput { guest_path, content })
+            .collect(),
         module_path: path_bytes(&spec.module_path),
         module_digest: Bytes::copy_from_slice(&spec.module_digest),
         args: spec.args.clone(),
@@ -113,6 +117,11 @@ pub(super) fn to_spec(run: v1::Run) -> Result<RunSpec, WireError> {
         module_path: path(&run.module_path),
         module_digest: digest(&run.module_digest)?,
         inputs: inputs.collect::<Result<_, _>>()?,
+        inline_inputs: run
+            .inline_inputs
+            .into_iter()
+            .map(|it| (it.guest_path, it.content))
+            .collect(),
         seed: digest(&run.seed)?,
         args: run.args,
         stdin: run.stdin,

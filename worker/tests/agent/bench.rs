@@ -238,6 +238,8 @@ pub(crate) fn replica(unit: u32) -> v1::ReplicaId {
 pub(crate) fn lease(replica: v1::ReplicaId) -> v1::Lease {
     let deadline = u64::MAX;
     v1::Lease {
+        inputs: None,
+        inputs_digest: Default::default(),
         replica: Some(replica),
         deadline_at_ms: deadline,
         resume: None,

@@ -196,6 +196,13 @@ impl Stream {
 
 #[tonic::async_trait]
 impl Work for Service {
+    async fn inputs(
+        &self,
+        _: Request<v1::InputsRequest>,
+    ) -> Result<Response<v1::UnitInputs>, Status> {
+        Err(Status::failed_precondition("the lease has ended"))
+    }
+
     type AttachStream = ReceiverStream<Result<v1::CoordinatorMessage, Status>>;
 
     async fn enrol(

@@ -5,13 +5,32 @@ from __future__ import annotations
 import threading
 from concurrent import futures
 from concurrent.futures import Future
-from typing import Any, Callable, Dict, Optional, Sequence
+from typing import Any, Callable, Dict, Iterable, NamedTuple, Optional, Sequence, Tuple
 
 from ._progress import BARS
 from ._room import Room
 from ._source import Packet
 
 SETTLED = Packet(False, (), ())
+
+
+class Origin(NamedTuple):
+    """What another call must know to take a call's result as an argument."""
+
+    grid: object
+    classes: Tuple[type, ...]
+    needs: Iterable[str]
+    """The modules that the result may need."""
+
+
+class Place(NamedTuple):
+    """Where the coordinator has a call's outcome."""
+
+    job: int
+    unit: int
+    units: int
+    """How many units the job has."""
+    position: int
 
 
 class Call(Future[Any]):
@@ -30,6 +49,14 @@ class Call(Future[Any]):
         """Set when its job has a number, or will get none."""
         self.room: Optional[Room] = None
         """Where its result takes room until somebody reads it; without that, it may take any."""
+        self.origin: Optional[Origin] = None
+        self.place: Optional[Place] = None
+        self.depth: int = max((future.depth + 1 for future in packet.futures), default=0)
+        """The length of the longest line of calls that it waits for."""
+        self.is_argument = False
+        """Whether another call reads its result, so that this program may never need it."""
+        self.download: Optional[Callable[[], None]] = None
+        """Fetches the outcome, if the call is done and that is still at the coordinator."""
         self.size = 0
         self.awaited = False
         self._settling = threading.RLock()
@@ -49,6 +76,7 @@ class Call(Future[Any]):
         """Waits for the result."""
         self.begin_waiting()
         try:
+            self.await_outcome(timeout)
             return super().result(timeout)
         finally:
             BARS.hide()
@@ -57,9 +85,23 @@ class Call(Future[Any]):
         """Waits for the exception, or for None."""
         self.begin_waiting()
         try:
+            self.await_outcome(timeout)
             return super().exception(timeout)
         finally:
             BARS.hide()
+
+    def await_outcome(self, timeout: Optional[float]) -> None:
+        """Waits for the call's end, and fetches its outcome if that was deferred."""
+        super().exception(timeout)
+        download = self.download
+        if download is not None:
+            download()
+
+    def adopt(self, other: "Call") -> None:
+        """Takes the outcome that was fetched for a deferred call."""
+        error = futures.CancelledError() if other.cancelled() else other.exception()
+        self._result, self._exception = other.result() if error is None else None, error
+        self.place, self.download = other.place or self.place, None
 
     def wait(self, timeout: Optional[float] = None) -> bool:
         """Whether the call ends within so many seconds."""
@@ -129,11 +171,24 @@ def when_all_done(calls: Sequence[Call], callback: Callable[[], None]) -> None:
         call.add_done_callback(count)
 
 
+def resolved(value: Any, depth: int = 4) -> Any:
+    """The value with results for the futures in its lists, tuples and dicts; else the same object."""
+    if isinstance(value, Future):
+        return value.result()
+    if not depth or type(value) not in (list, tuple, dict):
+        return value
+    old = list(value.values() if type(value) is dict else value)
+    new = [resolved(item, depth - 1) for item in old]
+    if all(a is b for a, b in zip(old, new)):
+        return value
+    return dict(zip(value, new)) if type(value) is dict else type(value)(new)
+
+
 def here(fn: Callable[..., Any], args: Sequence[Any], kwargs: Dict[str, Any]) -> Call:
     """Calls the function in this process."""
     call = Call()
     try:
-        call.settle(fn(*args, **kwargs))
+        call.settle(fn(*resolved(tuple(args)), **resolved(kwargs)))
     except Exception as error:
         call.settle(error=error)
     return call

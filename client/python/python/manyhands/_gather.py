@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import threading
 import time
-from typing import Callable, Dict, List
+from typing import Callable, Dict, List, Tuple
 
 from ._calls import Call
 from ._source import Bundle
@@ -19,7 +19,7 @@ class Gatherer:
     def __init__(self, start: Callable[[Bundle, List[Call]], None]) -> None:
         self.start = start
         self.lock = threading.Lock()
-        self.jobs: Dict[Bundle, List[Call]] = {}
+        self.jobs: Dict[Tuple[int, Bundle], List[Call]] = {}
         self.latest = 0.0
 
     def add(self, bundle: Bundle, call: Call) -> None:
@@ -27,7 +27,8 @@ class Gatherer:
         with self.lock:
             is_first = not self.jobs
             # A function is the same one as long as all is the same that it uses.
-            self.jobs.setdefault(bundle, []).append(call)
+            # A call comes in a later job than the futures among its arguments.
+            self.jobs.setdefault((call.depth, bundle), []).append(call)
             call.hurry = self.flush
             self.latest = time.monotonic()
         if is_first:
@@ -44,7 +45,7 @@ class Gatherer:
         # The lock is held until they have started, so that a shutdown finds every one of them.
         with self.lock:
             jobs, self.jobs = self.jobs, {}
-            for bundle, calls in jobs.items():
+            for (_, bundle), calls in sorted(jobs.items(), key=lambda job: job[0][0]):
                 for call in calls:
                     call.hurry = None
                 self.start(bundle, calls)

@@ -30,12 +30,14 @@ from typing import (
     Union,
 )
 
-from ._calls import Call, here
+from ._arguments import OPEN_MAX, futures_of
+from ._calls import Call, Origin, here
 from ._check import Check, compared
 from ._files import Files, Patterns
 from ._gather import Gatherer
 from ._maps import Results, buffered, ordered
 from ._notices import Warner
+from ._options import check_workers, variables
 from ._outcomes import Receiver
 from ._parcel import Wishes
 from ._private import Private
@@ -114,6 +116,7 @@ class Grid(Executor):
         self._link: "Optional[Link]" = None
         self._runs: Set[Run] = set()
         self._seconds: Dict[int, float] = {}
+        self.dependent_jobs = threading.Semaphore(OPEN_MAX)
         self._gatherer = Gatherer(self._begin)
         self._closed = False
         if not in_process:
@@ -142,7 +145,10 @@ class Grid(Executor):
         return grid
 
     def submit(self, fn: Callable[..., T], /, *args: Any, **kwargs: Any) -> Call:
-        """One call. Those that are submitted within a moment become one job."""
+        """One call. Those that are submitted within a moment become one job.
+
+        A future among the arguments stands for its result, which the grid passes on by itself.
+        """
         self._check_open()
         if self.in_process:
             return here(fn, args, kwargs)
@@ -154,9 +160,21 @@ class Grid(Executor):
         self, fn: Callable[..., Any], arguments: Iterable[Tuple[Sequence[Any], Dict[str, Any]]]
     ) -> Tuple[Bundle, List[Call]]:
         """The function and its calls as they are now: what changes later does not reach them."""
-        packer = Packer(Program(), fn)
+        packer = Packer(Program(), fn, (self.profile,))
         calls = [Call(packer.pack(*one)) for one in arguments]
-        return self.bundle(packer.program, packer.name, calls), calls
+        futures = futures_of(calls)
+        if futures and self.wishes.confidence is not None:
+            raise ValueError(
+                "a call with futures among its arguments cannot have a `confidence`, because no "
+                "error bound holds for it; use `quorum`, or pass `future.result()`"
+            )
+        bundle = self.bundle(packer.program, packer.name, calls)
+        origin = Origin((self.profile,), bundle.classes, bundle.choice.needs)
+        for call in calls:
+            call.origin = origin
+        for future in futures:
+            future.is_argument = True
+        return bundle, calls
 
     def bundle(self, program: Program, name: str, calls: Sequence[Call]) -> Bundle:
         """The program of these calls as it is now. Numbers the calls, and warns of differences."""
@@ -241,6 +259,8 @@ class Grid(Executor):
         bundle, calls = self.pack(fn, arguments)
         for call in calls:
             call.room = room
+        if futures_of(calls):
+            self._gatherer.flush()
         self._begin(bundle, calls, max(chunksize, 0))
         return calls
 
@@ -268,12 +288,13 @@ class Grid(Executor):
             raise ValueError(f"job {number} has no calls of Python functions: `manyhands fetch {number}` gets its results")
         counts = [int(name) for name in names]
         calls = [Call() for _ in range(sum(counts))]
+        origin = Origin((self.profile,), tuple(classes), ())
         for call in calls:
-            call.job = number
+            call.job, call.origin = number, origin
         progress = Progress(calls, link.state(number).name, self.progress)
         self.warner.note_caller()
         files = replace(self.setup.files, folder=os.getcwd())
-        receiver = Receiver(self, progress, tuple(classes), files)
+        receiver = Receiver(self, progress, origin.classes, files)
         self._start(Run(self, calls, lambda: Plan(counts), receiver).found(number))
         return calls
 
@@ -304,7 +325,8 @@ class Grid(Executor):
     def receipt(self, job: Union[int, Call, Results[Any]]) -> Dict[str, Any]:
         """How sure the results of a job, a future or a `map` are, as the coordinator signed it.
 
-        `receipt["assurance"]["claim"]` says it in a sentence.
+        `receipt["assurance"]["claim"]` says it in a sentence. If the calls had futures among their
+        arguments, `receipt["stages"]` has the receipts of all jobs that they rest on.
         """
         number = job if isinstance(job, int) else job.job
         if number is None:
@@ -402,6 +424,10 @@ class Grid(Executor):
         """Whether nobody will answer any more."""
         return self._private is not None and self._private.is_closed()
 
+    def keeps_results(self) -> bool:
+        """Whether results can still be fetched after this object is shut down."""
+        return self._private is None
+
     def ended(self, run: Run) -> None:
         """Remembers how long a function takes, for its next calls."""
         with self._lock:
@@ -439,7 +465,7 @@ class Grid(Executor):
         """Starts the one job of these calls."""
         seconds = self._seconds.get(hash(bundle))
         sample = None
-        if not chunksize and seconds is None and len(calls) > UNMEASURED_MAX:
+        if not chunksize and seconds is None and len(calls) > UNMEASURED_MAX and not futures_of(calls):
             sample = sample_of(self, bundle, calls, self.wishes, self.progress)
             self._start(sample)
 
@@ -452,20 +478,6 @@ class Grid(Executor):
         progress = Progress(calls, bundle.name, self.progress)
         receiver = Receiver(self, progress, bundle.classes, bundle.files)
         self._start(Run(self, calls, plan, receiver).of(bundle, self.wishes))
-
-
-def check_workers(count: Optional[int]) -> None:
-    """Refuses what `ProcessPoolExecutor` refuses."""
-    if count is not None and count <= 0:
-        raise ValueError("max_workers must be greater than 0")
-
-
-def variables(env: Union[Mapping[str, str], Iterable[str]]) -> Dict[str, str]:
-    """The environment variables of `env=`. A name that is not set here is not set there."""
-    if isinstance(env, Mapping):
-        return {name: str(value) for name, value in env.items()}
-    names = [env] if isinstance(env, str) else env
-    return {name: os.environ[name] for name in names if name in os.environ}
 
 
 GRIDS: "weakref.WeakSet[Grid]" = weakref.WeakSet()

@@ -31,6 +31,8 @@ class Link:
         first: int,
         known: Container[int],
         take: Callable[[int, Optional[bytes], Optional[str]], None],
+        deferred: Optional[Container[int]] = None,
+        last: int = ...,
     ) -> None: ...
 
 def warm_program(runtime: Path, program: Path) -> None: ...

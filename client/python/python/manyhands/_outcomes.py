@@ -6,7 +6,7 @@ import errno
 import re
 import sys
 from concurrent.futures.process import BrokenProcessPool
-from typing import Any, Dict, List, Optional, Sequence, Tuple
+from typing import Any, Callable, Dict, List, Optional, Sequence, Tuple
 
 from ._calls import Call
 from ._errors import GridWarning, RemoteError, plain, rebuilt
@@ -44,9 +44,16 @@ class Receiver:
         self.notices = Notices(progress.name, files)
 
     def settle(
-        self, calls: Sequence[Call], content: bytes, bundle: Optional[Bundle]
+        self,
+        calls: Sequence[Call],
+        content: bytes,
+        bundle: Optional[Bundle],
+        is_explained: Callable[[Call], bool] = lambda call: False,
     ) -> List[Tuple[Bundle, Call]]:
-        """Settles a unit's calls. Returns those that need another runtime."""
+        """Settles a unit's calls. Returns those that need another runtime.
+
+        `is_explained` deals with a call whose arguments could not be loaded, if a future is why.
+        """
         if self.is_sample:
             for call in calls:
                 call.settle()
@@ -67,7 +74,7 @@ class Receiver:
                 other = self.other_runtime(outcomes[-1], bundle)
                 if other is not None:
                     moved.append((other, call))
-                elif not call.done():
+                elif not (call.done() or outcomes[-1].get("loading") and is_explained(call)):
                     call.fill(len(content) // len(calls))
                     self.settle_one(call, outcomes[-1], remarks, bundle)
             except (GridWarning, OSError) as error:  # a filter's, or that of writing an output

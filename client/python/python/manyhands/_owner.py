@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import threading
 from typing import TYPE_CHECKING, Any, Dict, Optional, Protocol
 
 from ._notices import Warner
@@ -14,6 +15,7 @@ class Owner(Protocol):
     """The connection and the callbacks of a job. `Grid` implements and documents them."""
 
     warner: Warner
+    dependent_jobs: threading.Semaphore
 
     def link(self) -> Link:
         ...
@@ -22,6 +24,9 @@ class Owner(Protocol):
         ...
 
     def is_gone(self) -> bool:
+        ...
+
+    def keeps_results(self) -> bool:
         ...
 
     def receipt(self, job: int) -> Dict[str, Any]:

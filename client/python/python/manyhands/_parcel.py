@@ -10,6 +10,7 @@ from functools import lru_cache
 from pathlib import Path
 from typing import Any, Dict, List, Optional, Sequence, Tuple
 
+from ._arguments import Places, file_of, inputs as future_inputs
 from ._calls import Call
 from ._parts import inlined, shared
 from ._runtime import files_of, program_of
@@ -48,7 +49,7 @@ def sandbox_files() -> List[Tuple[str, Path]]:
 
 
 def write_inputs(
-    folder: Path, bundle: Bundle, units: Sequence[Sequence[Call]]
+    folder: Path, bundle: Bundle, units: Sequence[Sequence[Call]], places: Optional[Places] = None
 ) -> List[Tuple[str, Path]]:
     """Writes each unit's calls to `calls/`. Returns the inputs that all units have."""
     packets = [call.packet for calls in units for call in calls]
@@ -58,6 +59,7 @@ def write_inputs(
     for calls in units:
         plain = [
             (call.serial, it.shares_memo, inlined(it.pickles, apart), inlined(it.buffers, apart))
+            + tuple(file_of(places[f]) if places and f in places else ("", 0) for f in it.futures)
             for call, it in zip(calls, waiting)
         ]
         # The name says which calls these are, also to somebody who finds the job later.
@@ -76,12 +78,18 @@ def write_inputs(
 
 
 def write(
-    folder: Path, bundle: Bundle, units: Sequence[Sequence[Call]], wishes: Wishes, plan: Plan
+    folder: Path,
+    bundle: Bundle,
+    units: Sequence[Sequence[Call]],
+    wishes: Wishes,
+    plan: Plan,
+    places: Optional[Places] = None,
 ) -> Path:
     """Writes the job file and all that it names."""
-    inputs = write_inputs(folder, bundle, units) + files_of(bundle.choice.runtime)
+    inputs = write_inputs(folder, bundle, units, places) + files_of(bundle.choice.runtime)
     lines = head(bundle, sum(map(len, units)), wishes, plan)
     lines += [line for name, file in inputs for line in fixed(name, file)]
+    lines += future_inputs(units, places) if places else []
     path = folder / "job.toml"
     path.write_text("\n".join([*lines, *AXIS]), encoding="utf-8")
     return path

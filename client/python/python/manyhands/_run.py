@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import contextlib
+import functools
 import math
 import sys
 import tempfile
@@ -10,14 +12,15 @@ import time
 from pathlib import Path
 from typing import TYPE_CHECKING, Callable, Container, Dict, List, Optional, Sequence, Set, TypeVar
 
-from ._calls import Call
+from ._arguments import Places, has_moved, inherit_failure, located
+from ._calls import Call, Place
 from ._errors import given_up, plain
 from ._outcomes import Receiver
 from ._owner import Owner
 from ._parcel import Wishes, write
 from ._progress import span
 from ._sizes import MICRO_CREDITS_PER_SECOND, Plan
-from ._source import Bundle
+from ._source import Bundle, Packet
 
 if TYPE_CHECKING:
     from ._native import Link, State
@@ -64,6 +67,16 @@ class Run(threading.Thread):
         """Whether there are results for which there is no room here."""
         self.again: Dict[Bundle, List[Call]] = {}
         """Calls to repeat singly: those of failed units, and those that need another runtime."""
+        self.places: Places = {}
+        self.postponed: List[Callable[[], None]] = []
+        """Settles units that ended before their futures had ended here.
+
+        A future may be repeated in a later job, which must not wait for this one's place among the
+        open jobs.
+        """
+        self.packets: Dict[int, List[Packet]] = {}
+        """The calls of deferred units, in case they have to be repeated."""
+        self.downloading = threading.Lock()
         self.computing = 0
         """Replicas that were being computed at the last look."""
         self.heard_at = time.monotonic()
@@ -87,11 +100,16 @@ class Run(threading.Thread):
             for count in plan.counts:
                 self.units.append(self.calls[at:at + count])
                 at += count
-            if self.job is None:
-                self.submit(plan)
-            self.submitted.set()
-            self.follow()
-            self.repeat()
+            self.places = located(self.calls)
+            with self.grid.dependent_jobs if self.places else contextlib.nullcontext():
+                if self.job is None:
+                    self.submit(plan)
+                for unit, calls in enumerate(self.units):
+                    for position, call in enumerate(calls):
+                        call.place = Place(self.number(), unit, len(self.units), position)
+                self.submitted.set()
+                self.follow()
+            self.conclude()
         except BaseException as error:  # whoever waits for a call must hear of it
             if is_refusal(error):
                 error.__traceback__ = None
@@ -106,7 +124,7 @@ class Run(threading.Thread):
         """Brings the job to the coordinator."""
         assert self.bundle is not None
         with tempfile.TemporaryDirectory(prefix="manyhands-job-") as folder:
-            path = write(Path(folder), self.bundle, self.units, self.wishes, plan)
+            path = write(Path(folder), self.bundle, self.units, self.wishes, plan, self.places)
             # The same file again is the same job, so nothing is computed twice if an answer was lost.
             self.job, waits_for = self.reach(lambda link: link.submit(path))
         for call in self.calls:
@@ -172,9 +190,15 @@ class Run(threading.Thread):
         self.seconds = self.pace(state)
         if self.wishes.confidence is not None and self.progress.wanted and not self.is_unwanted():
             self.assure(job)
+
+    def conclude(self) -> None:
+        """Settles the calls that are left when the job is over."""
+        for settle in self.postponed:
+            settle()
         # What has no result by now will get none: somebody cancelled the job elsewhere.
         for call in set(self.calls).difference(*self.again.values()):
             call.cancel()
+        self.repeat()
 
     def assure(self, job: int) -> None:
         """Says how sure the results are, to who asked for it."""
@@ -194,7 +218,24 @@ class Run(threading.Thread):
     def fetch(self, job: int) -> None:
         """Settles the calls of all units that have ended since."""
         self.held_back = False
-        self.reach(lambda link: link.results(job, self.first(), Unwanted(self), self.take))
+        self.reach(lambda link: link.results(job, self.first(), Unwanted(self), self.take, Deferred(self)))
+
+    def download(self, unit: int) -> None:
+        """Fetches the outcomes of a deferred unit."""
+        with self.downloading:
+            calls = self.units[unit]
+            if all(call.download is None for call in calls):
+                return
+            copies = [Call(packet, call.serial) for call, packet in zip(calls, self.packets[unit])]
+            run = Run(self.grid, copies, self.plan, self.receiver)
+            run.units, run.bundle, run.wishes, run.places = [copies], self.bundle, self.wishes, self.places
+            job, take = self.number(), lambda _, content, failure: run.take(0, content, failure)
+            self.reach(lambda link: link.results(job, unit, (), take, last=unit))
+            if not run.known:
+                raise RuntimeError(f"unit {job}/{unit} is being computed again; ask again later")
+            run.conclude()
+            for call, copy in zip(calls, copies):
+                call.adopt(copy)
 
     def has_room(self, unit: int) -> bool:
         """Whether the results of a unit may come, or must wait until others were read."""
@@ -209,15 +250,40 @@ class Run(threading.Thread):
         calls = self.units[unit]
         self.known.add(unit)
         self.heard_at = time.monotonic()
-        if content is not None:
-            for bundle, call in self.receiver.settle(calls, content, self.bundle):
-                self.again.setdefault(bundle, []).append(call)
-        elif len(calls) > 1 and self.bundle is not None:
-            # One of them took the others along. Alone, each says for itself what is wrong.
-            self.again.setdefault(self.bundle, []).extend(calls)
-        else:
+        if content is None and failure is None:
+            self.packets[unit] = [call.packet for call in calls]
             for call in calls:
+                call.download = functools.partial(self.download, unit)
+                call.settle()
+        elif any(not future.done() for call in calls for future in call.packet.futures):
+            self.postponed.append(functools.partial(self.settle, calls, content, failure))
+        else:
+            self.settle(calls, content, failure)
+
+    def settle(
+        self, calls: Sequence[Call], content: Optional[bytes], failure: Optional[str]
+    ) -> None:
+        """Gives the calls of a unit their outcomes, or has them repeated."""
+        if content is not None:
+            for bundle, call in self.receiver.settle(calls, content, self.bundle, self.is_explained):
+                self.again.setdefault(bundle, []).append(call)
+            return
+        left = [call for call in calls if not self.is_explained(call)]
+        if len(calls) > 1 and self.bundle is not None:
+            # One of them took the others along. Alone, each says for itself what is wrong.
+            self.again.setdefault(self.bundle, []).extend(left)
+        else:
+            for call in left:
                 call.settle(error=given_up(plain(str(failure)), self.wishes.timeout))
+
+    def is_explained(self, call: Call) -> bool:
+        """Deals with a call that failed because of a future among its arguments."""
+        if inherit_failure(call):
+            return True
+        if self.bundle is None or not has_moved(call, self.places):
+            return False
+        self.again.setdefault(self.bundle, []).append(call)
+        return True
 
     def repeat(self) -> None:
         """Computes the calls of `again`, each as a unit."""
@@ -271,6 +337,18 @@ class Unwanted(Container[int]):
             return False
         self.run.held_back = True
         return True
+
+
+class Deferred(Container[int]):
+    """The units whose results stay at the coordinator until this program asks for them."""
+
+    def __init__(self, run: Run) -> None:
+        self.run = run
+
+    def __contains__(self, unit: object) -> bool:
+        run = self.run
+        may_stay = run.grid.keeps_results() and not run.receiver.files.outputs
+        return may_stay and isinstance(unit, int) and all(it.is_argument for it in run.units[unit])
 
 
 def is_refusal(error: BaseException) -> bool:

@@ -1,14 +1,15 @@
 //! A job file that came through the site is read as `manyhands submit` reads one.
 
+use std::collections::BTreeMap;
 use std::error::Error;
 use std::fs::File;
 use std::io::Read as _;
 use std::path::Path;
 
-use manyhands::job_file::JobFile;
+use manyhands::job_file::{FileCache, Stage, WorkflowFile};
 use manyhands::upload::{Content, LocalBlob};
-use manyhands_coordinator::UploadedJob;
 use manyhands_coordinator::blobs::Blobs;
+use manyhands_coordinator::{UploadedJob, UploadedStage};
 use manyhands_core::job::private::JobSecret;
 use manyhands_proto::private::Cipher;
 
@@ -16,9 +17,24 @@ const PIECE_BYTES: usize = 256 << 10;
 
 /// See [`manyhands_coordinator::JobReader`].
 pub(super) fn read(path: &Path, secret: JobSecret, blobs: &Blobs) -> Result<UploadedJob, String> {
-    let job = JobFile::read_uploaded(path, secret).map_err(|error| error.to_string())?;
-    job.blobs.iter().try_for_each(|blob| put(blobs, blob)).map_err(|error| error.to_string())?;
-    Ok(UploadedJob { manifest: job.digest, secret: job.secret, doubts: job.doubts })
+    let describe =
+        |file: WorkflowFile| file.describe(secret, &FileCache::new(None), &BTreeMap::new());
+    let workflow =
+        WorkflowFile::read_uploaded(path).and_then(describe).map_err(|error| error.to_string())?;
+    let is_plain_job = workflow.is_plain_job();
+    let (mut stages, mut doubts) = (Vec::new(), Vec::new());
+    for Stage { job, temporary, .. } in workflow.stages {
+        job.blobs
+            .iter()
+            .try_for_each(|blob| put(blobs, blob))
+            .map_err(|error| error.to_string())?;
+        doubts.extend(job.doubts);
+        stages.push(UploadedStage { manifest: job.digest, secret: job.secret, temporary });
+    }
+    let (manifest, secret) =
+        stages.last().map(|it| (it.manifest, it.secret)).ok_or("the file has no job")?;
+    stages.retain(|_| !is_plain_job);
+    Ok(UploadedJob { manifest, secret, doubts, stages })
 }
 
 fn put(blobs: &Blobs, blob: &LocalBlob) -> Result<(), Box<dyn Error>> {

@@ -21,7 +21,8 @@ const KEYS: [(&str, &str); 11] = [
 ];
 
 /// Phrases of the parser that name Rust types, and the TOML to write instead.
-const SHAPES: [(&str, &str); 10] = [
+const SHAPES: [(&str, &str); 11] = [
+    ("struct Written", "a `[[stage]]` table with keys such as `name` and `args`"),
     ("struct Limits", "a `[limits]` table with keys such as `cpu = \"1 h\"`"),
     ("struct Quorum", "a `[quorum]` table with keys such as `size = 2`"),
     ("struct Stdin", "`stdin = { file = \"in.txt\" }` or `stdin = { axis = \"NAME\" }`"),
@@ -31,7 +32,7 @@ const SHAPES: [(&str, &str); 10] = [
     ("expected a map", "expected a table such as `env = { NAME = \"value\" }`"),
     (
         "invalid type: map, expected a sequence",
-        "expected a list, not a table; `[[axis]]` and `[[input]]` have double brackets",
+        "expected a list, not a table; `[[axis]]` and `[[input]]` have double brackets, as has `[[stage]]`",
     ),
     (
         "data did not match any variant of untagged enum Patterns",

@@ -13,10 +13,12 @@ pub(super) enum Workload {
     Files,
     /// Many short units with a confidence.
     Confidence,
+    /// Generations that pass blobs on, and a stage that reads the last one.
+    Workflow,
 }
 
 impl Workload {
-    pub(super) const ALL: [Self; 3] = [Self::Steps, Self::Files, Self::Confidence];
+    pub(super) const ALL: [Self; 4] = [Self::Steps, Self::Files, Self::Confidence, Self::Workflow];
 
     /// Writes the program and the inputs that the job files name.
     pub(super) fn prepare(grid: &Grid) {
@@ -45,6 +47,12 @@ impl Workload {
             Self::Confidence => format!(
                 "{mersenne}confidence = '1e-2 against 20 % lying'\n\
                  axis = [{{ name = 'p', range = {{ start = 4401, end = 4439, step = 2 }} }}]"
+            ),
+            Self::Workflow => format!(
+                "module = 'copy.wasm'\n{quorum}\
+                 [[stage]]\nname = 'run'\nstdin = {{ previous = 'step', first.axis = 'file' }}\n\
+                 axis = [{{ name = 'file', files = '[12].input' }}, {{ name = 'step', values = [1, 2, 3, 4] }}]\n\
+                 [[stage]]\nname = 'last'\nstdin = {{ stage = 'run', at.step = 'last' }}"
             ),
         };
         let path = grid.path("job.toml");

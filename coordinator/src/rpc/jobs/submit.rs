@@ -129,7 +129,7 @@ fn read(blobs: &Blobs, digest: Digest) -> Result<Option<Read>, BlobError> {
     let written = blobs.get(&digest, MANIFEST_BYTES_MAX as u64)?;
     let manifest = decode_manifest(&written);
     let mut missing = match &manifest {
-        Ok(manifest) => named(manifest.draft()),
+        Ok(manifest) => named(manifest),
         Err(_) => Vec::new(),
     };
     let held = blobs.held(&missing)?;

@@ -1,12 +1,12 @@
 //! A job as a message, with what its row alone does not say.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use manyhands_core::api::command::Command;
 use manyhands_core::api::reply::Reply;
 use manyhands_core::base::id::{HostId, JobId};
 use manyhands_core::base::limits::PAGE_MAX;
-use manyhands_core::host::Host;
 use manyhands_core::job::{Job, JobState};
 use manyhands_core::query::Disputes;
 use manyhands_core::schedule::forecast::Forecast;
@@ -15,6 +15,7 @@ use manyhands_proto::v1;
 use tokio::time::{Instant, timeout_at};
 use tonic::Status;
 
+use super::workflow;
 use crate::clock;
 use crate::rpc::{Shared, status};
 
@@ -26,13 +27,26 @@ pub(super) fn patience() -> Instant {
     Instant::now() + FORECAST_MAX
 }
 
-/// The message, without what takes reading every dispute.
+/// The message, with the job's stages, but without what takes reading every dispute.
 pub(super) async fn message(shared: &Shared, job: Job) -> Result<v1::Job, Status> {
-    let id = job.id;
-    let extra = shared.reader.read(move |store| Ok((store.credit_of(id)?, leased(store, id)?)));
-    let (credit, replicas_leased) = extra.await.map_err(status::engine)?;
-    let message = foreseen(shared, job, patience()).await?;
-    Ok(v1::Job { credit_micro: credit.0, replicas_leased, ..message })
+    let stages = workflow::stages(shared, job).await?;
+    let ids: Vec<JobId> = stages.iter().map(|stage| stage.id).collect();
+    let extra = shared.reader.read(move |store| {
+        let credits: Result<Vec<_>, _> = ids.iter().map(|id| store.credit_of(*id)).collect();
+        Ok((credits?, leased(store)?))
+    });
+    let (credits, leased) = extra.await.map_err(status::engine)?;
+    let (mut messages, until) = (Vec::new(), patience());
+    for (stage, credit) in stages.into_iter().zip(credits) {
+        let replicas_leased = leased.get(&stage.id).copied().unwrap_or(0);
+        messages.push(v1::Job {
+            credit_micro: credit.0,
+            replicas_leased,
+            ..foreseen(shared, stage, until).await?
+        });
+    }
+    let own = messages.pop().ok_or_else(status::confused)?;
+    Ok(v1::Job { stages: messages, ..own })
 }
 
 /// The row, with what is to be expected of the job, if that is known by then.
@@ -80,17 +94,17 @@ pub(super) async fn disputes(shared: &Shared, job: &Job) -> Result<Option<v1::Di
     disputes.map(|all| Some(all.into())).map_err(status::engine)
 }
 
-/// Replicas of the job under a lease now.
-fn leased(store: &dyn Store, job: JobId) -> Result<u32, StoreError> {
-    let of_job =
-        |host: &Host| host.leases.iter().filter(|lease| lease.replica.unit.job == job).count();
-    let (mut leased, mut after) = (0, HostId(0));
+/// Replicas under a lease now, by job.
+fn leased(store: &dyn Store) -> Result<BTreeMap<JobId, u32>, StoreError> {
+    let (mut leased, mut after) = (BTreeMap::new(), HostId(0));
     loop {
         let hosts = store.hosts(Some(after), PAGE_MAX)?;
-        leased += hosts.iter().map(of_job).sum::<usize>();
+        for lease in hosts.iter().flat_map(|host| &host.leases) {
+            *leased.entry(lease.replica.unit.job).or_default() += 1;
+        }
         match hosts.last() {
             Some(last) if hosts.len() == PAGE_MAX => after = last.id,
-            Some(_) | None => return Ok(u32::try_from(leased).unwrap_or(u32::MAX)),
+            Some(_) | None => return Ok(leased),
         }
     }
 }

@@ -21,6 +21,9 @@ const PACE: Duration = Duration::from_millis(200);
 /// So often a person is told although no unit has ended: what is to be expected of the job may have changed.
 const AT_LEAST_EVERY: Duration = Duration::from_secs(10);
 
+/// So often a workflow is looked at: only changes of its newest stage wake its watcher.
+const WORKFLOW_EVERY: Duration = Duration::from_millis(500);
+
 /// Where a watcher is.
 enum Step {
     First,
@@ -35,6 +38,7 @@ struct Watcher {
     changes: watch::Receiver<()>,
     ends: broadcast::Receiver<JobId>,
     step: Step,
+    every: Duration,
 }
 
 /// The job now, then after changes, until it has ended or the coordinator stops.
@@ -44,7 +48,10 @@ pub(super) fn stream(
     changes: watch::Receiver<()>,
 ) -> impl Stream<Item = Result<v1::Job, Status>> {
     let ends = shared.hub.ended();
-    stream::try_unfold(Watcher { shared, id, changes, ends, step: Step::First }, Watcher::next)
+    stream::try_unfold(
+        Watcher { shared, id, changes, ends, step: Step::First, every: AT_LEAST_EVERY },
+        Watcher::next,
+    )
 }
 
 impl Watcher {
@@ -54,7 +61,7 @@ impl Watcher {
             Step::Next(due) => {
                 tokio::select! {
                     changed = self.changes.changed() => if changed.is_err() { return Ok(None) },
-                    () = tokio::time::sleep(AT_LEAST_EVERY) => {}
+                    () = tokio::time::sleep(self.every) => {}
                     () = self.shared.draining.cancelled() => return Err(stopping()),
                 }
                 if due > Instant::now() {
@@ -67,8 +74,10 @@ impl Watcher {
         // Marked as seen before it is read, so that a change meanwhile is not missed.
         self.changes.mark_unchanged();
         let job = job(&self.shared, self.id).await?;
-        self.step = if job.is_ended() { Step::Ended } else { Step::Next(Instant::now() + pace) };
         let message = view::message(&self.shared, job).await?;
+        let has_ended = message.stages.iter().chain([&message]).all(|it| it.ended_at_ms.is_some());
+        self.step = if has_ended { Step::Ended } else { Step::Next(Instant::now() + pace) };
+        self.every = if message.stages.is_empty() { AT_LEAST_EVERY } else { WORKFLOW_EVERY };
         Ok(Some((message, self)))
     }
 

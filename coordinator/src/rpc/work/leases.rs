@@ -13,6 +13,7 @@ use manyhands_proto::v1;
 use manyhands_proto::v1::coordinator_message::Message as Out;
 use tonic::Status;
 
+use super::inputs;
 use super::session::Session;
 use crate::rpc::blobs::off_runtime;
 use crate::rpc::jobs::UNSIGNED;
@@ -41,19 +42,21 @@ impl Session {
     }
 }
 
-/// Leases as they are sent, each with the keys of its unit's private inputs.
+/// Leases as they are sent, each with the keys of its private inputs and the inputs from its
+/// predecessors.
 pub(super) async fn leases(shared: &Shared, leased: Leased) -> Result<Vec<v1::Lease>, Status> {
     let mut jobs = BTreeMap::new();
     for (job, manifest) in leased.manifests {
         jobs.insert(job, private(shared, manifest).await?);
     }
-    let with_keys = |grant: LeaseGrant| {
+    let inputs = inputs::of_leases(shared, &leased.leases).await?;
+    let with_keys = |(grant, inputs): (LeaseGrant, _)| {
         let UnitId { job, index } = grant.replica.unit;
         let keys = jobs.get(&job).map_or_else(Vec::new, |private| private.keys(index));
         let input_keys = keys.iter().map(|key| Bytes::copy_from_slice(&key.0)).collect();
-        v1::Lease { input_keys, ..grant.into() }
+        v1::Lease { input_keys, inputs, ..grant.into() }
     };
-    Ok(leased.leases.into_iter().map(with_keys).collect())
+    Ok(leased.leases.into_iter().zip(inputs).map(with_keys).collect())
 }
 
 /// What is private of a job; read from the disk only the first time.

@@ -8,9 +8,11 @@ use std::time::Duration;
 use axum::body::BodyDataStream;
 use axum::response::IntoResponse as _;
 use http::StatusCode;
+use manyhands_core::base::id::JobId;
 use manyhands_core::base::path;
 use manyhands_core::base::size::Size;
 use manyhands_os::advice;
+use manyhands_proto::v1;
 use maud::{Markup, html};
 use multer::{Constraints, Multipart, SizeLimit};
 use tokio::fs::{self, File};
@@ -19,7 +21,7 @@ use tokio::time::timeout;
 use tokio_stream::StreamExt as _;
 use tonic::Status;
 
-use crate::rpc::{off_runtime, submit_for};
+use crate::rpc::{off_runtime, submit_for, workflow};
 use crate::site::download::busy;
 use crate::site::ground::UploadedJob;
 use crate::site::layout;
@@ -74,12 +76,7 @@ pub(in crate::site) async fn take(v: &Visit) -> Shown {
             return Ok((StatusCode::UNPROCESSABLE_ENTITY, page).into_response());
         }
     };
-    let reply = submit_for(&v.ground.shared, v.key()?, job.manifest, job.secret).await?;
-    if !reply.missing.is_empty() {
-        return Err(Status::unavailable(
-            v.t("Some files were lost on their way. Please submit again."),
-        ));
-    }
+    let reply = submit(v, &job).await?;
     let place = format!("/jobs/{}", reply.job);
     if job.doubts.is_empty() && !reply.existed {
         return Ok(layout::done(&place));
@@ -95,6 +92,28 @@ pub(in crate::site) async fn take(v: &Visit) -> Shown {
         p { a.button.main href=(place) { (v.t("To the job")) } }
     };
     Ok(layout::page(v, title, &content))
+}
+
+/// Submits the job, or all stages of the workflow.
+async fn submit(v: &Visit, job: &UploadedJob) -> Result<v1::SubmitReply, Status> {
+    let (shared, key) = (&v.ground.shared, v.key()?);
+    let one = async |manifest, secret| match submit_for(shared, key, manifest, secret).await? {
+        reply if reply.missing.is_empty() => Ok(reply),
+        _ => {
+            Err(Status::unavailable(v.t("Some files were lost on their way. Please submit again.")))
+        }
+    };
+    if job.stages.is_empty() {
+        return one(job.manifest, job.secret).await;
+    }
+    let (mut stages, mut existed) = (Vec::new(), true);
+    for stage in &job.stages {
+        let reply = one(stage.manifest, stage.secret).await?;
+        existed &= reply.existed;
+        stages.push((JobId(reply.job), stage.temporary.clone()));
+    }
+    let job = workflow::define(shared, key, stages).await?.0;
+    Ok(v1::SubmitReply { job, existed, ..Default::default() })
 }
 
 /// Brings all that the job needs among the blobs.

@@ -10,12 +10,14 @@ use manyhands_core::job::policy::Policy;
 use manyhands_core::job::raised_limits::RaisedLimits;
 use manyhands_core::job::requirement::{Kind, Requirement};
 use manyhands_core::job::shape::Shape;
+use manyhands_core::job::workflow::WorkflowState;
 use manyhands_core::job::{Counts, Expiry, Job, JobState, ReuseCursor, Settling, Tally};
 use manyhands_core::store::StoreError;
 use manyhands_proto::v1;
 use prost::Message;
 
 use super::raised_limits::RaisedBody;
+use super::workflow::WorkflowBody;
 use crate::codec::{corrupt, digest, key, unsigned};
 
 /// A job but for its id, manifest, submitter, state and what it holds.
@@ -86,6 +88,8 @@ pub(crate) struct JobBody {
     fetched_end: Option<u64>,
     #[prost(uint64, optional, tag = "26")]
     announced_for: Option<u64>,
+    #[prost(message, optional, tag = "27")]
+    workflow: Option<WorkflowBody>,
 }
 
 #[derive(Clone, PartialEq, Message)]
@@ -185,6 +189,7 @@ impl From<&Job> for JobBody {
             reused: job.reused,
             fetched_end: job.expiry.fetched_end.map(|at| at.0),
             announced_for: job.expiry.announced_for.map(|at| at.0),
+            workflow: (job.workflow != WorkflowState::default()).then(|| (&job.workflow).into()),
             settling: settling.map(SettlingBody::from),
             file_axis: job.file_axis.map(FileAxisBody::from),
             shape: job.shape.lengths().collect(),
@@ -268,6 +273,7 @@ pub(crate) fn job(columns: Columns) -> Result<Job, StoreError> {
             .reuse_source
             .map(|source| ReuseCursor { source: JobId(source), next: body.reuse_next }),
         reused: body.reused,
+        workflow: body.workflow.map(Into::into).unwrap_or_default(),
         expiry: Expiry {
             fetched_end: body.fetched_end.map(Timestamp),
             announced_for: body.announced_for.map(Timestamp),

@@ -9,6 +9,7 @@ use prost::{Message, Oneof};
 
 use super::raised_limits::RaisedBody;
 use super::replica::{ReplicaBody, replica};
+use super::workflow::DataflowBody;
 use crate::codec::{corrupt, narrow, unit_id, unit_key, unsigned};
 
 /// A unit but for its id, the kind of its state, `ready_at`, and whose turn it is.
@@ -20,7 +21,7 @@ pub(crate) struct UnitBody {
     #[prost(message, repeated, tag = "2")]
     replicas: Vec<ReplicaBody>,
     /// Of a failed unit.
-    #[prost(oneof = "FailBody", tags = "3, 4, 5, 41")]
+    #[prost(oneof = "FailBody", tags = "3, 4, 5, 41, 12")]
     fail: Option<FailBody>,
     #[prost(uint32, tag = "6")]
     reopened: u32,
@@ -34,6 +35,8 @@ pub(crate) struct UnitBody {
     reused_from: Option<i64>,
     #[prost(message, optional, tag = "40")]
     raised: Option<RaisedBody>,
+    #[prost(message, optional, tag = "11")]
+    dataflow: Option<DataflowBody>,
 }
 
 #[derive(Clone, PartialEq, Oneof)]
@@ -46,6 +49,8 @@ enum FailBody {
     NoAgreement(NoAgreement),
     #[prost(string, tag = "41")]
     Limit(String),
+    #[prost(string, tag = "12")]
+    Input(String),
 }
 
 #[derive(Clone, PartialEq, Message)]
@@ -64,7 +69,7 @@ struct NoAgreement {
     answers: u32,
 }
 
-/// A unit's state as a column; a partial index names 1.
+/// A unit's state as a column; partial indexes name 1 and 6.
 pub(crate) fn unit_state_column(state: &UnitState) -> i64 {
     match state {
         UnitState::Open => 0,
@@ -72,13 +77,17 @@ pub(crate) fn unit_state_column(state: &UnitState) -> i64 {
         UnitState::Done { .. } => 2,
         UnitState::Failed { .. } => 3,
         UnitState::Cancelled => 4,
+        UnitState::Blocked => 5,
+        UnitState::Released => 6,
     }
 }
 
 impl From<&WorkUnit> for UnitBody {
     fn from(unit: &WorkUnit) -> Self {
         let (canonical, fail) = match &unit.state {
-            UnitState::Open | UnitState::Cancelled => (0, None),
+            UnitState::Blocked | UnitState::Released | UnitState::Open | UnitState::Cancelled => {
+                (0, None)
+            }
             UnitState::Validated { canonical } | UnitState::Done { canonical } => {
                 (u32::from(*canonical), None)
             }
@@ -95,6 +104,7 @@ impl From<&WorkUnit> for UnitBody {
             first: unit.first.into(),
             reused_from: unit.reused_from.map(unit_key),
             raised: unit.raised.as_deref().map(|raised| (*raised).into()),
+            dataflow: unit.dataflow.as_deref().map(Into::into),
         }
     }
 }
@@ -104,6 +114,7 @@ impl From<&FailReason> for FailBody {
         match reason {
             FailReason::App { message } => Self::App(message.clone()),
             FailReason::Limit { message } => Self::Limit(message.clone()),
+            FailReason::Input { message } => Self::Input(message.clone()),
             FailReason::TooManyTries { replicas, message } => {
                 let (replicas, message) = (u32::from(*replicas), message.clone());
                 Self::TooManyTries(TooManyTries { replicas, message })
@@ -123,6 +134,7 @@ impl TryFrom<FailBody> for FailReason {
         Ok(match body {
             FailBody::App(message) => Self::App { message },
             FailBody::Limit(message) => Self::Limit { message },
+            FailBody::Input(message) => Self::Input { message },
             FailBody::TooManyTries(TooManyTries { replicas, message }) => {
                 Self::TooManyTries { replicas: narrow("replicas", replicas)?, message }
             }
@@ -140,8 +152,18 @@ type Columns = (i64, i64, Option<i64>, Option<i64>, Option<i64>, Vec<u8>);
 /// A unit from its columns.
 pub(crate) fn unit(columns: Columns) -> Result<WorkUnit, StoreError> {
     let (id, state, ready_at, turn_host, draw_at, body) = columns;
-    let UnitBody { canonical, replicas, fail, reopened, draws, test, first, reused_from, raised } =
-        UnitBody::decode(&*body).map_err(|error| corrupt("unit", error))?;
+    let UnitBody {
+        canonical,
+        replicas,
+        fail,
+        reopened,
+        draws,
+        test,
+        first,
+        reused_from,
+        raised,
+        dataflow,
+    } = UnitBody::decode(&*body).map_err(|error| corrupt("unit", error))?;
     let ready_at = ready_at.map(|at| unsigned("ready_at", at)).transpose()?;
     let numbered = replicas.into_iter().enumerate();
     let mut unit = WorkUnit {
@@ -155,6 +177,7 @@ pub(crate) fn unit(columns: Columns) -> Result<WorkUnit, StoreError> {
         reopened: narrow("reopened", reopened)?,
         first: narrow("first", first)?,
         raised: raised.map(|raised| Box::new(raised.into())),
+        dataflow: dataflow.map(TryInto::try_into).transpose()?.map(Box::new),
     };
     unit.discard_limit_votes();
     Ok(unit)
@@ -193,6 +216,8 @@ fn state_of(column: i64, canonical: u16, fail: Option<FailBody>) -> Result<UnitS
         (2, None) => UnitState::Done { canonical },
         (3, Some(fail)) => UnitState::Failed { reason: fail.try_into()? },
         (4, None) => UnitState::Cancelled,
+        (5, None) => UnitState::Blocked,
+        (6, None) => UnitState::Released,
         (other, _) => return Err(corrupt("unit state", other)),
     })
 }

@@ -9,6 +9,7 @@ use crate::engine::ground::rows::Rows;
 use crate::engine::unit::advance::end_job_if_last;
 use crate::store::{Store, StoreError};
 use crate::unit::UnitState;
+use crate::unit::replica::Replica;
 
 pub(in crate::engine) fn load(store: &dyn Store, units: &[UnitId]) -> Result<Rows, StoreError> {
     let mut rows = Rows::default();
@@ -32,16 +33,30 @@ fn one(rows: &mut Rows, id: UnitId, cx: &mut Context<'_>) -> Assimilated {
     let canonical = match rows.unit(id).map(|unit| &unit.state) {
         Some(UnitState::Validated { canonical }) => *canonical,
         Some(UnitState::Done { .. }) => return Assimilated::AlreadyDone,
-        Some(UnitState::Open | UnitState::Failed { .. } | UnitState::Cancelled) | None => {
+        Some(
+            UnitState::Blocked
+            | UnitState::Released
+            | UnitState::Open
+            | UnitState::Failed { .. }
+            | UnitState::Cancelled,
+        )
+        | None => {
             return Assimilated::NotValidated(id);
         }
     };
     let unit = rows.unit_mut(id);
     unit.state = UnitState::Done { canonical };
     unit.drop_inline_outputs();
-    let counts = &mut rows.job_mut(id.job).counts;
-    counts.validated -= 1;
-    counts.done += 1;
+    let is_changed =
+        unit.previous().and_then(Replica::class) != unit.canonical().and_then(Replica::class);
+    let restored_bytes = if unit.discarded().is_empty() { 0 } else { unit.discarded_bytes() };
+    unit.edit_dataflow(|it| (it.previous, it.discarded) = (None, Vec::new()));
+    let job = rows.job_mut(id.job);
+    job.counts.validated -= 1;
+    job.counts.done += 1;
+    job.stored_bytes = job.stored_bytes.saturating_add(restored_bytes);
+    job.workflow.is_discarded = false;
+    cx.unit_changed(job, id.index, is_changed);
     end_job_if_last(rows, id.job, cx);
     Assimilated::Done
 }

@@ -104,6 +104,7 @@ fn granted(rows: &Rows, unit: UnitId, host: HostId, sealed: &Digest) -> Option<L
         resume_from: None,
         replay: None,
         raised,
+        inputs: None,
     })
 }
 

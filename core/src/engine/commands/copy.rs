@@ -50,6 +50,7 @@ pub(in crate::engine) fn decide(
         let is_waiting = *index < units_total && rows.unit(id).is_none();
         if is_waiting && let Some(unit) = copy(&rows, batch.from.source.unit(*source), id) {
             insert(&mut rows, unit);
+            cx.unit_changed(rows.job(batch.job), *index, true);
         }
     }
     let job = rows.job_mut(batch.job);
@@ -76,7 +77,7 @@ fn copy(rows: &Rows, source: UnitId, id: UnitId) -> Option<WorkUnit> {
     // The source had finished, but may have been reopened since.
     let is_audited =
         job.policy.confidence.is_none() || job.state == JobState::Finished || unit.reopened == 0;
-    if !is_valid || !is_audited || job.deleted_at.is_some() {
+    if !is_valid || !is_audited || job.deleted_at.is_some() || !unit.discarded().is_empty() {
         return None;
     }
     let mut copy = WorkUnit { raised: unit.raised.clone(), ..WorkUnit::new(id) };

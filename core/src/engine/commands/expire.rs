@@ -112,7 +112,7 @@ pub(in crate::engine) fn next_at(
     if swept.iter().any(|job| job.sweep_next().is_some()) {
         return Ok(Some(now));
     }
-    if !store.jobs_settling(1)?.is_empty() {
+    if !store.jobs_settling(1)?.is_empty() || !store.updates(1)?.is_empty() {
         return Ok(Some(now));
     }
     let times = [store.next_deadline_at()?, store.next_draw_at()?, store.next_ready_at(now)?];

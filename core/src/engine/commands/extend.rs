@@ -60,6 +60,9 @@ fn may_extend(loaded: &Loaded, extend: &Extend) -> Result<(), Refusal> {
             return Err(Refusal::StillCopying { job: job.id, from: cursor.source });
         }
     }
+    if source.workflow.is_dependent || !extend.submit.manifest.dependencies().is_empty() {
+        return Err(Refusal::DependentReuse);
+    }
     if source.policy.confidence.is_some() && source.state != JobState::Finished {
         return Err(Refusal::NotAudited(source.id));
     }

@@ -12,7 +12,7 @@ use crate::engine::ground::context::{Context, Decision};
 use crate::host::Host;
 use crate::job::requirement::Misfit;
 use crate::job::{Job, JobState};
-use crate::query::bounded;
+use crate::query::{awaited_source, bounded, has_unstarted};
 use crate::schedule::forecast::{Forecast, Wait};
 use crate::store::{Store, StoreError};
 use crate::trust::job_stats::Test;
@@ -64,7 +64,16 @@ fn of_open(store: &dyn Store, job: &Job, cx: &Context<'_>) -> Result<Forecast, S
         return Ok(Forecast { left: None, waits: Some(Wait::Paused) });
     }
     let able = able(store, job, cx)?;
-    let waits = match able.errors(job, cx).or_else(|| able.wait(voices(job))) {
+    let has_unstarted = has_unstarted(store, job)?;
+    if job.counts.open == 0
+        && !has_unstarted
+        && let Some(source) = awaited_source(store, job)?
+    {
+        let waits =
+            able.wait(voices(job)).filter(Wait::is_for_good).unwrap_or(Wait::Source(source));
+        return Ok(Forecast { left: None, waits: Some(waits) });
+    }
+    let waits = match able.errors(job, has_unstarted, cx).or_else(|| able.wait(voices(job))) {
         None => match able.exhausted(store, job, cx)? {
             None => bounded(store, job, &store.jobs_open(JOBS_OPEN_MAX)?)?,
             waits => waits,
@@ -138,12 +147,12 @@ impl Able {
     }
 
     /// The latest error of a connected host, if the hosts without errors do not move the job.
-    fn errors(&self, job: &Job, cx: &Context<'_>) -> Option<Wait> {
+    fn errors(&self, job: &Job, has_unstarted: bool, cx: &Context<'_>) -> Option<Wait> {
         let working = self.all.iter().filter(|host| cx.crowd.is_working(host.id));
         let (failing, healthy): (Vec<&Host>, Vec<&Host>) =
             working.partition(|host| host.keeps_failing(job.id));
         let has_lease = |host: &&Host| host.leases.iter().any(|it| it.replica.unit.job == job.id);
-        let has_work = job.counts.waiting > 0 || healthy.iter().any(has_lease);
+        let has_work = has_unstarted || healthy.iter().any(has_lease);
         let idle = failing.iter().filter(|host| !has_lease(host));
         let errors = idle.filter_map(|host| Some((host.id, host.errors.as_deref()?)));
         let (host, errors) = errors.max_by_key(|(_, errors)| errors.reported_at)?;
@@ -159,7 +168,7 @@ impl Able {
         job: &Job,
         cx: &Context<'_>,
     ) -> Result<Option<Wait>, StoreError> {
-        if job.counts.waiting > 0 || cx.crowd.longest(job.id, cx.now).is_some() {
+        if has_unstarted(store, job)? || cx.crowd.longest(job.id, cx.now).is_some() {
             return Ok(None);
         }
         let left = store.units_ready(job.id, cx.now, 0, SAMPLES as usize)?;
@@ -188,6 +197,9 @@ fn left(store: &dyn Store, job: &Job, cx: &Context<'_>) -> Result<Option<Span>, 
     let jobs = store.jobs_open(JOBS_OPEN_MAX)?.iter().filter(|job| !job.is_paused()).count() as u64;
     let all = each.0.saturating_mul(copies).saturating_mul(jobs.max(1));
     let shared = Span(all / cx.crowd.slots() as u64);
+    // Generations follow each other, however many slots there are.
+    let generations = job.workflow.generation_units.map_or(0, |units| job.counts.waiting / units);
+    let shared = shared.max(Span(each.0.saturating_mul(generations.into())));
     Ok(Some(shared.plus(each).max(running.unwrap_or_default())))
 }
 

@@ -17,7 +17,7 @@ use crate::engine::work::fair_share::{self, FairShareQueue};
 use crate::engine::work::lease_budget::LeaseBudget;
 use crate::engine::work::role::Role;
 use crate::engine::work::search::{Choice, Search};
-use crate::engine::work::{balance, fresh, hold};
+use crate::engine::work::{balance, fresh, hold, released};
 use crate::host::Host;
 use crate::host::lease::Lease;
 use crate::schedule::host_tracker::STOCK;
@@ -200,6 +200,7 @@ pub(in crate::engine) fn lease(
     (role, may_share): (Role, bool),
     cx: &mut Context<'_>,
 ) -> LeaseGrant {
+    released::begin(rows, id);
     let spoilt = rows.spoilt_chains(id);
     let has_confidence = rows.job(id.job).policy.confidence.is_some();
     let begun = begun(rows.unit_mut(id).number_for(request.host), rows.host(request.host), cx);
@@ -226,7 +227,7 @@ pub(in crate::engine) fn lease(
     }
     let grant = id.replica(replica.number);
     let resume_from = replica.resumed_from.as_deref().copied();
-    let raised = unit.raised_limits();
+    let (raised, inputs) = (unit.raised_limits(), unit.inputs());
     unit.add(replica);
 
     let job = rows.job_mut(id.job);
@@ -241,7 +242,15 @@ pub(in crate::engine) fn lease(
     let run = cx.estimates.of(id.job, id.index, request.host).unwrap_or(STOCK);
     cx.crowd.leased(rows.host(request.host), grant, run, cx.now);
     let Lease { deadline_at, hard_deadline_at, .. } = lease;
-    LeaseGrant { replica: grant, deadline_at, hard_deadline_at, resume_from, replay: None, raised }
+    LeaseGrant {
+        replica: grant,
+        deadline_at,
+        hard_deadline_at,
+        resume_from,
+        replay: None,
+        raised,
+        inputs,
+    }
 }
 
 /// A replica that starts from nothing.

@@ -13,13 +13,15 @@ use crate::base::limits::JOBS_OPEN_MAX;
 use crate::engine::ground::context::{Context, Decision};
 use crate::engine::ground::rows::Rows;
 use crate::engine::trust::reopen::{leave, look_again};
+use crate::engine::unit::advance::block;
 use crate::engine::unit::settle::{Answer, account, release};
 use crate::job::raised_limits::RaisedLimits;
+use crate::job::workflow::Scope;
 use crate::job::{Job, JobState};
 use crate::store::{Store, StoreError};
-use crate::unit::UnitState;
 use crate::unit::replica::Failure;
 use crate::unit::transition;
+use crate::unit::{FailReason, UnitState};
 
 pub(in crate::engine) struct Loaded {
     rows: Rows,
@@ -56,7 +58,10 @@ pub(in crate::engine) fn decide(loaded: Loaded, retry: Retry, cx: &mut Context<'
         return Decision::refuse(Refusal::Deleted(retry.job));
     }
     let units = job.counts.failed.saturating_add(job.counts.cancelled);
-    if units == 0 {
+    // A job that was cancelled as its last units were validated must be open for a retraction.
+    let is_linked = job.workflow.is_dependent || job.has_dependents();
+    let stays_closed = job.state != JobState::Cancelled || !is_linked;
+    if units == 0 && stays_closed {
         return Decision { reply: Reply::Retrying { units }, writes: Vec::new() };
     }
     if let Err(refusal) = has_room(&loaded, job) {
@@ -96,17 +101,22 @@ pub(in crate::engine) fn compute_again(
         }
         return;
     }
-    leave(rows, id);
-    account(rows, id, Answer::Falls);
     let unit = rows.unit_mut(id);
     // A unit may have been cancelled because it was waiting for a faster or larger host.
-    let has_failed = unit.state != UnitState::Cancelled
-        || unit.raised.is_some()
+    let has_failed = !matches!(
+        unit.state,
+        UnitState::Cancelled | UnitState::Failed { reason: FailReason::Input { .. } }
+    ) || unit.raised.is_some()
         || unit.failed_by(Failure::Limit).next().is_some();
     if has_failed && !raised.is_empty() {
         unit.raised = Some(Box::new(raised.or(unit.raised_limits())));
     }
-    let aborted = transition::retry(unit, cx.now);
+    if rows.job(id.job).workflow.is_dependent {
+        return block(rows, id, cx);
+    }
+    leave(rows, id);
+    account(rows, id, Answer::Falls);
+    let aborted = transition::retry(rows.unit_mut(id), cx.now);
     release(rows, id, &aborted, cx);
 }
 
@@ -115,4 +125,8 @@ pub(in crate::engine) fn hand_out(job: &mut Job, cx: &mut Context<'_>) {
     job.state = JobState::Open;
     job.counts.waiting += std::mem::take(&mut job.counts.cancelled);
     cx.effects.work_ready(job.id, job.counts.waiting.saturating_add(job.counts.open));
+    if job.workflow.is_dependent {
+        cx.update(job.id, Scope::Units { from: 0, until: job.units_total });
+    }
+    cx.job_changed(job);
 }

@@ -1,7 +1,10 @@
 //! A scientist hands in a job. It costs one row, however many units the job has.
 
+mod sources;
+
 use rand_core::Rng;
 
+use self::sources::Sources;
 use crate::account::Account;
 use crate::api::command::Submit;
 use crate::api::refusal::Refusal;
@@ -12,6 +15,7 @@ use crate::engine::ground::context::{Context, Decision};
 use crate::engine::work::draw::STANDING_SEEN;
 use crate::job::order::Order;
 use crate::job::policy::Policy;
+use crate::job::workflow::WorkflowState;
 use crate::job::{Counts, Expiry, Job, JobState, Tally};
 use crate::store::{LastIds, Store, StoreError, Write};
 use crate::trust::Plan;
@@ -30,6 +34,7 @@ pub(in crate::engine) struct Loaded {
     pub(super) held: u64,
     /// Whose hosts were seen lately; no more are counted than the job needs.
     parties: Parties,
+    sources: Sources,
     last: LastIds,
 }
 
@@ -49,6 +54,7 @@ pub(in crate::engine) fn load(
         own: open.iter().filter(|job| job.submitter == submit.submitter).count(),
         held: if is_bounded { store.stored_bytes(&submit.submitter)? } else { 0 },
         open: open.len() + store.jobs_swept(JOBS_OPEN_MAX)?.len(),
+        sources: Sources::load(store, submit)?,
         last: store.last_ids()?,
     })
 }
@@ -76,12 +82,21 @@ pub(in crate::engine) fn decide(
         let volunteers = loaded.parties.volunteers();
         return Decision::refuse(Refusal::TooFewVolunteers { needed, present, volunteers });
     }
-    let job = new_job(JobId(loaded.last.job + 1), submit, cx);
+    if let Err(refusal) = loaded.sources.check(submit) {
+        return Decision::refuse(refusal);
+    }
+    let mut job = new_job(JobId(loaded.last.job + 1), submit, cx);
+    let connections = loaded.sources.connect(&mut job, submit, cx);
     let replicas = job.units_total.saturating_mul(job.policy.quorum.into());
     cx.effects.changed(job.id);
-    cx.effects.work_ready(job.id, replicas);
+    if !job.workflow.is_dependent {
+        cx.effects.work_ready(job.id, replicas);
+    }
     let reply = Reply::Submitted { job: job.id, is_new: true };
-    Decision { reply, writes: vec![Write::PutJob(Box::new(job))] }
+    Decision {
+        reply,
+        writes: [Write::PutJob(Box::new(job))].into_iter().chain(connections).collect(),
+    }
 }
 
 /// How many volunteers must be here, so that the first answers can stand: with a quorum they may come
@@ -124,7 +139,10 @@ fn new_job(id: JobId, submit: &Submit, cx: &mut Context<'_>) -> Job {
         policy: Policy { lease_ms, ..draft.policy },
         shape: submit.manifest.shape(),
         order: Order(draft.policy.confidence.map(|_| cx.rng.next_u64())),
-        file_axis: submit.manifest.file_axis(),
+        file_axis: submit
+            .manifest
+            .file_axis()
+            .filter(|_| submit.manifest.dependencies().is_empty()),
         begun_ahead: 0,
         parts: 0,
         state: JobState::Open,
@@ -138,5 +156,6 @@ fn new_job(id: JobId, submit: &Submit, cx: &mut Context<'_>) -> Job {
         expiry: Expiry::default(),
         reusing: None,
         reused: 0,
+        workflow: WorkflowState::default(),
     }
 }

@@ -1,14 +1,16 @@
 //! What every decision is given, beside the rows.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use rand_chacha::ChaCha8Rng;
 
 use super::effects::Effects;
 use crate::api::reply::Reply;
 use crate::api::settings::Settings;
-use crate::base::id::{HostId, UnitId};
+use crate::base::id::{HostId, JobId, UnitId};
 use crate::base::time::Timestamp;
+use crate::job::Job;
+use crate::job::workflow::{Scope, Update};
 use crate::schedule::Schedule;
 use crate::schedule::estimate::Estimates;
 use crate::schedule::host_tracker::HostTracker;
@@ -35,6 +37,10 @@ pub(in crate::engine) struct Context<'a> {
     pub(in crate::engine) locality: &'a mut Locality,
     /// Done units that wait for a host to recompute their lost outputs.
     pub(in crate::engine) repairs: &'a mut BTreeSet<UnitId>,
+    /// For blocked units with many predecessors: how many of those were found to have ended.
+    pub(in crate::engine) frontiers: &'a mut BTreeMap<UnitId, u32>,
+    /// What this command means for dependent units.
+    pub(in crate::engine) changes: Vec<Change>,
     /// Whether no work is given out, as the operator wishes.
     pub(in crate::engine) is_paused: &'a mut bool,
     /// Everything with `ready_at` up to here was announced.
@@ -43,7 +49,41 @@ pub(in crate::engine) struct Context<'a> {
     pub(in crate::engine) effects: Effects,
 }
 
+/// An event that dependent units must follow.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(in crate::engine) enum Change {
+    /// A unit has ended, or has lost its result.
+    Unit {
+        id: UnitId,
+        /// False if it was reopened and has its earlier result again.
+        is_changed: bool,
+    },
+    /// A job has changed as a whole, so its readers are evaluated again.
+    Job(JobId),
+    /// Units of one job are to be updated.
+    Update(Update),
+}
+
 impl Context<'_> {
+    /// Tells the dependents of a unit of `job` that it has ended, or has lost its result.
+    pub(in crate::engine) fn unit_changed(&mut self, job: &Job, index: u32, is_changed: bool) {
+        if job.has_dependents() {
+            self.changes.push(Change::Unit { id: job.id.unit(index), is_changed });
+        }
+    }
+
+    /// Has all units evaluated that read `job` from other jobs.
+    pub(in crate::engine) fn job_changed(&mut self, job: &Job) {
+        if !job.workflow.readers.is_empty() {
+            self.changes.push(Change::Job(job.id));
+        }
+    }
+
+    /// Has units of a job updated after this command.
+    pub(in crate::engine) fn update(&mut self, job: JobId, scope: Scope) {
+        self.changes.push(Change::Update(Update { job, scope }));
+    }
+
     /// Has a host ask for work again at this time, if it still wants some.
     pub(in crate::engine) fn wake(&mut self, host: HostId, at: Timestamp) {
         self.crowd.wakeups.schedule(host, at);

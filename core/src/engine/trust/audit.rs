@@ -103,6 +103,7 @@ pub(in crate::engine) fn settle(rows: &mut Rows, page: Page, cx: &mut Context<'_
     if job.ended_at.is_some() {
         (job.held_at, job.reusing) = (None, None);
         cx.effects.ended(job.id);
+        cx.job_changed(job);
     }
 }
 

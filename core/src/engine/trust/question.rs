@@ -50,7 +50,15 @@ pub(in crate::engine) fn lease(
     let Lease { deadline_at, hard_deadline_at, .. } = lease;
     let replay = Some(Replay { until_step, keep_state });
     let raised = rows.unit(id)?.raised_limits();
-    Some(LeaseGrant { replica, deadline_at, hard_deadline_at, resume_from, replay, raised })
+    Some(LeaseGrant {
+        replica,
+        deadline_at,
+        hard_deadline_at,
+        resume_from,
+        replay,
+        raised,
+        inputs: None,
+    })
 }
 
 /// The agreed state, of whoever handed it over; a party gets its own back if it can.

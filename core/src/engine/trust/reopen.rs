@@ -15,6 +15,7 @@ use crate::engine::unit::advance::advance;
 use crate::engine::unit::payment;
 use crate::engine::unit::settle::{Answer, account};
 use crate::host::Host;
+use crate::job::workflow::Scope;
 use crate::job::{Counts, JobState};
 use crate::store::{Store, StoreError};
 use crate::trust::job_stats::Test;
@@ -116,6 +117,9 @@ pub(in crate::engine) fn open_again(rows: &mut Rows, id: UnitId, test: Test, cx:
         take_back(rows, id, *number, *verdict);
     }
     cx.effects.changed(id.job);
+    if rows.job(id.job).workflow.is_dependent {
+        cx.update(id.job, Scope::RestoreInputs(id.index));
+    }
     // As after an answer: nothing broke that would want a pause.
     let answered = taken_back.first().map_or(0, |(number, _)| *number);
     advance(rows, id.replica(answered), cx);
@@ -126,7 +130,11 @@ pub(in crate::engine) fn has_answer(unit: &WorkUnit) -> bool {
     match &unit.state {
         UnitState::Validated { .. } | UnitState::Done { .. } => true,
         UnitState::Failed { reason: FailReason::App { .. } } => true,
-        UnitState::Failed { .. } | UnitState::Open | UnitState::Cancelled => false,
+        UnitState::Failed { .. }
+        | UnitState::Blocked
+        | UnitState::Released
+        | UnitState::Open
+        | UnitState::Cancelled => false,
     }
 }
 
@@ -140,6 +148,7 @@ pub(in crate::engine) fn leave(rows: &mut Rows, id: UnitId) {
         Some(UnitState::Done { .. }) => counts.done -= 1,
         Some(UnitState::Failed { .. }) => counts.failed -= 1,
         Some(UnitState::Cancelled) => counts.cancelled -= 1,
+        Some(UnitState::Blocked | UnitState::Released) => counts.waiting -= 1,
         Some(UnitState::Open) | None => counts.open -= 1,
     }
 }
@@ -176,5 +185,6 @@ fn discard_reused(rows: &mut Rows, id: UnitId, cx: &mut Context<'_>) {
     job.reused -= 1;
     job.tally.reopened = job.tally.reopened.saturating_add(1);
     *rows.unit_mut(id) = WorkUnit { reopened: 1, ..WorkUnit::new(id) };
+    cx.unit_changed(rows.job(id.job), id.index, true);
     open_again(rows, id, Test::None, cx);
 }

@@ -5,12 +5,12 @@ use super::{dispute, sampling};
 use crate::base::backoff;
 use crate::base::id::{JobId, ReplicaId, UnitId};
 use crate::base::time::Timestamp;
-use crate::engine::ground::context::Context;
+use crate::engine::ground::context::{Change, Context};
 use crate::engine::ground::rows::Rows;
 use crate::job::{JobState, Settling};
-use crate::unit::WorkUnit;
 use crate::unit::replica::{Failure, Replica, ReplicaState};
 use crate::unit::transition::{self, Transition};
+use crate::unit::{UnitState, WorkUnit};
 
 /// Moves a unit on after one of its replicas changed, with everything that hangs on it. The unit,
 /// its job and the hosts of its replicas must be loaded.
@@ -44,7 +44,7 @@ pub(in crate::engine) fn advance(rows: &mut Rows, changed: ReplicaId, cx: &mut C
         }
         Transition::Failed(settlement) => {
             settle(rows, id, &settlement, cx);
-            count_failed(rows, id.job, cx);
+            count_failed(rows, id, cx);
         }
     }
 }
@@ -59,20 +59,46 @@ pub(in crate::engine) fn announce(rows: &Rows, id: UnitId, cx: &mut Context<'_>)
 /// Fails an open unit that too few hosts can finish within a machine-dependent limit.
 pub(in crate::engine) fn fail_over_limit(rows: &mut Rows, id: UnitId, cx: &mut Context<'_>) {
     transition::give_up(rows.unit_mut(id), 0);
-    count_failed(rows, id.job, cx);
+    count_failed(rows, id, cx);
 }
 
-fn count_failed(rows: &mut Rows, job: JobId, cx: &mut Context<'_>) {
-    let counts = &mut rows.job_mut(job).counts;
-    counts.open -= 1;
-    counts.failed += 1;
-    end_job_if_last(rows, job, cx);
+fn count_failed(rows: &mut Rows, id: UnitId, cx: &mut Context<'_>) {
+    rows.unit_mut(id).edit_dataflow(|it| it.previous = None);
+    let job = rows.job_mut(id.job);
+    job.counts.open -= 1;
+    job.counts.failed += 1;
+    cx.unit_changed(job, id.index, true);
+    end_job_if_last(rows, id.job, cx);
+}
+
+/// Starts a dependent unit anew, to wait for its predecessors. Its replicas keep their verdicts and
+/// their credit. It must be loaded with its hosts.
+pub(in crate::engine) fn block(rows: &mut Rows, id: UnitId, cx: &mut Context<'_>) {
+    let Some(state) = rows.unit(id).map(|unit| unit.state.clone()) else { return };
+    let job = rows.job_mut(id.job);
+    let left = match state {
+        UnitState::Blocked | UnitState::Released => None,
+        UnitState::Open => Some(&mut job.counts.open),
+        UnitState::Validated { .. } => Some(&mut job.counts.validated),
+        UnitState::Done { .. } => Some(&mut job.counts.done),
+        UnitState::Failed { .. } => Some(&mut job.counts.failed),
+        UnitState::Cancelled => Some(&mut job.counts.cancelled),
+    };
+    if let Some(count) = left {
+        *count -= 1;
+        // As for units without a row.
+        *if job.may_release() { &mut job.counts.waiting } else { &mut job.counts.cancelled } += 1;
+    }
+    let aborted = transition::block(rows.unit_mut(id));
+    release(rows, id, &aborted, cx);
+    cx.effects.changed(id.job);
 }
 
 /// Takes an open unit of a cancelled job back.
 pub(in crate::engine) fn cancel(rows: &mut Rows, id: UnitId, cx: &mut Context<'_>) {
     dispute::cancel(rows, id, cx);
     let aborted = transition::cancel(rows.unit_mut(id));
+    rows.unit_mut(id).edit_dataflow(|it| it.previous = None);
     release(rows, id, &aborted, cx);
     let counts = &mut rows.job_mut(id.job).counts;
     counts.open -= 1;
@@ -85,6 +111,13 @@ pub(in crate::engine) fn end_job_if_last(rows: &mut Rows, id: JobId, cx: &mut Co
     let job = rows.job(id);
     // That a deleted job has ended is said by who empties its units.
     if job.deleted_at.is_some() || job.is_ended() || job.counts.ended() < job.units_total {
+        return;
+    }
+    // Its own later generations may have to follow the unit that has just ended.
+    let is_own =
+        |change: &Change| matches!(change, Change::Unit { id: unit, .. } if unit.job == id);
+    let has_own = job.workflow.generation_units.is_some() && cx.changes.iter().any(is_own);
+    if job.state == JobState::Open && (has_own || job.workflow.updates > 0) {
         return;
     }
     let job = rows.job_mut(id);
@@ -102,6 +135,9 @@ pub(in crate::engine) fn end_job_if_last(rows: &mut Rows, id: JobId, cx: &mut Co
     job.ended_at = Some(cx.now);
     (job.held_at, job.reusing) = (None, None);
     cx.effects.ended(id);
+    if job.state == JobState::Cancelled {
+        cx.job_changed(job);
+    }
 }
 
 /// A unit pauses after a host error or an expiry. The pause doubles with each of its failures,

@@ -3,8 +3,10 @@
 
 use crate::api::command::{Outcome, Signed};
 use crate::api::refusal::Refusal;
+use crate::base::digest::Digest;
 use crate::base::id::ReplicaId;
 use crate::engine::ground::rows::Rows;
+use crate::job::manifest::dependency::question;
 use crate::trust::statement::{Equivocation, Proof, SignedStatement, Statement, equivocation};
 
 /// A host that signed an answer to another manifest computed something else: the coordinator's numbers
@@ -15,7 +17,7 @@ pub(in crate::engine) fn check_manifest(
     signed: Option<&Signed>,
 ) -> Result<(), Refusal> {
     match signed {
-        Some(signed) if signed.manifest != rows.job(id.unit.job).manifest => {
+        Some(signed) if asked(rows, id).is_some_and(|asked| asked != signed.manifest) => {
             Err(Refusal::OtherManifest { replica: id, manifest: signed.manifest })
         }
         _ => Ok(()),
@@ -36,7 +38,7 @@ pub(in crate::engine) fn keep(
     let second = outcome.class().filter(|_| outcome.machine_limit().is_none());
     let (Some(first), Some(second)) = (replica.class(), second) else { return };
     let (Some(proof), Some(signed)) = (replica.signed.as_deref(), signed) else { return };
-    let (host, manifest) = (replica.host, rows.job(said.unit.job).manifest);
+    let (host, Some(manifest)) = (replica.host, asked(rows, said)) else { return };
     let key = rows.host(host).key;
     let made = |manifest, replica, class, proof: Proof| {
         let statement = Statement { manifest, replica, class };
@@ -47,4 +49,11 @@ pub(in crate::engine) fn keep(
     if equivocation(&first, &second).is_ok() {
         rows.keep_evidence(host, Equivocation { first, second });
     }
+}
+
+/// The question that a replica was asked. It is no longer known if the replica had earlier inputs.
+fn asked(rows: &Rows, id: ReplicaId) -> Option<Digest> {
+    let (unit, job) = (rows.unit(id.unit)?, rows.job(id.unit.job));
+    let is_known = !job.workflow.is_dependent || id.number >= unit.first;
+    is_known.then(|| question(job.manifest, unit.inputs()))
 }

@@ -395,6 +395,8 @@ mod tests {
         let all = Candidates { by_work, others: Vec::new(), is_founding: false };
         let mut announced_until = Timestamp(0);
         let mut cx = Context {
+            frontiers: &mut BTreeMap::new(),
+            changes: Vec::new(),
             now: samples::host(1, &[]).seen_at,
             settings: &Settings::default(),
             rng: &mut ChaCha8Rng::seed_from_u64(7),

@@ -9,6 +9,7 @@ use crate::engine::ground::context::Context;
 use crate::host::Host;
 use crate::job::Job;
 use crate::job::requirement::Kind;
+use crate::query::has_unstarted;
 use crate::store::{Store, StoreError};
 use crate::unit::WorkUnit;
 use crate::unit::eligibility::Eligibility;
@@ -109,7 +110,8 @@ impl Voters<'_> {
         needed: usize,
         cx: &Context<'_>,
     ) -> Result<bool, StoreError> {
-        if self.job.counts.waiting == 0 && cx.crowd.longest(self.job.id, cx.now).is_none() {
+        if !has_unstarted(self.store, self.job)? && cx.crowd.longest(self.job.id, cx.now).is_none()
+        {
             // Whoever they are, none of them has taken the job's last units.
             return Ok(false);
         }

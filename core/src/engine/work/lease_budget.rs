@@ -56,7 +56,9 @@ impl LeaseBudget {
     /// units, few of them are given at a time: the next ones may be a thousand times longer.
     pub(in crate::engine) fn enter(&mut self, job: &Job, cx: &Context<'_>) {
         let Some(metered) = &mut self.metered else { return };
-        let left = job.counts.waiting.saturating_add(job.counts.open) as usize;
+        let left = job.counts.waiting.saturating_add(job.counts.open);
+        // Each trajectory has one unit at a time.
+        let left = left.min(job.workflow.generation_units.unwrap_or(left)) as usize;
         let share = left / (2 * cx.crowd.slots());
         let known = cx.estimates.answers(job.id) as usize;
         metered.has_files = job.file_axis.is_some();

@@ -8,6 +8,7 @@ use super::draw::is_founding;
 use super::fair_share::Spare;
 use super::fresh::{self, AllocationBudget, Fresh};
 use super::lease_budget::LeaseBudget;
+use super::released;
 use super::repair::{is_repairable, may_repair};
 use super::role::Role;
 use crate::api::reply::Idle;
@@ -236,11 +237,18 @@ impl<'a> Search<'a> {
         let mut ready = ReadySearch { store, host, job: &job, wanted, in_vain_max }.run(cx)?;
         self.has_unseen |= ready.has_unseen;
         self.take(&job, std::mem::take(&mut ready.units), role, cx)?;
-        let may_begin = self.spare.of(&job);
+        let mut may_begin = self.spare.of(&job);
         if job.counts.waiting > 0 && may_begin == 0 {
             self.idle = Idle::Bounded;
         }
-        if may_begin > 0 && !self.room.is_full() {
+        if may_begin > 0 && !self.room.is_full() && job.workflow.is_dependent {
+            let wanted = self.room.count(run).min(may_begin);
+            let units = released::find(self.store, &job, (&self.host, wanted), cx)?;
+            may_begin = units.len();
+            let before = self.choices.len();
+            self.take(&job, units, role, cx)?;
+            self.spare.take(&job, self.choices.len() - before);
+        } else if may_begin > 0 && !self.room.is_full() {
             let host = self.host.id;
             let purse =
                 AllocationBudget { room: &mut self.room, may_begin, estimates: cx.estimates, host };
@@ -375,6 +383,10 @@ fn may_be_compared(unit: &WorkUnit) -> bool {
         UnitState::Validated { .. } | UnitState::Done { .. } => {
             has_room && unit.reused_from.is_none()
         }
-        UnitState::Open | UnitState::Failed { .. } | UnitState::Cancelled => false,
+        UnitState::Blocked
+        | UnitState::Released
+        | UnitState::Open
+        | UnitState::Failed { .. }
+        | UnitState::Cancelled => false,
     }
 }

@@ -2,6 +2,7 @@
 
 use super::artefact::Artefact;
 use super::table::Table;
+use std::collections::BTreeMap;
 
 /// One dimension of a job's grid.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -99,6 +100,36 @@ fn range_count(start: i64, end: i64, step: i64) -> u64 {
         return 0;
     }
     u64::try_from(distance / step + 1).unwrap_or(u64::MAX)
+}
+
+/// What placeholders stand for: the value on each axis, and in each column of a table.
+pub(super) fn texts<'a>(grid: &[(&'a Axis, u64)]) -> BTreeMap<&'a str, String> {
+    let mut texts = BTreeMap::new();
+    for (axis, position) in grid {
+        if let Values::Table(table) = &axis.values {
+            let cells = table.row(*position).map(str::to_owned);
+            texts.extend(table.columns().iter().map(String::as_str).zip(cells));
+        }
+        texts.extend(axis.values.text(*position).map(|text| (axis.name.as_str(), text)));
+    }
+    texts
+}
+
+/// The position of unit `index` on each axis: its digits in the mixed radix of the axes' lengths,
+/// the last axis being the fastest.
+pub(super) fn positions<'a>(
+    axes: impl IntoIterator<Item = &'a Axis, IntoIter: DoubleEndedIterator>,
+    index: u32,
+) -> Vec<(&'a Axis, u64)> {
+    let mut rest = u64::from(index);
+    let mut positions: Vec<(&Axis, u64)> = Vec::new();
+    for axis in axes.into_iter().rev() {
+        let count = axis.values.count().max(1);
+        positions.push((axis, rest % count));
+        rest /= count;
+    }
+    positions.reverse();
+    positions
 }
 
 #[cfg(test)]

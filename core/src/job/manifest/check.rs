@@ -86,7 +86,11 @@ pub(super) fn env(draft: &Draft) -> Result<Vec<(String, Template)>, ManifestErro
     draft.env.iter().map(read).collect()
 }
 
-fn template(field: String, text: &str, axes: &[Axis]) -> Result<Template, ManifestError> {
+pub(super) fn template(
+    field: String,
+    text: &str,
+    axes: &[Axis],
+) -> Result<Template, ManifestError> {
     length(&field, text, ARG_BYTES_MAX)?;
     if text.contains('\0') {
         return Err(ManifestError::Control { field });
@@ -128,8 +132,7 @@ pub(super) fn sources(draft: &Draft) -> Result<(), ManifestError> {
 /// Checks that private inputs have a secret. A secret without them changes nothing.
 pub(super) fn privacy(draft: &Draft) -> Result<(), ManifestError> {
     if draft.secret.is_some() {
-        // A lease brings the key of each.
-        return count("private inputs", draft.inputs.len(), PRIVATE_INPUTS_MAX);
+        return private_count(draft.inputs.len());
     }
     let sources = draft.inputs.iter().map(|input| &input.source).chain(&draft.stdin);
     let fixed = sources.filter_map(|source| match source {
@@ -146,7 +149,7 @@ pub(super) fn privacy(draft: &Draft) -> Result<(), ManifestError> {
     }
 }
 
-fn source(field: &str, source: &Source, axes: &[Axis]) -> Result<(), ManifestError> {
+pub(super) fn source(field: &str, source: &Source, axes: &[Axis]) -> Result<(), ManifestError> {
     let name = match source {
         Source::Fixed(artefact) => return length(field, &artefact.name, NAME_BYTES_MAX * 2),
         Source::Axis(name) => name,
@@ -162,6 +165,11 @@ fn source(field: &str, source: &Source, axes: &[Axis]) -> Result<(), ManifestErr
             Err(ManifestError::UnknownAxis { field, axis, known })
         }
     }
+}
+
+/// A lease brings the key of each private input.
+pub(super) fn private_count(inputs: usize) -> Result<(), ManifestError> {
+    count("private inputs", inputs, PRIVATE_INPUTS_MAX)
 }
 
 /// The first names that could have been meant.
@@ -208,7 +216,7 @@ fn titles(table: &Table) -> Result<(), ManifestError> {
     table.columns().iter().try_for_each(|column| name("a column's name", column))
 }
 
-fn paths<'a>(
+pub(super) fn paths<'a>(
     field: &'static str,
     all: impl Iterator<Item = &'a str>,
     reserved: &[&'a str],

@@ -1,6 +1,7 @@
 //! Why a draft is no manifest.
 
 use super::template::TemplateError;
+use crate::base::limits::{EDGES_MAX, INPUTS_MAX};
 use crate::base::path::PathError;
 use crate::job::policy::PolicyError;
 
@@ -129,7 +130,55 @@ pub enum ManifestError {
         /// Its name.
         name: String,
     },
+    /// An input from other units is invalid.
+    #[error(transparent)]
+    Dependency(#[from] DependencyError),
     /// A knob of the policy is out of its bounds.
     #[error(transparent)]
     Policy(#[from] PolicyError),
+}
+
+/// Why a job's dependencies are invalid. Keys are those of the job file.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum DependencyError {
+    /// A job with generations has no axis.
+    #[error("an input comes from the previous generation, but the job has no axis")]
+    NoGenerations,
+    /// The axes of the two jobs cannot be matched.
+    #[error("an input's axes do not fit the axes of the job")]
+    Axes,
+    /// Listed pairs are out of range or out of order.
+    #[error("`pairs` must name units that exist, each pair once and in ascending order")]
+    Pairs,
+    /// One unit has too many inputs.
+    #[error(
+        "a unit would read {0} files; the most is {INPUTS_MAX}: combine them in two stages, the \
+         first one with `group_by`"
+    )]
+    FanIn(u64),
+    /// All units together have too many inputs.
+    #[error("all units together would read {0} outputs of other units; the most is {EDGES_MAX}")]
+    Edges(u64),
+    /// There are too many dependencies, or listed pairs.
+    #[error("the job has {count} {what}; the most is {max}")]
+    TooMany {
+        /// What there are too many of.
+        what: &'static str,
+        /// How many there are.
+        count: usize,
+        /// The limit.
+        max: usize,
+    },
+    /// The job does not keep an output that its next generation reads.
+    #[error("the next generation reads {0:?}, which is not in `outputs`")]
+    NotKept(String),
+    /// Several files would be the standard input.
+    #[error("stdin is one file, so it cannot gather the outputs of several units")]
+    GatheredStdin,
+    /// No error bound is known for dependent units.
+    #[error(
+        "`confidence` cannot be used by units that read other units: one unaudited error would \
+         spread to all later units, so no error bound holds; use `quorum.size`"
+    )]
+    Confidence,
 }

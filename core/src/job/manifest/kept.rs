@@ -53,6 +53,9 @@ fn is_like(part: &str, name: &str) -> bool {
     part[at..].iter().all(|rest| *rest == '*')
 }
 
+/// The name of what a program printed.
+pub const STDOUT: &str = "stdout";
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -3,9 +3,9 @@
 use std::borrow::Cow;
 use std::collections::BTreeSet;
 
+use super::axis::positions;
 use super::axis::{Axis, Values};
 use super::seed::{cells, repeat_at, repeats};
-use super::unit::positions;
 
 /// Maps the units of a target sweep to those of a source sweep. Its size grows with the lengths of
 /// the axes, not with the number of units.

@@ -13,6 +13,8 @@ pub const FIRST: u32 = 2;
 pub const FURNISHED: u32 = 3;
 /// As [`FURNISHED`], and the job may have a seed.
 pub const SEEDED: u32 = 4;
+/// As [`SEEDED`], and units may read the outputs of other units.
+pub const DEPENDENT: u32 = 5;
 
 /// Most inputs, and fewer outputs of a unit in the first profile.
 pub const INPUTS_FIRST_MAX: usize = 64;

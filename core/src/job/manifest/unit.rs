@@ -3,7 +3,8 @@
 use std::collections::BTreeMap;
 
 use super::artefact::{Artefact, Source};
-use super::axis::{Axis, Values};
+use super::axis::{Axis, positions, texts};
+use super::dependency::Dependencies;
 use super::draft::Draft;
 use super::template::Template;
 use crate::base::digest::Digest;
@@ -27,6 +28,14 @@ pub struct UnitSpec {
 }
 
 impl UnitSpec {
+    /// Adds a file at `path`, or as the standard input.
+    pub fn add_input(&mut self, path: Option<String>, file: Artefact) {
+        match path {
+            Some(path) => self.inputs.push((path, file)),
+            None => self.stdin = Some(file),
+        }
+    }
+
     /// The salts of its private inputs, in the order of its inputs, that of the standard input last.
     pub fn salts(&self) -> impl Iterator<Item = Salt> {
         self.inputs.iter().map(|(_, artefact)| artefact).chain(&self.stdin).filter_map(|it| it.salt)
@@ -46,6 +55,7 @@ pub(super) fn spec(
     draft: &Draft,
     args: &[Template],
     env: &[(String, Template)],
+    dependencies: &Dependencies,
     index: u32,
 ) -> UnitSpec {
     let grid = positions(&draft.axes, index);
@@ -59,14 +69,22 @@ pub(super) fn spec(
     };
     let inputs = draft.inputs.iter();
     let env = env.iter().map(|(name, value)| (name.clone(), value.fill(&texts)));
-    UnitSpec {
+    let mut unit = UnitSpec {
         index,
         args: args.iter().map(|template| template.fill(&texts)).collect(),
         env: env.collect(),
         inputs: inputs.filter_map(|i| Some((i.path.clone(), artefact(&i.source)?))).collect(),
         stdin: draft.stdin.as_ref().and_then(artefact),
         values: named(&draft.axes, &texts),
+    };
+    if dependencies.generation_units().is_some_and(|units| index < units) {
+        for dependency in dependencies.list() {
+            if let Some(file) = dependency.first().and_then(artefact) {
+                unit.add_input(dependency.path.clone(), file);
+            }
+        }
     }
+    unit
 }
 
 /// The first unit that has these values, by the names of axes and columns; an error names the first that no unit has.
@@ -99,33 +117,6 @@ pub(super) fn find<'a>(
     }
     // A checked manifest has no more units than fit.
     Ok(u32::try_from(index).unwrap_or(u32::MAX))
-}
-
-/// What placeholders stand for: the value on each axis, and in each column of a table.
-fn texts<'a>(grid: &[(&'a Axis, u64)]) -> BTreeMap<&'a str, String> {
-    let mut texts = BTreeMap::new();
-    for (axis, position) in grid {
-        if let Values::Table(table) = &axis.values {
-            let cells = table.row(*position).map(str::to_owned);
-            texts.extend(table.columns().iter().map(String::as_str).zip(cells));
-        }
-        texts.extend(axis.values.text(*position).map(|text| (axis.name.as_str(), text)));
-    }
-    texts
-}
-
-/// The position of unit `index` on each axis: its digits in the mixed radix of the axes' lengths,
-/// the last axis being the fastest.
-pub(super) fn positions(axes: &[Axis], index: u32) -> Vec<(&Axis, u64)> {
-    let mut rest = u64::from(index);
-    let mut positions: Vec<(&Axis, u64)> = Vec::with_capacity(axes.len());
-    for axis in axes.iter().rev() {
-        let count = axis.values.count().max(1);
-        positions.push((axis, rest % count));
-        rest /= count;
-    }
-    positions.reverse();
-    positions
 }
 
 fn named(axes: &[Axis], texts: &BTreeMap<&str, String>) -> Vec<(String, String)> {

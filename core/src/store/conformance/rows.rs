@@ -25,6 +25,7 @@ use crate::job::policy::Policy;
 use crate::job::raised_limits::RaisedLimits;
 use crate::job::requirement::{Capabilities, Kind, Requirement};
 use crate::job::shape::Shape;
+use crate::job::workflow::WorkflowState;
 use crate::job::{Counts, Expiry, Job, JobState, ReuseCursor, Settling, Tally};
 use crate::trust::Confidence;
 use crate::trust::job_stats::{HostJobStats, Test};
@@ -79,6 +80,7 @@ pub fn job(id: u64) -> Job {
         expiry: Expiry::default(),
         reusing: None,
         reused: 0,
+        workflow: WorkflowState::default(),
     }
 }
 

@@ -3,8 +3,8 @@
 use rand_chacha::ChaCha8Rng;
 use rand_core::{Rng, SeedableRng};
 
-use super::disputed;
 use super::rows::{self, account, digest, grant, host, invites, job, key, ready, unit, volunteer};
+use super::{disputed, workflows};
 use crate::base::backoff::below;
 use crate::base::id::{HostId, JobId, VolunteerId};
 use crate::base::time::Timestamp;
@@ -32,6 +32,8 @@ pub(super) fn one_of_each() -> Vec<Write> {
         Write::KeepAct(rows::act(1)),
     ];
     writes.extend(rows::units(JobId(1)).into_iter().map(Write::PutUnit));
+    writes.extend(workflows::writes(2));
+    writes.push(Write::PopUpdates(1));
     writes.extend(invites().into_iter().map(Write::PutInvite));
     writes
 }
@@ -53,8 +55,12 @@ pub(super) fn compare_random_writes(store: &mut dyn Store) -> Result<(), StoreEr
     let mut rng = ChaCha8Rng::seed_from_u64(20);
     let mut memory = MemoryStore::new();
     let mut head = Head::EMPTY;
-    for _ in 0..40 {
-        let writes: Vec<Write> = (0..20).map(|_| random_write(&mut head, &mut rng)).collect();
+    for round in 0..40 {
+        let mut writes: Vec<Write> = (0..20).map(|_| random_write(&mut head, &mut rng)).collect();
+        writes.push(Write::PopUpdates(round % 4));
+        if round % 8 == 0 {
+            writes.extend(workflows::writes(round as u64 / 8 + 1));
+        }
         store.apply(writes.clone())?;
         memory.apply(writes)?;
         assert_same_reads(store, &memory)?;
@@ -128,6 +134,7 @@ fn assert_same_reads(a: &dyn Store, b: &dyn Store) -> Result<(), StoreError> {
     assert_eq!(a.jobs_open(9)?, b.jobs_open(9)?);
     assert_eq!(a.jobs_swept(9)?, b.jobs_swept(9)?);
     assert_eq!(a.jobs_settling(9)?, b.jobs_settling(9)?);
+    assert_eq!(a.updates(7)?, b.updates(7)?);
     assert_eq!(a.next_draw_at()?, b.next_draw_at()?);
     assert_eq!(a.jobs(None, None, 99)?, b.jobs(None, None, 99)?);
     assert_eq!(a.units_validated(None, 99)?, b.units_validated(None, 99)?);
@@ -155,6 +162,8 @@ fn assert_same_reads(a: &dyn Store, b: &dyn Store) -> Result<(), StoreError> {
             a.units_ready(job, Timestamp(4), 2, 3)?,
             b.units_ready(job, Timestamp(4), 2, 3)?
         );
+        assert_eq!(a.links(job)?, b.links(job)?);
+        assert_eq!(a.units_released(job, 1)?, b.units_released(job, 1)?);
         assert_eq!(a.vouchers(job, 4)?, b.vouchers(job, 4)?);
         assert_eq!(a.units_waking(at, Timestamp(7))?, b.units_waking(at, Timestamp(7))?);
         assert_eq!(a.next_ready_at(at)?, b.next_ready_at(at)?);

@@ -14,6 +14,7 @@ pub(super) fn check(units: &[WorkUnit], jobs: &BTreeMap<JobId, Job>) -> Result<(
     let mut written: BTreeMap<JobId, u64> = BTreeMap::new();
     for unit in units {
         let outputs = unit.replicas.iter().flat_map(Replica::outputs);
+        let outputs = outputs.filter(|it| !unit.discarded().contains(&it.name));
         let blobs: BTreeSet<(Digest, u64)> = outputs.map(|it| (it.digest, it.bytes)).collect();
         *written.entry(unit.id.job).or_default() +=
             blobs.iter().map(|(_, bytes)| bytes).sum::<u64>();

@@ -12,7 +12,7 @@ use crate::trust::job_stats::Test;
 use crate::unit::dispute::Dispute;
 use crate::unit::replica::{Replica, ReplicaState, Verdict};
 use crate::unit::validate::{Agreement, Rule, agreement};
-use crate::unit::{UnitState, WorkUnit};
+use crate::unit::{FailReason, UnitState, WorkUnit};
 
 pub(super) fn check(
     unit: &WorkUnit,
@@ -23,7 +23,7 @@ pub(super) fn check(
     let id = unit.id;
     ensure(id.index < job.units_total, format_args!("unit {id} is outside its job"))?;
     // A reused result that is discarded takes its replicas with it.
-    let was_begun = !unit.replicas.is_empty() || unit.reopened > 0;
+    let was_begun = !unit.replicas.is_empty() || unit.reopened > 0 || job.workflow.is_dependent;
     ensure(was_begun, format_args!("unit {id} has a row and no replica"))?;
     check_tries(unit, job)?;
     let numbered = unit.replicas.iter().zip(0_u16..).all(|(r, number)| r.number == number);
@@ -102,7 +102,7 @@ fn check_state(
     let is_leased = unit.leased().next().is_some();
     ensure(is_open || !is_leased, format_args!("unit {id} has ended and is leased"))?;
     match &unit.state {
-        UnitState::Open | UnitState::Cancelled => {
+        UnitState::Blocked | UnitState::Released | UnitState::Open | UnitState::Cancelled => {
             ensure(valid.is_empty(), format_args!("unit {id}: valid without an end"))
         }
         UnitState::Failed { .. } => Ok(()),
@@ -148,8 +148,11 @@ pub(super) fn check_vouchers(
     let stands = sound_chains(unit, hosts).len() >= Rule::of(&job.policy).voices_min(unit);
     let is_bought =
         |r: &Replica| r.is_paid && r.is_voice && !is_of_now(r, hosts) && pay(r, job).0 > 0;
+    // In a workflow, earlier replicas may have been confirmed for other inputs.
+    let is_in_workflow = job.workflow.is_dependent || job.has_dependents();
+    let replicas = if is_in_workflow { unit.current() } else { &unit.replicas };
     ensure(
-        stands || !unit.replicas.iter().any(is_bought),
+        stands || !replicas.iter().any(is_bought),
         format_args!("unit {}: a host that was caught has credit for what does not stand", unit.id),
     )?;
     let is_left = match job.state {
@@ -242,7 +245,7 @@ fn check_ready(
 pub(super) fn check_step(
     old: &WorkUnit,
     new: &WorkUnit,
-    hosts: &BTreeMap<HostId, Host>,
+    (job, hosts): (&Job, &BTreeMap<HostId, Host>),
 ) -> Result<(), Violation> {
     let id = old.id;
     let is_reopened = new.reopened > old.reopened;
@@ -250,7 +253,13 @@ pub(super) fn check_step(
     let is_retried = new.first > old.first || new.current().is_empty();
     // Chance or a newcomer's denial has opened it again.
     let is_tested = new.test != old.test && new.test != Test::None;
+    let may_restart = job.workflow.is_dependent
+        || !old.discarded().is_empty()
+        || job.workflow.temporary_until > 0;
     let may_follow = match (&old.state, &new.state) {
+        (UnitState::Blocked | UnitState::Released, _) => true,
+        (UnitState::Failed { reason: FailReason::Input { .. } }, _) => true,
+        _ if may_restart && is_retried => true,
         (UnitState::Failed { .. } | UnitState::Cancelled, _) if is_retried => true,
         _ if is_reopened || is_tested => old.state != UnitState::Cancelled,
         (UnitState::Open, _) => true,

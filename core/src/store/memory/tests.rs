@@ -1,6 +1,7 @@
 //! The suite of all stores, on this one.
 
 use super::*;
+use crate::store::Store;
 use crate::store::conformance::Fixture;
 
 #[derive(Default)]

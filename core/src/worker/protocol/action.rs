@@ -6,7 +6,7 @@ use super::message::{Grant, JobDescription, Report};
 use super::resources::Resources;
 use crate::base::digest::Digest;
 use crate::base::id::{JobId, ReplicaId};
-use crate::unit::replica::CheckpointRef;
+use crate::unit::replica::{CheckpointRef, Output};
 use crate::worker::retained::{Retained, UnitKey};
 use crate::worker::selfchosen::Commitment;
 
@@ -90,6 +90,10 @@ pub struct Fetch<R: Resources> {
     pub replica: ReplicaId,
     /// Its job.
     pub job: R::Job,
+    /// Of a dependent unit: the digest of the inputs from its predecessors.
+    pub inputs_digest: Option<Digest>,
+    /// Those inputs, if they came with the lease.
+    pub inputs: Option<Vec<Output>>,
     /// The checkpoint to resume from.
     pub resume: Option<CheckpointRef>,
     /// A later checkpoint of an earlier lease, preferred if it is still cached.

@@ -96,6 +96,8 @@ pub enum FailureKind {
     CacheCorrupt,
     /// The checkpoint cannot be resumed.
     BadCheckpoint,
+    /// The inputs that the lease names have been withdrawn. That is nobody's fault.
+    Outdated,
     /// Any other fault of this machine.
     Host,
     /// Every host would fail in the same way. The message must not depend on the machine.
@@ -110,6 +112,9 @@ impl Failure {
 
     /// The report of a replica that this failure ends.
     pub(super) fn report(&self, replica: ReplicaId) -> Report {
+        if self.kind == FailureKind::Outdated {
+            return Report::new(replica, Outcome::Aborted);
+        }
         let mut report = Report::host_error(replica, &self.message);
         if let (FailureKind::Program, Outcome::HostError { message }) = (self.kind, &report.outcome)
         {

@@ -9,6 +9,7 @@ use super::leases::{LeaseTable, Phase};
 use super::resources::Resources;
 use crate::base::id::JobId;
 use crate::base::time::Timestamp;
+use crate::job::manifest::dependency::question;
 
 /// Concurrent downloads of jobs and inputs.
 const DOWNLOADS_MAX: usize = 4;
@@ -89,9 +90,11 @@ pub(super) fn start_next<R: Resources>(
     };
     let lease = leases.set_phase(replica, Phase::Fetching)?;
     lease.job = Some(job.clone());
-    let (resume, retained) =
-        checkpoints.resume_points(cached.description.manifest, &lease.grant.lease);
-    actions.spawn(Task::FetchInputs(Fetch { replica, job: job.clone(), resume, retained }));
+    let (inputs_digest, inputs) = (lease.grant.lease.inputs, lease.grant.inputs.clone());
+    let asked = question(cached.description.manifest, inputs_digest);
+    let (resume, retained) = checkpoints.resume_points(asked, &lease.grant.lease);
+    let fetch = Fetch { replica, job: job.clone(), inputs_digest, inputs, resume, retained };
+    actions.spawn(Task::FetchInputs(fetch));
     Some(())
 }
 

@@ -262,6 +262,7 @@ pub(super) fn local_grant(replica: ReplicaId) -> Grant {
         resume_from: None,
         replay: None,
         raised: RaisedLimits::default(),
+        inputs: None,
     };
-    Grant { lease, keys: Vec::new() }
+    Grant { lease, keys: Vec::new(), inputs: None }
 }

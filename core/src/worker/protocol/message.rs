@@ -8,6 +8,7 @@ use crate::base::limits::MESSAGE_BYTES_MAX;
 use crate::base::time::Span;
 use crate::host::availability::AvailabilityForecast;
 use crate::job::private::InputKey;
+use crate::unit::replica::Output;
 use crate::worker::selfchosen::Salt;
 
 /// The first message of a stream.
@@ -130,6 +131,8 @@ pub struct Grant {
     pub lease: LeaseGrant,
     /// The keys of the unit's private inputs, in their order.
     pub keys: Vec<InputKey>,
+    /// The inputs from the unit's predecessors, if they came with the lease. Unverified.
+    pub inputs: Option<Vec<Output>>,
 }
 
 /// The end of one lease.
@@ -139,7 +142,7 @@ pub struct Report {
     pub replica: ReplicaId,
     /// How it ended.
     pub outcome: Outcome,
-    /// The manifest that the answer was computed from.
+    /// The [question](crate::job::manifest::dependency::question) that the answer belongs to.
     pub manifest: Option<Digest>,
     /// Seals and opens the answer to a self-chosen unit.
     pub salt: Option<Box<Salt>>,

@@ -12,8 +12,10 @@ use super::offline::OfflineWork;
 use super::reports::{ReportQueue, Stored};
 use super::resources::Resources;
 use crate::api::command::Outcome;
+use crate::base::digest::Digest;
 use crate::base::id::{JobId, ReplicaId};
 use crate::base::time::Timestamp;
+use crate::job::manifest::dependency::question;
 use crate::unit::replica::CheckpointRef;
 use crate::worker::fetch::RunTime;
 use crate::worker::selfchosen::{is_unnumbered, unnumbered};
@@ -231,7 +233,7 @@ impl<R: Resources> Pipeline<R> {
         if !self.leases.is_open(replica) {
             return;
         }
-        let manifest = self.jobs.manifest(replica.unit.job);
+        let manifest = self.question(replica);
         report.manifest = manifest;
         let mut is_host_error = false;
         if let Outcome::HostError { message } = &report.outcome {
@@ -306,9 +308,15 @@ impl<R: Resources> Pipeline<R> {
         }
     }
 
+    /// What a lease computes, beside its unit's index.
+    fn question(&self, replica: ReplicaId) -> Option<Digest> {
+        let inputs = self.leases.get(replica).and_then(|lease| lease.grant.lease.inputs);
+        Some(question(self.jobs.manifest(replica.unit.job)?, inputs))
+    }
+
     /// Remembers a lease's checkpoint for a later lease of its unit.
     pub(super) fn retain_checkpoint(&mut self, replica: ReplicaId) {
-        let manifest = self.jobs.manifest(replica.unit.job);
+        let manifest = self.question(replica);
         if let Some((manifest, lease)) = manifest.zip(self.leases.get(replica)) {
             self.checkpoints.retain(manifest, &lease.grant.lease, &mut self.actions);
         }
@@ -316,7 +324,7 @@ impl<R: Resources> Pipeline<R> {
 
     /// Forgets every checkpoint that a lease could resume from. Returns whether there was one.
     fn discard_checkpoints(&mut self, replica: ReplicaId) -> bool {
-        let manifest = self.jobs.manifest(replica.unit.job);
+        let manifest = self.question(replica);
         let Some((manifest, lease)) = manifest.zip(self.leases.get_mut(replica)) else {
             return false;
         };

@@ -169,6 +169,7 @@ pub(super) fn lease() -> impl Strategy<Value = LeaseGrant> {
     let deadlines = any::<[u64; 2]>();
     (replica_id(), deadlines, option::of(checkpoint()), option::of(replay), raised).prop_map(
         |(replica, [deadline, hard], resume_from, replay, raised)| LeaseGrant {
+            inputs: (deadline % 2 == 0).then(|| Digest::of(&hard.to_le_bytes())),
             raised,
             replica,
             deadline_at: Timestamp(deadline),

@@ -3,14 +3,15 @@
 use manyhands_core::api::command::Renewal;
 use manyhands_core::api::reply::{LeaseGrant, Renewed};
 use manyhands_core::base::id::ReplicaId;
-use manyhands_core::base::limits::PRIVATE_INPUTS_MAX;
+use manyhands_core::base::limits::{INPUTS_MAX, PRIVATE_INPUTS_MAX};
 use manyhands_core::base::time::{Span, Timestamp};
 use manyhands_core::host::lease::Replay;
 use manyhands_core::job::private::InputKey;
 use manyhands_core::job::raised_limits::RaisedLimits;
+use manyhands_core::unit::replica::Output;
 
 use crate::convert::error::WireError;
-use crate::convert::field::{array, at_most, nested, optional};
+use crate::convert::field::{array, at_most, digest, digest_bytes, if_any, list, nested, optional};
 use crate::v1;
 
 impl From<LeaseGrant> for v1::Lease {
@@ -23,6 +24,8 @@ impl From<LeaseGrant> for v1::Lease {
             replay: lease.replay.map(Into::into),
             raised: (!lease.raised.is_empty()).then(|| lease.raised.into()),
             input_keys: Vec::new(),
+            inputs_digest: lease.inputs.as_ref().map(digest_bytes).unwrap_or_default(),
+            inputs: None,
         }
     }
 }
@@ -38,6 +41,7 @@ impl TryFrom<v1::Lease> for LeaseGrant {
             resume_from: optional("resume", wire.resume)?,
             replay: wire.replay.map(Into::into),
             raised: wire.raised.unwrap_or_default().into(),
+            inputs: if_any(&wire.inputs_digest, |bytes| digest("inputs_digest", bytes))?,
         })
     }
 }
@@ -49,6 +53,20 @@ impl TryFrom<v1::Lease> for LeaseGrant {
 pub fn input_keys(lease: &v1::Lease) -> Result<Vec<InputKey>, WireError> {
     at_most("input_keys", PRIVATE_INPUTS_MAX + 1, lease.input_keys.len())?;
     lease.input_keys.iter().map(|key| array("input_keys", key).map(InputKey)).collect()
+}
+
+impl From<Vec<Output>> for v1::UnitInputs {
+    fn from(files: Vec<Output>) -> Self {
+        Self { files: files.into_iter().map(Into::into).collect() }
+    }
+}
+
+impl TryFrom<v1::UnitInputs> for Vec<Output> {
+    type Error = WireError;
+
+    fn try_from(wire: v1::UnitInputs) -> Result<Self, WireError> {
+        list("files", INPUTS_MAX, wire.files)
+    }
 }
 
 impl From<RaisedLimits> for v1::RaisedLimits {
@@ -98,10 +116,6 @@ fn extended(replica: ReplicaId, deadline_at: Timestamp) -> v1::Lease {
     v1::Lease {
         replica: Some(replica.into()),
         deadline_at_ms: deadline_at.0,
-        resume: None,
-        hard_deadline_at_ms: 0,
-        replay: None,
-        raised: None,
-        input_keys: Vec::new(),
+        ..v1::Lease::default()
     }
 }

@@ -12,7 +12,7 @@ use manyhands_core::worker::protocol::{
 
 use super::{claim_message, input_keys};
 use crate::convert::error::WireError;
-use crate::convert::field::{digest, digest_bytes, if_any};
+use crate::convert::field::{digest, digest_bytes, if_any, optional};
 use crate::v1::{self, coordinator_message, worker_message};
 
 /// A coordinator's message, if it concerns the state machine. Items that break a rule are left out
@@ -122,15 +122,16 @@ impl TryFrom<v1::LeasedJob> for JobDescription {
 impl From<Grant> for v1::Lease {
     fn from(grant: Grant) -> Self {
         let input_keys = grant.keys.iter().map(|key| key.0.to_vec().into()).collect();
-        Self { input_keys, ..grant.lease.into() }
+        Self { input_keys, inputs: grant.inputs.map(Into::into), ..grant.lease.into() }
     }
 }
 
 impl TryFrom<v1::Lease> for Grant {
     type Error = WireError;
 
-    fn try_from(wire: v1::Lease) -> Result<Self, WireError> {
-        Ok(Self { keys: input_keys(&wire)?, lease: LeaseGrant::try_from(wire)? })
+    fn try_from(mut wire: v1::Lease) -> Result<Self, WireError> {
+        let inputs = optional("inputs", wire.inputs.take())?;
+        Ok(Self { keys: input_keys(&wire)?, inputs, lease: LeaseGrant::try_from(wire)? })
     }
 }
 

@@ -25,6 +25,7 @@ fn coordinator() -> Identity {
 
 fn job() -> Job {
     Job {
+        workflow: Default::default(),
         id: JobId(3),
         manifest: Digest([5; 32]),
         submitter: Key([6; 32]),
@@ -165,7 +166,7 @@ fn neither_layout_passes_for_the_other() {
     let silent = Receipt { disputes: None, ..receipt() };
     let bytes = silent.sign(&coordinator()).unwrap();
     assert!(matches!(Receipt::open(&bytes), Err(DocumentError::Shape(_))));
-    let later = "manyhands receipt 4".to_owned();
+    let later = "manyhands receipt 5".to_owned();
     let bytes = Receipt { document: later.clone(), ..receipt() }.sign(&coordinator()).unwrap();
     assert_eq!(Receipt::open(&bytes), Err(DocumentError::Layout(later)));
 }

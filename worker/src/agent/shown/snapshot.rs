@@ -209,6 +209,7 @@ mod tests {
     fn the_reason_for_a_unit_says_no_more_than_a_host_may_know() {
         let replica = manyhands_core::base::id::JobId(1).unit(17).replica(1);
         let grant = LeaseGrant {
+            inputs: None,
             replica,
             deadline_at: Timestamp(1),
             hard_deadline_at: Timestamp(2),

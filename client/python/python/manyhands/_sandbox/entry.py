@@ -17,7 +17,7 @@ import sys
 from typing import Any, Dict, Iterator, List, Optional, Tuple
 
 from .._values import CannotTravel, encode
-from . import definitions, generators, objects, plotting, settings
+from . import definitions, futures, generators, objects, plotting, settings
 from .caches import Caches
 from .environment import Environment
 from .failures import describe
@@ -31,8 +31,9 @@ REHEARSALS = 8
 USER = 1000
 
 Outcome = Dict[str, Any]
-Packet = Tuple[int, bool, List[Any], List[Any]]
-"""A call: its serial number, whether its pickles share a memo, the pickles, and their buffers."""
+Packet = Tuple[Any, ...]
+"""A call: its serial number, whether its pickles share a memo, the pickles, their buffers, and
+where the results of its futures are."""
 
 
 class Guest:
@@ -203,7 +204,8 @@ class Guest:
 
     def unpack(self, packet: Packet) -> Tuple[Any, List[Any], Dict[str, Any]]:
         """Fresh copies of a call's function and arguments."""
-        _, shares_memo, pickles, buffers = packet
+        _, shares_memo, pickles, buffers, *places = packet
+        futures.PLACES[:] = [(f"{self.root}/in/{path}", position) for path, position in places]
         stream = io.BytesIO(b"".join(map(self.content, pickles)))
         copies = (bytearray(self.content(buffer)) for buffer in buffers)
         loader = pickle.Unpickler(stream, buffers=copies)

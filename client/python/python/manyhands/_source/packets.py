@@ -5,10 +5,11 @@ from __future__ import annotations
 import inspect
 import pickle
 import types
+from concurrent.futures import Future
 from typing import Any, Callable, Dict, List, NamedTuple, Optional, Sequence, Tuple
 
 from .._parts import PART_BYTES_MIN, Piece, piece_of
-from .._sandbox import definitions
+from .._sandbox import definitions, futures
 from .._values import CannotTravel
 from . import library, objects
 from .pickler import PROTOCOL, Pickler
@@ -23,6 +24,8 @@ class Packet(NamedTuple):
     """Whether the arguments' pickles continue the callable's, so that identity is preserved."""
     pickles: Tuple[Piece, ...]
     buffers: Tuple[Piece, ...]
+    futures: Tuple[Any, ...] = ()
+    """The calls whose results the sandbox puts in among the arguments."""
 
 
 class Sink:
@@ -53,6 +56,21 @@ class CallPickler(Pickler):
     def __init__(self, sink: Sink, program: Program, is_callable: bool) -> None:
         super().__init__(sink, program, sink.buffer)
         self.is_callable = is_callable
+        self.grid: object = None
+        """Identifies the coordinator whose futures can be passed by reference."""
+        self.futures: List[Any] = []
+
+    def instance(self, value: Any) -> Any:
+        """A future of the same grid travels as a reference, any other as its result."""
+        if self.is_callable or not isinstance(value, Future):
+            return super().instance(value)
+        origin = getattr(value, "origin", None)
+        if origin is None or origin.grid != self.grid:
+            return futures.copied, (value.result(),)
+        for module in sorted(origin.needs):
+            self.program.require(module, "a future among the arguments")
+        self.futures.append(value)
+        return futures.argument, (len(self.futures) - 1, origin.classes)
 
     def definition(self, value: Any, reducer: Callable[[Any, Any], Any]) -> Any:
         """Only local functions in arguments are copied: there may be a new one for each call."""
@@ -79,7 +97,8 @@ class CallPickler(Pickler):
 class Packer:
     """Packs calls of one callable, which is pickled once."""
 
-    def __init__(self, program: Program, function: Callable[..., Any]) -> None:
+    def __init__(self, program: Program, function: Callable[..., Any], grid: object = None) -> None:
+        self.grid = grid
         if not callable(function):
             raise TypeError(f"a function is needed, and this is a {type(function).__name__}")
         self.program, self.name = program, name_of(function)
@@ -102,13 +121,14 @@ class Packer:
             return Packet(False, (*self.function.pickles, data), self.function.buffers)
         sink = Sink()
         pickler = CallPickler(sink, self.program, is_callable=False)
-        pickler.memo = self.pickler.memo
+        pickler.memo, pickler.grid = self.pickler.memo, self.grid
         pickler.dump((len(arguments), tuple(named)))
         pickles = [*self.function.pickles, sink.take()]
         for label, value in zip((*range(1, len(arguments) + 1), *named), values):
             pickler.dump_named(value, f"argument {label}")
             pickles.append(sink.take())
-        return Packet(True, tuple(pickles), (*self.function.buffers, *sink.buffers))
+        buffers = (*self.function.buffers, *sink.buffers)
+        return Packet(True, tuple(pickles), buffers, tuple(pickler.futures))
 
 
 def is_small_atom(value: Any) -> bool:

@@ -143,7 +143,10 @@ fn walk(
         next = units.get(PAGE - 1).and_then(|last| last.id.index.checked_add(1));
         for unit in &units {
             let outcome = match &unit.state {
-                UnitState::Open | UnitState::Cancelled => continue,
+                UnitState::Blocked
+                | UnitState::Released
+                | UnitState::Open
+                | UnitState::Cancelled => continue,
                 UnitState::Failed { reason } if tells_why => format!("failed: {reason}"),
                 UnitState::Failed { .. } => "failed".to_owned(),
                 UnitState::Validated { .. } | UnitState::Done { .. } => "done".to_owned(),

@@ -15,16 +15,18 @@ use crate::site::visit::{Shown, Visit};
 
 const ADDRESS_BYTES_MAX: usize = 2_000;
 
-pub(super) fn buttons(v: &Visit, job: &Job) -> Markup {
+/// `stages` is the job alone, or all stages of its workflow.
+pub(super) fn buttons(v: &Visit, stages: &[Job]) -> Markup {
     let none = html! {};
+    let any = |is: fn(&Job) -> bool| stages.iter().any(is);
     html! {
-        @if job.counts.failed > 0 || job.counts.cancelled > 0 { (form("retry", v.t("Retry what has no result"), &none)) }
-        @if job.held_at.is_some() {
+        @if any(|job| job.counts.failed > 0 || job.counts.cancelled > 0) { (form("retry", v.t("Retry what has no result"), &none)) }
+        @if any(|job| job.held_at.is_some()) {
             (form("release", v.t("Release the job"), &none))
-        } @else if !job.is_ended() && !job.is_taken_back() {
+        } @else if any(|job| !job.is_ended() && !job.is_taken_back()) {
             (form("hold", v.t("Hold the job"), &none))
         }
-        @if job.is_ended() {
+        @if stages.iter().all(Job::is_ended) {
             (grave("delete", v.t("Delete the job"), v.t("Its results are gone for good. Volunteers keep their credit."), &none))
         } @else {
             (grave("cancel", v.t("Cancel the job"), v.t("Results that are there stay."), &none))
@@ -60,7 +62,9 @@ pub(in crate::site) async fn take(v: &Visit) -> Shown {
                 v1::AdjustRequest { job, held: Some(act == "hold"), ..Default::default() };
             v.jobs().adjust(v.call(request)?).await?;
         }
-        "retry" => drop(v.jobs().retry(v.call(v1::RetryRequest { job, raised: None })?).await?),
+        "retry" => {
+            drop(v.jobs().retry(v.call(v1::RetryRequest { job, ..Default::default() })?).await?)
+        }
         "delete" => {
             v.jobs().delete(v.call(v1::DeleteRequest { job })?).await?;
             return Ok(layout::done("/jobs"));

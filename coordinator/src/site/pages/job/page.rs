@@ -2,6 +2,7 @@
 
 use manyhands_core::base::size::Size;
 use manyhands_core::job::Job;
+use manyhands_core::query;
 use manyhands_core::store::Store as _;
 use manyhands_proto::v1::why_request::About;
 use maud::{Markup, html};
@@ -12,7 +13,7 @@ use super::{orders, results};
 use crate::clock;
 use crate::community::papers;
 use crate::site::layout;
-use crate::site::pages::jobs::bar;
+use crate::site::pages::jobs::{bar, rows};
 use crate::site::parts::{credits, facts, moment, number, sentence, used_in};
 use crate::site::visit::{Shown, Visit};
 
@@ -21,6 +22,9 @@ pub(in crate::site) async fn show(v: &Visit) -> Shown {
     let (job, id) = (&access.job, access.job.id);
     let paper = v.community(move |db| papers::of_job(db, id)).await?;
     let state = state(v, job).await?;
+    let own = job.clone();
+    let stages = v.grid(move |store| query::stages(store, &own)).await?;
+    let listed_stages = if stages.len() > 1 { Some(rows(v, &stages).await?) } else { None };
     let (mut description, mut listed) = (String::new(), None);
     if access.may_read(v) {
         let manifest = v.ground.manifest(job.manifest).await?;
@@ -30,10 +34,12 @@ pub(in crate::site) async fn show(v: &Visit) -> Shown {
     let content = html! {
         h1 { bdi { (job.name) } }
         @if !description.is_empty() { p { bdi { (description) } } }
+        @if let Some(stages) = listed_stages { section { h2 { (v.t("Stages")) } div data-live { (stages) } } }
         section {
             div data-live { (state) }
-            @if access.may_decide(v) { div.buttons data-live { (orders::buttons(v, job)) } }
+            @if access.may_decide(v) { div.buttons data-live { (orders::buttons(v, &stages)) } }
         }
+        @for workflow in job.workflow.member_of.iter().rev().take(1) { p { a href={ "/jobs/" (workflow) } { (v.t("All stages of its workflow")) } } }
         (used_in(v, paper.as_slice()))
         section {
             h2 { (v.t("Results")) }
@@ -60,7 +66,14 @@ async fn state(v: &Visit, job: &Job) -> Result<Markup, Status> {
         v.grid(move |store| Ok((store.credit_of(id)?, store.account(&submitter)?))).await?;
     let mut all = vec![
         (v.t("Being computed or checked"), number(job.counts.open)),
-        (v.t("Waiting for a machine"), number(job.counts.waiting)),
+        (
+            if job.workflow.is_dependent {
+                v.t("Waiting for inputs or a machine")
+            } else {
+                v.t("Waiting for a machine")
+            },
+            number(job.counts.waiting),
+        ),
         match &job.policy.confidence {
             Some(confidence) => (v.t("Confidence"), confidence.to_string()),
             None => (v.t("Volunteers who must agree"), job.policy.quorum.to_string()),

@@ -40,7 +40,7 @@ pub(super) fn outputs(unit: &WorkUnit) -> impl Iterator<Item = &Output> {
     unit.canonical()
         .into_iter()
         .flat_map(|replica| replica.outputs())
-        .filter(|output| is_kept(output))
+        .filter(|output| is_kept(output) && !unit.discarded().contains(&output.name))
 }
 
 /// A page of the units that were begun.
@@ -120,7 +120,8 @@ fn place(unit: UnitId) -> String {
 fn outcome(v: &Visit, unit: &WorkUnit, outputs_max: usize, chars_max: usize) -> Markup {
     html! {
         @match &unit.state {
-            UnitState::Open => span.faint { (v.t("open")) },
+            UnitState::Blocked => span.faint { (v.t("waits for its inputs")) },
+            UnitState::Released | UnitState::Open => span.faint { (v.t("open")) },
             UnitState::Cancelled => span.faint { (v.t("cancelled")) },
             UnitState::Failed { reason } => {
                 // A machine's words may name a path on its disk.

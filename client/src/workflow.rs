@@ -1,0 +1,97 @@
+//! A workflow at the coordinator: the jobs that a job file reads, and its stages as one job.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use manyhands_core::base::path;
+use manyhands_proto::convert::digest;
+use manyhands_proto::v1;
+
+use crate::fetch::{self, FetchError};
+use crate::job_file::SourceJob;
+use crate::local_names::LocalNames;
+use crate::session::Session;
+
+/// The submitted jobs that a job file reads, with their manifests.
+///
+/// # Errors
+/// If one does not exist or was deleted, or its manifest cannot be had.
+pub async fn sources(
+    session: &Session,
+    numbers: BTreeSet<u64>,
+) -> Result<BTreeMap<u64, SourceJob>, FetchError> {
+    let mut jobs = BTreeMap::new();
+    for number in numbers {
+        let job = session.jobs().get(v1::GetJobRequest { job: number }).await?.into_inner();
+        let manifest = fetch::manifest(session, &job).await?;
+        jobs.insert(number, SourceJob { manifest, digest: digest("manifest", &job.manifest)? });
+    }
+    Ok(jobs)
+}
+
+/// All stages of a workflow, each after those that it reads; of any other job, the job itself.
+pub fn stages(job: &v1::Job) -> impl Iterator<Item = &v1::Job> + Clone {
+    job.stages.iter().chain([job])
+}
+
+/// The name of a stage in its job file.
+#[must_use]
+pub fn stage_name(stage: &v1::Job) -> &str {
+    stage.name.rsplit('/').next().unwrap_or_default()
+}
+
+/// For each of the [`stages`], the folder of its results below the job's. A job without stages has
+/// its results in that folder itself.
+#[must_use]
+pub fn folders(job: &v1::Job) -> Vec<String> {
+    let is_unique = |name: &str| {
+        stages(job).filter(|it| stage_name(it).to_lowercase() == name.to_lowercase()).count() == 1
+    };
+    let folder = |stage: &v1::Job| match stage_name(stage) {
+        _ if job.stages.is_empty() => String::new(),
+        // No name in a job file has a dot.
+        name if path::check(name).is_err() || name.contains('.') || !is_unique(name) => {
+            format!("job.{}", stage.id)
+        }
+        name => LocalNames::default().get(name),
+    };
+    stages(job).map(folder).collect()
+}
+
+/// A workflow as one job with the units of all its stages. It keeps its stages, itself among them.
+#[must_use]
+pub fn total(job: &v1::Job) -> v1::Job {
+    if job.stages.is_empty() {
+        return job.clone();
+    }
+    let sum = |count: fn(v1::UnitCounts) -> u64| {
+        stages(job).map(|it| count(it.units.unwrap_or_default())).sum()
+    };
+    let units = v1::UnitCounts {
+        total: sum(|it| it.total),
+        waiting: sum(|it| it.waiting),
+        open: sum(|it| it.open),
+        validated: sum(|it| it.validated),
+        done: sum(|it| it.done),
+        failed: sum(|it| it.failed),
+        cancelled: sum(|it| it.cancelled),
+    };
+    let open = || stages(job).filter(|it| it.ended_at_ms.is_none());
+    let cancelled = stages(job).find(|it| it.state() == v1::JobState::Cancelled);
+    // Later stages wait for the first open one, so that one says what all wait for.
+    let first = open().next().or(cancelled).unwrap_or(job);
+    v1::Job {
+        state: first.state,
+        units: Some(units),
+        ended_at_ms: stages(job)
+            .map(|it| it.ended_at_ms)
+            .max()
+            .flatten()
+            .filter(|_| open().next().is_none()),
+        replicas_leased: stages(job).map(|it| it.replicas_leased).sum(),
+        left_ms: first.left_ms.filter(|_| open().count() == 1),
+        waits_for: first.waits_for.clone(),
+        warnings: stages(job).flat_map(|it| it.warnings.clone()).collect(),
+        stages: stages(job).map(|it| v1::Job { stages: Vec::new(), ..it.clone() }).collect(),
+        ..job.clone()
+    }
+}

@@ -1,0 +1,142 @@
+//! Releases, fails or retracts one dependent unit, according to its predecessors.
+
+use super::pass::Pass;
+use super::scan::{self, Inputs, Ready};
+use crate::base::id::UnitId;
+use crate::engine::ground::context::Context;
+use crate::engine::unit::advance::block;
+use crate::job::JobState;
+use crate::job::workflow::Scope;
+use crate::store::StoreError;
+use crate::unit::{FailReason, UnitState, WorkUnit};
+
+/// Why a unit is evaluated.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Cause {
+    /// A predecessor has a new result, or has lost its result.
+    Changed,
+    /// A predecessor was reopened, and has its earlier result again.
+    Confirmed,
+    /// Its job, or one that it reads, has changed as a whole.
+    Sweep,
+}
+
+pub(super) fn unit(
+    pass: &mut Pass<'_>,
+    id: UnitId,
+    cause: Cause,
+    cx: &mut Context<'_>,
+) -> Result<(), StoreError> {
+    pass.charge(1);
+    pass.rows.find_unit(pass.store, id)?;
+    let may_release = pass.rows.job(id.job).may_release();
+    let state = pass.rows.unit(id).map_or(UnitState::Blocked, |unit| unit.state.clone());
+    let started_with = pass.rows.unit(id).and_then(WorkUnit::inputs);
+    let is_settled = match state {
+        UnitState::Cancelled => true,
+        UnitState::Blocked => {
+            !may_release && pass.rows.unit(id).and_then(WorkUnit::previous).is_none()
+        }
+        UnitState::Released
+        | UnitState::Open
+        | UnitState::Validated { .. }
+        | UnitState::Done { .. }
+        | UnitState::Failed { .. } => cause == Cause::Confirmed && started_with.is_some(),
+    };
+    if is_settled {
+        return Ok(());
+    }
+    match scan::inputs(pass, id, cx)? {
+        Inputs::Pending { has_result } => {
+            let needs_inputs = matches!(state, UnitState::Released | UnitState::Open);
+            let was_missing =
+                matches!(state, UnitState::Failed { reason: FailReason::Input { .. } });
+            if cause == Cause::Changed || was_missing || (needs_inputs && !has_result) {
+                retract(pass, id, cx)?;
+            }
+        }
+        // Cancelling a job destroys no result that was computed from it.
+        Inputs::Missing(_) if cause == Cause::Sweep && matches!(state, UnitState::Done { .. }) => {}
+        Inputs::Missing(message) => fail(pass, id, message, cx)?,
+        Inputs::Ready(ready) if started_with == Some(ready.digest()) => {}
+        Inputs::Ready(ready) => {
+            if state != UnitState::Blocked {
+                retract(pass, id, cx)?;
+            }
+            if may_release {
+                release(pass, id, *ready, cx)?;
+            }
+        }
+    }
+    Ok(())
+}
+
+/// Withdraws whatever the unit has computed or is computing, and tells its dependents.
+fn retract(pass: &mut Pass<'_>, id: UnitId, cx: &mut Context<'_>) -> Result<(), StoreError> {
+    let Some(unit) = pass.rows.unit(id) else { return Ok(()) };
+    if unit.state == UnitState::Blocked && unit.previous().is_none() {
+        return Ok(());
+    }
+    let had_ended = !unit.replicas.is_empty() || matches!(unit.state, UnitState::Failed { .. });
+    pass.rows.find_unit_and_hosts(pass.store, id)?;
+    block(&mut pass.rows, id, cx);
+    let unit = pass.rows.unit_mut(id);
+    unit.edit_dataflow(|it| it.previous = None);
+    unit.forget_inline_outputs();
+    if had_ended {
+        cx.unit_changed(pass.rows.job(id.job), id.index, true);
+    }
+    Ok(())
+}
+
+fn fail(
+    pass: &mut Pass<'_>,
+    id: UnitId,
+    message: String,
+    cx: &mut Context<'_>,
+) -> Result<(), StoreError> {
+    let failed = UnitState::Failed { reason: FailReason::Input { message } };
+    if pass.rows.unit(id).is_some_and(|unit| unit.state == failed) {
+        return Ok(());
+    }
+    retract(pass, id, cx)?;
+    if !pass.rows.job(id.job).may_release() {
+        return Ok(());
+    }
+    row(pass, id).state = failed;
+    let job = pass.rows.job_mut(id.job);
+    job.counts.waiting -= 1;
+    job.counts.failed += 1;
+    cx.unit_changed(job, id.index, true);
+    cx.effects.changed(id.job);
+    Ok(())
+}
+
+/// Offers a blocked unit to hosts, unless discarded inputs must be recomputed first.
+fn release(
+    pass: &mut Pass<'_>,
+    id: UnitId,
+    ready: Ready,
+    cx: &mut Context<'_>,
+) -> Result<(), StoreError> {
+    let is_cancelled = |it: &&UnitId| pass.rows.job(it.job).state == JobState::Cancelled;
+    if let Some(predecessor) = ready.discarded.iter().find(is_cancelled) {
+        return fail(pass, id, scan::cancelled(*predecessor), cx);
+    }
+    if !ready.discarded.is_empty() {
+        ready.discarded.iter().for_each(|it| cx.update(it.job, Scope::Recompute(it.index)));
+        return Ok(());
+    }
+    let unit = row(pass, id);
+    unit.state = UnitState::Released;
+    unit.edit_dataflow(|it| it.inputs = Some(ready.digest()));
+    ready.largest.1.into_iter().for_each(|host| cx.locality.note_successor(host, id));
+    cx.effects.work_ready(id.job, 1);
+    Ok(())
+}
+
+/// The row of a blocked unit, which is created if it has none.
+fn row<'a>(pass: &'a mut Pass<'_>, id: UnitId) -> &'a mut WorkUnit {
+    pass.rows.new_unit(WorkUnit::new(id));
+    pass.rows.unit_mut(id)
+}

@@ -1,0 +1,47 @@
+//! Inputs that are outputs of other units. `engine/WORKFLOWS.md` describes the design.
+
+mod check;
+mod declared;
+mod edges;
+mod graph;
+#[cfg(test)]
+mod tests;
+
+pub(super) use self::check::against_draft;
+pub use self::declared::{AxisMatch, Dependency, Origin, Selection};
+pub use self::graph::{Dependencies, Predecessor};
+pub use super::error::DependencyError;
+use crate::base::digest::Digest;
+
+/// One digest over the inputs that a unit takes from its predecessors.
+#[derive(Clone, Debug)]
+pub struct InputsHasher(blake3::Hasher);
+
+impl Default for InputsHasher {
+    fn default() -> Self {
+        Self(blake3::Hasher::new_derive_key("manyhands 2026 inputs of a dependent unit v1"))
+    }
+}
+
+impl InputsHasher {
+    /// Adds the next input, in the order of [`Dependencies::predecessors`].
+    pub fn add(&mut self, content: &Digest, bytes: u64) {
+        self.0.update(content.as_bytes()).update(&bytes.to_le_bytes());
+    }
+
+    /// The digest of the inputs that were added.
+    #[must_use]
+    pub fn digest(&self) -> Digest {
+        Digest(self.0.finalize().into())
+    }
+}
+
+/// Identifies what the unit of an index computes: its manifest, and its inputs if it is dependent.
+/// Statements and checkpoints name it, so they do not carry over when an input is corrected.
+#[must_use]
+pub fn question(manifest: Digest, inputs: Option<Digest>) -> Digest {
+    let Some(inputs) = inputs else { return manifest };
+    let mut hasher =
+        blake3::Hasher::new_derive_key("manyhands 2026 question of a dependent unit v1");
+    Digest(hasher.update(manifest.as_bytes()).update(inputs.as_bytes()).finalize().into())
+}

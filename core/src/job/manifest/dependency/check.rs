@@ -1,0 +1,103 @@
+//! Checks dependencies against their limits and against the rest of the manifest.
+
+use std::collections::BTreeSet;
+
+use super::edges::Edges;
+use super::{Dependencies, Dependency, DependencyError, Origin, Predecessor, Selection};
+use crate::base::limits::INPUTS_MAX;
+use crate::base::path;
+use crate::job::manifest::axis::Axis;
+use crate::job::manifest::{Draft, ManifestError, Source, check, kept, profile};
+
+/// Checks what depends on the rest of the manifest. There must be a dependency.
+pub(in crate::job::manifest) fn against_draft(
+    dependencies: &Dependencies,
+    draft: &Draft,
+) -> Result<(), ManifestError> {
+    let (profile, needed) = (draft.app.profile, profile::DEPENDENT);
+    if profile < needed {
+        return Err(ManifestError::Profile { profile, need: "inputs from other units", needed });
+    }
+    if draft.policy.confidence.is_some() {
+        return Err(DependencyError::Confidence.into());
+    }
+    let fan_in: u64 = dependencies.edges.iter().map(Edges::fan_in_max).sum();
+    let inputs = fan_in + draft.inputs.len() as u64;
+    if inputs > INPUTS_MAX as u64 {
+        return Err(DependencyError::FanIn(inputs).into());
+    }
+    dependencies.list.iter().try_for_each(|it| one(it, dependencies, draft))?;
+    let firsts = dependencies.list.iter().filter_map(Dependency::first).count();
+    if draft.secret.is_some() {
+        check::private_count(draft.inputs.len() + firsts)?;
+    }
+    // Later generations all have the same paths, but not those of the first one.
+    paths(dependencies, draft, true)?;
+    paths(dependencies, draft, false)
+}
+
+fn one(dependency: &Dependency, all: &Dependencies, draft: &Draft) -> Result<(), ManifestError> {
+    let output = &dependency.output;
+    path::check(output)
+        .map_err(|source| ManifestError::Path { field: "input.output".to_owned(), source })?;
+    match &dependency.origin {
+        Origin::Previous { .. } => {
+            if output != kept::STDOUT
+                && !draft.outputs.iter().any(|it| kept::stands_for(it, output))
+            {
+                return Err(DependencyError::NotKept(output.clone()).into());
+            }
+        }
+        Origin::Stage { is_first_only, .. } => {
+            if *is_first_only && all.generation_units().is_none() {
+                return Err(DependencyError::Axes.into());
+            }
+        }
+    }
+    if let Some(first) = dependency.first() {
+        check::source("input.first", first, &draft.axes)?;
+        if let (Source::Fixed(file), None) = (first, draft.secret)
+            && file.salt.is_some()
+        {
+            return Err(ManifestError::NoSecret { name: file.name.clone() });
+        }
+    }
+    if dependency.gathers() {
+        let path = dependency.path.as_ref().ok_or(DependencyError::GatheredStdin)?;
+        let gathered: Vec<Axis> = dependency.gathered_axes().cloned().collect();
+        check::grid(&gathered)?;
+        check::template("input.path".to_owned(), path, &gathered)?;
+    }
+    Ok(())
+}
+
+/// Checks that the inputs of a unit in the first or in a later generation have distinct, safe
+/// paths. Other units differ only in the digits of a gathered folder.
+fn paths(dependencies: &Dependencies, draft: &Draft, is_first: bool) -> Result<(), ManifestError> {
+    let mut all: Vec<Option<String>> =
+        draft.inputs.iter().map(|it| Some(it.path.clone())).collect();
+    all.extend(draft.stdin.as_ref().map(|_| None));
+    for (number, (dependency, edges)) in
+        dependencies.list.iter().zip(&dependencies.edges).enumerate()
+    {
+        let count = match &dependency.origin {
+            Origin::Previous { first } => u32::from(!is_first || first.is_some()),
+            Origin::Stage { is_first_only: true, .. } if !is_first => 0,
+            Origin::Stage { selection: Selection::Listed { .. }, .. } => 1,
+            Origin::Stage { .. } => edges.fan_in(0),
+        };
+        let input = |nth| Predecessor { dependency: number, unit: nth, nth };
+        all.extend((0..count).map(|nth| dependencies.path(input(nth))));
+    }
+    if all.iter().filter(|path| path.is_none()).count() > 1 {
+        return Err(ManifestError::Twice { field: "inputs", name: "stdin".to_owned() });
+    }
+    let files = || all.iter().flatten().map(String::as_str);
+    check::paths("inputs", files(), &[])?;
+    let names: BTreeSet<&str> = files().collect();
+    let mut folders = files().flat_map(|path| path.match_indices('/').map(|(at, _)| &path[..at]));
+    match folders.find(|folder| names.contains(folder)) {
+        Some(name) => Err(ManifestError::Twice { field: "inputs", name: name.to_owned() }),
+        None => Ok(()),
+    }
+}

@@ -1,0 +1,90 @@
+//! What a unit records about its inputs and its result, for the units that depend on each other.
+
+use std::borrow::Cow;
+use std::collections::BTreeSet;
+
+use crate::base::digest::Digest;
+use crate::unit::replica::{Output, Replica, ReplicaState};
+use crate::unit::results::STDOUT;
+use crate::unit::{Dataflow, UnitState, WorkUnit};
+
+impl WorkUnit {
+    /// See [`Dataflow::inputs`].
+    #[must_use]
+    pub fn inputs(&self) -> Option<Digest> {
+        self.dataflow.as_ref()?.inputs
+    }
+
+    /// See [`Dataflow::previous`].
+    #[must_use]
+    pub fn previous(&self) -> Option<&Replica> {
+        self.replica(self.dataflow.as_ref()?.previous?)
+    }
+
+    /// The replica whose outputs the unit's dependents have as inputs.
+    #[must_use]
+    pub fn result(&self) -> Option<&Replica> {
+        self.previous().or_else(|| self.canonical())
+    }
+
+    /// An output of its [`result`](Self::result). A program that printed nothing has an empty
+    /// standard output.
+    #[must_use]
+    pub fn output(&self, name: &str) -> Option<Cow<'_, Output>> {
+        let found = self.result()?.outputs().iter().find(|output| output.name == name);
+        found
+            .map(Cow::Borrowed)
+            .or_else(|| (name == STDOUT).then(|| Cow::Owned(Output::inline(STDOUT, Vec::new()))))
+    }
+
+    /// See [`Dataflow::discarded`].
+    #[must_use]
+    pub fn discarded(&self) -> &[String] {
+        self.dataflow.as_ref().map_or(&[], |it| &it.discarded)
+    }
+
+    /// Whether it is counted as waiting, like a unit without a row.
+    #[must_use]
+    pub fn is_waiting(&self) -> bool {
+        matches!(self.state, UnitState::Blocked | UnitState::Released)
+    }
+
+    /// The size of the blobs that only discarded outputs refer to.
+    #[must_use]
+    pub fn discarded_bytes(&self) -> u64 {
+        let outputs = self.replicas.iter().flat_map(Replica::outputs);
+        let (gone, kept): (Vec<&Output>, Vec<_>) =
+            outputs.partition(|it| self.discarded().contains(&it.name));
+        let blobs = |outputs: Vec<&Output>| -> BTreeSet<(Digest, u64)> {
+            outputs.into_iter().map(|it| (it.digest, it.bytes)).collect()
+        };
+        blobs(gone).difference(&blobs(kept)).map(|(_, bytes)| *bytes).fold(0, u64::saturating_add)
+    }
+
+    /// Changes its [`Dataflow`], which takes no space while it is empty.
+    pub(crate) fn edit_dataflow(&mut self, edit: impl FnOnce(&mut Dataflow)) {
+        let mut dataflow = self.dataflow.take().map_or_else(Dataflow::default, |it| *it);
+        edit(&mut dataflow);
+        self.dataflow = (dataflow != Dataflow::default()).then(|| Box::new(dataflow));
+    }
+
+    /// Remembers the result, before the unit leaves its end.
+    pub(crate) fn keep_result(&mut self) {
+        if let UnitState::Done { canonical } = self.state {
+            self.edit_dataflow(|it| it.previous = Some(canonical));
+        }
+    }
+
+    /// Discards the bytes of these outputs. Their digests stay.
+    pub(crate) fn discard(&mut self, names: Vec<String>) {
+        for replica in &mut self.replicas {
+            if let ReplicaState::Success { outputs, .. } = &mut replica.state {
+                outputs
+                    .iter_mut()
+                    .filter(|it| names.contains(&it.name))
+                    .for_each(|it| it.inline = None);
+            }
+        }
+        self.edit_dataflow(|it| it.discarded.extend(names));
+    }
+}

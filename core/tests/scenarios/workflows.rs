@@ -1,0 +1,326 @@
+//! Units that read other units: release, failure, retraction, temporary outputs and locality.
+
+mod study;
+
+use manyhands_core::account::quota::Change;
+use manyhands_core::api::command::{
+    Allot, Command, DefineWorkflow, Delete, Outcome, ReplicaReport,
+};
+use manyhands_core::api::refusal::Refusal;
+use manyhands_core::api::reply::Reply;
+use manyhands_core::base::digest::Digest;
+use manyhands_core::base::id::{JobId, UnitId};
+use manyhands_core::base::limits::UPDATE_READS;
+use manyhands_core::base::time::Span;
+use manyhands_core::job::JobState;
+use manyhands_core::job::manifest::dependency::AxisMatch;
+use manyhands_core::job::retention::{Action, Retention};
+use manyhands_core::query::Subject;
+use manyhands_core::store::Store as _;
+use manyhands_core::unit::UnitState;
+use manyhands_core::unit::replica::{Output, Usage};
+use rand_chacha::ChaCha8Rng;
+use rand_core::{Rng as _, SeedableRng as _};
+
+use self::study::{RUN, START, SUM, Study, axis, reading, submit};
+use crate::grid::{SCIENTIST, app_error, quorum_of, success};
+
+fn honestly(_: UnitId) -> Option<Outcome> {
+    None
+}
+
+fn lie_about(unit: UnitId) -> impl Fn(UnitId) -> Option<Outcome> {
+    move |it| (it == unit).then(|| success("lie"))
+}
+
+fn assert_right(study: &Study) {
+    assert_eq!(study.result(SUM.unit(0)), Some(study.expected()));
+    for job in [START, RUN, SUM].map(|job| study.grid.job_row(job)) {
+        assert!(job.is_complete(), "{job:?}");
+    }
+}
+
+fn why(study: &Study, unit: UnitId) -> String {
+    study.grid.why(Subject::Unit(unit))
+}
+
+fn mark_temporary(study: &mut Study) {
+    let stages = [(START, "answer"), (RUN, "answer"), (SUM, "answer")];
+    let stages = stages.map(|(job, name)| (job, vec![name.to_owned()])).to_vec();
+    let reply = study.grid.tell(Command::DefineWorkflow(DefineWorkflow { by: SCIENTIST, stages }));
+    assert_eq!(reply, Reply::WorkflowDefined(SUM));
+}
+
+fn discard(study: &mut Study) {
+    for job in [START, RUN, SUM] {
+        study.grid.tell(Command::Discard(job));
+    }
+}
+
+#[test]
+fn a_unit_gets_a_row_when_its_own_predecessor_is_done() {
+    let mut study = Study::new(3, 4);
+    let [old, hosts] = [[study.grid.host(), study.grid.host()], study.hosts()];
+    assert_eq!(study.grid.store.units(RUN, 0, 99).unwrap(), []);
+    assert_eq!(why(&study, RUN.unit(1)), "unit 2/1 waits for the result of unit 1/1");
+    old.iter().for_each(|host| {
+        let lease = study.grid.lease_one(*host);
+        let outcome = study.honest(&lease);
+        study.grid.hand_in(*host, ReplicaReport::unsigned(lease.replica, outcome));
+    });
+    study.settle();
+    let rows = study.grid.store.units(RUN, 0, 99).unwrap();
+    assert_eq!(
+        rows.iter().map(|it| (it.id.index, it.state.clone())).collect::<Vec<_>>(),
+        [(0, UnitState::Released)]
+    );
+    study.run(&old, honestly);
+    assert!(
+        study.computed.iter().all(|unit| unit.job == START),
+        "old workers get no dependent unit"
+    );
+    study.run(&hosts, honestly);
+    assert_right(&study);
+    assert_eq!(study.computed.len(), 2 * (3 + 12 + 1));
+}
+
+#[test]
+fn colluders_in_generation_3_caught_after_generation_20_change_nothing() {
+    let mut study = Study::new(2, 20);
+    let (pair, honest, lie) = (study.hosts::<2>(), study.hosts::<2>(), RUN.unit(2 * 2));
+    while study.result(lie).is_none() {
+        study.round(&pair, lie_about(lie));
+    }
+    study.run(&honest, honestly);
+    assert!(study.result(SUM.unit(0)).is_some_and(|sum| sum != study.expected()));
+    let credit = study.grid.host_row(honest[0]).credit;
+    study.catch(pair[0], honest);
+    study.computed.clear();
+    while study.round(&honest, honestly) > 0 || study.result(SUM.unit(0)).is_none() {
+        study.grid.restart();
+    }
+    study.run(&honest, honestly);
+    assert_right(&study);
+    assert!(study.grid.host_row(pair[1]).is_suspended());
+    assert!(!study.computed.contains(&RUN.unit(39)), "the other trajectory is kept");
+    let host = study.grid.host_row(honest[0]);
+    assert!(host.credit > credit && host.counters.invalid == 0 && host.standing.life == 0);
+    let paid = study.grid.unit_row(RUN.unit(38)).replicas.iter().filter(|it| it.is_paid).count();
+    assert_eq!(paid, 4, "both rounds keep their credit");
+}
+
+#[test]
+fn a_confirmed_result_keeps_its_descendants() {
+    let mut study = Study::new(1, 5);
+    let ([faulty], honest) = (study.hosts(), study.hosts::<2>());
+    (0..2).for_each(|_| _ = study.round(&[faulty, honest[0]], honestly));
+    study.run(&honest, honestly);
+    study.catch(faulty, honest);
+    study.computed.clear();
+    study.run(&honest, honestly);
+    assert_right(&study);
+    assert_eq!(study.computed, [START.unit(0), RUN.unit(0)]);
+}
+
+#[test]
+fn a_failure_names_its_origin_in_all_descendants_and_a_retry_revives_them() {
+    let mut study = Study::new(2, 3);
+    let hosts = study.hosts::<2>();
+    study.run(&hosts, |unit| (unit == RUN.unit(1)).then(|| app_error("no luck")));
+    let counts = study.grid.job_row(RUN).counts;
+    assert_eq!((counts.done, counts.failed), (3, 3));
+    for unit in [RUN.unit(5), SUM.unit(0)] {
+        assert!(
+            why(&study, unit)
+                .ends_with("it depends on unit 2/1, which failed: the program failed: no luck")
+        );
+    }
+    study.grid.retry(RUN);
+    study.run(&hosts, honestly);
+    assert_right(&study);
+}
+
+#[test]
+fn a_missing_output_is_named() {
+    let mut study = Study::new(1, 2);
+    let hosts = study.hosts::<2>();
+    let misspelt = Outcome::Success {
+        outputs: vec![Output::inline("anwser", vec![1])],
+        usage: Usage::default(),
+    };
+    study.run(&hosts, |_| Some(misspelt.clone()));
+    let why = why(&study, SUM.unit(0));
+    assert!(
+        why.ends_with("`answer` of unit 1/0, which did not write that file; it wrote `anwser`"),
+        "{why}"
+    );
+}
+
+#[test]
+fn readers_of_a_cancelled_job_fail_and_resume_with_it() {
+    let mut study = Study::new(2, 2);
+    let hosts = study.hosts::<2>();
+    study.grid.cancel(START);
+    study.run(&hosts, honestly);
+    assert_eq!(study.grid.job_row(SUM).state, JobState::Finished);
+    assert!(why(&study, SUM.unit(0)).contains("job 1, which was cancelled"));
+    study.grid.retry(START);
+    study.run(&hosts, honestly);
+    assert_right(&study);
+}
+
+#[test]
+fn a_job_that_is_read_is_neither_deleted_nor_expired() {
+    let mut study = Study::new(1, 2);
+    let hosts = study.hosts::<2>();
+    study.run(&hosts, honestly);
+    let jobs = study.grid.store.jobs(None, None, 9).unwrap();
+    let plan = Retention { span: Some(Span::ZERO), bytes_max: Some(0) }.plan(
+        &jobs,
+        Span::ZERO,
+        study.grid.now,
+    );
+    assert_eq!(plan, [(SUM, Action::Announce(Some(study.grid.now)))]);
+    let mut delete = |job| study.grid.tell(Command::Delete(Delete { job, by: SCIENTIST }));
+    assert_eq!(delete(RUN), Reply::Refused(Refusal::Needed { job: RUN, by: SUM }));
+    assert_eq!(
+        [SUM, RUN, START].map(&mut delete),
+        [Reply::Deleted, Reply::Deleted, Reply::Deleted]
+    );
+    let late = submit("late", Vec::new(), vec![reading("sum", Vec::new(), false)], quorum_of(2));
+    assert_eq!(study.grid.tell(late), Reply::Refused(Refusal::UnknownSource(Digest::of(b"sum"))));
+}
+
+#[test]
+fn discarded_outputs_are_recomputed_for_a_retraction_and_for_a_new_reader() {
+    let mut study = Study::new(1, 4);
+    let (pair, honest, lie) = (study.hosts::<2>(), study.hosts::<2>(), RUN.unit(2));
+    mark_temporary(&mut study);
+    (0..2).for_each(|_| _ = study.round(&honest, honestly));
+    discard(&mut study);
+    assert!(study.result(START.unit(0)).is_some(), "a later stage needs it");
+    study.round(&honest, honestly);
+    study.round(&pair, lie_about(lie));
+    study.run(&honest, honestly);
+    discard(&mut study);
+    assert_eq!([START.unit(0), RUN.unit(3)].map(|it| study.result(it)), [None, None]);
+    assert_eq!(
+        (study.grid.job_row(RUN).stored_bytes, study.result(SUM.unit(0)).is_some()),
+        (0, true)
+    );
+    study.catch(pair[0], honest);
+    study.run(&honest, honestly);
+    assert_right(&study);
+
+    discard(&mut study);
+    study.computed.clear();
+    let second = reading("run", vec![AxisMatch::At { position: 1, length: 4 }], false);
+    let Reply::Submitted { job, .. } =
+        study.grid.tell(submit("new", Vec::new(), vec![second], quorum_of(2)))
+    else {
+        panic!()
+    };
+    study.run(&honest, honestly);
+    study.computed.dedup();
+    assert_eq!(study.computed, [START.unit(0), RUN.unit(0), RUN.unit(1), job.unit(0)]);
+    assert_right(&study);
+}
+
+#[test]
+fn a_large_fan_out_is_released_in_batches_across_a_restart() {
+    let mut study = Study::new(1, 1);
+    let (hosts, units) = (study.hosts::<2>(), 5_000);
+    let wide = submit(
+        "wide",
+        vec![axis("n", units)],
+        vec![reading("start", vec![AxisMatch::At { position: 0, length: 1 }], false)],
+        quorum_of(2),
+    );
+    study.grid.tell(wide);
+    study.settle();
+    hosts.iter().for_each(|host| _ = study.grid.compute(*host, "x"));
+    study.grid.assimilate();
+    let released =
+        |study: &Study| study.grid.store.units_released(JobId(4), usize::MAX).unwrap().len();
+    assert!((1..=UPDATE_READS).contains(&released(&study)));
+    study.grid.restart();
+    study.settle();
+    assert_eq!(released(&study), units as usize);
+}
+
+#[test]
+fn only_the_first_replica_goes_to_a_host_that_has_the_input() {
+    let mut study = Study::new(2, 1);
+    let ([a, b], [c, d]) = (study.hosts(), study.hosts());
+    for host in [a, b, c, d] {
+        let replica = study.grid.lease_one(host).replica;
+        let outputs =
+            vec![Output::blob("answer", Digest::of(&replica.unit.index.to_le_bytes()), 1 << 20)];
+        study.grid.hand_in(
+            host,
+            ReplicaReport::unsigned(replica, Outcome::Success { outputs, usage: Usage::default() }),
+        );
+    }
+    study.settle();
+    let units = [c, a, d, b].map(|host| study.grid.lease_one(host).replica.unit.index);
+    assert_eq!(units, [1, 1, 0, 0]);
+}
+
+#[test]
+fn a_quota_of_units_holds_and_lets_the_workflow_finish() {
+    let mut study = Study::new(3, 2);
+    let hosts = study.hosts::<2>();
+    study.grid.tell(Command::Allot(Allot {
+        scientist: SCIENTIST,
+        changes: vec![Change::UnitsMax(Some(1))],
+    }));
+    for _ in 0..10 {
+        assert_eq!(study.round(&hosts, honestly), 2);
+    }
+    assert_right(&study);
+}
+
+/// The test grid checks the invariants after every command.
+#[test]
+fn any_order_of_lies_catches_cancels_and_restarts_gives_the_honest_result() {
+    for seed in 0..150 {
+        let mut rng = ChaCha8Rng::seed_from_u64(seed);
+        let mut below = move |bound: u32| rng.next_u32() % bound;
+        let mut study = Study::new(1 + below(3), 1 + below(4));
+        let (pair, honest) = (study.hosts::<2>(), study.hosts::<3>());
+        mark_temporary(&mut study);
+        let (mut held, caught_at) = (Vec::new(), below(40));
+        for step in 0..50 {
+            let (job, host) = (JobId(1 + u64::from(below(3))), honest[below(2) as usize]);
+            match below(12) {
+                _ if step == caught_at => {
+                    let fresh = study.hosts();
+                    study.catch(pair[0], fresh);
+                }
+                0 => drop(study.grid.cancel(job)),
+                1 | 2 => _ = study.grid.retry(job),
+                3 => study.grid.restart(),
+                4 => discard(&mut study),
+                5 => {
+                    for lease in study.grid.request(honest[2], 2).leases {
+                        held.push((lease.replica, study.honest(&lease)));
+                    }
+                }
+                6 => held.drain(..).for_each(|(replica, outcome)| {
+                    drop(study.grid.hand_in(honest[2], ReplicaReport::unsigned(replica, outcome)));
+                }),
+                7 | 8 if step < caught_at => _ = study.round(&pair, lie_about(job.unit(below(4)))),
+                9 => _ = study.round(&[host], honestly),
+                _ => _ = study.round(&honest[..2], honestly),
+            }
+        }
+        study.grid.wait(Span::minutes(11));
+        let spare = study.hosts::<2>();
+        for _ in 0..3 {
+            [START, RUN, SUM].iter().for_each(|job| _ = study.grid.retry(*job));
+            study.run(&[&honest[..], &spare].concat(), honestly);
+        }
+        assert_eq!(study.result(SUM.unit(0)), Some(study.expected()), "seed {seed}");
+        assert_right(&study);
+    }
+}

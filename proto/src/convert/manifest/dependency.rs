@@ -1,0 +1,111 @@
+//! Inputs that are outputs of other units.
+
+use manyhands_core::base::limits::{AXES_MAX, LISTED_EDGES_MAX, PATH_BYTES_MAX};
+use manyhands_core::job::manifest::Dependency;
+use manyhands_core::job::manifest::dependency::{AxisMatch, Origin, Selection};
+
+use crate::convert::error::{Fault, WireError};
+use crate::convert::field::{
+    at_most, bounded, digest, digest_bytes, list, nested, optional, required,
+};
+use crate::v1;
+use crate::v1::dependency::{self as wire, axis_match, stage};
+
+impl From<Dependency> for v1::Dependency {
+    fn from(dependency: Dependency) -> Self {
+        let origin = match dependency.origin {
+            Origin::Previous { first } => {
+                wire::Origin::Previous(wire::Previous { first: first.map(Into::into) })
+            }
+            Origin::Stage { manifest, selection, is_first_only } => {
+                wire::Origin::Stage(wire::Stage {
+                    manifest: digest_bytes(&manifest),
+                    is_first_only,
+                    selection: Some(selection.into()),
+                })
+            }
+        };
+        Self { output: dependency.output, path: dependency.path, origin: Some(origin) }
+    }
+}
+
+impl TryFrom<v1::Dependency> for Dependency {
+    type Error = WireError;
+
+    fn try_from(wire: v1::Dependency) -> Result<Self, WireError> {
+        let origin = match required("origin", wire.origin)? {
+            wire::Origin::Previous(previous) => {
+                Origin::Previous { first: optional("first", previous.first)? }
+            }
+            wire::Origin::Stage(stage) => Origin::Stage {
+                manifest: digest("manifest", &stage.manifest)?,
+                selection: nested("selection", stage.selection)?,
+                is_first_only: stage.is_first_only,
+            },
+        };
+        let path = wire.path.map(|path| bounded("path", PATH_BYTES_MAX, path)).transpose()?;
+        Ok(Self { origin, output: bounded("output", PATH_BYTES_MAX, wire.output)?, path })
+    }
+}
+
+impl From<Selection> for stage::Selection {
+    fn from(selection: Selection) -> Self {
+        match selection {
+            Selection::Grid(axes) => {
+                Self::Grid(wire::Grid { axes: axes.into_iter().map(Into::into).collect() })
+            }
+            Selection::Listed { units_total, pairs } => {
+                let (units, predecessors) = pairs.into_iter().unzip();
+                Self::Listed(wire::Listed { units_total, units, predecessors })
+            }
+        }
+    }
+}
+
+impl TryFrom<stage::Selection> for Selection {
+    type Error = WireError;
+
+    fn try_from(wire: stage::Selection) -> Result<Self, WireError> {
+        match wire {
+            stage::Selection::Grid(grid) => list("axes", AXES_MAX, grid.axes).map(Self::Grid),
+            stage::Selection::Listed(wire::Listed { units_total, units, predecessors }) => {
+                at_most("units", LISTED_EDGES_MAX, units.len())?;
+                if predecessors.len() != units.len() {
+                    let fault = Fault::Length { expected: units.len(), actual: predecessors.len() };
+                    return Err(WireError::new("predecessors", fault));
+                }
+                Ok(Self::Listed {
+                    units_total,
+                    pairs: units.into_iter().zip(predecessors).collect(),
+                })
+            }
+        }
+    }
+}
+
+impl From<AxisMatch> for wire::AxisMatch {
+    fn from(matched: AxisMatch) -> Self {
+        let kind = match matched {
+            AxisMatch::Same(number) => {
+                axis_match::Kind::Same(number.try_into().unwrap_or(u32::MAX))
+            }
+            AxisMatch::At { position, length } => {
+                axis_match::Kind::At(wire::At { position, length })
+            }
+            AxisMatch::All(axis) => axis_match::Kind::All(axis.into()),
+        };
+        Self { kind: Some(kind) }
+    }
+}
+
+impl TryFrom<wire::AxisMatch> for AxisMatch {
+    type Error = WireError;
+
+    fn try_from(wire: wire::AxisMatch) -> Result<Self, WireError> {
+        Ok(match required("kind", wire.kind)? {
+            axis_match::Kind::Same(number) => Self::Same(number as usize),
+            axis_match::Kind::At(wire::At { position, length }) => Self::At { position, length },
+            axis_match::Kind::All(axis) => Self::All(nested("all", Some(axis))?),
+        })
+    }
+}
