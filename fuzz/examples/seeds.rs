@@ -224,7 +224,9 @@ fn jobs() -> Result<(), Failure> {
     };
     say("jobs", "allot", &allot)?;
     let outputs = vec![artefact("stdout")];
-    say("jobs", "outputs", &v1::unit_outputs::Canonical { outputs, answer: vec![1; 32].into() })?;
+    let canonical =
+        v1::unit_outputs::Canonical { outputs, answer: vec![1; 32].into(), temporary: Vec::new() };
+    say("jobs", "outputs", &canonical)?;
     let row = v1::LedgerRow {
         seq: 1,
         kind: v1::LedgerKind::Grant.into(),

@@ -15,19 +15,19 @@ use crate::load::Hosts;
 const GENERATIONS: u32 = 100;
 
 pub(crate) async fn measure() {
-    for width in [1_000, 10_000] {
-        let units = width * GENERATIONS;
-        let independent = seconds(&[manifest("independent", units)]).await;
-        let dependent = seconds(&[trajectories(width)]).await;
-        println!("figure dependent_{units}_per_s {:.0} per_s", f64::from(units) / dependent);
-        println!("figure dependent_{units}_over_independent {:.3} ratio", independent / dependent);
-    }
     for units in [2_000, 10_000, 20_000] {
         let source = manifest("source", units);
         let alone = seconds(std::slice::from_ref(&source)).await;
         let gathered = seconds(&[source.clone(), gather(&source)]).await;
         println!("figure fan_in_{units}_s {gathered:.2} s");
         println!("figure fan_in_{units}_over_source {:.3} ratio", gathered / alone);
+    }
+    for width in [1_000, 10_000] {
+        let units = width * GENERATIONS;
+        let independent = seconds(&[manifest("independent", units)]).await;
+        let dependent = seconds(&[trajectories(width)]).await;
+        println!("figure dependent_{units}_per_s {:.0} per_s", f64::from(units) / dependent);
+        println!("figure dependent_{units}_over_independent {:.3} ratio", independent / dependent);
     }
 }
 

@@ -7,11 +7,13 @@ use manyhands_core::api::command::{
 };
 use manyhands_core::api::refusal::Refusal;
 use manyhands_core::api::reply::{Claimed, Renewed, Reply, Reported};
-use manyhands_core::base::id::{HostId, ReplicaId};
+use manyhands_core::base::digest::Digest;
+use manyhands_core::base::id::{HostId, ReplicaId, UnitId};
 use manyhands_core::base::key::Key;
 use manyhands_core::base::limits::BATCH_MAX;
 use manyhands_core::base::time::Timestamp;
 use manyhands_core::host::availability::AvailabilityForecast;
+use manyhands_core::job::manifest::dependency::question;
 use manyhands_core::job::manifest::profile::DEPENDENT;
 use manyhands_core::job::requirement::Capabilities;
 use manyhands_core::schedule::host_tracker::Presence;
@@ -217,6 +219,11 @@ impl Coordinator {
         Ok(())
     }
 
+    fn question(&self, id: UnitId) -> Result<Option<Digest>, Fault> {
+        let inputs = self.store.unit(id)?.and_then(|unit| unit.inputs());
+        Ok(self.store.job(id.job)?.map(|job| question(job.manifest, inputs)))
+    }
+
     fn report(
         &mut self,
         place: u32,
@@ -230,7 +237,7 @@ impl Coordinator {
             // The real coordinator finds this out from the signed statement.
             if self.was_restored
                 && outcome.class().is_some()
-                && self.store.job(replica.unit.job)?.map(|job| job.manifest) != manifest
+                && self.question(replica.unit)? != manifest
             {
                 refused.push(replica);
                 continue;
