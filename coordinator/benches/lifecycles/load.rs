@@ -279,7 +279,7 @@ impl Stream {
                     }
                     leases.extend(granted.leases);
                 }
-                Ok(Some(In::Ended(_) | In::Notices(_))) => {}
+                Ok(Some(In::Ended(_) | In::Notices(_) | In::CallBack(_) | In::Abort(_))) => {}
                 Ok(other) => panic!("{other:?}"),
                 Err(_nothing) if is_over.load(Ordering::Relaxed) => return None,
                 Err(_nothing) => {}
