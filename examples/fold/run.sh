@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Runs job.toml on a grid of two workers on this machine, and compares the result with the exact
-# solution. Usage: run.sh [FOLDER], for the results. MANYHANDS names the binary; by default it is built.
+# solution. Usage: run.sh [FOLDER], for the results.
+# It builds the binary unless MANYHANDS names one.
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
 results=${1:-fold-results}

@@ -14,7 +14,8 @@ use crate::typed::typed;
 
 /// Delete a job that has ended, with its results
 ///
-/// They cannot be brought back. Of a workflow, all stages are deleted that no other job needs. What volunteers earned with it stays theirs.
+/// They cannot be brought back. Of a workflow, all stages are deleted that no other job needs.
+/// What volunteers earned with it stays theirs.
 #[derive(Debug, Args)]
 #[command(after_help = "Example: manyhands delete 3")]
 pub(crate) struct Delete {

@@ -21,8 +21,8 @@ use crate::typed::typed;
 /// Get a job's outputs as files, and a table of them
 ///
 /// If units have one output each, the files are named UNIT-NAME. If they have several, each unit gets a
-/// folder. results.csv lists every unit with its parameters. Fetching again gets only what is missing. Each stage of a
-/// workflow gets a folder of its own.
+/// folder. results.csv lists every unit with its parameters. Fetching again gets only what is missing.
+/// Each stage of a workflow gets a folder of its own.
 #[derive(Debug, Args)]
 #[command(after_help = "Example: manyhands fetch 3 --to results")]
 pub(crate) struct Fetch {

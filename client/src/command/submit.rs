@@ -27,7 +27,8 @@ use crate::typed::typed;
 /// Submit the job that a job file describes
 ///
 /// The whole job file is checked first: if anything is wrong, nothing is submitted. Submitting the same job
-/// again finds the one that exists. Of a workflow, only changed stages and those that read them are computed again.
+/// again finds the one that exists. Of a workflow, only changed stages and those that read them
+/// are computed again.
 #[derive(Debug, Args)]
 #[command(after_help = "Example: manyhands submit examples/mersenne/job.toml --watch")]
 pub(crate) struct Submit {

@@ -92,7 +92,7 @@ impl Generator {
         let (trajectories, generations) =
             (1 + self.chance.below(2 * self.hosts), 2 + self.chance.below(5));
         let (cost, lease) = (self.pick(&[2, 30]), 10);
-        // Each generation may wait for a host that has left, or be computed again after a retraction.
+        // Each generation may wait for a host that has left, or be retracted and computed again.
         self.work += (generations + 1)
             * (3 * cost * quorum * (trajectories.div_ceil(self.hosts) + 1) + 2 * lease);
         let common = format!(
