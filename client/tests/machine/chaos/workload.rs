@@ -18,7 +18,7 @@ pub(super) enum Workload {
 }
 
 impl Workload {
-    pub(super) const ALL: [Self; 4] = [Self::Steps, Self::Files, Self::Confidence, Self::Workflow];
+    pub(super) const ALL: [Self; 4] = [Self::Workflow, Self::Steps, Self::Files, Self::Confidence];
 
     /// Writes the program and the inputs that the job files name.
     pub(super) fn prepare(grid: &Grid) {
