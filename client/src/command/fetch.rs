@@ -17,6 +17,7 @@ use crate::progress::is_over;
 use crate::progress::percent_bar;
 use crate::terminal::plain;
 use crate::typed::typed;
+use manyhands_core::base::plural;
 
 /// Get a job's outputs as files, and a table of them
 ///
@@ -94,7 +95,7 @@ impl Fetch {
         ))?;
         for Reason { words, first, units } in &fetched.reasons {
             let others =
-                if *units > 1 { format!(", and {} more", units - 1) } else { String::new() };
+                if *units > 1 { format!(" and {} more", units - 1) } else { String::new() };
             terminal.note(&format!("unit {first}{others} failed: {}", plain(words)));
         }
         if fetched.files_lost > 0 {
@@ -127,12 +128,12 @@ impl Fetch {
 pub(crate) fn describe(fetched: &Fetched) -> String {
     let Fetched { units_done, units_total, files_written, files_present, .. } = fetched;
     let mut text = format!(
-        "outputs of {units_done} of {units_total} units: {files_written} files written, \
-         {files_present} there already, {}",
+        "outputs of {units_done} of {units_total} units: {} written, {files_present} there already, {}",
+        plural::files(*files_written),
         Size(fetched.size_bytes)
     );
     if fetched.files_changed > 0 {
-        text.push_str(&format!("; {} files changed", fetched.files_changed));
+        text.push_str(&format!("; {} changed", plural::files(fetched.files_changed)));
     }
     if fetched.files_temporary > 0 {
         text.push_str(&format!("; temporary files left out: {}", fetched.files_temporary));

@@ -45,7 +45,7 @@ fn a_program_that_fails_says_why_in_every_unit() {
     fs::write(dir.join(changed), "something else").unwrap();
     let again = grid.run(&["fetch", &next.0.to_string(), "--to", &dir.to_string_lossy()]);
     let said = stdout(&again) + &stderr(&again);
-    assert!(said.contains("1 files changed"), "{said}");
+    assert!(said.contains("1 file changed"), "{said}");
     assert!(said.contains(&format!("{changed} is not what was fetched before")), "{said}");
     assert_eq!(grid.fetch(next), fetched);
 }

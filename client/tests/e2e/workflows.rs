@@ -141,7 +141,7 @@ fn one_receipt_links_outputs_to_inputs_offline() {
     fs::write(grid.path("results/join/0-stdout"), "edited").unwrap();
     assert!(grid.fails(2, &verify).contains("0-stdout"));
     fs::write(grid.path("small.txt"), "edited").unwrap();
-    assert!(grid.fails(2, &verify).contains("other input files"));
+    assert!(grid.fails(2, &verify).contains("other input files: `small.txt` differs"));
 }
 
 #[test]

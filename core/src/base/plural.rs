@@ -11,6 +11,11 @@ pub fn units(number: u32) -> String {
     counted(number as usize, "unit")
 }
 
+/// Such as `1 file` or `3 files`.
+pub fn files(number: u64) -> String {
+    counted(usize::try_from(number).unwrap_or(usize::MAX), "file")
+}
+
 /// Such as `1 host` or `3 hosts`.
 pub(crate) fn hosts(number: usize) -> String {
     counted(number, "host")

@@ -13,6 +13,7 @@ use crate::failure::Failure;
 use crate::signer::{self, Signer};
 use crate::terminal::plain;
 use manyhands_proto::identity::PublicKey;
+use manyhands_core::job::manifest::Manifest;
 
 /// Original inputs that are listed for one stage.
 const FILES_SHOWN: usize = 5;
@@ -106,13 +107,31 @@ fn check_inputs(context: &Context, verified: &Verified, path: &Path) -> Result<(
     let secret = context.job_secret().unwrap_or(JobSecret([0; 32]));
     let workflow = WorkflowFile::read(path)?.describe(secret, &FileCache::new(None), &sources)?;
     let mut stages = verified.stages.iter().filter(|stage| stage.folder.is_some());
-    match stages.find(|stage| workflow.stages.iter().all(|it| it.job.digest != stage.digest)) {
-        None => Ok(()),
-        Some(stage) => Err(Failure::bad_input(format!(
-            "{}: job {} ({}) was submitted with another program, other input files or other settings",
-            shown(path),
-            stage.receipt.job.id,
-            plain(&stage.receipt.job.name)
-        ))),
+    let is_other =
+        |stage: &&VerifiedStage| workflow.stages.iter().all(|it| it.job.digest != stage.digest);
+    let Some(stage) = stages.find(is_other) else { return Ok(()) };
+    let job = &stage.receipt.job;
+    let mut local = workflow.stages.iter().map(|it| &it.job.manifest);
+    let local = local.find(|it| it.draft().name == stage.manifest.draft().name);
+    let what = local.map_or_else(
+        || "a name that the file does not have".to_owned(),
+        |local| difference(&stage.manifest, local),
+    );
+    let message = format!("job {} ({}) was submitted with {what}", job.id, job.name);
+    Err(Failure::bad_input(format!("{}: {}", shown(path), plain(&message))))
+}
+
+/// The first thing in which the submitted manifest differs from the local one.
+fn difference(submitted: &Manifest, local: &Manifest) -> String {
+    if submitted.draft().app.module != local.draft().app.module {
+        return "another program".to_owned();
+    }
+    let digests = |it: &Manifest| it.files().map(|file| file.digest).collect::<BTreeSet<_>>();
+    let (theirs, ours) = (digests(submitted), digests(local));
+    let removed = submitted.files().filter(|file| !ours.contains(&file.digest));
+    let added = local.files().filter(|file| !theirs.contains(&file.digest));
+    match removed.chain(added).next() {
+        Some(file) => format!("other input files: `{}` differs", file.name),
+        None => "other settings, such as arguments, axes or limits".to_owned(),
     }
 }

@@ -21,7 +21,7 @@ const KEYS: [(&str, &str); 11] = [
 ];
 
 /// Phrases of the parser that name Rust types, and the TOML to write instead.
-const SHAPES: [(&str, &str); 11] = [
+const SHAPES: [(&str, &str); 12] = [
     ("struct Written", "a `[[stage]]` table with keys such as `name` and `args`"),
     ("struct Limits", "a `[limits]` table with keys such as `cpu = \"1 h\"`"),
     ("struct Quorum", "a `[quorum]` table with keys such as `size = 2`"),
@@ -34,6 +34,7 @@ const SHAPES: [(&str, &str); 11] = [
         "invalid type: map, expected a sequence",
         "expected a list, not a table; `[[axis]]` and `[[input]]` have double brackets, as has `[[stage]]`",
     ),
+    ("expected a sequence", "expected a list in square brackets, such as `[\"a\"]`"),
     (
         "data did not match any variant of untagged enum Patterns",
         "files: expected a pattern such as \"data/*.csv\", or a list of patterns",

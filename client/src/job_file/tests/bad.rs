@@ -25,7 +25,7 @@ fn missing_and_mistyped_keys_are_named() {
     let folder = Folder::new();
     let error = folder.text("module = \"a.wasm\"").unwrap_err().to_string();
     assert!(error.contains("missing field `name`"), "{error}");
-    check(&folder, "args = \"x\"", 3, "expected a sequence");
+    check(&folder, "args = \"x\"", 3, "expected a list in square brackets");
     check(&folder, "kind = \"service\"", 3, "expected `command` or `step`");
     check(&folder, "name = \"again\"", 3, "duplicate key");
     check(&folder, "args = [", 3, "");

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures_util::future::select_all;
 use futures_util::stream::{self, Stream};
 use manyhands_core::base::id::JobId;
 use manyhands_proto::v1;
@@ -21,9 +22,6 @@ const PACE: Duration = Duration::from_millis(200);
 /// So often a person is told although no unit has ended: what is to be expected of the job may have changed.
 const AT_LEAST_EVERY: Duration = Duration::from_secs(10);
 
-/// So often a workflow is looked at: only changes of its newest stage wake its watcher.
-const WORKFLOW_EVERY: Duration = Duration::from_millis(500);
-
 /// Where a watcher is.
 enum Step {
     First,
@@ -35,10 +33,10 @@ enum Step {
 struct Watcher {
     shared: Arc<Shared>,
     id: JobId,
-    changes: watch::Receiver<()>,
+    /// Of the job, then of the other stages of its workflow.
+    changes: Vec<watch::Receiver<()>>,
     ends: broadcast::Receiver<JobId>,
     step: Step,
-    every: Duration,
 }
 
 /// The job now, then after changes, until it has ended or the coordinator stops.
@@ -49,7 +47,7 @@ pub(super) fn stream(
 ) -> impl Stream<Item = Result<v1::Job, Status>> {
     let ends = shared.hub.ended();
     stream::try_unfold(
-        Watcher { shared, id, changes, ends, step: Step::First, every: AT_LEAST_EVERY },
+        Watcher { shared, id, changes: vec![changes], ends, step: Step::First },
         Watcher::next,
     )
 }
@@ -59,9 +57,10 @@ impl Watcher {
         let pace = match self.step {
             Step::First => Duration::ZERO,
             Step::Next(due) => {
+                let changes = self.changes.iter_mut().map(|it| Box::pin(it.changed()));
                 tokio::select! {
-                    changed = self.changes.changed() => if changed.is_err() { return Ok(None) },
-                    () = tokio::time::sleep(self.every) => {}
+                    (changed, ..) = select_all(changes) => if changed.is_err() { return Ok(None) },
+                    () = tokio::time::sleep(AT_LEAST_EVERY) => {}
                     () = self.shared.draining.cancelled() => return Err(stopping()),
                 }
                 if due > Instant::now() {
@@ -72,12 +71,13 @@ impl Watcher {
             Step::Ended => return Ok(None),
         };
         // Marked as seen before it is read, so that a change meanwhile is not missed.
-        self.changes.mark_unchanged();
+        self.changes.truncate(1);
+        self.changes[0].mark_unchanged();
         let job = job(&self.shared, self.id).await?;
+        self.changes.extend(job.workflow.stages.iter().map(|stage| self.shared.hub.watch(*stage)));
         let message = view::message(&self.shared, job).await?;
         let has_ended = message.stages.iter().chain([&message]).all(|it| it.ended_at_ms.is_some());
         self.step = if has_ended { Step::Ended } else { Step::Next(Instant::now() + pace) };
-        self.every = if message.stages.is_empty() { AT_LEAST_EVERY } else { WORKFLOW_EVERY };
         Ok(Some((message, self)))
     }
 

@@ -3,11 +3,11 @@
 //! Each stage gets a command of its own. They are idempotent, so a call that was interrupted can be
 //! repeated.
 
+use manyhands_core::account::rank::Rank;
 use manyhands_core::api::command::{Adjust, Cancel, Command, DefineWorkflow, Delete, Retry};
 use manyhands_core::api::refusal::Refusal;
 use manyhands_core::api::reply::Reply;
 use manyhands_core::base::id::JobId;
-use manyhands_core::base::key::Key;
 use manyhands_core::job::Job;
 use manyhands_core::job::raised_limits::RaisedLimits;
 use manyhands_core::query;
@@ -55,21 +55,15 @@ async fn own_stages(
         .map_err(status::engine)
 }
 
-async fn execute(
-    jobs: &Jobs,
-    caller: PublicKey,
-    id: JobId,
-    command: impl FnOnce(JobId, Key) -> Command,
-) -> Result<Reply, Status> {
-    jobs.0.execute(jobs.order(caller, id, command).await?).await
-}
-
 /// Later stages go first, so that they are cancelled and do not fail for lack of inputs.
 pub(super) async fn cancel(jobs: &Jobs, caller: PublicKey, id: JobId) -> Result<(), Status> {
     for stage in
         own_stages(&jobs.0, id, |other| !other.is_ended() && !other.is_taken_back()).await?
     {
-        execute(jobs, caller, stage.id, |job, by| Command::Cancel(Cancel { job, by })).await?;
+        let cancel = jobs.order(caller, stage.id, |job, by| Command::Cancel(Cancel { job, by }));
+        let Reply::Cancelling { .. } = jobs.0.execute(cancel.await?).await? else {
+            return Err(status::confused());
+        };
     }
     Ok(())
 }
@@ -87,7 +81,10 @@ pub(super) async fn delete(
     let mut deleted = Vec::new();
     for stage in own {
         if stage.id == id || job(&jobs.0, stage.id).await?.needed_by().is_none() {
-            execute(jobs, caller, stage.id, |job, by| Command::Delete(Delete { job, by })).await?;
+            let delete = jobs.order(caller, stage.id, |job, by| Command::Delete(Delete { job, by }));
+            let Reply::Deleted = jobs.0.execute(delete.await?).await? else {
+                return Err(status::confused());
+            };
             deleted.push(stage.id);
         }
     }
@@ -102,8 +99,10 @@ pub(super) async fn adjust(jobs: &Jobs, caller: PublicKey, adjust: Adjust) -> Re
         open.push(adjust.job);
     }
     for stage in open {
-        execute(jobs, caller, stage, |job, by| Command::Adjust(Adjust { job, by, ..adjust }))
-            .await?;
+        let order = jobs.order(caller, stage, |job, by| Command::Adjust(Adjust { job, by, ..adjust }));
+        let Reply::Adjusted = jobs.0.execute(order.await?).await? else {
+            return Err(status::confused());
+        };
     }
     Ok(())
 }
@@ -120,10 +119,9 @@ pub(super) async fn retry(
     stages.retain(|stage| !is_stage_only || stage.id == id);
     let mut limits = vec![Ok(raised); stages.len()];
     for (stage, limits) in stages.iter().zip(&mut limits).filter(|_| !raised.is_empty()) {
-        let retry = jobs
-            .order(caller, stage.id, |job, by| Command::Retry(Retry { job, by, raised }))
-            .await?;
-        if matches!(retry, Command::Retry(Retry { by, .. }) if by != stage.submitter) {
+        if stage.submitter != engine_key(caller)
+            && jobs.0.callers.rank(caller).await? < Some(Rank::Operate)
+        {
             return Err(status::refused(&Refusal::NotSubmitter(id)));
         }
         *limits =
@@ -135,13 +133,12 @@ pub(super) async fn retry(
     let mut all = 0;
     for (stage, raised) in stages.iter().zip(limits) {
         let raised = raised.unwrap_or_default();
-        if let Reply::Retrying { units } =
-            execute(jobs, caller, stage.id, |job, by| Command::Retry(Retry { job, by, raised }))
-                .await?
-        {
-            // An earlier stage's retry may have reopened this one's units already.
-            all += u64::from(units.max(stage.counts.failed + stage.counts.cancelled));
-        }
+        let retry = jobs.order(caller, stage.id, |job, by| Command::Retry(Retry { job, by, raised }));
+        let Reply::Retrying { units } = jobs.0.execute(retry.await?).await? else {
+            return Err(status::confused());
+        };
+        // An earlier stage's retry may have reopened this one's units already.
+        all += u64::from(units.max(stage.counts.failed + stage.counts.cancelled));
     }
     Ok(all)
 }

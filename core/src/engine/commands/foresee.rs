@@ -74,7 +74,7 @@ fn of_open(store: &dyn Store, job: &Job, cx: &Context<'_>) -> Result<Forecast, S
         return Ok(Forecast { left: None, waits: Some(waits) });
     }
     let waits = match able.errors(job, has_unstarted, cx).or_else(|| able.wait(voices(job))) {
-        None => match able.exhausted(store, job, cx)? {
+        None => match able.exhausted(store, job, has_unstarted, cx)? {
             None => bounded(store, job, &store.jobs_open(JOBS_OPEN_MAX)?)?,
             waits => waits,
         },
@@ -166,9 +166,10 @@ impl Able {
         &self,
         store: &dyn Store,
         job: &Job,
+        has_unstarted: bool,
         cx: &Context<'_>,
     ) -> Result<Option<Wait>, StoreError> {
-        if has_unstarted(store, job)? || cx.crowd.longest(job.id, cx.now).is_some() {
+        if has_unstarted || cx.crowd.longest(job.id, cx.now).is_some() {
             return Ok(None);
         }
         let left = store.units_ready(job.id, cx.now, 0, SAMPLES as usize)?;

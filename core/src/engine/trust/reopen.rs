@@ -11,12 +11,12 @@ use crate::base::id::{HostId, UnitId};
 use crate::base::limits::REOPEN_BATCH;
 use crate::engine::ground::context::Context;
 use crate::engine::ground::rows::Rows;
-use crate::engine::unit::advance::advance;
+use crate::engine::unit::advance::{advance, leave};
 use crate::engine::unit::payment;
 use crate::engine::unit::settle::{Answer, account};
 use crate::host::Host;
 use crate::job::workflow::Scope;
-use crate::job::{Counts, JobState};
+use crate::job::JobState;
 use crate::store::{Store, StoreError};
 use crate::trust::job_stats::Test;
 use crate::unit::replica::{Replica, Verdict};
@@ -135,21 +135,6 @@ pub(in crate::engine) fn has_answer(unit: &WorkUnit) -> bool {
         | UnitState::Released
         | UnitState::Open
         | UnitState::Cancelled => false,
-    }
-}
-
-/// Counts a unit as open, and not any more as what it was.
-pub(in crate::engine) fn leave(rows: &mut Rows, id: UnitId) {
-    let state = rows.unit(id).map(|unit| unit.state.clone());
-    let counts: &mut Counts = &mut rows.job_mut(id.job).counts;
-    counts.open += 1;
-    match state {
-        Some(UnitState::Validated { .. }) => counts.validated -= 1,
-        Some(UnitState::Done { .. }) => counts.done -= 1,
-        Some(UnitState::Failed { .. }) => counts.failed -= 1,
-        Some(UnitState::Cancelled) => counts.cancelled -= 1,
-        Some(UnitState::Blocked | UnitState::Released) => counts.waiting -= 1,
-        Some(UnitState::Open) | None => counts.open -= 1,
     }
 }
 

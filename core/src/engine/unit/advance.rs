@@ -7,7 +7,7 @@ use crate::base::id::{JobId, ReplicaId, UnitId};
 use crate::base::time::Timestamp;
 use crate::engine::ground::context::{Change, Context};
 use crate::engine::ground::rows::Rows;
-use crate::job::{JobState, Settling};
+use crate::job::{Counts, JobState, Settling};
 use crate::unit::replica::{Failure, Replica, ReplicaState};
 use crate::unit::transition::{self, Transition};
 use crate::unit::{UnitState, WorkUnit};
@@ -71,21 +71,32 @@ fn count_failed(rows: &mut Rows, id: UnitId, cx: &mut Context<'_>) {
     end_job_if_last(rows, id.job, cx);
 }
 
+/// Moves a unit from the count of its state to the job's count of open units.
+pub(in crate::engine) fn leave(rows: &mut Rows, id: UnitId) {
+    let state = rows.unit(id).map_or(UnitState::Open, |unit| unit.state.clone());
+    let counts = &mut rows.job_mut(id.job).counts;
+    counts.open += 1;
+    *count_of(counts, &state) -= 1;
+}
+
+fn count_of<'a>(counts: &'a mut Counts, state: &UnitState) -> &'a mut u32 {
+    match state {
+        UnitState::Blocked | UnitState::Released => &mut counts.waiting,
+        UnitState::Open => &mut counts.open,
+        UnitState::Validated { .. } => &mut counts.validated,
+        UnitState::Done { .. } => &mut counts.done,
+        UnitState::Failed { .. } => &mut counts.failed,
+        UnitState::Cancelled => &mut counts.cancelled,
+    }
+}
+
 /// Starts a dependent unit anew, to wait for its predecessors. Its replicas keep their verdicts and
 /// their credit. It must be loaded with its hosts.
 pub(in crate::engine) fn block(rows: &mut Rows, id: UnitId, cx: &mut Context<'_>) {
     let Some(state) = rows.unit(id).map(|unit| unit.state.clone()) else { return };
     let job = rows.job_mut(id.job);
-    let left = match state {
-        UnitState::Blocked | UnitState::Released => None,
-        UnitState::Open => Some(&mut job.counts.open),
-        UnitState::Validated { .. } => Some(&mut job.counts.validated),
-        UnitState::Done { .. } => Some(&mut job.counts.done),
-        UnitState::Failed { .. } => Some(&mut job.counts.failed),
-        UnitState::Cancelled => Some(&mut job.counts.cancelled),
-    };
-    if let Some(count) = left {
-        *count -= 1;
+    if !matches!(state, UnitState::Blocked | UnitState::Released) {
+        *count_of(&mut job.counts, &state) -= 1;
         // As for units without a row.
         *if job.may_release() { &mut job.counts.waiting } else { &mut job.counts.cancelled } += 1;
     }

@@ -57,8 +57,9 @@ impl LeaseBudget {
     pub(in crate::engine) fn enter(&mut self, job: &Job, cx: &Context<'_>) {
         let Some(metered) = &mut self.metered else { return };
         let left = job.counts.waiting.saturating_add(job.counts.open);
-        // Each trajectory has one unit at a time.
-        let left = left.min(job.workflow.generation_units.unwrap_or(left)) as usize;
+        // Each trajectory has the replicas of one unit at a time.
+        let at_once = |units: u32| units.saturating_mul(job.policy.quorum.into());
+        let left = left.min(job.workflow.generation_units.map_or(left, at_once)) as usize;
         let share = left / (2 * cx.crowd.slots());
         let known = cx.estimates.answers(job.id) as usize;
         metered.has_files = job.file_axis.is_some();

@@ -147,6 +147,12 @@ pub enum DependencyError {
     /// The axes of the two jobs cannot be matched.
     #[error("an input's axes do not fit the axes of the job")]
     Axes,
+    /// The path of gathered files names an axis on which they do not differ.
+    #[error(
+        "`path` has `{{{0}}}`, which is not a gathered axis: it can name only axes on which a \
+         unit's inputs differ"
+    )]
+    NotGathered(String),
     /// Listed pairs are out of range or out of order.
     #[error("`pairs` must name units that exist, each pair once and in ascending order")]
     Pairs,

@@ -66,7 +66,12 @@ fn one(dependency: &Dependency, all: &Dependencies, draft: &Draft) -> Result<(),
         let path = dependency.path.as_ref().ok_or(DependencyError::GatheredStdin)?;
         let gathered: Vec<Axis> = dependency.gathered_axes().cloned().collect();
         check::grid(&gathered)?;
-        check::template("input.path".to_owned(), path, &gathered)?;
+        match check::template("input.path".to_owned(), path, &gathered) {
+            Err(ManifestError::UnknownAxis { axis, .. }) => {
+                return Err(DependencyError::NotGathered(axis).into());
+            }
+            checked => drop(checked?),
+        }
     }
     Ok(())
 }
