@@ -230,7 +230,7 @@ fn check_runs_one_path_and_mistakes_name_their_line() {
         ),
         ("gather = true", "group_by = ['files']", "stage `run` has no axis \"files\""),
         (r#""last""#, "21", "axis \"generation\" has no value \"21\""),
-        ("{file}.part", "{generation}.part", "refers to axis \"generation\""),
+        ("{file}.part", "{generation}.part", "`{generation}`, which is not a gathered axis"),
         (r#"previous = "generation""#, r#"previous = "gen""#, "has no axis \"gen\""),
         (r#"["stdout"]"#, r#"["state"]"#, "no later unit reads \"state\""),
         (
