@@ -19,6 +19,7 @@ pub mod messages;
 #[cfg(unix)]
 pub mod process;
 pub mod random;
+pub mod servers;
 #[cfg(feature = "worker")]
 pub mod slots;
 #[cfg(feature = "worker")]

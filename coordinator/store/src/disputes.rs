@@ -3,15 +3,15 @@
 use manyhands_core::store::StoreError;
 use manyhands_core::unit::dispute::Dispute;
 use prost::Message as _;
-use rusqlite::params;
 
 use super::codec::{signed, stamp, unit_id, unit_key};
-use super::{SqliteStore, body};
+use super::sql::{Sql, params};
+use super::{SqlStore, body};
 
 /// Id and body.
 type Columns = (i64, Vec<u8>);
 
-impl SqliteStore {
+impl<C: Sql> SqlStore<C> {
     pub(super) fn put_dispute(&self, dispute: &Dispute) -> Result<(), StoreError> {
         let unit = unit_key(dispute.unit);
         let body = body::DisputeBody::from(dispute).encode_to_vec();
@@ -22,7 +22,7 @@ impl SqliteStore {
         )?;
         self.execute("delete from called where unit = ?1", [unit])?;
         for host in dispute.called() {
-            let sql = "insert or ignore into called (unit, host) values (?1, ?2)";
+            let sql = "insert into called (unit, host) values (?1, ?2) on conflict do nothing";
             self.execute(sql, [unit, signed(host.0)])?;
         }
         Ok(())

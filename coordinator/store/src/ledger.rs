@@ -5,9 +5,10 @@ use manyhands_core::base::time::Timestamp;
 use manyhands_core::credit::MicroCredits;
 use manyhands_core::credit::ledger::{Entry, Head, Kind, LedgerRow};
 use manyhands_core::store::StoreError;
-use rusqlite::{Connection, Row, params};
 
-use super::codec::{backend, corrupt, digest, narrow, signed, stamp, unit_id, unit_key, unsigned};
+use super::codec::{corrupt, digest, narrow, signed, unit_id, unsigned};
+use super::columns::{self, summand};
+use super::sql::{Columns, Queries as _, Row, Sql, params};
 
 /// Rows chained at a time when a database is brought up to date.
 const PAGE: u64 = 1_000;
@@ -16,96 +17,80 @@ const AFTER: &str = "select seq, unit, number, host, volunteer, kind, amount, at
                      where seq > ?1 order by seq limit ?2";
 
 /// Adds a row at the end. Its number is a primary key, so a second row of that number is refused.
-pub(super) fn append(connection: &Connection, row: &LedgerRow) -> Result<(), StoreError> {
-    let Entry { kind, replica, host, volunteer, amount, at } = &row.entry;
-    let (host, volunteer) = (signed(host.0), signed(volunteer.0));
+pub(super) fn append(connection: &impl Sql, row: &LedgerRow) -> Result<(), StoreError> {
     let sql = "insert into ledger (seq, unit, number, host, volunteer, kind, amount, at, chain)
                values (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9)";
-    let mut insert = connection.prepare_cached(sql).map_err(backend)?;
-    let columns = params![
-        signed(row.seq),
-        unit_key(replica.unit),
-        replica.number,
-        host,
-        volunteer,
-        kind_column(*kind),
-        signed(amount.0),
-        stamp(*at),
-        row.chain.0,
-    ];
-    insert.execute(columns).map_err(backend)?;
+    connection.execute(sql, columns::ledger(row))?;
 
-    let sign = match kind {
-        Kind::Grant => 1,
-        Kind::TakeBack => -1,
+    let Entry { kind, replica, host, volunteer, .. } = &row.entry;
+    let (job, host, credit) = (signed(replica.unit.job.0), signed(host.0), summand(&row.entry));
+    let sql = match kind {
+        Kind::Grant => {
+            "insert into voucher (job, host, volunteer, replicas, credit) values (?1, ?2, ?3, 1, ?4)
+             on conflict (job, host) do update
+             set replicas = voucher.replicas + 1, credit = voucher.credit + ?4"
+        }
+        Kind::TakeBack => {
+            "insert into voucher (job, host, volunteer, replicas, credit) values (?1, ?2, ?3, 0, 0)
+             on conflict (job, host) do update
+             set replicas = case when voucher.replicas > 0 then voucher.replicas - 1 else 0 end,
+                 credit = case when voucher.credit > ?4 then voucher.credit - ?4 else 0 end"
+        }
     };
-    let sql = "insert into voucher (job, host, volunteer, replicas, credit)
-               values (?1, ?2, ?3, max(0, ?4), max(0, ?5))
-               on conflict (job, host) do update
-               set replicas = max(0, replicas + ?4), credit = max(0, credit + ?5)";
-    let mut sum = connection.prepare_cached(sql).map_err(backend)?;
-    // Sums stay far from the largest number, where SQLite would turn to floats.
-    let credit = sign * signed(amount.0.min(1 << 40));
-    let job = signed(replica.unit.job.0);
-    sum.execute(params![job, host, volunteer, sign, credit]).map(drop).map_err(backend)
+    connection.execute(sql, [job, host, signed(volunteer.0), credit]).map(drop)
 }
 
 /// Rows after the first `skip`.
 pub(super) fn rows(
-    connection: &Connection,
+    connection: &impl Sql,
     skip: u64,
     limit: u64,
 ) -> Result<Vec<LedgerRow>, StoreError> {
-    let mut statement = connection.prepare_cached(AFTER).map_err(backend)?;
-    let rows = statement.query_map([signed(skip), signed(limit)], columns).map_err(backend)?;
-    rows.map(|row| decode(row.map_err(backend)?)).collect()
+    connection.list(AFTER, [signed(skip), signed(limit)], decode)
 }
 
 /// Where the ledger ends.
-pub(super) fn head(connection: &Connection) -> Result<Head, StoreError> {
+pub(super) fn head(connection: &impl Sql) -> Result<Head, StoreError> {
     let sql = "select seq, chain from ledger order by seq desc limit 1";
-    let mut statement = connection.prepare_cached(sql).map_err(backend)?;
-    let mut rows = statement.query([]).map_err(backend)?;
-    let Some(row) = rows.next().map_err(backend)? else { return Ok(Head::EMPTY) };
-    let (seq, chain): (i64, Vec<u8>) = (row.get(0).map_err(backend)?, row.get(1).map_err(backend)?);
-    Ok(Head { rows: unsigned("ledger row", seq)?, chain: digest(&chain)? })
+    let head = connection.one(sql, (), |(seq, chain): (i64, Vec<u8>)| {
+        Ok(Head { rows: unsigned("ledger row", seq)?, chain: digest(&chain)? })
+    });
+    Ok(head?.unwrap_or(Head::EMPTY))
 }
 
 /// Numbers all rows from 1, as they are, and chains them.
-pub(super) fn chain_rows(connection: &Connection) -> Result<(), StoreError> {
+pub(super) fn chain_rows(connection: &impl Sql) -> Result<(), StoreError> {
     let mut head = Head::EMPTY;
-    let sql = "update ledger set chain = ?2 where seq = ?1";
-    let mut update = connection.prepare(sql).map_err(backend)?;
     loop {
-        let mut statement = connection.prepare_cached(AFTER).map_err(backend)?;
-        let page = statement.query_map([signed(head.rows), signed(PAGE)], columns);
-        let page: Vec<Columns> =
-            page.map_err(backend)?.collect::<Result<_, _>>().map_err(backend)?;
+        let page: Vec<Stored> = connection.list(AFTER, [signed(head.rows), signed(PAGE)], Ok)?;
         if page.is_empty() {
             return Ok(());
         }
-        for (numbers, _unchained) in page {
+        for Stored(numbers, _unchained) in page {
             let row = head.append(entry(&numbers)?);
             if numbers[0] != signed(row.seq) {
                 return Err(corrupt("ledger", format!("row {} is missing", row.seq)));
             }
-            update.execute(params![numbers[0], row.chain.0]).map_err(backend)?;
+            let sql = "update ledger set chain = ?2 where seq = ?1";
+            connection.execute(sql, params![numbers[0], row.chain.0])?;
         }
     }
 }
 
 /// Number, unit, number of the replica, host, volunteer, kind, amount, time; chain.
-type Columns = ([i64; 8], Vec<u8>);
+struct Stored([i64; 8], Vec<u8>);
 
-fn columns(row: &Row<'_>) -> rusqlite::Result<Columns> {
-    let mut numbers = [0; 8];
-    for (at, number) in numbers.iter_mut().enumerate() {
-        *number = row.get(at)?;
+impl Columns for Stored {
+    fn read(row: &dyn Row) -> Result<Self, StoreError> {
+        let mut numbers = [0; 8];
+        for (at, number) in numbers.iter_mut().enumerate() {
+            *number = row.get(at)?;
+        }
+        Ok(Self(numbers, row.get(8)?))
     }
-    Ok((numbers, row.get(8)?))
 }
 
-fn decode((numbers, chain): Columns) -> Result<LedgerRow, StoreError> {
+fn decode(Stored(numbers, chain): Stored) -> Result<LedgerRow, StoreError> {
     let seq = unsigned("ledger row", numbers[0])?;
     Ok(LedgerRow { seq, entry: entry(&numbers)?, chain: digest(&chain)? })
 }
@@ -120,13 +105,6 @@ fn entry(numbers: &[i64; 8]) -> Result<Entry, StoreError> {
         amount: MicroCredits(unsigned("amount", amount)?),
         at: Timestamp(unsigned("time of a ledger row", at)?),
     })
-}
-
-fn kind_column(kind: Kind) -> i64 {
-    match kind {
-        Kind::Grant => 0,
-        Kind::TakeBack => 1,
-    }
 }
 
 fn kind_of(column: i64) -> Result<Kind, StoreError> {

@@ -1,21 +1,25 @@
-//! The store in one SQLite file.
+//! The engine's store in SQL: one SQLite file by default, or [`postgres`].
 //!
-//! One connection writes, on the thread of whoever owns the [`SqliteStore`]; others may read
-//! beside it, since the journal is a write-ahead log. Transactions are begun and ended by the
-//! owner, so that many commands share one flush to disk. `synchronous = full`: what was committed
-//! survives power loss, unless the owner takes the flushing [upon itself](SqliteStore::log).
+//! [`SqlStore`] has the queries for both. With SQLite, one connection writes, on the thread of
+//! whoever owns the [`SqliteStore`]; others may read beside it, since the journal is a write-ahead
+//! log. The owner begins and ends transactions, so that many commands share one flush to disk.
+//! `synchronous = full`: what was committed survives power loss, unless the owner
+//! [flushes the log itself](SqliteStore::log).
 
 mod body;
 mod codec;
+mod columns;
 mod copy;
 mod disputes;
 mod forgetting;
 mod ledger;
 mod open;
+pub mod postgres;
 mod read;
 mod recent;
-mod select;
 mod shown;
+pub mod sql;
+pub mod transfer;
 mod workflows;
 mod write;
 
@@ -37,11 +41,38 @@ pub use copy::{
 pub use open::OpenError;
 pub use shown::Payment;
 
-/// A database file as the engine's store.
+/// The engine's store on one database connection.
 #[derive(Debug)]
-pub struct SqliteStore {
-    connection: Connection,
+pub struct SqlStore<C = sql::Connection> {
+    connection: C,
     recent: Recent,
+}
+
+/// A database file as the engine's store.
+pub type SqliteStore = SqlStore<Connection>;
+
+impl<C: sql::Sql + 'static> SqlStore<C> {
+    /// The store in the database of this connection, which has its tables.
+    #[must_use]
+    pub fn new(connection: C) -> Self {
+        Self { connection, recent: Recent::default() }
+    }
+
+    /// The same store, whichever database it is in.
+    #[must_use]
+    pub fn erased(self) -> SqlStore {
+        SqlStore { connection: Box::new(self.connection), recent: self.recent }
+    }
+
+    /// The connection, for statements of one's own.
+    pub fn connection(&self) -> &C {
+        &self.connection
+    }
+
+    /// The connection alone.
+    pub fn into_connection(self) -> C {
+        self.connection
+    }
 }
 
 /// How a group of commands failed to become durable.
@@ -56,6 +87,9 @@ pub enum TransactionError {
     /// The disk did not keep what it was given.
     #[error("the disk of the database failed: {}", advice::own_words(.0))]
     Flush(io::Error),
+    /// PostgreSQL failed, or another coordinator has become the leader.
+    #[error(transparent)]
+    Postgres(#[from] StoreError),
 }
 
 impl From<rusqlite::Error> for TransactionError {
@@ -79,10 +113,6 @@ impl SqliteStore {
     /// When the file cannot be opened.
     pub fn open_reader(path: &Path) -> Result<Self, OpenError> {
         open::reader(path).map(Self::new)
-    }
-
-    fn new(connection: Connection) -> Self {
-        Self { connection, recent: Recent::default() }
     }
 
     /// The database file.

@@ -223,7 +223,7 @@ fn migrations() -> Migrations<'static> {
 
 /// Gives rows of the ledger that are from before there was a chain their place in it.
 fn chain_old_rows(transaction: &Transaction<'_>) -> HookResult {
-    ledger::chain_rows(transaction).map_err(|error| HookError::Hook(error.to_string()))
+    ledger::chain_rows(&**transaction).map_err(|error| HookError::Hook(error.to_string()))
 }
 
 /// Tells of rows that are from before it was asked whose they are.

@@ -20,10 +20,10 @@ use manyhands_core::trust::job_stats::HostJobStats;
 use manyhands_core::trust::statement::Equivocation;
 use manyhands_core::unit::WorkUnit;
 use manyhands_core::unit::dispute::Dispute;
-use rusqlite::{Params, params};
 
 use super::codec::{key, narrow, signed, stamp, unit_id, unit_key, unsigned};
-use super::{SqliteStore, body, disputes, ledger};
+use super::sql::{Params, Queries as _, Sql, params};
+use super::{SqlStore, body, disputes, ledger};
 
 /// A query for whole rows of one kind, put together when this is compiled.
 macro_rules! rows {
@@ -41,13 +41,13 @@ macro_rules! rows {
     };
 }
 
-impl SqliteStore {
+impl<C: Sql> SqlStore<C> {
     fn unit_ids(&self, sql: &str, params: impl Params) -> Result<Vec<UnitId>, StoreError> {
-        self.list(sql, params, |(key,)| unit_id(key))
+        self.connection.list(sql, params, |(key,)| unit_id(key))
     }
 
     fn jobs_where(&self, sql: &str, params: impl Params) -> Result<Vec<Job>, StoreError> {
-        self.list(sql, params, body::job)
+        self.connection.list(sql, params, body::job)
     }
 
     fn jobs_in(&self, state: i64, limit: usize) -> Result<Vec<Job>, StoreError> {
@@ -56,15 +56,15 @@ impl SqliteStore {
     }
 
     fn units_where(&self, sql: &str, params: impl Params) -> Result<Vec<WorkUnit>, StoreError> {
-        self.list(sql, params, body::unit)
+        self.connection.list(sql, params, body::unit)
     }
 
     fn hosts_where(&self, sql: &str, params: impl Params) -> Result<Vec<Host>, StoreError> {
-        self.list(sql, params, body::host)
+        self.connection.list(sql, params, body::host)
     }
 
     fn parts_where(&self, sql: &str, params: impl Params) -> Result<Vec<HostJobStats>, StoreError> {
-        self.list(sql, params, part)
+        self.connection.list(sql, params, part)
     }
 
     fn volunteer_where(
@@ -72,7 +72,7 @@ impl SqliteStore {
         sql: &str,
         params: impl Params,
     ) -> Result<Option<Volunteer>, StoreError> {
-        self.one(sql, params, |(id, name, joined_at)| {
+        self.connection.one(sql, params, |(id, name, joined_at)| {
             Ok(Volunteer {
                 id: VolunteerId(unsigned("volunteer id", id)?),
                 name,
@@ -86,13 +86,8 @@ impl SqliteStore {
     /// # Errors
     /// When the database fails.
     pub fn credit_of(&self, job: JobId) -> Result<MicroCredits, StoreError> {
-        let sql = "select sum(credit) from voucher where job = ?1";
-        Ok(MicroCredits(self.number(sql, [signed(job.0)])?.unwrap_or(0)))
-    }
-
-    pub(super) fn number(&self, sql: &str, params: impl Params) -> Result<Option<u64>, StoreError> {
-        let found = self.one(sql, params, |(number,): (Option<i64>,)| Ok(number))?;
-        found.flatten().map(|number| unsigned("number", number)).transpose()
+        let sql = "select cast(sum(credit) as bigint) from voucher where job = ?1";
+        Ok(MicroCredits(self.connection.number(sql, [signed(job.0)])?.unwrap_or(0)))
     }
 }
 
@@ -101,17 +96,17 @@ fn keys(job: JobId, from: u32) -> (i64, i64) {
     (unit_key(job.unit(from)), unit_key(job.unit(u32::MAX)))
 }
 
-impl Store for SqliteStore {
+impl<C: Sql> Store for SqlStore<C> {
     fn apply(&mut self, writes: Vec<Write>) -> Result<(), StoreError> {
         writes.into_iter().try_for_each(|write| self.write(write))
     }
 
     fn last_ids(&self) -> Result<LastIds, StoreError> {
         Ok(LastIds {
-            job: self.number("select max(id) from job", [])?.unwrap_or(0),
-            host: self.number("select max(id) from host", [])?.unwrap_or(0),
-            volunteer: self.number("select max(id) from volunteer", [])?.unwrap_or(0),
-            act: self.number("select max(number) from act", [])?.unwrap_or(0),
+            job: self.connection.number("select max(id) from job", ())?.unwrap_or(0),
+            host: self.connection.number("select max(id) from host", ())?.unwrap_or(0),
+            volunteer: self.connection.number("select max(id) from volunteer", ())?.unwrap_or(0),
+            act: self.connection.number("select max(number) from act", ())?.unwrap_or(0),
         })
     }
 
@@ -164,7 +159,7 @@ impl Store for SqliteStore {
 
     fn updates(&self, limit: usize) -> Result<Vec<Update>, StoreError> {
         let sql = "select body from update_queue order by id limit ?1";
-        self.list(sql, [signed(limit as u64)], body::update)
+        self.connection.list(sql, [signed(limit as u64)], body::update)
     }
 
     fn unit(&self, id: UnitId) -> Result<Option<WorkUnit>, StoreError> {
@@ -221,7 +216,7 @@ impl Store for SqliteStore {
         after: Timestamp,
         until: Timestamp,
     ) -> Result<Vec<(JobId, u32)>, StoreError> {
-        self.list(
+        self.connection.list(
             "select id >> 32, count(*) from unit indexed by unit_waking
              where ready_at > ?1 and ready_at <= ?2 group by 1 order by 1",
             [stamp(after), stamp(until)],
@@ -233,7 +228,7 @@ impl Store for SqliteStore {
 
     fn next_ready_at(&self, after: Timestamp) -> Result<Option<Timestamp>, StoreError> {
         let sql = "select min(ready_at) from unit indexed by unit_waking where ready_at > ?1";
-        Ok(self.number(sql, [stamp(after)])?.map(Timestamp))
+        Ok(self.connection.number(sql, [stamp(after)])?.map(Timestamp))
     }
 
     fn units_of_turn(&self, host: HostId, limit: usize) -> Result<Vec<WorkUnit>, StoreError> {
@@ -245,8 +240,8 @@ impl Store for SqliteStore {
 
     fn turns_of(&self, host: HostId, limit: usize) -> Result<usize, StoreError> {
         let sql = "select count(*) from (select 1 from unit indexed by unit_turn
-                   where turn_host = ?1 limit ?2)";
-        let count = self.number(sql, params![signed(host.0), signed(limit as u64)])?;
+                   where turn_host = ?1 limit ?2) as found";
+        let count = self.connection.number(sql, params![signed(host.0), signed(limit as u64)])?;
         narrow("turns", count.unwrap_or(0))
     }
 
@@ -260,7 +255,7 @@ impl Store for SqliteStore {
 
     fn next_draw_at(&self) -> Result<Option<Timestamp>, StoreError> {
         let sql = "select min(draw_at) from unit indexed by unit_draw where draw_at is not null";
-        Ok(self.number(sql, [])?.map(Timestamp))
+        Ok(self.connection.number(sql, ())?.map(Timestamp))
     }
 
     fn units_vouched(
@@ -277,11 +272,11 @@ impl Store for SqliteStore {
 
     fn dispute(&self, unit: UnitId) -> Result<Option<Dispute>, StoreError> {
         let sql = "select unit, body from dispute where unit = ?1";
-        self.one(sql, [unit_key(unit)], disputes::decoded)
+        self.connection.one(sql, [unit_key(unit)], disputes::decoded)
     }
 
     fn disputes(&self, after: Option<UnitId>, limit: usize) -> Result<Vec<Dispute>, StoreError> {
-        self.list(
+        self.connection.list(
             "select unit, body from dispute where unit > ?1 order by unit limit ?2",
             [after.map_or(-1, unit_key), signed(limit as u64)],
             disputes::decoded,
@@ -305,12 +300,12 @@ impl Store for SqliteStore {
 
     fn next_dispute_at(&self) -> Result<Option<Timestamp>, StoreError> {
         let sql = "select min(due_at) from dispute indexed by dispute_due where due_at is not null";
-        Ok(self.number(sql, [])?.map(Timestamp))
+        Ok(self.connection.number(sql, ())?.map(Timestamp))
     }
 
     fn evidence(&self, host: HostId) -> Result<Option<Equivocation>, StoreError> {
         let sql = "select body from evidence where host = ?1";
-        self.one(sql, [signed(host.0)], |(body,): (Vec<u8>,)| body::evidence(&body))
+        self.connection.one(sql, [signed(host.0)], |(body,): (Vec<u8>,)| body::evidence(&body))
     }
 
     fn host(&self, id: HostId) -> Result<Option<Host>, StoreError> {
@@ -331,7 +326,7 @@ impl Store for SqliteStore {
     }
 
     fn hosts_of(&self, volunteer: VolunteerId, limit: usize) -> Result<Vec<HostId>, StoreError> {
-        self.list(
+        self.connection.list(
             "select id from host indexed by host_volunteer
              where volunteer = ?1 and forgotten = 0 order by id limit ?2",
             [signed(volunteer.0), signed(limit as u64)],
@@ -350,7 +345,7 @@ impl Store for SqliteStore {
     fn next_deadline_at(&self) -> Result<Option<Timestamp>, StoreError> {
         let sql = "select min(next_deadline_at) from host indexed by host_due
                    where next_deadline_at is not null";
-        Ok(self.number(sql, [])?.map(Timestamp))
+        Ok(self.connection.number(sql, ())?.map(Timestamp))
     }
 
     fn parties_of_standing(
@@ -359,14 +354,16 @@ impl Store for SqliteStore {
         seen_since: Timestamp,
         limit: usize,
     ) -> Result<usize, StoreError> {
-        let sql = "select min((select count(*) from (
-                       select distinct volunteer from host indexed by host_standing
-                       where compared > 0 and compared >= ?1 and seen_at >= ?2 limit ?3)),
-                              (select count(*) from (
-                       select distinct coalesce(block, id) from host indexed by host_standing
-                       where compared > 0 and compared >= ?1 and seen_at >= ?2 limit ?3)))";
+        let volunteers = "select count(*) from (
+            select distinct volunteer from host indexed by host_standing
+            where compared > 0 and compared >= ?1 and seen_at >= ?2 limit ?3) as found";
+        let blocks = "select count(*) from (
+            select distinct block, case when block is null then id end
+            from host indexed by host_standing
+            where compared > 0 and compared >= ?1 and seen_at >= ?2 limit ?3) as found";
         let params = params![compared_min, stamp(seen_since), signed(limit as u64)];
-        narrow("parties", self.number(sql, params)?.unwrap_or(0))
+        let count = |sql| self.connection.number(sql, params);
+        narrow("parties", count(volunteers)?.min(count(blocks)?).unwrap_or(0))
     }
 
     fn part(&self, job: JobId, host: HostId) -> Result<Option<HostJobStats>, StoreError> {
@@ -397,11 +394,15 @@ impl Store for SqliteStore {
     }
 
     fn invite(&self, token: &Digest) -> Result<Option<Invite>, StoreError> {
-        self.one("select token, body from invite where token = ?1", [token.0], body::invite)
+        self.connection.one(
+            "select token, body from invite where token = ?1",
+            [token.0],
+            body::invite,
+        )
     }
 
     fn invites(&self, after: Option<&Digest>, limit: usize) -> Result<Vec<Invite>, StoreError> {
-        self.list(
+        self.connection.list(
             "select token, body from invite where token > ?1 order by token limit ?2",
             // Nothing is less than every token.
             params![after.map_or(&[][..], |token| &token.0[..]), signed(limit as u64)],
@@ -410,7 +411,7 @@ impl Store for SqliteStore {
     }
 
     fn acts(&self, before: Option<u64>, limit: usize) -> Result<Vec<AuditLogEntry>, StoreError> {
-        self.list(
+        self.connection.list(
             "select number, at, \"by\", what, scientist from act
              where number < ?1 order by number desc limit ?2",
             [before.map_or(i64::MAX, signed), signed(limit as u64)],
@@ -419,11 +420,11 @@ impl Store for SqliteStore {
     }
 
     fn account(&self, key: &Key) -> Result<Option<Account>, StoreError> {
-        self.one("select key, body from account where key = ?1", [key.0], body::account)
+        self.connection.one("select key, body from account where key = ?1", [key.0], body::account)
     }
 
     fn accounts(&self, after: Option<&Key>, limit: usize) -> Result<Vec<Account>, StoreError> {
-        self.list(
+        self.connection.list(
             "select key, body from account where key > ?1 order by key limit ?2",
             // Nothing is less than every key.
             params![after.map_or(&[][..], |key| &key.0[..]), signed(limit as u64)],
@@ -432,9 +433,9 @@ impl Store for SqliteStore {
     }
 
     fn stored_bytes(&self, submitter: &Key) -> Result<u64, StoreError> {
-        let sql =
-            "select sum(stored_bytes) from job indexed by job_by_submitter where submitter = ?1";
-        Ok(self.number(sql, [submitter.0])?.unwrap_or(0))
+        let sql = "select cast(sum(stored_bytes) as bigint) from job indexed by job_by_submitter
+                   where submitter = ?1";
+        Ok(self.connection.number(sql, [submitter.0])?.unwrap_or(0))
     }
 
     fn ledger_head(&self) -> Result<Head, StoreError> {
@@ -446,7 +447,7 @@ impl Store for SqliteStore {
     }
 
     fn vouchers(&self, job: JobId, limit: usize) -> Result<Vec<Voucher>, StoreError> {
-        self.list(
+        self.connection.list(
             "select host, volunteer, replicas from voucher
              where job = ?1 and replicas > 0 order by host limit ?2",
             [signed(job.0), signed(limit as u64)],

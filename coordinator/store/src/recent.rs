@@ -16,7 +16,7 @@ const HOSTS: usize = 1_024;
 /// Slots for the links of dependent jobs.
 const LINKS: usize = 128;
 
-/// What the database has, for those who ask soon. Valid only beside the one connection that writes.
+/// Rows that this connection wrote. They are valid only while no other connection writes.
 #[derive(Debug)]
 pub(super) struct Recent {
     pub(super) units: RowCache<WorkUnit>,

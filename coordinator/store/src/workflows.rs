@@ -6,16 +6,16 @@ use manyhands_core::base::id::JobId;
 use manyhands_core::job::workflow::{Links, Update};
 use manyhands_core::store::StoreError;
 use prost::Message as _;
-use rusqlite::params;
 
 use super::codec::signed;
-use super::{SqliteStore, body};
+use super::sql::{Queries as _, Sql, params};
+use super::{SqlStore, body};
 
-impl SqliteStore {
+impl<C: Sql> SqlStore<C> {
     pub(super) fn put_links(&self, job: JobId, links: Arc<Links>) -> Result<(), StoreError> {
         let (job, body) = (signed(job.0), body::LinksBody::from(&*links).encode_to_vec());
         self.execute(
-            "insert or replace into links (job, body) values (?1, ?2)",
+            "insert into links (job, body) values (?1, ?2) on conflict (job) do update set body = ?2",
             params![job, body],
         )?;
         self.recent.links.put(job, links);
@@ -27,16 +27,18 @@ impl SqliteStore {
         let job = signed(job.0);
         let links = match self.recent.links.take(job) {
             Some(links) => Some(links),
-            None => {
-                self.one("select body from links where job = ?1", [job], body::links)?.map(Arc::new)
-            }
+            None => self
+                .connection
+                .one("select body from links where job = ?1", [job], body::links)?
+                .map(Arc::new),
         };
         Ok(links.inspect(|links| self.recent.links.put(job, Arc::clone(links))))
     }
 
     pub(super) fn push_update(&self, update: Update) -> Result<(), StoreError> {
         self.execute(
-            "insert into update_queue (body) values (?1)",
+            "insert into update_queue (id, body)
+             values ((select coalesce(max(id), 0) + 1 from update_queue), ?1)",
             [body::UpdateBody::from(update).encode_to_vec()],
         )
     }

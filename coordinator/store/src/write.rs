@@ -3,7 +3,6 @@
 use manyhands_core::account::Account;
 use manyhands_core::account::invite::Invite;
 use manyhands_core::api::audit_log::AuditLogEntry;
-use manyhands_core::base::address_block::AddressBlock;
 use manyhands_core::base::id::{HostId, UnitId};
 use manyhands_core::host::Host;
 use manyhands_core::host::volunteer::Volunteer;
@@ -13,12 +12,12 @@ use manyhands_core::trust::job_stats::HostJobStats;
 use manyhands_core::trust::statement::Equivocation;
 use manyhands_core::unit::{UnitState, WorkUnit};
 use prost::Message as _;
-use rusqlite::{Params, params};
 
-use super::codec::{backend, signed, stamp, unit_key};
-use super::{SqliteStore, body, ledger};
+use super::codec::{signed, stamp, unit_key};
+use super::sql::{Params, Queries as _, Sql, params};
+use super::{SqlStore, body, columns, ledger};
 
-impl SqliteStore {
+impl<C: Sql> SqlStore<C> {
     pub(super) fn write(&self, write: Write) -> Result<(), StoreError> {
         match write {
             Write::PutJob(job) => self.put_job(&job),
@@ -54,21 +53,12 @@ impl SqliteStore {
     }
 
     fn put_unit(&self, unit: WorkUnit) -> Result<(), StoreError> {
-        let body = body::UnitBody::from(&unit).encode_to_vec();
-        let turn_host = unit.turn.and_then(|turn| turn.host);
         self.execute(
             "insert into unit (id, state, ready_at, turn_host, draw_at, body)
              values (?1, ?2, ?3, ?4, ?5, ?6)
              on conflict (id) do update
              set state = ?2, ready_at = ?3, turn_host = ?4, draw_at = ?5, body = ?6",
-            params![
-                unit_key(unit.id),
-                body::unit_state_column(&unit.state),
-                unit.ready_at.map(stamp),
-                turn_host.map(|host| signed(host.0)),
-                unit.turn.map(|turn| stamp(turn.draw_at)),
-                body,
-            ],
+            columns::unit(&unit),
         )?;
         // Nobody asks soon for one that has ended.
         if matches!(unit.state, UnitState::Open | UnitState::Validated { .. }) {
@@ -78,24 +68,13 @@ impl SqliteStore {
     }
 
     fn put_host(&self, host: Host) -> Result<(), StoreError> {
-        let body = body::HostBody::from(&host).encode_to_vec();
         self.execute(
             "insert into host (id, key, next_deadline_at, volunteer, compared, seen_at, body,
                                block, forgotten)
              values (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9)
              on conflict (id) do update set key = ?2, next_deadline_at = ?3, volunteer = ?4,
              compared = ?5, seen_at = ?6, body = ?7, block = ?8, forgotten = ?9",
-            params![
-                signed(host.id.0),
-                host.key.0,
-                host.next_deadline_at().map(stamp),
-                signed(host.volunteer.0),
-                host.standing.compared,
-                stamp(host.seen_at),
-                body,
-                host.block.as_ref().map(AddressBlock::as_bytes),
-                host.is_forgotten(),
-            ],
+            columns::host(&host),
         )?;
         self.recent.hosts.put(signed(host.id.0), host);
         Ok(())
@@ -142,7 +121,7 @@ impl SqliteStore {
 
     fn vouch(&self, host: HostId, unit: UnitId) -> Result<(), StoreError> {
         self.execute(
-            "insert or ignore into vouched (host, unit) values (?1, ?2)",
+            "insert into vouched (host, unit) values (?1, ?2) on conflict do nothing",
             params![signed(host.0), unit_key(unit)],
         )
     }
@@ -150,7 +129,7 @@ impl SqliteStore {
     fn keep_evidence(&self, host: HostId, of: &Equivocation) -> Result<(), StoreError> {
         let body = body::EvidenceBody::from(of).encode_to_vec();
         self.execute(
-            "insert or ignore into evidence (host, body) values (?1, ?2)",
+            "insert into evidence (host, body) values (?1, ?2) on conflict do nothing",
             params![signed(host.0), body],
         )
     }
@@ -170,7 +149,6 @@ impl SqliteStore {
     }
 
     pub(super) fn execute(&self, sql: &str, params: impl Params) -> Result<(), StoreError> {
-        let mut statement = self.connection.prepare_cached(sql).map_err(backend)?;
-        statement.execute(params).map(drop).map_err(backend)
+        self.connection.execute(sql, params).map(drop)
     }
 }

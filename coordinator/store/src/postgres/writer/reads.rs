@@ -1,0 +1,192 @@
+//! The engine's reads on the leader: frequent ones from memory, the others from the database.
+
+use std::collections::BTreeMap;
+use std::ops::Bound;
+use std::sync::Arc;
+
+use manyhands_core::account::Account;
+use manyhands_core::account::invite::Invite;
+use manyhands_core::api::audit_log::AuditLogEntry;
+use manyhands_core::base::digest::Digest;
+use manyhands_core::base::id::{HostId, JobId, UnitId, VolunteerId};
+use manyhands_core::base::key::Key;
+use manyhands_core::base::time::Timestamp;
+use manyhands_core::credit::ledger::{Head, LedgerRow};
+use manyhands_core::host::Host;
+use manyhands_core::host::volunteer::Volunteer;
+use manyhands_core::job::Job;
+use manyhands_core::job::workflow::{Links, Update};
+use manyhands_core::store::{LastIds, Store, StoreError, Voucher, Write};
+use manyhands_core::trust::job_stats::HostJobStats;
+use manyhands_core::trust::statement::Equivocation;
+use manyhands_core::unit::WorkUnit;
+use manyhands_core::unit::dispute::Dispute;
+
+use super::Writer;
+use crate::sql::Result;
+
+/// Reads that always go to the database.
+macro_rules! uncached {
+    ($($name:ident($($param:ident: $type:ty),*) -> $result:ty;)*) => {$(
+        fn $name(&self, $($param: $type),*) -> Result<$result> {
+            self.database()?.$name($($param),*)
+        }
+    )*};
+}
+
+impl Writer {
+    fn indexed_units(&self, ids: impl Iterator<Item = UnitId>) -> Result<Vec<WorkUnit>> {
+        ids.map(|id| self.unit(id)?.ok_or_else(|| missing(format!("unit {id}")))).collect()
+    }
+}
+
+fn missing(what: String) -> StoreError {
+    StoreError::Missing { what }
+}
+
+impl Store for Writer {
+    fn apply(&mut self, writes: Vec<Write>) -> Result<()> {
+        writes.into_iter().try_for_each(|write| self.write(write))
+    }
+
+    fn last_ids(&self) -> Result<LastIds> {
+        Ok(self.memory.last_ids)
+    }
+
+    fn job(&self, id: JobId) -> Result<Option<Job>> {
+        self.memory.jobs.get(id, || self.database()?.job(id))
+    }
+
+    fn jobs_open(&self, limit: usize) -> Result<Vec<Job>> {
+        let ids = self.memory.index.open_jobs.iter().take(limit);
+        ids.map(|id| self.job(*id)?.ok_or_else(|| missing(format!("job {id}")))).collect()
+    }
+
+    fn links(&self, job: JobId) -> Result<Option<Arc<Links>>> {
+        self.memory.links.get(job, || self.database()?.links(job))
+    }
+
+    fn unit(&self, id: UnitId) -> Result<Option<WorkUnit>> {
+        if self.last_unit(id.job)? < Some(id.index) {
+            return Ok(None);
+        }
+        self.memory.units.get(id, || self.database()?.unit(id))
+    }
+
+    fn units(&self, job: JobId, from: u32, limit: usize) -> Result<Vec<WorkUnit>> {
+        if self.last_unit(job)? < Some(from) {
+            return Ok(Vec::new());
+        }
+        self.database()?.units(job, from, limit)
+    }
+
+    fn units_ready(
+        &self,
+        job: JobId,
+        now: Timestamp,
+        from: u32,
+        limit: usize,
+    ) -> Result<Vec<WorkUnit>> {
+        let units = self.memory.index.ready_at.by_unit.range(job.unit(from)..=job.unit(u32::MAX));
+        self.indexed_units(units.filter(|(_, at)| **at <= now).map(|(id, _)| *id).take(limit))
+    }
+
+    fn units_released(&self, job: JobId, limit: usize) -> Result<Vec<WorkUnit>> {
+        let units = self.memory.index.released.range(job.unit(0)..=job.unit(u32::MAX));
+        self.indexed_units(units.copied().take(limit))
+    }
+
+    fn units_validated(&self, after: Option<UnitId>, limit: usize) -> Result<Vec<UnitId>> {
+        let range = (after.map_or(Bound::Unbounded, Bound::Excluded), Bound::Unbounded);
+        Ok(self.memory.index.validated.range(range).copied().take(limit).collect())
+    }
+
+    fn units_waking(&self, after: Timestamp, until: Timestamp) -> Result<Vec<(JobId, u32)>> {
+        let mut counts: BTreeMap<JobId, u32> = BTreeMap::new();
+        for (_, unit) in self.memory.index.ready_at.after(after).take_while(|it| it.0 <= until) {
+            *counts.entry(unit.job).or_default() += 1;
+        }
+        Ok(counts.into_iter().collect())
+    }
+
+    fn next_ready_at(&self, after: Timestamp) -> Result<Option<Timestamp>> {
+        Ok(self.memory.index.ready_at.after(after).next().map(|(at, _)| at))
+    }
+
+    fn units_of_turn(&self, host: HostId, limit: usize) -> Result<Vec<WorkUnit>> {
+        self.indexed_units(self.memory.index.turn_host.equal_to(host).take(limit))
+    }
+
+    fn turns_of(&self, host: HostId, limit: usize) -> Result<usize> {
+        Ok(self.memory.index.turn_host.equal_to(host).take(limit).count())
+    }
+
+    fn units_to_draw(&self, now: Timestamp, limit: usize) -> Result<Vec<UnitId>> {
+        let due = self.memory.index.draw_at.by_value.iter().take_while(|(at, _)| *at <= now);
+        Ok(due.map(|(_, unit)| *unit).take(limit).collect())
+    }
+
+    fn next_draw_at(&self) -> Result<Option<Timestamp>> {
+        Ok(self.memory.index.draw_at.by_value.first().map(|(at, _)| *at))
+    }
+
+    fn dispute(&self, unit: UnitId) -> Result<Option<Dispute>> {
+        match self.memory.index.disputes.contains_key(&unit) {
+            true => self.database()?.dispute(unit),
+            false => Ok(None),
+        }
+    }
+
+    fn disputes_calling(&self, host: HostId, limit: usize) -> Result<Vec<UnitId>> {
+        Ok(self.memory.index.calling(host).take(limit).collect())
+    }
+
+    fn host(&self, id: HostId) -> Result<Option<Host>> {
+        self.memory.hosts.get(id, || self.database()?.host(id))
+    }
+
+    fn part(&self, job: JobId, host: HostId) -> Result<Option<HostJobStats>> {
+        self.memory.parts.get((job, host), || self.database()?.part(job, host))
+    }
+
+    fn account(&self, key: &Key) -> Result<Option<Account>> {
+        self.memory.accounts.get(*key, || self.database()?.account(key))
+    }
+
+    fn stored_bytes(&self, submitter: &Key) -> Result<u64> {
+        let load = || self.database()?.stored_bytes(submitter).map(Some);
+        Ok(self.memory.stored_bytes.get(*submitter, load)?.unwrap_or(0))
+    }
+
+    fn ledger_head(&self) -> Result<Head> {
+        Ok(self.memory.head)
+    }
+
+    uncached! {
+        job_by_manifest(manifest: &Digest) -> Option<Job>;
+        jobs(submitter: Option<&Key>, before: Option<JobId>, limit: usize) -> Vec<Job>;
+        jobs_settling(limit: usize) -> Vec<Job>;
+        jobs_swept(limit: usize) -> Vec<Job>;
+        updates(limit: usize) -> Vec<Update>;
+        units_vouched(host: HostId, from: UnitId, limit: usize) -> Vec<UnitId>;
+        disputes(after: Option<UnitId>, limit: usize) -> Vec<Dispute>;
+        disputes_due(now: Timestamp, limit: usize) -> Vec<UnitId>;
+        next_dispute_at() -> Option<Timestamp>;
+        evidence(host: HostId) -> Option<Equivocation>;
+        host_by_key(key: &Key) -> Option<Host>;
+        hosts(after: Option<HostId>, limit: usize) -> Vec<Host>;
+        hosts_of(volunteer: VolunteerId, limit: usize) -> Vec<HostId>;
+        hosts_due(now: Timestamp, limit: usize) -> Vec<Host>;
+        next_deadline_at() -> Option<Timestamp>;
+        parties_of_standing(compared_min: u32, seen_since: Timestamp, limit: usize) -> usize;
+        parts(job: JobId, after: HostId, limit: usize) -> Vec<HostJobStats>;
+        volunteer(id: VolunteerId) -> Option<Volunteer>;
+        volunteer_by_name(name: &str) -> Option<Volunteer>;
+        invite(token: &Digest) -> Option<Invite>;
+        invites(after: Option<&Digest>, limit: usize) -> Vec<Invite>;
+        acts(before: Option<u64>, limit: usize) -> Vec<AuditLogEntry>;
+        accounts(after: Option<&Key>, limit: usize) -> Vec<Account>;
+        ledger(skip: u64, limit: usize) -> Vec<LedgerRow>;
+        vouchers(job: JobId, limit: usize) -> Vec<Voucher>;
+    }
+}

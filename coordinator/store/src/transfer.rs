@@ -1,0 +1,128 @@
+//! Copies tables between SQLite and PostgreSQL. Rows are the same in both.
+
+use crate::codec::corrupt;
+use crate::sql::{Queries as _, Result, Sql, ToSql, Value};
+
+/// Rows in one read and one insert.
+const PAGE: usize = 500;
+
+/// A table that both databases have.
+#[derive(Clone, Copy, Debug)]
+pub struct Table {
+    /// Its name.
+    pub name: &'static str,
+    /// How many of the first columns are its primary key.
+    keys: usize,
+    columns: &'static str,
+}
+
+const fn table(name: &'static str, keys: usize, columns: &'static str) -> Table {
+    Table { name, keys, columns }
+}
+
+/// The tables of `coordinator.db`.
+pub const ENGINE: [Table; 16] = [
+    table("job", 1, "id, manifest, submitter, state, body, stored_bytes"),
+    table("unit", 1, "id, state, ready_at, turn_host, draw_at, body"),
+    table(
+        "host",
+        1,
+        "id, key, next_deadline_at, volunteer, compared, seen_at, body, block, forgotten",
+    ),
+    table("volunteer", 1, "id, name, joined_at"),
+    table("invite", 1, "token, body, volunteer"),
+    table("account", 1, "key, body"),
+    table("ledger", 1, "seq, unit, number, host, volunteer, kind, amount, at, chain"),
+    table("voucher", 2, "job, host, volunteer, replicas, credit"),
+    table("vouched", 2, "host, unit"),
+    table("part", 2, "job, host, believed, sampled, audited"),
+    table("evidence", 1, "host, body"),
+    table("dispute", 1, "unit, due_at, body"),
+    table("called", 2, "unit, host"),
+    table("act", 1, "number, at, \"by\", what, scientist"),
+    table("links", 1, "job, body"),
+    table("update_queue", 1, "id, body"),
+];
+
+/// The tables of `site.db`.
+pub const SITE: [Table; 6] = [
+    table("profile", 1, "volunteer, name, team"),
+    table("published", 1, "job"),
+    table("paper", 1, "job, title, address, at"),
+    table("summed", 1, "rows"),
+    table("work", 2, "period, volunteer, credit, results"),
+    table("helped", 2, "volunteer, job, credit, results"),
+];
+
+/// The table of `blobs.db`.
+pub const OBJECTS: Table = table("object", 1, "name, digest, bytes, state, unused_since");
+
+impl Table {
+    /// Replaces the rows in `to` by those in `from`, and checks that their numbers agree. The
+    /// caller provides the transactions.
+    pub fn copy(&self, from: &dyn Sql, to: &dyn Sql) -> Result<u64> {
+        let Self { name, columns, .. } = self;
+        let width = columns.split(", ").count();
+        let keys = columns.split(", ").take(self.keys).collect::<Vec<_>>().join(", ");
+        to.execute(&format!("delete from {name}"), ())?;
+        let mut last: Vec<Value> = Vec::new();
+        loop {
+            let after = match last.is_empty() {
+                true => String::new(),
+                false => format!("where ({keys}) > {}", placeholders(0, self.keys)),
+            };
+            let select =
+                format!("select {columns} from {name} {after} order by {keys} limit {PAGE}");
+            let mut values: Vec<Value> = Vec::new();
+            from.query(&select, &borrowed(&last), &mut |row| {
+                (0..width).try_for_each(|column| row.get(column).map(|value| values.push(value)))
+            })?;
+            let Some(row) = values.chunks(width).last() else { break };
+            last = row[..self.keys].to_vec();
+            let rows = (0..values.len()).step_by(width).map(|first| placeholders(first, width));
+            let rows = rows.collect::<Vec<_>>().join(", ");
+            to.run(&format!("insert into {name} ({columns}) values {rows}"), &borrowed(&values))?;
+        }
+        let count = format!("select count(*) from {name}");
+        match (from.number(&count, ())?, to.number(&count, ())?) {
+            (Some(read), Some(written)) if read == written => Ok(written),
+            _ => Err(corrupt("table", format!("not all rows of `{name}` were copied"))),
+        }
+    }
+}
+
+/// Such as `(?3, ?4)`.
+fn placeholders(before: usize, count: usize) -> String {
+    let names: Vec<String> = (1..=count).map(|it| format!("?{}", before + it)).collect();
+    format!("({})", names.join(", "))
+}
+
+fn borrowed(values: &[Value]) -> Vec<&dyn ToSql> {
+    values.iter().map(|value| -> &dyn ToSql { value }).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::{BTreeMap, BTreeSet};
+
+    use super::*;
+    use crate::SqliteStore;
+
+    /// A new table or column must be copied too, and needs a migration of PostgreSQL.
+    #[test]
+    fn every_column_of_the_engine_is_listed() {
+        let dir = tempfile::tempdir().unwrap();
+        let store = SqliteStore::open(&dir.path().join("c.db")).unwrap();
+        let sql = "select t.name, c.name from sqlite_schema t, pragma_table_info(t.name) c
+                   where t.type = 'table'";
+        let mut found: BTreeMap<String, BTreeSet<String>> = BTreeMap::new();
+        for (table, column) in store.connection.list(sql, (), Ok).unwrap() {
+            found.entry(table).or_default().insert(column);
+        }
+        let listed = ENGINE.map(|table| {
+            let columns = table.columns.split(", ").map(|it| it.trim_matches('"').to_owned());
+            (table.name.to_owned(), columns.collect())
+        });
+        assert_eq!(found, listed.into());
+    }
+}

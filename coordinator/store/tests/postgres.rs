@@ -1,0 +1,170 @@
+//! The store on a real PostgreSQL server. `deploy/cluster/check.sh` runs this.
+#![expect(clippy::unwrap_used, reason = "all of this is a test, its helpers included")]
+
+use std::time::Duration;
+
+use manyhands_core::base::id::{HostId, JobId};
+use manyhands_core::store::conformance::{Fixture, rows};
+use manyhands_core::store::{Store, Write};
+use manyhands_store::SqlStore;
+use manyhands_store::postgres::{DatabaseUrl, Postgres, Writer, lease};
+use manyhands_store::sql::Queries as _;
+use manyhands_test_support::servers::{new_database, psql};
+
+const HOUR: Duration = Duration::from_secs(3_600);
+
+fn migrated() -> DatabaseUrl {
+    let url = new_database().parse().unwrap();
+    Postgres::new(&url).migrate().unwrap();
+    url
+}
+
+fn put_host(writer: &mut Writer, id: u64) {
+    writer.apply(vec![Write::PutHost(Box::new(rows::host(id, &[])))]).unwrap();
+}
+
+fn hosts(url: &DatabaseUrl) -> Vec<HostId> {
+    SqlStore::new(Postgres::new(url)).hosts(None, 9).unwrap().iter().map(|it| it.id).collect()
+}
+
+/// The leader's store. With `IS_COLD`, each step of a case gets a new leader with an empty cache.
+struct Leader<const IS_COLD: bool> {
+    url: DatabaseUrl,
+    epoch: u64,
+    writer: Writer,
+}
+
+impl<const IS_COLD: bool> Leader<IS_COLD> {
+    fn new() -> Self {
+        let url = migrated();
+        Self { writer: Writer::open(&url, 1).unwrap(), url, epoch: 1 }
+    }
+}
+
+impl<const IS_COLD: bool> Fixture for Leader<IS_COLD> {
+    fn store(&mut self) -> &mut dyn Store {
+        if IS_COLD {
+            self.writer.commit().unwrap().wait().unwrap();
+            self.writer.rollback().unwrap();
+        }
+        &mut self.writer
+    }
+
+    fn reopen(&mut self) {
+        self.writer.commit().unwrap().wait().unwrap();
+        self.epoch += 1;
+        self.writer = Writer::open(&self.url, self.epoch).unwrap();
+    }
+
+    fn roll_back(&mut self, work: &mut dyn FnMut(&mut dyn Store)) {
+        self.writer.commit().unwrap();
+        work(&mut self.writer);
+        // Makes the writes reach the server.
+        self.writer.jobs_settling(1).unwrap();
+        self.writer.rollback().unwrap();
+    }
+}
+
+/// The queries that every coordinator's readers run.
+struct Plain(DatabaseUrl, SqlStore<Postgres>);
+
+impl Plain {
+    fn new() -> Self {
+        let url = migrated();
+        Self(url.clone(), SqlStore::new(Postgres::new(&url)))
+    }
+}
+
+impl Fixture for Plain {
+    fn store(&mut self) -> &mut dyn Store {
+        &mut self.1
+    }
+
+    fn reopen(&mut self) {
+        self.1 = SqlStore::new(Postgres::new(&self.0));
+    }
+
+    fn roll_back(&mut self, work: &mut dyn FnMut(&mut dyn Store)) {
+        self.1.connection().execute("begin", ()).unwrap();
+        work(&mut self.1);
+        self.reopen();
+    }
+}
+
+mod warm_leader {
+    manyhands_core::store_conformance!(super::Leader::<false>::new());
+}
+
+mod cold_leader {
+    manyhands_core::store_conformance!(super::Leader::<true>::new());
+}
+
+mod plain {
+    manyhands_core::store_conformance!(super::Plain::new());
+}
+
+#[test]
+fn one_candidate_gets_the_lease_until_it_is_released() {
+    let db = Postgres::new(&migrated());
+    assert_eq!(["a", "b"].map(|it| lease::acquire(&db, it, HOUR).unwrap()), [Some(1), None]);
+    assert!(lease::renew(&db, 1, Duration::ZERO).unwrap());
+    assert_eq!(lease::acquire(&db, "b", HOUR).unwrap(), Some(2));
+    assert!(!lease::renew(&db, 1, HOUR).unwrap());
+    let leader = lease::Leader { epoch: 2, address: "b".to_owned(), is_alive: true };
+    assert_eq!(lease::leader(&db).unwrap(), leader);
+}
+
+#[test]
+fn the_fence_stops_an_earlier_epoch_whose_connection_is_still_open() {
+    let url = migrated();
+    let mut old = Writer::open(&url, 1).unwrap();
+    put_host(&mut old, 1);
+    old.commit().unwrap().wait().unwrap();
+    Postgres::new(&url).execute("update fence set epoch = 2", ()).unwrap();
+    put_host(&mut old, 2);
+    let refused = old.commit().unwrap().wait().unwrap_err().to_string();
+    assert!(refused.contains("another coordinator is the leader"), "{refused}");
+    assert_eq!(hosts(&url), [HostId(1)]);
+    assert!(Writer::open(&url, 1).is_err());
+}
+
+#[test]
+fn a_leader_that_is_frozen_within_a_transaction_does_not_block_the_next() {
+    let url = migrated();
+    let mut old = Writer::open(&url, 1).unwrap();
+    put_host(&mut old, 1);
+    old.jobs_settling(1).unwrap();
+    let mut new = Writer::open(&url, 2).unwrap();
+    put_host(&mut new, 2);
+    new.commit().unwrap().wait().unwrap();
+    assert!(old.commit().unwrap().wait().is_err());
+    assert_eq!(hosts(&url), [HostId(2)]);
+}
+
+#[test]
+fn no_transaction_commits_after_one_that_failed() {
+    let url = migrated();
+    let mut writer = Writer::open(&url, 1).unwrap();
+    Postgres::new(&url).execute_batch("alter table unit add check (id < 0)").unwrap();
+    put_host(&mut writer, 1);
+    writer.apply(vec![Write::PutUnit(rows::unit(JobId(1).unit(0)))]).unwrap();
+    let first = writer.commit().unwrap();
+    put_host(&mut writer, 2);
+    let second = writer.commit().unwrap();
+    assert!(first.wait().is_err() && second.wait().is_err());
+    assert_eq!(hosts(&url), []);
+}
+
+#[test]
+fn a_newer_format_and_an_unverified_server_are_refused() {
+    let text = new_database();
+    let migrate = |text: &str| Postgres::new(&text.parse().unwrap()).migrate();
+    migrate(&text).unwrap();
+    let (without_authority, _) = text.split_once("&sslrootcert").unwrap();
+    for other in [without_authority, &text.replace("@localhost", "@127.0.0.1")] {
+        let refused = migrate(other).unwrap_err().to_string();
+        assert!(refused.contains("certificate"), "{refused}");
+    }
+    psql(&text, "insert into manyhands_format select generate_series(2, 99)");
+    assert!(migrate(&text).unwrap_err().to_string().contains("format 99"));
+}

@@ -1,0 +1,42 @@
+//! The PostgreSQL and S3 servers that `deploy/cluster/check.sh` provides.
+
+use std::env;
+use std::process::Command;
+use std::sync::atomic::{AtomicU32, Ordering};
+
+/// One of the script's variables.
+pub fn variable(name: &str) -> String {
+    env::var(name).unwrap_or_else(|_| panic!("{name} is not set: run deploy/cluster/check.sh"))
+}
+
+fn unique_name() -> String {
+    static COUNT: AtomicU32 = AtomicU32::new(0);
+    format!("test_{}_{}", std::process::id(), COUNT.fetch_add(1, Ordering::Relaxed))
+}
+
+/// The URL of a new, empty database, with verified TLS.
+pub fn new_database() -> String {
+    let (server, name) = (variable("MANYHANDS_TEST_POSTGRES"), unique_name());
+    psql(&format!("{server}/postgres"), &format!("create database {name}"));
+    let certificate = variable("MANYHANDS_TEST_POSTGRES_CERTIFICATE");
+    format!("{server}/{name}?sslmode=verify-full&sslrootcert={certificate}")
+}
+
+/// The URL of an unused prefix.
+pub fn new_bucket() -> String {
+    format!("{}/{}", variable("MANYHANDS_TEST_BUCKET"), unique_name())
+}
+
+/// What PostgreSQL's own client answers.
+pub fn psql(url: &str, sql: &str) -> String {
+    let output = Command::new("psql").args([url, "-XqAt", "-c", sql]).output().expect("psql runs");
+    assert!(output.status.success(), "{sql}: {}", String::from_utf8_lossy(&output.stderr));
+    String::from_utf8_lossy(&output.stdout).trim().to_owned()
+}
+
+/// Crashes PostgreSQL, and waits until it has recovered.
+pub fn crash_database() {
+    let mut restart = Command::new(variable("MANYHANDS_TEST_PG_CTL"));
+    let output = restart.args(["restart", "-m", "immediate"]).output().expect("pg_ctl runs");
+    assert!(output.status.success(), "{output:?}");
+}
