@@ -25,6 +25,7 @@ use tower::Layer as _;
 pub use self::certificate::{Certificate, CertificateError};
 use self::visitors::Visitors;
 pub use self::visitors::visitor;
+use crate::balancer::LoadBalancers;
 
 /// How the style sheets of the project's site and of the worker's page begin.
 pub const STYLE: &str = include_str!("http_server/style.css");
@@ -55,11 +56,22 @@ pub fn serve_to(
     connections_max: usize,
     certificate: Option<Certificate>,
 ) -> BoxFuture<'static, ()> {
-    Box::pin(accept(listener, router, connections_max, certificate, WRITE_WAIT))
+    serve_behind(LoadBalancers::default(), listener, router, connections_max, certificate)
+}
+
+/// As [`serve_to`], and expects a PROXY protocol header on connections from these load balancers.
+pub fn serve_behind(
+    balancers: LoadBalancers,
+    listener: TcpListener,
+    router: Router,
+    connections_max: usize,
+    certificate: Option<Certificate>,
+) -> BoxFuture<'static, ()> {
+    Box::pin(accept((listener, balancers), router, connections_max, certificate, WRITE_WAIT))
 }
 
 async fn accept(
-    listener: TcpListener,
+    (listener, balancers): (TcpListener, LoadBalancers),
     router: Router,
     connections_max: usize,
     certificate: Option<Certificate>,
@@ -70,7 +82,7 @@ async fn accept(
     let mut connections = JoinSet::new();
     loop {
         let Ok(permit) = Arc::clone(&permits).acquire_owned().await else { return };
-        let (stream, from) = match listener.accept().await {
+        let (mut stream, peer) = match listener.accept().await {
             Ok(accepted) => accepted,
             Err(error) => {
                 tracing::debug!(%error, "a connection was lost before it was taken up");
@@ -78,17 +90,20 @@ async fn accept(
                 continue;
             }
         };
-        let Some(counted) = visitors.admit(from.ip()) else {
-            tracing::debug!(%from, "too many connections from one address");
-            continue;
-        };
-        drop(stream.set_nodelay(true));
-        let mut stream = TimeoutStream::new(stream);
-        stream.set_write_timeout(Some(write_wait));
-        let stream = Box::pin(stream);
         while connections.try_join_next().is_some() {}
         let (router, acceptor) = (router.clone(), certificate.as_ref().map(Certificate::acceptor));
+        let (balancers, visitors) = (balancers.clone(), visitors.clone());
         connections.spawn(async move {
+            let Ok(Ok(from)) = timeout(HEAD_WAIT, balancers.client(&mut stream, peer)).await else {
+                return tracing::debug!(%peer, "a load balancer sent no PROXY header");
+            };
+            let Some(counted) = visitors.admit(from.ip()) else {
+                return tracing::debug!(%from, "too many connections from one address");
+            };
+            drop(stream.set_nodelay(true));
+            let mut stream = TimeoutStream::new(stream);
+            stream.set_write_timeout(Some(write_wait));
+            let stream = Box::pin(stream);
             match acceptor {
                 None => answer(Either::Left(stream), from, router).await,
                 Some(acceptor) => {
@@ -142,7 +157,7 @@ mod tests {
             socket
         };
         tokio::select! {
-            () = accept(listener, router, 1, None, Duration::from_millis(100)) => unreachable!(),
+            () = accept((listener, LoadBalancers::default()), router, 1, None, Duration::from_millis(100)) => unreachable!(),
             both = timeout(Duration::from_secs(120), async { (visit().await, visit().await) }) => {
                 both.expect("the only connection is still taken");
             }

@@ -4,6 +4,7 @@
     expect(clippy::result_large_err, reason = "paths in released error types are larger there")
 )]
 
+pub mod balancer;
 pub mod http_server;
 pub mod link;
 pub mod mdns;

@@ -21,6 +21,7 @@ use tokio_stream::Stream;
 
 use super::Connection;
 use super::tls::ServerTls;
+use crate::balancer::LoadBalancers;
 
 /// Rest after the system refuses to accept (mostly: no file descriptor is left), so that waiting
 /// for one to be freed does not burn a core.
@@ -57,6 +58,7 @@ pub struct Incoming {
     /// `None`: plain text.
     tls: Option<ServerTls>,
     bounds: Bounds,
+    balancers: LoadBalancers,
     places: Arc<Semaphore>,
     handshakes: JoinSet<Option<Connection>>,
     /// Oldest first; may hold some that are finished.
@@ -81,11 +83,18 @@ impl Incoming {
         Ok(Self::new(listener, None, bounds))
     }
 
+    /// Expects a PROXY protocol header on connections from these addresses.
+    #[must_use]
+    pub fn behind(self, balancers: LoadBalancers) -> Self {
+        Self { balancers, ..self }
+    }
+
     fn new(listener: TcpListener, tls: Option<ServerTls>, bounds: Bounds) -> Self {
         Self {
             listener,
             tls,
             bounds,
+            balancers: LoadBalancers::default(),
             places: Arc::new(Semaphore::new(bounds.connections_max)),
             handshakes: JoinSet::new(),
             ages: VecDeque::new(),
@@ -101,7 +110,8 @@ impl Incoming {
             return;
         };
         self.make_room();
-        let handshake = handshake(self.tls.clone(), socket, addr, self.bounds.handshake_max);
+        let (tls, balancers) = (self.tls.clone(), self.balancers.clone());
+        let handshake = handshake(tls, balancers, socket, addr, self.bounds.handshake_max);
         let handshake = async move { Some(handshake.await?.occupying(place)) };
         self.ages.push_back(self.handshakes.spawn(handshake));
     }
@@ -144,15 +154,20 @@ fn is_about_newcomer(error: &io::Error) -> bool {
 
 async fn handshake(
     tls: Option<ServerTls>,
-    socket: TcpStream,
+    balancers: LoadBalancers,
+    mut socket: TcpStream,
     addr: SocketAddr,
     within: Duration,
 ) -> Option<Connection> {
-    let established = match tls {
-        Some(tls) => timeout(within, Connection::accept_tls(tls, socket, addr)).await,
-        None => Ok(Connection::plain(socket, addr)),
+    let established = async {
+        let addr = balancers.client(&mut socket, addr).await?;
+        match tls {
+            Some(tls) => Connection::accept_tls(tls, socket, addr).await,
+            None => Connection::plain(socket, addr),
+        }
     };
-    established
+    timeout(within, established)
+        .await
         .unwrap_or_else(|late| Err(late.into()))
         .inspect_err(|error| tracing::debug!(%addr, %error, "handshake failed"))
         .ok()
