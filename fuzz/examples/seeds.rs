@@ -33,6 +33,7 @@ fn main() -> Result<(), Failure> {
     jobs()?;
     manifest()?;
     evidence()?;
+    cluster()?;
     documents()?;
     texts()
 }
@@ -45,6 +46,24 @@ fn write(target: &str, name: &str, bytes: &[u8]) -> Result<(), Failure> {
 
 fn say(target: &str, name: &str, message: &impl Message) -> Result<(), Failure> {
     write(target, name, &message.encode_to_vec())
+}
+
+/// A report for the leader, and a reply and effects from it.
+fn cluster() -> Result<(), Failure> {
+    use manyhands_core::api::command::{Command, Outcome, ReplicaReport, Report};
+    use manyhands_core::api::effect::Effect;
+    use manyhands_core::api::reply::{Reply, Reported};
+    use manyhands_core::base::id::{HostId, JobId};
+    use manyhands_proto::cluster::{FromLeader, encode};
+
+    let (host, replica) = (HostId(3), JobId(1).unit(2).replica(0));
+    let outcome = Outcome::HostError { message: "no disk".to_owned() };
+    let reports = vec![ReplicaReport::unsigned(replica, outcome)];
+    write("cluster", "report", &encode(&Command::Report(Report { host, reports })))?;
+    let reply = FromLeader::Reply(Reply::Reported(vec![Reported::Accepted]));
+    write("cluster", "reply", &encode(&reply))?;
+    let effects = FromLeader::Effects(vec![Effect::Abort { host, replicas: vec![replica] }]);
+    write("cluster", "effects", &encode(&effects))
 }
 
 fn identity(number: u8) -> Identity {

@@ -129,6 +129,19 @@ pub fn documents(bytes: &[u8]) {
     }
 }
 
+/// Messages between coordinators.
+pub fn cluster(bytes: &[u8]) {
+    use manyhands_core::api::command::Command;
+    use manyhands_proto::cluster::{FromLeader, decode, encode};
+
+    if let Ok(command) = decode::<Command>(bytes) {
+        assert_eq!(decode(&encode(&command)), Ok(command));
+    }
+    if let Ok(message) = decode::<FromLeader>(bytes) {
+        assert_eq!(decode(&encode(&message)), Ok(message));
+    }
+}
+
 /// Proofs that a host contradicted itself.
 pub fn evidence(bytes: &[u8]) {
     let Ok(wire) = v1::EvidenceReply::decode(bytes) else { return };

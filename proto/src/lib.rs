@@ -27,6 +27,7 @@ pub mod generated {
 }
 
 pub mod chosen;
+pub mod cluster;
 #[cfg(feature = "compat")]
 mod compat;
 pub mod convert;
