@@ -18,6 +18,7 @@ use tokio::fs::{self, File};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tonic::{Code, Response, Status, Streaming};
 
+use crate::direct::{self, Transfers};
 use crate::overwrite::set_aside;
 use crate::patience::Patience;
 
@@ -91,6 +92,16 @@ pub async fn get_file(
     wanted: &Wanted,
     path: &Path,
 ) -> Result<Got, DownloadError> {
+    get_file_by(blobs, None, wanted, path).await
+}
+
+/// As [`get_file`]. With `transfers`, a large blob may come directly from the bucket.
+pub(crate) async fn get_file_by(
+    blobs: &mut BlobsClient<link::Channel>,
+    transfers: Option<Transfers>,
+    wanted: &Wanted,
+    path: &Path,
+) -> Result<Got, DownloadError> {
     if is_whole(path, wanted).await? {
         return Ok(Got::Present);
     }
@@ -101,9 +112,13 @@ pub async fn get_file(
         Some(bytes) => write_inline(bytes, wanted, &part).await?,
         None => {
             let is_resumed = fs::try_exists(&part).await.map_err(at(&part))?;
+            let is_direct = match transfers.filter(|_| wanted.size_bytes >= direct::BYTES_MIN) {
+                Some(transfers) => Box::pin(receive_directly(transfers, wanted, &part)).await?,
+                None => false,
+            };
             let mut received = receive(blobs, wanted, &part).await;
-            // What an earlier try left may be the damaged part.
-            if is_resumed && discard_if_lost(&received, &part).await {
+            // What an earlier try left, or what the bucket sent, may be the damaged part.
+            if (is_resumed || is_direct) && discard_if_lost(&received, &part).await {
                 received = receive(blobs, wanted, &part).await;
             }
             discard_if_lost(&received, &part).await;
@@ -149,6 +164,28 @@ async fn write_inline(bytes: &Bytes, wanted: &Wanted, part: &Path) -> Result<(),
         return Err(DownloadError::Spoilt { digest: wanted.digest });
     }
     fs::write(part, bytes).await.map_err(at(part))
+}
+
+/// Appends to `part` as much as the bucket sends of what it lacks. Says whether it was asked.
+async fn receive_directly(
+    transfers: Transfers,
+    wanted: &Wanted,
+    part: &Path,
+) -> Result<bool, DownloadError> {
+    let mut have = fs::metadata(part).await.map_or(0, |found| found.len());
+    let Some(mut response) = direct::get(transfers, wanted.digest, have).await else {
+        return Ok(false);
+    };
+    let open = File::options().create(true).append(true).open(part).await;
+    let mut file = open.map_err(at(part))?;
+    while have < wanted.size_bytes
+        && let Ok(Some(chunk)) = response.chunk().await
+    {
+        have += chunk.len() as u64;
+        file.write_all(&chunk).await.map_err(at(part))?;
+    }
+    file.flush().await.map_err(at(part))?;
+    Ok(true)
 }
 
 /// Appends to `part` what it lacks.

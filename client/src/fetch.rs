@@ -187,7 +187,14 @@ async fn file(
             names.push(path.to_owned());
         }
     };
-    match download::get_file(&mut session.blobs(), &wanted, &dir.join(path)).await {
+    match download::get_file_by(
+        &mut session.blobs(),
+        Some(session.transfers()),
+        &wanted,
+        &dir.join(path),
+    )
+    .await
+    {
         Ok(Got::Present) => fetched.files_present += 1,
         Ok(Got::Written) => fetched.files_written += 1,
         Ok(Got::Changed) => {

@@ -14,6 +14,7 @@
 
 mod cached;
 pub mod cc;
+mod direct;
 pub mod download;
 pub mod fetch;
 pub mod fetched;

@@ -1,5 +1,6 @@
 //! A link to the coordinator, with a client for each of its services.
 
+use crate::direct::Transfers;
 use manyhands_net::link::{self, Endpoint, LinkError};
 use manyhands_proto::document::coordinators::COORDINATORS_BYTES_MAX;
 use manyhands_proto::identity::Identity;
@@ -51,6 +52,11 @@ impl Session {
     #[must_use]
     pub fn blobs(&self) -> BlobsClient<link::Channel> {
         BlobsClient::new(self.channel.clone()).max_decoding_message_size(MESSAGE_BYTES_MAX)
+    }
+
+    /// Presigned URLs of the bucket.
+    pub(crate) fn transfers(&self) -> Transfers {
+        Transfers::new(self.channel.clone())
     }
 
     /// The ledger of credit.

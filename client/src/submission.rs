@@ -50,7 +50,8 @@ pub async fn submit_reusing(
     let has_seed = job_file.manifest.seed().is_some().then_some("`seed`");
     let is_dependent = !job_file.manifest.dependencies().is_empty();
     let new_feature = is_dependent.then_some("inputs from other units").or(has_seed);
-    let uploaded = upload::put_missing(&session.blobs(), job_file.blobs).await?;
+    let uploaded =
+        upload::put_missing_by(&session.blobs(), Some(session.transfers()), job_file.blobs).await?;
     let digest = job_file.digest;
     let signature = identity.sign(MANIFEST_SIGNATURE, digest.as_bytes());
     let request = v1::SubmitRequest {

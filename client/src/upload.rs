@@ -19,6 +19,7 @@ use tokio::fs::File;
 use tokio::io::AsyncReadExt as _;
 use tonic::Status;
 
+use crate::direct::{self, Transfers};
 use crate::patience::Patience;
 
 /// Bytes in one message.
@@ -89,6 +90,15 @@ pub async fn put_missing(
     blobs: &BlobsClient<link::Channel>,
     local: impl IntoIterator<Item = LocalBlob>,
 ) -> Result<Uploaded, UploadError> {
+    put_missing_by(blobs, None, local).await
+}
+
+/// As [`put_missing`]. With `transfers`, large blobs may go directly to the bucket.
+pub(crate) async fn put_missing_by(
+    blobs: &BlobsClient<link::Channel>,
+    transfers: Option<Transfers>,
+    local: impl IntoIterator<Item = LocalBlob>,
+) -> Result<Uploaded, UploadError> {
     let local: BTreeMap<Digest, LocalBlob> = local.into_iter().map(|b| (b.digest, b)).collect();
     let missing = missing(blobs.clone(), &local).await?;
     let done = Uploaded {
@@ -96,7 +106,7 @@ pub async fn put_missing(
         size_bytes: missing.iter().map(|blob| blob.size_bytes).sum(),
         present: local.len() - missing.len(),
     };
-    let puts = missing.into_iter().map(|blob| put(blobs.clone(), blob.clone()));
+    let puts = missing.into_iter().map(|blob| put(blobs.clone(), transfers.clone(), blob.clone()));
     stream::iter(puts).buffer_unordered(AT_ONCE).try_collect::<()>().await?;
     Ok(done)
 }
@@ -124,7 +134,16 @@ async fn missing(
     Ok(missing)
 }
 
-async fn put(blobs: BlobsClient<link::Channel>, blob: LocalBlob) -> Result<(), UploadError> {
+async fn put(
+    blobs: BlobsClient<link::Channel>,
+    transfers: Option<Transfers>,
+    blob: LocalBlob,
+) -> Result<(), UploadError> {
+    if let Some(transfers) = transfers.filter(|_| blob.size_bytes >= direct::BYTES_MIN)
+        && Box::pin(put_directly(transfers, &blob)).await.is_some()
+    {
+        return Ok(());
+    }
     let mut patience = Patience::new();
     loop {
         match try_put(blobs.clone(), blob.clone()).await {
@@ -132,6 +151,18 @@ async fn put(blobs: BlobsClient<link::Channel>, blob: LocalBlob) -> Result<(), U
             ended => return ended,
         }
     }
+}
+
+/// After any failure, the upload through the coordinator finds and names the cause.
+async fn put_directly(transfers: Transfers, blob: &LocalBlob) -> Option<()> {
+    let chunks = match &blob.content {
+        Content::Memory(bytes) => memory_chunks(blob, bytes.clone()).boxed(),
+        Content::File(path, key) => {
+            let (file, cipher) = (File::open(path).await.ok()?, key.as_ref().map(Cipher::new));
+            file_chunks(blob, file, cipher, Arc::default()).boxed()
+        }
+    };
+    direct::put(transfers, head(blob).head?, chunks).await
 }
 
 async fn try_put(

@@ -8,11 +8,18 @@
 //! A disk may still change a file later. Reading a whole blob verifies it, and a damaged one is
 //! moved to `quarantine/`, so that it can be put again.
 //!
+//! With a bucket, `remote` holds the blobs, and the folder is only a cache of them (`cached`).
+//!
 //! Everything here blocks; the services call it off the runtime's threads.
 
+mod bucket;
+mod cache;
+mod cached;
+mod catalogue;
 mod incoming;
 mod quarantine;
 mod reader;
+mod remote;
 mod sweep;
 
 use std::collections::BTreeMap;
@@ -27,8 +34,12 @@ use manyhands_core::base::digest::Digest;
 use manyhands_os::{advice, disk};
 use manyhands_swarm::Blob as Pieces;
 
+pub use bucket::{BucketUrl, BucketUrlError};
+use cached::Cached;
+pub(crate) use catalogue::Catalogue;
 pub use incoming::Incoming;
 pub use reader::BlobReader;
+pub(crate) use remote::Remote;
 pub use sweep::Swept;
 
 use crate::clock;
@@ -50,6 +61,16 @@ struct Shared {
     quarantining: Mutex<()>,
     /// Whether a read has found a blob damaged or missing.
     is_suspect: AtomicBool,
+    /// The bucket, if `root` is its cache.
+    cached: Option<Cached>,
+}
+
+impl Shared {
+    fn new(root: &Path, size_bytes_max: u64, grace: Duration) -> Self {
+        let (presence, quarantining, is_suspect, cached) = Default::default();
+        let root = root.to_owned();
+        Self { root, size_bytes_max, grace, presence, quarantining, is_suspect, cached }
+    }
 }
 
 /// How much is held.
@@ -146,15 +167,22 @@ impl Blobs {
     }
 
     fn at(root: &Path, size_bytes_max: u64, grace: Duration) -> Self {
-        let (presence, quarantining, is_suspect) = Default::default();
-        let root = root.to_owned();
-        let shared = Shared { root, size_bytes_max, grace, presence, quarantining, is_suspect };
-        Self { shared: Arc::new(shared) }
+        Self { shared: Arc::new(Shared::new(root, size_bytes_max, grace)) }
     }
 
-    /// Whether the blob has a file. Unlike [`Blobs::keep`], this changes nothing.
+    /// The blob's size, if it is held. Unlike [`Blobs::keep`], this changes nothing.
+    pub(crate) fn size(&self, digest: &Digest) -> Result<Option<u64>, BlobError> {
+        match self.remote() {
+            Some(remote) => Ok(remote.object(digest)?.map(|object| object.bytes)),
+            None => {
+                Ok(self.path(digest).metadata().ok().filter(|it| it.is_file()).map(|it| it.len()))
+            }
+        }
+    }
+
+    /// Whether the blob is known to be held. This changes nothing either.
     pub(crate) fn contains(&self, digest: &Digest) -> bool {
-        self.path(digest).is_file()
+        matches!(self.size(digest), Ok(Some(_)))
     }
 
     /// Whether a read has found a blob damaged or missing since the last call.
@@ -177,11 +205,13 @@ impl Blobs {
     /// # Errors
     /// When that is above the limit, or the disk refuses.
     pub fn begin(&self, digest: Digest, size_bytes: u64) -> Result<Incoming, BlobError> {
-        let max = self.shared.size_bytes_max;
-        if size_bytes > max {
-            return Err(BlobError::TooLarge { size: size_bytes, max });
-        }
+        self.check_size(size_bytes)?;
         Incoming::create(self.clone(), digest, size_bytes)
+    }
+
+    pub(crate) fn check_size(&self, size: u64) -> Result<(), BlobError> {
+        let max = self.shared.size_bytes_max;
+        if size > max { Err(BlobError::TooLarge { size, max }) } else { Ok(()) }
     }
 
     /// Stores bytes that are all at hand and returns their digest.
@@ -204,10 +234,10 @@ impl Blobs {
     /// # Errors
     /// When the file system fails.
     pub fn keep(&self, digest: &Digest) -> Result<bool, BlobError> {
-        Ok(self.kept(digest)?.is_some())
+        Ok(!self.held(&[*digest])?.is_empty())
     }
 
-    /// The size of a blob, which is kept, if it is held.
+    /// The size of a blob in the folder, which is kept, if it is held.
     fn kept(&self, digest: &Digest) -> Result<Option<u64>, BlobError> {
         let _present = self.present();
         let path = self.path(digest);
@@ -232,6 +262,9 @@ impl Blobs {
     /// # Errors
     /// When the file system fails.
     pub fn held(&self, digests: &[Digest]) -> Result<BTreeMap<Digest, u64>, BlobError> {
+        if let Some(remote) = self.remote() {
+            return remote.keep(digests);
+        }
         let mut held = BTreeMap::new();
         for digest in digests {
             held.extend(self.kept(digest)?.map(|bytes| (*digest, bytes)));
@@ -245,13 +278,8 @@ impl Blobs {
     /// # Errors
     /// When the file system fails.
     pub fn missing(&self, digests: &[Digest]) -> Result<Vec<Digest>, BlobError> {
-        let mut missing = Vec::new();
-        for digest in digests {
-            if !self.keep(digest)? {
-                missing.push(*digest);
-            }
-        }
-        Ok(missing)
+        let held = self.held(digests)?;
+        Ok(digests.iter().filter(|digest| !held.contains_key(digest)).copied().collect())
     }
 
     /// Opens `length` bytes from `offset`; a `length` of 0 means to the end.
@@ -259,6 +287,7 @@ impl Blobs {
     /// # Errors
     /// When the blob is not held or the range is not within it.
     pub fn read(&self, digest: &Digest, offset: u64, length: u64) -> Result<BlobReader, BlobError> {
+        self.fetch(digest)?;
         let file = File::open(self.path(digest)).map_err(|error| match error.kind() {
             io::ErrorKind::NotFound => self.not_held(digest),
             _ => BlobError::from(error),
@@ -287,6 +316,7 @@ impl Blobs {
         if !self.keep(digest)? {
             return Err(self.not_held(digest));
         }
+        self.fetch(digest)?;
         let path = self.path(digest);
         let pieces = {
             let _present = self.present();
@@ -302,11 +332,14 @@ impl Blobs {
         })
     }
 
-    /// Counts what is held by walking the folder.
+    /// Counts what is held.
     ///
     /// # Errors
     /// When the file system fails.
     pub fn stats(&self) -> Result<BlobStats, BlobError> {
+        if let Some(remote) = self.remote() {
+            return remote.catalogue.stats();
+        }
         let mut stats = BlobStats::default();
         self.for_each(|_, metadata| {
             stats.blobs += 1;
@@ -314,6 +347,14 @@ impl Blobs {
             Ok(())
         })?;
         Ok(stats)
+    }
+
+    /// What messages call a blob.
+    pub(crate) fn name(&self, digest: &Digest) -> String {
+        match self.remote() {
+            Some(_) => format!("blob {digest}"),
+            None => self.path(digest).display().to_string(),
+        }
     }
 
     pub(crate) fn path(&self, digest: &Digest) -> PathBuf {

@@ -14,7 +14,11 @@ pub(crate) fn file_time() -> SystemTime {
 
 /// The system time, in milliseconds since the Unix epoch. A clock before 1970 reads as the epoch.
 pub(crate) fn now() -> Timestamp {
-    let since_epoch = file_time().duration_since(UNIX_EPOCH).unwrap_or_default();
+    timestamp(file_time())
+}
+
+pub(crate) fn timestamp(time: SystemTime) -> Timestamp {
+    let since_epoch = time.duration_since(UNIX_EPOCH).unwrap_or_default();
     Timestamp(u64::try_from(since_epoch.as_millis()).unwrap_or(u64::MAX))
 }
 

@@ -16,10 +16,14 @@ use manyhands_core::base::path::at_home;
 use manyhands_core::base::text::{decode, explained};
 use manyhands_core::base::time::Span;
 use manyhands_core::job::retention::Retention;
+use manyhands_net::balancer::LoadBalancers;
 use manyhands_os::advice;
 pub use network::{Network, NetworkError};
 pub use site::{Downloads, SiteConfig};
 use written::Written;
+
+use crate::blobs::BucketUrl;
+use crate::store::sqlite::postgres::DatabaseUrl;
 
 /// How a coordinator runs. `deploy/coordinator.toml` explains every key.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -30,6 +34,12 @@ pub struct Config {
     pub public: Option<String>,
     /// Folder of the key, the database and the blobs; made when missing.
     pub data_dir: PathBuf,
+    /// A PostgreSQL database that replaces the folder's SQLite files.
+    pub database: Option<DatabaseUrl>,
+    /// `host` or `host:port` at which other coordinators on that database reach this one.
+    pub advertise: Option<String>,
+    /// Networks whose connections start with a PROXY protocol header.
+    pub load_balancers: Vec<Network>,
     /// Without TLS; `listen` is then a loopback address.
     pub plain: bool,
     /// Whether to announce key and port on the local network.
@@ -95,6 +105,12 @@ pub struct BlobPolicy {
     pub grace: Duration,
     /// Largest blob accepted.
     pub size_bytes_max: u64,
+    /// A bucket that replaces the folder's blobs.
+    pub bucket: Option<BucketUrl>,
+    /// How much of it is cached in the folder.
+    pub cache_bytes_max: u64,
+    /// Whether scientists transfer large files directly to and from it.
+    pub presign: bool,
 }
 
 /// Bounds of calls and streams.
@@ -193,6 +209,11 @@ impl Config {
         network::block(&self.own_networks, address)
     }
 
+    /// The networks whose connections start with a PROXY protocol header.
+    pub(crate) fn balancers(&self) -> LoadBalancers {
+        self.load_balancers.iter().map(|network| network.0).collect()
+    }
+
     /// The first key whose value cannot be used, and what would do.
     #[must_use]
     pub fn flaw(&self) -> Option<(&'static str, &'static str)> {
@@ -267,6 +288,9 @@ fn mean(written: Written) -> Config {
         listen: written.listen.unwrap_or_else(|| SocketAddr::from(([0, 0, 0, 0], 7654))),
         public: written.public,
         data_dir: written.data_dir.unwrap_or_else(|| PathBuf::from("manyhands-data")),
+        database: written.database.map(|url| url.0),
+        advertise: written.advertise,
+        load_balancers: written.load_balancers,
         plain: written.plain.unwrap_or(false),
         lan: written.lan.unwrap_or(true),
         monitor: written.monitor,
@@ -291,6 +315,9 @@ fn mean(written: Written) -> Config {
             sweep: span(blobs.sweep, 3_600),
             grace: span(blobs.grace, 86_400),
             size_bytes_max: blobs.size_max.map_or(4 << 30, |size| size.0),
+            bucket: blobs.bucket,
+            cache_bytes_max: blobs.cache.map_or(10 << 30, |size| size.0),
+            presign: blobs.presign.unwrap_or(false),
         },
         peers: Sharing {
             share: peers.share.unwrap_or(true),

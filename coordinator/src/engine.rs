@@ -9,35 +9,52 @@ mod committer;
 mod flush;
 mod news;
 mod reader;
+mod writer;
 
 use std::io;
 use std::sync::Arc;
 use std::thread::{self, JoinHandle};
 
 use manyhands_core::api::command::Command;
+use manyhands_core::api::effect::Effect;
 use manyhands_core::api::reply::Reply;
 use manyhands_core::engine::Engine;
 use manyhands_core::store::StoreError;
 use manyhands_os::advice;
 use tokio::sync::{mpsc, oneshot};
 
-use crate::hub::Hub;
 use crate::metrics::SharedMetrics;
-use crate::store::sqlite::{SqliteStore, TransactionError};
+use crate::store::sqlite::{SqlStore, TransactionError};
 use committer::BatchCommitter;
+pub(crate) use flush::{Answer, tell};
 use flush::{Flusher, OnDisk};
 pub(crate) use reader::Reader;
+use writer::WriteStore;
 
 /// Commands that may wait; whoever brings one more waits with it.
 const MAILBOX_MAX: usize = 1_024;
 
 /// A command and where its answer goes.
-struct Ask {
-    command: Command,
-    answer: oneshot::Sender<Result<Reply, EngineError>>,
+pub(crate) struct Ask {
+    pub(crate) command: Command,
+    pub(crate) answer: oneshot::Sender<Result<Reply, EngineError>>,
 }
 
-/// Why a command was not decided. It changed nothing and may be repeated.
+/// Receives the effects of each commit, once it is durable.
+pub(crate) trait Publish: Send + Sync + 'static {
+    fn publish(&self, effects: Vec<Effect>);
+}
+
+/// The pause that a command sets or lifts.
+pub(crate) fn pause_of(command: &Command) -> Option<bool> {
+    match command {
+        Command::Pause(is_paused) => Some(*is_paused),
+        Command::Administer(order) => pause_of(&order.command),
+        _ => None,
+    }
+}
+
+/// Why a command has no reply.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub(crate) enum EngineError {
     /// The disk is full.
@@ -49,6 +66,12 @@ pub(crate) enum EngineError {
     /// The coordinator is stopping.
     #[error("the coordinator is stopping: try again when it is back")]
     Closed,
+    /// The link to the leader broke, and the command may have been committed.
+    #[error("the grid's leader changed meanwhile: whether this happened is not known, ask again")]
+    InDoubt,
+    /// No leader was reached in time. The command may have been committed.
+    #[error("the grid's coordinators cannot reach their database or their leader: try again later")]
+    NoLeader,
 }
 
 /// Sends commands to the engine's thread. Clones share the mailbox.
@@ -80,25 +103,31 @@ impl EngineHandle {
     /// When the store fails or the system gives no thread.
     pub(crate) fn open(
         engine: Engine,
-        store: SqliteStore,
-        hub: &Arc<Hub>,
+        store: impl WriteStore,
+        effects: &Arc<impl Publish>,
         metrics: SharedMetrics,
     ) -> Result<(Self, EngineThread), OpenEngineError> {
         crate::clock::engine::resume(&store)?;
         let (mailbox, asks) = mpsc::channel(MAILBOX_MAX);
-        let (flusher, on_disk) = Flusher::start(store.log()?, Arc::clone(hub), metrics)?;
+        let (flusher, on_disk) = Flusher::start(store.log()?, Arc::clone(effects), metrics)?;
         let mut committer = BatchCommitter::new(engine, store, asks, flusher);
-        hub.release(committer.recover()?);
+        effects.publish(committer.recover()?);
         let thread = thread::Builder::new().name("engine".to_owned()).spawn(|| committer.run())?;
         Ok((Self { mailbox, on_disk }, EngineThread(thread)))
+    }
+
+    /// A handle whose commands the caller forwards to an engine elsewhere.
+    pub(crate) fn forwarding() -> (Self, mpsc::Receiver<Ask>) {
+        let (mailbox, asks) = mpsc::channel(MAILBOX_MAX);
+        (Self { mailbox, on_disk: OnDisk::always() }, asks)
     }
 
     /// Starts a thread for questions about what was decided, over a connection that only reads.
     ///
     /// # Errors
     /// When the system gives no thread.
-    pub(crate) fn reader(&self, store: SqliteStore) -> io::Result<Reader> {
-        Reader::open(store, self.on_disk.clone())
+    pub(crate) fn reader(&self, store: SqlStore) -> io::Result<Reader> {
+        Reader::open(vec![store], self.on_disk.clone())
     }
 
     /// Waits until no command is decided any more, which happens before a stop only if something failed.

@@ -9,6 +9,8 @@ use std::time::Duration;
 use manyhands_core::base::filesystem::network_file_system;
 use manyhands_os::{advice, disk};
 
+use crate::storage::Placement;
+
 /// The identity, the database, and the folders of bytes by digest and of secrets.
 pub(crate) const KEY: &str = "coordinator.key";
 pub(crate) const DATABASE: &str = "coordinator.db";
@@ -33,6 +35,12 @@ pub(crate) const SCRUB_CURSOR: &str = "scrub-cursor";
 pub(crate) const WATERMARK: &str = "watermark";
 /// There from the beginning of a restore to its end.
 pub(crate) const RESTORING: &str = "restore-incomplete";
+
+/// Which database and bucket have what is not in the folder.
+pub(crate) const PLACEMENT: &str = "storage.json";
+/// With a bucket: the table of its objects, unless that is in PostgreSQL, and copies of them.
+pub(crate) const CATALOGUE: &str = "blobs.db";
+pub(crate) const CACHE: &str = "cache";
 
 /// Whether a coordinator has used the folder, or a restore has made it.
 pub(crate) fn is_data_folder(root: &Path) -> bool {
@@ -64,6 +72,8 @@ const TRY_AGAIN: Duration = Duration::from_millis(20);
 /// starts            the number of its last start
 /// scrub-cursor      where the background scrub goes on
 /// watermark         how far the database has come, to notice a lost log
+/// storage.json      the database and the bucket, if they are elsewhere
+/// blobs.db, cache/  with a bucket: the table of its objects, and copies of them
 /// lock              held while a coordinator runs
 /// ```
 #[derive(Debug)]
@@ -150,7 +160,7 @@ impl Folder {
         let has_run = self.root.join("address").exists();
         // An empty one is what a full disk or a broken copy leaves.
         let has_database = fs::metadata(self.database()).is_ok_and(|file| file.len() > 0);
-        let has_key = self.key().exists();
+        let (has_key, placement) = (self.key().exists(), Placement::read(&self.root)?);
         let lost = |lost, left, without| {
             Err(FolderError::Lost { path: self.root.clone(), lost, left, without })
         };
@@ -161,14 +171,14 @@ impl Folder {
                 "nobody who joined would find it under another key",
             );
         }
-        if has_run && has_key && !has_database {
+        if has_run && has_key && !has_database && placement.database.is_none() {
             return lost(
                 "coordinator.db",
                 "coordinator.key",
                 "it has all jobs, machines and credit",
             );
         }
-        if has_run && has_database && !self.blobs().exists() {
+        if has_run && has_key && placement.bucket.is_none() && !self.blobs().exists() {
             return lost("blobs", "coordinator.db", "it has all programs, inputs and results");
         }
         Ok(self)

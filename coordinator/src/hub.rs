@@ -7,7 +7,7 @@
 mod connection;
 mod queue;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use manyhands_core::api::effect::Effect;
@@ -19,10 +19,14 @@ use connection::HostConnections;
 pub(crate) use connection::{HostConnection, Parked};
 pub(crate) use queue::Offer;
 
+use crate::engine::Publish;
+
 /// Shared by the engine, which brings effects, and the services, which wait for them.
 #[derive(Debug)]
 pub(crate) struct Hub {
     connections: Mutex<HostConnections>,
+    /// Hosts that are connected to other coordinators of the cluster.
+    elsewhere: Mutex<BTreeSet<HostId>>,
     watched: Mutex<BTreeMap<JobId, watch::Sender<()>>>,
     alarm: watch::Sender<Option<Timestamp>>,
     ended: broadcast::Sender<JobId>,
@@ -43,6 +47,7 @@ impl Hub {
     pub(crate) fn new(hosts_max: usize) -> Arc<Self> {
         Arc::new(Self {
             connections: Mutex::new(HostConnections::new(hosts_max)),
+            elsewhere: Mutex::default(),
             watched: Mutex::default(),
             alarm: watch::Sender::new(None),
             ended: broadcast::Sender::new(ENDED_WAITING_MAX),
@@ -90,12 +95,39 @@ impl Hub {
 
     /// Whether the host is connected.
     pub(crate) fn is_connected(&self, host: HostId) -> bool {
-        lock(&self.connections).contains(host)
+        let is_here = lock(&self.connections).contains(host);
+        is_here || lock(&self.elsewhere).contains(&host)
     }
 
-    /// How many hosts are connected.
+    /// How many hosts are connected, to any coordinator.
     pub(crate) fn connected(&self) -> usize {
+        self.connected_here() + lock(&self.elsewhere).len()
+    }
+
+    /// How many hosts are connected to this coordinator.
+    pub(crate) fn connected_here(&self) -> usize {
         lock(&self.connections).count()
+    }
+
+    /// A host has connected to another coordinator. That ends its stream here.
+    pub(crate) fn came_elsewhere(&self, host: HostId) {
+        lock(&self.elsewhere).insert(host);
+        lock(&self.connections).supersede(host);
+    }
+
+    /// These hosts are not connected to another coordinator any more.
+    pub(crate) fn left_elsewhere(&self, hosts: &[HostId]) {
+        let mut elsewhere = lock(&self.elsewhere);
+        for host in hosts {
+            elsewhere.remove(host);
+        }
+    }
+
+    /// Effects may have been missed, so every host asks and every watcher looks again.
+    pub(crate) fn resynchronise(&self, elsewhere: Vec<HostId>) {
+        *lock(&self.elsewhere) = elsewhere.into_iter().collect();
+        lock(&self.connections).refill_all();
+        lock(&self.watched).values().for_each(|watchers| watchers.send_replace(()));
     }
 
     /// Changes of a job from now on; several at once may be seen as one.
@@ -135,6 +167,12 @@ impl Hub {
         if let Some(watchers) = lock(&self.watched).get(&job) {
             watchers.send_replace(());
         }
+    }
+}
+
+impl Publish for Hub {
+    fn publish(&self, effects: Vec<Effect>) {
+        self.release(effects);
     }
 }
 

@@ -1,4 +1,4 @@
-//! The coordinator: gRPC services over the core engine, SQLite and a blob store.
+//! The coordinator: gRPC services over the core engine, a database and a blob store.
 //!
 //! Decisions are made in `manyhands-core`; here is only what it takes to have them made durably
 //! and to tell the outside.
@@ -12,6 +12,8 @@
 //! - `serve` goes from a configuration to a running server and back to rest.
 //! - `layer` bounds calls, `rpc` decodes and encodes them, `engine` decides them in batches.
 //! - `hub` brings effects to those who wait for them; `ticker` says when something is due.
+//! - `cluster` elects a leader among coordinators that share PostgreSQL, and forwards to it.
+//! - `storage` opens the database and the blobs where they are, and [`migrate`] moves them.
 //! - `peers` dials back to hosts that say where they take calls, and signs what it saw.
 //! - `origin` deals large blobs out in pieces, which workers pass on.
 //! - `project` keeps the project's word on where its coordinators are.
@@ -29,9 +31,11 @@
 )]
 
 mod allocator;
+mod async_sql;
 pub mod backup;
 pub mod blobs;
 mod clock;
+mod cluster;
 mod community;
 pub mod config;
 mod damage;
@@ -40,6 +44,7 @@ mod folder;
 mod hub;
 mod layer;
 mod metrics;
+pub mod migrate;
 mod monitor;
 mod notices;
 mod open_files;
@@ -56,6 +61,7 @@ mod serve;
 mod sessions;
 mod site;
 mod starts;
+mod storage;
 pub mod store;
 mod sweeper;
 mod ticker;
@@ -70,3 +76,4 @@ pub use folder::FolderError;
 pub use project::ProjectError;
 pub use serve::{Coordinator, RunError, run};
 pub use site::{JobReader, SiteError, UploadedJob, UploadedStage};
+pub use storage::StorageError;

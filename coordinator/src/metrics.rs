@@ -33,6 +33,7 @@ pub(crate) struct Metrics {
     units_done: Counter,
     suspensions: Counter,
     hosts_connected: Gauge,
+    leader: Gauge,
     jobs_open: Gauge,
     units: Family<State, Gauge>,
     blob_bytes: Gauge,
@@ -67,6 +68,7 @@ struct State {
 #[derive(Debug)]
 pub(crate) struct Standing {
     pub(crate) hosts_connected: usize,
+    pub(crate) is_leader: bool,
     pub(crate) jobs: Vec<Job>,
     pub(crate) disk_free_bytes: u64,
     pub(crate) damaged_files: usize,
@@ -90,6 +92,7 @@ impl Default for Metrics {
             units_done: Counter::default(),
             suspensions: Counter::default(),
             hosts_connected: Gauge::default(),
+            leader: Gauge::default(),
             jobs_open: Gauge::default(),
             units: Family::default(),
             blob_bytes: Gauge::default(),
@@ -128,6 +131,7 @@ impl Metrics {
         let help = "Times that a host was suspended for wrong answers";
         all.register("suspensions", help, self.suspensions.clone());
         all.register("hosts_connected", "Hosts that are connected", self.hosts_connected.clone());
+        all.register("leader", "1 if this coordinator runs the engine", self.leader.clone());
         all.register("jobs_open", "Jobs that are open", self.jobs_open.clone());
         all.register("units", "Units of open jobs by their state", self.units.clone());
         let help = "Bytes of programs, inputs and results on disk, at the last sweep";
@@ -206,6 +210,7 @@ impl Metrics {
 
     /// All numbers, in Prometheus' own text format: `promtool` does not read OpenMetrics.
     pub(crate) fn page(&self, now: &Standing) -> String {
+        self.leader.set(now.is_leader.into());
         self.hosts_connected.set(signed(now.hosts_connected as u64));
         self.jobs_open.set(signed(now.jobs.len() as u64));
         self.damaged_files.set(signed(now.damaged_files as u64));

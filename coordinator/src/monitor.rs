@@ -30,7 +30,8 @@ async fn metrics(State(shared): State<Arc<Shared>>) -> Result<impl IntoResponse,
     let standing = Standing {
         damaged_files: shared.repairs.count(),
         jobs: jobs.map_err(|error| Unready(error.to_string()))?,
-        hosts_connected: shared.hub.connected(),
+        hosts_connected: shared.hub.connected_here(),
+        is_leader: shared.is_leader(),
         disk_free_bytes: fs4::available_space(&shared.config.data_dir).unwrap_or(0),
     };
     Ok(([(header::CONTENT_TYPE, prometheus_text::CONTENT_TYPE)], shared.metrics.page(&standing)))

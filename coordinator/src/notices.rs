@@ -8,7 +8,7 @@ use manyhands_proto::v1;
 use tokio::sync::watch;
 use tokio_stream::wrappers::WatchStream;
 
-use crate::store::sqlite::SqliteStore;
+use crate::store::sqlite::SqlStore;
 
 /// Notices that one host is told.
 const TOLD_MAX: usize = 3;
@@ -27,7 +27,7 @@ impl Notice {
     pub(crate) fn for_host(
         all: &[Self],
         host: HostId,
-        store: &SqliteStore,
+        store: &SqlStore,
     ) -> Result<Vec<v1::Notice>, StoreError> {
         let mut told = Vec::new();
         for Self { day, text, job } in all {

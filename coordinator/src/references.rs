@@ -28,6 +28,8 @@ pub(crate) struct References {
     pub(crate) damage: BTreeSet<Damage>,
 }
 
+type IsHeld<'a> = &'a dyn Fn(&Digest) -> Result<bool, BlobError>;
+
 /// Why the references are not known.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum ReferenceError {
@@ -48,12 +50,14 @@ impl References {
         secrets: &Secrets,
     ) -> Result<Self, ReferenceError> {
         let (mut found, jobs) = (Self::default(), listed(store)?);
+        let inventory = blobs.inventory()?;
+        let is_held = |blob: &Digest| Ok(inventory.contains(blob) || blobs.size(blob)?.is_some());
         for job in &jobs {
-            found.add_inputs(job, blobs, secrets)?;
+            found.add_inputs(job, (blobs, &is_held), secrets)?;
             let mut next = Some(0);
             while let Some(from) = next {
                 let units = store.units(job.id, from, PAGE_MAX)?;
-                units.iter().for_each(|unit| found.add_unit(unit, blobs));
+                units.iter().try_for_each(|unit| found.add_unit(unit, &is_held))?;
                 next = units.get(PAGE_MAX - 1).and_then(|last| last.id.index.checked_add(1));
             }
         }
@@ -67,10 +71,15 @@ impl References {
     }
 
     /// Inputs are needed as long as somebody may compute with them or check what was computed.
-    fn add_inputs(&mut self, job: &Job, blobs: &Blobs, secrets: &Secrets) -> Result<(), BlobError> {
+    fn add_inputs(
+        &mut self,
+        job: &Job,
+        (blobs, is_held): (&Blobs, IsHeld<'_>),
+        secrets: &Secrets,
+    ) -> Result<(), BlobError> {
         let mut lose = |lost| self.damage.insert(Damage { job: job.id, lost });
         self.blobs.insert(job.manifest);
-        let manifest = blobs.contains(&job.manifest);
+        let manifest = is_held(&job.manifest)?;
         let manifest = match manifest.then(|| blobs.get(&job.manifest, MANIFEST_BYTES_MAX as u64)) {
             None | Some(Err(BlobError::NotHeld(_) | BlobError::Damaged(_))) => {
                 lose(Lost::Manifest(job.manifest));
@@ -82,31 +91,34 @@ impl References {
         let Ok(manifest) = manifest else { return Ok(()) };
         for input in named(&manifest) {
             self.blobs.insert(input);
-            if !blobs.contains(&input) {
+            if !is_held(&input)? {
                 lose(Lost::Input(input));
             }
         }
         if let Some(commitment) = manifest.draft().secret
-            && secrets.verified(&job.manifest, commitment).is_none()
+            && secrets.verified(&job.manifest, commitment)?.is_none()
         {
             lose(Lost::Secret { manifest: job.manifest, commitment });
         }
         Ok(())
     }
 
-    fn add_unit(&mut self, unit: &WorkUnit, blobs: &Blobs) {
+    fn add_unit(&mut self, unit: &WorkUnit, is_held: IsHeld<'_>) -> Result<(), BlobError> {
         // While a unit is computed again, its new outputs have the names of the discarded ones.
         let discarded = if unit.canonical().is_some() { unit.discarded() } else { &[] };
         unit.replicas.iter().for_each(|replica| mark_replica(replica, discarded, &mut self.blobs));
         let (job, index) = (unit.id.job, unit.id.index);
-        let Some(canonical) = unit.canonical() else { return };
+        let Some(canonical) = unit.canonical() else { return Ok(()) };
         if !canonical.has_intact_outputs() {
             self.damage.insert(Damage { job, lost: Lost::InlineOutput { unit: index } });
-            return;
+            return Ok(());
         }
-        for blob in stored(canonical, discarded).filter(|blob| !blobs.contains(blob)) {
-            self.damage.insert(Damage { job, lost: Lost::Output { unit: index, blob } });
+        for blob in stored(canonical, discarded) {
+            if !is_held(&blob)? {
+                self.damage.insert(Damage { job, lost: Lost::Output { unit: index, blob } });
+            }
         }
+        Ok(())
     }
 }
 

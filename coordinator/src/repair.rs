@@ -22,10 +22,9 @@ use tokio::time::{Instant, sleep};
 
 use crate::damage::{Damage, Lost};
 use crate::engine::EngineError;
-use crate::folder::{DATABASE, RESCAN};
+use crate::folder::RESCAN;
 use crate::references::{ReferenceError, References};
 use crate::rpc::{Shared, read_manifest};
-use crate::store::sqlite::SqliteStore;
 
 /// How long workers have to upload a lost output before its unit is recomputed.
 const ROUND: Duration = Duration::from_secs(2);
@@ -141,9 +140,9 @@ fn is_scan_wanted(shared: &Shared) -> bool {
 
 async fn scan(shared: &Shared) {
     let (blobs, secrets) = (shared.blobs.clone(), shared.secrets.clone());
-    let database = shared.config.data_dir.join(DATABASE);
+    let database = shared.database.clone();
     let collect = move || -> Result<References, ReferenceError> {
-        References::collect(&SqliteStore::open_reader(&database)?, &blobs, &secrets)
+        References::collect(&database.reader()?, &blobs, &secrets)
     };
     match spawn_blocking(collect).await {
         Ok(Ok(References { damage, .. })) => {
@@ -151,7 +150,7 @@ async fn scan(shared: &Shared) {
             damage.difference(&known).take(LOGGED_MAX).for_each(|new| tracing::error!("{new}"));
             *known = damage;
         }
-        Ok(Err(error)) => tracing::error!(%error, "cannot scan {DATABASE} for lost files"),
+        Ok(Err(error)) => tracing::error!(%error, "cannot scan the database for lost files"),
         Err(_stopped) => {}
     }
 }
@@ -160,7 +159,7 @@ fn ask_workers(shared: &Shared, batch: &[Damage], round: u64) {
     let blobs = batch.iter().filter_map(|damage| damage.blob());
     let digests: Vec<Bytes> = blobs.map(|blob| Bytes::copy_from_slice(&blob.0)).collect();
     if !digests.is_empty() {
-        let groups = shared.hub.connected().div_ceil(HOSTS_PER_ROUND) as u64;
+        let groups = shared.hub.connected_here().div_ceil(HOSTS_PER_ROUND) as u64;
         shared.repairs.request.send_replace(BlobRequest { digests, groups, round });
     }
 }
@@ -177,7 +176,7 @@ async fn recompute(shared: &Shared, batch: Vec<Damage>) -> Result<(), EngineErro
             let is_repaired = match damage.lost {
                 Lost::Manifest(blob) | Lost::Input(blob) => blobs.contains(&blob),
                 Lost::Secret { manifest, commitment } => {
-                    secrets.verified(&manifest, commitment).is_some()
+                    matches!(secrets.verified(&manifest, commitment), Ok(Some(_)))
                 }
                 Lost::Output { blob, .. } => {
                     let mut outputs = canonical.into_iter().flat_map(Replica::outputs);

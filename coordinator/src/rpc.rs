@@ -3,12 +3,14 @@
 mod admin;
 mod blobs;
 mod callers;
+mod cluster;
 mod discovery;
 mod jobs;
 mod ledger;
 mod peers;
 mod site;
 pub(crate) mod status;
+mod transfers;
 mod work;
 
 use std::sync::Arc;
@@ -29,11 +31,13 @@ use manyhands_proto::convert::{MANIFEST_BYTES_MAX, decode_manifest};
 use manyhands_proto::identity::Identity;
 use manyhands_proto::v1::admin_server::AdminServer;
 use manyhands_proto::v1::blobs_server::BlobsServer;
+use manyhands_proto::v1::cluster_server::ClusterServer;
 use manyhands_proto::v1::jobs_server::JobsServer;
 use manyhands_proto::v1::ledger_server::LedgerServer;
 use manyhands_proto::v1::peers_server::PeersServer;
 use manyhands_proto::v1::site_server::SiteServer;
 use manyhands_proto::v1::tracker_server::TrackerServer;
+use manyhands_proto::v1::transfers_server::TransfersServer;
 use manyhands_proto::v1::whereabouts_server::WhereaboutsServer;
 use manyhands_proto::v1::work_server::WorkServer;
 use tokio::sync::Notify;
@@ -44,6 +48,7 @@ use tonic::{Response, Status};
 
 use crate::blobs::Blobs;
 use crate::clock;
+use crate::cluster::{Cluster, FRAME_BYTES_MAX};
 use crate::community::Community;
 use crate::config::Config;
 use crate::engine::{EngineHandle, Reader};
@@ -55,6 +60,7 @@ use crate::peers::Peers;
 use crate::repair::Repairs;
 use crate::secrets::Secrets;
 use crate::sessions::SessionStore;
+use crate::storage::Database;
 
 /// The result of a gRPC method.
 type RpcResult<T> = Result<Response<T>, Status>;
@@ -66,13 +72,16 @@ pub(crate) struct Shared {
     /// The coordinator's own key: it signs what others keep.
     pub(crate) identity: Identity,
     pub(crate) engine: EngineHandle,
+    pub(crate) database: Database,
+    /// None with SQLite.
+    pub(crate) cluster: Option<Cluster>,
     pub(crate) reader: Reader,
     pub(crate) hub: Arc<Hub>,
     pub(crate) metrics: SharedMetrics,
     pub(crate) blobs: Blobs,
     pub(crate) secrets: Secrets,
     pub(crate) repairs: Repairs,
-    pub(crate) callers: Callers,
+    pub(crate) callers: Arc<Callers>,
     pub(crate) peers: Peers,
     /// None if blobs only come whole.
     pub(crate) origin: Option<Origin>,
@@ -83,7 +92,7 @@ pub(crate) struct Shared {
     /// Wakes the task that copies reused results.
     pub(crate) reuse_started: Notify,
     /// What the engine was told last, to be shown.
-    pub(crate) is_paused: AtomicBool,
+    pub(crate) is_paused: Arc<AtomicBool>,
     pub(crate) started_at: Timestamp,
     /// Cancelled when the coordinator is about to stop.
     pub(crate) draining: CancellationToken,
@@ -108,6 +117,11 @@ impl Shared {
         }
     }
 
+    /// Whether this coordinator does the work that one of a grid is enough for.
+    pub(crate) fn is_leader(&self) -> bool {
+        self.cluster.as_ref().is_none_or(Cluster::is_leader)
+    }
+
     /// Where the coordinators of the project are, as hosts are told.
     pub(crate) fn coordinators(&self) -> Option<SignedCoordinators> {
         self.peers.coordinators(&self.identity, clock::now())
@@ -122,12 +136,19 @@ pub(crate) fn routes(shared: &Arc<Shared>) -> Routes {
     Routes::new(WorkServer::new(work::Work(share())).max_decoding_message_size(max))
         .add_service(JobsServer::new(Jobs(share())).max_decoding_message_size(max))
         .add_service(BlobsServer::new(blobs::BlobService(share())).max_decoding_message_size(max))
+        .add_service(
+            TransfersServer::new(transfers::Transfers(share())).max_decoding_message_size(max),
+        )
         .add_service(LedgerServer::new(ledger::Ledger(share())).max_decoding_message_size(max))
         .add_service(TrackerServer::new(discovery.clone()).max_decoding_message_size(max))
         .add_service(WhereaboutsServer::new(discovery).max_decoding_message_size(max))
         .add_service(
             PeersServer::new(peers::PeerService(share()))
                 .max_decoding_message_size(manyhands_swarm::MESSAGE_BYTES_MAX),
+        )
+        .add_service(
+            ClusterServer::new(cluster::ClusterService(share()))
+                .max_decoding_message_size(FRAME_BYTES_MAX),
         )
         .add_service(SiteServer::new(site::Site(share())).max_decoding_message_size(max))
         .add_service(AdminServer::new(Admin(share())).max_decoding_message_size(max))

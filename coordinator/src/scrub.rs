@@ -24,6 +24,7 @@ use crate::progress::{OnProgress, Phase, Progress};
 use crate::references::References;
 use crate::rpc::Shared;
 use crate::secrets::Secrets;
+use crate::storage::{Placement, blobs_beside};
 use crate::store::sqlite::{SqliteStore, check_database};
 use crate::watermark::Watermark;
 
@@ -44,9 +45,9 @@ pub struct Scrubbed {
     pub problems: Vec<String>,
 }
 
-/// The folder is not one that a coordinator has used.
+/// The folder is not one that a coordinator has used, or it does not hold its grid's database.
 #[derive(Debug, thiserror::Error)]
-#[error("{0} is not the data folder of a coordinator; to verify a backup, restore it")]
+#[error("{0}")]
 pub struct NotADataFolder(String);
 
 impl fmt::Display for Scrubbed {
@@ -61,9 +62,15 @@ impl fmt::Display for Scrubbed {
 /// If it is no data folder. Damage is part of the result.
 pub fn scrub(data: &Path, progress: OnProgress<'_>) -> Result<Scrubbed, NotADataFolder> {
     if !folder::is_data_folder(data) {
-        return Err(NotADataFolder(data.display().to_string()));
+        let advice = "is not the data folder of a coordinator; to verify a backup, restore it";
+        return Err(NotADataFolder(format!("{} {advice}", data.display())));
     }
-    let (blobs, mut found) = (Blobs::existing(&data.join(BLOBS)), Scrubbed::default());
+    if let Ok(Placement { database: Some(name), .. }) = Placement::read(data) {
+        let advice = "its leader verifies the ledger and the blobs in the background";
+        return Err(NotADataFolder(format!("this grid's database is {name}; {advice}")));
+    }
+    let blobs = blobs_beside(data).map_err(|error| NotADataFolder(error.to_string()))?;
+    let mut found = Scrubbed::default();
     let mut quarantined = Vec::new();
     for shard in 0..=u8::MAX {
         progress(Progress { phase: Phase::Blobs, done: shard.into(), total: SHARDS.into() });
@@ -77,17 +84,17 @@ pub fn scrub(data: &Path, progress: OnProgress<'_>) -> Result<Scrubbed, NotAData
                 Err(BlobError::NotHeld(_)) => {}
                 Err(BlobError::Damaged(_)) => quarantined.push(digest),
                 Err(error) => {
-                    found.problems.push(format!("{}: {error}", blobs.path(&digest).display()));
+                    found.problems.push(format!("{}: {error}", blobs.name(&digest)));
                 }
             }
         }
     }
     progress(Progress { phase: Phase::Database, done: 0, total: 1 });
-    let (problems, references) = check_records(data, &CancellationToken::new());
+    let (problems, references) = check_records(data, &blobs, &CancellationToken::new());
     let damage = references.map(|references| references.damage).unwrap_or_default();
     let explained: BTreeSet<_> = damage.iter().filter_map(|it| it.blob()).collect();
     let others = quarantined.iter().filter(|digest| !explained.contains(digest));
-    let others = others.map(|it| format!("{}: damaged, and quarantined", blobs.path(it).display()));
+    let others = others.map(|it| format!("{}: damaged, and quarantined", blobs.name(it)));
     // Jobs can share a blob, which is named once.
     let mut named = BTreeSet::new();
     let lost = damage.iter().filter(|it| it.blob().is_none_or(|blob| named.insert(blob)));
@@ -102,7 +109,11 @@ pub fn scrub(data: &Path, progress: OnProgress<'_>) -> Result<Scrubbed, NotAData
 }
 
 /// Checks all but the contents of blobs. Returns the problems that no repair can solve.
-fn check_records(data: &Path, stop: &CancellationToken) -> (Vec<String>, Option<References>) {
+fn check_records(
+    data: &Path,
+    blobs: &Blobs,
+    stop: &CancellationToken,
+) -> (Vec<String>, Option<References>) {
     let check = |name| {
         let stop = stop.clone();
         check_database(&data.join(name), move || stop.is_cancelled()).map_err(|it| it.to_string())
@@ -116,7 +127,7 @@ fn check_records(data: &Path, stop: &CancellationToken) -> (Vec<String>, Option<
         problems.extend(error.map(|error| format!("{COORDINATORS}: {error}")));
     }
     let references = check(DATABASE).and_then(|()| {
-        check_rows(data, &mut problems).map_err(|error| format!("{DATABASE}: {error}"))
+        check_rows(data, blobs, &mut problems).map_err(|error| format!("{DATABASE}: {error}"))
     });
     let references = references.map_err(|problem| problems.push(problem)).ok();
     (problems, references)
@@ -124,7 +135,11 @@ fn check_records(data: &Path, stop: &CancellationToken) -> (Vec<String>, Option<
 
 type AnyError = Box<dyn std::error::Error>;
 
-fn check_rows(data: &Path, problems: &mut Vec<String>) -> Result<References, AnyError> {
+fn check_rows(
+    data: &Path,
+    blobs: &Blobs,
+    problems: &mut Vec<String>,
+) -> Result<References, AnyError> {
     if !SqliteStore::is_current(&data.join(DATABASE))? {
         return Err("it is of an earlier release: start the coordinator once to update it".into());
     }
@@ -133,9 +148,20 @@ fn check_rows(data: &Path, problems: &mut Vec<String>) -> Result<References, Any
     problems.extend(watermark.check(&store).map(|loss| format!("{DATABASE}: {loss}")));
     problems.extend(check_key(data, &store).err().map(|error| format!("{KEY}: {error}")));
     problems.extend(check_ledger(&store).err().map(|error| format!("{DATABASE}: ledger: {error}")));
-    let (blobs, secrets) =
-        (Blobs::existing(&data.join(BLOBS)), Secrets::existing(data.join(SECRETS)));
-    Ok(References::collect(&store, &blobs, &secrets)?)
+    Ok(References::collect(&store, blobs, &Secrets::existing(data.join(SECRETS)))?)
+}
+
+/// The same for the background scrub. PostgreSQL checks its own pages.
+fn check_running(shared: &Shared) -> (Vec<String>, Option<References>) {
+    if shared.cluster.is_none() {
+        return check_records(&shared.config.data_dir, &shared.blobs, &shared.draining);
+    }
+    let check = || -> Result<References, AnyError> {
+        let store = shared.database.reader()?;
+        check_ledger(&store).map_err(|error| format!("ledger: {error}"))?;
+        Ok(References::collect(&store, &shared.blobs, &shared.secrets)?)
+    };
+    check().map_or_else(|error| (vec![error.to_string()], None), |found| (Vec::new(), Some(found)))
 }
 
 /// A changed letter makes another valid key. The database knows every key that it has run under.
@@ -167,11 +193,13 @@ pub(crate) async fn run(shared: Arc<Shared>) {
     let mut shard: u8 = stored.unwrap_or(0);
     loop {
         sleep(shared.config.blobs.scrub / SHARDS).await;
+        if !shared.is_leader() {
+            continue;
+        }
         verify_shard(&shared.blobs, shard).await;
         if shard == u8::MAX {
-            let (data, stop) = (shared.config.data_dir.clone(), shared.draining.clone());
-            let Ok((problems, references)) =
-                spawn_blocking(move || check_records(&data, &stop)).await
+            let checking = Arc::clone(&shared);
+            let Ok((problems, references)) = spawn_blocking(move || check_running(&checking)).await
             else {
                 return;
             };
@@ -193,7 +221,7 @@ pub(crate) async fn run(shared: Arc<Shared>) {
 
 async fn verify_shard(blobs: &Blobs, shard: u8) {
     let listing = blobs.clone();
-    let Ok(Ok(digests)) = spawn_blocking(move || listing.shard(shard)).await else {
+    let Ok(Ok(digests)) = spawn_blocking(move || listing.to_scrub(shard)).await else {
         return tracing::error!("cannot list {BLOBS}/{shard:02x}");
     };
     for digest in digests {
@@ -201,7 +229,7 @@ async fn verify_shard(blobs: &Blobs, shard: u8) {
         if let Ok(Err(BlobError::Io(error))) =
             spawn_blocking(move || verifying.verify(&digest)).await
         {
-            tracing::error!(file = %blobs.path(&digest).display(), %error, "cannot verify a blob");
+            tracing::error!(file = %blobs.name(&digest), %error, "cannot verify a blob");
         }
         sleep(began_at.elapsed() * REST_OVER_WORK).await;
     }

@@ -1,14 +1,17 @@
-//! The secrets of jobs with private inputs: a small file each, for this folder's owner only.
+//! The secrets of jobs with private inputs: a small file each, for this folder's owner only, or an
+//! encrypted row in a shared database.
 //!
 //! A secret is on disk before its job is submitted, so that no unit is ever leased without its keys. There is
 //! only one that fits a manifest, so keeping it twice changes nothing.
+
+mod sealed;
 
 use std::collections::BTreeMap;
 use std::fs;
 use std::io;
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
-use std::time::{Duration, UNIX_EPOCH};
+use std::time::SystemTime;
 
 use manyhands_core::base::digest::Digest;
 use manyhands_core::job::manifest::Manifest;
@@ -16,6 +19,7 @@ use manyhands_core::job::private::{InputKey, JobSecret};
 use manyhands_os::disk;
 use manyhands_proto::convert::{MANIFEST_BYTES_MAX, decode_manifest};
 
+pub(crate) use self::sealed::SealedSecrets;
 use crate::blobs::{BlobError, Blobs};
 use crate::clock;
 
@@ -37,8 +41,14 @@ impl Private {
 /// All secrets that this coordinator holds.
 #[derive(Clone, Debug)]
 pub(crate) struct Secrets {
-    root: PathBuf,
+    place: Arc<Place>,
     known: Arc<Mutex<BTreeMap<Digest, Private>>>,
+}
+
+#[derive(Debug)]
+enum Place {
+    Folder(PathBuf),
+    Database(Box<SealedSecrets>),
 }
 
 impl Secrets {
@@ -53,13 +63,50 @@ impl Secrets {
 
     /// Those in the folder `root`, which is not created.
     pub(crate) fn existing(root: PathBuf) -> Self {
-        Self { root, known: Arc::default() }
+        Self { place: Place::Folder(root).into(), known: Arc::default() }
     }
 
-    /// The job's secret, if its file has the one that the manifest commits to. Blocks.
-    pub(crate) fn verified(&self, manifest: &Digest, commitment: Digest) -> Option<JobSecret> {
-        let secret = JobSecret(fs::read(self.path(manifest)).ok()?.try_into().ok()?);
-        (secret.commitment() == commitment).then_some(secret)
+    /// Those in a shared database.
+    pub(crate) fn sealed(table: SealedSecrets) -> Self {
+        Self { place: Place::Database(table.into()).into(), known: Arc::default() }
+    }
+
+    /// The job's secret, if the stored one is what the manifest commits to. Blocks.
+    ///
+    /// # Errors
+    /// If the database cannot be asked.
+    pub(crate) fn verified(
+        &self,
+        manifest: &Digest,
+        commitment: Digest,
+    ) -> io::Result<Option<JobSecret>> {
+        Ok(self.get(manifest)?.filter(|secret| secret.commitment() == commitment))
+    }
+
+    fn get(&self, manifest: &Digest) -> io::Result<Option<JobSecret>> {
+        let bytes = match &*self.place {
+            Place::Folder(root) => fs::read(root.join(manifest.to_string())).ok(),
+            Place::Database(table) => table.get(manifest)?,
+        };
+        Ok(bytes.and_then(|bytes| bytes.try_into().ok()).map(JobSecret))
+    }
+
+    /// Stores all secrets in another place too. Blocks.
+    pub(crate) fn copy_to(&self, other: &Self) -> io::Result<()> {
+        for manifest in self.manifests()? {
+            self.get(&manifest)?.map(|secret| other.keep(&manifest, &secret)).transpose()?;
+        }
+        Ok(())
+    }
+
+    fn manifests(&self) -> io::Result<Vec<Digest>> {
+        match &*self.place {
+            Place::Folder(root) => {
+                let paths = disk::entries(root)?;
+                Ok(paths.iter().filter_map(|it| it.file_name()?.to_str()?.parse().ok()).collect())
+            }
+            Place::Database(table) => table.manifests(),
+        }
     }
 
     /// Keeps the secret of the job with that manifest; blocks until it is on disk.
@@ -67,8 +114,13 @@ impl Secrets {
     /// # Errors
     /// When it cannot be written.
     pub(crate) fn keep(&self, manifest: &Digest, secret: &JobSecret) -> io::Result<()> {
-        disk::replace(&self.path(manifest), &secret.0)?;
-        disk::sync_folder(&self.root)?;
+        match &*self.place {
+            Place::Folder(root) => {
+                disk::replace(&root.join(manifest.to_string()), &secret.0)?;
+                disk::sync_folder(root)?;
+            }
+            Place::Database(table) => table.put(manifest, &secret.0)?,
+        }
         self.all_known().remove(manifest);
         Ok(())
     }
@@ -90,7 +142,7 @@ impl Secrets {
         };
         let mut private = Private(None);
         if let Some(commitment) = described.draft().secret {
-            let Some(secret) = self.verified(manifest, commitment) else {
+            let Some(secret) = self.verified(manifest, commitment)? else {
                 blobs.raise_suspicion();
                 return Ok(private);
             };
@@ -104,31 +156,29 @@ impl Secrets {
         Ok(private)
     }
 
-    /// Removes the secrets of jobs for which `referred` is false, unless they came within the grace: a submission may be under
+    /// Removes the secrets of jobs for which `referred` is false, unless they came since `before`: a submission may be under
     /// way. Blocks.
     ///
     /// # Errors
     /// When the folder cannot be read, or a file not be removed.
     pub(crate) fn sweep(
         &self,
-        grace: Duration,
+        before: SystemTime,
         referred: impl Fn(&Digest) -> bool,
     ) -> io::Result<()> {
-        let before = clock::file_time().checked_sub(grace).unwrap_or(UNIX_EPOCH);
-        for entry in fs::read_dir(&self.root)? {
-            let entry = entry?;
-            let manifest = entry.file_name().to_str().and_then(|name| name.parse().ok());
-            let Some(manifest) = manifest.filter(|manifest| !referred(manifest)) else { continue };
-            if entry.metadata()?.modified()? < before {
-                fs::remove_file(entry.path())?;
+        for manifest in self.manifests()?.into_iter().filter(|manifest| !referred(manifest)) {
+            let is_removed = match &*self.place {
+                Place::Folder(root) => {
+                    let path = root.join(manifest.to_string());
+                    path.metadata()?.modified()? < before && fs::remove_file(path).map(|()| true)?
+                }
+                Place::Database(table) => table.remove(&manifest, clock::timestamp(before))?,
+            };
+            if is_removed {
                 self.all_known().remove(&manifest);
             }
         }
         Ok(())
-    }
-
-    fn path(&self, manifest: &Digest) -> PathBuf {
-        self.root.join(manifest.to_string())
     }
 
     fn all_known(&self) -> MutexGuard<'_, BTreeMap<Digest, Private>> {

@@ -14,6 +14,7 @@ use manyhands_proto::DESCRIPTORS;
 use manyhands_proto::identity::{KeyFileError, PublicKey};
 use manyhands_proto::invite::Invite;
 use tokio::net::TcpListener;
+use tokio::task::spawn_blocking;
 use tonic::service::Routes;
 
 use crate::blobs::BlobError;
@@ -24,14 +25,15 @@ use crate::layer::{limit_rate, limit_time, shed_load, trace};
 use crate::project::ProjectError;
 use crate::rpc::{self, Shared};
 use crate::site::{JobReader, Site, SiteError};
+use crate::storage::StorageError;
 use crate::store::sqlite::{OpenError, TransactionError};
-use crate::{allocator, monitor, repair, scrub, sweeper, ticker, watermark};
+use crate::{allocator, cluster, monitor, repair, scrub, sweeper, ticker, watermark};
 
 /// A coordinator that listens and is ready to serve. Dropped, it lets go of everything.
 #[derive(Debug)]
 pub struct Coordinator {
     shared: Arc<Shared>,
-    engine_thread: EngineThread,
+    backend: Backend,
     incoming: Incoming,
     /// Where a monitoring system asks, if that is wanted.
     monitor: Option<TcpListener>,
@@ -42,6 +44,26 @@ pub struct Coordinator {
     invite: Invite,
     /// The last to be let go of: while it is held, nobody else opens the data folder.
     folder: Folder,
+}
+
+/// What decides the commands.
+#[derive(Debug)]
+enum Backend {
+    Engine(EngineThread),
+    Cluster(cluster::Tasks),
+}
+
+impl Backend {
+    /// Waits for the end. No handle of the engine may be left.
+    async fn stop(self) -> Result<(), TransactionError> {
+        match self {
+            Self::Engine(thread) => spawn_blocking(|| thread.join()).await.unwrap_or(Ok(())),
+            Self::Cluster(tasks) => {
+                tasks.stop().await;
+                Ok(())
+            }
+        }
+    }
 }
 
 /// Why a coordinator does not run.
@@ -59,6 +81,9 @@ pub enum RunError {
     /// The database cannot be used.
     #[error(transparent)]
     Database(#[from] OpenError),
+    /// PostgreSQL or the bucket cannot be used, or does not fit the data folder.
+    #[error(transparent)]
+    Storage(StorageError),
     /// The blob store cannot be used.
     #[error(transparent)]
     Blobs(#[from] BlobError),
@@ -82,6 +107,9 @@ pub enum RunError {
     /// The configured public address is none.
     #[error("invalid `public` in the configuration: {0}")]
     Public(#[from] AddressError),
+    /// The address for other coordinators is none.
+    #[error("invalid `advertise` in the configuration: {0}")]
+    Advertise(AddressError),
     /// The TLS stack refuses to work.
     #[error("cannot set up TLS: {0}")]
     Tls(String),
@@ -100,6 +128,16 @@ pub enum RunError {
     /// The database could not be closed in order. Everything acknowledged is safe.
     #[error("the database was not closed in order: {0}")]
     Close(#[from] TransactionError),
+}
+
+impl From<StorageError> for RunError {
+    fn from(error: StorageError) -> Self {
+        match error {
+            StorageError::Folder(error) => Self::Folder(error),
+            StorageError::Key(error) => Self::Key(error),
+            other => Self::Storage(other),
+        }
+    }
 }
 
 /// Runs a coordinator until `shutdown`, then brings it to rest: no new connections, workers are
@@ -163,19 +201,10 @@ impl Coordinator {
     /// # Errors
     /// When the server fails or the database cannot be closed in order.
     pub async fn serve(self, shutdown: impl Future<Output = ()>) -> Result<(), RunError> {
-        let Self {
-            shared,
-            engine_thread,
-            incoming,
-            monitor,
-            site,
-            address,
-            key,
-            invite: _,
-            folder,
-        } = self;
+        let Self { shared, backend, incoming, monitor, site, address, key, invite: _, folder } =
+            self;
         let draining = shared.draining.clone();
-        let background = Background::start(&shared, &folder, monitor, site);
+        let background = Background::start(&shared, monitor, site);
         tracing::info!(%address, %key, "serving");
         let _announced = announce(&shared.config, address, key);
         let (served, has_failed) = {
@@ -210,10 +239,10 @@ impl Coordinator {
         shared.tasks.wait().await;
         // With its last owner gone, the engine decides what is in its mailbox and ends.
         drop(shared);
-        let closed = tokio::task::spawn_blocking(move || engine_thread.join()).await;
+        let closed = backend.stop().await;
         drop(folder);
         served?;
-        closed.unwrap_or(Ok(()))?;
+        closed?;
         if has_failed {
             return Err(RunError::Engine);
         }
@@ -241,12 +270,7 @@ struct Background {
 }
 
 impl Background {
-    fn start(
-        shared: &Arc<Shared>,
-        folder: &Folder,
-        monitor: Option<TcpListener>,
-        site: Option<Site>,
-    ) -> Self {
+    fn start(shared: &Arc<Shared>, monitor: Option<TcpListener>, site: Option<Site>) -> Self {
         let mut tasks = tokio::task::JoinSet::new();
         if let Some(listener) = monitor {
             tasks.spawn(http_server::serve(listener, monitor::router(Arc::clone(shared))));
@@ -254,12 +278,15 @@ impl Background {
         if let Some(site) = site {
             tasks.spawn(site.serve(Arc::clone(shared)));
         }
-        tasks.spawn(ticker::run(shared.engine.clone(), Arc::clone(&shared.hub)));
+        // In a cluster, the leader's term has the timer, and PostgreSQL looks after its own log.
+        if shared.cluster.is_none() {
+            tasks.spawn(ticker::run(shared.engine.clone(), Arc::clone(&shared.hub)));
+            tasks.spawn(watermark::run(Arc::clone(shared)));
+        }
         tasks.spawn(rpc::reuse::run(Arc::clone(shared)));
-        tasks.spawn(sweeper::run(Arc::clone(shared), folder.database()));
+        tasks.spawn(sweeper::run(Arc::clone(shared)));
         tasks.spawn(scrub::run(Arc::clone(shared)));
         tasks.spawn(repair::run(Arc::clone(shared)));
-        tasks.spawn(watermark::run(Arc::clone(shared)));
         Self { tasks }
     }
 

@@ -1,7 +1,7 @@
 //! Deletes jobs that the owner keeps no longer, and removes files that nothing refers to, now and then.
 
-use std::path::PathBuf;
 use std::sync::Arc;
+use std::time::UNIX_EPOCH;
 
 use manyhands_core::api::command::{Administer, Command, Delete, ExpiryMark};
 use manyhands_core::api::reply::Reply;
@@ -16,12 +16,16 @@ use crate::clock;
 use crate::engine::EngineError;
 use crate::references::{ReferenceError, References, listed};
 use crate::rpc::Shared;
-use crate::store::sqlite::SqliteStore;
 
 /// Runs until dropped.
-pub(crate) async fn run(shared: Arc<Shared>, database: PathBuf) {
+pub(crate) async fn run(shared: Arc<Shared>) {
     loop {
         tokio::time::sleep(shared.config.blobs.sweep).await;
+        let cache = shared.blobs.clone();
+        drop(tokio::task::spawn_blocking(move || cache.expire_cache()).await);
+        if !shared.is_leader() {
+            continue;
+        }
         if let Err(error) = retire(&shared).await {
             tracing::error!(%error, "jobs that are kept no longer are still there");
         }
@@ -29,17 +33,21 @@ pub(crate) async fn run(shared: Arc<Shared>, database: PathBuf) {
             tracing::error!(%error, "temporary outputs were not discarded");
         }
         let (blobs, secrets) = (shared.blobs.clone(), shared.secrets.clone());
-        let (grace, database) = (shared.config.blobs.grace, database.clone());
+        let (grace, database) = (shared.config.blobs.grace, shared.database.clone());
         let sweep = move || {
-            let store = SqliteStore::open_reader(&database)?;
+            let (began_at, store) = (clock::file_time(), database.reader()?);
             let references = References::collect(&store, &blobs, &secrets)?;
             if !references.damage.is_empty() {
                 blobs.raise_suspicion();
             }
             secrets
-                .sweep(grace, |manifest| references.may_need(manifest))
+                .sweep(began_at.checked_sub(grace).unwrap_or(UNIX_EPOCH), |manifest| {
+                    references.may_need(manifest)
+                })
                 .map_err(BlobError::Io)?;
-            Ok::<_, ReferenceError>(blobs.sweep(|digest| references.may_need(digest))?)
+            Ok::<_, ReferenceError>(
+                blobs.sweep_since(began_at, |digest| references.may_need(digest))?,
+            )
         };
         match tokio::task::spawn_blocking(sweep).await {
             Ok(Ok(Swept { removed: BlobStats { blobs, bytes }, left })) => {

@@ -1,6 +1,7 @@
 //! `manyhands coordinator`: run a grid.
 
 mod meter;
+mod migrate;
 mod upkeep;
 mod uploaded;
 
@@ -12,6 +13,7 @@ use manyhands_coordinator::{
     Config, ConfigError, Coordinator as Server, Network, RunError, SiteConfig,
 };
 
+use self::migrate::Storage;
 use self::upkeep::Action;
 use crate::context::{Context, shown};
 use crate::failure::Failure;
@@ -20,7 +22,7 @@ use crate::typed::typed;
 
 /// Run a coordinator, the server of a grid
 ///
-/// It keeps everything in one folder, and prints its address and key when it is ready.
+/// By default it keeps everything in one folder. It prints its address and key when it is ready.
 #[derive(Debug, Args)]
 #[command(
     after_help = "Example: manyhands coordinator --data grid --listen 0.0.0.0:7654",
@@ -29,12 +31,11 @@ use crate::typed::typed;
 pub(crate) struct Coordinator {
     #[command(subcommand)]
     action: Option<Action>,
-    /// The configuration file
-    #[arg(long, value_name = "FILE")]
-    config: Option<PathBuf>,
-    /// The data folder; it is made if it is missing [default: as in the configuration, or manyhands-data]
-    #[arg(long, value_name = "DIR")]
-    data: Option<PathBuf>,
+    #[command(flatten)]
+    storage: Storage,
+    /// Where other coordinators on the same database reach this one [default: the address of --listen]
+    #[arg(long, value_name = "HOST[:PORT]", env = "MANYHANDS_ADVERTISE")]
+    advertise: Option<String>,
     /// Address and port to listen on; port 0 takes a free one
     #[arg(long, value_name = "ADDR", value_parser = typed::<SocketAddr>)]
     listen: Option<SocketAddr>,
@@ -84,11 +85,8 @@ impl Coordinator {
 
     /// The file, with what the command line says on top.
     fn config(self) -> Result<Config, Failure> {
-        let mut config = match &self.config {
-            Some(path) => Config::load(path)?,
-            None => Config::in_folder(PathBuf::from("manyhands-data")),
-        };
-        config.data_dir = self.data.unwrap_or(config.data_dir);
+        let mut config = self.storage.config()?;
+        config.advertise = self.advertise.or(config.advertise);
         config.listen = self.listen.unwrap_or(config.listen);
         config.monitor = self.monitor.or(config.monitor);
         if let Some(listen) = self.site {

@@ -102,6 +102,15 @@ pub enum BackupError {
     /// The database cannot be copied.
     #[error("cannot copy `coordinator.db`: {0}")]
     Database(#[from] CopyError),
+    /// The folder's database is in PostgreSQL. An SQLite file that is still there is outdated.
+    #[error(
+        "this grid's database is {0}: back it up with pg_dump, or copy the stopped grid into a \
+         folder with `manyhands coordinator migrate --to`"
+    )]
+    Postgres(String),
+    /// The folder's bucket cannot be read.
+    #[error(transparent)]
+    Storage(#[from] crate::storage::StorageError),
     /// A blob cannot be written.
     #[error("cannot write to `blobs`: {0}")]
     Blobs(#[from] BlobError),

@@ -17,6 +17,7 @@ use crate::folder::{
     ACME, BLOBS, COMMUNITY, COORDINATORS, DATABASE, KEY, LOCK, RESTORING, SECRETS, SITE, STARTS,
     is_data_folder,
 };
+use crate::storage::{Placement, StorageError};
 
 /// Marks a backup from its first moment, and is held while one is written.
 const BACKUP_LOCK: &str = "backup.lock";
@@ -64,6 +65,9 @@ impl Source {
         let not_one = |missing| BackupError::NotOne { path: root.to_owned(), missing };
         if root.join(RESTORING).exists() {
             return Err(not_one(DATABASE));
+        }
+        if let Some(name) = Placement::read(root).map_err(StorageError::from)?.database {
+            return Err(BackupError::Postgres(name));
         }
         let is_live = is_data_folder(root);
         let lock = File::open(root.join(BACKUP_LOCK)).ok().filter(|_| !is_live);

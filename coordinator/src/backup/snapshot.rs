@@ -20,6 +20,7 @@ use crate::folder::{BLOBS, COMMUNITY, COORDINATORS, DATABASE, KEY, SECRETS, STAR
 use crate::progress::{OnProgress, Phase, Progress};
 use crate::references::{References, listed};
 use crate::secrets::Secrets;
+use crate::storage::{StorageError, blobs_beside};
 use crate::store::sqlite::{
     CopyError, SqliteStore, copy_closed_database, copy_database_with_progress,
 };
@@ -259,7 +260,7 @@ impl Copier<'_> {
 
     /// Copies the blobs that the copied database refers to.
     fn copy_blobs(&mut self, store: &SqliteStore) -> Result<(), BackupError> {
-        let from = Blobs::existing(&self.source.root.join(BLOBS));
+        let from = blobs_beside(&self.source.root)?;
         let secrets = Secrets::existing(self.files.join(SECRETS));
         let unreadable = |error: Box<dyn std::error::Error + Send + Sync>| BackupError::Read(error);
         for job in listed(store).map_err(|error| unreadable(error.into()))? {
@@ -295,12 +296,12 @@ impl Copier<'_> {
         if self.snapshot.catalogue.blobs.contains(&blob) {
             return Ok(());
         }
-        let (path, name) = (from.path(&blob), blob_name(&blob));
+        let name = blob_name(&blob);
         match self.blobs.verify(&blob) {
-            Ok(bytes) if fs::metadata(&path).is_ok_and(|file| file.len() == bytes) => {}
+            Ok(bytes) if from.size(&blob)? == Some(bytes) => {}
             Ok(_) => self.report(&name, "damaged or missing in the source; the backup's is intact"),
             Err(BlobError::NotHeld(_) | BlobError::Damaged(_)) => {
-                if let Err(reason) = self.write_blob(&path, blob)? {
+                if let Err(reason) = self.write_blob(from, blob)? {
                     self.report(&name, &format!("not copied: {reason}"));
                     return Ok(());
                 }
@@ -313,9 +314,21 @@ impl Copier<'_> {
 
     fn write_blob(
         &mut self,
-        from: &Path,
+        from: &Blobs,
         blob: Digest,
     ) -> Result<Result<(), Skipped>, BackupError> {
+        if from.remote().is_some() {
+            return match self.blobs.copy_from(from, &blob) {
+                Err(BlobError::NotHeld(_) | BlobError::Damaged(_)) => {
+                    Ok(Err("it is damaged or missing in the bucket".to_owned()))
+                }
+                bytes => {
+                    self.snapshot.copied.fresh_bytes += bytes.map_err(StorageError::from)?;
+                    Ok(Ok(()))
+                }
+            };
+        }
+        let from = &from.path(&blob);
         let Ok(bytes) = fs::metadata(from).map(|file| file.len()) else {
             return Ok(Err("it is missing".to_owned()));
         };

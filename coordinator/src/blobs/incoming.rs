@@ -52,6 +52,9 @@ impl Incoming {
         if actual != self.digest {
             return Err(BlobError::Mismatch { declared: self.digest, actual });
         }
+        if let Some(cached) = &self.blobs.shared.cached {
+            return self.blobs.upload(cached, self.file, self.digest, self.size_bytes);
+        }
         self.file.as_file().sync_all()?;
         let place = self.blobs.path(&self.digest);
         let _present = self.blobs.present();

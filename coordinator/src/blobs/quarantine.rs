@@ -8,6 +8,7 @@ use std::sync::PoisonError;
 use manyhands_core::base::digest::Digest;
 use manyhands_os::disk;
 
+use super::bucket::repeating;
 use super::{BlobError, Blobs, outboard};
 
 /// What reading a bad sector returns on Unix.
@@ -20,6 +21,12 @@ impl Blobs {
     /// [`BlobError::Damaged`], [`BlobError::NotHeld`], or the file system's.
     pub(crate) fn verify(&self, digest: &Digest) -> Result<u64, BlobError> {
         let path = self.path(digest);
+        if self.remote().is_some() {
+            if matches!(intact_size(&path, digest), Ok(None)) {
+                self.evict(digest);
+            }
+            return repeating(|| self.download(digest, &mut |_| Ok(())));
+        }
         if let Some(bytes) = intact_size(&path, digest)? {
             return Ok(bytes);
         }

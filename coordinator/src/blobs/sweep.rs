@@ -30,8 +30,20 @@ impl Blobs {
     /// # Errors
     /// When the file system fails; what was removed until then stays removed.
     pub fn sweep(&self, referred: impl Fn(&Digest) -> bool) -> Result<Swept, BlobError> {
+        self.sweep_since(clock::file_time(), referred)
+    }
+
+    /// The same with references that were read after `began_at`, however long ago that was.
+    pub(crate) fn sweep_since(
+        &self,
+        began_at: SystemTime,
+        referred: impl Fn(&Digest) -> bool,
+    ) -> Result<Swept, BlobError> {
+        let before = began_at.checked_sub(self.shared.grace).unwrap_or(UNIX_EPOCH);
+        if let Some(remote) = self.remote() {
+            return remote.sweep(clock::timestamp(before), referred);
+        }
         let mut swept = Swept::default();
-        let before = clock::file_time().checked_sub(self.shared.grace).unwrap_or(UNIX_EPOCH);
         self.for_each(|digest, metadata| {
             let is_removed = !referred(&digest)
                 && metadata.modified()? < before
@@ -47,8 +59,21 @@ impl Blobs {
 
     /// The blobs whose digests begin with this byte.
     pub(crate) fn shard(&self, first: u8) -> Result<Vec<Digest>, BlobError> {
+        if let Some(remote) = self.remote() {
+            return remote.digests(&format!("{first:02x}"));
+        }
         let paths = disk::entries(&self.shared.root.join(format!("{first:02x}")))?;
         Ok(paths.iter().filter_map(|path| digest_of(path)).collect())
+    }
+
+    /// The blobs of a shard that the background scrub reads. Reading a bucket costs money, so with
+    /// the first shard it is listed, and only the objects that are not as expected are read.
+    pub(crate) fn to_scrub(&self, first: u8) -> Result<Vec<Digest>, BlobError> {
+        match self.remote() {
+            Some(remote) if first == 0 => remote.unlisted(),
+            Some(_) => Ok(Vec::new()),
+            None => self.shard(first),
+        }
     }
 
     /// Removes the blob unless it was used since `before`.

@@ -4,9 +4,9 @@ use std::collections::BTreeSet;
 
 use manyhands_core::base::id::{JobId, VolunteerId};
 use manyhands_core::base::time::Timestamp;
-use rusqlite::{Connection, Result, Row, params};
+use manyhands_store::sql::{Queries as _, Result, Sql, params};
 
-use super::database::{count, rows};
+use super::database::count;
 
 /// What came of a job. It stays when the job is deleted.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -19,18 +19,17 @@ pub(crate) struct Paper {
 }
 
 /// Those of these jobs whose results everybody may see.
-pub(crate) fn published(db: &Connection, among: &[JobId]) -> Result<BTreeSet<JobId>> {
-    let (mut asked, mut found) =
-        (db.prepare_cached("select 1 from published where job = ?1")?, BTreeSet::new());
+pub(crate) fn published(db: &dyn Sql, among: &[JobId]) -> Result<BTreeSet<JobId>> {
+    let (sql, mut found) = ("select 1 from published where job = ?1", BTreeSet::new());
     for job in among {
-        found.extend(asked.exists([job.0.cast_signed()])?.then_some(*job));
+        found.extend(db.number(sql, [job.0.cast_signed()])?.map(|_| *job));
     }
     Ok(found)
 }
 
-pub(crate) fn publish(db: &Connection, job: JobId, is_public: bool) -> Result<()> {
+pub(crate) fn publish(db: &dyn Sql, job: JobId, is_public: bool) -> Result<()> {
     let sql = if is_public {
-        "insert or ignore into published values (?1)"
+        "insert into published values (?1) on conflict do nothing"
     } else {
         "delete from published where job = ?1"
     };
@@ -38,37 +37,34 @@ pub(crate) fn publish(db: &Connection, job: JobId, is_public: bool) -> Result<()
 }
 
 /// Says what came of a job; without a title, nothing did.
-pub(crate) fn cite(db: &Connection, paper: &Paper) -> Result<()> {
+pub(crate) fn cite(db: &dyn Sql, paper: &Paper) -> Result<()> {
     let job = paper.job.0.cast_signed();
     if paper.title.is_empty() {
         return db.execute("delete from paper where job = ?1", [job]).map(drop);
     }
-    let sql = "insert into paper values (?1, ?2, ?3, ?4) on conflict do update set title = ?2, address = ?3";
+    let sql = "insert into paper values (?1, ?2, ?3, ?4)
+               on conflict (job) do update set title = ?2, address = ?3";
     db.execute(sql, params![job, paper.title, paper.address, paper.at.0.cast_signed()]).map(drop)
 }
 
-pub(crate) fn of_job(db: &Connection, job: JobId) -> Result<Option<Paper>> {
-    Ok(rows(db, "select * from paper where job = ?1", [job.0.cast_signed()], paper)?.pop())
+pub(crate) fn of_job(db: &dyn Sql, job: JobId) -> Result<Option<Paper>> {
+    Ok(db.list("select * from paper where job = ?1", [job.0.cast_signed()], paper)?.pop())
 }
 
 /// The last fifty, the newest first; a paper stands there for each of its jobs.
-pub(crate) fn latest(db: &Connection) -> Result<Vec<Paper>> {
-    rows(db, "select * from paper order by at desc limit 50", [], paper)
+pub(crate) fn latest(db: &dyn Sql) -> Result<Vec<Paper>> {
+    db.list("select * from paper order by at desc limit 50", (), paper)
 }
 
 /// The last fifty that rest on a volunteer's work.
-pub(crate) fn helped_by(db: &Connection, volunteer: VolunteerId) -> Result<Vec<Paper>> {
-    let sql =
-        "select paper.* from helped join paper using (job) where volunteer = ?1 and results > 0
-               group by title order by at desc limit 50";
-    rows(db, sql, [volunteer.0.cast_signed()], paper)
+pub(crate) fn helped_by(db: &dyn Sql, volunteer: VolunteerId) -> Result<Vec<Paper>> {
+    let sql = "select * from paper where job in (
+                   select min(job) from helped join paper using (job)
+                   where volunteer = ?1 and results > 0 group by title)
+               order by at desc limit 50";
+    db.list(sql, [volunteer.0.cast_signed()], paper)
 }
 
-fn paper(row: &Row<'_>) -> Result<Paper> {
-    Ok(Paper {
-        job: JobId(count(row, 0)?),
-        title: row.get(1)?,
-        address: row.get(2)?,
-        at: Timestamp(count(row, 3)?),
-    })
+fn paper((job, title, address, at): (i64, String, String, i64)) -> Result<Paper> {
+    Ok(Paper { job: JobId(count(job)), title, address, at: Timestamp(count(at)) })
 }

@@ -2,9 +2,9 @@
 
 use manyhands_core::base::id::VolunteerId;
 use manyhands_core::store::Store as _;
-use rusqlite::{Connection, Result, params};
+use manyhands_store::sql::{Queries as _, Result, Sql, params};
 
-use super::database::{Community, count, rows};
+use super::database::{Community, count};
 use crate::engine::{EngineError, Reader};
 
 /// What a volunteer has chosen; empty is nothing.
@@ -14,35 +14,35 @@ pub(crate) struct Profile {
     pub(crate) team: String,
 }
 
-pub(crate) fn profile(db: &Connection, of: VolunteerId) -> Result<Profile> {
+pub(crate) fn profile(db: &dyn Sql, of: VolunteerId) -> Result<Profile> {
     let sql = "select name, team from profile where volunteer = ?1";
-    let mut found = rows(db, sql, [of.0.cast_signed()], |row| {
-        Ok(Profile { name: row.get(0)?, team: row.get(1)? })
-    })?;
-    Ok(found.pop().unwrap_or_default())
+    let found = db.one(sql, [of.0.cast_signed()], |(name, team)| Ok(Profile { name, team }));
+    Ok(found?.unwrap_or_default())
 }
 
 /// All who have chosen something.
-pub(crate) fn all(db: &Connection) -> Result<Vec<VolunteerId>> {
-    rows(db, "select volunteer from profile", [], |row| count(row, 0).map(VolunteerId))
+pub(crate) fn all(db: &dyn Sql) -> Result<Vec<VolunteerId>> {
+    db.list("select volunteer from profile", (), |(id,)| Ok(VolunteerId(count(id))))
 }
 
 /// Replaces what was chosen, also in the database's log. A team keeps the spelling that it has.
-pub(crate) fn choose(db: &Connection, of: VolunteerId, profile: &Profile) -> Result<()> {
+pub(crate) fn choose(db: &dyn Sql, of: VolunteerId, profile: &Profile) -> Result<()> {
     let of = of.0.cast_signed();
     if *profile == Profile::default() {
         db.execute("delete from profile where volunteer = ?1", [of])?;
     } else {
-        let sql = "insert or replace into profile
-                   values (?1, ?2, coalesce((select team from profile where team = ?3 and volunteer != ?1), ?3))";
+        let sql = "insert into profile values (?1, ?2, coalesce(
+                       (select min(team) from profile
+                        where lower(team) = lower(?3) and volunteer != ?1), ?3))
+                   on conflict (volunteer) do update set name = ?2, team = excluded.team";
         db.execute(sql, params![of, profile.name, profile.team])?;
     }
-    db.execute_batch("pragma wal_checkpoint(truncate)")
+    db.purge_log()
 }
 
 /// Its members have no team any more.
-pub(crate) fn dissolve(db: &Connection, team: &str) -> Result<()> {
-    db.execute("update profile set team = '' where team = ?1", [team]).map(drop)
+pub(crate) fn dissolve(db: &dyn Sql, team: &str) -> Result<()> {
+    db.execute("update profile set team = '' where lower(team) = lower(?1)", [team]).map(drop)
 }
 
 /// Takes back the choices of those among these whose hosts are all forgotten.
@@ -50,7 +50,7 @@ pub(crate) async fn forget_those_who_left(
     community: &Community,
     reader: &Reader,
     among: Vec<VolunteerId>,
-) -> Result<(), EngineError> {
+) -> std::result::Result<(), EngineError> {
     let left = reader.read(move |store| {
         let mut left = Vec::new();
         for volunteer in among {

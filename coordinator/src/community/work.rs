@@ -5,9 +5,9 @@ use std::collections::BTreeMap;
 use manyhands_core::base::id::{JobId, VolunteerId};
 use manyhands_core::base::time::Timestamp;
 use manyhands_core::credit::MicroCredits;
-use rusqlite::{Connection, Result, Row, params};
+use manyhands_store::sql::{Queries as _, Result, Sql, params};
 
-use super::database::{count, rows};
+use super::database::count;
 use super::people::Profile;
 use crate::store::sqlite::Payment;
 
@@ -65,8 +65,9 @@ impl Sums {
         self.rows += 1;
     }
 
-    /// Adds them to what is there, and drops periods that nobody is shown any more.
-    pub(crate) fn keep(&self, db: &Connection, now: Timestamp) -> Result<()> {
+    /// Adds them to what is there, and drops periods that nobody is shown any more. Does nothing
+    /// if the sums no longer end after `summed` rows: another coordinator was quicker.
+    pub(crate) fn keep(&self, db: &dyn Sql, summed: u64, now: Timestamp) -> Result<()> {
         let oldest = Period::day(now).0 - DAYS;
         let (mut work, mut helped) = (BTreeMap::new(), BTreeMap::new());
         for ([day, job, volunteer], sum) in &self.sums {
@@ -79,22 +80,29 @@ impl Sums {
             }
             plus(&mut helped, [volunteer, job.cast_signed()], *sum);
         }
-        let db = db.unchecked_transaction()?;
-        for (table, sums) in [("work", work), ("helped", helped)] {
-            let mut add = db.prepare_cached(&format!(
-                "insert into {table} values (?1, ?2, ?3, ?4)
-                 on conflict do update set credit = credit + ?3, results = results + ?4"
-            ))?;
-            for ([first, second], [credit, results]) in sums {
-                add.execute([first, second, credit, results])?;
+        db.atomically(|| {
+            let advance = "update summed set rows = rows + ?1 where rows = ?2";
+            if db.execute(advance, [self.rows, summed].map(u64::cast_signed))? == 0 {
+                return Ok(());
             }
-        }
-        for range in [[1, oldest], [-oldest, -1]] {
-            db.execute("delete from work where period between ?1 and ?2", range)?;
-        }
-        db.execute("update summed set rows = rows + ?1", [self.rows.cast_signed()])?;
-        db.commit()
+            add(db, ("work", "period, volunteer"), work)?;
+            add(db, ("helped", "volunteer, job"), helped)?;
+            for range in [[1, oldest], [-oldest, -1]] {
+                db.execute("delete from work where period between ?1 and ?2", range)?;
+            }
+            Ok(())
+        })
     }
+}
+
+fn add(db: &dyn Sql, (table, key): (&str, &str), sums: BTreeMap<[i64; 2], [i64; 2]>) -> Result<()> {
+    let sql = format!(
+        "insert into {table} values (?1, ?2, ?3, ?4) on conflict ({key}) do update
+         set credit = {table}.credit + ?3, results = {table}.results + ?4"
+    );
+    sums.into_iter().try_for_each(|([first, second], [credit, results])| {
+        db.execute(&sql, [first, second, credit, results]).map(drop)
+    })
 }
 
 fn plus<K: Ord>(sums: &mut BTreeMap<K, [i64; 2]>, key: K, more: [i64; 2]) {
@@ -103,25 +111,25 @@ fn plus<K: Ord>(sums: &mut BTreeMap<K, [i64; 2]>, key: K, more: [i64; 2]) {
 }
 
 /// How many rows of the ledger are in the sums.
-pub(crate) fn summed(db: &Connection) -> Result<u64> {
-    db.query_row("select rows from summed", [], |row| count(row, 0))
+pub(crate) fn summed(db: &dyn Sql) -> Result<u64> {
+    Ok(db.number("select rows from summed", ())?.unwrap_or(0))
 }
 
 /// Has all of the ledger added up again.
-pub(crate) fn clear(db: &Connection) -> Result<()> {
-    let db = db.unchecked_transaction()?;
-    db.execute_batch("delete from work; delete from helped; update summed set rows = 0")?;
-    db.commit()
+pub(crate) fn clear(db: &dyn Sql) -> Result<()> {
+    let statements = ["update summed set rows = 0", "delete from work", "delete from helped"];
+    db.atomically(|| statements.iter().try_for_each(|sql| db.execute(sql, ()).map(drop)))
 }
 
-pub(crate) fn of(db: &Connection, volunteer: VolunteerId, period: Period) -> Result<Work> {
+pub(crate) fn of(db: &dyn Sql, volunteer: VolunteerId, period: Period) -> Result<Work> {
     let sql = "select credit, results from work where period = ?1 and volunteer = ?2";
-    Ok(rows(db, sql, [period.0, volunteer.0.cast_signed()], work)?.pop().unwrap_or_default())
+    let key = [period.0, volunteer.0.cast_signed()];
+    Ok(db.one(sql, key, |(credit, results)| Ok(work(credit, results)))?.unwrap_or_default())
 }
 
 /// Credit of the last days, today last.
 pub(crate) fn days(
-    db: &Connection,
+    db: &dyn Sql,
     volunteer: VolunteerId,
     now: Timestamp,
 ) -> Result<Vec<MicroCredits>> {
@@ -130,67 +138,67 @@ pub(crate) fn days(
 }
 
 /// How many volunteers have more than this.
-pub(crate) fn above(db: &Connection, credit: MicroCredits) -> Result<u64> {
+pub(crate) fn above(db: &dyn Sql, credit: MicroCredits) -> Result<u64> {
     let sql = "select count(*) from work where period = 0 and volunteer > 0 and credit > ?1";
-    db.query_row(sql, [credit.0.cast_signed()], |row| count(row, 0))
+    Ok(db.number(sql, [credit.0.cast_signed()])?.unwrap_or(0))
 }
 
 /// How many jobs a volunteer has helped with, and the last ten.
-pub(crate) fn jobs(db: &Connection, volunteer: VolunteerId) -> Result<(u64, Vec<(JobId, Work)>)> {
+pub(crate) fn jobs(db: &dyn Sql, volunteer: VolunteerId) -> Result<(u64, Vec<(JobId, Work)>)> {
     let of = [volunteer.0.cast_signed()];
     let all = "select count(*) from helped where volunteer = ?1 and results > 0";
     let last = "select credit, results, job from helped where volunteer = ?1 and results > 0 order by job desc limit 10";
     Ok((
-        db.query_row(all, of, |row| count(row, 0))?,
-        rows(db, last, of, |row| Ok((JobId(count(row, 2)?), work(row)?)))?,
+        db.number(all, of)?.unwrap_or(0),
+        db.list(last, of, |(credit, results, job)| Ok((JobId(count(job)), work(credit, results))))?,
     ))
 }
 
 /// A page of volunteers, those with the most credit first: all who have any, or all of one team, or all with
 /// `sought` in their names.
 pub(crate) fn leaders(
-    db: &Connection,
+    db: &dyn Sql,
     period: Period,
     team: Option<&str>,
     sought: &str,
     skip: u32,
 ) -> Result<Vec<(VolunteerId, Profile, Work)>> {
-    let sql = if team.is_some() || !sought.is_empty() {
-        "select coalesce(credit, 0), coalesce(results, 0), profile.volunteer, name, team
-         from profile left join work on period = ?1 and work.volunteer = profile.volunteer
-         where (?2 is null or team = ?2) and instr(lower(name), lower(?3)) order by 1 desc, 3 limit ?4 offset ?5"
-    } else {
-        "select credit, results, volunteer, coalesce(name, ''), coalesce(team, '')
-         from (select * from work where period = ?1 and volunteer > 0 and credit > 0
-               order by credit desc, volunteer limit ?4 offset ?5)
-         left join profile using (volunteer) order by 1 desc, 3"
+    let leader = |(credit, results, id, name, team)| {
+        Ok((VolunteerId(count(id)), Profile { name, team }, work(credit, results)))
     };
-    rows(db, sql, params![period.0, team, sought, PAGE, skip], |row| {
-        Ok((
-            VolunteerId(count(row, 2)?),
-            Profile { name: row.get(3)?, team: row.get(4)? },
-            work(row)?,
-        ))
-    })
+    if team.is_none() && sought.is_empty() {
+        let sql = "select credit, results, volunteer, coalesce(name, ''), coalesce(team, '')
+                   from (select * from work where period = ?1 and volunteer > 0 and credit > 0
+                         order by credit desc, volunteer limit ?2 offset ?3) as page
+                   left join profile using (volunteer) order by 1 desc, 3";
+        return db.list(sql, params![period.0, PAGE, skip], leader);
+    }
+    let sql = "select coalesce(credit, 0), coalesce(results, 0), profile.volunteer, name, team
+               from profile left join work on period = ?1 and work.volunteer = profile.volunteer
+               where lower(team) = lower(coalesce(?2, team)) and instr(lower(name), lower(?3)) > 0
+               order by 1 desc, 3 limit ?4 offset ?5";
+    db.list(sql, params![period.0, team, sought, PAGE, skip], leader)
 }
 
 /// A page of teams with how many members each has, those whose members have the most credit first.
 pub(crate) fn teams(
-    db: &Connection,
+    db: &dyn Sql,
     period: Period,
     sought: &str,
     skip: u32,
 ) -> Result<Vec<(String, u64, Work)>> {
-    let sql = "select coalesce(sum(credit), 0), coalesce(sum(results), 0), team, count(*)
+    let sql = "select cast(coalesce(sum(credit), 0) as bigint),
+                      cast(coalesce(sum(results), 0) as bigint), team, count(*)
                from profile left join work on period = ?1 and work.volunteer = profile.volunteer
-               where team > '' and instr(lower(team), lower(?4)) group by team order by 1 desc, team limit ?2 offset ?3";
-    rows(db, sql, params![period.0, PAGE, skip, sought], |row| {
-        Ok((row.get(2)?, count(row, 3)?, work(row)?))
+               where team > '' and instr(lower(team), lower(?4)) > 0
+               group by team order by 1 desc, team limit ?2 offset ?3";
+    db.list(sql, params![period.0, PAGE, skip, sought], |(credit, results, team, members)| {
+        Ok((team, count(members), work(credit, results)))
     })
 }
 
-fn work(row: &Row<'_>) -> Result<Work> {
-    Ok(Work { credit: MicroCredits(count(row, 0)?), results: count(row, 1)? })
+fn work(credit: i64, results: i64) -> Work {
+    Work { credit: MicroCredits(count(credit)), results: count(results) }
 }
 
 #[cfg(test)]
@@ -200,7 +208,7 @@ mod tests {
 
     #[test]
     fn work_is_summed_by_period_and_team_without_what_was_taken_back() {
-        let db = Connection::open_in_memory().unwrap();
+        let db = rusqlite::Connection::open_in_memory().unwrap();
         db.execute_batch(include_str!("0001_start.sql")).unwrap();
         // The 23rd of a month.
         let now = Timestamp(1_798_000_000_000);
@@ -216,7 +224,7 @@ mod tests {
                 micro_credits,
                 results: micro_credits.signum(),
             });
-            sums.keep(&db, now).unwrap();
+            sums.keep(&db, summed(&db).unwrap(), now).unwrap();
         }
         let board = |period| {
             let leaders = leaders(&db, period, None, "", 0).unwrap();
@@ -225,7 +233,9 @@ mod tests {
         assert_eq!(board(Period::ALL), [(1, 122), (2, 7)]);
         assert_eq!(board(Period::month(now)), [(2, 7), (1, 2)]);
         assert_eq!(board(Period::day(now)), [(1, 2)]);
-        assert_eq!((summed(&db), jobs(&db, VolunteerId(3))), (Ok(6), Ok((0, Vec::new()))));
+        Sums { rows: 1, ..Sums::default() }.keep(&db, 5, now).unwrap();
+        assert_eq!(summed(&db).unwrap(), 6, "rows that were added already are not added again");
+        assert_eq!(jobs(&db, VolunteerId(3)).unwrap(), (0, Vec::new()));
         assert_eq!(
             days(&db, VolunteerId(2), now).unwrap().iter().rev().position(|it| it.0 == 7),
             Some(22)
@@ -240,7 +250,7 @@ mod tests {
             .unwrap();
         }
         let all = Work { credit: MicroCredits(129), results: 4 };
-        assert_eq!(of(&db, EVERYBODY, Period::ALL), Ok(all));
+        assert_eq!(of(&db, EVERYBODY, Period::ALL).unwrap(), all);
         assert_eq!(teams(&db, Period::ALL, "oW", 0).unwrap(), [("Owls".to_owned(), 3, all)]);
         assert_eq!(teams(&db, Period::ALL, "%", 0).unwrap(), []);
         assert_eq!(leaders(&db, Period::ALL, Some("owls"), "", 0).unwrap().len(), 3);

@@ -9,6 +9,21 @@ use serde::Deserialize;
 use super::Network;
 use super::quantity::{Size, Span};
 use super::site::WrittenSite;
+use crate::blobs::BucketUrl;
+use crate::store::sqlite::postgres::{DatabaseUrl, UrlError};
+
+/// A `postgres://` URL.
+#[derive(Debug, Deserialize)]
+#[serde(try_from = "String")]
+pub(super) struct Database(pub(super) DatabaseUrl);
+
+impl TryFrom<String> for Database {
+    type Error = UrlError;
+
+    fn try_from(text: String) -> Result<Self, UrlError> {
+        text.parse().map(Self)
+    }
+}
 
 /// The whole file.
 #[derive(Debug, Default, Deserialize)]
@@ -21,6 +36,12 @@ pub(super) struct Written {
     pub(super) public: Option<String>,
     /// Folder of the key, the database and the blobs.
     pub(super) data_dir: Option<PathBuf>,
+    /// A PostgreSQL database that replaces the folder's SQLite files.
+    pub(super) database: Option<Database>,
+    /// `host` or `host:port` at which other coordinators on that database reach this one.
+    pub(super) advertise: Option<String>,
+    /// Networks whose connections start with a PROXY protocol header.
+    pub(super) load_balancers: Vec<Network>,
     /// Speak without TLS. Only allowed when `listen` is a loopback address.
     pub(super) plain: Option<bool>,
     /// Announce key and port on the local network, by multicast DNS, so that `manyhands worker --join
@@ -87,6 +108,12 @@ pub(super) struct Blobs {
     pub(super) grace: Option<Span>,
     /// Largest blob accepted.
     pub(super) size_max: Option<Size>,
+    /// A bucket that replaces the folder's blobs.
+    pub(super) bucket: Option<BucketUrl>,
+    /// How much of it is cached in the folder.
+    pub(super) cache: Option<Size>,
+    /// Whether scientists transfer large files directly to and from it.
+    pub(super) presign: Option<bool>,
 }
 
 /// The table `[peers]`: large blobs come in pieces, which workers pass on to each other.

@@ -11,21 +11,25 @@ use manyhands_core::base::id::HostId;
 use manyhands_core::engine::Engine;
 use manyhands_core::schedule::host_tracker::Presence;
 use manyhands_core::store::StoreError;
+use manyhands_store::postgres::Commit;
 use tokio::sync::mpsc;
 
 use super::flush::{Answer, Ended, Flusher, Settled};
-use super::{Ask, EngineError};
+use super::writer::WriteStore;
+use super::{Ask, EngineError, pause_of};
 use crate::clock;
-use crate::store::sqlite::{SqliteStore, TransactionError, is_full};
+use crate::store::sqlite::{TransactionError, is_full};
 
 /// Work of one group at most, in items (a report, a renewal, a lease asked for). It bounds how
 /// long an answer waits for its neighbours: about 20 ms here.
 const GROUP_ITEMS_MAX: usize = 2_000;
 
+type Decided = (Vec<Reply>, Vec<Effect>, Option<Commit>);
+
 /// Owns the engine and the writing database connection, and commits commands in batches.
-pub(super) struct BatchCommitter {
+pub(super) struct BatchCommitter<S> {
     engine: Engine,
-    store: SqliteStore,
+    store: S,
     asks: mpsc::Receiver<Ask>,
     flusher: Flusher,
     /// What effects of earlier groups ask of the engine itself.
@@ -42,10 +46,10 @@ impl From<Ask> for (Command, Answer) {
     }
 }
 
-impl BatchCommitter {
+impl<S: WriteStore> BatchCommitter<S> {
     pub(super) fn new(
         engine: Engine,
-        store: SqliteStore,
+        store: S,
         asks: mpsc::Receiver<Ask>,
         flusher: Flusher,
     ) -> Self {
@@ -118,26 +122,28 @@ impl BatchCommitter {
                 _ => {}
             }
         }
-        let began_at = Instant::now();
+        let (began_at, mut commit) = (Instant::now(), None);
         let outcome = match self.transact(commands) {
-            Ok((replies, mut effects)) => {
+            Ok((replies, mut effects, pending)) => {
+                commit = pending;
                 self.wipe(replies.iter().any(is_forgotten));
                 effects.extend(self.catch_up());
                 Ok((replies, effects))
             }
             Err(failure) => {
-                let (database, commands) = (self.store.path(), answers.len());
+                let (database, commands) = (self.store.name(), answers.len());
                 tracing::error!(%failure, database, commands, "a group was not committed");
+                self.roll_back()?;
                 self.is_behind = true;
                 Err(failure.told())
             }
         };
-        self.flusher.pass(Settled { answers, outcome, began_at })
+        self.flusher.pass(Settled { answers, outcome, commit, began_at })
     }
 
     /// Who is told that they are forgotten is not to be found in the database's log either. It happens once to each host.
     fn wipe(&mut self, is_wanted: bool) {
-        if is_wanted && let Err(failure) = self.store.fold_in() {
+        if is_wanted && let Err(failure) = self.store.purge_log() {
             tracing::warn!(%failure, "what was forgotten stays in the database's log for a while");
         }
     }
@@ -154,23 +160,18 @@ impl BatchCommitter {
         })
     }
 
-    fn transact(&mut self, commands: Vec<Command>) -> Result<(Vec<Reply>, Vec<Effect>), Failure> {
-        let decided = self.begin_and_decide(commands);
-        if decided.is_err()
-            && let Err(failure) = self.store.rollback()
-        {
-            tracing::error!(%failure, "a transaction could not be rolled back");
-        }
-        decided
+    /// A connection to PostgreSQL that cannot roll back is lost, and its fence with it.
+    fn roll_back(&mut self) -> Result<(), Ended> {
+        let Err(failure) = self.store.rollback() else { return Ok(()) };
+        tracing::error!(%failure, "a transaction could not be rolled back");
+        if matches!(failure, TransactionError::Postgres(_)) { Err(Ended) } else { Ok(()) }
     }
 
-    fn begin_and_decide(
-        &mut self,
-        commands: Vec<Command>,
-    ) -> Result<(Vec<Reply>, Vec<Effect>), Failure> {
+    fn transact(&mut self, commands: Vec<Command>) -> Result<Decided, Failure> {
         let (mut replies, mut effects) = (Vec::with_capacity(commands.len()), Vec::new());
         self.store.begin()?;
         for command in commands {
+            pause_of(&command).map(|is_paused| self.store.set_paused(is_paused)).transpose()?;
             self.decide(command, &mut replies, &mut effects)?;
         }
         // What this group asks of the engine itself belongs to it: a unit that became valid is written as done at once.
@@ -178,8 +179,7 @@ impl BatchCommitter {
             self.decide(command, &mut replies, &mut effects)?;
         }
         self.flusher.begin();
-        self.store.commit()?;
-        Ok((replies, effects))
+        Ok((replies, effects, self.store.commit()?))
     }
 
     fn decide(

@@ -12,23 +12,25 @@ use std::time::Instant;
 
 use manyhands_core::api::effect::Effect;
 use manyhands_core::api::reply::Reply;
+use manyhands_store::postgres::Commit;
 use tokio::sync::{oneshot, watch};
 
-use super::{EngineError, news};
-use crate::hub::Hub;
+use super::{EngineError, Publish, news};
 use crate::metrics::SharedMetrics;
 
 /// Groups that may wait for a flush. The engine waits with one more, so that nobody's answer is long behind its decision.
 const GROUPS_MAX: usize = 1;
 
 /// Where a decided command's answer goes; nowhere for the engine's own.
-pub(super) type Answer = Option<oneshot::Sender<Result<Reply, EngineError>>>;
+pub(crate) type Answer = Option<oneshot::Sender<Result<Reply, EngineError>>>;
 
 /// What became of a group of commands, on its way to those who asked.
 #[derive(Debug)]
 pub(super) struct Settled {
     pub(super) answers: Vec<Answer>,
     pub(super) outcome: Result<(Vec<Reply>, Vec<Effect>), EngineError>,
+    /// With PostgreSQL: the transaction, which may still fail.
+    pub(super) commit: Option<Commit>,
     pub(super) began_at: Instant,
 }
 
@@ -55,15 +57,15 @@ pub(crate) struct OnDisk {
 pub(super) struct Ended;
 
 impl Flusher {
-    /// Starts the thread, which flushes this log.
+    /// Starts the thread, which flushes this log if there is one.
     pub(super) fn start(
-        log: File,
-        hub: Arc<Hub>,
+        log: Option<File>,
+        hub: Arc<impl Publish>,
         metrics: SharedMetrics,
     ) -> io::Result<(Self, OnDisk)> {
         let (groups, written) = sync_channel(GROUPS_MAX);
         let (told, flushed) = watch::channel(0);
-        let serve = move || run(&log, &written, &told, &hub, &metrics);
+        let serve = move || run(log.as_ref(), &written, &told, &*hub, &metrics);
         let thread = thread::Builder::new().name("flush".to_owned()).spawn(serve)?;
         let written = Arc::new(AtomicU64::new(0));
         let on_disk = OnDisk { written: Arc::clone(&written), flushed };
@@ -90,18 +92,23 @@ impl Flusher {
 }
 
 fn run(
-    log: &File,
+    log: Option<&File>,
     written: &Receiver<(u64, Settled)>,
     flushed: &watch::Sender<u64>,
-    hub: &Hub,
+    hub: &dyn Publish,
     metrics: &SharedMetrics,
 ) -> io::Result<()> {
     while let Ok(first) = written.recv() {
         let mut groups = vec![first];
         groups.extend(written.try_iter());
         // After a failure nobody knows what is on disk, and a second try may succeed without having written anything.
-        log.sync_data()?;
+        log.map(File::sync_data).transpose()?;
         for (group, settled) in groups {
+            if let Some(Err(error)) = settled.commit.as_ref().map(Commit::wait) {
+                tracing::error!(%error, "a commit may have failed");
+                metrics.failed();
+                return Err(io::Error::other(error));
+            }
             flushed.send_replace(group);
             settled.let_out(hub, metrics);
         }
@@ -110,7 +117,7 @@ fn run(
 }
 
 impl Settled {
-    fn let_out(self, hub: &Hub, metrics: &SharedMetrics) {
+    fn let_out(self, hub: &dyn Publish, metrics: &SharedMetrics) {
         match self.outcome {
             Ok((replies, effects)) => {
                 metrics.committed(&replies, &effects, self.began_at.elapsed());
@@ -118,7 +125,7 @@ impl Settled {
                 for (answer, reply) in self.answers.into_iter().zip(replies) {
                     tell(answer, Ok(reply));
                 }
-                hub.release(effects);
+                hub.publish(effects);
             }
             Err(error) => {
                 metrics.failed();
@@ -129,13 +136,18 @@ impl Settled {
 }
 
 /// Whoever asked may have gone away; what was decided stays decided.
-fn tell(answer: Answer, outcome: Result<Reply, EngineError>) {
+pub(crate) fn tell(answer: Answer, outcome: Result<Reply, EngineError>) {
     if let Some(answer) = answer {
         drop(answer.send(outcome));
     }
 }
 
 impl OnDisk {
+    /// For a database whose readers see only durable state.
+    pub(super) fn always() -> Self {
+        Self { written: Arc::default(), flushed: watch::channel(0).1 }
+    }
+
     /// Waits until everything that a reader may have seen until now is on disk.
     ///
     /// # Errors

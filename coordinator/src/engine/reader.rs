@@ -1,6 +1,7 @@
-//! Answers read-only queries from durable state, on a thread of its own.
+//! Answers read-only queries from durable state, on threads of its own.
 
 use std::io;
+use std::sync::{Arc, Mutex};
 use std::thread;
 
 use manyhands_core::query::{self, Answer, Query};
@@ -10,14 +11,18 @@ use tokio::sync::{mpsc, oneshot};
 use super::EngineError;
 use super::flush::OnDisk;
 use crate::clock;
-use crate::store::sqlite::SqliteStore;
+use crate::store::sqlite::SqlStore;
+use crate::store::sqlite::postgres::{DatabaseUrl, Postgres};
 
 /// Questions that may wait.
 const QUESTIONS_MAX: usize = 1_024;
 
-type Question = Box<dyn FnOnce(&SqliteStore) + Send>;
+/// Connections to PostgreSQL. Each query waits for a round trip, so one would limit the rate.
+const CONNECTIONS: usize = 4;
 
-/// Where questions are asked; clones share one connection that only reads. Whoever got a
+type Question = Box<dyn FnOnce(&SqlStore) + Send>;
+
+/// Where questions are asked; clones share the connections. Whoever got a
 /// command's answer from the engine finds its outcome here.
 #[derive(Debug, Clone)]
 pub(crate) struct Reader {
@@ -26,16 +31,23 @@ pub(crate) struct Reader {
 }
 
 impl Reader {
-    /// Starts the reader's thread, which ends with the last clone.
-    pub(super) fn open(store: SqliteStore, on_disk: OnDisk) -> io::Result<Self> {
-        let (questions, mut asked) = mpsc::channel::<Question>(QUESTIONS_MAX);
-        let serve = move || {
-            while let Some(question) = asked.blocking_recv() {
-                question(&store);
-            }
-        };
-        thread::Builder::new().name("reader".to_owned()).spawn(serve).map(drop)?;
+    /// Starts a thread for each connection. They end with the last clone.
+    pub(super) fn open(stores: Vec<SqlStore>, on_disk: OnDisk) -> io::Result<Self> {
+        let (questions, asked) = mpsc::channel::<Question>(QUESTIONS_MAX);
+        let asked = Arc::new(Mutex::new(asked));
+        for store in stores {
+            let asked = Arc::clone(&asked);
+            let next = move || asked.lock().ok()?.blocking_recv();
+            let serve = move || std::iter::from_fn(next).for_each(|question| question(&store));
+            thread::Builder::new().name("reader".to_owned()).spawn(serve).map(drop)?;
+        }
         Ok(Self { questions, on_disk })
+    }
+
+    /// Reads from PostgreSQL, which shows only what is durable.
+    pub(crate) fn shared(url: &DatabaseUrl) -> io::Result<Self> {
+        let stores = (0..CONNECTIONS).map(|_| SqlStore::new(Postgres::new(url)).erased());
+        Self::open(stores.collect(), OnDisk::always())
     }
 
     /// Asks one of the core's questions.
@@ -52,7 +64,7 @@ impl Reader {
     /// When the store fails or is closed.
     pub(crate) async fn read<T: Send + 'static>(
         &self,
-        rows: impl FnOnce(&SqliteStore) -> Result<T, StoreError> + Send + 'static,
+        rows: impl FnOnce(&SqlStore) -> Result<T, StoreError> + Send + 'static,
     ) -> Result<T, EngineError> {
         let found = self.read_unflushed(rows).await;
         self.on_disk.reached().await?;
@@ -65,7 +77,7 @@ impl Reader {
     /// When the store fails or is closed.
     pub(crate) async fn read_unflushed<T: Send + 'static>(
         &self,
-        rows: impl FnOnce(&SqliteStore) -> Result<T, StoreError> + Send + 'static,
+        rows: impl FnOnce(&SqlStore) -> Result<T, StoreError> + Send + 'static,
     ) -> Result<T, EngineError> {
         let (answer, answered) = oneshot::channel();
         let question: Question = Box::new(move |store| drop(answer.send(rows(store))));

@@ -7,6 +7,8 @@ use manyhands_core::base::time::Timestamp;
 use manyhands_core::store::Store as _;
 
 use super::*;
+use crate::hub::Hub;
+use crate::store::sqlite::SqliteStore;
 
 struct Fixture {
     dir: tempfile::TempDir,

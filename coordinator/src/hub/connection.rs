@@ -129,6 +129,17 @@ impl HostConnections {
         }
     }
 
+    pub(super) fn refill_all(&mut self) {
+        self.epoch += 1;
+        self.hosts.keys().for_each(|host| self.refill(*host));
+    }
+
+    pub(super) fn supersede(&self, host: HostId) {
+        if let Some(entry) = self.hosts.get(&host) {
+            entry.superseded.cancel();
+        }
+    }
+
     pub(super) fn turn(&self, host: HostId) {
         if let Some(entry) = self.hosts.get(&host)
             && entry.turns.try_send(()).is_err()

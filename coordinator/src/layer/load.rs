@@ -18,6 +18,9 @@ use super::{Request, Response};
 const STREAMS: [&str; 3] =
     ["/manyhands.v1.Work/Attach", "/manyhands.v1.Blobs/Put", "/manyhands.v1.Peers/Exchange"];
 
+/// Calls that may first move a whole blob within or out of a bucket. Its client bounds them.
+const TRANSFERS: [&str; 2] = ["/manyhands.v1.Blobs/Get", "/manyhands.v1.Transfers/FinishPut"];
+
 /// Refuses a call at once when `requests_max` are in progress. A stream counts until its first
 /// answer.
 pub(crate) fn shed_load(inner: Services, requests_max: usize) -> Services {
@@ -32,7 +35,8 @@ pub(crate) fn shed_load(inner: Services, requests_max: usize) -> Services {
 /// Gives up on a call that has no first answer within `limit`.
 pub(crate) fn limit_time(inner: Services, limit: Duration) -> Services {
     Services::new(service_fn(move |request: Request| {
-        let service = match STREAMS.contains(&request.uri().path()) {
+        let path = request.uri().path();
+        let service = match STREAMS.contains(&path) || TRANSFERS.contains(&path) {
             true => Either::Left(inner.clone().map_err(BoxError::from)),
             false => Either::Right(Timeout::new(inner.clone(), limit)),
         };

@@ -88,7 +88,7 @@ impl Callers {
     }
 
     /// All callers are looked up anew.
-    pub(super) fn forget_all(&self) {
+    pub(crate) fn forget_all(&self) {
         self.members.lock().unwrap_or_else(PoisonError::into_inner).clear();
     }
 

@@ -20,7 +20,8 @@ impl v1::site_server::Site for Site {
         let key = self.0.callers.member(&request).await?;
         let account = self.0.reader.read(move |store| store.account(&engine_key(key)));
         let is_invited = account.await.map_err(status::engine)?.is_some();
-        let link = self.0.sessions.link(key, is_invited, clock::now()).map_err(status::session)?;
+        let link =
+            self.0.sessions.link(key, is_invited, clock::now()).await.map_err(status::session)?;
         Ok(Response::new(v1::LoginReply { link }))
     }
 }

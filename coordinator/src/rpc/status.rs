@@ -83,7 +83,9 @@ pub(crate) fn engine(error: EngineError) -> Status {
 pub(crate) fn session(error: SessionError) -> Status {
     let code = match error {
         SessionError::NoSite => Code::FailedPrecondition,
-        SessionError::Full | SessionError::Entropy(_) => Code::Unavailable,
+        SessionError::Full | SessionError::Entropy(_) | SessionError::Database(_) => {
+            Code::Unavailable
+        }
     };
     Status::new(code, error.to_string())
 }

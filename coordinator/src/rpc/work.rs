@@ -1,6 +1,7 @@
 //! The volunteer's calls.
 
 mod claims;
+mod doubt;
 mod forgetting;
 mod hello;
 mod inputs;

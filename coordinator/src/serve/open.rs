@@ -1,9 +1,10 @@
 //! Opening a data folder: everything that must be in order before anybody is served.
 
 use std::io;
-use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, ToSocketAddrs as _, UdpSocket};
 use std::path::Path;
 use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
 use manyhands_core::account::invite;
@@ -14,16 +15,18 @@ use manyhands_core::base::key::Key;
 use manyhands_core::base::time::{Span, Timestamp};
 use manyhands_core::engine::Engine;
 use manyhands_core::store::Store as _;
-use manyhands_net::link::{Address, Bounds, Endpoint, Incoming, LoopbackAddr, server_config};
+use manyhands_net::link::{
+    Address, AddressError, Bounds, Endpoint, Incoming, LoopbackAddr, server_config,
+};
 use manyhands_proto::identity::{Identity, PublicKey};
 use manyhands_proto::invite::Invite;
 use tokio::net::TcpListener;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
-use super::{Coordinator, RunError};
-use crate::blobs::{BlobError, Blobs};
+use super::{Backend, Coordinator, RunError};
 use crate::clock;
+use crate::cluster::{Cluster, Node};
 use crate::community::Community;
 use crate::config::{Config, Suspension};
 use crate::engine::{EngineError, EngineHandle, OpenEngineError, Reader};
@@ -35,10 +38,11 @@ use crate::origin::Origin;
 use crate::peers::{Peers, Start};
 use crate::repair::Repairs;
 use crate::rpc::{Callers, Shared};
-use crate::secrets::Secrets;
 use crate::sessions::SessionStore;
 use crate::site::Site;
+use crate::storage::{Database, Storage};
 use crate::store::sqlite::SqliteStore;
+use crate::store::sqlite::postgres::DatabaseUrl;
 use crate::watermark::Watermark;
 use crate::{open_files, project, scrub, starts};
 
@@ -47,51 +51,45 @@ const HEARTBEATS: u32 = 3;
 
 pub(super) async fn open(config: Config) -> Result<Coordinator, RunError> {
     let folder = Folder::take(&config.data_dir)?;
-    let identity = Identity::load_or_create(&folder.key())?;
-    let started_at = clock::now();
-    let (given, kept) = (config.record.as_deref(), folder.coordinators());
-    let record = project::take_up(given, &kept, identity.public_key(), started_at)?;
+    let Storage { identity, database, blobs, secrets } = Storage::open(&config, &folder)?;
+    let (key, started_at) = (identity.public_key(), clock::now());
+    let record =
+        project::take_up(config.record.as_deref(), &folder.coordinators(), key, started_at)?;
     let start = starts::number(&folder.starts(), started_at)
         .map_err(|source| FolderError::Unusable { path: folder.starts(), source })?;
-    let store = SqliteStore::open(&folder.database())?;
-    if let Some(loss) = Watermark::read(&config.data_dir).check(&store) {
-        return Err(FolderError::Behind { path: folder.database(), loss }.into());
-    }
-    warn_of_losses(&config.data_dir, &store);
-    let blobs = open_blobs(&config, &folder)?;
-
-    let secrets = folder.secrets();
-    let secrets = Secrets::open(secrets.clone())
-        .map_err(|source| FolderError::Unusable { path: secrets, source })?;
-
-    let hosts_max = usize::try_from(config.limits.hosts_max).unwrap_or(usize::MAX);
-    let hub = Hub::new(hosts_max);
-    let metrics = SharedMetrics::default();
-    let engine = Engine::new(settings(&config), clock::entropy_seed()?);
-    let (engine, engine_thread) = EngineHandle::open(engine, store, &hub, Arc::clone(&metrics))?;
-    let reader = engine.reader(SqliteStore::open_reader(&folder.database())?);
-    let reader = reader.map_err(OpenEngineError::Thread)?;
-    admit_operator(&engine, &reader, identity.public_key()).await;
+    let store = database.url().is_none().then(|| open_store(&config, &folder)).transpose()?;
 
     let (incoming, address) = listen(&config, &identity).await?;
     let monitor = match config.monitor {
         Some(address) => Some(bind(address).await?),
         None => None,
     };
-    let invite = invite(&config, address, identity.public_key())?;
-    let (community, site) = site(&config, &folder, &engine, &invite).await?;
-    let callers = Callers::new(identity.public_key(), reader.clone());
-    let key = identity.public_key();
+    let invite = invite(&config, address, key)?;
+    let hosts_max = usize::try_from(config.limits.hosts_max).unwrap_or(usize::MAX);
+    let local = Local::new(hosts_max);
+    let (engine, reader, callers, cluster, backend) = match (store, database.url()) {
+        (Some(store), _) => local.start_engine(&config, store, (&database, key))?,
+        (None, url) => {
+            local.join_cluster(&config, url.ok_or(RunError::Engine)?, &identity, address)?
+        }
+    };
+    let (community, site) = site(&config, &database, &engine, &invite).await?;
+    admit_operator(&engine, &reader, key).await;
+
     let public = public_address(&config, &invite);
     let peers =
         Peers::new(&identity, public, record, hosts_max, Start { at: started_at, number: start });
     let percent = config.peers.budget_percent;
     let has_swarm = config.peers.share && !config.plain;
     let origin = has_swarm.then(|| Origin::new(&identity, peers.known(), blobs.clone(), percent));
+    let Local { hub, metrics, is_paused, draining } = local;
     let shared = Arc::new(Shared {
+        sessions: SessionStore::new(site.as_ref().map(Site::address), database.url()),
         config,
         identity,
         engine,
+        database,
+        cluster,
         reader,
         hub,
         metrics,
@@ -102,24 +100,111 @@ pub(super) async fn open(config: Config) -> Result<Coordinator, RunError> {
         peers,
         origin,
         community,
-        sessions: SessionStore::new(site.as_ref().map(Site::address)),
         notices: NoticeFeed::default(),
         reuse_started: tokio::sync::Notify::new(),
-        is_paused: false.into(),
+        is_paused,
         started_at,
-        draining: CancellationToken::new(),
+        draining,
         tasks: TaskTracker::new(),
     });
     leave_address(&folder, &invite);
-    Ok(Coordinator { shared, engine_thread, incoming, monitor, site, address, key, invite, folder })
+    Ok(Coordinator { shared, backend, incoming, monitor, site, address, key, invite, folder })
 }
 
-fn open_blobs(config: &Config, folder: &Folder) -> Result<Blobs, RunError> {
-    let blobs = Blobs::open(&folder.blobs(), config.blobs.size_bytes_max, config.blobs.grace);
-    blobs.map_err(|error| match error {
-        BlobError::Io(source) => FolderError::Unusable { path: folder.blobs(), source }.into(),
-        other => RunError::from(other),
-    })
+fn open_store(config: &Config, folder: &Folder) -> Result<SqliteStore, RunError> {
+    let store = SqliteStore::open(&folder.database())?;
+    if let Some(loss) = Watermark::read(&config.data_dir).check(&store) {
+        return Err(FolderError::Behind { path: folder.database(), loss }.into());
+    }
+    warn_of_losses(&config.data_dir, &store);
+    Ok(store)
+}
+
+/// What the services share with the engine or the cluster.
+struct Local {
+    hub: Arc<Hub>,
+    metrics: SharedMetrics,
+    is_paused: Arc<AtomicBool>,
+    draining: CancellationToken,
+}
+
+type Started = (EngineHandle, Reader, Arc<Callers>, Option<Cluster>, Backend);
+
+impl Local {
+    fn new(hosts_max: usize) -> Self {
+        let (metrics, is_paused, draining) = Default::default();
+        Self { hub: Hub::new(hosts_max), metrics, is_paused, draining }
+    }
+
+    fn start_engine(
+        &self,
+        config: &Config,
+        store: SqliteStore,
+        (database, key): (&Database, PublicKey),
+    ) -> Result<Started, RunError> {
+        let engine = Engine::new(settings(config), clock::entropy_seed()?);
+        let (engine, thread) =
+            EngineHandle::open(engine, store, &self.hub, Arc::clone(&self.metrics))?;
+        let reader = engine.reader(database.reader()?).map_err(OpenEngineError::Thread)?;
+        let callers = Arc::new(Callers::new(key, reader.clone()));
+        Ok((engine, reader, callers, None, Backend::Engine(thread)))
+    }
+
+    fn join_cluster(
+        &self,
+        config: &Config,
+        url: &DatabaseUrl,
+        identity: &Identity,
+        bound: SocketAddr,
+    ) -> Result<Started, RunError> {
+        let reader = Reader::shared(url).map_err(OpenEngineError::Thread)?;
+        let callers = Arc::new(Callers::new(identity.public_key(), reader.clone()));
+        let (cluster, engine, tasks) = Cluster::join(Node {
+            database: url.clone(),
+            address: advertised(config, url, bound)?.to_string(),
+            is_plain: config.plain,
+            identity: identity.clone(),
+            settings: settings(config),
+            hub: Arc::clone(&self.hub),
+            reader: reader.clone(),
+            callers: Arc::clone(&callers),
+            metrics: Arc::clone(&self.metrics),
+            is_paused: Arc::clone(&self.is_paused),
+            draining: self.draining.clone(),
+            drain: config.drain,
+        });
+        Ok((engine, reader, callers, Some(cluster), Backend::Cluster(tasks)))
+    }
+}
+
+/// Where other coordinators reach this one. Without a setting, and if it listens everywhere, that
+/// is the interface through which it reaches the database.
+fn advertised(config: &Config, url: &DatabaseUrl, bound: SocketAddr) -> Result<Address, RunError> {
+    if let Some(host) = &config.advertise {
+        return with_port(host, bound).map_err(RunError::Advertise);
+    }
+    let towards_database = || {
+        let server =
+            url.server()?.to_socket_addrs().ok()?.find(|it| it.is_ipv4() || bound.is_ipv6())?;
+        let any: IpAddr = if server.is_ipv4() {
+            Ipv4Addr::UNSPECIFIED.into()
+        } else {
+            Ipv6Addr::UNSPECIFIED.into()
+        };
+        // Connecting a UDP socket only chooses a route.
+        let socket = UdpSocket::bind((any, 0)).ok()?;
+        socket.connect(server).ok()?;
+        Some(SocketAddr::new(socket.local_addr().ok()?.ip(), bound.port()))
+    };
+    let found = bound.ip().is_unspecified().then(towards_database).flatten();
+    Ok(found.unwrap_or_else(|| reachable(bound)).into())
+}
+
+fn with_port(host: &str, bound: SocketAddr) -> Result<Address, AddressError> {
+    if let Ok(ip) = host.parse::<IpAddr>() {
+        return Ok(SocketAddr::new(ip, bound.port()).into());
+    }
+    host.parse().or_else(|_no_port| format!("{host}:{}", bound.port()).parse())
 }
 
 /// Each of these may be intended, so the coordinator starts.
@@ -135,19 +220,23 @@ fn warn_of_losses(data: &Path, store: &SqliteStore) {
 /// The site, if one is wanted. What people have said on an earlier one is opened even if not: they may ask to be forgotten.
 async fn site(
     config: &Config,
-    folder: &Folder,
+    database: &Database,
     engine: &EngineHandle,
     invite: &Invite,
 ) -> Result<(Option<Community>, Option<Site>), RunError> {
     let path = config.data_dir.join(COMMUNITY);
+    let community =
+        || database.url().map_or_else(|| Community::open(&path), |it| Ok(Community::shared(it)));
     let Some(site) = &config.site else {
-        return Ok((path.exists().then(|| Community::open(&path)).transpose()?, None));
+        return Ok((
+            (path.exists() || database.url().is_some()).then(community).transpose()?,
+            None,
+        ));
     };
     // Its own, so that no worker waits behind visitors.
-    let reader = engine.reader(SqliteStore::open_reader(&folder.database())?);
-    let reader = reader.map_err(OpenEngineError::Thread)?;
+    let reader = engine.reader(database.reader()?).map_err(OpenEngineError::Thread)?;
     let site = Site::open(site, &config.data_dir, bind(site.listen).await?, invite, reader)?;
-    Ok((Some(Community::open(&path)?), Some(site)))
+    Ok((Some(community()?), Some(site)))
 }
 
 /// What the engine is told of the configuration.
@@ -180,7 +269,7 @@ async fn listen(config: &Config, identity: &Identity) -> Result<(Incoming, Socke
         let tls = server_config(identity).map_err(|error| RunError::Tls(error.to_string()))?;
         Incoming::tls(listener, tls, bounds)
     };
-    Ok((incoming, address))
+    Ok((incoming.behind(config.balancers()), address))
 }
 
 /// What programs on this machine dial, or whoever `public` is written for.
@@ -191,17 +280,16 @@ fn invite(config: &Config, bound: SocketAddr, key: PublicKey) -> Result<Invite, 
     }
     let address: Address = match &config.public {
         None => near.to_string().parse()?,
-        Some(host) => match host.parse() {
-            Ok(address) => address,
-            Err(_no_port) => format!("{host}:{}", bound.port()).parse()?,
-        },
+        Some(host) => with_port(host, bound)?,
     };
     Ok(Invite::new(address, key, None))
 }
 
 /// Where others find this coordinator, if it knows: not if it listens everywhere and was not told.
+/// One of a cluster must be told, or it would draw all hosts to itself.
 fn public_address(config: &Config, invite: &Invite) -> Option<Address> {
-    let is_known = config.public.is_some() || !config.listen.ip().is_unspecified();
+    let is_known = config.public.is_some()
+        || (!config.listen.ip().is_unspecified() && config.database.is_none());
     match invite.endpoint() {
         Endpoint::Pinned { address, .. } if is_known => Some(address.clone()),
         _ => None,

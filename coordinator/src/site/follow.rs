@@ -59,7 +59,7 @@ async fn sum_up(ground: &Ground) -> Result<u64, EngineError> {
     }
     let rows = sums.rows;
     if rows > 0 {
-        ground.community.write(move |db| sums.keep(db, clock::now())).await?;
+        ground.community.write(move |db| sums.keep(db, summed, clock::now())).await?;
     }
     Ok(rows)
 }
@@ -69,8 +69,9 @@ pub(super) async fn changes(ground: &Ground) {
     let mut seen = None;
     loop {
         let now = clock::now();
-        ground.shared.sessions.sweep(now);
-        if let Ok(notices) = notices(ground, now).await {
+        if ground.shared.sessions.sweep(now).await.is_ok()
+            && let Ok(notices) = notices(ground, now).await
+        {
             ground.shared.notices.post(&notices);
         }
         if ground.version.receiver_count() == 0 {

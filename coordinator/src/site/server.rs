@@ -122,8 +122,9 @@ impl Site {
         let Some(community) = shared.community.clone() else { return };
         let ground = Arc::new(Ground::new(*setup, shared, community));
         let expiry = certificate.clone().map(|it| report_expiry(it, &ground.shared.metrics));
+        let (balancers, router) = (ground.shared.config.balancers(), routes::router(&ground));
         let serving =
-            http_server::serve_to(listener, routes::router(&ground), CONNECTIONS_MAX, certificate);
+            http_server::serve_behind(balancers, listener, router, CONNECTIONS_MAX, certificate);
         let renewing = OptionFuture::from(acme.map(|acme| Box::pin(acme.keep_renewed())));
         tokio::join!(
             serving,

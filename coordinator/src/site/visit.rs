@@ -19,7 +19,7 @@ use manyhands_net::link::Proof;
 use manyhands_proto::identity::PublicKey;
 use manyhands_proto::v1::jobs_server::Jobs as _;
 use manyhands_proto::v1::{WhyRequest, why_request::About};
-use rusqlite::Connection;
+use manyhands_store::sql::{self, Sql};
 use tokio::time::timeout;
 use tonic::Status;
 
@@ -28,7 +28,7 @@ use super::language::Words;
 use crate::clock;
 use crate::rpc::{Admin, Jobs, engine_key, status};
 use crate::sessions::Kind;
-use crate::store::sqlite::SqliteStore;
+use crate::store::sqlite::SqlStore;
 
 /// Longest form without files, and longest wait for it.
 const FORM_BYTES_MAX: usize = 32 << 10;
@@ -86,9 +86,9 @@ impl Visit {
 
     /// Finds out what takes waiting for.
     pub(super) async fn arrive(&mut self) -> Result<(), Status> {
-        if let Some(key) =
-            self.ground.shared.sessions.holder(Kind::Session, self.cookie("session"), clock::now())
-        {
+        let holder =
+            self.ground.shared.sessions.holder(Kind::Session, self.cookie("session"), clock::now());
+        if let Some(key) = holder.await.map_err(status::engine)? {
             self.who = self.identify(key).await?;
         }
         if self.header("content-type").starts_with("application/x-www-form-urlencoded") {
@@ -267,7 +267,7 @@ impl Visit {
     /// Reads the grid's rows.
     pub(super) async fn grid<T: Send + 'static>(
         &self,
-        rows: impl FnOnce(&SqliteStore) -> Result<T, StoreError> + Send + 'static,
+        rows: impl FnOnce(&SqlStore) -> Result<T, StoreError> + Send + 'static,
     ) -> Result<T, Status> {
         self.ground.setup.reader.read(rows).await.map_err(status::engine)
     }
@@ -275,7 +275,7 @@ impl Visit {
     /// Reads the site's own.
     pub(super) async fn community<T: Send + 'static>(
         &self,
-        rows: impl FnOnce(&Connection) -> rusqlite::Result<T> + Send + 'static,
+        rows: impl FnOnce(&dyn Sql) -> sql::Result<T> + Send + 'static,
     ) -> Result<T, Status> {
         self.ground.community.read(rows).await.map_err(status::engine)
     }
@@ -283,7 +283,7 @@ impl Visit {
     /// Changes them.
     pub(super) async fn change(
         &self,
-        rows: impl FnOnce(&Connection) -> rusqlite::Result<()> + Send + 'static,
+        rows: impl FnOnce(&dyn Sql) -> sql::Result<()> + Send + 'static,
     ) -> Result<(), Status> {
         self.ground.community.write(rows).await.map_err(status::engine)
     }

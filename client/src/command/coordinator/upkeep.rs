@@ -1,4 +1,4 @@
-//! What there is to do with a coordinator besides running it: backups, scrubs and pauses.
+//! What there is to do with a coordinator besides running it: backups, scrubs, migrations and pauses.
 
 use std::path::PathBuf;
 use std::time::Duration;
@@ -9,6 +9,7 @@ use manyhands_coordinator::scrub::scrub;
 use manyhands_proto::v1;
 
 use super::meter::Meter;
+use super::migrate::Migrate;
 use crate::context::{Context, shown};
 use crate::failure::Failure;
 use crate::operator::Grid;
@@ -23,6 +24,7 @@ pub(super) enum Action {
     Backup(Backup),
     Restore(Restore),
     Scrub(Scrub),
+    Migrate(Migrate),
     Pause(Pause),
     Resume(Resume),
 }
@@ -68,7 +70,7 @@ pub(super) struct Scrub {
 
 /// Give out no more work, for maintenance
 ///
-/// Workers finish what they have, and their results are taken. A coordinator that starts again is not paused.
+/// Workers finish what they have, and their results are taken. A restart ends the pause, unless the database is PostgreSQL.
 #[derive(Debug, Args)]
 #[command(after_help = "Example: manyhands coordinator pause --wait --data grid")]
 pub(super) struct Pause {
@@ -104,6 +106,16 @@ impl Action {
                 let hint = "a running coordinator repairs blobs, and `manyhands why job N` shows what is \
                             left; for a database or the key, restore a backup";
                 return fail_on(context, &found.problems, hint);
+            }
+            Self::Migrate(migrate) => {
+                let (said, problems) = migrate.run(&mut show)?;
+                drop(meter);
+                context.terminal.line(&said)?;
+                return fail_on(
+                    context,
+                    &problems,
+                    "everything else was copied; the grid repairs what it can",
+                );
             }
             Self::Pause(pause) => return pause.run(context).await,
             Self::Resume(Resume { grid }) => {
@@ -162,6 +174,7 @@ impl From<BackupError> for Failure {
             | BackupError::Overlap(..)
             | BackupError::Ahead { .. }
             | BackupError::Linked(_)
+            | BackupError::Postgres(_)
             | BackupError::Newer(_) => Self::bad_input(error.to_string()),
             _ => Self::failed(error.to_string()),
         }

@@ -12,8 +12,8 @@ use crate::context::{Context, shown};
 use crate::failure::Failure;
 use crate::signer::{self, Signer};
 use crate::terminal::plain;
-use manyhands_proto::identity::PublicKey;
 use manyhands_core::job::manifest::Manifest;
+use manyhands_proto::identity::PublicKey;
 
 /// Original inputs that are listed for one stage.
 const FILES_SHOWN: usize = 5;

@@ -11,6 +11,7 @@ use tokio::sync::oneshot;
 
 use super::*;
 use crate::hub::Hub;
+use crate::store::sqlite::SqliteStore;
 
 const PLENTY: u32 = 1 << 30;
 
@@ -39,7 +40,7 @@ fn enrol(n: u32) -> Command {
 
 /// Settles a group of enrolments and returns what each was told.
 fn settle(
-    committer: &mut BatchCommitter,
+    committer: &mut BatchCommitter<SqliteStore>,
     group: std::ops::Range<u32>,
 ) -> Vec<Result<Reply, EngineError>> {
     let (asks, answers): (Vec<_>, Vec<_>) = group
@@ -59,7 +60,7 @@ fn nothing_is_acknowledged_on_a_full_disk_and_service_continues_with_space() {
     let settings = Settings { open_enrolment: true, ..Settings::default() };
     let (_mailbox, asks) = mpsc::channel(1);
     let (flusher, _on_disk) =
-        Flusher::start(store.log().unwrap(), Hub::new(1), Arc::default()).unwrap();
+        Flusher::start(WriteStore::log(&store).unwrap(), Hub::new(1), Arc::default()).unwrap();
     let mut committer = BatchCommitter::new(Engine::new(settings, [7; 32]), store, asks, flusher);
     assert!(settle(&mut committer, 0..3).iter().all(Result::is_ok));
 
@@ -84,7 +85,7 @@ fn nothing_is_acknowledged_that_the_disk_did_not_take_and_the_engine_ends() {
     let store = SqliteStore::open(&dir.path().join("c.db")).unwrap();
     let settings = Settings { open_enrolment: true, ..Settings::default() };
     let log = std::fs::File::options().write(true).open("/dev/null").unwrap();
-    let (flusher, on_disk) = Flusher::start(log, Hub::new(1), Arc::default()).unwrap();
+    let (flusher, on_disk) = Flusher::start(Some(log), Hub::new(1), Arc::default()).unwrap();
     let (mailbox, asks) = mpsc::channel(10);
     let committer = BatchCommitter::new(Engine::new(settings, [7; 32]), store, asks, flusher);
     let told = (0..10).map(|n| {

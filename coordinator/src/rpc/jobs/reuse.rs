@@ -38,17 +38,18 @@ pub(super) async fn extend(
 
 /// Copies results for every job with a stored cursor, also after a restart. Runs until dropped.
 pub(crate) async fn run(shared: Arc<Shared>) {
+    let mut was_asked = false;
     loop {
-        let pending = shared.reader.read(|store| jobs_reusing(store)).await;
-        for (id, cursor) in pending.unwrap_or_default() {
+        let pending = match was_asked || shared.is_leader() {
+            true => shared.reader.read(|store| jobs_reusing(store)).await.unwrap_or_default(),
+            false => Vec::new(),
+        };
+        for (id, cursor) in pending {
             if let Err(error) = copy(&shared, id, cursor.source).await {
                 tracing::error!(job = %id, %error, "copying reused results failed and will be retried");
             }
         }
-        tokio::select! {
-            () = shared.reuse_started.notified() => {}
-            () = tokio::time::sleep(RECHECK) => {}
-        }
+        was_asked = tokio::time::timeout(RECHECK, shared.reuse_started.notified()).await.is_ok();
     }
 }
 

@@ -81,7 +81,8 @@ pub(super) async fn delete(
     let mut deleted = Vec::new();
     for stage in own {
         if stage.id == id || job(&jobs.0, stage.id).await?.needed_by().is_none() {
-            let delete = jobs.order(caller, stage.id, |job, by| Command::Delete(Delete { job, by }));
+            let delete =
+                jobs.order(caller, stage.id, |job, by| Command::Delete(Delete { job, by }));
             let Reply::Deleted = jobs.0.execute(delete.await?).await? else {
                 return Err(status::confused());
             };
@@ -99,7 +100,8 @@ pub(super) async fn adjust(jobs: &Jobs, caller: PublicKey, adjust: Adjust) -> Re
         open.push(adjust.job);
     }
     for stage in open {
-        let order = jobs.order(caller, stage, |job, by| Command::Adjust(Adjust { job, by, ..adjust }));
+        let order =
+            jobs.order(caller, stage, |job, by| Command::Adjust(Adjust { job, by, ..adjust }));
         let Reply::Adjusted = jobs.0.execute(order.await?).await? else {
             return Err(status::confused());
         };
@@ -133,7 +135,8 @@ pub(super) async fn retry(
     let mut all = 0;
     for (stage, raised) in stages.iter().zip(limits) {
         let raised = raised.unwrap_or_default();
-        let retry = jobs.order(caller, stage.id, |job, by| Command::Retry(Retry { job, by, raised }));
+        let retry =
+            jobs.order(caller, stage.id, |job, by| Command::Retry(Retry { job, by, raised }));
         let Reply::Retrying { units } = jobs.0.execute(retry.await?).await? else {
             return Err(status::confused());
         };

@@ -67,6 +67,7 @@ impl Session {
 
     pub(super) async fn send_claimed(&mut self, job: u64, claimed: Claimed) -> Result<(), Status> {
         let Claimed { leased, taken } = claimed;
+        self.sent.add(leased.leases.iter().map(|grant| grant.replica));
         let shared = Arc::clone(&self.shared);
         let leases = leases::leases(&shared, leased).await?;
         let taken = taken.iter().map(|unit| unit.index).collect();

@@ -116,6 +116,7 @@ async fn reconcile(
     host: &Host,
     held: &BTreeSet<ReplicaId>,
 ) -> Result<(), Status> {
+    session.sent.add(held.iter().copied());
     let forgotten = host.leases.iter().filter(|lease| !held.contains(&lease.replica));
     let given_back: Vec<_> =
         forgotten.map(|lease| ReplicaReport::unsigned(lease.replica, Outcome::Returned)).collect();

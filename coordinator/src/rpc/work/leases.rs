@@ -26,6 +26,7 @@ impl Session {
         if leased.leases.is_empty() {
             return Ok(());
         }
+        self.sent.add(leased.leases.iter().map(|grant| grant.replica));
         let mut jobs = Vec::new();
         for (job, manifest) in &leased.manifests {
             if self.named.insert(*job) {

@@ -47,7 +47,7 @@ impl Credit {
 pub(super) struct Batch {
     number: u64,
     /// Those that the engine decides, in this order.
-    decided: Vec<ReplicaId>,
+    pub(super) decided: Vec<ReplicaId>,
     /// Those that never came to the engine.
     refused: Vec<v1::RefusedReport>,
 }

@@ -26,6 +26,7 @@ use manyhands_proto::v1::worker_message::Message as In;
 use tokio::sync::{broadcast, mpsc, oneshot};
 use tonic::{Status, Streaming};
 
+use super::doubt::SentLeases;
 use super::reports::{Batch, Credit};
 use super::wishes::Wishes;
 use super::{claims, hello, reports};
@@ -76,6 +77,7 @@ pub(super) struct Session {
     outbound: Outbound,
     in_flight: FuturesOrdered<InFlight>,
     wishes: Wishes,
+    pub(super) sent: SentLeases,
     /// Jobs that were named to the worker, and have not ended since.
     pub(super) named: BTreeSet<JobId>,
     ended: broadcast::Receiver<JobId>,
@@ -115,15 +117,14 @@ pub(super) async fn serve(
         outbound,
         in_flight: FuturesOrdered::new(),
         wishes: Wishes::default(),
+        sent: SentLeases::default(),
         named: BTreeSet::new(),
         ended,
         probed_by: None,
     };
     session.come().await?;
     hello::welcome(&mut session, &host, greeting.held, greeting.claims).await?;
-    if hello::is_called(&session.shared, session.host).await? {
-        session.take_turn().await?;
-    }
+    session.take_turn_if_called().await?;
     let (engine, superseded) =
         (session.shared.engine.clone(), session.connection.superseded.clone());
     let ended = session.run(inbound).await;
@@ -144,7 +145,13 @@ impl Session {
         let mut notices = self.shared.notices.subscribe();
         let mut lost_blobs = self.shared.repairs.requests();
         loop {
-            let has_room = self.in_flight.len() < IN_FLIGHT_MAX;
+            if self.sent.is_due() && self.in_flight.is_empty() {
+                Box::pin(self.sent.reconcile(&self.shared, self.host)).await?;
+                // The lost reply may have been to its turn.
+                self.take_turn_if_called().await?;
+                self.ask().await?;
+            }
+            let has_room = self.in_flight.len() < IN_FLIGHT_MAX && !self.sent.is_due();
             let is_idle = self.in_flight.is_empty();
             tokio::select! {
                 () = superseded.cancelled() => return Err(superseded_status()),
@@ -222,6 +229,16 @@ impl Session {
         asked: Asked,
         answer: Result<Option<Reply>, EngineError>,
     ) -> Result<(), Status> {
+        if matches!(
+            (&asked, &answer),
+            (Asked::Work { .. } | Asked::Turn, Err(EngineError::InDoubt))
+        ) {
+            if matches!(asked, Asked::Work { .. }) {
+                self.wishes.granted(&self.connection, 0);
+            }
+            self.sent.doubt();
+            return Ok(());
+        }
         let reply = match (&asked, answer.map_err(status::engine)?) {
             // It is as if others had all of its units.
             (Asked::Claim(_), reply) => reply,
@@ -271,6 +288,7 @@ impl Session {
     }
 
     async fn acknowledge(&mut self, batch: Batch, outcomes: Vec<Reported>) -> Result<(), Status> {
+        self.sent.remove(&batch.decided);
         let credit_micro = self.credit.micro(&self.shared, self.host).await?;
         self.send(batch.acknowledged(outcomes, credit_micro)).await
     }
@@ -306,6 +324,9 @@ impl Session {
 
     /// Asks the engine for what is wished, unless that is done already.
     async fn ask(&mut self) -> Result<(), Status> {
+        if self.sent.is_due() {
+            return Ok(());
+        }
         let Some(count) = self.wishes.ask() else { return Ok(()) };
         let epoch = self.connection.epoch();
         let request = self.request(count);
@@ -339,6 +360,11 @@ impl Session {
         self.hand_in(request, Asked::Turn).await
     }
 
+    async fn take_turn_if_called(&mut self) -> Result<(), Status> {
+        let is_called = hello::is_called(&self.shared, self.host).await?;
+        if is_called { self.take_turn().await } else { Ok(()) }
+    }
+
     fn request(&self, count: u16) -> Command {
         let Self { host, block, outlook, .. } = *self;
         Command::Request(Request { host, count, block, outlook })
@@ -366,6 +392,7 @@ impl Session {
     }
 
     async fn abort(&mut self, replicas: Vec<ReplicaId>) -> Result<(), Status> {
+        self.sent.remove(&replicas);
         let replicas = replicas.into_iter().map(Into::into).collect();
         self.send(Out::Abort(v1::Abort { replicas })).await
     }

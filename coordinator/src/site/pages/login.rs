@@ -24,9 +24,8 @@ pub(in crate::site) async fn how(v: &Visit) -> Shown {
 
 /// A link by itself does nothing: another site could send the browser to one of its own, and previews follow links, too.
 pub(in crate::site) async fn ask(v: &Visit) -> Shown {
-    let who =
-        holder(v, v.ground.shared.sessions.holder(Kind::Ticket, v.field("ticket"), clock::now()))
-            .await?;
+    let key = v.ground.shared.sessions.holder(Kind::Ticket, v.field("ticket"), clock::now());
+    let who = holder(v, key.await.map_err(status::engine)?).await?;
     let name = who.account.map(|account| account.name).or_else(|| Some(who.machine?.1));
     let content = html! {
         h1 { (v.t("Sign in as")) " " bdi { (name.unwrap_or_default()) } }
@@ -38,9 +37,10 @@ pub(in crate::site) async fn ask(v: &Visit) -> Shown {
 
 pub(in crate::site) async fn enter(v: &Visit) -> Shown {
     let (sessions, now) = (&v.ground.shared.sessions, clock::now());
-    let who = holder(v, sessions.take(Kind::Ticket, v.field("ticket"), now)).await?;
-    sessions.take(Kind::Session, v.cookie("session"), now);
-    let session = sessions.issue(Kind::Session, who.key, now).map_err(status::session)?;
+    let key = sessions.take(Kind::Ticket, v.field("ticket"), now).await.map_err(status::engine)?;
+    let who = holder(v, key).await?;
+    sessions.take(Kind::Session, v.cookie("session"), now).await.map_err(status::engine)?;
+    let session = sessions.issue(Kind::Session, who.key, now).await.map_err(status::session)?;
     let first = match who.account.map(|account| account.rank) {
         Some(Some(_rank)) => "/operate",
         Some(None) => "/jobs?of=me",
@@ -50,7 +50,8 @@ pub(in crate::site) async fn enter(v: &Visit) -> Shown {
 }
 
 pub(in crate::site) async fn leave(v: &Visit) -> Shown {
-    v.ground.shared.sessions.take(Kind::Session, v.cookie("session"), clock::now());
+    let ended = v.ground.shared.sessions.take(Kind::Session, v.cookie("session"), clock::now());
+    ended.await.map_err(status::engine)?;
     Ok((v.set_cookie("session", ""), Redirect::to("/")).into_response())
 }
 
