@@ -19,13 +19,19 @@ groups:
         annotations:
           summary: The coordinator cannot write its database
           description: Its log says why. Nothing that was acknowledged is lost.
+      - alert: NoLeader
+        expr: sum by (job) (manyhands_leader) == 0
+        for: 1m
+        annotations:
+          summary: No coordinator of the cluster is the leader
+          description: Their logs say why. Workers keep their results until there is one.
       - alert: NobodyComputes
-        expr: manyhands_jobs_open > 0 and manyhands_hosts_connected == 0
+        expr: max by (job) (manyhands_jobs_open) > 0 and sum by (job) (manyhands_hosts_connected) == 0
         for: 1h
         annotations:
           summary: Jobs are open, and no host is connected
       - alert: NothingMoves
-        expr: sum(manyhands_units{state=~"waiting|begun"}) > 0 and rate(manyhands_reports_total{outcome="accepted"}[6h]) == 0
+        expr: sum by (job) (manyhands_units{state=~"waiting|begun"}) > 0 and sum by (job) (rate(manyhands_reports_total{outcome="accepted"}[6h])) == 0
         for: 6h
         annotations:
           summary: No result came for six hours, and units are left

@@ -8,6 +8,7 @@
 mod away;
 mod backups;
 mod bad_input;
+mod cluster;
 mod colluders;
 mod consent;
 mod coordinator_crash;

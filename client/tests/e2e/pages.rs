@@ -10,8 +10,19 @@ use tempfile::TempDir;
 use crate::examples::mersenne;
 use crate::process::{Process, stderr, stdout};
 
+const NEEDS_SERVERS: &str = "it needs servers; `deploy/cluster/check.sh` runs it";
+
 /// Commands that are not run here, and why.
-const LEFT_OUT: [(&str, &str); 24] = [
+const LEFT_OUT: [(&str, &str); 27] = [
+    (
+        "manyhands coordinator migrate --data grid --database postgres://grid@db/grid --blobs s3://science/grid",
+        NEEDS_SERVERS,
+    ),
+    ("manyhands coordinator --data grid --database postgres://grid@db/grid", NEEDS_SERVERS),
+    (
+        "manyhands coordinator migrate --data grid --database postgres://grid@db/grid --to grid-local",
+        NEEDS_SERVERS,
+    ),
     ("cargo run --release -- demo", "it builds the program; `demo` runs it"),
     ("cargo test --workspace", "it would run this test"),
     ("manyhands cc -o program.wasm program.c -lm", "it needs clang; the test `cc` compiles"),

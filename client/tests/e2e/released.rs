@@ -7,6 +7,7 @@ use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
 
+use manyhands_test_support::servers::{new_bucket, new_database};
 use serde_json::Value;
 
 use crate::colluders::is_out_for_good;
@@ -66,6 +67,45 @@ fn released_backup_restores_and_its_open_job_finishes() {
         let receipt = grid.receipt(JobNumber(4));
         assert_eq!(receipt["units"]["done"], receipt["units"]["total"], "{receipt}");
         assert_eq!(receipt["replicas"]["invalid"], 0, "{receipt}");
+    }
+}
+
+#[test]
+#[ignore = "needs servers: run deploy/cluster/check.sh"]
+fn released_folders_migrate_to_a_cluster_and_back() {
+    for release in releases() {
+        let dir = tempfile::tempdir().unwrap();
+        write_files(dir.path(), &files(&release));
+        let (data, database) = (dir.path().join("coordinator"), new_database());
+        let migrate =
+            ["coordinator", "migrate", "--data", data.to_str().unwrap(), "--database", &database];
+        let moved = run(dir.path(), &[&migrate[..], &["--blobs", &new_bucket()]].concat());
+        assert!(moved.status.success(), "{}", stderr(&moved));
+        for name in
+            ["blobs", "secrets", "coordinator.db", "coordinator.db-wal", "site.db", "site.db-wal"]
+        {
+            manyhands_os::disk::remove(&data.join(name)).unwrap();
+        }
+        let settings = fs::read_to_string(dir.path().join("coordinator.toml")).unwrap();
+        fs::write(
+            dir.path().join("coordinator.toml"),
+            format!("database = {database:?}\n{settings}"),
+        )
+        .unwrap();
+        let mut grid = start(dir);
+        assert_whole(&grid, &release);
+
+        grid.terminate_coordinator();
+        grid.ok(&[&migrate[..], &["--to", &grid.text("back")]].concat());
+        fs::remove_dir_all(&data).unwrap();
+        fs::rename(grid.path("back"), &data).unwrap();
+        fs::write(grid.path("coordinator.toml"), settings).unwrap();
+        grid.start_coordinator();
+        assert_whole(&grid, &release);
+        grid.ok(&["coordinator", "scrub", "--data", &grid.text("coordinator")]);
+        grid.restart_worker("ada");
+        grid.add_worker("grace", "grace", "");
+        grid.finish(JobNumber(4));
     }
 }
 
@@ -164,6 +204,10 @@ fn released() -> &'static Path {
 fn open(release: &Path) -> Grid {
     let dir = tempfile::tempdir().unwrap();
     write_files(dir.path(), &files(release));
+    start(dir)
+}
+
+fn start(dir: tempfile::TempDir) -> Grid {
     let grid = Grid::open(dir);
     let place = format!("127.0.0.1:{}", grid.port());
     for name in ["ada.toml", "profile/coordinator"] {

@@ -25,20 +25,28 @@ const NOW: Timestamp = Timestamp(1_700_000_000_000);
 pub(crate) fn lifecycles_per_s(batch: u32) -> f64 {
     let dir = tempfile::tempdir().unwrap();
     let mut store = SqliteStore::open(&dir.path().join("floor.db")).unwrap();
+    measure(batch, |steps| {
+        store.begin().unwrap();
+        steps.for_each(|writes| store.apply(writes).unwrap());
+        store.commit().unwrap();
+    })
+}
+
+/// Lifecycles a second, if `commit` writes the rows of each batch, step by step.
+pub(crate) fn measure(
+    batch: u32,
+    mut commit: impl FnMut(&mut dyn Iterator<Item = Vec<Write>>),
+) -> f64 {
     let mut head = Head::EMPTY;
     let began_at = Instant::now();
     for first in (0..LIFECYCLES).step_by(batch as usize) {
-        let units = first..first + batch;
-        store.begin().unwrap();
-        for step in 0..5 {
-            let writes = units.clone().map(|index| Write::PutUnit(unit(index, step)));
-            store.apply(writes.collect()).unwrap();
-        }
-        let grants = units.clone().flat_map(|index| [0, 1].map(|number| grant(index, number)));
+        let units = || first..first + batch;
+        let steps =
+            (0..5).map(|step| units().map(|index| Write::PutUnit(unit(index, step))).collect());
+        let grants = units().flat_map(|index| [0, 1].map(|number| grant(index, number)));
         let grants = grants.map(|entry| Write::AppendLedger(head.append(entry)));
-        let vouches = units.flat_map(|index| [0, 1].map(|number| vouch(index, number)));
-        store.apply(grants.chain(vouches).collect()).unwrap();
-        store.commit().unwrap();
+        let vouches = units().flat_map(|index| [0, 1].map(|number| vouch(index, number)));
+        commit(&mut steps.chain([grants.chain(vouches).collect()]));
     }
     f64::from(LIFECYCLES) / began_at.elapsed().as_secs_f64()
 }

@@ -35,8 +35,13 @@ impl Grid {
     }
 
     pub(crate) async fn with_site(dir: tempfile::TempDir, has_site: bool) -> Self {
+        Self::with(dir, |config| config.site = has_site.then(|| SiteConfig::on(config.listen)))
+            .await
+    }
+
+    pub(crate) async fn with(dir: tempfile::TempDir, change: impl FnOnce(&mut Config)) -> Self {
         let mut config = config(dir.path());
-        config.site = has_site.then(|| SiteConfig::on(config.listen));
+        change(&mut config);
         let coordinator = Box::pin(Coordinator::start(config)).await.unwrap();
         let site = coordinator.site().and_then(|site| site.split('/').nth(2)?.parse().ok());
         let address = format!("http://{}", coordinator.address());

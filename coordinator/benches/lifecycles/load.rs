@@ -74,7 +74,11 @@ impl Pace {
 
 /// Runs a job through 1,000 hosts for a while, as fast as it goes or at `rate` lifecycles a second.
 pub(crate) async fn run(replicas: u32, rate: Option<f64>) -> Outcome {
-    let load = Load::start(replicas, rate).await;
+    run_on(Grid::start(tempfile::tempdir().unwrap()).await, replicas, rate).await
+}
+
+pub(crate) async fn run_on(grid: Grid, replicas: u32, rate: Option<f64>) -> Outcome {
+    let load = Load::on(grid, replicas, rate).await;
     let lifecycles_per_s = load.during(tokio::time::sleep(LENGTH)).await;
     let run = Arc::clone(&load.run);
     load.stop().await;

@@ -12,10 +12,12 @@
 #![expect(clippy::cast_precision_loss, reason = "figures of a report")]
 
 mod backup;
+mod connections;
 mod floor;
 mod grid;
 mod load;
 mod memory;
+mod postgres;
 mod receipt;
 mod site;
 mod workflows;
@@ -50,6 +52,12 @@ fn main() {
     }
     if std::env::args().any(|argument| argument == "workflows") {
         return runtime().block_on(Box::pin(workflows::measure()));
+    }
+    if std::env::args().any(|argument| argument == "postgres") {
+        return postgres::measure();
+    }
+    if std::env::args().any(|argument| argument == "connections") {
+        return connections::measure();
     }
     receipt();
     if std::env::args().any(|argument| argument == "receipt") {

@@ -1,0 +1,31 @@
+#!/usr/bin/env bash
+# Validates this folder's files with their own tools, and their settings with the coordinator.
+# No container is started.
+#
+# Needs haproxy, docker-compose, kubernetes-validate with PyYAML, and a debug build.
+set -euo pipefail
+cd "$(dirname "$0")"
+manyhands=$PWD/../../target/debug/manyhands
+work=$(mktemp -d)
+trap 'rm -rf "$work"' EXIT
+
+haproxy -c -q -f haproxy.cfg
+kubernetes-validate --strict --quiet kubernetes.yaml
+DATABASE_PASSWORD=a AWS_ENDPOINT_URL=https://s3.example.org AWS_ACCESS_KEY_ID=b \
+    AWS_SECRET_ACCESS_KEY=c PUBLIC_HOST=grid.example.org BUCKET=s3://science/grid \
+    docker-compose -f compose.yaml config > "$work/compose.yaml"
+
+python3 - "$work" <<'PY'
+import pathlib, sys, yaml
+work = pathlib.Path(sys.argv[1])
+compose = yaml.safe_load((work / "compose.yaml").read_text())
+(work / "compose.toml").write_text(compose["configs"]["settings"]["content"])
+config_map = next(yaml.safe_load_all(open("kubernetes.yaml")))
+(work / "kubernetes.toml").write_text(config_map["data"]["coordinator.toml"])
+PY
+# A migration reads the settings, and then finds no grid.
+for settings in "$work"/*.toml; do
+    said=$("$manyhands" coordinator migrate --config "$settings" --data "$work/none" 2>&1 || true)
+    [[ $said == *"is not the data folder"* ]] || { echo "$said" >&2; exit 1; }
+done
+echo "haproxy.cfg, compose.yaml and kubernetes.yaml: ok"
