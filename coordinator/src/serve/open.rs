@@ -112,11 +112,12 @@ pub(super) async fn open(config: Config) -> Result<Coordinator, RunError> {
 }
 
 fn open_store(config: &Config, folder: &Folder) -> Result<SqliteStore, RunError> {
-    let store = SqliteStore::open(&folder.database())?;
+    let mut store = SqliteStore::open(&folder.database())?;
     if let Some(loss) = Watermark::read(&config.data_dir).check(&store) {
         return Err(FolderError::Behind { path: folder.database(), loss }.into());
     }
     warn_of_losses(&config.data_dir, &store);
+    store.checkpoint_in_background().map_err(OpenEngineError::Log)?;
     Ok(store)
 }
 

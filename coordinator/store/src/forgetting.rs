@@ -3,6 +3,7 @@
 use manyhands_core::store::StoreError;
 use rusqlite::{Connection, params};
 
+use super::checkpoint::Checkpointer;
 use super::codec::{backend, signed};
 use super::{SqliteStore, TransactionError, body};
 
@@ -16,6 +17,7 @@ impl SqliteStore {
     /// # Errors
     /// When the database fails. What was committed is safe even then.
     pub fn fold_in(&mut self) -> Result<(), TransactionError> {
+        let _alone = self.checkpointer.as_ref().map(Checkpointer::exclude);
         let fold = "pragma wal_checkpoint(truncate)";
         Ok(self.connection.query_row(fold, [], |_row| Ok(()))?)
     }

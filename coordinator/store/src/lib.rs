@@ -7,6 +7,7 @@
 //! [flushes the log itself](SqliteStore::log).
 
 mod body;
+mod checkpoint;
 mod codec;
 mod columns;
 mod copy;
@@ -30,6 +31,7 @@ use std::fs::File;
 use std::io;
 use std::path::Path;
 
+use checkpoint::Checkpointer;
 use manyhands_core::store::StoreError;
 use manyhands_os::advice;
 use recent::Recent;
@@ -46,6 +48,8 @@ pub use shown::Payment;
 pub struct SqlStore<C = sql::Connection> {
     connection: C,
     recent: Recent,
+    /// After the connection, which must be closed first.
+    checkpointer: Option<Checkpointer>,
 }
 
 /// A database file as the engine's store.
@@ -55,13 +59,14 @@ impl<C: sql::Sql + 'static> SqlStore<C> {
     /// The store in the database of this connection, which has its tables.
     #[must_use]
     pub fn new(connection: C) -> Self {
-        Self { connection, recent: Recent::default() }
+        Self { connection, recent: Recent::default(), checkpointer: None }
     }
 
     /// The same store, whichever database it is in.
     #[must_use]
     pub fn erased(self) -> SqlStore {
-        SqlStore { connection: Box::new(self.connection), recent: self.recent }
+        let Self { connection, recent, checkpointer } = self;
+        SqlStore { connection: Box::new(connection), recent, checkpointer }
     }
 
     /// The connection, for statements of one's own.
@@ -134,7 +139,20 @@ impl SqliteStore {
     /// # Errors
     /// When it is not; the transaction is then still open and to be rolled back.
     pub fn commit(&mut self) -> Result<(), TransactionError> {
-        Ok(self.connection.prepare_cached("commit")?.execute([]).map(drop)?)
+        self.connection.prepare_cached("commit")?.execute([])?;
+        self.checkpointer.iter().for_each(|it| it.committed(&self.connection));
+        Ok(())
+    }
+
+    /// From now on, another thread copies the write-ahead log into the database file.
+    ///
+    /// # Errors
+    /// When the file cannot be opened again, or the system gives no thread.
+    pub fn checkpoint_in_background(&mut self) -> Result<(), TransactionError> {
+        let started = Checkpointer::start(&self.connection, Path::new(self.path()));
+        self.checkpointer =
+            Some(started.map_err(|it| TransactionError::Flush(io::Error::other(it)))?);
+        Ok(())
     }
 
     /// From now on, what is committed survives a loss of power only once this log was flushed to disk. Another thread can do

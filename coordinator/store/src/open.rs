@@ -8,7 +8,7 @@ use rusqlite::config::DbConfig;
 use rusqlite::{Connection, OpenFlags, Transaction};
 use rusqlite_migration::{HookError, HookResult, M, Migrations};
 
-use super::{forgetting, ledger};
+use super::{checkpoint, forgetting, ledger};
 
 /// Marks a file as ours: "MHND".
 const APPLICATION_ID: i32 = 0x4d48_4e44;
@@ -184,10 +184,9 @@ fn prepare(connection: &mut Connection) -> Result<(), rusqlite::Error> {
     // What is overwritten or removed leaves no trace in the file, as those want who are forgotten. "fast" would leave it in
     // pages that become free as a whole (<https://sqlite.org/pragma.html#pragma_secure_delete>).
     connection.pragma_update(None, "secure_delete", true)?;
-    // 64 MiB of pages in memory, and a log that is folded in every 32 MiB or so: pages that
-    // change again and again are then written to the database file once.
+    // 64 MiB of pages in memory.
     connection.pragma_update(None, "cache_size", -65_536)?;
-    connection.pragma_update(None, "wal_autocheckpoint", 8_192)?;
+    connection.pragma_update(None, "wal_autocheckpoint", checkpoint::LOG_PAGES)?;
     connection.pragma_update(None, "journal_size_limit", 64 << 20)?;
     Ok(())
 }

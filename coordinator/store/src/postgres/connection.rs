@@ -168,6 +168,9 @@ pub(super) fn message(text: impl Into<String>) -> StoreError {
 fn describe(error: &tokio_postgres::Error) -> String {
     match (error.as_db_error(), error.source()) {
         (Some(error), _) => error.message().to_owned(),
+        (None, Some(cause)) if cause.to_string() == "password missing" => {
+            "it needs a password: set PGPASSWORD, or put it in the URL".to_owned()
+        }
         (None, Some(cause)) => format!("{error}: {cause}"),
         (None, None) => error.to_string(),
     }

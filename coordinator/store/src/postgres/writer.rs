@@ -8,6 +8,7 @@ mod cache;
 mod index;
 mod pipeline;
 mod reads;
+mod standing;
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -30,6 +31,7 @@ use self::cache::Cache;
 use self::index::{Index, set_member};
 pub use self::pipeline::Commit;
 use self::pipeline::Pipeline;
+use self::standing::StandingSample;
 use super::url::DatabaseUrl;
 use crate::codec::{signed, unit_key};
 use crate::sql::{Queries as _, Result, Value};
@@ -79,6 +81,7 @@ pub struct Writer {
 #[derive(Debug)]
 struct Memory {
     index: Index,
+    standing: StandingSample,
     last_ids: LastIds,
     head: Head,
     jobs: Cache<JobId, Job>,
@@ -86,6 +89,8 @@ struct Memory {
     /// The highest index of a job's units that has a row. Later ones need no lookup.
     last_units: Cache<JobId, u32>,
     hosts: Cache<HostId, Host>,
+    /// A hint: the host may have been forgotten since, which changes its key.
+    host_ids: Cache<Key, HostId>,
     parts: Cache<(JobId, HostId), HostJobStats>,
     accounts: Cache<Key, Account>,
     stored_bytes: Cache<Key, u64>,
@@ -99,12 +104,14 @@ impl Memory {
     fn load(store: &SqlStore<Pipeline>) -> Result<Self> {
         Ok(Self {
             index: Index::load(store.connection())?,
+            standing: StandingSample::default(),
             last_ids: store.last_ids()?,
             head: store.ledger_head()?,
             jobs: Cache::new(|_| 1 << 10),
             units: Cache::new(unit_bytes),
             last_units: Cache::new(|_| 0),
             hosts: Cache::new(|host| 512 + host.leases.len() * size_of::<Lease>()),
+            host_ids: Cache::new(|_| 0),
             parts: Cache::new(|_| 0),
             accounts: Cache::new(|account| account.name.len()),
             stored_bytes: Cache::new(|_| 0),
@@ -119,6 +126,7 @@ impl Memory {
         self.units.trim();
         self.last_units.trim();
         self.hosts.trim();
+        self.host_ids.trim();
         self.parts.trim();
         self.accounts.trim();
         self.stored_bytes.trim();
@@ -188,6 +196,8 @@ impl Writer {
             }
             Write::PutHost(host) => {
                 self.memory.last_ids.host = self.memory.last_ids.host.max(host.id.0);
+                self.memory.host_ids.offer(host.key, &host.id);
+                self.memory.standing.put(&host);
                 self.memory.hosts.set_dirty(host.id, *host);
             }
             Write::PutPart(part) => self.memory.parts.set_dirty((part.job, part.host), part),

@@ -7,7 +7,7 @@ use std::mem;
 use crate::sql::Result;
 
 /// Rows are evicted in two generations, each of about this size.
-const GENERATION_BYTES: usize = 32 << 20;
+const GENERATION_BYTES: usize = 64 << 20;
 
 /// See the module. It also remembers that a row does not exist.
 #[derive(Debug)]
@@ -51,6 +51,21 @@ impl<K: Copy + Ord, V: Clone> Cache<K, V> {
     /// Caches a row that the caller writes to the database.
     pub(super) fn set(&self, key: K, row: V) {
         self.insert(key, Some(row));
+    }
+
+    /// Caches a row that was just read from the database, if that evicts no other.
+    pub(super) fn offer(&self, key: K, row: &V) {
+        let rows = self.rows.borrow();
+        if rows.young_bytes < GENERATION_BYTES && !rows.young.contains_key(&key) {
+            drop(rows);
+            self.insert(key, Some(row.clone()));
+        }
+    }
+
+    /// The row, if it is cached.
+    pub(super) fn peek(&self, key: K) -> Option<V> {
+        let rows = self.rows.borrow();
+        rows.young.get(&key).or_else(|| rows.old.get(&key))?.clone()
     }
 
     /// Caches a row until [`Cache::drain_dirty`] hands it out.

@@ -77,6 +77,12 @@ impl Store for Writer {
         if self.last_unit(job)? < Some(from) {
             return Ok(Vec::new());
         }
+        // Auditors are drawn by sampling single units.
+        if limit == 1
+            && let Some(unit) = self.unit(job.unit(from))?
+        {
+            return Ok(vec![unit]);
+        }
         self.database()?.units(job, from, limit)
     }
 
@@ -145,6 +151,36 @@ impl Store for Writer {
         self.memory.hosts.get(id, || self.database()?.host(id))
     }
 
+    fn host_by_key(&self, key: &Key) -> Result<Option<Host>> {
+        let hinted = self.memory.host_ids.peek(*key).map(|id| self.host(id)).transpose()?;
+        match hinted.flatten().filter(|host| host.key == *key) {
+            Some(host) => Ok(Some(host)),
+            None => self.database()?.host_by_key(key),
+        }
+    }
+
+    /// A new leader reads all hosts, and then each of them asks for work.
+    fn hosts(&self, after: Option<HostId>, limit: usize) -> Result<Vec<Host>> {
+        let hosts = self.database()?.hosts(after, limit)?;
+        for host in &hosts {
+            self.memory.hosts.offer(host.id, host);
+            self.memory.host_ids.offer(host.key, &host.id);
+        }
+        Ok(hosts)
+    }
+
+    fn parties_of_standing(
+        &self,
+        compared_min: u32,
+        seen_since: Timestamp,
+        limit: usize,
+    ) -> Result<usize> {
+        match self.memory.standing.has(compared_min, seen_since, limit) {
+            true => Ok(limit),
+            false => self.database()?.parties_of_standing(compared_min, seen_since, limit),
+        }
+    }
+
     fn part(&self, job: JobId, host: HostId) -> Result<Option<HostJobStats>> {
         self.memory.parts.get((job, host), || self.database()?.part(job, host))
     }
@@ -173,12 +209,9 @@ impl Store for Writer {
         disputes_due(now: Timestamp, limit: usize) -> Vec<UnitId>;
         next_dispute_at() -> Option<Timestamp>;
         evidence(host: HostId) -> Option<Equivocation>;
-        host_by_key(key: &Key) -> Option<Host>;
-        hosts(after: Option<HostId>, limit: usize) -> Vec<Host>;
         hosts_of(volunteer: VolunteerId, limit: usize) -> Vec<HostId>;
         hosts_due(now: Timestamp, limit: usize) -> Vec<Host>;
         next_deadline_at() -> Option<Timestamp>;
-        parties_of_standing(compared_min: u32, seen_since: Timestamp, limit: usize) -> usize;
         parts(job: JobId, after: HostId, limit: usize) -> Vec<HostJobStats>;
         volunteer(id: VolunteerId) -> Option<Volunteer>;
         volunteer_by_name(name: &str) -> Option<Volunteer>;
