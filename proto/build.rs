@@ -20,6 +20,7 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
     tonic_prost_build::configure()
         .build_client(grpc)
         .build_server(grpc)
+        .codec_path("crate::codec::SmallBuffers")
         .bytes(".")
         // Ten times the size of the other orders.
         .boxed(".manyhands.slot.v1.Order.order.run")

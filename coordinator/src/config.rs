@@ -327,7 +327,7 @@ fn mean(written: Written) -> Config {
             message_bytes_max: usize::try_from(message).unwrap_or(usize::MAX),
             inline_bytes_max: limits.inline.map_or(16 << 10, |size| size.0),
             batch_max: limits.batch.unwrap_or(1_000),
-            hosts_max: limits.hosts.unwrap_or(10_000),
+            hosts_max: limits.hosts.unwrap_or(16_000),
             requests_max: limits.requests.unwrap_or(1_024),
             requests_per_s: limits.requests_per_s.unwrap_or(1_000),
             requests_burst: limits.requests_burst.unwrap_or(4_000),

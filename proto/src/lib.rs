@@ -28,6 +28,8 @@ pub mod generated {
 
 pub mod chosen;
 pub mod cluster;
+#[cfg(feature = "grpc")]
+mod codec;
 #[cfg(feature = "compat")]
 mod compat;
 pub mod convert;

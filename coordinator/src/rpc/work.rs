@@ -25,6 +25,7 @@ use manyhands_proto::convert::WireError;
 use manyhands_proto::identity::{COPIED_HOST, PublicKey};
 use manyhands_proto::v1;
 use tokio::sync::mpsc;
+use tokio_stream::StreamExt as _;
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::{Request, Response, Status, Streaming};
 
@@ -96,10 +97,10 @@ impl v1::work_server::Work for Work {
                 session::serve(shared, (key, block), inbound, outbound.clone()).await
             {
                 // A worker that is gone needs no reason.
-                drop(outbound.send(Err(status)).await);
+                drop(outbound.send(Box::new(Err(status))).await);
             }
         });
-        Ok(Response::new(Box::pin(ReceiverStream::new(messages))))
+        Ok(Response::new(Box::pin(ReceiverStream::new(messages).map(|boxed| *boxed))))
     }
 }
 

@@ -45,7 +45,8 @@ const PROCESS_BYTES: usize = 16;
 /// A stream that was told to drain ends when nothing was said for so long.
 const QUIET: Duration = Duration::from_millis(300);
 
-type Outbound = mpsc::Sender<Result<v1::CoordinatorMessage, Status>>;
+/// Boxed, because a channel allocates room for 32 messages at once.
+type Outbound = mpsc::Sender<Box<Result<v1::CoordinatorMessage, Status>>>;
 
 /// What an answer will be the answer to.
 pub(super) enum Asked {
@@ -88,7 +89,7 @@ pub(super) struct Session {
 type InFlight =
     std::pin::Pin<Box<dyn Future<Output = (Asked, Result<Option<Reply>, EngineError>)> + Send>>;
 
-/// Serves a stream to its end.
+/// Serves a stream to its end. Large steps are boxed, so that an idle host does not pay for them.
 pub(super) async fn serve(
     shared: Arc<Shared>,
     (key, block): (PublicKey, Option<AddressBlock>),
@@ -103,7 +104,8 @@ pub(super) async fn serve(
     };
     let process = greeting.process.iter().copied().take(PROCESS_BYTES).collect();
     let (host, connection) =
-        hello::register(&shared, engine_key(key), block, greeting.capabilities, process).await?;
+        Box::pin(hello::register(&shared, engine_key(key), block, greeting.capabilities, process))
+            .await?;
     let ended = shared.hub.ended();
     let mut session = Session {
         shared,
@@ -123,7 +125,7 @@ pub(super) async fn serve(
         probed_by: None,
     };
     session.come().await?;
-    hello::welcome(&mut session, &host, greeting.held, greeting.claims).await?;
+    Box::pin(hello::welcome(&mut session, &host, greeting.held, greeting.claims)).await?;
     session.take_turn_if_called().await?;
     let (engine, superseded) =
         (session.shared.engine.clone(), session.connection.superseded.clone());
@@ -157,10 +159,10 @@ impl Session {
                 () = superseded.cancelled() => return Err(superseded_status()),
                 () = dismissed.cancelled() => return Err(status::refused(&forgotten)),
                 message = inbound.message(), if has_room => match message? {
-                    Some(message) => self.take(message).await?,
+                    Some(message) => Box::pin(self.take(message)).await?,
                     None => break,
                 },
-                Some((asked, answer)) = self.in_flight.next() => self.answered(asked, answer).await?,
+                Some((asked, answer)) = self.in_flight.next() => Box::pin(self.answered(asked, answer)).await?,
                 Some(offer) = self.connection.offers.recv() => self.offered(offer).await?,
                 Some(()) = self.connection.turns.recv(), if has_room => self.take_turn().await?,
                 // Of those that it missed it is not told: it is a hint.
@@ -189,7 +191,7 @@ impl Session {
         }
         // The worker has nothing more to say, but may wait for answers.
         while let Some((asked, answer)) = self.in_flight.next().await {
-            self.answered(asked, answer).await?;
+            Box::pin(self.answered(asked, answer)).await?;
         }
         Ok(())
     }
@@ -421,7 +423,7 @@ impl Session {
     pub(super) async fn send(&mut self, message: Out) -> Result<(), Status> {
         let message = v1::CoordinatorMessage { message: Some(message) };
         let gone = |_unsent| Status::cancelled("the worker is gone");
-        self.outbound.send(Ok(message)).await.map_err(gone)
+        self.outbound.send(Box::new(Ok(message))).await.map_err(gone)
     }
 
     fn bounded(&self, field: &str, items: usize) -> Result<(), Status> {
