@@ -58,8 +58,14 @@ pub enum MigrateError {
     #[error("{} is not the data folder of a coordinator", .0.display())]
     NoGrid(PathBuf),
     /// The settings name nothing new.
-    #[error("there is nothing to move: name a new place with --database, --blobs or --to")]
+    #[error("there is nothing to move: the grid already is where --database and --blobs say")]
     Nothing,
+    /// The blobs are in another bucket than the one that is named.
+    #[error(
+        "this grid's blobs are in {0} already; to change the bucket, copy the grid into a folder \
+         with --to, and migrate that"
+    )]
+    OtherBucket(String),
     /// The target has data.
     #[error("{0} is not empty: a migration overwrites nothing")]
     Occupied(String),
@@ -109,10 +115,12 @@ struct Source {
 pub fn migrate(config: &Config, progress: OnProgress<'_>) -> Result<Migrated> {
     let source = Source::open(config)?;
     let target = config.database.as_ref().filter(|_| source.database.url().is_none());
-    let bucket = match &source.bucket {
-        Some(_) => existing_bucket(config, source.bucket.clone())?,
-        None => config.blobs.bucket.clone(),
-    };
+    let bucket = source.bucket.clone().or_else(|| config.blobs.bucket.clone());
+    if let Some(actual) =
+        source.bucket.as_ref().filter(|_| existing_bucket(config, bucket.clone()).is_err())
+    {
+        return Err(MigrateError::OtherBucket(actual.to_string()));
+    }
     if target.is_none() && bucket == source.bucket {
         return Err(MigrateError::Nothing);
     }
@@ -275,7 +283,8 @@ impl Source {
             Ok(rows)
         })?;
         // Autovacuum does this too, but only after a while.
-        drop(db.execute_batch("analyze"));
+        let names = transfer::ENGINE.iter().chain(&transfer::SITE).map(|table| table.name);
+        drop(db.execute_batch(&format!("analyze {}", names.collect::<Vec<_>>().join(", "))));
         Ok(rows)
     }
 }

@@ -1,9 +1,13 @@
 //! `manyhands watch`: a job's progress until it has ended.
 
+use std::time::Duration;
+
 use clap::Args;
 use manyhands::session::Session;
 use manyhands::workflow;
 use manyhands_proto::v1;
+use tokio::time::{Instant, sleep, timeout_at};
+use tonic::{Code, Status};
 
 use crate::context::Context;
 use crate::failure::Failure;
@@ -11,6 +15,10 @@ use crate::listing;
 use crate::progress::{Progress, is_over};
 use crate::terminal::{Style, plain};
 use crate::typed::typed;
+
+/// How long a lost connection is dialled again: enough for a restart or a failover.
+const RECONNECT_MAX: Duration = Duration::from_secs(30);
+const RECONNECT_EVERY: Duration = Duration::from_millis(500);
 
 /// Watch a job until it has ended
 #[derive(Debug, Args)]
@@ -36,18 +44,48 @@ pub(crate) async fn until_over(
     session: &Session,
     job: u64,
 ) -> Result<v1::Job, Failure> {
-    let mut progress = Progress::new(context.terminal);
-    let mut states = session.jobs().watch(v1::GetJobRequest { job }).await?.into_inner();
-    while let Some(job) = states.message().await? {
-        let job = workflow::total(&job);
-        progress.show(&job)?;
-        if is_over(&job) {
-            progress.finish();
-            return Ok(job);
+    let (mut progress, mut session) = (Progress::new(context.terminal), session.clone());
+    let mut lost_at = None;
+    loop {
+        let followed = async {
+            let mut states = session.jobs().watch(v1::GetJobRequest { job }).await?.into_inner();
+            while let Some(job) = states.message().await? {
+                lost_at = None;
+                let job = workflow::total(&job);
+                match progress.show(&job) {
+                    Ok(()) if !is_over(&job) => {}
+                    shown => return Ok(shown.map(|()| job)),
+                }
+            }
+            Err(Status::unavailable("the coordinator closed the stream"))
+        };
+        let status: Status = match followed.await {
+            Ok(ended) => {
+                progress.finish();
+                return ended;
+            }
+            Err(status) => status,
+        };
+        // A broken connection shows as any of these.
+        let lost = [Code::Unavailable, Code::Unknown, Code::Internal, Code::Cancelled];
+        if !lost.contains(&status.code()) {
+            return Err(status.into());
+        }
+        let deadline = *lost_at.get_or_insert_with(Instant::now) + RECONNECT_MAX;
+        session = timeout_at(deadline, reconnect(context)).await.map_err(|_late| {
+            Failure::failed(format!("lost the coordinator: {}", plain(status.message())))
+                .hint(format!("the job is not affected; `manyhands watch {job}` goes on"))
+        })?;
+    }
+}
+
+async fn reconnect(context: &Context) -> Session {
+    loop {
+        sleep(RECONNECT_EVERY).await;
+        if let Ok((session, _)) = Box::pin(context.session()).await {
+            return session;
         }
     }
-    Err(Failure::failed("the coordinator stopped telling of the job before its end")
-        .hint(format!("`manyhands watch {job}` goes on")))
 }
 
 /// The last line of a watched job; a failure when units failed.

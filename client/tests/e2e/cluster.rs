@@ -56,16 +56,19 @@ fn jobs_finish_through_a_rolling_restart() {
     let blocks = psql(&cluster.database, "select encode(block, 'hex') from host");
     assert_eq!(blocks, data_encoding::HEXLOWER.encode(&PUBLIC_CLIENT.octets()[..3]));
 
-    // A pause outlasts its leader.
+    // A pause and a watcher outlast every coordinator.
     let data = cluster.grid.text("coordinator");
     cluster.grid.ok(&["coordinator", "pause", "--data", &data]);
-    let old = cluster.leader();
-    cluster.terminate(old.node);
-    cluster.start_node(old.node);
     let job = submit_copies(&cluster.grid, "after the pause");
+    let watcher = cluster.grid.watch(job);
+    watcher.wait_for(|_| true);
+    for node in 0..NODES {
+        cluster.terminate(node);
+        cluster.start_node(node);
+    }
     assert!(cluster.grid.ok(&["jobs", &job.0.to_string()]).contains("paused"));
     cluster.grid.ok(&["coordinator", "resume", "--data", &data]);
-    cluster.grid.finish(job);
+    watcher.wait_for(|line| line.contains("is finished"));
 
     let server = variable("MANYHANDS_TEST_POSTGRES");
     let password = server.split([':', '@']).nth(2).unwrap();

@@ -244,7 +244,15 @@ fn failed(error: object_store::Error) -> BlobError {
 }
 
 fn describe(error: &object_store::Error) -> String {
-    redacted(&error.to_string(), CREDENTIALS.iter().filter_map(|name| std::env::var(name).ok()))
+    let secrets = CREDENTIALS.iter().filter_map(|name| std::env::var(name).ok());
+    let advice = match error {
+        object_store::Error::PermissionDenied { .. }
+        | object_store::Error::Unauthenticated { .. } => {
+            "; check AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and the bucket's policy"
+        }
+        _ => "",
+    };
+    redacted(&error.to_string(), secrets) + advice
 }
 
 /// Keeps only the code of an XML error, because S3 quotes the request and its credentials there.

@@ -17,7 +17,7 @@ pub(super) struct Storage {
     /// The configuration file
     #[arg(long, value_name = "FILE")]
     config: Option<PathBuf>,
-    /// The data folder; it is made if it is missing [default: as in the configuration, or manyhands-data]
+    /// The data folder [default: as in the configuration, or manyhands-data]
     #[arg(long, value_name = "DIR")]
     data: Option<PathBuf>,
     /// A PostgreSQL database, as postgres://USER@HOST/NAME; PGPASSWORD may have the password
@@ -105,9 +105,10 @@ impl Migrate {
 impl From<MigrateError> for Failure {
     fn from(error: MigrateError) -> Self {
         match error {
-            MigrateError::NoGrid(_) | MigrateError::Nothing | MigrateError::Occupied(_) => {
-                Self::bad_input(error.to_string())
-            }
+            MigrateError::NoGrid(_)
+            | MigrateError::Nothing
+            | MigrateError::OtherBucket(_)
+            | MigrateError::Occupied(_) => Self::bad_input(error.to_string()),
             _ => Self::failed(error.to_string()),
         }
     }

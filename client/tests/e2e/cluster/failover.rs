@@ -11,6 +11,9 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 use std::{env, fs};
 
+use manyhands_coordinator::store::sqlite::SqlStore;
+use manyhands_coordinator::store::sqlite::postgres::Postgres;
+use manyhands_core::store::invariant;
 use manyhands_proto::identity::Identity;
 use manyhands_test_support::servers::{crash_database, new_database};
 use nix::sys::signal::Signal;
@@ -74,7 +77,8 @@ impl Loaded {
         began_at.elapsed()
     }
 
-    /// Every job ends, and the ledger pays each acknowledged report exactly once.
+    /// Every job ends, the ledger pays each acknowledged report exactly once, and the store's
+    /// invariants hold.
     fn check(self) {
         let grid = &self.cluster.grid;
         for job in &self.jobs {
@@ -103,6 +107,8 @@ impl Loaded {
             "{}",
             grid.hosts()
         );
+        let store = SqlStore::new(Postgres::new(&self.cluster.database.parse().unwrap()));
+        invariant::check(&store).unwrap();
         println!("figure failover_acknowledged_reports {} reports", seen.acknowledged.len());
     }
 }
