@@ -1,10 +1,13 @@
 # Three coordinators, PostgreSQL and HAProxy on one machine, with a bucket elsewhere. This survives
 # the loss of a coordinator and allows rolling upgrades; it does not survive the loss of the machine.
 #
-#   manyhands project key coordinator.key && sudo chown 7654 coordinator.key
+#   manyhands project key coordinator.key && sudo chown 7654 coordinator.key   # only for a new grid
 #   $EDITOR .env        # the variables below
 #   docker compose up -d
 #   docker compose exec first manyhands invite --data /data --role scientist
+#
+# The key is the servers' own: do not use it as the project key. Commands with --data connect to
+# PUBLIC_HOST, so the containers must reach it.
 name: manyhands
 
 x-coordinator: &coordinator
@@ -38,7 +41,7 @@ services:
   third: *coordinator
 
   database:
-    image: docker.io/library/postgres:17
+    image: docker.io/library/postgres:15
     environment:
       POSTGRES_USER: grid
       POSTGRES_PASSWORD: ${DATABASE_PASSWORD:?}

@@ -1,12 +1,14 @@
 # Three coordinators on a PostgreSQL database and a bucket that exist already.
 #
-#   manyhands project key coordinator.key
+#   manyhands project key coordinator.key   # only for a new grid
 #   kubectl create secret generic manyhands-key --from-file=coordinator.key
 #   kubectl create secret generic manyhands-storage --from-env-file=storage.env
 #   kubectl apply -f kubernetes.yaml
 #   kubectl exec deploy/manyhands -- manyhands invite --data /data/grid --role scientist
 #
 # storage.env has MANYHANDS_DATABASE, AWS_ENDPOINT_URL, AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.
+# The key is the servers' own: do not use it as the project key. Commands with --data connect to
+# `public`, so the pods must reach it.
 apiVersion: v1
 kind: ConfigMap
 metadata:
