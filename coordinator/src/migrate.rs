@@ -136,19 +136,15 @@ pub fn migrate(config: &Config, progress: OnProgress<'_>) -> Result<Migrated> {
         migrated = copy_blobs(&source.blobs()?, &Blobs::beside(remote)?, progress)?;
     }
     progress(Progress { phase: Phase::Database, done: 0, total: 1 });
-    let placement = Placement {
-        database: database.url().map(ToString::to_string),
-        bucket,
-        is_migrating: target.is_some(),
-    };
     if let Some(url) = target {
-        migrated.rows = source.import(url, &placement)?;
+        migrated.rows = source.import(url, bucket.as_ref())?;
     } else if let Some(url) = database.url() {
         source.check_stopped()?;
-        let name = placement.bucket.as_ref().map(ToString::to_string);
+        let name = bucket.as_ref().map(ToString::to_string);
         Postgres::new(url).execute("update grid set bucket = ?1", [name])?;
     }
-    Placement { is_migrating: false, ..placement }.write(&source.data)?;
+    let database = database.url().map(ToString::to_string);
+    Placement { database, bucket, is_migrating: false }.write(&source.data)?;
     Ok(migrated)
 }
 
@@ -193,7 +189,7 @@ impl Source {
         if !data.join(KEY).exists() {
             return Err(MigrateError::NoGrid(data));
         }
-        let (folder, mut known) = (Folder::take(&data)?, Placement::read(&data)?);
+        let (folder, known) = (Folder::take(&data)?, Placement::read(&data)?);
         let identity = Identity::load(&folder.key())?;
         // A folder with only the key is enough to reach a grid in PostgreSQL.
         let is_local = known.database.is_none() && folder.database().exists();
@@ -205,7 +201,8 @@ impl Source {
             let db = Postgres::new(url);
             if let Some(GridRow { bucket, .. }) = GridRow::read(&db, &data)? {
                 if known.is_migrating {
-                    Placement { is_migrating: false, ..known }.write(&data)?;
+                    Placement { is_migrating: false, bucket: bucket.clone(), ..known }
+                        .write(&data)?;
                 }
                 let (database, epoch) = (Database::Postgres(url.clone()), Some(stopped(&db)?));
                 if bucket.is_none() && !folder.blobs().exists() {
@@ -216,8 +213,6 @@ impl Source {
             if !known.is_migrating {
                 return Err(StorageError::Empty { named: url.to_string(), known: name? }.into());
             }
-            // The interrupted migration was not committed. Its bucket counts if it was there before.
-            known.bucket.take_if(|_| !data.join(CATALOGUE).exists());
         }
         let store = SqliteStore::open(&folder.database())?;
         if let Some(loss) = Watermark::read(&data).check(&store) {
@@ -263,11 +258,11 @@ impl Source {
     }
 
     /// Copies the rows to an empty PostgreSQL database, and returns their number.
-    fn import(&self, url: &DatabaseUrl, placement: &Placement) -> Result<u64> {
+    fn import(&self, url: &DatabaseUrl, bucket: Option<&BucketUrl>) -> Result<u64> {
         self.secrets().copy_to(&sealed_secrets(url, &self.identity))?;
         let db = Postgres::new(url);
         let rows = db.atomically(|| {
-            if !GridRow::insert(&db, self.identity.public_key(), placement.bucket.as_ref())? {
+            if !GridRow::insert(&db, self.identity.public_key(), bucket)? {
                 return Err(MigrateError::Occupied(url.to_string()));
             }
             let mut rows = copy_tables(&transfer::ENGINE, &*self.rows()?, &db)?;
@@ -279,7 +274,8 @@ impl Source {
                 rows += copy_tables(&[transfer::OBJECTS], &*catalogue, &db)?;
             }
             // From the commit on, the folder must not run by itself: the grid would fork.
-            placement.write(&self.data)?;
+            let (database, bucket) = (Some(url.to_string()), self.bucket.clone());
+            Placement { database, bucket, is_migrating: true }.write(&self.data)?;
             Ok(rows)
         })?;
         // Autovacuum does this too, but only after a while.

@@ -7,6 +7,7 @@ use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
 
+use manyhands_core::base::text::decode;
 use manyhands_core::store::StoreError;
 use manyhands_os::disk;
 use manyhands_proto::identity::{Identity, KeyFileError, PublicKey};
@@ -59,7 +60,8 @@ pub(crate) struct Placement {
     /// The database's address, without credentials. It is only shown: addresses change.
     pub(crate) database: Option<String>,
     pub(crate) bucket: Option<BucketUrl>,
-    /// Whether a migration to that database may not have been committed.
+    /// Whether a migration to that database may not have been committed. `bucket` is then the one
+    /// from before it.
     #[serde(default)]
     pub(crate) is_migrating: bool,
 }
@@ -69,7 +71,10 @@ impl Placement {
         let path = data.join(PLACEMENT);
         let read = match fs::read(&path) {
             Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(Self::default()),
-            bytes => bytes.and_then(|it| serde_json::from_slice(&it).map_err(io::Error::other)),
+            bytes => bytes.and_then(|bytes| {
+                let text = decode(bytes).map_err(io::Error::other)?;
+                serde_json::from_str(&text).map_err(io::Error::other)
+            }),
         };
         read.map_err(|source| FolderError::Unusable { path, source })
     }

@@ -95,7 +95,15 @@ fn a_start_with_other_storage_is_refused_and_changes_nothing() {
     refused(&grid, &data, &["--database", &database], "coordinator migrate");
     refused(&grid, &data, &["--blobs", &bucket], "coordinator migrate");
 
+    // What a kill just before the migration's commit leaves, and then one just after it.
+    let interrupt = |grid: &Grid| {
+        let placement = r#"{ "database": "postgres://db/grid", "is_migrating": true }"#;
+        fs::write(grid.path("coordinator/storage.json"), placement).unwrap();
+        refused(grid, &data, &[], "interrupted");
+    };
+    interrupt(&grid);
     grid.ok(&migrate);
+    interrupt(&grid);
     assert!(grid.fails(2, &migrate).contains("nothing to move"));
     refused(&grid, &data, &[], "--database");
     refused(&grid, &data, &["--database", &new_database()], "has no grid");

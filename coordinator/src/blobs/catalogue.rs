@@ -125,6 +125,19 @@ impl Catalogue {
         self.change("insert into object values (?1, ?2, ?3, 0, ?4)", row).map(drop)
     }
 
+    /// Adds objects as live, all or none.
+    pub(super) fn adopt(
+        &self,
+        mut objects: impl Iterator<Item = (String, Digest, u64)>,
+    ) -> Result<(), BlobError> {
+        let (db, sql) =
+            (self.db(), "insert into object values (?1, ?2, ?3, 1, null) on conflict do nothing");
+        let insert = |(name, digest, bytes): (String, Digest, u64)| {
+            db.execute(sql, params![name, digest.0, bytes.cast_signed()]).map(drop)
+        };
+        db.atomically(|| objects.try_for_each(insert)).map_err(failed)
+    }
+
     /// Makes an upload live, unless its blob has a live object or a sweep has given up on it.
     pub(super) fn finish(&self, name: &str) -> Result<bool, BlobError> {
         let sql = "update object set state = 1, unused_since = null

@@ -81,16 +81,11 @@ impl Remote {
 
     /// Fills a catalogue that was lost from the bucket's listing.
     pub(crate) fn rebuild_catalogue(&self) -> Result<(), BlobError> {
-        for (name, bytes) in self.bucket.list(BLOBS)? {
-            let digest = name.split(['/', '.']).nth(1).and_then(|it| it.parse().ok());
-            if let Some(digest) = digest
-                && self.catalogue.by_name(&name)?.is_none()
-            {
-                self.catalogue.begin(&name, digest, bytes, clock::now())?;
-                self.catalogue.finish(&name)?;
-            }
-        }
-        Ok(())
+        let objects = self.bucket.list(BLOBS)?.into_iter().filter_map(|(name, bytes)| {
+            let digest = name.split(['/', '.']).nth(1)?.parse().ok()?;
+            Some((name, digest, bytes))
+        });
+        self.catalogue.adopt(objects)
     }
 
     pub(super) fn object(&self, digest: &Digest) -> Result<Option<Object>, BlobError> {

@@ -126,6 +126,10 @@ fn the_fence_stops_an_earlier_epoch_whose_connection_is_still_open() {
     assert!(refused.contains("another coordinator is the leader"), "{refused}");
     assert_eq!(hosts(&url), [HostId(1)]);
     assert!(Writer::open(&url, 1).is_err());
+
+    let mut idle = Writer::open(&url, 3).unwrap();
+    Postgres::new(&url).execute("update fence set epoch = 4", ()).unwrap();
+    assert!(idle.commit().unwrap().wait().is_err(), "replies without writes are fenced too");
 }
 
 #[test]

@@ -89,18 +89,22 @@ impl Pipeline {
     /// Starts to commit what was written, after the previous transaction, and does not wait.
     pub(super) fn commit(&mut self) -> Commit {
         let mut statements = self.take_queue();
-        if self.is_open.take() {
-            statements.push(("commit".into(), Vec::new()));
-            let (session, previous) = (Arc::clone(&self.session), self.last.0.clone());
-            let task = RUNTIME.spawn(async move {
-                previous.await?;
-                let sent = within(TIMEOUT, send(&session, statements)).await;
-                sent.inspect_err(|_| session.close()).map_err(|error| error.to_string())
-            });
-            let outcome = task.map(|joined| joined.unwrap_or_else(|error| Err(error.to_string())));
-            self.last = Commit(outcome.boxed().shared());
-        }
+        // Without writes the fence is checked too: a former leader must not answer from its cache.
+        let last = if self.is_open.take() { ("commit".into(), Vec::new()) } else { self.fence() };
+        statements.push(last);
+        let (session, previous) = (Arc::clone(&self.session), self.last.0.clone());
+        let task = RUNTIME.spawn(async move {
+            previous.await?;
+            let sent = within(TIMEOUT, send(&session, statements)).await;
+            sent.inspect_err(|_| session.close()).map_err(|error| error.to_string())
+        });
+        let outcome = task.map(|joined| joined.unwrap_or_else(|error| Err(error.to_string())));
+        self.last = Commit(outcome.boxed().shared());
         self.last.clone()
+    }
+
+    fn fence(&self) -> Statement {
+        ("select check_epoch(?1)".into(), vec![Param::One(self.epoch.into())])
     }
 
     pub(super) fn rollback(&self) -> Result<()> {
@@ -124,8 +128,7 @@ impl Pipeline {
     fn take_queue(&self) -> Vec<Statement> {
         let mut statements = self.queue.take();
         if !statements.is_empty() && !self.is_open.replace(true) {
-            let fence = ("select check_epoch(?1)".into(), vec![Param::One(self.epoch.into())]);
-            statements.splice(..0, [("begin".into(), Vec::new()), fence]);
+            statements.splice(..0, [("begin".into(), Vec::new()), self.fence()]);
         }
         statements
     }
