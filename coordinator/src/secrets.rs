@@ -156,8 +156,8 @@ impl Secrets {
         Ok(private)
     }
 
-    /// Removes the secrets of jobs for which `referred` is false, unless they came since `before`: a submission may be under
-    /// way. Blocks.
+    /// Removes the secrets of jobs for which `referred` is false, unless they came since `before`:
+    /// a submission may be under way. Blocks.
     ///
     /// # Errors
     /// When the folder cannot be read, or a file not be removed.

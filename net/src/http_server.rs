@@ -156,8 +156,9 @@ mod tests {
             assert_eq!(socket.read_u8().await.unwrap(), b'H');
             socket
         };
+        let write_wait = Duration::from_millis(100);
         tokio::select! {
-            () = accept((listener, LoadBalancers::default()), router, 1, None, Duration::from_millis(100)) => unreachable!(),
+            () = accept((listener, LoadBalancers::default()), router, 1, None, write_wait) => unreachable!(),
             both = timeout(Duration::from_secs(120), async { (visit().await, visit().await) }) => {
                 both.expect("the only connection is still taken");
             }

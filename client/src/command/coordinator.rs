@@ -33,7 +33,8 @@ pub(crate) struct Coordinator {
     action: Option<Action>,
     #[command(flatten)]
     storage: Storage,
-    /// Where other coordinators on the same database reach this one [default: the address of --listen]
+    /// Where other coordinators on the same database reach this one [default: the address of
+    /// --listen]
     #[arg(long, value_name = "HOST[:PORT]", env = "MANYHANDS_ADVERTISE")]
     advertise: Option<String>,
     /// Address and port to listen on; port 0 takes a free one

@@ -128,7 +128,8 @@ impl Fetch {
 pub(crate) fn describe(fetched: &Fetched) -> String {
     let Fetched { units_done, units_total, files_written, files_present, .. } = fetched;
     let mut text = format!(
-        "outputs of {units_done} of {units_total} units: {} written, {files_present} there already, {}",
+        "outputs of {units_done} of {units_total} units: {} written, {files_present} there \
+         already, {}",
         plural::files(*files_written),
         Size(fetched.size_bytes)
     );

@@ -15,7 +15,8 @@ impl<C: Sql> SqlStore<C> {
     pub(super) fn put_links(&self, job: JobId, links: Arc<Links>) -> Result<(), StoreError> {
         let (job, body) = (signed(job.0), body::LinksBody::from(&*links).encode_to_vec());
         self.execute(
-            "insert into links (job, body) values (?1, ?2) on conflict (job) do update set body = ?2",
+            "insert into links (job, body) values (?1, ?2)
+             on conflict (job) do update set body = ?2",
             params![job, body],
         )?;
         self.recent.links.put(job, links);

@@ -23,7 +23,8 @@ pub(super) struct Storage {
     /// A PostgreSQL database, as postgres://USER@HOST/NAME; PGPASSWORD may have the password
     #[arg(long, value_name = "URL", env = "MANYHANDS_DATABASE", hide_env_values = true)]
     database: Option<Secret>,
-    /// An S3 bucket for the blobs, as s3://BUCKET/PREFIX; the AWS_ variables name server and credentials
+    /// An S3 bucket for the blobs, as s3://BUCKET/PREFIX; the AWS_ variables name the server and
+    /// the credentials
     #[arg(long, value_name = "URL")]
     blobs: Option<Secret>,
 }

@@ -1,4 +1,4 @@
-//! What there is to do with a coordinator besides running it: backups, scrubs, migrations and pauses.
+//! Maintenance of a coordinator: backups, scrubs, migrations and pauses.
 
 use std::path::PathBuf;
 use std::time::Duration;
@@ -70,7 +70,8 @@ pub(super) struct Scrub {
 
 /// Give out no more work, for maintenance
 ///
-/// Workers finish what they have, and their results are taken. A restart ends the pause, unless the database is PostgreSQL.
+/// Workers finish what they have, and their results are taken. A restart ends the pause, unless the
+/// database is PostgreSQL.
 #[derive(Debug, Args)]
 #[command(after_help = "Example: manyhands coordinator pause --wait --data grid")]
 pub(super) struct Pause {

@@ -63,8 +63,8 @@ impl Loaded {
         });
     }
 
-    /// Runs a fault that ends the leader's term. Hosts of the other coordinators must stay connected.
-    /// Returns how long it took until all of them had leases from the next leader.
+    /// Runs a fault that ends the leader's term. Hosts of the other coordinators must stay
+    /// connected. Returns how long it took until all of them had leases from the next leader.
     fn survive(&mut self, old: Leader, fault: impl FnOnce(&mut Cluster)) -> Duration {
         let (disconnects, began_at) = (self.hosts.seen().disconnects, Instant::now());
         fault(&mut self.cluster);

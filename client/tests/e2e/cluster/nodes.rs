@@ -44,7 +44,8 @@ impl Cluster {
         let listeners = [(); NODES + 1].map(|()| TcpListener::bind("127.0.0.1:0").unwrap());
         let [front, ports @ ..] = listeners.map(|it| it.local_addr().unwrap().port());
         let grid = Grid::stopped(&format!(
-            "public = '127.0.0.1:{front}'\nopen_enrolment = true\nload_balancers = ['{BALANCER}/32']\n\
+            "public = '127.0.0.1:{front}'\nopen_enrolment = true\n\
+             load_balancers = ['{BALANCER}/32']\n\
              database = '{database}'\nblobs.bucket = '{}'\n",
             new_bucket()
         ));

@@ -162,7 +162,9 @@ impl Session {
                     Some(message) => Box::pin(self.take(message)).await?,
                     None => break,
                 },
-                Some((asked, answer)) = self.in_flight.next() => Box::pin(self.answered(asked, answer)).await?,
+                Some((asked, answer)) = self.in_flight.next() => {
+                    Box::pin(self.answered(asked, answer)).await?;
+                }
                 Some(offer) = self.connection.offers.recv() => self.offered(offer).await?,
                 Some(()) = self.connection.turns.recv(), if has_room => self.take_turn().await?,
                 // Of those that it missed it is not told: it is a hint.

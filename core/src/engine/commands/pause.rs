@@ -1,5 +1,5 @@
-//! The operator lets hosts finish what they have, and gives out nothing more for a while. It is not stored: a coordinator that
-//! starts again gives out work.
+//! The operator lets hosts finish what they have, and gives out nothing more for a while. The
+//! engine does not store this: a new one is paused only if its driver says so again.
 
 use crate::api::reply::Reply;
 use crate::base::limits::JOBS_OPEN_MAX;
