@@ -219,6 +219,10 @@ impl Source {
             return Err(FolderError::Behind { path: folder.database(), loss }.into());
         }
         let database = Database::Sqlite(folder.database());
+        if let Some(url) = &known.bucket {
+            let remote = Remote::open(url, database.catalogue()?, identity.public_key())?;
+            remote.rebuild_catalogue_if_empty()?;
+        }
         Ok(Self { data, identity, database, bucket: known.bucket, epoch: None, _folder: folder })
     }
 

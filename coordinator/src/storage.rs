@@ -223,8 +223,8 @@ impl Storage {
             }
             Some(url) => {
                 let remote = Remote::open(url, database.catalogue()?, identity.public_key())?;
-                if has_file && remote.is_empty()? {
-                    remote.rebuild_catalogue()?;
+                if has_file {
+                    remote.rebuild_catalogue_if_empty()?;
                 }
                 let cache = data.join(CACHE);
                 Blobs::in_bucket(remote, &cache, &config.blobs).map_err(unusable(cache))?

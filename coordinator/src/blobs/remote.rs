@@ -80,7 +80,10 @@ impl Remote {
     }
 
     /// Fills a catalogue that was lost from the bucket's listing.
-    pub(crate) fn rebuild_catalogue(&self) -> Result<(), BlobError> {
+    pub(crate) fn rebuild_catalogue_if_empty(&self) -> Result<(), BlobError> {
+        if !self.is_empty()? {
+            return Ok(());
+        }
         let objects = self.bucket.list(BLOBS)?.into_iter().filter_map(|(name, bytes)| {
             let digest = name.split(['/', '.']).nth(1)?.parse().ok()?;
             Some((name, digest, bytes))

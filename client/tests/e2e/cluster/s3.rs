@@ -134,3 +134,21 @@ fn large_files_bypass_the_coordinator() {
     assert_eq!(presigned, [1, 1]);
     assert_eq!(count(&requests, "PUT", "partNumber"), 2, "only the worker's output went in parts");
 }
+
+#[test]
+#[ignore = "needs servers: run deploy/cluster/check.sh"]
+fn migration_rebuilds_a_lost_catalogue() {
+    let (mut grid, _) = start("", usize::MAX);
+    let job = grid.submit(&grid.dice(3, ""));
+    grid.finish(job);
+    grid.stop_coordinator();
+    for name in ["blobs.db", "blobs.db-wal", "blobs.db-shm"] {
+        manyhands_os::disk::remove_file(&grid.path("coordinator").join(name)).unwrap();
+    }
+    let (data, copy) = (grid.text("coordinator"), grid.text("copy"));
+    let said = grid.ok(&["coordinator", "migrate", "--data", &data, "--to", &copy]);
+    // Three outputs, the manifest and the program.
+    assert!(said.contains(" 5 blobs"), "{said}");
+    let said = grid.ok(&["coordinator", "scrub", "--data", &copy]);
+    assert!(said.contains("5 blobs"), "{said}");
+}
