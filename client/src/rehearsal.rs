@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::io;
 use std::num::NonZero;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::thread::available_parallelism;
 
 use bytes::Bytes;
@@ -12,9 +12,10 @@ use manyhands_core::job::manifest::{Artefact, UnitSpec};
 use manyhands_os::advice;
 use manyhands_prepare::{Prepared, Refusal, prepare};
 use manyhands_worker::guest;
+use manyhands_worker::sandbox::checkpoint::Checkpointed;
 use manyhands_worker::sandbox::{
     CheckReport, Diagnostics, HostError, Input, Program, RunReport, Sandbox, SandboxError, Unit,
-    check_with_diagnostics, run_with_diagnostics,
+    check_with_diagnostics, check_with_interruption, run_with_diagnostics,
 };
 use thiserror::Error;
 
@@ -83,7 +84,15 @@ impl CompiledJob {
     /// # Errors
     /// When the module is refused, or this machine cannot run it.
     pub fn new(job: &JobFile) -> Result<Self, RehearsalError> {
-        let Prepared { bytes, digest, .. } = prepare(&job.module.bytes)?;
+        Self::of_module(&job.module.bytes)
+    }
+
+    /// Prepares and compiles a module.
+    ///
+    /// # Errors
+    /// As [`CompiledJob::new`].
+    pub fn of_module(wasm: &[u8]) -> Result<Self, RehearsalError> {
+        let Prepared { bytes, digest, .. } = prepare(wasm)?;
         let mut sandbox = Sandbox::new(None)?;
         sandbox.compile_on(available_parallelism().map_or(1, NonZero::get));
         Ok(Self { prepared: digest, program: sandbox.load(&digest, || Ok(bytes))? })
@@ -94,6 +103,17 @@ impl CompiledJob {
     pub fn run_twice(&self, unit: &Unit) -> (Rehearsal, Diagnostics) {
         let (report, diagnostics) = check_with_diagnostics(&self.program, unit);
         (Rehearsal { prepared: self.prepared, report }, diagnostics)
+    }
+
+    /// Like [`CompiledJob::run_twice`], but resumes the second run from a checkpoint in `folder`.
+    #[must_use]
+    pub fn run_interrupted(
+        &self,
+        unit: &Unit,
+        folder: &Path,
+    ) -> (Rehearsal, Diagnostics, Option<Checkpointed>) {
+        let (report, diagnostics, saved) = check_with_interruption(&self.program, unit, folder);
+        (Rehearsal { prepared: self.prepared, report }, diagnostics, saved)
     }
 
     /// Runs `unit` once.

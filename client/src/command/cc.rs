@@ -23,7 +23,7 @@ use manyhands::cc::response_file;
 use manyhands::cc::sanitizer;
 use manyhands::cc::sysroot::SysrootError;
 use manyhands::cc::tools::{Missing, Surroundings};
-use manyhands_prepare::serial;
+use manyhands_prepare::{resumable, serial};
 
 use self::compiler::Compiler;
 use self::setup::HELP;
@@ -159,11 +159,10 @@ fn finish(given: &[OsString], plan: &Plan, code: ExitCode) -> Result<ExitCode, F
     if !linked.starts_with(b"\0asm") {
         return Ok(code);
     }
-    match serial::lower(&linked) {
-        Ok(Some(lowered)) => fs::write(&path, lowered)?,
-        Ok(None) => {}
-        Err(refusal) => return Err(Failure::failed(format!("{}: {refusal}", path.display()))),
-    }
+    let refused = |refusal| Failure::failed(format!("{}: {refusal}", path.display()));
+    let mut module = serial::lower(&linked).map_err(refused)?.unwrap_or(linked);
+    resumable::mark_as_default(&mut module);
+    fs::write(&path, module)?;
     if !dialect::is_feature_test(given) {
         journal::Entry::Linked(std::path::absolute(&path)?).record();
     }

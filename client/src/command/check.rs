@@ -2,6 +2,7 @@
 //! the scientist's native build.
 
 mod causes;
+mod checkpoint;
 mod compare;
 mod findings;
 mod format;
@@ -19,6 +20,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use bytes::Bytes;
 use clap::Args;
 use manyhands::job_file::{JobFile, Workflow};
 use manyhands::rehearsal::RehearsalError;
@@ -27,6 +29,7 @@ use manyhands_core::job::private::JobSecret;
 use manyhands_worker::guest;
 use manyhands_worker::sandbox::{Outcome, RunReport, Unit};
 
+use self::checkpoint::CheckpointRow;
 use self::compare::{Agreement, Rules};
 use self::findings::Findings;
 use self::keep::keep;
@@ -52,7 +55,8 @@ const INTERRUPTED: i32 = 130;
 
 /// Run one unit of a job on this machine, twice, and compare the outputs
 ///
-/// The program runs in the same sandbox as on a volunteer's machine. Nothing is sent. With
+/// The program runs in the same sandbox as on a volunteer's machine. Nothing is sent. If it can be
+/// checkpointed, the second run is interrupted and resumed. With
 /// --native, sample units also run with your native build, in a scratch folder with copies of their
 /// inputs, and must give the same results. Of a workflow, one path runs: a unit of each stage, and
 /// two generations.
@@ -106,6 +110,8 @@ impl Check {
             submit::read_workflow(context, self.job_file.clone(), JobSecret([0; 32])).await?;
         let checked = self.stages(&workflow)?;
         let session = if sources.is_empty() { None } else { Some(context.session().await?.0) };
+        let originals: Vec<_> =
+            workflow.stages.iter().map(|it| it.original_module.clone()).collect();
         let (names, jobs): (Vec<_>, Vec<_>) =
             workflow.stages.into_iter().map(|it| (it.name, Arc::new(it.job))).unzip();
         let (terminal, is_single) = (context.terminal, checked.len() == 1);
@@ -119,7 +125,12 @@ impl Check {
             if !self.json && !rows.is_empty() {
                 terminal.line("")?;
             }
-            let checking = self.check((&jobs[stage], &mut path), native.as_ref(), keep, terminal);
+            let checking = self.check(
+                (&jobs[stage], originals[stage].clone(), &mut path),
+                native.as_ref(),
+                keep,
+                terminal,
+            );
             let row =
                 if native.is_some() { until_signal(checking).await? } else { checking.await? };
             if !self.json {
@@ -198,7 +209,7 @@ impl Check {
     /// Runs the first unit twice and any others once, each followed by its native run.
     async fn check(
         &self,
-        (job, path): (&Arc<JobFile>, &mut LocalPath),
+        (job, original, path): (&Arc<JobFile>, Option<Bytes>, &mut LocalPath),
         native: Option<&NativeProgram>,
         folder: Option<PathBuf>,
         terminal: Terminal,
@@ -206,8 +217,20 @@ impl Check {
         let units = self.units(&job.manifest)?;
         let (first, mut unit) = (units[0], path.load(job, units[0]).await?);
         let compiled = path.compiled(job).await?;
-        let copy = unit.clone();
-        let (rehearsal, diagnostics) = blocking(&compiled, move |it| it.run_twice(&copy)).await?;
+        let (copy, scratch, module) = (unit.clone(), tempfile::tempdir()?, original.clone());
+        let (rehearsal, diagnostics, checkpoint) = blocking(&compiled, move |it| {
+            let (rehearsal, diagnostics, saved) = it.run_interrupted(&copy, scratch.path());
+            let first = &rehearsal.report.first;
+            let row = saved.map(|saved| CheckpointRow::new(&saved, first, module.as_deref(), copy));
+            (rehearsal, diagnostics, row)
+        })
+        .await?;
+        let row = |findings, native| {
+            let mut row =
+                report::row((job, original.as_deref()), first, &rehearsal, findings, native);
+            row.checkpoint = checkpoint;
+            row
+        };
         let mut findings = Findings::default();
         findings.add(first, &diagnostics, unit.limits.memory_bytes);
         let mut run = rehearsal.report.first.clone();
@@ -221,7 +244,7 @@ impl Check {
             keep(folder, &sample::outputs(&run), &run.log, terminal)?;
         }
         let Some(program) = native else {
-            return Ok(report::row(job, first, &rehearsal, findings, None));
+            return Ok(row(findings, None));
         };
         let mut sampler = Sampler {
             job: &job.manifest,
@@ -248,7 +271,7 @@ impl Check {
         }
         let native =
             NativeRow::new(program.path.display().to_string(), sampler.rules, sampler.samples);
-        Ok(report::row(job, first, &rehearsal, findings, Some(native)))
+        Ok(row(findings, Some(native)))
     }
 }
 

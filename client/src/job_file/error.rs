@@ -191,6 +191,9 @@ pub enum Problem {
         /// Why.
         refusal: Box<Refusal>,
     },
+    /// The module cannot be made resumable.
+    #[error("checkpoint: this program cannot be made resumable: {0}")]
+    NotResumable(Box<Refusal>),
     /// The module is of the other kind.
     #[error("kind: the job file says `{written}`, but the module is a {found} program")]
     Kind {

@@ -36,6 +36,8 @@ pub struct Stage {
     pub job: JobFile,
     /// The names of its temporary outputs.
     pub temporary: Vec<String>,
+    /// The module as it was built, if the job runs its resumable form.
+    pub original_module: Option<Bytes>,
 }
 
 /// A submitted job that a job file reads.

@@ -43,6 +43,11 @@ impl Known {
         Self::within(&crate::cached::folder("programs")?, given)
     }
 
+    /// The place of the resumable form of `given`.
+    pub(super) fn resumable(given: &[u8]) -> Option<Self> {
+        Self::of(io::Read::chain(b"resumable\0".as_slice(), given))
+    }
+
     fn within(folder: &Path, given: impl io::Read) -> Option<Self> {
         let mut hasher = blake3::Hasher::new_derive_key("manyhands known program v1");
         hasher

@@ -7,11 +7,16 @@ use super::source::SourceText;
 use super::written::Written;
 use super::{FileCache, JobFileError, axes, blame, dependencies, inputs, policy};
 use crate::upload::{Content, LocalBlob};
+use bytes::Bytes;
+use manyhands_core::base::time::Span;
 use manyhands_core::job::manifest::{Draft, Manifest, profile};
 use manyhands_core::job::private::JobSecret;
 use manyhands_proto::convert::encode_manifest;
 use std::collections::BTreeMap;
 use toml::Spanned;
+
+/// A `limits.cpu` above this shows that the scientist expects long units.
+const LONG_UNIT: Span = Span::hours(1);
 
 /// What is the same for all stages of a file that is being read.
 pub(super) struct Reading<'a> {
@@ -21,18 +26,21 @@ pub(super) struct Reading<'a> {
     pub(super) cache: &'a FileCache,
 }
 
-/// What is written of one job, as it is meant.
+/// What is written of one job, as it is meant, and its module as built if it was made resumable.
 pub(super) fn describe(
     reading: &Reading<'_>,
     written: &Written,
     upstream: &Upstream<'_>,
-) -> Result<JobFile, JobFileError> {
+) -> Result<(JobFile, Option<Bytes>), JobFileError> {
     let (source, secret) = (reading.source, written.private.then_some(reading.secret));
     let mut files = Files::new(source, secret, reading.reach, reading.cache);
     let stdin = written.stdin.as_ref();
     let mut doubts = Vec::new();
-    let program = files.program(&written.module)?;
-    program.check_kind(source, written)?;
+    let built = files.program(&written.module)?;
+    built.check_kind(source, written)?;
+    let resumable = built.checkpointed(source, written)?;
+    let original = resumable.is_some().then(|| built.bytes());
+    let program = resumable.unwrap_or_else(|| built.clone());
     let mut draft = Draft {
         name: written.name.get_ref().clone(),
         description: written
@@ -51,8 +59,17 @@ pub(super) fn describe(
     };
     let dependencies = dependencies::resolve((source, &mut files), written, upstream, &mut draft)?;
     axes::respell(&mut draft.axes, draft.args.iter().chain(draft.env.values()).map(String::as_str));
-    let is_furnished = upstream.is_stage || program.need(&draft).is_some();
+    let is_furnished =
+        upstream.is_stage || built.need(&draft).is_some() || !program.fits_first_profile();
     draft.app.profile = profile_of(written, is_furnished, !dependencies.is_empty());
+    let is_long = written.limits.cpu.is_some() && draft.policy.cpu_ms_max > LONG_UNIT;
+    if is_long && program.is_command() && written.checkpoint.is_none() {
+        doubts.push(format!(
+            "hint: units may run for {}, and restart whenever a host is switched off; add \
+             `checkpoint = true` to the job file",
+            draft.policy.cpu_ms_max
+        ));
+    }
     let module = program.register(&mut draft.app);
     let content = Content::Memory(module.bytes.clone());
     files.add(LocalBlob { digest: draft.app.module, size_bytes: draft.app.module_bytes, content });
@@ -67,7 +84,7 @@ pub(super) fn describe(
     let content = Content::Memory(encoded.clone());
     files.add(LocalBlob { digest, size_bytes: encoded.len() as u64, content });
     let blobs = files.into_blobs();
-    Ok(JobFile { manifest, encoded, digest, module, blobs, secret, doubts })
+    Ok((JobFile { manifest, encoded, digest, module, blobs, secret, doubts }, original))
 }
 
 /// The profile that the file names, or else the lowest one that the job can have.

@@ -2,13 +2,16 @@
 
 use std::io::Read as _;
 use std::path::Path;
+use std::sync::{Arc, OnceLock};
 use std::{fs, io};
 
 use bytes::Bytes;
 use manyhands_core::base::digest::Digest;
 use manyhands_core::job::manifest::{AppVersion, Draft, profile};
 use manyhands_core::job::requirement;
-use manyhands_prepare::{Kind, MODULE_BYTES_MAX, Prepared, Refusal, Report, clock, prepare, stack};
+use manyhands_prepare::{
+    Kind, MODULE_BYTES_MAX, Prepared, Refusal, Report, clock, prepare, resumable, stack,
+};
 
 use super::error::{JobFileError, Problem};
 use super::known::Known;
@@ -35,6 +38,8 @@ pub(super) struct Program {
     given: Bytes,
     digest: Digest,
     report: Report,
+    /// Its resumable form, made when a job first asks for it.
+    resumable: Arc<OnceLock<Result<Self, Refusal>>>,
 }
 
 impl Program {
@@ -55,7 +60,7 @@ impl Program {
     }
 
     fn of(given: Vec<u8>, report: Report) -> Self {
-        Self { digest: Digest::of(&given), given: given.into(), report }
+        Self { digest: Digest::of(&given), given: given.into(), report, resumable: Arc::default() }
     }
 
     /// The module with an end to its stack, if it needs one.
@@ -77,6 +82,46 @@ impl Program {
         // Refused as it is, so that places in it are those of the file.
         let report = prepare(&given)?.report;
         Ok(Self::of(given, report))
+    }
+
+    /// The resumable form of the program, if the job is to run that.
+    pub(super) fn checkpointed(
+        &self,
+        source: &SourceText,
+        written: &Written,
+    ) -> Result<Option<Self>, JobFileError> {
+        let resumable = || self.resumable.get_or_init(|| self.make_resumable()).clone();
+        match &written.checkpoint {
+            Some(key) if *key.get_ref() => resumable()
+                .map(Some)
+                .map_err(|refusal| source.error(key.span(), Problem::NotResumable(refusal.into()))),
+            None if self.is_command() && resumable::is_default(&self.given) => Ok(resumable().ok()),
+            Some(_) | None => Ok(None),
+        }
+    }
+
+    fn make_resumable(&self) -> Result<Self, Refusal> {
+        let known = Known::resumable(&self.given);
+        if let Some((bytes, report)) = known.as_ref().and_then(Known::get) {
+            return Ok(Self::of(bytes, report));
+        }
+        let bytes = resumable::transform(&self.given, resumable::STEP_WORK)?;
+        let report = prepare(&bytes)?.report;
+        known.inspect(|known| known.put(&bytes, &report));
+        Ok(Self::of(bytes, report))
+    }
+
+    pub(super) fn is_command(&self) -> bool {
+        self.report.kind == Kind::Command
+    }
+
+    /// Whether the first profile allows the module.
+    pub(super) const fn fits_first_profile(&self) -> bool {
+        self.report.profile_min <= profile::FIRST
+    }
+
+    pub(super) fn bytes(&self) -> Bytes {
+        self.given.clone()
     }
 
     /// Refuses a job file that names another kind than the module has.

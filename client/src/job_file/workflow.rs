@@ -95,10 +95,10 @@ impl WorkflowFile {
         let mut stages: Vec<Stage> = Vec::new();
         for (name, written) in &self.stages {
             let upstream = Upstream { is_stage: !name.is_empty(), stages: &stages, jobs };
-            let job = describe(&reading, written, &upstream)?;
+            let (job, original_module) = describe(&reading, written, &upstream)?;
             let temporary =
                 written.temporary.iter().map(|it| below("/out/", it.get_ref())).collect();
-            stages.push(Stage { name: name.clone(), job, temporary });
+            stages.push(Stage { name: name.clone(), job, temporary, original_module });
         }
         let workflow = Workflow { name: self.name.clone(), stages };
         for (stage, (_, written)) in workflow.stages.iter().zip(&self.stages) {

@@ -20,6 +20,9 @@ pub(super) struct Written {
     pub(super) module: Spanned<String>,
     /// `command` or `step`. May be left out: the module's exports tell.
     pub(super) kind: Option<Spanned<Kind>>,
+    /// Whether to make the program resumable, so that an interrupted unit continues from a
+    /// checkpoint. Default: true for commands built by `manyhands cc`, false for other programs.
+    pub(super) checkpoint: Option<Spanned<bool>>,
     /// The program's arguments; `{axis}` stands for the unit's value on that axis.
     #[serde(default)]
     pub(super) args: Vec<Spanned<String>>,

@@ -49,6 +49,10 @@ void manyhands_stub(const char *text);
 /* Called, if it is set, when the program ends in any regular way. */
 extern void (*manyhands_at_end)(void);
 
+/* Lets other threads run until a byte changes. Callers that must not link the scheduler declare it
+ * weak. */
+void manyhands_wait_for_change(const char *call, volatile void *byte);
+
 /* Ends the program, with a sentence on standard error. */
 __attribute__((__noreturn__)) void manyhands_give_up(const char *sentence, const char *subject);
 

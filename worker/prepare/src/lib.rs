@@ -18,7 +18,7 @@
 //! turns exceptions in their older encoding into the newer one; `nan`
 //! makes NaNs canonical; `rewrite` writes the result, and `meter` lets it count its work; `refusal` says
 //! what is wrong with a module and where, with the functions' `names`. `clock`, `serial`,
-//! `stack` and `interpreter` are no part of it: they change what a scientist registers.
+//! `stack`, `interpreter` and `resumable` are no part of it: they change what a scientist registers.
 //! Passes write their output with `splice` (copies bytes) or `reencode` (renumbers functions).
 
 pub mod abi;
@@ -35,11 +35,13 @@ mod names;
 mod nan;
 mod reencode;
 mod refusal;
+pub mod resumable;
 mod rewrite;
 pub mod serial;
 mod shape;
 mod splice;
 pub mod stack;
+mod suspend;
 mod wants;
 
 use std::fmt;

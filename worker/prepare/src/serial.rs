@@ -5,17 +5,16 @@
 //! The threads of `tasks/posix` never run at the same time, so plain loads and stores are atomic.
 
 mod atomics;
+mod fibers;
 mod openmp;
 
 use wasm_encoder::reencode::{Error, Reencode as _, RoundtripReencoder};
-use wasm_encoder::{
-    BlockType, Catch, CodeSection, ConstExpr, Function, GlobalSection, GlobalType, Instruction,
-    Section,
-};
+use wasm_encoder::{CodeSection, ConstExpr, Function, GlobalSection, GlobalType, Section};
 use wasmparser::{
-    BinaryReaderError, DataKind, ExternalKind, FuncType, FunctionBody, Operator, Payload,
+    BinaryReaderError, DataKind, ElementKind, ExternalKind, FuncType, FunctionBody, Payload,
 };
 
+use crate::call_graph;
 use crate::reencode::{invalid, with_scratch};
 use crate::refusal::Refusal;
 use crate::shape::{self, Shape, constant};
@@ -28,21 +27,22 @@ pub const TLS_BASE: &str = "__tls_base";
 /// The global for the size of these variables, which the linker leaves at 0.
 const TLS_SIZE: &str = "__tls_size";
 
-/// The tag that discards a thread's call stack. It must pass all handlers, so that no C++
-/// destructor runs and no `noexcept` function ends the program.
-const ABANDON: &str = "manyhands_abandon";
-
 /// The OpenMP runtime's array of the function pointers that [`openmp::is_serial`] needs.
 const OPENMP_FUNCTIONS: &str = "manyhands_omp_functions";
 
 /// The exports by which the thread library tells where its parts are. [`lower`] removes them.
-const SYMBOLS: [&str; 4] = [TLS_BASE, TLS_SIZE, ABANDON, OPENMP_FUNCTIONS];
+const SYMBOLS: [&str; 3] = [TLS_BASE, TLS_SIZE, OPENMP_FUNCTIONS];
 
 /// Returns the single-threaded module, or `None` if `wasm` needs no change.
 ///
 /// # Errors
 /// A [`Refusal`] if this is no module.
 pub fn lower(wasm: &[u8]) -> Result<Option<Vec<u8>>, Refusal> {
+    let lowered = lower_atomics(wasm)?;
+    Ok(fibers::complete(lowered.as_deref().unwrap_or(wasm))?.or(lowered))
+}
+
+fn lower_atomics(wasm: &[u8]) -> Result<Option<Vec<u8>>, Refusal> {
     let shape = shape::read(wasm)?;
     let lowered = lowered_sections(wasm, &shape).map_err(|error| invalid(&error))?;
     let Some((globals, code)) = lowered else { return Ok(None) };
@@ -64,7 +64,6 @@ fn lowered_sections(
     wasm: &[u8],
     shape: &Shape<'_>,
 ) -> Result<Option<(GlobalSection, CodeSection)>, Error> {
-    let abandon = shape.export(ABANDON, ExternalKind::Tag);
     let mut is_changed = shape.exports.iter().any(|export| SYMBOLS.contains(&export.name));
     let mut is_serial = openmp::is_serial(shape, variable(shape, OPENMP_FUNCTIONS)?)?;
     let (globals, mut code) = (globals(shape)?, CodeSection::new());
@@ -72,7 +71,7 @@ fn lowered_sections(
         let ty = shape.function_type(index).ok_or(Error::InvalidCodeSectionSize)?;
         let lowered = match is_serial.take_if(|(replaced, _)| *replaced == index) {
             Some((_, replacement)) => Some(replacement),
-            None => function(wasm, body, ty, abandon)?,
+            None => function(wasm, body, ty)?,
         };
         is_changed |= lowered.is_some();
         match lowered {
@@ -120,61 +119,41 @@ fn variable<'a>(shape: &Shape<'a>, name: &str) -> Result<&'a [u8], BinaryReaderE
     Ok(&[])
 }
 
-/// The function without atomics and with a way for `abandon` past its handlers; `None` if it has
-/// neither atomics nor such handlers.
+/// Each function pointer of the program, with the index of its function.
+fn pointers(shape: &Shape<'_>) -> Result<Vec<(i32, u32)>, BinaryReaderError> {
+    let mut pointers = Vec::new();
+    for element in shape.elements() {
+        let element = element?;
+        if let ElementKind::Active { offset_expr, .. } = &element.kind
+            && let Some(first) = constant(offset_expr)?
+        {
+            let functions = call_graph::functions_in(element).collect::<Result<Vec<_>, _>>()?;
+            pointers.extend((first..=i32::MAX).zip(functions));
+        }
+    }
+    Ok(pointers)
+}
+
+/// The function without atomics; `None` if it has none.
 fn function(
     wasm: &[u8],
     body: &FunctionBody<'_>,
     ty: &FuncType,
-    abandon: Option<u32>,
 ) -> Result<Option<Function>, Error> {
     let operators = body.get_operators_reader()?.into_iter_with_offsets();
     let operators = operators.collect::<Result<Vec<_>, _>>()?;
-    let has_handlers = operators.iter().any(|(operator, _)| catches_all(operator));
-    let abandon = abandon.filter(|_| has_handlers && ty.results().len() <= 1);
-    if abandon.is_none() && !operators.iter().any(|(_, at)| wasm[*at] == atomics::PREFIX) {
+    if !operators.iter().any(|(_, at)| wasm[*at] == atomics::PREFIX) {
         return Ok(None);
     }
     let (mut made, scratch) = with_scratch(body, ty.params().len(), &atomics::SCRATCH)?;
-    if abandon.is_some() {
-        // The inner block takes the place of the function's own label, so no branch changes.
-        let result = ty.results().first().map(|it| RoundtripReencoder.val_type(*it)).transpose()?;
-        let result = result.map_or(BlockType::Empty, BlockType::Result);
-        made.instructions().block(BlockType::Empty).block(result);
-    }
-    let mut depth = 0_u32;
     for (operator, at) in operators {
         if wasm[at] == atomics::PREFIX {
             atomics::lower(&wasm[at + 1..], scratch, &mut made)?;
-            continue;
+        } else {
+            made.instruction(&RoundtripReencoder.instruction(operator)?);
         }
-        let tag = abandon.filter(|_| catches_all(&operator));
-        let mut instruction = RoundtripReencoder.instruction(operator)?;
-        if let (Instruction::TryTable(_, catches), Some(tag)) = (&mut instruction, tag) {
-            catches.to_mut().insert(0, Catch::One { tag, label: depth + 1 });
-        }
-        depth = match instruction {
-            Instruction::Block(_)
-            | Instruction::Loop(_)
-            | Instruction::If(_)
-            | Instruction::Try(_)
-            | Instruction::TryTable(..) => depth + 1,
-            Instruction::End | Instruction::Delegate(_) => depth.saturating_sub(1),
-            _ => depth,
-        };
-        made.instruction(&instruction);
-    }
-    if let Some(tag) = abandon {
-        made.instructions().return_().end().throw(tag).end();
     }
     Ok(Some(made))
-}
-
-fn catches_all(operator: &Operator<'_>) -> bool {
-    use wasmparser::Catch::{All, AllRef};
-
-    let Operator::TryTable { try_table } = operator else { return false };
-    try_table.catches.iter().any(|it| matches!(it, All { .. } | AllRef { .. }))
 }
 
 #[cfg(test)]

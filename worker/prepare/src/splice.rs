@@ -70,6 +70,12 @@ impl RawEntries {
         Self { id, count: section.map_or(0, SectionLimited::count), bytes: wasm[range].to_vec() }
     }
 
+    /// Appends one encoded entry.
+    pub(crate) fn push(&mut self, bytes: &[u8]) {
+        self.count = self.count.saturating_add(1);
+        self.bytes.extend_from_slice(bytes);
+    }
+
     /// Appends `count` encoded entries.
     pub(crate) fn with(mut self, count: usize, bytes: &[u8]) -> Self {
         self.count = self.count.saturating_add(crate::shape::count(count));

@@ -45,7 +45,7 @@ impl Requests {
 pub struct CheckpointPlan {
     /// A folder of this run alone; it holds one checkpoint, the newest.
     pub folder: PathBuf,
-    /// Time on the wall between two checkpoints.
+    /// The least wall time between two checkpoints. Large ones are written less often.
     pub interval: Duration,
 }
 

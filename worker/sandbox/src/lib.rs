@@ -36,7 +36,7 @@ mod warm;
 mod wasi;
 mod yardstick;
 
-pub use self::check::{CheckReport, check, check_with_diagnostics};
+pub use self::check::{CheckReport, check, check_with_diagnostics, check_with_interruption};
 pub use self::compiled::CompiledError;
 pub use self::control::{CheckpointPlan, Control, Halt, Requests, RunEvent};
 pub use self::diagnostics::{Diagnostics, LibraryMessage};

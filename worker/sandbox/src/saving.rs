@@ -8,6 +8,18 @@ use crate::control::{CheckpointPlan, Requests, RunEvent};
 use crate::instance::Running;
 use crate::program::Program;
 
+/// The average rate at which a run's checkpoints may fill the disk and the uplink.
+const BYTES_PER_SECOND: u64 = 64 << 10;
+
+/// However large checkpoints are, the interval grows by at most this factor.
+const STRETCH_MAX: u32 = 20;
+
+/// The time to wait after a checkpoint of `size_bytes`, if the owner asked for `configured`.
+fn interval_after(configured: Duration, size_bytes: u64) -> Duration {
+    let paced = Duration::from_secs(size_bytes / BYTES_PER_SECOND);
+    paced.clamp(configured, configured.saturating_mul(STRETCH_MAX))
+}
+
 /// Saves one run. At most one checkpoint is being written at a time.
 pub(super) struct Saver {
     plan: CheckpointPlan,
@@ -15,12 +27,14 @@ pub(super) struct Saver {
     identity: Identity,
     /// When the last checkpoint was begun or was on disk, or the run began.
     saved_at: Instant,
+    interval: Duration,
     writing: Option<(Writing, Duration)>,
 }
 
 impl Saver {
     pub(super) fn new(plan: CheckpointPlan, requests: Arc<Requests>, identity: Identity) -> Self {
-        Self { plan, requests, identity, saved_at: Instant::now(), writing: None }
+        let interval = plan.interval;
+        Self { plan, requests, identity, saved_at: Instant::now(), interval, writing: None }
     }
 
     /// To be called after each step. Returns the checkpoint with which the run is to stop.
@@ -47,7 +61,7 @@ impl Saver {
     }
 
     fn is_due(&self) -> bool {
-        self.saved_at.elapsed() >= self.plan.interval
+        self.saved_at.elapsed() >= self.interval
     }
 
     fn begin(
@@ -82,7 +96,19 @@ impl Saver {
     fn tell(&mut self, running: &mut Running, checkpointed: Checkpointed, pause: Duration) {
         // Counted from the end, so that a slow disk does not take all the time there is.
         self.saved_at = Instant::now();
+        self.interval = interval_after(self.plan.interval, checkpointed.size_bytes);
         let teller = running.store.data_mut().teller();
         teller.tell(RunEvent::Checkpointed { checkpointed, pause });
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn interval_grows_with_checkpoint_size_up_to_a_bound() {
+        let seconds = |bytes| interval_after(Duration::from_secs(30), bytes).as_secs();
+        assert_eq!([0, 1 << 20, 16 << 20, 4 << 30].map(seconds), [30, 30, 256, 600]);
     }
 }

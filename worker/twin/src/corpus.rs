@@ -2,14 +2,17 @@
 //!
 //! Map: `programs` are real ones; `floats` tries every float instruction on every kind of value along
 //! every way by which a float's bits can be seen; `smith` makes guests that nobody would write, one
-//! from each seed, and one more that throws exceptions.
+//! from each seed, and one more that throws exceptions. `control_flow` makes guests whose output
+//! depends on every value that is live across their loops, calls and exceptions.
 
+mod control_flow;
 mod floats;
 mod programs;
 mod smith;
 
 use std::ops::Range;
 
+pub use self::control_flow::control_flow;
 pub use self::floats::floats;
 pub use self::programs::programs;
 pub use self::smith::{smith, throwing};

@@ -1,5 +1,7 @@
 //! `manyhands-twin`: lists what the guests of the corpus come to on one machine, and compares lists.
 
+mod segment;
+
 use std::fs;
 use std::io::{self, BufWriter, Write as _};
 use std::ops::Range;
@@ -33,6 +35,8 @@ enum Cli {
         #[arg(long, value_name = "DIR")]
         to: PathBuf,
     },
+    /// Run a part of a resumable program, from one checkpoint to the next
+    Segment(segment::Segment),
     /// Compare lists of answers with the first; fails and names the case if one differs
     Compare {
         /// The lists, each with the name of its machine
@@ -111,6 +115,7 @@ fn run(cli: Cli) -> Result<ExitCode, Failure> {
             }
             Ok(ExitCode::SUCCESS)
         }
+        Cli::Segment(segment) => segment.run().map(|()| ExitCode::SUCCESS),
         Cli::Compare { lists, show, host_errors_max } => compare(&lists, show, host_errors_max),
     }
 }

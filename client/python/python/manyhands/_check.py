@@ -14,6 +14,9 @@ from ._source import Bundle, Packer, Program, Setup
 MEASURABLE_SECONDS = 0.05
 """Shorter calls disappear in the cost of a job."""
 
+LONG_SECONDS = 60
+"""Longer calls should have checkpoints."""
+
 
 @dataclass(frozen=True)
 class Check:
@@ -52,6 +55,7 @@ def compared(
     setup: Setup,
     bundle_of: Callable[[Program, str, Sequence[Call]], Bundle],
     timed: Callable[[Bundle, Call], float],
+    has_checkpoints: bool = False,
 ) -> Check:
     """Runs the call with `timed`, on a private grid that is otherwise idle, then here."""
     packer = Packer(Program(), function)
@@ -74,6 +78,8 @@ def compared(
     python = f"Python {runtime.version[0]}.{runtime.version[1]} ({runtime.name})"
     check = Check(packer.name, python, between(local, remote), local_seconds, sandbox_seconds)
     print(check)
+    if sandbox_seconds > LONG_SECONDS and not has_checkpoints:
+        print(f"{packer.name}: it restarts if interrupted; use Grid(checkpoint=True)")
     return check
 
 

@@ -71,7 +71,8 @@ class Grid(Executor):
     `confidence` says how sure results are to be, such as "1e-3 against 20 % colluding"; without it, `quorum` machines must
     agree on each (2, if nothing is said). `memory` is what one call may use, such as "1 GiB", and `timeout` the processor
     time in seconds after which it fails. `progress` turns the bar on or off. With `in_process=True` functions are called
-    right here, for debuggers.
+    right here, for debuggers. With `checkpoint=True`, an interrupted call continues from a
+    checkpoint, on any machine, instead of restarting.
 
     `initializer(*initargs)` runs before the calls of each unit. `env` has the environment variables
     that calls see: a mapping, or the names of variables to copy. `inputs` and `outputs` are the
@@ -94,6 +95,7 @@ class Grid(Executor):
         quorum: Optional[int] = None,
         memory: Optional[str] = None,
         timeout: Optional[float] = None,
+        checkpoint: bool = False,
         profile: Optional[str] = None,
         progress: Optional[bool] = None,
         in_process: bool = False,
@@ -109,7 +111,7 @@ class Grid(Executor):
         self._broken: Optional[BaseException] = None
         self._buffered: "weakref.WeakSet[Any]" = weakref.WeakSet()
         """The maps with a `buffersize` that have calls left to submit."""
-        self.wishes = Wishes(confidence, quorum, memory, timeout)
+        self.wishes = Wishes(confidence, quorum, memory, timeout, bool(checkpoint))
         self.profile, self.progress, self.in_process = profile, progress, in_process
         self._private: Optional[Private] = None
         self._lock = threading.RLock()
@@ -303,12 +305,13 @@ class Grid(Executor):
 
         Prints and returns the first difference and the slowdown. Nothing is sent to the grid.
         """
+        checkpoint = self.wishes.checkpoint
         if self._private is not None and not self._closed and not self._running():
-            return compared(fn, args, kwargs, self.setup, self.bundle, self._timed)
+            return compared(fn, args, kwargs, self.setup, self.bundle, self._timed, checkpoint)
         options = {"memory": self.wishes.memory, "timeout": self.wishes.timeout}
-        with Grid.local(1, progress=self.progress, **options) as private:
+        with Grid.local(1, progress=self.progress, checkpoint=checkpoint, **options) as private:
             private.setup = self.setup
-            return compared(fn, args, kwargs, self.setup, private.bundle, private._timed)
+            return compared(fn, args, kwargs, self.setup, private.bundle, private._timed, checkpoint)
 
     def _timed(self, bundle: Bundle, call: Call) -> float:
         """The grid's processor time for a call, or the elapsed time where that is unknown."""

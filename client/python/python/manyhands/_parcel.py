@@ -39,6 +39,7 @@ class Wishes:
     quorum: Optional[int] = None
     memory: Optional[str] = None
     timeout: Optional[float] = None
+    checkpoint: bool = False
 
 
 @lru_cache(maxsize=1)
@@ -108,6 +109,7 @@ def head(bundle: Bundle, calls: int, wishes: Wishes, plan: Plan) -> List[str]:
         "module": str(program_of(bundle.choice.runtime)),
         "outputs": ["results"],
         "profile": 3,
+        "checkpoint": wishes.checkpoint or None,
         "memory": wishes.memory or bundle.choice.runtime.memory,
         "confidence": wishes.confidence,
         "quorum.size": wishes.quorum,

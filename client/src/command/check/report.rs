@@ -7,6 +7,7 @@ use manyhands_worker::sandbox::{AppError, Content, Outcome, Output, RunReport};
 use serde::Serialize;
 
 use super::causes;
+use super::checkpoint::CheckpointRow;
 use super::findings::Findings;
 use super::sample::NativeRow;
 use super::scratch::named;
@@ -48,6 +49,10 @@ pub(super) struct CheckRow {
     pub(super) steps: u64,
     pub(super) step_us_mean: Option<u64>,
     pub(super) state_hash: Option<String>,
+    /// Whether the job runs a resumable form of its module.
+    pub(super) made_resumable: bool,
+    /// The checkpoint from which the second run was resumed.
+    pub(super) checkpoint: Option<CheckpointRow>,
     /// The beginning of its standard output.
     pub(super) printed: Vec<String>,
     pub(super) log: String,
@@ -124,7 +129,7 @@ pub(super) fn verdict(row: &CheckRow) -> Result<(), Failure> {
 }
 
 pub(super) fn row(
-    job_file: &JobFile,
+    (job_file, original): (&JobFile, Option<&[u8]>),
     unit: u32,
     rehearsal: &Rehearsal,
     findings: Findings,
@@ -160,6 +165,7 @@ pub(super) fn row(
     let mut not_written = draft.outputs.clone();
     not_written.retain(|name| message.is_none() && !is_written(name));
     let step = rehearsal.report.step_mean;
+    let module = original.unwrap_or(&job_file.module.bytes);
     CheckRow {
         job: draft.name.clone(),
         unit,
@@ -168,11 +174,11 @@ pub(super) fn row(
         module_bytes: job_file.module.report.given_bytes,
         prepared: prepared(draft.app.profile, &rehearsal.prepared, &job_file.module.report),
         imports: job_file.module.report.imports.clone(),
-        wants: wants(&job_file.module.bytes)
+        wants: wants(module)
             .into_iter()
             .map(|Want { what, called, caller }| WantRow { what, called, caller })
             .collect(),
-        long_double: long_double_call(&job_file.module.bytes)
+        long_double: long_double_call(module)
             .map(|call| LongDoubleRow { called: call.called, caller: call.caller }),
         outcome,
         message,
@@ -188,6 +194,8 @@ pub(super) fn row(
         steps: usage.steps,
         step_us_mean: step.map(|step| u64::try_from(step.as_micros()).unwrap_or(u64::MAX)),
         state_hash: state_hash.map(|hash| hex(&hash)),
+        made_resumable: original.is_some(),
+        checkpoint: None,
         printed,
         log: log.clone(),
         findings,

@@ -7,12 +7,9 @@ use manyhands_prepare::Kind;
 
 use super::format::{fact, grouped, safe};
 use super::report::{CheckRow, LongDoubleRow, PreparedRow, WantRow, verdict};
-use super::show_native;
+use super::{checkpoint, show_native};
 use crate::failure::Failure;
 use crate::terminal::{Style, Terminal};
-
-/// A step longer than this loses more work to a crash than people expect.
-const STEP_MS_LONG: u64 = 10_000;
 
 pub(super) fn show(terminal: Terminal, row: &CheckRow) -> Result<(), Failure> {
     show_run(terminal, row)?;
@@ -34,7 +31,7 @@ pub(super) fn show(terminal: Terminal, row: &CheckRow) -> Result<(), Failure> {
         1 => format!("{bad} {summary}, but see the warning above"),
         count => format!("{bad} {summary}, but see the {count} warnings above"),
     })?;
-    if row.native.is_none() && row.kind == Kind::Command.to_string() {
+    if row.native.is_none() && (row.made_resumable || row.kind == Kind::Command.to_string()) {
         terminal.note("hint: `--native PROGRAM` compares the results with your native build's");
     }
     Ok(())
@@ -44,7 +41,8 @@ fn show_run(terminal: Terminal, row: &CheckRow) -> Result<(), Failure> {
     let fact = |label: &str, text: &str| fact(terminal, label, text);
     fact("job", &format!("{}, unit {} of {}", row.job, row.unit, row.units))?;
     let size = Size(row.module_bytes as u64);
-    fact("module", &format!("{} program, {size}, nothing refused", row.kind))?;
+    let kind = if row.made_resumable { "resumable" } else { &row.kind };
+    fact("module", &format!("{kind} program, {size}, nothing refused"))?;
     for WantRow { what, called, caller } in &row.wants {
         fact("wants", &format!("{what}, which do not exist here: `{called}` fails in `{caller}`"))?;
     }
@@ -69,10 +67,8 @@ fn show_run(terminal: Terminal, row: &CheckRow) -> Result<(), Failure> {
     fact("disk", &format!("{} at the most, beside its inputs", Size(row.file_bytes_peak)))?;
     if let Some(step) = row.step_us_mean {
         fact("steps", &format!("{}, {} each on average", row.steps, micros(step)))?;
-        if step > STEP_MS_LONG * 1_000 {
-            terminal.note("hint: steps this long lose much work to a crash; make them shorter");
-        }
     }
+    checkpoint::show(terminal, row)?;
     for output in &row.outputs {
         let size = Size(output.size_bytes);
         fact("output", &format!("{}, {size}, {}", output.name, &output.blake3[..16]))?;

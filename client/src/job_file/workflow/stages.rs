@@ -67,6 +67,7 @@ fn with_defaults(mut stage: Written, file: &Written) -> Written {
         (stage.confidence, stage.quorum.size) = (file.confidence.clone(), file.quorum.size.clone());
     }
     or(&mut stage.description, &file.description);
+    or(&mut stage.checkpoint, &file.checkpoint);
     or(&mut stage.profile, &file.profile);
     or(&mut stage.seed, &file.seed);
     or(&mut stage.memory, &file.memory);

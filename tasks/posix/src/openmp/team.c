@@ -14,6 +14,13 @@ static struct team initial_team = {.size = 1, .started = 1};
 static struct member initial = {.team = &initial_team};
 struct member *manyhands_omp = &initial;
 
+/* For the thread scheduler. A new thread passes NULL. */
+void *manyhands_omp_switch(void *member) {
+    struct member *previous = manyhands_omp;
+    manyhands_omp = member != NULL ? member : &initial;
+    return previous;
+}
+
 /* The value of a `num_threads` clause, until its region starts. */
 static int clause;
 

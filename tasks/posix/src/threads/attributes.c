@@ -1,13 +1,16 @@
 /* Attributes of threads and of locks. */
 #include <pthread.h>
 
-#include "../ours.h"
+#include "scheduler.h"
 
 enum { DETACH_STATE, STACK_SIZE };
 
-/* All threads share the program's stack, which ends the program when it overflows. */
+size_t manyhands_requested_stack_bytes(const pthread_attr_t *attributes) {
+    return attributes->__u.__s[STACK_SIZE];
+}
+
 OURS int pthread_attr_init(pthread_attr_t *attributes) {
-    *attributes = (pthread_attr_t){.__u.__s[STACK_SIZE] = 8 << 20};
+    *attributes = (pthread_attr_t){0};
     return 0;
 }
 OURS int pthread_attr_setstacksize(pthread_attr_t *attributes, size_t size) {
@@ -16,7 +19,8 @@ OURS int pthread_attr_setstacksize(pthread_attr_t *attributes, size_t size) {
     return 0;
 }
 OURS int pthread_attr_getstacksize(const pthread_attr_t *restrict attributes, size_t *restrict to) {
-    *to = attributes->__u.__s[STACK_SIZE];
+    size_t requested = manyhands_requested_stack_bytes(attributes);
+    *to = requested != 0 ? requested : 8 << 20;
     return 0;
 }
 OURS int pthread_attr_setdetachstate(pthread_attr_t *attributes, int state) {

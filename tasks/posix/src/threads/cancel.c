@@ -1,6 +1,4 @@
 /* Cancellation, which takes effect where a thread waits or sleeps. */
-#include <stdlib.h>
-
 #include "scheduler.h"
 
 #define threads manyhands_threads
@@ -9,15 +7,6 @@ OURS int pthread_cancel(pthread_t which) {
     struct thread *thread = (struct thread *)which;
     threads.exit = pthread_exit;
     thread->is_cancelled = true;
-    /* An abandoned thread can end where it waits, unless it has code to run first. */
-    if (thread->state != THREAD_ABANDONED || !thread->wait.is_cancellable ||
-        thread->ignores_cancel || thread->cleanups != NULL) {
-        return 0;
-    }
-    manyhands_forget(thread);
-    thread->state = THREAD_ENDED;
-    thread->value = PTHREAD_CANCELED;
-    if (thread->is_detached) free(thread);
     return 0;
 }
 

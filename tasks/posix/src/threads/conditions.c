@@ -17,24 +17,18 @@ OURS int pthread_cond_destroy(pthread_cond_t *condition) { return (void)conditio
 
 static bool is_signalled(const struct wait *wait) { return wait->value; }
 
-/* Wakes up to `count` threads of the list; returns how many more are to be woken. */
-static int wake(struct thread *list, const pthread_cond_t *condition, int count) {
-    for (struct thread *thread = list; thread != NULL && count > 0; thread = thread->next) {
+/* Wakes the `count` threads that have waited longest. */
+static int wake(const pthread_cond_t *condition, int count) {
+    for (struct thread *thread = threads.first; thread != NULL && count > 0; thread = thread->next) {
         struct wait *wait = &thread->wait;
         if (wait->is_over != is_signalled || wait->object != condition || wait->value) continue;
         wait->value = true;
         count--;
     }
-    return count;
-}
-
-/* Threads that can still resume come first. */
-static int wake_any(const pthread_cond_t *condition, int count) {
-    wake(threads.abandoned, condition, wake(threads.current->next, condition, count));
     return 0;
 }
-OURS int pthread_cond_signal(pthread_cond_t *condition) { return wake_any(condition, 1); }
-OURS int pthread_cond_broadcast(pthread_cond_t *condition) { return wake_any(condition, INT_MAX); }
+OURS int pthread_cond_signal(pthread_cond_t *condition) { return wake(condition, 1); }
+OURS int pthread_cond_broadcast(pthread_cond_t *condition) { return wake(condition, INT_MAX); }
 
 OURS int pthread_cond_timedwait(pthread_cond_t *restrict condition, pthread_mutex_t *restrict mutex,
                                 const struct timespec *restrict until) {

@@ -6,50 +6,14 @@
 
 #define threads manyhands_threads
 
-#ifdef __wasm_exception_handling__
-/* Calls `body(thread)`, and returns early if that calls `manyhands_unwind`. `manyhands cc` lets
- * this tag pass all other handlers, so no destructor runs: the thread counts as still waiting. */
-void manyhands_call(struct thread *thread, void (*body)(struct thread *));
-void manyhands_unwind(void);
-__asm__(".globaltype __stack_pointer, i32\n"
-        ".globl manyhands_abandon\n"
-        ".export_name manyhands_abandon, manyhands_abandon\n"
-        ".tagtype manyhands_abandon\n"
-        "manyhands_abandon:\n"
-
-        ".section .text.manyhands_unwind,\"\",@\n"
-        ".globl manyhands_unwind\n"
-        "manyhands_unwind:\n"
-        ".functype manyhands_unwind () -> ()\n"
-        "    throw manyhands_abandon\n"
-        "    end_function\n"
-
-        ".section .text.manyhands_call,\"\",@\n"
-        ".globl manyhands_call\n"
-        "manyhands_call:\n"
-        ".functype manyhands_call (i32, i32) -> ()\n"
-        ".local i32\n"
-        "    global.get __stack_pointer\n"
-        "    local.set 2\n"
-        "    block\n"
-        "    try_table (catch manyhands_abandon 0)\n"
-        "    local.get 0\n"
-        "    local.get 1\n"
-        "    call_indirect (i32) -> ()\n"
-        "    end_try_table\n"
-        "    end_block\n"
-        "    local.get 2\n"
-        "    global.set __stack_pointer\n"
-        "    end_function\n");
-#else
-static void manyhands_call(struct thread *thread, void (*body)(struct thread *)) { body(thread); }
-static void manyhands_unwind(void) {}
-#endif
-
-/* Defined in C++ programs. The thread below must not catch an exception of this one. */
+/* Defined in C++ programs. The thread that resumed this one must not catch its exceptions. */
 void *manyhands_call_or_terminate(void *(*start)(void *), void *) __attribute__((__weak__));
 
-static void body(struct thread *thread) {
+/* Defined in OpenMP programs. Sets the current region, and returns the previous one. */
+void *manyhands_omp_switch(void *member) __attribute__((__weak__));
+
+void manyhands_fiber_main(void) {
+    struct thread *thread = threads.current;
     if (setjmp(thread->exit) == 0) {
         thread->value = manyhands_call_or_terminate != NULL
                             ? manyhands_call_or_terminate(thread->start, thread->value)
@@ -59,28 +23,39 @@ static void body(struct thread *thread) {
     thread->state = THREAD_ENDED;
 }
 
-static void run(struct thread *thread) {
-    void *outer = manyhands_switch_locals(manyhands_new_locals());
-    manyhands_call(thread, body);
-    void *own = manyhands_switch_locals(outer);
-    threads.current = thread->next;
-    if (thread->state == THREAD_ENDED) {
-        free(own);
-        if (thread->is_detached) free(thread);
-        return;
-    }
-    thread->state = THREAD_ABANDONED;
-    thread->next = threads.abandoned;
-    threads.abandoned = thread;
+/* Not inlined, because `errno` may be thread-local, and its address changes with the thread. */
+__attribute__((__noinline__)) static int exchange_errno(int value) {
+    int previous = errno;
+    errno = value;
+    return previous;
 }
 
-/* Runs a new thread although the current one does not wait. */
-static void start_now(struct thread *thread) {
-    /* It would probably wait for that lock, and be abandoned. */
-    if (threads.current->locks_held > 0) return;
-    threads.current->wait = (struct wait){.deadline = NEVER};
-    threads.current->ready_since = manyhands_now();
-    manyhands_start(thread);
+static void switch_context(struct thread *from, struct thread *to) {
+    from->error_number = exchange_errno(0);
+    from->locals = manyhands_switch_locals(to->locals);
+    if (manyhands_omp_switch != NULL) from->openmp = manyhands_omp_switch(to->openmp);
+    exchange_errno(to->error_number);
+    threads.current = to;
+}
+
+static void run(struct thread *thread) {
+    struct thread *outer = threads.current;
+    if (thread->state == THREAD_NEW) {
+        thread->locals = manyhands_new_locals();
+        manyhands_fiber_create(&thread->fiber, thread->stack_bytes);
+    }
+    thread->state = THREAD_RUNNING;
+    switch_context(outer, thread);
+    manyhands_fiber_resume(&thread->fiber);
+    switch_context(thread, outer);
+    if (thread->state != THREAD_ENDED) {
+        thread->state = THREAD_SUSPENDED;
+        thread->was_suspended = true;
+        return;
+    }
+    manyhands_fiber_destroy(&thread->fiber);
+    free(thread->locals);
+    if (thread->is_detached) free(thread);
 }
 
 /* A joinable thread starts when another one waits, because by then it may not have to wait itself.
@@ -90,18 +65,17 @@ OURS int pthread_create(pthread_t *restrict into, const pthread_attr_t *restrict
     struct thread *thread = malloc(sizeof *thread);
     if (thread == NULL) return EAGAIN;
     if (threads.run == NULL) {
-        threads.run = run, threads.abandon = manyhands_unwind, threads.exit = pthread_exit;
+        threads.run = run, threads.exit = pthread_exit;
         manyhands_at_end = manyhands_report_idle_threads;
     }
     int detach = PTHREAD_CREATE_JOINABLE;
     if (attributes != NULL) pthread_attr_getdetachstate(attributes, &detach);
     *thread = (struct thread){.state = THREAD_NEW, .start = start, .value = argument};
     thread->is_detached = detach == PTHREAD_CREATE_DETACHED;
-    thread->previous = threads.last_new;
-    *(threads.last_new != NULL ? &threads.last_new->next : &threads.first_new) = thread;
-    threads.last_new = thread;
+    if (attributes != NULL) thread->stack_bytes = manyhands_requested_stack_bytes(attributes);
+    manyhands_enqueue(thread);
     *into = (pthread_t)thread;
-    if (thread->is_detached || &manyhands_can_wait == NULL) start_now(thread);
+    if (thread->is_detached || &manyhands_can_wait == NULL) manyhands_run(thread);
     return 0;
 }
 
@@ -110,11 +84,13 @@ OURS int pthread_detach(pthread_t which) {
     if (thread->is_detached) return EINVAL;
     thread->is_detached = true;
     if (thread->state == THREAD_ENDED) free(thread);
-    else if (thread->state == THREAD_NEW) start_now(thread);
+    else if (thread->state == THREAD_NEW) manyhands_run(thread);
     return 0;
 }
 
-static bool has_ended(const struct wait *wait) { return wait->awaited->state == THREAD_ENDED; }
+static bool has_ended(const struct wait *wait) {
+    return ((struct thread *)wait->object)->state == THREAD_ENDED;
+}
 
 OURS int pthread_timedjoin_np(pthread_t which, void **result, const struct timespec *until) {
     struct thread *thread = (struct thread *)which;
@@ -122,7 +98,7 @@ OURS int pthread_timedjoin_np(pthread_t which, void **result, const struct times
     if (thread->is_detached || !is_valid_time(until)) return EINVAL;
     int error = manyhands_wait((struct wait){.call = "pthread_join",
                                              .is_over = has_ended,
-                                             .awaited = thread,
+                                             .object = thread,
                                              .deadline = manyhands_nanoseconds(until),
                                              .is_cancellable = true});
     if (unless_cancelled(error) != 0) return error;
@@ -143,7 +119,7 @@ OURS int pthread_tryjoin_np(pthread_t thread, void **result) {
 
 static bool is_alone(const struct wait *wait) {
     (void)wait;
-    return threads.first_new == NULL && threads.abandoned == NULL;
+    return threads.first == NULL || (threads.first == &threads.main && threads.main.next == NULL);
 }
 
 OURS void pthread_exit(void *result) {

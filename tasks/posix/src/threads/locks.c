@@ -6,6 +6,10 @@
 /* Every lock begins with a count: 0 if it is free, and WRITING if a writer holds it. */
 enum { WRITING = -1 };
 
+/* A thread that polls under a mutex never waits, so it gives way after this many acquisitions. It
+ * is a prime, so that a loop with several locks gives way at each of them in turn. */
+enum { LOCKS_PER_TURN = 4093 };
+
 static bool is_free(const struct wait *wait) { return *(int *)wait->object == 0; }
 static bool is_readable(const struct wait *wait) { return *(int *)wait->object != WRITING; }
 
@@ -42,6 +46,10 @@ OURS int pthread_mutex_destroy(pthread_mutex_t *mutex) {
 OURS int pthread_mutex_timedlock(pthread_mutex_t *restrict which,
                                  const struct timespec *restrict until) {
     struct mutex *mutex = (struct mutex *)which;
+    static unsigned acquisitions;
+    if (manyhands_threads.first != NULL && ++acquisitions % LOCKS_PER_TURN == 0) {
+        manyhands_reschedule();
+    }
     if (mutex->count > 0 && !(mutex->owner == self && mutex->type == PTHREAD_MUTEX_RECURSIVE)) {
         if (mutex->owner == self && mutex->type == PTHREAD_MUTEX_ERRORCHECK) return EDEADLK;
         int error = wait_for("pthread_mutex_lock", is_free, mutex, until);
@@ -49,7 +57,6 @@ OURS int pthread_mutex_timedlock(pthread_mutex_t *restrict which,
     }
     mutex->count++;
     mutex->owner = self;
-    self->locks_held++;
     return 0;
 }
 
@@ -68,7 +75,6 @@ OURS int pthread_mutex_unlock(pthread_mutex_t *which) {
     if (!is_owner && mutex->type != PTHREAD_MUTEX_NORMAL) return EPERM;
     /* Like glibc, a normal mutex lets any thread unlock it. */
     if (mutex->count > 0) mutex->count--;
-    if (is_owner) self->locks_held--;
     return 0;
 }
 
@@ -95,7 +101,6 @@ static int lock_rw(pthread_rwlock_t *which, bool writes, const struct timespec *
         if (error != 0) return error;
     }
     *lock = writes ? (struct rwlock){WRITING, self} : (struct rwlock){lock->count + 1, NULL};
-    self->locks_held++;
     return 0;
 }
 
@@ -122,7 +127,6 @@ OURS int pthread_rwlock_unlock(pthread_rwlock_t *which) {
     struct rwlock *lock = (struct rwlock *)which;
     if (lock->count == 0) return EPERM;
     *lock = (struct rwlock){lock->count == WRITING ? 0 : lock->count - 1, NULL};
-    self->locks_held--;
     return 0;
 }
 
@@ -133,13 +137,11 @@ OURS int pthread_spin_destroy(pthread_spinlock_t *lock) { return (void)lock, 0; 
 OURS int pthread_spin_lock(pthread_spinlock_t *lock) {
     if (*lock != 0) wait_for("pthread_spin_lock", is_free, lock, NULL);
     *lock = 1;
-    self->locks_held++;
     return 0;
 }
 OURS int pthread_spin_trylock(pthread_spinlock_t *lock) {
     return *lock != 0 ? busy("pthread_spin_trylock") : pthread_spin_lock(lock);
 }
 OURS int pthread_spin_unlock(pthread_spinlock_t *lock) {
-    self->locks_held -= *lock;
     return *lock = 0;
 }

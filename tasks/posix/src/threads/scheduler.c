@@ -6,11 +6,18 @@
 struct scheduler manyhands_threads = {.current = &manyhands_threads.main};
 #define threads manyhands_threads
 
-/* A sleeping thread may delay the threads below it by less than this, as on a busy machine. */
-#define DELAY_UNNOTICED SECOND
+/* Not yet a result of `manyhands_wait`. */
+enum { PENDING = -1 };
 
-/* Among workers that sleep, a longer delay is reported, as abandoning one would end the program. */
-#define DELAY_MAX (60 * SECOND)
+/* Reading the clock advances it by 1 ms. That is about what so many switches take on Linux, and
+ * lets deadlines pass while other threads keep each other busy. */
+enum { SWITCHES_PER_TICK = 1000 };
+
+/* The latest time that the scheduler has seen. */
+static int64_t clock_seen;
+
+/* Defined if the program creates threads. */
+void manyhands_fiber_suspend(void) __attribute__((__weak__));
 
 /* Defined if the program sets alarms. The time is -1 if none is set. */
 long long manyhands_alarm_due_ns(void) __attribute__((__weak__));
@@ -19,7 +26,7 @@ void manyhands_alarm_fire(void) __attribute__((__weak__));
 int64_t manyhands_now(void) {
     __wasi_timestamp_t now = 0;
     (void)!__wasi_clock_time_get(__WASI_CLOCKID_MONOTONIC, 1, &now);
-    return (int64_t)now;
+    return clock_seen = (int64_t)now;
 }
 
 int64_t manyhands_nanoseconds(const struct timespec *time) {
@@ -35,109 +42,127 @@ static void advance_clock(int64_t to) {
     __wasi_event_t event;
     __wasi_size_t count;
     (void)!__wasi_poll_oneoff(&timer, &event, 1, &count);
+    if (clock_seen < to) clock_seen = to;
+}
+
+void manyhands_enqueue(struct thread *thread) {
+    thread->next = NULL;
+    thread->previous = threads.last;
+    *(threads.last != NULL ? &threads.last->next : &threads.first) = thread;
+    threads.last = thread;
+}
+
+static void dequeue(struct thread *thread) {
+    *(thread->previous != NULL ? &thread->previous->next : &threads.first) = thread->next;
+    *(thread->next != NULL ? &thread->next->previous : &threads.last) = thread->previous;
+}
+
+void manyhands_run(struct thread *thread) {
+    dequeue(thread);
+    threads.run(thread);
 }
 
 static bool is_over(const struct thread *thread) {
     return thread->wait.is_over != NULL && thread->wait.is_over(&thread->wait);
 }
 
-static bool must_cancel(const struct thread *thread) {
-    return thread->is_cancelled && !thread->ignores_cancel && thread->wait.is_cancellable;
+static int result_of_wait(const struct thread *thread) {
+    if (thread->is_cancelled && !thread->ignores_cancel && thread->wait.is_cancellable) {
+        return ECANCELED;
+    }
+    if (is_over(thread)) return 0;
+    return thread->wait.deadline <= clock_seen ? ETIMEDOUT : PENDING;
 }
 
-/* The earliest time at which a thread of the list can proceed, and that thread. */
-static int64_t earliest(struct thread *list, int64_t now, struct thread **which) {
-    int64_t first = NEVER;
-    for (struct thread *thread = list; thread != NULL; thread = thread->next) {
-        if (thread->ready_since == NEVER && (is_over(thread) || must_cancel(thread))) {
-            thread->ready_since = now;
+/* The first thread that can proceed. If there is none, sets the earliest deadline. */
+static struct thread *first_ready(int64_t *deadline) {
+    *deadline = NEVER;
+    for (struct thread *thread = threads.first; thread != NULL; thread = thread->next) {
+        if (thread->state == THREAD_RUNNING && thread != threads.current) continue;
+        if (thread->state == THREAD_NEW || result_of_wait(thread) != PENDING) return thread;
+        if (thread->wait.deadline < *deadline) *deadline = thread->wait.deadline;
+    }
+    return NULL;
+}
+
+static _Noreturn void report_deadlock(void) {
+    const char *call = threads.current->wait.call;
+    if (threads.current != &threads.main) {
+        manyhands_give_up("deadlock: a thread cannot let the main thread run while it unwinds an "
+                          "exception, and waits in ", call);
+    }
+    if (threads.first == threads.last) {
+        manyhands_give_up("deadlock: the program waits for another thread, and there is none: ",
+                          call);
+    }
+    enum { LISTED_MAX = 8 };
+    int listed = 0;
+    for (struct thread *thread = threads.first; thread != NULL; thread = thread->next) {
+        if (thread == &threads.main || listed++ >= LISTED_MAX) continue;
+        manyhands_report("a thread waits in", thread->wait.call);
+    }
+    manyhands_give_up("deadlock: all threads wait for each other, the main thread in ", call);
+}
+
+/* Runs other threads until the current one is next. Returns false if an alarm is due first. */
+static bool run_others(void) {
+    static unsigned switches;
+    for (;;) {
+        if (++switches % SWITCHES_PER_TICK == 0 && threads.run != NULL) manyhands_now();
+        int64_t deadline;
+        struct thread *next = first_ready(&deadline);
+        if (next == threads.current) return true;
+        if (next != NULL) {
+            manyhands_run(next);
+            continue;
         }
-        int64_t due = thread->wait.deadline;
-        if (thread->ready_since < due) due = thread->ready_since;
-        if (due < first) first = due, *which = thread;
+        int64_t alarm = manyhands_alarm_due_ns != NULL ? manyhands_alarm_due_ns() : -1;
+        if (alarm >= 0 && alarm < deadline) return advance_clock(alarm), false;
+        if (deadline == NEVER) report_deadlock();
+        advance_clock(deadline);
     }
-    return first;
 }
 
-static _Noreturn void fail(const struct thread *thread) {
-    if (threads.current == &threads.main && threads.abandoned == NULL) {
-        manyhands_give_up("the program waits for another thread, and there is none: ",
-                          thread->wait.call);
+/* Waits in the queue for the current thread's turn. Returns false if an alarm is due first. */
+static bool take_turn(void) {
+    struct thread *self = threads.current;
+    manyhands_enqueue(self);
+    if (self != &threads.main) {
+        self->was_suspended = false;
+        manyhands_fiber_suspend();
+        if (self->was_suspended) return true;
     }
-    manyhands_give_up("threads that wait for each other are not supported. Look for options "
-                      "that turn off all threads, also those for I/O. A thread is stuck in ",
-                      thread->wait.call);
-}
-
-void manyhands_start(struct thread *thread) {
-    *(thread->previous != NULL ? &thread->previous->next : &threads.first_new) = thread->next;
-    *(thread->next != NULL ? &thread->next->previous : &threads.last_new) = thread->previous;
-    thread->state = THREAD_RUNNING;
-    thread->next = threads.current;
-    threads.current = thread;
-    int error = errno;
-    errno = 0;
-    threads.run(thread);
-    errno = error;
-}
-
-void manyhands_forget(struct thread *thread) {
-    struct thread **link = &threads.abandoned;
-    while (*link != thread) link = &(*link)->next;
-    *link = thread->next;
-}
-
-/* Abandons the current thread if it would hold up the threads below it for too long. */
-static void give_way(int64_t now) {
-    struct thread *self = threads.current, *other = NULL;
-    int64_t due = earliest(self->next, now, &other);
-    if (due == NEVER || self->wait.deadline - due < DELAY_UNNOTICED) return;
-    bool are_workers = !self->is_detached && other != &threads.main;
-    if (are_workers && self->wait.deadline - due < DELAY_MAX) {
-        STUB("sleep: threads woke in another order than their times say");
-        return;
-    }
-    threads.abandon();
-    fail(self);
-}
-
-/* Lets time pass until the current thread's deadline, or until an alarm; returns which. */
-static int pass_time(int64_t now) {
-    struct thread *self = threads.current, *abandoned = NULL;
-    int64_t alarm = manyhands_alarm_due_ns != NULL ? manyhands_alarm_due_ns() : -1;
-    bool rings = alarm >= 0 && alarm < self->wait.deadline;
-    int64_t until = rings ? alarm : self->wait.deadline;
-    if (earliest(threads.abandoned, now, &abandoned) < until) fail(abandoned);
-    if (until == NEVER) fail(self);
-    advance_clock(until);
-    if (rings) manyhands_alarm_fire();
-    return rings ? EINTR : ETIMEDOUT;
+    bool is_next = run_others();
+    dequeue(self);
+    return is_next;
 }
 
 int manyhands_wait(struct wait wait) {
     struct thread *self = threads.current;
     self->wait = wait;
     for (;;) {
-        self->ready_since = NEVER;
-        if (must_cancel(self)) return ECANCELED;
-        if (is_over(self)) return 0;
-        if (wait.awaited != NULL && wait.awaited->state == THREAD_NEW) {
-            manyhands_start(wait.awaited);
-        } else if (wait.awaited != NULL && wait.awaited->state == THREAD_ABANDONED &&
-                   wait.deadline == NEVER && self == &threads.main) {
-            fail(wait.awaited);
-        } else if (threads.first_new != NULL) {
-            manyhands_start(threads.first_new);
-        } else {
-            int64_t now = manyhands_now();
-            if (wait.deadline <= now) return ETIMEDOUT;
-            give_way(now);
-            int error = pass_time(now);
-            if (error == ETIMEDOUT || wait.is_over == NULL) return error;
-            /* The signal handler may have waited, too. */
-            if (self->wait.call != wait.call) self->wait = wait;
-        }
+        int result = result_of_wait(self);
+        if (result != PENDING) return result;
+        if (take_turn()) continue;
+        manyhands_alarm_fire();
+        if (wait.is_over == NULL) return EINTR;
+        /* The signal handler may have waited, too. */
+        if (self->wait.call != wait.call) self->wait = wait;
     }
+}
+
+void manyhands_reschedule(void) {
+    threads.current->wait = (struct wait){.call = "reschedule", .deadline = 0};
+    take_turn();
+}
+
+static bool has_changed(const struct wait *wait) {
+    return *(volatile unsigned char *)wait->object != wait->value;
+}
+
+void manyhands_wait_for_change(const char *call, volatile void *byte) {
+    int value = *(volatile unsigned char *)byte;
+    manyhands_wait((struct wait){call, has_changed, (void *)byte, value, .deadline = NEVER});
 }
 
 int manyhands_sleep(uint64_t nanoseconds) {
@@ -153,11 +178,11 @@ void manyhands_yield(const char *call) {
 
 /* A thread that could still run when the program ends may have had work to do. */
 void manyhands_report_idle_threads(void) {
-    for (struct thread *thread = threads.first_new; thread != NULL; thread = thread->next) {
-        if (thread->is_cancelled) continue;
-        STUB("pthread_create: a thread never ran, as nothing waited for it");
-    }
-    for (struct thread *thread = threads.abandoned; thread != NULL; thread = thread->next) {
-        if (is_over(thread)) STUB("pthread_create: a waiting thread was woken, but never resumed");
+    for (struct thread *thread = threads.first; thread != NULL; thread = thread->next) {
+        if (thread->state == THREAD_NEW && !thread->is_cancelled) {
+            STUB("pthread_create: a thread never ran, as nothing waited for it");
+        } else if (thread->state == THREAD_SUSPENDED && (is_over(thread) || !thread->wait.deadline)) {
+            STUB("pthread_create: a waiting thread was woken, but never resumed");
+        }
     }
 }

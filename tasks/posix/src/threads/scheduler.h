@@ -1,9 +1,11 @@
-/* Threads on a single call stack.
+/* Cooperative threads on one core, in a fixed order.
  *
- * A thread runs as a nested call of the thread that waits for it, so the running threads form a
- * stack. Only the top one can proceed. If it must wait for a thread below it, its frames are
- * discarded: it is *abandoned*. That is invisible as long as it would have kept waiting, as a
- * watchdog does. If the program needs it again, the program ends with a message. */
+ * A thread runs until it waits. It then joins the end of a queue, and the first thread of the queue
+ * that can proceed runs next. If none can, the logical clock jumps to the earliest deadline; without
+ * one, the program is deadlocked.
+ *
+ * Each thread but the main one is a fiber. The main thread resumes the others from inside its own
+ * wait, and so does a thread that cannot be suspended. */
 #ifndef SCHEDULER_H
 #define SCHEDULER_H
 #include <pthread.h>
@@ -13,12 +15,11 @@
 #include <time.h>
 
 #include "../ours.h"
+#include "fiber.h"
 
 #define NEVER INT64_MAX
 #define MILLISECOND 1000000LL
 #define SECOND 1000000000LL
-
-struct thread;
 
 /* What a thread waits for. */
 struct wait {
@@ -30,21 +31,24 @@ struct wait {
     int value;
     /* In nanoseconds. All clocks of the sandbox show the same time. */
     int64_t deadline;
-    /* The thread to run first. */
-    struct thread *awaited;
     /* Whether it is a cancellation point. */
     bool is_cancellable;
 };
 
 struct thread {
-    enum { THREAD_RUNNING, THREAD_NEW, THREAD_ABANDONED, THREAD_ENDED } state;
-    /* In the stack of running threads, the queue of new ones, or the list of abandoned ones. */
+    /* A running thread has frames on the call stack: it is the current one, or resumed that. */
+    enum { THREAD_RUNNING, THREAD_NEW, THREAD_SUSPENDED, THREAD_ENDED } state;
+    /* In the queue. */
     struct thread *next, *previous;
-    /* Valid unless the thread is new, ended or on top. */
+    /* Valid while it is in the queue. */
     struct wait wait;
-    /* Since when it could have proceeded while it was not on top. */
-    int64_t ready_since;
-    int locks_held;
+    struct fiber fiber;
+    size_t stack_bytes;
+    /* Whether its last attempt to suspend worked. */
+    bool was_suspended;
+    /* What it restores when it continues. */
+    int error_number;
+    void *locals, *openmp;
     bool is_detached, is_cancelled, ignores_cancel;
     void *(*start)(void *);
     /* The argument, and then the result. */
@@ -54,10 +58,9 @@ struct thread {
 };
 
 struct scheduler {
-    struct thread main, *current, *first_new, *last_new, *abandoned;
-    /* Set by `pthread_create`, so that other programs need no exception instructions. */
+    struct thread main, *current, *first, *last;
+    /* Set by `pthread_create`, so that other programs need neither exceptions nor fibers. */
     void (*run)(struct thread *);
-    void (*abandon)(void);
     void (*exit)(void *);
 };
 extern struct scheduler manyhands_threads;
@@ -75,14 +78,19 @@ int manyhands_sleep(uint64_t nanoseconds);
 /* Lets other threads run, as a thread does that polls. */
 void manyhands_yield(const char *call);
 
-/* Runs a new thread until it ends or is abandoned. */
-void manyhands_start(struct thread *thread);
+/* Lets the threads run that can proceed, without advancing the clock. */
+void manyhands_reschedule(void);
+
+void manyhands_enqueue(struct thread *thread);
+
+/* Takes a new or suspended thread out of the queue, and runs it until it ends or suspends. */
+void manyhands_run(struct thread *thread);
 
 /* For the end of the program. */
 void manyhands_report_idle_threads(void);
 
-/* Takes a thread out of the list of abandoned ones. */
-void manyhands_forget(struct thread *thread);
+/* 0 if the program did not set a size. */
+size_t manyhands_requested_stack_bytes(const pthread_attr_t *attributes);
 
 int64_t manyhands_now(void);
 

@@ -4,10 +4,11 @@
 //! has to know of further ones before it starts the team, so they are counted in the call graph.
 
 use wasm_encoder::Function;
-use wasmparser::{BinaryReaderError, ElementKind};
+use wasmparser::BinaryReaderError;
 
+use super::pointers;
 use crate::call_graph::{self, Step};
-use crate::shape::{Shape, constant};
+use crate::shape::Shape;
 
 /// Any number of barriers above one.
 const SEVERAL: u8 = 2;
@@ -68,21 +69,6 @@ pub(super) fn is_serial(
     }
     code.end();
     Ok(replaced.map(|index| (index, body)))
-}
-
-/// Each function pointer of the program, with the index of its function.
-fn pointers(shape: &Shape<'_>) -> Result<Vec<(i32, u32)>, BinaryReaderError> {
-    let mut pointers = Vec::new();
-    for element in shape.elements() {
-        let element = element?;
-        if let ElementKind::Active { offset_expr, .. } = &element.kind
-            && let Some(first) = constant(offset_expr)?
-        {
-            let functions = call_graph::functions_in(element).collect::<Result<Vec<_>, _>>()?;
-            pointers.extend((first..=i32::MAX).zip(functions));
-        }
-    }
-    Ok(pointers)
 }
 
 /// Propagates what each function does itself to its callers, until nothing changes.

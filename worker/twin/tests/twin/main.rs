@@ -4,4 +4,5 @@
 
 mod differential;
 mod moving;
+mod resumable;
 mod unprepared;
