@@ -1,6 +1,6 @@
 """How much slower Python computes in the grid's sandbox than natively.
 
-    MANYHANDS_RUNTIMES=FOLDER python client/python/benches/engines.py [KERNEL...]
+    MANYHANDS_RUNTIMES=FOLDER python client/python/benches/engines.py [--checkpoint] [KERNEL...]
 
 Needs Linux, manyhands and numpy. The pure-Python kernels are compared with /usr/bin/python3, or
 with the interpreter that NATIVE_PYTHON names: a distribution's build is optimised, and one of pyenv
@@ -220,9 +220,10 @@ def main() -> None:
     """Measures all kernels, or those that are named."""
     from manyhands import Grid  # The native interpreter imports this file, too.
 
-    with Grid.local(slots=1, progress=False) as grid:
+    names = set(sys.argv[1:]) - {"--checkpoint"}
+    with Grid.local(slots=1, checkpoint="--checkpoint" in sys.argv, progress=False) as grid:
         for group, kernels in ("pure_python", PURE), ("numpy", NUMPY):
-            chosen = [each for each in kernels if each.__name__ in sys.argv or len(sys.argv) == 1]
+            chosen = [each for each in kernels if each.__name__ in names or not names]
             ratios = [slowdown(grid, kernel) for kernel in chosen]
             if chosen == kernels:
                 print(f"figure {group}_over_native {statistics.geometric_mean(ratios):.3g} ratio")

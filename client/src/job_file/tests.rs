@@ -1,6 +1,7 @@
 //! Job files, good and bad. Each bad one gets an error with line, key and limit.
 
 mod bad;
+mod checkpoint;
 mod manual;
 #[cfg(target_os = "linux")]
 mod saved;

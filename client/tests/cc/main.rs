@@ -23,6 +23,7 @@ fn main() -> ExitCode {
         a_c_program,
         a_cxx_program,
         a_fortran_program,
+        threaded_program_resumes_from_a_checkpoint,
         a_library_in_two_steps,
         a_makefile_that_names_gcc,
         an_installed_wasm_opt_is_not_run,
@@ -146,6 +147,23 @@ fn a_cxx_program() -> Result<(), String> {
 }
 
 /// The first object knows a block as shorter than the second one does, which writes all of it.
+fn threaded_program_resumes_from_a_checkpoint() -> Result<(), String> {
+    let folder = Folder::new()?;
+    let pool = include_str!("../../../tasks/posix/tests/native/threads_pool.cc");
+    folder.write("pool.cc", &pool.replace("i < 20000", "i < 500000"));
+    folder.manyhands("c++ -std=c++17 -o pool.wasm pool.cc");
+    let check = |rest: &str| {
+        folder.write("job.toml", &format!("name = \"pool\"\nmodule = \"pool.wasm\"\n{rest}"));
+        let printed = folder.manyhands("check job.toml --json");
+        serde_json::from_str::<serde_json::Value>(&printed).unwrap()
+    };
+    let (resumed, plain) = (check(""), check("checkpoint = false"));
+    assert!(resumed["checkpoint"]["step"].as_u64() > Some(1), "{resumed}");
+    assert!(plain["checkpoint"].is_null() && resumed["reproducible"] == true, "{plain}");
+    assert_eq!(resumed["outputs"], plain["outputs"]);
+    Ok(())
+}
+
 fn a_fortran_program() -> Result<(), String> {
     let folder = Folder::new()?;
     Surroundings::detect().libf2c.ok_or("LIBF2C does not name the source of f2c's library")?;

@@ -52,7 +52,7 @@ pub struct Written {
     #[serde(deserialize_with = "quantity::size")]
     pub cache_max: Option<u64>,
     /// `checkpoint_interval`: how often running programs are saved, so that no more work than
-    /// this is lost to a crash. Default "30 s".
+    /// this is lost to a crash. Large checkpoints are saved less often. Default "30 s".
     #[serde(deserialize_with = "quantity::span")]
     pub checkpoint_interval: Option<Span>,
     /// `checkpoint_upload_max`: larger checkpoints stay on this machine. Default "16 MiB".

@@ -1,0 +1,50 @@
+//! Which jobs run the resumable form of their module.
+
+use manyhands_core::job::requirement::Kind;
+use manyhands_prepare::resumable;
+
+use super::{COMMAND, Folder};
+
+fn kind(folder: &Folder, rest: &str) -> Kind {
+    folder.job(rest).unwrap().manifest.draft().app.kind
+}
+
+fn marked(text: &str) -> Folder {
+    let mut module = wat::parse_str(text).unwrap();
+    resumable::mark_as_default(&mut module);
+    Folder::new().put("a.wasm", &module)
+}
+
+#[test]
+fn existing_module_keeps_its_digest_unless_the_job_asks() {
+    let folder = Folder::new();
+    assert_eq!(folder.job("").unwrap().digest, folder.job("checkpoint = false").unwrap().digest);
+    assert_eq!(kind(&folder, ""), Kind::Command);
+    assert_eq!(kind(&folder, "checkpoint = true\nkind = \"command\""), Kind::Step);
+}
+
+#[test]
+fn new_build_is_resumable_unless_the_job_declines() {
+    let folder = marked(COMMAND);
+    assert_eq!(kind(&folder, ""), Kind::Step);
+    assert_eq!(kind(&folder, "checkpoint = false"), Kind::Command);
+}
+
+#[test]
+fn unsupported_module_is_an_error_only_if_the_job_asks() {
+    let folder = marked(
+        r#"(module (memory (export "memory") 1) (data "a") (func (export "_start") (data.drop 0)))"#,
+    );
+    assert_eq!(kind(&folder, ""), Kind::Command);
+    let error = folder.job("checkpoint = true").unwrap_err().to_string();
+    assert!(error.contains("cannot be made resumable") && error.contains("DataDrop"), "{error}");
+}
+
+#[test]
+fn long_cpu_limit_without_the_key_gets_a_hint() {
+    let hints = |rest| Folder::new().job(rest).unwrap().doubts.concat();
+    assert!(hints("limits.cpu = \"10 h\"").contains("`checkpoint = true`"));
+    for rest in ["", "limits.cpu = \"1 min\"", "checkpoint = false\nlimits.cpu = \"10 h\""] {
+        assert_eq!(hints(rest), "", "{rest}");
+    }
+}
