@@ -44,7 +44,7 @@ def segment(twin: list[str], folder: Path, state: str, *options: str) -> Run:
 def overhead(twins: list[list[str]], folder: Path, rounds: int) -> float:
     """Exits if an interrupted run differs. Returns the ratio of the shortest CPU times."""
     with tempfile.TemporaryDirectory() as state:
-        forms = (["--original"], [])
+        forms: list[list[str]] = [["--original"], []]
         runs = [[segment(twins[0], folder, state, *form) for form in forms] for _ in range(rounds)]
         original, whole = runs[0]
         for number in range(1, INTERRUPTIONS + 1):

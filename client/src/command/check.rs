@@ -13,6 +13,7 @@ mod report;
 mod sample;
 mod scratch;
 mod show;
+mod show_checkpoint;
 mod show_native;
 
 use std::collections::BTreeSet;

@@ -7,7 +7,7 @@ use manyhands_prepare::Kind;
 
 use super::format::{fact, grouped, safe};
 use super::report::{CheckRow, LongDoubleRow, PreparedRow, WantRow, verdict};
-use super::{checkpoint, show_native};
+use super::{show_checkpoint, show_native};
 use crate::failure::Failure;
 use crate::terminal::{Style, Terminal};
 
@@ -68,7 +68,7 @@ fn show_run(terminal: Terminal, row: &CheckRow) -> Result<(), Failure> {
     if let Some(step) = row.step_us_mean {
         fact("steps", &format!("{}, {} each on average", row.steps, micros(step)))?;
     }
-    checkpoint::show(terminal, row)?;
+    show_checkpoint::show(terminal, row)?;
     for output in &row.outputs {
         let size = Size(output.size_bytes);
         fact("output", &format!("{}, {size}, {}", output.name, &output.blake3[..16]))?;

@@ -61,6 +61,11 @@ _Noreturn void __real__ZSt9terminatev(void);
 
 _Noreturn void __wrap__ZSt9terminatev(void) {
     struct thrown *thrown = manyhands_fatal_exception();
-    if (thrown != NULL) describe(thrown);
+    if (thrown != NULL) {
+        describe(thrown);
+    } else {
+        manyhands_report("terminate called without an active exception",
+                         "a common cause is a std::thread that was not joined");
+    }
     __real__ZSt9terminatev();
 }

@@ -8,7 +8,7 @@ enum { WRITING = -1 };
 
 /* A thread that polls under a mutex never waits, so it gives way after this many acquisitions. It
  * is a prime, so that a loop with several locks gives way at each of them in turn. */
-enum { LOCKS_PER_TURN = 4093 };
+enum { LOCKS_PER_TURN = 1021 };
 
 static bool is_free(const struct wait *wait) { return *(int *)wait->object == 0; }
 static bool is_readable(const struct wait *wait) { return *(int *)wait->object != WRITING; }
@@ -48,6 +48,8 @@ OURS int pthread_mutex_timedlock(pthread_mutex_t *restrict which,
     struct mutex *mutex = (struct mutex *)which;
     static unsigned acquisitions;
     if (manyhands_threads.first != NULL && ++acquisitions % LOCKS_PER_TURN == 0) {
+        /* Reading the clock advances it, so that a sleeping thread wakes while this one works. */
+        manyhands_now();
         manyhands_reschedule();
     }
     if (mutex->count > 0 && !(mutex->owner == self && mutex->type == PTHREAD_MUTEX_RECURSIVE)) {

@@ -88,8 +88,8 @@ static struct thread *first_ready(int64_t *deadline) {
 static _Noreturn void report_deadlock(void) {
     const char *call = threads.current->wait.call;
     if (threads.current != &threads.main) {
-        manyhands_give_up("deadlock: a thread cannot let the main thread run while it unwinds an "
-                          "exception, and waits in ", call);
+        manyhands_give_up("deadlock: a destructor that runs for an exception cannot wait for the "
+                          "main thread or another such destructor, and waits in ", call);
     }
     if (threads.first == threads.last) {
         manyhands_give_up("deadlock: the program waits for another thread, and there is none: ",

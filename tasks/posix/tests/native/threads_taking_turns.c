@@ -57,7 +57,12 @@ static int stopped(void) {
 
 /* Never waits, and still lets the main thread's sleep end. */
 static void *poll_under_lock(void *unused) {
-    while (!stopped()) continue;
+    long rounds = 0;
+    while (!stopped()) rounds++;
+#ifdef __wasm__
+    /* The main thread sleeps for 5 ms, which is about 5,000 locks. */
+    if (rounds > 20000) puts("the sleep took too long");
+#endif
     return unused;
 }
 
