@@ -6,6 +6,7 @@
 mod child;
 mod cleanup;
 mod grid;
+pub(crate) mod site;
 mod stage;
 mod story;
 

@@ -19,7 +19,7 @@ use manyhands_core::job::retention::Retention;
 use manyhands_net::balancer::LoadBalancers;
 use manyhands_os::advice;
 pub use network::{Network, NetworkError};
-pub use site::{Downloads, SiteConfig};
+pub use site::{Browsers, Downloads, SiteConfig};
 use written::Written;
 
 use crate::blobs::BucketUrl;

@@ -45,6 +45,7 @@ use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 use tonic::service::Routes;
 use tonic::{Response, Status};
+pub(crate) use work::Tab;
 
 use crate::blobs::Blobs;
 use crate::clock;

@@ -25,6 +25,7 @@ mod pages;
 mod parts;
 mod routes;
 mod server;
+mod tabs;
 mod texts;
 mod validity;
 mod visit;

@@ -22,8 +22,8 @@ use rand_core::SeedableRng;
 
 use self::commands::{
     adjust, administer, admit, allot, appoint, assimilate, cancel, claim, copy, define, delete,
-    discard, enrol, expire, expiry, extend, foresee, forget, invite, pardon, pause, recover, renew,
-    repair, report, request, retry, revoke, submit,
+    discard, enrol, expire, expiry, extend, foresee, forget, invite, leave, pardon, pause, recover,
+    renew, repair, report, request, retry, revoke, submit,
 };
 use self::ground::context::{Context, Decision};
 use self::ground::effects::Effects;
@@ -201,10 +201,7 @@ fn decide(
             cx.crowd.comes(presence, cx.now);
             Decision { reply: Reply::Noted, writes: Vec::new() }
         }
-        Command::Go(host) => {
-            cx.crowd.goes(host, cx.now);
-            Decision { reply: Reply::Noted, writes: Vec::new() }
-        }
+        Command::Go(host) => leave::decide(store.host(host)?, host, cx),
         Command::Foresee(job) => foresee::foresee(store, job, cx)?,
         Command::Claim(claim) => claim::decide(claim::load(store, &claim, cx)?, &claim, cx),
         Command::Renew(renew) => renew::decide(renew::load(store, &renew)?, &renew, cx),

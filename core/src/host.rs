@@ -2,6 +2,7 @@
 //! [`availability`].
 
 pub mod availability;
+pub mod browser;
 pub mod errors;
 pub mod lease;
 pub mod volunteer;

@@ -88,6 +88,8 @@ pub struct Job {
     pub reused: u32,
     /// What retention knows about it.
     pub expiry: Expiry,
+    /// Whether its files are public and small enough for a browser. Not of a job of an earlier release.
+    pub suits_browsers: bool,
     /// How it is connected to other jobs.
     pub workflow: WorkflowState,
 }
@@ -184,6 +186,14 @@ pub struct Tally {
 }
 
 impl Job {
+    /// Whether a browser tab may compute its units. No tab is believed alone under a confidence,
+    /// and no anonymous tab under a quorum of one.
+    #[must_use]
+    pub fn admits_browser(&self, is_anonymous: bool) -> bool {
+        let is_checked = self.policy.quorum > 1 || !is_anonymous;
+        self.suits_browsers && self.policy.confidence.is_none() && is_checked
+    }
+
     /// Whether no replica is handed out for now: it is on hold, or results are being copied.
     #[must_use]
     pub fn is_paused(&self) -> bool {

@@ -41,7 +41,9 @@ pub fn module(bytes: &[u8]) {
     if let Ok(Some(lowered)) = manyhands_prepare::serial::lower(bytes) {
         drop(manyhands_prepare::prepare(&lowered));
     }
+    drop(manyhands_prepare::embedding::Layout::decode(bytes));
     if let Ok(once) = manyhands_prepare::prepare(bytes) {
+        drop(manyhands_prepare::embedding::embed(&once, 1 << 30));
         let again = manyhands_prepare::prepare(&once.bytes).map(|again| again.bytes);
         assert_eq!(again, Ok(once.bytes));
     }

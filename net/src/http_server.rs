@@ -23,8 +23,7 @@ use tokio_util::either::Either;
 use tower::Layer as _;
 
 pub use self::certificate::{Certificate, CertificateError};
-use self::visitors::Visitors;
-pub use self::visitors::visitor;
+pub use self::visitors::{Counted, Visitors, visitor};
 use crate::balancer::LoadBalancers;
 
 /// How the style sheets of the project's site and of the worker's page begin.
@@ -126,7 +125,8 @@ async fn answer(stream: Either<Socket, TlsStream<Socket>>, from: SocketAddr, rou
         .timer(TokioTimer::new())
         .header_read_timeout(HEAD_WAIT)
         .max_buf_size(HEAD_BYTES_MAX)
-        .serve_connection(TokioIo::new(stream), TowerToHyperService::new(router));
+        .serve_connection(TokioIo::new(stream), TowerToHyperService::new(router))
+        .with_upgrades();
     // A browser that breaks off has seen enough.
     drop(served.await);
 }

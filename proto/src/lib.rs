@@ -26,6 +26,7 @@ pub mod generated {
     }
 }
 
+pub mod browser;
 pub mod chosen;
 pub mod cluster;
 #[cfg(feature = "grpc")]

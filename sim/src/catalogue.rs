@@ -29,7 +29,7 @@ pub const ATTACKS: &[Entry] = entries!(
     "faulty" "bad-engine"
     "independent" "seldom" "pairs" "ring" "talkers" "bursters" "poisoners" "traitors"
     "whitewashers" "sybils" "adaptive" "careful"
-    "rack" "sybil-rack"
+    "rack" "sybil-rack" "tabs"
     "disputed" "hiding" "contradicting" "bribed-judges"
     "self-choosers" "choosers"
     "hoarders" "withholders" "inflaters" "copycats" "retakers"

@@ -129,3 +129,26 @@ fn scenarios(kind: &str) -> Vec<PathBuf> {
 fn folder() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("scenarios")
 }
+
+#[test]
+fn anonymous_tabs_cannot_validate_a_lie() {
+    let report = run(&folder().join("attack/tabs.toml"), SEED);
+    assert!(report.populations[1].lies > 0, "{report}");
+    assert_eq!((report.units.done, report.units.wrong), (report.units.total, 0), "{report}");
+}
+
+#[test]
+fn visitors_who_leave_after_seconds_do_not_delay_a_job() {
+    let workers = "{ name = 'workers', count = 8, slots = 2 }";
+    let visitors = "{ name = 'visitors', count = 100, slots = 4, browser = true, \
+                    join_over = '45m', lifetime = '10s' }";
+    for seed in 1..5 {
+        let [alone, visited] = [workers, &format!("{workers}, {visitors}")].map(|hosts| {
+            let job = "jobs = [{ units = 400, cost = '1m', spread = 0.3 }]";
+            let text = format!("title = 'visitors'\n{job}\nhosts = [{hosts}]");
+            World::new(&Scenario::parse(&text).unwrap(), seed).and_then(World::run).unwrap()
+        });
+        assert_eq!(visited.units.done, 400, "{visited}");
+        assert!(visited.took.0 * 100 <= alone.took.0 * 105, "{alone}\n{visited}");
+    }
+}

@@ -20,7 +20,6 @@ pub mod consent;
 pub mod control;
 mod diary;
 pub mod doctor;
-pub mod guest;
 mod home;
 mod link;
 mod os;
@@ -51,6 +50,7 @@ use manyhands_proto::identity::KeyFileError;
 use manyhands_proto::invite::Invite;
 use manyhands_proto::v1;
 pub use manyhands_sandbox as sandbox;
+pub use manyhands_sandbox::guest;
 use tokio::sync::{mpsc, watch};
 use tokio::task::JoinSet;
 

@@ -5,11 +5,13 @@ use std::time::Instant;
 use clap::Args;
 use manyhands::{fetch, receipt};
 use manyhands_core::job::private::JobSecret;
+use manyhands_proto::v1;
 
 use super::submit::{self, Submitted};
 use crate::context::Context;
-use crate::demo::{Ending, Grid, Stage, Workplace, tell};
+use crate::demo::{Ending, Grid, Stage, Workplace, site, tell};
 use crate::failure::Failure;
+use crate::progress::is_over;
 use crate::signals::Signals;
 use crate::terminal::Style;
 
@@ -25,7 +27,11 @@ const MODULE: (&str, &[u8]) =
 /// All processes run on this machine, on loopback and free ports, in a temporary folder.
 #[derive(Debug, Args)]
 #[command(after_help = "Example: manyhands demo")]
-pub(crate) struct Demo {}
+pub(crate) struct Demo {
+    /// Then keep the grid running with its site, where your browser can compute
+    #[arg(long)]
+    site: bool,
+}
 
 impl Demo {
     pub(crate) async fn run(self, context: &Context) -> Result<(), Failure> {
@@ -33,11 +39,21 @@ impl Demo {
         let place = Workplace::create()?;
         let terminal = context.terminal;
         terminal.line(&Style::Strong.paint("many hands make light work", terminal))?;
-        let mut grid = Grid::start(&place).await?;
+        if self.site {
+            terminal.line("  the address of the site follows after the first job")?;
+        }
+        let mut grid = Grid::start(&place, self.site).await?;
         // However the play ends, the processes end first and the folder goes after them.
         let played = tokio::select! {
             played = play(context, &place, &mut grid) => played,
             () = signals.next() => Err(Failure::failed("stopped before the job was done")),
+        };
+        let played = match played {
+            Ok(()) if self.site => tokio::select! {
+                served = serve_site(context, &place, &grid) => served,
+                () = signals.next() => Ok(()),
+            },
+            played => played,
         };
         grid.stop().await;
         played?;
@@ -72,4 +88,28 @@ async fn play(context: &Context, place: &Workplace, grid: &mut Grid) -> Result<(
     let ending =
         Ending { manifest: &manifest, results: &results, hosts: &hosts, receipt: &receipt, took };
     tell(terminal, &ending)
+}
+
+/// Submits one job after another, each of which waits for a visitor.
+async fn serve_site(context: &Context, place: &Workplace, grid: &Grid) -> Result<(), Failure> {
+    let terminal = context.terminal;
+    let (scientist, identity) = grid.scientist().await?;
+    for round in 0..u32::from(u16::MAX) {
+        let path = place.put("job.toml", site::job_file(round).as_bytes())?;
+        let job_file = submit::read(path, JobSecret([0; 32])).await?;
+        let Submitted { job, name, .. } =
+            submit::submit(&scientist, &identity, job_file, None).await?;
+        if round == 0 {
+            let address = Style::Strong.paint(&site::address(place)?, terminal);
+            terminal
+                .line("  the next job needs three votes, and only two honest workers are left")?;
+            terminal.line(&format!(
+                "  open {address} to help in your browser; Ctrl-C stops the grid"
+            ))?;
+        }
+        let mut states = scientist.jobs().watch(v1::GetJobRequest { job }).await?.into_inner();
+        while states.message().await?.is_some_and(|job| !is_over(&job)) {}
+        terminal.line(&format!("  job {job}: {name} has ended"))?;
+    }
+    Ok(())
 }

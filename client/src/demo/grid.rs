@@ -25,11 +25,15 @@ pub(crate) struct Grid {
 
 impl Grid {
     /// Starts a coordinator and waits until it listens.
-    pub(crate) async fn start(place: &Workplace) -> Result<Self, Failure> {
+    pub(crate) async fn start(place: &Workplace, has_site: bool) -> Result<Self, Failure> {
         let data = place.state("coordinator");
         let log = place.state("coordinator.log");
         let shown = data.to_string_lossy();
-        let args = ["coordinator", "--data", &shown, "--listen", "127.0.0.1:0"];
+        let settings = if has_site { super::site::SETTINGS } else { "" };
+        let config = place.put("coordinator.toml", settings.as_bytes())?;
+        let config = config.to_string_lossy();
+        let args =
+            ["coordinator", "--data", &shown, "--listen", "127.0.0.1:0", "--config", &config];
         let mut coordinator = Child::start("the coordinator", &log, &args)?;
         // Its first line is its address: from then on it answers.
         coordinator.line().await?;
@@ -80,7 +84,7 @@ impl Grid {
             .map_err(|error| Failure::failed(format!("no key could be made: {error}")))?;
         let session = Session::open(invite.endpoint(), &identity).await?;
         let token = invite.token().map(Token::as_str).unwrap_or_default().to_owned();
-        session.jobs().join(v1::JoinRequest { token, name: String::new() }).await?;
+        session.jobs().join(v1::JoinRequest { token, name: "demo".to_owned() }).await?;
         Ok((session, identity))
     }
 

@@ -41,8 +41,23 @@ pub(super) struct WrittenSite {
     /// A web address where volunteers get the program.
     #[serde(deserialize_with = "web_address")]
     program: Option<String>,
+    /// Whether visitors can compute in their browser.
+    browsers: Browsers,
     /// `[site.downloads]`.
     downloads: Downloads,
+}
+
+/// Whether visitors can compute in their browser, and how far they are trusted.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum Browsers {
+    /// They cannot.
+    #[default]
+    Off,
+    /// All tabs together have one vote on a unit.
+    Anonymous,
+    /// Each tab is a volunteer, subject to the rule for address blocks.
+    Independent,
 }
 
 /// Where visitors get the program for their system, instead of at `program`.
@@ -87,6 +102,8 @@ pub struct SiteConfig {
     pub program: Option<String>,
     /// The same for each system.
     pub downloads: Downloads,
+    /// Whether visitors can compute in their browser.
+    pub browsers: Browsers,
 }
 
 impl SiteConfig {
@@ -106,6 +123,7 @@ impl SiteConfig {
             invite: None,
             program: None,
             downloads: Downloads::default(),
+            browsers: Browsers::Off,
         }
     }
 
@@ -137,6 +155,7 @@ impl WrittenSite {
             invite: self.invite,
             program: self.program,
             downloads: self.downloads,
+            browsers: self.browsers,
         })
     }
 }

@@ -76,7 +76,7 @@ impl Callers {
         }
         let key = engine_key(public);
         let joined = self.reader.read(move |store| {
-            let is_host = |host: Host| !host.is_forgotten();
+            let is_host = |host: Host| !host.is_forgotten() && !host.capabilities.is_browser();
             let is_scientist = store.account(&key)?.is_some_and(|account| !account.is_revoked());
             Ok(is_scientist || store.host_by_key(&key)?.is_some_and(is_host))
         });

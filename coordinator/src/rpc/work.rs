@@ -8,6 +8,7 @@ mod inputs;
 mod leases;
 mod reports;
 mod session;
+mod tab;
 mod wishes;
 
 use std::pin::Pin;
@@ -29,6 +30,8 @@ use tokio_stream::StreamExt as _;
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::{Request, Response, Status, Streaming};
 
+use self::session::Caller;
+pub(crate) use self::tab::Tab;
 use super::callers::engine_key;
 use super::{RpcResult, Shared, status};
 
@@ -57,6 +60,9 @@ impl v1::work_server::Work for Work {
         let token = (!token.is_empty()).then(|| Digest::of(token.as_bytes()));
         let capabilities = offered(capabilities)?
             .ok_or_else(|| Status::invalid_argument("capabilities: is missing"))?;
+        if capabilities.is_browser() {
+            return Err(Status::invalid_argument("capabilities.os: browsers join at the site"));
+        }
         let enrol = Enrol { key, nickname, block, capabilities, token, copied_from };
         match self.0.execute(Command::Enrol(enrol)).await? {
             Reply::Enrolled { host, volunteer } => {
@@ -91,10 +97,10 @@ impl v1::work_server::Work for Work {
         let block = self.block(&request)?;
         let (outbound, messages) = mpsc::channel(OUTBOUND_MAX);
         let shared = Arc::clone(&self.0);
-        let inbound = request.into_inner();
+        let (inbound, caller) = (request.into_inner(), Caller { key, block, is_browser: false });
         self.0.tasks.spawn(async move {
             if let Err(status) =
-                session::serve(shared, (key, block), inbound, outbound.clone()).await
+                session::serve(shared, caller, Box::pin(inbound), outbound.clone()).await
             {
                 // A worker that is gone needs no reason.
                 drop(outbound.send(Box::new(Err(status))).await);

@@ -12,6 +12,7 @@ use tokio::sync::{Mutex, Semaphore, watch};
 use tonic::Status;
 
 use super::language::Languages;
+use super::tabs::TabLimits;
 use super::texts::Texts;
 use crate::blobs::Blobs;
 use crate::community::Community;
@@ -83,6 +84,7 @@ pub(super) struct Ground {
     pub(super) public_downloads: Arc<Semaphore>,
     pub(super) own_downloads: Arc<Semaphore>,
     pub(super) uploads: Arc<Semaphore>,
+    pub(super) tabs: TabLimits,
     manifests: Mutex<VecDeque<(Digest, Arc<Manifest>)>>,
 }
 
@@ -90,6 +92,7 @@ impl Ground {
     pub(super) fn new(setup: Setup, shared: Arc<Shared>, community: Community) -> Self {
         Self {
             setup,
+            tabs: TabLimits::new(shared.config.limits.hosts_max),
             version: watch::Sender::new(shared.started_at.0),
             shared,
             community,

@@ -70,7 +70,7 @@ pub(super) async fn watch(
 }
 
 /// Who asks. A web server on this machine is believed whom it has passed on; one IPv6 network is one asker.
-fn asker(from: IpAddr, headers: &HeaderMap) -> IpAddr {
+pub(super) fn asker(from: IpAddr, headers: &HeaderMap) -> IpAddr {
     let said = headers.get_all("x-forwarded-for").iter().next_back().filter(|_| from.is_loopback());
     let passed_on =
         said.and_then(|said| said.to_str().ok()?.rsplit(',').next()?.trim().parse().ok());

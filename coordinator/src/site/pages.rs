@@ -2,6 +2,7 @@
 
 pub(super) mod assets;
 pub(super) mod boards;
+pub(super) mod compute;
 pub(super) mod counters;
 pub(super) mod home;
 pub(super) mod job;

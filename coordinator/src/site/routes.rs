@@ -14,7 +14,7 @@ use super::layout;
 use super::pages::job::{archive, orders, page, results};
 use super::pages::operate::{health, history, hosts, invites, scientists};
 use super::pages::{
-    assets, boards, counters, home, jobs, join, ledger, login, news, submit, volunteer,
+    assets, boards, compute, counters, home, jobs, join, ledger, login, news, submit, volunteer,
 };
 use super::visit::{Shown, Visit};
 
@@ -30,6 +30,9 @@ macro_rules! routes {
 const ROUTES: &[(MethodFilter, &str, Page)] = routes! {
     GET "/" home::page;
     GET "/join" join::page;
+    GET "/compute" compute::page;
+    GET "/compute/socket" compute::socket::upgrade;
+    GET "/compute/{version}/{name}" compute::file;
     GET "/news" news::page;
     GET "/news.xml" news::feed;
     GET "/counters" counters::frame;

@@ -1,7 +1,7 @@
 //! One request: who makes it, in which language, and what they have filled in.
 
 use std::collections::BTreeMap;
-use std::net::SocketAddr;
+use std::net::{IpAddr, SocketAddr};
 use std::str::FromStr;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
@@ -24,6 +24,7 @@ use tokio::time::timeout;
 use tonic::Status;
 
 use super::ground::Ground;
+use super::guard;
 use super::language::Words;
 use crate::clock;
 use crate::rpc::{Admin, Jobs, engine_key, status};
@@ -119,6 +120,7 @@ impl Visit {
             other => other.filter(|account| !account.is_revoked()),
         };
         let host = host.filter(|host| !host.is_forgotten() && host.revoked.is_none());
+        let host = host.filter(|host| !host.capabilities.is_browser());
         let machine = host.map(|host| (host.volunteer, host.nickname));
         Ok((account.is_some() || machine.is_some()).then_some(Who { key, account, machine }))
     }
@@ -132,6 +134,11 @@ impl Visit {
     pub(super) fn fill(&self, english: &str, values: &[&str]) -> String {
         let values = values.iter().copied().chain(std::iter::repeat(""));
         self.t(english).split("{}").zip(values).flat_map(<[&str; 2]>::from).collect()
+    }
+
+    /// The visitor's address, also behind a web server on this machine.
+    pub(super) fn address(&self) -> IpAddr {
+        guard::asker(self.from.ip(), &self.head.headers)
     }
 
     pub(super) fn header(&self, name: &str) -> &str {

@@ -19,6 +19,7 @@ pub(super) mod extend;
 pub(super) mod foresee;
 pub(super) mod forget;
 pub(super) mod invite;
+pub(super) mod leave;
 pub(super) mod pardon;
 pub(super) mod pause;
 pub(super) mod recover;

@@ -5,6 +5,9 @@ use std::fmt;
 
 use crate::base::size::Size;
 
+/// The operating system of every tab. A coordinator sets it, and refuses it from other workers.
+pub const BROWSER_OS: &str = "browser";
+
 /// How a guest program is run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Kind {
@@ -73,9 +76,18 @@ pub enum Misfit {
     /// The worker would ignore the unit's raised limits.
     #[error("its limits were raised, which needs a newer worker")]
     RaisedLimits,
+    /// The host is a browser tab, and the job is not open to it.
+    #[error("browser tabs get no private inputs, very large files, or units that need their trust")]
+    Browser,
 }
 
 impl Capabilities {
+    /// Whether the host is a browser tab.
+    #[must_use]
+    pub fn is_browser(&self) -> bool {
+        self.os == BROWSER_OS
+    }
+
     /// What is left of those of a host that is forgotten: with what it computed, and nothing that would get it work.
     pub(crate) fn forgotten(isa: String, version: String) -> Self {
         let (profiles, os) = (BTreeSet::new(), String::new());

@@ -261,7 +261,7 @@ impl Candidates {
             let is_known = unit.is_some_and(|unit| unit.eligibility(&host) == Eligibility::Barred);
             let raised = unit.map(WorkUnit::raised_limits).unwrap_or_default();
             let is_next_door = is_known && unit.is_some_and(|unit| !has_volunteer(unit, &host));
-            let fits = job.requirement.fits(&host.capabilities);
+            let fits = host.fits(job);
             let group = match fits.and_then(|()| raised.fits(&host.capabilities)) {
                 _ if host.is_forgotten() => &mut all.forgotten,
                 _ if host.is_suspended() => &mut all.suspended,
@@ -346,7 +346,7 @@ fn idle(store: &dyn Store, host: &Host, now: Timestamp) -> Result<Option<Idle>, 
     let jobs = store.jobs_open(JOBS_OPEN_MAX)?;
     let limit = (LOOKED_AT_SUM_MAX / jobs.len().max(1)).clamp(1, LOOKED_AT_MAX);
     for job in &jobs {
-        match job.requirement.fits(&host.capabilities) {
+        match host.fits(job) {
             _ if job.is_paused() => {}
             Err(misfit) if idle == Idle::NoJobs => idle = Idle::NothingFits(misfit),
             Err(_) => {}

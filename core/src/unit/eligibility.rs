@@ -1,7 +1,9 @@
 //! Who may get a replica of a unit: one vote per party, but any number of attempts.
 //! `engine/QUORUM.md` says why this is safe.
 
-use crate::host::Host;
+use crate::host::{Host, browser};
+use crate::job::Job;
+use crate::job::requirement::Misfit;
 use crate::unit::WorkUnit;
 use crate::unit::party::Party;
 use crate::unit::replica::{Failure, Replica, ReplicaState};
@@ -95,5 +97,19 @@ impl WorkUnit {
         votes
             .filter(|it| matches!(it.state, ReplicaState::Leased | ReplicaState::Expired))
             .for_each(Replica::comes_late);
+    }
+}
+
+impl Host {
+    /// Whether it can compute units of the job, and may.
+    ///
+    /// # Errors
+    /// The first thing that is missing.
+    pub fn fits(&self, job: &Job) -> Result<(), Misfit> {
+        let is_anonymous = self.block == Some(browser::ANONYMOUS);
+        if self.capabilities.is_browser() && !job.admits_browser(is_anonymous) {
+            return Err(Misfit::Browser);
+        }
+        job.requirement.fits(&self.capabilities)
     }
 }

@@ -20,10 +20,12 @@ use manyhands_core::base::time::{Span, Timestamp};
 use manyhands_core::engine::Engine;
 use manyhands_core::host::Host;
 use manyhands_core::host::availability::AvailabilityForecast;
+use manyhands_core::host::browser::ANONYMOUS;
 use manyhands_core::job::Job;
 use manyhands_core::job::manifest::{AppVersion, Axis, Draft, Manifest, Values};
 use manyhands_core::job::policy::Policy;
 use manyhands_core::job::raised_limits::RaisedLimits;
+use manyhands_core::job::requirement::BROWSER_OS;
 use manyhands_core::job::requirement::{Capabilities, Kind};
 use manyhands_core::query::{self, Answer, Query, Subject};
 use manyhands_core::store::invariant;
@@ -175,6 +177,15 @@ impl Grid {
         let enrol = Enrol { block: Some(block), ..self.enrolment(None) };
         let host = self.enrol(enrol);
         self.blocks.insert(host, block);
+        host
+    }
+
+    /// A new anonymous browser tab.
+    pub(crate) fn tab(&mut self) -> HostId {
+        let mut enrol = Enrol { block: Some(ANONYMOUS), ..self.enrolment(None) };
+        enrol.capabilities.os = BROWSER_OS.to_owned();
+        let host = self.enrol(enrol);
+        self.blocks.insert(host, ANONYMOUS);
         host
     }
 

@@ -5,6 +5,7 @@
 mod adjusting;
 mod blame;
 mod blocks;
+mod browsers;
 mod cancel;
 mod chains;
 mod confidence;

@@ -9,11 +9,11 @@ const CONNECTIONS_MAX: usize = 128;
 
 /// Open connections by [`visitor`].
 #[derive(Clone, Debug, Default)]
-pub(super) struct Visitors(Arc<Mutex<BTreeMap<IpAddr, usize>>>);
+pub struct Visitors(Arc<Mutex<BTreeMap<IpAddr, usize>>>);
 
 /// A connection that counts until this is dropped.
 #[derive(Debug)]
-pub(super) struct Counted(Visitors, IpAddr);
+pub struct Counted(Visitors, IpAddr);
 
 /// The address that limits apply to. One IPv6 /64 is one visitor.
 #[must_use]
@@ -27,7 +27,8 @@ pub fn visitor(address: IpAddr) -> IpAddr {
 impl Visitors {
     /// Counts a connection, unless its address has too many. A reverse proxy on this machine has
     /// no bound: it brings all visitors, and must limit them itself.
-    pub(super) fn admit(&self, from: IpAddr) -> Option<Counted> {
+    #[must_use]
+    pub fn admit(&self, from: IpAddr) -> Option<Counted> {
         let mut open = self.open();
         let count = open.entry(visitor(from)).or_default();
         if *count >= CONNECTIONS_MAX && !from.to_canonical().is_loopback() {

@@ -196,7 +196,7 @@ layouts! {
         AddressBlock { V4(a), V6(a), }
         PathError { Length { bytes }, Unsafe { path }, }
         Kind { Command, Step, }
-        Misfit { Memory { needed_bytes, offered_bytes }, Profile { needed }, RaisedLimits, }
+        Misfit { Memory { needed_bytes, offered_bytes }, Profile { needed }, RaisedLimits, Browser, }
         Wait {
             Held(a), Reusing(a), Source(a), Paused, NoHost, Misfit(a),
             Volunteers { needed, joined }, SharedNetwork { volunteers, parties },

@@ -15,7 +15,7 @@ use manyhands_core::base::time::Timestamp;
 use manyhands_core::host::availability::AvailabilityForecast;
 use manyhands_core::job::manifest::dependency::question;
 use manyhands_core::job::manifest::profile::DEPENDENT;
-use manyhands_core::job::requirement::Capabilities;
+use manyhands_core::job::requirement::{BROWSER_OS, Capabilities};
 use manyhands_core::schedule::host_tracker::Presence;
 use manyhands_core::store::Store as _;
 use manyhands_core::worker::protocol::{self, Hello, Inbound, Outbound, Want};
@@ -292,7 +292,7 @@ fn enrolment(place: u32, key: Key, of: &Population) -> Enrol {
         memory_bytes: 1 << 30,
         profiles: BTreeSet::from([PROFILE, DEPENDENT]),
         isa: of.isa.clone(),
-        os: "linux".to_owned(),
+        os: if of.browser { BROWSER_OS } else { "linux" }.to_owned(),
         version: "0.1.0".to_owned(),
         applies_raised_limits: true,
     };

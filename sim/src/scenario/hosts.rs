@@ -4,6 +4,7 @@ use std::num::{NonZeroU16, NonZeroU32};
 
 use manyhands_core::base::address_block::AddressBlock;
 use manyhands_core::base::digest::Digest;
+use manyhands_core::host::browser::ANONYMOUS;
 use serde::Deserialize;
 
 use super::quantity::{Share, Time};
@@ -32,6 +33,9 @@ pub struct Population {
     pub speed: f64,
     /// In how many public address blocks they are, evenly; each in a place of its own if not given.
     pub blocks: Option<NonZeroU32>,
+    /// Whether they are anonymous browser tabs.
+    #[serde(default)]
+    pub browser: bool,
     /// Instruction set.
     #[serde(default = "x86_64")]
     pub isa: String,
@@ -252,6 +256,9 @@ impl Population {
     /// one.
     #[must_use]
     pub fn block(&self, place: u32) -> Option<AddressBlock> {
+        if self.browser {
+            return Some(ANONYMOUS);
+        }
         let number = place % self.blocks?;
         let [_, a, b, c] = number.to_be_bytes();
         let Digest(name) = Digest::of(self.name.as_bytes());

@@ -41,6 +41,7 @@ const ATTACKERS: &[(&str, &str)] = &[
     ("bursters", "talk-then-lie"),
     ("rack", "ring in one block"),
     ("sybil-rack", "ring in one block"),
+    ("tabs", "ring of browser tabs"),
     ("disputed", "repeats its lie when asked"),
     ("hiding", "hides when asked"),
     ("contradicting", "contradicts itself when asked"),

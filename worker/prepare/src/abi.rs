@@ -34,6 +34,9 @@ pub const WORK: &str = "manyhands:work";
 /// Size of a page of linear memory.
 pub const PAGE_BYTES: u64 = 64 << 10;
 
+/// Most entries of a table, on every machine.
+pub const TABLE_ENTRIES_MAX: u64 = 1 << 20;
+
 /// The reserved name under which the mutable global `index` is exported.
 #[must_use]
 pub fn global_export(index: u32) -> String {

@@ -19,12 +19,14 @@
 //! makes NaNs canonical; `rewrite` writes the result, and `meter` lets it count its work; `refusal` says
 //! what is wrong with a module and where, with the functions' `names`. `clock`, `serial`,
 //! `stack`, `interpreter` and `resumable` are no part of it: they change what a scientist registers.
+//! `embedding` adapts a prepared module to a browser's engine.
 //! Passes write their output with `splice` (copies bytes) or `reencode` (renumbers functions).
 
 pub mod abi;
 mod call_graph;
 mod checkpointable;
 pub mod clock;
+pub mod embedding;
 mod features;
 mod interface;
 pub mod interpreter;

@@ -68,7 +68,10 @@ impl Host {
         let Some(diagnostics) = &mut self.diagnostics else { return };
         let Ok(buffers) = memory.buffers(buffers, count.min(BUFFERS_MAX)) else { return };
         let parts = buffers.iter().map_while(|it| memory.slice(it.pointer, it.length).ok());
-        let bytes: Vec<u8> = parts.flatten().copied().take(MESSAGE_BYTES_MAX).collect();
+        let bytes: Vec<u8> = parts
+            .flat_map(|part| part[..part.len().min(MESSAGE_BYTES_MAX)].to_vec())
+            .take(MESSAGE_BYTES_MAX)
+            .collect();
         diagnostics.record(&bytes);
     }
 

@@ -7,16 +7,11 @@ use wasmtime::{
 };
 
 use crate::control::Teller;
-use crate::failure::{AppError, AppErrorKind, HostError, HostErrorKind, Limit, Trap};
+use crate::ending::Ended;
+use crate::failure::{AppErrorKind, HostError, HostErrorKind, Limit, Trap};
 use crate::host::Host;
-use crate::outcome::Outcome;
 use crate::program::Program;
 use crate::wasi::errno::End;
-
-/// Most entries of a guest's tables; a table cannot grow beyond it on any machine.
-const TABLE_ENTRIES_MAX: usize = 1 << 20;
-/// How much of the guest's last words an error carries.
-const MESSAGE_BYTES_MAX: usize = 2 << 10;
 
 /// What belongs to one run, beside memory and globals.
 pub(crate) struct Guest {
@@ -75,7 +70,7 @@ impl ResourceLimiter for Guest {
         desired: usize,
         _maximum: Option<usize>,
     ) -> wasmtime::Result<bool> {
-        Ok(desired <= TABLE_ENTRIES_MAX)
+        Ok(desired as u64 <= abi::TABLE_ENTRIES_MAX)
     }
 }
 
@@ -167,23 +162,10 @@ impl Running {
     }
 }
 
-/// Why a guest will not be called again.
-#[derive(Debug)]
-pub(crate) enum Ended {
-    /// It is done.
-    Well,
-    App(AppErrorKind),
-    Host(HostError),
-}
-
 /// What an error from the engine means.
 pub(crate) fn ended(error: &wasmtime::Error) -> Ended {
     if let Some(end) = error.downcast_ref::<End>() {
-        return match *end {
-            End::Exit(0) => Ended::Well,
-            End::Exit(code) => Ended::App(AppErrorKind::Exit(code)),
-            End::Limit(limit) => Ended::App(AppErrorKind::Limit(limit)),
-        };
+        return (*end).into();
     }
     if let Some(trap) = error.downcast_ref::<wasmtime::Trap>() {
         return trapped(*trap);
@@ -212,24 +194,4 @@ fn trapped(trap: wasmtime::Trap) -> Ended {
         other => return Ended::Host(HostError::new(HostErrorKind::Engine, other)),
     };
     Ended::App(AppErrorKind::Trap(trap))
-}
-
-/// The outcome of a guest that ended so.
-pub(crate) fn outcome(ended: Ended, host: &mut Host) -> Outcome {
-    let app_error = |kind, host: &Host| {
-        // How deep a program came depends on the processor, and so does what it said until then.
-        let is_equal = kind != AppErrorKind::Limit(Limit::Calls);
-        let message = if is_equal { host.log.tail(MESSAGE_BYTES_MAX) } else { String::new() };
-        let memory_limit_bytes =
-            (is_equal && host.hit_memory_limit).then_some(host.limits.memory_bytes);
-        Outcome::AppError(AppError { kind, message, memory_limit_bytes })
-    };
-    match ended {
-        Ended::Host(error) => Outcome::HostError(error),
-        Ended::App(kind) => app_error(kind, host),
-        Ended::Well => match host.outputs() {
-            Ok(outputs) => Outcome::Success(outputs),
-            Err(limit) => app_error(AppErrorKind::Limit(limit), host),
-        },
-    }
 }

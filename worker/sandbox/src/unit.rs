@@ -90,7 +90,8 @@ impl Input {
     }
 
     /// Whether all units of the job have it.
-    pub(crate) const fn is_common(&self) -> bool {
+    #[must_use]
+    pub const fn is_common(&self) -> bool {
         self.is_common
     }
 

@@ -18,12 +18,6 @@ use crate::guest;
 use crate::sandbox::checkpoint::Checkpointed;
 use crate::sandbox::{AppError, Content, Halted, Outcome, Output, RunReport};
 
-/// Where the sandbox puts files below `/out` among the outputs.
-const OUT_PREFIX: &str = "out/";
-
-/// Name of the standard output among the outputs.
-const STDOUT: &str = "stdout";
-
 /// How outputs are stored.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct OutputOptions {
@@ -111,15 +105,6 @@ async fn replayed(
     Ok(Reported::Replayed { state_hash, state })
 }
 
-/// The name under which the job keeps an output, if it does.
-fn reported_name<'a>(name: &'a str, manifest: &Manifest) -> Option<&'a str> {
-    if name == STDOUT {
-        return Some(name);
-    }
-    let path = name.strip_prefix(OUT_PREFIX)?;
-    manifest.keeps(path).then_some(path)
-}
-
 /// Keeps the outputs that the job wants. Once the report is full, even small ones become blobs.
 async fn keep_all(
     outputs: Vec<Output>,
@@ -130,7 +115,7 @@ async fn keep_all(
 ) -> Result<Vec<replica::Output>, CacheError> {
     let (mut kept, mut inline_room) = (Vec::new(), INLINE_BYTES_SUM_MAX as u64);
     for output in outputs {
-        let Some(name) = reported_name(&output.name, manifest).map(str::to_owned) else {
+        let Some(name) = guest::reported_name(&output.name, manifest).map(str::to_owned) else {
             forget(&output);
             continue;
         };

@@ -1,5 +1,6 @@
 //! `manyhands-twin`: lists what the guests of the corpus come to on one machine, and compares lists.
 
+mod browser;
 mod segment;
 
 use std::fs;
@@ -34,6 +35,16 @@ enum Cli {
         /// The folder
         #[arg(long, value_name = "DIR")]
         to: PathBuf,
+    },
+    /// Write the cases with their native results, for a browser to compare with
+    Browser {
+        #[command(flatten)]
+        selection: Selection,
+        /// The folder
+        #[arg(long, value_name = "DIR")]
+        to: PathBuf,
+        /// Modules to run instead of the corpus
+        modules: Vec<PathBuf>,
     },
     /// Run a part of a resumable program, from one checkpoint to the next
     Segment(segment::Segment),
@@ -104,6 +115,11 @@ fn main() -> ExitCode {
 
 fn run(cli: Cli) -> Result<ExitCode, Failure> {
     match cli {
+        Cli::Browser { selection, to, modules } => {
+            let corpus = selection.cases().take(if modules.is_empty() { usize::MAX } else { 0 });
+            browser::write(corpus.chain(browser::of_modules(&modules)?), &to)?;
+            Ok(ExitCode::SUCCESS)
+        }
         Cli::Answer { selection, on, unprepared } => {
             print_answers(&selection, on.into(), unprepared)?;
             Ok(ExitCode::SUCCESS)

@@ -6,7 +6,6 @@ use std::time::Duration;
 
 use manyhands_core::api::command::{Command, Enrol, Outcome, Renewal, ReplicaReport, Report};
 use manyhands_core::api::reply::Reply;
-use manyhands_core::base::address_block::AddressBlock;
 use manyhands_core::base::id::{HostId, ReplicaId};
 use manyhands_core::base::key::Key;
 use manyhands_core::base::limits::LEASES_PER_HOST_MAX;
@@ -19,9 +18,9 @@ use manyhands_proto::v1::coordinator_message::Message as Out;
 use tonic::Status;
 
 use super::claims;
-use super::session::Session;
+use super::session::{Caller, Session};
 use crate::hub::HostConnection;
-use crate::rpc::{Shared, status};
+use crate::rpc::{Shared, engine_key, status};
 
 /// How long another process of the same host may take to show that it is alive.
 const SIGN_OF_LIFE: Duration = Duration::from_secs(5);
@@ -33,12 +32,15 @@ const LET_GO: Duration = Duration::from_secs(5);
 /// returned holds every lease that an older stream ever got.
 pub(super) async fn register(
     shared: &Shared,
-    key: Key,
-    block: Option<AddressBlock>,
+    Caller { key, block, is_browser }: Caller,
     capabilities: Option<v1::Capabilities>,
     process: Vec<u8>,
 ) -> Result<(Host, HostConnection), Status> {
+    let key = engine_key(key);
     let host = stored(shared, key).await?;
+    if host.capabilities.is_browser() && !is_browser {
+        return Err(Status::permission_denied("this is the key of a browser tab"));
+    }
     if let Some(sign) = shared.hub.rival(host.id, &process)
         && let Ok(Ok(())) = tokio::time::timeout(SIGN_OF_LIFE, sign).await
     {

@@ -8,8 +8,8 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
-use futures_util::StreamExt as _;
-use futures_util::stream::FuturesOrdered;
+use futures_util::stream::{BoxStream, FuturesOrdered};
+use futures_util::{StreamExt as _, TryStreamExt as _};
 use manyhands_core::api::command::{Command, Renewal, Request};
 use manyhands_core::api::poll_backoff;
 use manyhands_core::api::refusal::Refusal;
@@ -24,7 +24,7 @@ use manyhands_proto::v1;
 use manyhands_proto::v1::coordinator_message::Message as Out;
 use manyhands_proto::v1::worker_message::Message as In;
 use tokio::sync::{broadcast, mpsc, oneshot};
-use tonic::{Status, Streaming};
+use tonic::Status;
 
 use super::doubt::SentLeases;
 use super::reports::{Batch, Credit};
@@ -33,7 +33,6 @@ use super::{claims, hello, reports};
 use crate::engine::{EngineError, Pending};
 use crate::hub::{HostConnection, Offer};
 use crate::notices::Notice;
-use crate::rpc::callers::engine_key;
 use crate::rpc::{Shared, status};
 
 /// Commands of one stream that may wait for their answers; then it is not read further.
@@ -47,6 +46,16 @@ const QUIET: Duration = Duration::from_millis(300);
 
 /// Boxed, because a channel allocates room for 32 messages at once.
 type Outbound = mpsc::Sender<Box<Result<v1::CoordinatorMessage, Status>>>;
+
+type Inbound = BoxStream<'static, Result<v1::WorkerMessage, Status>>;
+
+/// Who opens a stream.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Caller {
+    pub(super) key: PublicKey,
+    pub(super) block: Option<AddressBlock>,
+    pub(super) is_browser: bool,
+}
 
 /// What an answer will be the answer to.
 pub(super) enum Asked {
@@ -92,20 +101,20 @@ type InFlight =
 /// Serves a stream to its end. Large steps are boxed, so that an idle host does not pay for them.
 pub(super) async fn serve(
     shared: Arc<Shared>,
-    (key, block): (PublicKey, Option<AddressBlock>),
-    mut inbound: Streaming<v1::WorkerMessage>,
+    caller: Caller,
+    mut inbound: Inbound,
     outbound: Outbound,
 ) -> Result<(), Status> {
+    let Caller { key, block, .. } = caller;
     let patience = shared.config.limits.request_time;
-    let first = tokio::time::timeout(patience, inbound.message()).await;
+    let first = tokio::time::timeout(patience, inbound.try_next()).await;
     let first = first.map_err(|_late| Status::deadline_exceeded("hello: never came"))??;
     let Some(In::Hello(greeting)) = first.and_then(|first| first.message) else {
         return Err(Status::failed_precondition("hello: must be the first message"));
     };
     let process = greeting.process.iter().copied().take(PROCESS_BYTES).collect();
     let (host, connection) =
-        Box::pin(hello::register(&shared, engine_key(key), block, greeting.capabilities, process))
-            .await?;
+        Box::pin(hello::register(&shared, caller, greeting.capabilities, process)).await?;
     let ended = shared.hub.ended();
     let mut session = Session {
         shared,
@@ -138,7 +147,7 @@ pub(super) async fn serve(
 }
 
 impl Session {
-    async fn run(mut self, mut inbound: Streaming<v1::WorkerMessage>) -> Result<(), Status> {
+    async fn run(mut self, mut inbound: Inbound) -> Result<(), Status> {
         let draining = self.shared.draining.clone();
         let superseded = self.connection.superseded.clone();
         let dismissed = self.connection.dismissed.clone();
@@ -158,7 +167,7 @@ impl Session {
             tokio::select! {
                 () = superseded.cancelled() => return Err(superseded_status()),
                 () = dismissed.cancelled() => return Err(status::refused(&forgotten)),
-                message = inbound.message(), if has_room => match message? {
+                message = inbound.try_next(), if has_room => match message? {
                     Some(message) => Box::pin(self.take(message)).await?,
                     None => break,
                 },

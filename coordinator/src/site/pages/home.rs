@@ -4,7 +4,7 @@ use manyhands_core::store::Store as _;
 use maud::html;
 
 use super::counters::Counters;
-use super::{jobs, news};
+use super::{compute, jobs, news};
 use crate::clock;
 use crate::community::papers;
 use crate::community::work::{self, EVERYBODY};
@@ -33,7 +33,7 @@ pub(in crate::site) async fn page(v: &Visit) -> Shown {
         section.about {
             @if !about.0.contains("<h1>") { h1 { bdi { (name) } } }
             (about)
-            p { a.button.main href="/join" { (v.t("Lend your computer")) } }
+            p.buttons { a.button.main href="/join" { (v.t("Lend your computer")) } (compute::offer(v)) }
         }
         section.stack data-live {
             h2 { (v.t("Verified work")) }

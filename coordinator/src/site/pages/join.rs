@@ -16,6 +16,7 @@ pub(in crate::site) async fn page(v: &Visit) -> Shown {
     let content = html! {
         h1 { (v.t("Lend your computer")) }
         p { (v.t("It computes while nobody uses it, and stops when you come back. Programs run in a sandbox: they see nothing of your files and have no network.")) }
+        div.stack.offer { (super::compute::offer(v)) }
         @match invite {
             Some(invite) => (steps(v, invite)),
             None => p { (v.t("To join, you need an invite. Ask the people who run this project for one.")) },

@@ -90,6 +90,8 @@ pub(crate) struct JobBody {
     announced_for: Option<u64>,
     #[prost(message, optional, tag = "27")]
     workflow: Option<WorkflowBody>,
+    #[prost(bool, tag = "28")]
+    suits_browsers: bool,
 }
 
 #[derive(Clone, PartialEq, Message)]
@@ -187,6 +189,7 @@ impl From<&Job> for JobBody {
             reuse_source: job.reusing.map(|cursor| cursor.source.0),
             reuse_next: job.reusing.map_or(0, |cursor| cursor.next),
             reused: job.reused,
+            suits_browsers: job.suits_browsers,
             fetched_end: job.expiry.fetched_end.map(|at| at.0),
             announced_for: job.expiry.announced_for.map(|at| at.0),
             workflow: (job.workflow != WorkflowState::default()).then(|| (&job.workflow).into()),
@@ -269,6 +272,7 @@ pub(crate) fn job(columns: Columns) -> Result<Job, StoreError> {
         ended_at: body.ended_at.map(Timestamp),
         deleted_at: body.deleted.map(|deleted| Timestamp(deleted.at)),
         held_at: body.held_at.map(Timestamp),
+        suits_browsers: body.suits_browsers,
         reusing: body
             .reuse_source
             .map(|source| ReuseCursor { source: JobId(source), next: body.reuse_next }),

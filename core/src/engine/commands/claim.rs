@@ -127,7 +127,7 @@ fn may_claim(loaded: &Loaded, claim: &Claim, cx: &Context<'_>) -> Result<(), Ref
     check::batch("units", claim.units.len())?;
     let job: &Job = rows.job(claim.job);
     let misfit = |misfit| Refusal::Misfit { job: job.id, misfit };
-    job.requirement.fits(&host.capabilities).map_err(misfit)?;
+    host.fits(job).map_err(misfit)?;
     // Where equal voices of whoever asks make an answer, two who choose alike would make one.
     let plan = job.policy.confidence.as_ref().map(Plan::new);
     let plan = plan.ok_or(Refusal::NotSelfChosen(claim.job))?;

@@ -51,6 +51,10 @@ pub(in crate::engine) fn decide(loaded: Loaded, enrol: Enrol, cx: &Context<'_>) 
 
 fn may_enrol(host: Option<&Host>, enrol: &Enrol) -> Result<(), Refusal> {
     host.map_or(Ok(()), check::remembered)?;
+    // A tab's key was admitted without an invite, so it must not become a worker's.
+    if host.is_some_and(|host| host.capabilities.is_browser() != enrol.capabilities.is_browser()) {
+        return Err(Refusal::InviteNeeded);
+    }
     check_enrolment(enrol)
 }
 
@@ -68,7 +72,9 @@ fn greet(mut host: Host, enrol: Enrol, cx: &Context<'_>) -> Decision {
 fn join(loaded: Loaded, enrol: Enrol, cx: &Context<'_>) -> Result<Decision, Refusal> {
     let mut writes = Vec::new();
     let mut name = None;
-    let original = loaded.original.filter(Host::is_active).map(|host| host.volunteer);
+    let original =
+        loaded.original.filter(|host| host.is_active() && !host.capabilities.is_browser());
+    let original = original.map(|host| host.volunteer);
     let invite = admission::redeem(loaded.invite.clone(), cx);
     let copied = original.filter(|_| invite.is_err() && !cx.settings.open_enrolment);
     if copied.is_some() {
@@ -80,7 +86,7 @@ fn join(loaded: Loaded, enrol: Enrol, cx: &Context<'_>) -> Result<Decision, Refu
             Role::Scientist => return Err(Refusal::InviteForOther(invite.role)),
         };
         writes.push(Write::PutInvite(invite));
-    } else if !cx.settings.open_enrolment {
+    } else if !cx.settings.open_enrolment && !enrol.capabilities.is_browser() {
         return Err(Refusal::InviteNeeded);
     }
     let known = copied.or_else(|| loaded.volunteer.map(|volunteer| volunteer.id));

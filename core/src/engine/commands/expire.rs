@@ -141,7 +141,9 @@ fn expire(rows: &mut Rows, id: ReplicaId, cx: &mut Context<'_>) {
     let host = rows.host_mut(host);
     // An earlier item of this batch may have ended the unit, and with it the lease.
     let Some(lease) = host.release(id) else { return };
-    let is_overdue = lease.deadline_at == lease.hard_deadline_at && cx.crowd.is_working(host.id);
+    let is_overdue = lease.deadline_at == lease.hard_deadline_at
+        && cx.crowd.is_working(host.id)
+        && !host.capabilities.is_browser();
     let state = lost(host);
     cx.effects.abort(host.id, id);
     if let Some(replica) = rows.unit_mut(id.unit).replica_mut(number) {

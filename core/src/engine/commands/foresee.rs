@@ -106,8 +106,11 @@ fn able(store: &dyn Store, job: &Job, cx: &Context<'_>) -> Result<Able, StoreErr
 
 impl Able {
     fn add(&mut self, host: &Host, job: &Job, cx: &Context<'_>) {
+        if host.capabilities.is_browser() && !cx.crowd.is_working(host.id) {
+            return;
+        }
         self.joined += 1;
-        if let Err(misfit) = job.requirement.fits(&host.capabilities) {
+        if let Err(misfit) = host.fits(job) {
             self.misfit = Some(misfit);
             return;
         }

@@ -79,7 +79,8 @@ fn one(
         return Err(Refusal::LeaseExpired(replica));
     }
     check::within("progress_ppm", progress_ppm.into(), 0, PROGRESS_PPM_MAX)?;
-    if let Some(checkpoint) = checkpoint {
+    // Nobody resumes from the state of a tab.
+    if let Some(checkpoint) = checkpoint.filter(|_| !host.capabilities.is_browser()) {
         keep(rows, renewal, checkpoint)?;
     }
     let mut lease = Lease { replica, deadline_at: cx.now, hard_deadline_at, progress_ppm };

@@ -140,6 +140,9 @@ fn end_lease(
 fn failure(rows: &Rows, id: ReplicaId, outcome: &Outcome) -> Option<Failure> {
     let unit = rows.unit(id.unit)?;
     let replica = unit.replica(id.number).filter(|replica| replica.is_voice)?;
+    if rows.host(replica.host).capabilities.is_browser() {
+        return None;
+    }
     if !matches!(outcome, Outcome::HostError { .. }) {
         return outcome.machine_limit().map(|_| Failure::Limit);
     }

@@ -13,6 +13,8 @@ use crate::base::id::JobId;
 use crate::base::limits::{JOBS_OPEN_MAX, PAGE_MAX};
 use crate::engine::ground::context::{Context, Decision};
 use crate::engine::work::draw::STANDING_SEEN;
+use crate::host::browser;
+use crate::job::manifest::Manifest;
 use crate::job::order::Order;
 use crate::job::policy::Policy;
 use crate::job::workflow::WorkflowState;
@@ -116,12 +118,23 @@ fn parties(store: &dyn Store, limit: usize, cx: &Context<'_>) -> Result<Parties,
         let seen = hosts.iter().filter(|host| {
             cx.crowd.is_working(host.id) || cx.now.since(host.seen_at) <= STANDING_SEEN
         });
-        seen.filter(|host| host.is_active()).for_each(|host| found.add(host));
+        seen.filter(|host| host.is_active() && !host.capabilities.is_browser())
+            .for_each(|host| found.add(host));
         if found.count() >= limit || after.is_none() {
             break;
         }
     }
     Ok(found)
+}
+
+/// Whether no file is private, and the program with its largest set of inputs is small enough.
+fn suits_browsers(manifest: &Manifest) -> bool {
+    let largest = manifest.files().map(|file| file.bytes).max().unwrap_or(0);
+    let has_own_files = manifest.files().count() > manifest.fixed_files().count();
+    let first =
+        manifest.draft().app.module_bytes.saturating_add(if has_own_files { largest } else { 0 });
+    let bytes = manifest.fixed_files().fold(first, |sum, file| sum.saturating_add(file.bytes));
+    bytes <= browser::TRANSFER_BYTES_MAX && manifest.files().all(|file| file.salt.is_none())
 }
 
 fn new_job(id: JobId, submit: &Submit, cx: &mut Context<'_>) -> Job {
@@ -153,6 +166,7 @@ fn new_job(id: JobId, submit: &Submit, cx: &mut Context<'_>) -> Job {
         ended_at: None,
         deleted_at: None,
         held_at: None,
+        suits_browsers: suits_browsers(&submit.manifest),
         expiry: Expiry::default(),
         reusing: None,
         reused: 0,

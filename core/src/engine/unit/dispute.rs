@@ -121,7 +121,7 @@ fn may_be_asked(host: &Host, job: &Job, now: Timestamp) -> bool {
     host.is_active()
         && host.was_seen_lately(job.policy.lease_ms, now)
         && host.leases.len() < LEASES_PER_HOST_MAX
-        && job.requirement.fits(&host.capabilities).is_ok()
+        && host.fits(job).is_ok()
 }
 
 /// What a replica's host stands for. A call that fails does not come back, and so is not among the steps.

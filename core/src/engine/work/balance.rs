@@ -109,7 +109,7 @@ fn may_have(host: &Host, unit: &WorkUnit, job: &Job) -> bool {
         && unit.eligibility(host) <= Eligibility::Interrupted
         && !host.keeps_failing(job.id)
         && plan.is_none_or(|plan| host.has_standing(plan.probation))
-        && job.requirement.fits(&host.capabilities).is_ok()
+        && host.fits(job).is_ok()
 }
 
 /// Calls back what was found, and lets others compute the rest, too.

@@ -339,7 +339,7 @@ pub(in crate::engine) fn may_check(host: &Host, job: &Job, cx: &Context<'_>) -> 
         && host.paused_until(job.id, cx.now).is_none()
         && cx.crowd.is_expected(host, job.policy.lease_ms, cx.now)
         && host.leases.len() < LEASES_PER_HOST_MAX
-        && job.requirement.fits(&host.capabilities).is_ok()
+        && host.fits(job).is_ok()
 }
 
 #[cfg(test)]

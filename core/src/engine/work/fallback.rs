@@ -85,7 +85,7 @@ impl Voters<'_> {
         cx: &Context<'_>,
     ) -> Result<bool, StoreError> {
         let is_foreign = unit.checkpointed().any(|it| it.host != host.id || unit.is_shared(it));
-        if !is_foreign || self.job.policy.confidence.is_some() {
+        if !is_foreign || self.job.policy.confidence.is_some() || host.capabilities.is_browser() {
             return Ok(false);
         }
         let votes = unit.voices().filter(|replica| !replica.is_lost()).count();
@@ -143,9 +143,7 @@ impl Voters<'_> {
     }
 
     fn can_vote(&self, host: &Host) -> bool {
-        host.is_active()
-            && host.has_standing(self.probation)
-            && self.job.requirement.fits(&host.capabilities).is_ok()
+        host.is_active() && host.has_standing(self.probation) && host.fits(self.job).is_ok()
     }
 
     fn remove_served(
@@ -169,7 +167,10 @@ impl Voters<'_> {
         cx: &Context<'_>,
         mut is_done: impl FnMut(&Host) -> bool,
     ) -> Result<(), StoreError> {
-        let mut visit = |host: &Host| self.can_vote(host) && is_done(host);
+        // Nothing waits for a closed tab.
+        let is_awaited =
+            |host: &Host| !host.capabilities.is_browser() || cx.crowd.is_working(host.id);
+        let mut visit = |host: &Host| self.can_vote(host) && is_awaited(host) && is_done(host);
         let connected: BTreeSet<HostId> = cx.crowd.working().take(CONNECTED_MAX).collect();
         for id in &connected {
             if self.store.host(*id)?.as_ref().is_some_and(&mut visit) {

@@ -36,7 +36,8 @@ pub(super) fn may_repair(host: &Host, unit: &WorkUnit, job: &Job, cx: &Context<'
         None => replica.host_error().is_some() && cx.now.since(replica.leased_at) < RETRY_AFTER,
         answer => answer != stands,
     };
-    job.requirement.fits(&host.capabilities).is_ok()
+    host.fits(job).is_ok()
+        && !host.capabilities.is_browser()
         && unit.raised_limits().fits(&host.capabilities).is_ok()
         && host.paused_until(job.id, cx.now).is_none()
         && !unit.copies().filter(|replica| replica.host == host.id).any(bars)

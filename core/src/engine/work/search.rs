@@ -160,7 +160,7 @@ impl<'a> Search<'a> {
             self.has_paused = true;
             return Ok(());
         }
-        match job.requirement.fits(&self.host.capabilities) {
+        match self.host.fits(&job) {
             Ok(()) => {}
             Err(misfit) => {
                 if self.idle == Idle::NoJobs {

@@ -47,6 +47,7 @@ fn job() -> Job {
         ended_at: Some(Timestamp(1_700_000_000_009)),
         deleted_at: None,
         held_at: None,
+        suits_browsers: false,
         expiry: Expiry::default(),
         reusing: None,
         reused: 0,

@@ -8,7 +8,8 @@ use std::io;
 use std::path::PathBuf;
 use std::thread::{self, JoinHandle};
 
-use crate::checkpoint::{CheckpointError, Checkpointed, Identity, put, state};
+use crate::checkpoint::file::put;
+use crate::checkpoint::{CheckpointError, Checkpointed, Identity, state};
 use crate::codec::Encoder;
 use crate::instance::Running;
 use crate::program::Program;

@@ -1,6 +1,5 @@
 //! The header of a checkpoint: who it belongs to and what its state must hash to.
 
-use std::fs::File;
 use std::io::{self, Read, Seek, SeekFrom, Write};
 
 use manyhands_prepare::PROFILE;
@@ -16,12 +15,12 @@ pub(super) const HEADER_BYTES: usize = 8 + 4 + 4 + 32 + 32 + 8 + 8 + 32;
 
 /// What the first bytes of a checkpoint say.
 #[derive(Debug, Clone, Copy)]
-pub(super) struct Header {
+pub(crate) struct Header {
     pub(super) identity: Identity,
-    pub(super) step: u64,
+    pub(crate) step: u64,
     /// Length of the canonical state, uncompressed.
     pub(super) state_bytes: u64,
-    pub(super) state_hash: [u8; 32],
+    pub(crate) state_hash: [u8; 32],
 }
 
 impl Header {
@@ -38,7 +37,7 @@ impl Header {
 }
 
 /// Writes the header over the place that was kept for it.
-pub(super) fn write_header(file: &mut File, header: &Header) -> io::Result<()> {
+pub(super) fn write_header(file: &mut (impl Write + Seek), header: &Header) -> io::Result<()> {
     let mut bytes = Vec::with_capacity(HEADER_BYTES);
     bytes.extend_from_slice(&MAGIC);
     bytes.extend_from_slice(&VERSION.to_le_bytes());

@@ -1,20 +1,14 @@
 //! The canonical state: step, globals, host, memory.
-//!
-//! Memory is written as its size and the maximal runs of grains that are not all zero. Which grains
-//! are zero is a fact about the state, so the form is canonical; and untouched memory, most of it in
-//! many programs, costs a look.
 
 use std::io::{self, Read, Write};
 
 use manyhands_prepare::abi::PAGE_BYTES;
 use wasmtime::{Global, Val};
 
+use super::memory;
 use crate::codec::{Decoder, Encoder, malformed};
 use crate::instance::Running;
 use crate::program::Program;
-
-const GRAIN: usize = 4096;
-const ZEROS: [u8; GRAIN] = [0; GRAIN];
 
 const I32: u8 = 1;
 const I64: u8 = 2;
@@ -31,7 +25,7 @@ pub(super) fn encode<W: Write>(
     to.u64(step)?;
     encode_globals(to, program, running)?;
     running.store.data().host.encode(to)?;
-    encode_memory(to, running.memory.data(&running.store))
+    memory::encode(to, running.memory.data(&running.store))
 }
 
 /// Puts a state into a fresh instance and returns its step.
@@ -114,50 +108,10 @@ fn decode_value<R: Read>(from: &mut Decoder<R>) -> io::Result<Val> {
     })
 }
 
-fn encode_memory<W: Write>(to: &mut Encoder<W>, memory: &[u8]) -> io::Result<()> {
-    to.length(memory.len())?;
-    let mut rest = memory;
-    while !rest.is_empty() {
-        let zeros = grains_while(rest, |grain| grain == ZEROS);
-        let run = &rest[zeros * GRAIN..];
-        let length = grains_while(run, |grain| grain != ZEROS);
-        if length > 0 {
-            to.length(zeros)?;
-            to.bytes(&run[..length * GRAIN])?;
-        }
-        rest = &run[length * GRAIN..];
-    }
-    // A run of no bytes ends the list.
-    to.length(0)?;
-    to.length(0)
-}
-
-/// How many grains at the beginning of `memory` satisfy `wanted`. Memory is whole pages, and a page
-/// is whole grains.
-fn grains_while(memory: &[u8], wanted: impl Fn(&[u8]) -> bool) -> usize {
-    memory.chunks_exact(GRAIN).take_while(|grain| wanted(grain)).count()
-}
-
 fn decode_memory<R: Read>(from: &mut Decoder<R>, running: &mut Running) -> io::Result<()> {
     let granted = running.store.data().host.limits.memory_bytes;
     let size = from.length(granted)?;
-    let mut rest = grown(running, size)?;
-    loop {
-        let skipped = from.length((rest.len() / GRAIN) as u64)?;
-        let (gap, after) = rest.split_at_mut(skipped * GRAIN);
-        clear(gap);
-        let length = from.length(after.len() as u64)?;
-        let (run, after) = after.split_at_mut(length);
-        from.0.read_exact(run)?;
-        if length == 0 {
-            clear(after);
-            return Ok(());
-        }
-        if length % GRAIN != 0 {
-            return Err(malformed("a run that is not whole grains"));
-        }
-        rest = after;
-    }
+    memory::decode_runs(from, grown(running, size)?)
 }
 
 /// All memory, once there are `size` bytes of it.
@@ -172,13 +126,4 @@ pub(crate) fn grown(running: &mut Running, size: usize) -> io::Result<&mut [u8]>
         .map_err(|_refused| malformed("more memory than the program can have"))?;
     let memory = running.memory.data_mut(&mut running.store);
     if memory.len() == size { Ok(memory) } else { Err(malformed("memory that is not whole pages")) }
-}
-
-/// Makes memory zero, without touching what already is.
-fn clear(memory: &mut [u8]) {
-    for grain in memory.chunks_exact_mut(GRAIN) {
-        if grain != ZEROS {
-            grain.fill(0);
-        }
-    }
 }

@@ -61,19 +61,21 @@ impl Host {
             self.descriptors.keep_listing(fd, fresh)?;
         }
         let listing = &self.descriptors.directory(fd)?.listing;
-        let mut space = memory.slice_mut(buffer, length)?;
-        let mut filled = 0;
         let first = usize::try_from(cookie).unwrap_or(usize::MAX);
-        for (index, entry) in listing.iter().enumerate().skip(first) {
-            let bytes = directory_entry(index, entry);
-            let fits = bytes.len().min(space.len());
-            space[..fits].copy_from_slice(&bytes[..fits]);
-            space = &mut space[fits..];
-            filled += fits;
-            if fits < bytes.len() {
-                break;
+        let filled = memory.fill(buffer, length, |mut space| {
+            let mut filled = 0;
+            for (index, entry) in listing.iter().enumerate().skip(first) {
+                let bytes = directory_entry(index, entry);
+                let fits = bytes.len().min(space.len());
+                space[..fits].copy_from_slice(&bytes[..fits]);
+                space = &mut space[fits..];
+                filled += fits;
+                if fits < bytes.len() {
+                    break;
+                }
             }
-        }
+            Ok(filled)
+        })?;
         Ok(memory.write_length(used, filled)?)
     }
 }

@@ -61,17 +61,14 @@ impl Host {
         let descriptor = self.descriptors.get(fd)?;
         let mut total = 0;
         for buffer in buffers {
-            let to = memory.slice_mut(buffer.pointer, buffer.length)?;
             let at = offset.saturating_add(total as u64);
-            let length = match descriptor {
-                Descriptor::Stdin { .. } => copy_at(&self.stdin, at, to),
-                Descriptor::File(file) if file.readable => self.files.read(file.node, at, to)?,
-                Descriptor::Device(device) => device.read(to, &mut self.random),
-                Descriptor::Directory(_) => return Err(Errno::ISDIR),
-                Descriptor::File(_) | Descriptor::Stdout | Descriptor::Stderr => {
-                    return Err(Errno::BADF);
-                }
-            };
+            let length = memory.fill(buffer.pointer, buffer.length, |to| match descriptor {
+                Descriptor::Stdin { .. } => Ok(copy_at(&self.stdin, at, to)),
+                Descriptor::File(file) if file.readable => self.files.read(file.node, at, to),
+                Descriptor::Device(device) => Ok(device.read(to, &mut self.random)),
+                Descriptor::Directory(_) => Err(Errno::ISDIR),
+                Descriptor::File(_) | Descriptor::Stdout | Descriptor::Stderr => Err(Errno::BADF),
+            })?;
             total += length;
             if length < buffer.length as usize {
                 break;
@@ -99,7 +96,7 @@ impl Host {
         let mut total = 0;
         for buffer in buffers {
             let bytes = memory.slice(buffer.pointer, buffer.length)?;
-            self.write(fd, bytes)?;
+            self.write(fd, &bytes)?;
             total += bytes.len();
         }
         Ok(memory.write_length(written, total)?)
@@ -148,7 +145,7 @@ impl Host {
         let mut total = 0;
         for buffer in buffers {
             let bytes = memory.slice(buffer.pointer, buffer.length)?;
-            self.files.write(file.node, offset.saturating_add(total as u64), bytes)?;
+            self.files.write(file.node, offset.saturating_add(total as u64), &bytes)?;
             total += bytes.len();
         }
         self.files.touch(file.node, self.clock_ns);

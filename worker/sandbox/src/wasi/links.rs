@@ -54,7 +54,7 @@ impl Host {
         if target.starts_with('/') {
             return Err(Errno::PERM.into());
         }
-        let node = self.files.create_link(target, &resolved)?;
+        let node = self.files.create_link(&target, &resolved)?;
         self.files.touch(node, self.clock_ns);
         Ok(())
     }

@@ -1,12 +1,27 @@
 //! The guest's memory, where every pointer and length is a claim to be checked.
 
+use std::borrow::Cow;
+
 use crate::wasi::errno::Errno;
 
 /// Most buffers in one scattered read or gathered write.
 const BUFFERS_MAX: u32 = 1024;
 
+/// A guest's memory outside this address space. Callers keep within its size.
+pub trait ForeignMemory {
+    /// Its current size in bytes.
+    fn size(&self) -> u64;
+    /// Copies bytes out of it.
+    fn read(&self, pointer: u32, to: &mut [u8]);
+    /// Copies bytes into it.
+    fn write(&self, pointer: u32, bytes: &[u8]);
+}
+
 /// Linear memory during one call.
-pub(crate) struct GuestMemory<'a>(pub(crate) &'a mut [u8]);
+pub(crate) enum GuestMemory<'a> {
+    Direct(&'a mut [u8]),
+    Foreign(&'a dyn ForeignMemory),
+}
 
 /// A part of memory, already checked to be there.
 #[derive(Debug, Clone, Copy)]
@@ -16,24 +31,60 @@ pub(crate) struct Buffer {
 }
 
 impl GuestMemory<'_> {
-    pub(crate) fn slice(&self, pointer: u32, length: u32) -> Result<&[u8], Errno> {
-        let start = pointer as usize;
-        self.0.get(start..start.saturating_add(length as usize)).ok_or(Errno::FAULT)
+    fn check(&self, pointer: u32, length: u32) -> Result<(), Errno> {
+        let size = match self {
+            Self::Direct(bytes) => bytes.len() as u64,
+            Self::Foreign(memory) => memory.size(),
+        };
+        if u64::from(pointer) + u64::from(length) <= size { Ok(()) } else { Err(Errno::FAULT) }
     }
 
-    pub(crate) fn slice_mut(&mut self, pointer: u32, length: u32) -> Result<&mut [u8], Errno> {
-        let start = pointer as usize;
-        self.0.get_mut(start..start.saturating_add(length as usize)).ok_or(Errno::FAULT)
+    pub(crate) fn slice(&self, pointer: u32, length: u32) -> Result<Cow<'_, [u8]>, Errno> {
+        self.check(pointer, length)?;
+        Ok(match self {
+            Self::Direct(bytes) => Cow::Borrowed(&bytes[pointer as usize..][..length as usize]),
+            Self::Foreign(memory) => {
+                let mut bytes = vec![0; length as usize];
+                memory.read(pointer, &mut bytes);
+                Cow::Owned(bytes)
+            }
+        })
     }
 
-    pub(crate) fn text(&self, pointer: u32, length: u32) -> Result<&str, Errno> {
-        str::from_utf8(self.slice(pointer, length)?).map_err(|_not_utf8| Errno::ILSEQ)
+    /// Lets `produce` write to the start of a buffer. It returns how many bytes it wrote.
+    pub(crate) fn fill(
+        &mut self,
+        pointer: u32,
+        length: u32,
+        produce: impl FnOnce(&mut [u8]) -> Result<usize, Errno>,
+    ) -> Result<usize, Errno> {
+        self.check(pointer, length)?;
+        match self {
+            Self::Direct(bytes) => produce(&mut bytes[pointer as usize..][..length as usize]),
+            Self::Foreign(memory) => {
+                let mut bytes = vec![0; length as usize];
+                let written = produce(&mut bytes)?;
+                memory.write(pointer, &bytes[..written]);
+                Ok(written)
+            }
+        }
+    }
+
+    pub(crate) fn text(&self, pointer: u32, length: u32) -> Result<Cow<'_, str>, Errno> {
+        let text = match self.slice(pointer, length)? {
+            Cow::Borrowed(bytes) => str::from_utf8(bytes).ok().map(Cow::Borrowed),
+            Cow::Owned(bytes) => String::from_utf8(bytes).ok().map(Cow::Owned),
+        };
+        text.ok_or(Errno::ILSEQ)
     }
 
     pub(crate) fn write(&mut self, pointer: u32, bytes: &[u8]) -> Result<(), Errno> {
         let length = u32::try_from(bytes.len()).map_err(|_too_long| Errno::FAULT)?;
-        self.slice_mut(pointer, length)?.copy_from_slice(bytes);
-        Ok(())
+        let copy = |to: &mut [u8]| {
+            to.copy_from_slice(bytes);
+            Ok(bytes.len())
+        };
+        self.fill(pointer, length, copy).map(drop)
     }
 
     pub(crate) fn write_u32(&mut self, pointer: u32, value: u32) -> Result<(), Errno> {
@@ -50,8 +101,8 @@ impl GuestMemory<'_> {
     }
 
     fn read<const N: usize>(&self, pointer: u32) -> Result<[u8; N], Errno> {
-        let bytes = self.0.get(pointer as usize..).and_then(|rest| rest.first_chunk());
-        bytes.copied().ok_or(Errno::FAULT)
+        let length = u32::try_from(N).map_err(|_too_long| Errno::FAULT)?;
+        self.slice(pointer, length)?.first_chunk().copied().ok_or(Errno::FAULT)
     }
 
     pub(crate) fn read_u8(&self, pointer: u32) -> Result<u8, Errno> {
@@ -83,7 +134,7 @@ impl GuestMemory<'_> {
                 pointer: self.read_u32(at)?,
                 length: self.read_u32(at.checked_add(4).ok_or(Errno::FAULT)?)?,
             };
-            self.slice(buffer.pointer, buffer.length)?;
+            self.check(buffer.pointer, buffer.length)?;
             total = total.checked_add(buffer.length).ok_or(Errno::INVAL)?;
             buffers.push(buffer);
         }

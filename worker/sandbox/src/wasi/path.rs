@@ -170,7 +170,7 @@ impl Host {
         path_length: u32,
     ) -> Result<ResolvedPath, Errno> {
         let base = self.descriptors.directory(directory)?.node;
-        self.files.resolve(base, memory.text(path, path_length)?, lookup & FOLLOW != 0)
+        self.files.resolve(base, &memory.text(path, path_length)?, lookup & FOLLOW != 0)
     }
 }
 

@@ -55,8 +55,16 @@ impl Host {
         pointer: u32,
         length: u32,
     ) -> Result<(), Fault> {
-        self.random.fill(memory.slice_mut(pointer, length)?);
+        memory.fill(pointer, length, |to| {
+            self.random.fill(to);
+            Ok(to.len())
+        })?;
         Ok(())
+    }
+
+    /// Nothing here survives the process, so there is no data apart from the rest.
+    pub(crate) fn fd_datasync(&mut self, fd: u32) -> Result<(), Fault> {
+        self.fd_sync(fd)
     }
 
     pub(crate) fn sched_yield(&mut self) -> Result<(), Fault> {

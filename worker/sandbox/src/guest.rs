@@ -7,7 +7,7 @@ use manyhands_core::base::path;
 use manyhands_core::job::manifest::profile::has_working_folder;
 use manyhands_core::job::manifest::{Draft, Manifest, UnitSpec, unit_seed};
 
-use crate::sandbox::{GuestEnvironment, Limits, Output, environment};
+use crate::{GuestEnvironment, Limits, Output, environment};
 
 /// What every program finds as its own name.
 pub const PROGRAM_NAME: &str = "program";
@@ -54,12 +54,29 @@ pub fn limits(draft: &Draft) -> Limits {
     }
 }
 
+/// The name under which the job keeps an output, if it does.
+#[must_use]
+pub fn reported_name<'a>(name: &'a str, manifest: &Manifest) -> Option<&'a str> {
+    if name == "stdout" {
+        return Some(name);
+    }
+    name.strip_prefix("out/").filter(|path| manifest.keeps(path))
+}
+
 /// Why a successful run's outputs cannot be returned, if a kept file has a name that coordinators
 /// refuse. It is the same on every machine, so it counts as the program's failure.
 #[must_use]
 pub fn unreturnable(manifest: &Manifest, outputs: &[Output]) -> Option<String> {
-    let has_stdout = outputs.iter().any(|output| output.name == "stdout");
-    let files = outputs.iter().filter_map(|output| output.name.strip_prefix("out/"));
+    unreturnable_name(manifest, outputs.iter().map(|output| output.name.as_str()))
+}
+
+/// Like [`unreturnable`], given the names of the outputs.
+pub fn unreturnable_name<'a>(
+    manifest: &Manifest,
+    names: impl Iterator<Item = &'a str> + Clone,
+) -> Option<String> {
+    let has_stdout = names.clone().any(|name| name == "stdout");
+    let files = names.filter_map(|name| name.strip_prefix("out/"));
     files.filter(|name| manifest.keeps(name)).find_map(|name| {
         let why = if path::check(name).is_err() {
             format!("use at most {PATH_BYTES_MAX} bytes, and no `:`, `\\` or control character")

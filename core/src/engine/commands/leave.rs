@@ -1,0 +1,20 @@
+//! A host disconnects. A worker keeps its leases, since it usually returns. A tab usually does not.
+
+use crate::api::reply::Reply;
+use crate::base::id::HostId;
+use crate::engine::ground::context::{Context, Decision};
+use crate::host::Host;
+use crate::host::browser::CLOSED_GRACE;
+use crate::store::Write;
+
+pub(in crate::engine) fn decide(host: Option<Host>, id: HostId, cx: &mut Context<'_>) -> Decision {
+    cx.crowd.goes(id, cx.now);
+    let mut writes = Vec::new();
+    if let Some(mut tab) = host.filter(|it| it.capabilities.is_browser() && !it.leases.is_empty()) {
+        let due_at = cx.now.plus(CLOSED_GRACE);
+        tab.leases.iter_mut().for_each(|lease| lease.deadline_at = lease.deadline_at.min(due_at));
+        cx.effects.due(due_at);
+        writes.push(Write::PutHost(Box::new(tab)));
+    }
+    Decision { reply: Reply::Noted, writes }
+}

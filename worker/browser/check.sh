@@ -1,0 +1,23 @@
+#!/usr/bin/env bash
+# Lints the scripts, and tests the committed runtime in Chromium and Firefox against native workers.
+#
+#   check.sh [ARGUMENTS OF NODE --test]
+#
+# Needs node, npm, chromium and firefox-esr, and the binaries that `cargo test --workspace` builds.
+# MANYHANDS and TWIN name others. With MANYHANDS_RUNTIMES, it runs a Python call too.
+set -euo pipefail
+here=$(cd "$(dirname "$0")" && pwd)
+target=$here/../../target
+export MANYHANDS=${MANYHANDS:-$target/debug/manyhands} TWIN=${TWIN:-$target/debug/manyhands-twin}
+export REPOSITORY=$here/../..
+
+# A copy keeps node_modules out of the source tree.
+mkdir -p "$target/browser"
+cd "$target/browser"
+rm -rf web tests
+cp -r "$here"/{web,tests,package.json,eslint.config.js} .
+npm install --silent --no-package-lock --no-audit --no-fund --ignore-scripts
+npx eslint .
+npx tsc --allowJs --checkJs --strict --noEmit --target es2023 --module es2022 --typeRoots none web/*.js
+(($# > 0)) || set -- tests/*.test.js
+exec node --test --test-reporter=spec --test-concurrency=1 "$@"

@@ -1,0 +1,145 @@
+//! Downloads and verifies a job, and the inputs of its units.
+
+use std::collections::BTreeMap;
+
+use bytes::Bytes;
+use manyhands_core::host::browser::{MEMORY_BYTES_MAX, TRANSFER_BYTES_MAX};
+use manyhands_core::job::manifest::dependency::InputsHasher;
+use manyhands_core::job::manifest::{AppVersion, Artefact};
+use manyhands_core::job::requirement::Kind;
+use manyhands_core::unit::replica::Output;
+use manyhands_core::worker::protocol::{Failure, FailureKind, Fetch, JobDescription};
+use manyhands_prepare::PROFILES;
+use manyhands_prepare::embedding::{Entry, Layout};
+use manyhands_proto::convert::{self, MANIFEST_SIGNATURE};
+use manyhands_proto::identity::PublicKey;
+use manyhands_proto::v1;
+use manyhands_sandbox::{Unit, guest};
+use prost::Message as _;
+
+use super::blobs;
+use super::io::{Io, host_error};
+use super::resources::{Browser, Job};
+use crate::order::{File, Order};
+
+pub(super) async fn load(io: &Io, job: &JobDescription) -> Result<Job, Failure> {
+    let (digest, submitter) = (job.manifest, PublicKey::from_bytes(&job.submitter));
+    let signed =
+        submitter.map_err(host_error)?.verify(MANIFEST_SIGNATURE, &digest.0, &job.signature);
+    signed.map_err(|_forged| host_error("the manifest is not signed by its submitter"))?;
+    let manifest = blobs::obtain(io, digest, job.manifest_bytes).await?;
+    let manifest = convert::decode_manifest(&manifest).map_err(host_error)?;
+    let app = manifest.draft().app;
+    let bytes = manifest.fixed_files().fold(0, |sum: u64, file| sum.saturating_add(file.bytes));
+    let is_small = app.memory_bytes_max <= MEMORY_BYTES_MAX && bytes <= TRANSFER_BYTES_MAX;
+    let is_public = manifest.files().all(|file| file.salt.is_none());
+    if !(is_small && is_public && PROFILES.contains(&app.profile)) {
+        return Err(host_error("the job does not fit a browser"));
+    }
+    let mut fixed = BTreeMap::new();
+    for file in manifest.fixed_files() {
+        fixed.insert(file.digest, blobs::obtain(io, file.digest, file.bytes).await?);
+    }
+    Ok(Job { digest, program: compile(io, &app).await?, manifest, fixed })
+}
+
+/// Has the script prepare and compile the module, and returns its key.
+async fn compile(io: &Io, app: &AppVersion) -> Result<String, Failure> {
+    let key = format!("{}/{}", app.module, app.memory_bytes_max);
+    let layout = match io.request("compile", &key, Bytes::new()).await {
+        Ok(layout) => layout,
+        Err(_not_cached) => {
+            let module = blobs::obtain(io, app.module, app.module_bytes).await?;
+            io.request("compile", &key, module).await?
+        }
+    };
+    let is_declared = |layout: Layout| {
+        let is_step = layout.entries.contains(&Entry::Step);
+        layout.profile_min <= app.profile && is_step == (app.kind == Kind::Step)
+    };
+    match Layout::decode(&layout).is_some_and(is_declared) {
+        true => Ok(key),
+        false => Err(host_error("the module is not what its manifest declares")),
+    }
+}
+
+/// The order for a lease, with its inputs and its newest checkpoint in this browser.
+pub(super) async fn order(io: &Io, fetch: &Fetch<Browser>) -> Result<Order, Failure> {
+    let (job, index) = (&fetch.job, fetch.replica.unit.index);
+    let spec = job.manifest.unit(index).ok_or_else(|| host_error("the job has no such unit"))?;
+    let content = async |file: &Artefact| match job.fixed.get(&file.digest) {
+        Some(content) => Ok(content.clone()),
+        None => blobs::obtain(io, file.digest, file.bytes).await,
+    };
+    let draft = job.manifest.draft();
+    let mut unit = Unit {
+        args: guest::args(&spec),
+        seed: job.manifest.unit_seed(&job.digest, index),
+        limits: guest::limits(draft),
+        furniture: guest::furniture(draft, &spec),
+        ..Unit::default()
+    };
+    let mut inputs = Vec::new();
+    for (number, (name, file)) in spec.inputs.iter().enumerate() {
+        let is_common = draft.inputs.get(number).is_some_and(|input| input.source.is_fixed());
+        inputs.push(File { name: name.clone(), content: content(file).await?, is_common });
+    }
+    if let Some(file) = &spec.stdin {
+        unit.stdin = content(file).await?;
+    }
+    for (path, content) in dependent_inputs(io, fetch).await? {
+        match path {
+            Some(name) => inputs.push(File { name, content, is_common: false }),
+            None => unit.stdin = content,
+        }
+    }
+    let mut order = Order::new(unit, inputs);
+    for checkpoint in fetch.retained.iter().chain(&fetch.resume) {
+        if order.checkpoint.is_none() {
+            order.checkpoint = blobs::cached(io, checkpoint.digest).await.map(|blob| blob.content);
+        }
+    }
+    Ok(order)
+}
+
+/// The inputs from the unit's predecessors. The one without a path is the standard input.
+async fn dependent_inputs(
+    io: &Io,
+    fetch: &Fetch<Browser>,
+) -> Result<Vec<(Option<String>, Bytes)>, Failure> {
+    let dependencies = fetch.job.manifest.dependencies();
+    if dependencies.is_empty() {
+        return Ok(Vec::new());
+    }
+    let outdated = || Failure::new(FailureKind::Outdated, &"the unit's inputs have been withdrawn");
+    let paths = dependencies.predecessors(fetch.replica.unit.index).map(|it| dependencies.path(it));
+    let (paths, mut files): (Vec<_>, _) =
+        (paths.collect(), fetch.inputs.clone().unwrap_or_default());
+    while files.len() < paths.len() {
+        let from = u32::try_from(files.len()).unwrap_or(u32::MAX);
+        let request = v1::InputsRequest { replica: Some(fetch.replica.into()), from };
+        let page = v1::UnitInputs::decode(io.call(v1::tab_call::Request::Inputs(request)).await?);
+        let page = Vec::<Output>::try_from(page.map_err(host_error)?).map_err(host_error)?;
+        if page.is_empty() {
+            return Err(outdated());
+        }
+        files.extend(page);
+    }
+    let mut hasher = InputsHasher::default();
+    files.iter().for_each(|file| hasher.add(&file.digest, file.bytes));
+    if fetch.inputs_digest != Some(hasher.digest()) || files.len() != paths.len() {
+        return Err(outdated());
+    }
+    if files.iter().fold(0, |sum: u64, file| sum.saturating_add(file.bytes)) > TRANSFER_BYTES_MAX {
+        return Err(host_error("the unit's inputs are too large for a browser"));
+    }
+    let mut inputs = Vec::new();
+    for (path, file) in paths.into_iter().zip(files) {
+        let content = match file.inline {
+            Some(inline) => inline.into(),
+            None => blobs::obtain(io, file.digest, file.bytes).await?,
+        };
+        inputs.push((path, content));
+    }
+    Ok(inputs)
+}

@@ -1,0 +1,51 @@
+//! What the state machine holds for a tab. A pinned blob is simply in memory.
+
+use std::collections::BTreeMap;
+use std::rc::Rc;
+
+use bytes::Bytes;
+use manyhands_core::base::digest::Digest;
+use manyhands_core::base::time::Span;
+use manyhands_core::job::manifest::Manifest;
+use manyhands_core::worker::protocol::Resources;
+
+use crate::order::{Checkpoint, Finished, Order};
+
+#[derive(Debug)]
+pub(super) struct Browser;
+
+impl Resources for Browser {
+    type Job = Rc<Job>;
+    type Inputs = Order;
+    type Blob = Blob;
+    type RawCheckpoint = Checkpoint;
+    /// With the run's wall time.
+    type RawOutputs = (Finished, Span);
+
+    fn manifest(job: &Rc<Job>) -> &Manifest {
+        &job.manifest
+    }
+}
+
+#[derive(Clone, Debug)]
+pub(super) struct Blob {
+    pub(super) digest: Digest,
+    pub(super) content: Bytes,
+}
+
+impl Blob {
+    pub(super) fn new(content: Bytes) -> Self {
+        Self { digest: Digest::of(&content), content }
+    }
+}
+
+/// A job that is verified and compiled.
+#[derive(Debug)]
+pub(super) struct Job {
+    pub(super) digest: Digest,
+    pub(super) manifest: Manifest,
+    /// The script's key for the compiled module.
+    pub(super) program: String,
+    /// The blobs that all units read.
+    pub(super) fixed: BTreeMap<Digest, Bytes>,
+}

@@ -1,0 +1,116 @@
+//! Runs the state machine's tasks, and the agent's own, on a single-threaded executor.
+
+use std::pin::Pin;
+use std::rc::Rc;
+use std::task::{Context, Poll, Waker};
+
+use manyhands_core::base::digest::Digest;
+use manyhands_core::unit::replica::CheckpointRef;
+use manyhands_core::worker::protocol::{Failure, Recovered, Report, Task, TaskId, TaskOutput};
+use manyhands_proto::v1;
+use prost::Message as _;
+
+use super::io::{Io, host_error};
+use super::resources::Browser;
+use super::spool::Spool;
+use super::{blobs, job, report};
+
+type TaskResult = Result<TaskOutput<Browser>, Failure>;
+
+/// What a future has produced.
+pub(super) enum Done {
+    Recovered(Recovered<Browser>),
+    Task(TaskId, TaskResult),
+    /// This host as the coordinator knows it.
+    Totals(Option<v1::Host>),
+}
+
+type Running = (Option<TaskId>, Pin<Box<dyn Future<Output = Done>>>);
+
+pub(super) struct Tasks {
+    io: Rc<Io>,
+    running: Vec<Running>,
+}
+
+impl std::fmt::Debug for Tasks {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(f, "{} tasks", self.running.len())
+    }
+}
+
+impl Tasks {
+    pub(super) fn new(io: Rc<Io>) -> Self {
+        Self { io, running: Vec::new() }
+    }
+
+    pub(super) fn recover(&mut self, spool: &Spool) {
+        let (io, rows) = (Rc::clone(&self.io), spool.rows());
+        self.running
+            .push((None, Box::pin(async move { Done::Recovered(rows.recover(&io).await) })));
+    }
+
+    pub(super) fn fetch_totals(&mut self) {
+        let io = Rc::clone(&self.io);
+        let fetch = async move {
+            let reply = io.call(v1::tab_call::Request::Kept(v1::KeptRequest {})).await;
+            Done::Totals(reply.ok().and_then(|bytes| v1::KeptReply::decode(bytes).ok()?.host))
+        };
+        self.running.push((None, Box::pin(fetch)));
+    }
+
+    pub(super) fn spawn(&mut self, id: TaskId, task: Task<Browser>, inline_bytes_max: usize) {
+        let io = Rc::clone(&self.io);
+        let run = async move { Done::Task(id, run(&io, task, inline_bytes_max).await) };
+        self.running.push((Some(id), Box::pin(run)));
+    }
+
+    pub(super) fn cancel(&mut self, id: TaskId) {
+        self.running.retain(|(other, _)| *other != Some(id));
+    }
+
+    pub(super) fn poll(&mut self) -> Vec<Done> {
+        let (mut finished, mut context) = (Vec::new(), Context::from_waker(Waker::noop()));
+        self.running.retain_mut(|(_, future)| match future.as_mut().poll(&mut context) {
+            Poll::Ready(done) => {
+                finished.push(done);
+                false
+            }
+            Poll::Pending => true,
+        });
+        finished
+    }
+}
+
+async fn run(io: &Io, task: Task<Browser>, inline_bytes_max: usize) -> TaskResult {
+    Ok(match task {
+        Task::LoadJob(description) => TaskOutput::Job(Rc::new(job::load(io, &description).await?)),
+        Task::FetchInputs(fetch) => {
+            let inputs = job::order(io, &fetch).await?;
+            TaskOutput::Inputs { resumes: inputs.checkpoint.is_some(), inputs }
+        }
+        Task::StoreCheckpoint(_, raw) => {
+            let state_hash =
+                raw.state_hash.try_into().map_err(|_short| host_error("no state hash"))?;
+            let blob = blobs::store(io, raw.content).await;
+            let (digest, bytes, state_hash) =
+                (blob.digest, blob.content.len() as u64, Digest(state_hash));
+            TaskOutput::Checkpoint(
+                CheckpointRef { digest, step: raw.step, bytes, state_hash },
+                blob,
+            )
+        }
+        Task::StoreOutputs(replica, job, raw) => {
+            let (outcome, blobs) = report::outcome(io, &job.manifest, raw, inline_bytes_max).await;
+            TaskOutput::Report(Report::new(replica, outcome), blobs)
+        }
+        Task::UploadOutputs(_, outputs) => {
+            for blob in &outputs {
+                blobs::upload(io, blob).await?;
+            }
+            TaskOutput::Uploaded
+        }
+        Task::UploadCheckpoint(..) | Task::Resupply(_) => {
+            return Err(host_error("a tab uploads only outputs"));
+        }
+    })
+}

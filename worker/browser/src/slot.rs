@@ -1,0 +1,123 @@
+//! A slot: prepares a module, or runs one unit after another.
+
+use std::rc::Rc;
+
+use manyhands_core::base::time::{Span, Timestamp};
+use manyhands_prepare::embedding::{Entry, Layout, embed};
+use manyhands_prepare::prepare;
+use manyhands_sandbox::embedded::{Instance, Run, Thrown, WarmState};
+use manyhands_sandbox::{HostError, HostErrorKind, Outcome};
+use prost::Message as _;
+
+use crate::envelope::Envelope;
+use crate::order::{Checkpoint, Finished, Order};
+
+/// A tab can be closed at any moment, without a last checkpoint.
+const CHECKPOINT_INTERVAL: Span = Span::seconds(10);
+
+/// Large checkpoints are taken less often, to write no more than this on average.
+const CHECKPOINT_BYTES_PER_MS: u64 = 256;
+
+/// The state of one slot's Web Worker.
+#[derive(Debug, Default)]
+pub struct Slot<I> {
+    layout: Option<Layout>,
+    run: Option<Run<I>>,
+    warm: Option<Rc<WarmState>>,
+    wants_state_hash: bool,
+    checkpoint_at: Option<Timestamp>,
+}
+
+impl<I: Instance + Default> Slot<I> {
+    /// Handles a message of `web/slot.js`, and returns the messages for the agent.
+    pub fn handle(&mut self, message: &Envelope, now: Timestamp) -> Vec<Envelope> {
+        let Envelope { topic, text, body, .. } = message;
+        match topic.as_str() {
+            "prepare" => return vec![embedded(body, text)],
+            "layout" => self.layout = Layout::decode(body),
+            "run" => return vec![self.start(body.clone(), now).unwrap_or_else(|it| failed(&it))],
+            "trap" => self.threw(Thrown::Trap(text)),
+            "exception" => self.threw(Thrown::Exception),
+            "error" => self.threw(Thrown::Engine(text)),
+            "tick" => return self.tick(now),
+            "stop" => {
+                let checkpoint = self.checkpoint(now);
+                self.run = None;
+                return checkpoint.into_iter().chain([Envelope::bare("stopped", 0)]).collect();
+            }
+            "finish" => return self.finish().into_iter().collect(),
+            _ => {}
+        }
+        Vec::new()
+    }
+
+    /// The function of the guest to call next.
+    pub fn entry(&self) -> Option<Entry> {
+        self.run.as_ref()?.entry()
+    }
+
+    /// The run in progress.
+    pub fn run(&mut self) -> Option<&mut Run<I>> {
+        self.run.as_mut()
+    }
+
+    fn start(&mut self, order: bytes::Bytes, now: Timestamp) -> Result<Envelope, HostError> {
+        let invalid = || HostError::new(HostErrorKind::Slot, "an invalid order");
+        let mut order = Order::decode(order).map_err(|_error| invalid())?;
+        let checkpoint = order.checkpoint.take();
+        self.wants_state_hash = order.wants_state_hash;
+        let (layout, unit) = self.layout.take().zip(order.into_unit()).ok_or_else(invalid)?;
+        let run = Run::new((I::default(), layout), unit, checkpoint.as_deref(), self.warm.take())?;
+        let started = Envelope::new("started", 0, &run.step().to_string(), Vec::new());
+        (self.run, self.checkpoint_at) = (Some(run), Some(now.plus(CHECKPOINT_INTERVAL)));
+        Ok(started)
+    }
+
+    fn threw(&mut self, thrown: Thrown<'_>) {
+        self.run.iter_mut().for_each(|run| run.threw(thrown));
+    }
+
+    fn tick(&mut self, now: Timestamp) -> Vec<Envelope> {
+        let progress = self.run.as_ref().map(|run| run.progress_ppm().to_string());
+        let progress = progress.map(|ppm| Envelope::new("progress", 0, &ppm, Vec::new()));
+        let checkpoint = (Some(now) >= self.checkpoint_at).then(|| self.checkpoint(now)).flatten();
+        progress.into_iter().chain(checkpoint).collect()
+    }
+
+    fn checkpoint(&mut self, now: Timestamp) -> Option<Envelope> {
+        let saved = self.run.as_ref()?.checkpoint();
+        let bytes = saved.as_ref().map_or(0, |saved| saved.bytes.len() as u64);
+        self.checkpoint_at =
+            Some(now.plus(CHECKPOINT_INTERVAL.max(Span(bytes / CHECKPOINT_BYTES_PER_MS))));
+        let saved = saved?;
+        let (content, step, state_hash) = (saved.bytes.into(), saved.step, saved.state_hash.into());
+        Some(Envelope::new(
+            "checkpoint",
+            0,
+            "",
+            Checkpoint { content, step, state_hash }.encode_to_vec(),
+        ))
+    }
+
+    fn finish(&mut self) -> Option<Envelope> {
+        let run = self.run.take()?;
+        self.warm = run.warm_state();
+        let report = run.finish(self.wants_state_hash);
+        if let Outcome::HostError(error) = &report.outcome {
+            return Some(failed(error));
+        }
+        Some(Envelope::new("finished", 0, "", Finished::of(&report)?.encode_to_vec()))
+    }
+}
+
+/// Prepares a module for units with this memory limit.
+fn embedded(module: &[u8], memory_bytes: &str) -> Envelope {
+    match prepare(module).and_then(|it| embed(&it, memory_bytes.parse().unwrap_or(0))) {
+        Ok(module) => Envelope::new("prepared", 0, "", module),
+        Err(refusal) => failed(&HostError::new(HostErrorKind::Module, refusal)),
+    }
+}
+
+fn failed(error: &HostError) -> Envelope {
+    Envelope::new("failed", 0, &error.to_string(), Vec::new())
+}

@@ -1,0 +1,80 @@
+// Starts the real browsers, and runs cases of `manyhands-twin browser` in a slot's Web Worker.
+
+import { execFileSync } from "node:child_process";
+import { existsSync, readFileSync } from "node:fs";
+import { createServer } from "node:http";
+import puppeteer from "puppeteer-core";
+
+export const BROWSERS = ["chromium", "firefox"];
+
+export function launch(name) {
+  const program = name === "firefox" ? "firefox-esr" : "chromium";
+  const executablePath = execFileSync("which", [program], { encoding: "utf8" }).trim();
+  const options = name === "firefox"
+    ? { browser: "firefox" }
+    : { args: ["--no-sandbox", "--disable-background-networking"] };
+  return puppeteer.launch({ executablePath, protocolTimeout: 1_800_000, ...options });
+}
+
+/** Returns `{ name, native, nativeMs, topic, text, isEqual, ms }` for each case in `folder`. */
+export async function runCases(browserName, folder) {
+  const server = createServer(({ url }, response) => {
+    const path = ["web", folder].map((it) => it + url).find((it) => url !== "/" && existsSync(it));
+    const type = { js: "text/javascript", gz: "application/wasm" }[url.split(".").pop()];
+    response.setHeader("content-type", type ?? "text/html");
+    if (url.endsWith(".gz")) response.setHeader("content-encoding", "gzip");
+    response.end(path ? readFileSync(path) : "");
+  });
+  await new Promise((resolve) => server.listen(0, "127.0.0.1", resolve));
+  const browser = await launch(browserName);
+  try {
+    const page = await browser.newPage();
+    await page.goto(`http://127.0.0.1:${server.address().port}/`);
+    return JSON.parse(await page.evaluate(inPage));
+  } finally {
+    await browser.close();
+    server.close();
+  }
+}
+
+async function inPage() {
+  const runtime = await WebAssembly.compileStreaming(fetch("runtime.wasm.gz"));
+  let worker, port;
+  const ask = (message) =>
+    new Promise((resolve, reject) => {
+      if (!worker) {
+        const { port1, port2 } = new MessageChannel();
+        [worker, port] = [new Worker("slot.js", { type: "module" }), port1];
+        worker.postMessage(null, [port2]);
+      }
+      worker.onerror = ({ message }) => reject(new Error(message));
+      port.onmessage = ({ data }) => {
+        if (["prepared", "finished", "failed"].includes(data.topic)) resolve(data);
+      };
+      port.postMessage({ number: 0, text: "", runtime, ...message });
+    });
+  const results = [];
+  const lines = (await (await fetch("cases.tsv")).text()).trimEnd().split("\n");
+  for (const [number, line] of lines.entries()) {
+    const [name, native, memory, nativeMs, moduleBytes, orderBytes] = line.split("\t");
+    const all = new Uint8Array(await (await fetch(`${number}.case`)).arrayBuffer());
+    const module = all.slice(0, +moduleBytes);
+    const order = all.slice(+moduleBytes).slice(0, +orderBytes);
+    const expected = all.slice(module.length + order.length);
+    let reply = await ask({ topic: "prepare", text: memory, body: module });
+    let ms = 0;
+    if (reply.topic === "prepared") {
+      const program = await WebAssembly.compile(reply.body).catch((error) => String(error));
+      const start = performance.now();
+      reply = typeof program === "string"
+        ? { topic: "failed", text: program, body: [] }
+        : await ask({ topic: "run", body: order, program });
+      ms = performance.now() - start;
+    }
+    const { topic, text, body } = reply;
+    const isEqual = body.length === expected.length && expected.every((it, at) => it === body[at]);
+    results.push({ name, native, nativeMs: +nativeMs, topic, text, isEqual, ms });
+    if (topic === "failed" && !/^engine: [a-z]/.test(text)) worker = void worker.terminate();
+  }
+  return JSON.stringify(results);
+}

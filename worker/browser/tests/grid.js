@@ -1,0 +1,91 @@
+// A real coordinator with its site, one native worker and a scientist, all on loopback.
+
+import { execFile, spawn } from "node:child_process";
+import { once } from "node:events";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { createServer } from "node:net";
+import { tmpdir } from "node:os";
+import { promisify } from "node:util";
+
+const { MANYHANDS, REPOSITORY } = process.env;
+
+async function freePort() {
+  const server = createServer().listen(0, "127.0.0.1");
+  await once(server, "listening");
+  const { port } = server.address();
+  await once(server.close(), "close");
+  return port;
+}
+
+/** Starts `manyhands`, and waits for its first line. */
+async function start(...args) {
+  const child = spawn(MANYHANDS, args, { stdio: ["ignore", "pipe", "ignore"] });
+  await once(child.stdout, "data");
+  return child;
+}
+
+async function stop(child, signal) {
+  if (child?.kill(signal)) await once(child, "exit");
+}
+
+export class Grid {
+  folder = mkdtempSync(`${tmpdir()}/manyhands-tabs-`);
+  profile = `${this.folder}/scientist`;
+
+  static async start(browsers = "anonymous") {
+    const grid = new Grid();
+    const site = `127.0.0.1:${await freePort()}`;
+    [grid.site, grid.listen] = [`http://${site}`, `127.0.0.1:${await freePort()}`];
+    grid.write("grid.toml", `[site]\nlisten = "${site}"\nname = "Primes"
+      browsers = "${browsers}"`);
+    await grid.restart();
+    await grid.run("join", await grid.invite("scientist"), "--name", "<b>Number theory</b>");
+    return grid;
+  }
+
+  /** Kills the coordinator if it runs, and starts it. */
+  async restart() {
+    await stop(this.coordinator, "SIGKILL");
+    const settings = ["--data", `${this.folder}/data`, "--config", `${this.folder}/grid.toml`];
+    this.coordinator = await start("coordinator", "--listen", this.listen, ...settings);
+  }
+
+  async addWorker() {
+    const config = this.write("worker.toml", `invite = "${await this.invite("worker")}"
+      data_dir = "${this.folder}/worker"\nslots = 1\nslot_memory = "1 GiB"\nalways = true
+      priority = "inherited"\nlan = false\n[peers]\nmode = "off"`);
+    this.worker = await start("worker", "--yes", "--config", config);
+  }
+
+  invite(role) {
+    return this.run("invite", "--data", `${this.folder}/data`, "--role", role);
+  }
+
+  write(name, text) {
+    writeFileSync(`${this.folder}/${name}`, text);
+    return `${this.folder}/${name}`;
+  }
+
+  async run(...args) {
+    const options = { env: { ...process.env, MANYHANDS_PROFILE: this.profile }, timeout: 600_000 };
+    return (await promisify(execFile)(MANYHANDS, args, options)).stdout.trim();
+  }
+
+  /** Submits a job file, and returns the job's number. */
+  async submit(path) {
+    return String(JSON.parse(await this.run("submit", "--json", path)).job);
+  }
+
+  mersenne(exponents, quorum = 2) {
+    return this.submit(this.write("job.toml", `name = "mersenne-${exponents[0]}"
+      module = "${REPOSITORY}/tasks/wasm/mersenne.wasm"\nargs = ["{p}"]\noutputs = ["result.txt"]
+      memory = "64 MiB"\n[quorum]\nsize = ${quorum}
+      [[axis]]\nname = "p"\nvalues = [${exponents}]`));
+  }
+
+  async stop() {
+    await stop(this.worker, "SIGTERM");
+    await stop(this.coordinator, "SIGTERM");
+    rmSync(this.folder, { recursive: true });
+  }
+}

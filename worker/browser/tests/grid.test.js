@@ -1,0 +1,177 @@
+// Real browsers compute for a real grid. With one native worker, a quorum of two needs the tab,
+// and is reached only if their outputs and work counts are equal.
+
+import assert from "node:assert/strict";
+import { execFile } from "node:child_process";
+import { once } from "node:events";
+import { readFileSync } from "node:fs";
+import { request } from "node:http";
+import { test } from "node:test";
+import { promisify } from "node:util";
+import { BROWSERS, launch } from "./browsers.js";
+import { Grid } from "./grid.js";
+
+const { REPOSITORY, MANYHANDS_RUNTIMES, SCREENSHOTS } = process.env;
+const PATIENCE = { timeout: 300_000, polling: 50 };
+
+/** Throws and catches, and writes an output that is uploaded in several parts. */
+const THROWER = `#include <cstdio>
+#include <stdexcept>
+int main() {
+    for (int i = 0; i < 300000; i++) {
+        try { if (i % 1000 == 0) throw std::runtime_error("caught"); std::printf("%d\\n", i * 7); }
+        catch (const std::exception &error) { std::puts(error.what()); }
+    }
+}`;
+
+const PYTHON = `import sys, manyhands
+with manyhands.Grid(profile=sys.argv[1], quorum=2, progress=False) as grid:
+    print(list(grid.map(lambda n: sum(k * k for k in range(n)), [10, 100, 1000])))`;
+
+async function setUp(t, browserName, browsers) {
+  const [grid, browser] = await Promise.all([Grid.start(browsers), launch(browserName)]);
+  t.after(() => browser.close().finally(() => grid.stop()));
+  return [grid, browser];
+}
+
+async function visit(browser, grid) {
+  const page = await browser.newPage();
+  await page.goto(`${grid.site}/compute`);
+  await reaches(page, "ready");
+  return page;
+}
+
+const holds = (page, condition, ...args) => page.waitForFunction(condition, PATIENCE, ...args);
+const reaches = (page, state) =>
+  holds(page, (it) => !document.querySelector(`[data-state=${it}]`).hidden, state);
+const firstStep = (page) => page.$eval("#slots li", (row) => Number(row.dataset.firstStep));
+
+async function compute(page) {
+  await page.click("#start");
+  await reaches(page, "computing");
+}
+
+async function photograph(page, name) {
+  if (SCREENSHOTS) await page.screenshot({ path: `${SCREENSHOTS}/${name}.png`, fullPage: true });
+}
+
+/** Whether the browser's saved spool is that of a tab with a checkpoint: field 3 of `Rows`. */
+async function hasCheckpoint() {
+  const done = (it) => new Promise((resolve) => (it.onsuccess = () => resolve(it.result)));
+  const database = await done(indexedDB.open("manyhands"));
+  const rows = await done(database.transaction("state").objectStore("state").get("spool"));
+  database.close();
+  for (let at = 0; at < rows?.length; ) {
+    if (rows[at++] >> 3 === 3) return true;
+    let length = 0;
+    for (let shift = 0, more = true; more; shift += 7) {
+      [length, more] = [length | ((rows[at] & 127) << shift), rows[at++] > 127];
+    }
+    at += length;
+  }
+  return false;
+}
+
+for (const name of BROWSERS) {
+  test(`${name} and a native worker form a quorum`, async (t) => {
+    const [grid, browser] = await setUp(t, name);
+    await grid.addWorker();
+    const page = await visit(browser, grid);
+    await page.click("#start");
+    await grid.run("c++", "-O1", grid.write("a.cc", THROWER), "-o", `${grid.folder}/a.wasm`);
+    const jobs = [
+      await grid.mersenne([521, 523, 4423]),
+      await grid.submit(`${REPOSITORY}/examples/dedoppler/job.toml`),
+      await grid.submit(grid.write("a.toml", 'name = "a"\nmodule = "a.wasm"\n[quorum]\nsize = 2')),
+    ];
+    for (const job of jobs) await grid.run("watch", job);
+    await holds(page, () => document.querySelector("#verified").textContent === "10");
+
+    await t.test("a Python call", { skip: !MANYHANDS_RUNTIMES }, async () => {
+      const env = { ...process.env, PYTHONPATH: `${REPOSITORY}/client/python/python` };
+      const script = grid.write("call.py", PYTHON);
+      const python = [`${REPOSITORY}/target/python/bin/python`, [script, grid.profile]];
+      const { stdout } = await promisify(execFile)(...python, { env, timeout: 600_000 });
+      assert.equal(stdout, "[285, 328350, 332833500]\n");
+    });
+  });
+}
+
+test("a unit survives a closed tab, a pause and a coordinator's crash", async (t) => {
+  const [grid, browser] = await setUp(t, "chromium");
+  const job = await grid.mersenne([86243]);
+  let page = await visit(browser, grid);
+  await photograph(page, "ready");
+  assert.match(await page.$eval("main", (it) => it.textContent), /mersenne-86243for <b>Number/);
+  assert.deepEqual(await page.evaluate(() => indexedDB.databases()), []);
+  const clickedAt = performance.now();
+  await compute(page);
+  console.log(`figure click_to_computing ${Math.round(performance.now() - clickedAt)} ms`);
+  assert.equal(await firstStep(page), 0);
+
+  const other = await visit(browser, grid);
+  await other.click("#start");
+  await reaches(other, "taken");
+  await other.close();
+  await holds(page, hasCheckpoint);
+  await photograph(page, "computing");
+  await page.close();
+
+  page = await visit(browser, grid);
+  await holds(page, async () => (await navigator.locks.query()).held.length === 0);
+  await compute(page);
+  const afterClose = await firstStep(page);
+  assert.ok(afterClose > 0);
+  await page.click("#pause");
+  await reaches(page, "paused");
+  await photograph(page, "paused");
+  await compute(page);
+  assert.ok((await firstStep(page)) > afterClose);
+  await page.setViewport({ width: 360, height: 740 });
+  await photograph(page, "phone");
+
+  await grid.restart();
+  await grid.addWorker();
+  await grid.run("watch", job);
+  await holds(page, () => document.querySelector("#verified").textContent === "1");
+});
+
+test("it pauses on battery, and a script's click starts nothing", async (t) => {
+  const [grid, browser] = await setUp(t, "chromium", "independent");
+  await grid.mersenne([216091], 1);
+  const page = await visit(browser, grid);
+  await page.evaluate(() => {
+    self.battery = Object.assign(new EventTarget(), { charging: true, asked: 0 });
+    navigator.getBattery = async () => (self.battery.asked++, self.battery);
+    document.querySelector("#start").click();
+  });
+  assert.equal(await page.evaluate(() => self.battery.asked), 0);
+  await compute(page);
+  for (const [charging, state] of [[false, "battery"], [true, "computing"]]) {
+    await page.evaluate((charging) => {
+      Object.assign(self.battery, { charging }).dispatchEvent(new Event("chargingchange"));
+    }, charging);
+    await reaches(page, state);
+  }
+});
+
+test("only the site's own page connects, and only if the operator allows it", async (t) => {
+  const status = async (grid, origin) => {
+    const key = { "sec-websocket-key": "dGhlIHNhbXBsZSBub25jZQ==", "sec-websocket-version": 13 };
+    const headers = { origin, connection: "upgrade", upgrade: "websocket", ...key };
+    const sent = request(`${grid.site}/compute/socket`, { headers }).end();
+    const [response] = await Promise.race([once(sent, "response"), once(sent, "upgrade")]);
+    response.socket.destroy();
+    return response.statusCode;
+  };
+  const [on, off] = [await Grid.start(), await Grid.start("off")];
+  t.after(() => Promise.all([on.stop(), off.stop()]));
+  assert.equal(await status(on, on.site), 101);
+  assert.equal(await status(on, "https://other.example"), 403);
+  assert.equal(await status(off, off.site), 404);
+  const page = await fetch(`${on.site}/compute`);
+  assert.match(page.headers.get("content-security-policy"), /frame-ancestors 'none'/);
+  const served = (await page.text()).match(/\/compute\/\w+\//)[0];
+  const runtime = await (await fetch(`${on.site}${served}runtime.wasm.gz`)).arrayBuffer();
+  assert.ok(WebAssembly.validate(runtime) && readFileSync("web/runtime.wasm.gz").length < 950_000);
+});

@@ -1,0 +1,28 @@
+// Benchmark: the speed of the kernels in a browser, over that in wasmtime. Best of three rounds.
+//
+//   worker/browser/check.sh tests/kernels.js
+
+import { execFileSync } from "node:child_process";
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { BROWSERS, runCases } from "./browsers.js";
+
+const KERNELS = ["pi", "lennard-jones", "fft", "sieve", "smith-waterman", "hash", "mandelbrot"];
+const modules = KERNELS.map((name) => `${process.env.REPOSITORY}/tasks/wasm/${name}.wasm`);
+const folder = mkdtempSync(`${tmpdir()}/manyhands-kernels-`);
+execFileSync(process.env.TWIN, ["browser", "--to", folder, ...modules, ...modules, ...modules]);
+for (const browser of BROWSERS) {
+  const results = await runCases(browser, folder);
+  if (!results.every((it) => it.isEqual && it.native === "success")) throw new Error("no result");
+  let product = 1;
+  for (const name of KERNELS) {
+    const runs = results.filter((it) => it.name === name);
+    const best = (key) => Math.min(...runs.map((it) => it[key]));
+    const speed = best("nativeMs") / best("ms");
+    product *= speed;
+    console.log(`figure ${browser}_${name}_over_native ${speed.toFixed(2)} ratio`);
+  }
+  const mean = product ** (1 / KERNELS.length);
+  console.log(`figure ${browser}_over_native ${mean.toFixed(2)} ratio`);
+}
+rmSync(folder, { recursive: true });
