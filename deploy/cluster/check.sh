@@ -67,14 +67,16 @@ PGPASSWORD=$password "$bin/psql" -q -h 127.0.0.1 -p "${ports[0]}" -U admin postg
 export MANYHANDS_TEST_POSTGRES=postgres://grid:$password@localhost:${ports[0]}
 export MANYHANDS_TEST_POSTGRES_CERTIFICATE=$work/pg/server.crt MANYHANDS_TEST_PG_CTL=$work/pg_ctl
 
-# SeaweedFS, which checks signatures.
+# SeaweedFS, which checks signatures. By default it stores nothing once less than 1 % of the disk is
+# free, which can be gigabytes.
 unset "${!AWS_@}"
 export AWS_ENDPOINT_URL=http://127.0.0.1:${ports[1]} AWS_ACCESS_KEY_ID=grid-access-key
 AWS_SECRET_ACCESS_KEY=s3-$(openssl rand -hex 12)
 export AWS_SECRET_ACCESS_KEY MANYHANDS_TEST_BUCKET=s3://science
 mkdir "$work/s3"
 (cd "$work/s3" && exec weed server -dir . -ip 127.0.0.1 -master.peers none -volume.max 64 \
-    -master.volumeSizeLimitMB 256 -s3 -s3.port.iceberg 0 -s3.localSocket s3.sock \
+    -volume.minFreeSpace 16MiB -master.volumeSizeLimitMB 256 \
+    -s3 -s3.port.iceberg 0 -s3.localSocket s3.sock \
     -filer.localSocket filer.sock -s3.port "${ports[1]}" -s3.port.grpc "${ports[2]}" \
     -master.port "${ports[3]}" -master.port.grpc "${ports[4]}" \
     -volume.port "${ports[5]}" -volume.port.grpc "${ports[6]}" \
@@ -88,7 +90,13 @@ s3_put() {
 }
 deadline=$((SECONDS + 120))
 until s3_put science '' || true; s3_put science/ready yes; do
-    ((SECONDS < deadline)) || { tail "$work/s3.log" >&2; exit 1; }
+    if ((SECONDS >= deadline)); then
+        # Retries fill the end of the log, so show only the first message from each source line.
+        awk '!seen[$3]++' "$work/s3.log" >&2
+        df -h "$work" >&2
+        echo "SeaweedFS accepts no writes" >&2
+        exit 1
+    fi
     sleep 0.5
 done
 
