@@ -10,9 +10,11 @@ export const BROWSERS = ["chromium", "firefox"];
 export function launch(name) {
   const program = name === "firefox" ? "firefox-esr" : "chromium";
   const executablePath = execFileSync("which", [program], { encoding: "utf8" }).trim();
+  // Chromium does not start as root with its sandbox.
+  const asRoot = process.getuid?.() === 0 ? ["--no-sandbox"] : [];
   const options = name === "firefox"
     ? { browser: "firefox" }
-    : { args: ["--no-sandbox", "--disable-background-networking"] };
+    : { args: [...asRoot, "--disable-background-networking"] };
   return puppeteer.launch({ executablePath, protocolTimeout: 1_800_000, ...options });
 }
 
