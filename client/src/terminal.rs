@@ -118,6 +118,11 @@ pub(crate) fn plain(text: &str) -> String {
     text.chars().map(|c| if c.is_control() { '\u{fffd}' } else { c }).collect()
 }
 
+/// Like [`plain`], but keeps line breaks. Later lines are indented, so they cannot pass for ours.
+pub(crate) fn plain_lines(text: &str) -> String {
+    text.lines().map(plain).collect::<Vec<_>>().join("\n    ")
+}
+
 fn width(text: &str) -> usize {
     text.chars().count()
 }
@@ -143,6 +148,11 @@ mod tests {
     #[test]
     fn texts_from_elsewhere_cannot_steer_the_terminal() {
         assert_eq!(plain("a\x1b[31m\r\u{9b}ü"), "a\u{fffd}[31m\u{fffd}\u{fffd}ü");
+    }
+
+    #[test]
+    fn multi_line_message_is_indented_and_sanitised() {
+        assert_eq!(plain_lines("a\r\nb\x1b\nc\rd\n"), "a\n    b\u{fffd}\n    c\u{fffd}d");
     }
 
     #[test]

@@ -15,7 +15,7 @@ use crate::context::{Context, shown};
 use crate::failure::Failure;
 use crate::progress::is_over;
 use crate::progress::percent_bar;
-use crate::terminal::plain;
+use crate::terminal::{plain, plain_lines};
 use crate::typed::typed;
 use manyhands_core::base::plural;
 
@@ -96,7 +96,7 @@ impl Fetch {
         for Reason { words, first, units } in &fetched.reasons {
             let others =
                 if *units > 1 { format!(" and {} more", units - 1) } else { String::new() };
-            terminal.note(&format!("unit {first}{others} failed: {}", plain(words)));
+            terminal.note(&format!("unit {first}{others} failed: {}", plain_lines(words)));
         }
         if fetched.files_lost > 0 {
             fetched
