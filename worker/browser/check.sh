@@ -18,6 +18,7 @@ rm -rf web tests
 cp -r "$here"/{web,tests,package.json,eslint.config.js} .
 npm install --silent --no-package-lock --no-audit --no-fund --ignore-scripts
 npx eslint .
-npx tsc --allowJs --checkJs --strict --noEmit --target es2023 --module es2022 --typeRoots none web/*.js
+npx tsc --allowJs --checkJs --strict --noEmit --target es2023 --module es2022 \
+    --typeRoots none web/*.js
 (($# > 0)) || set -- tests/*.test.js
 exec node --test --test-reporter=spec --test-concurrency=1 "$@"

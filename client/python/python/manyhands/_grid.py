@@ -311,7 +311,9 @@ class Grid(Executor):
         options = {"memory": self.wishes.memory, "timeout": self.wishes.timeout}
         with Grid.local(1, progress=self.progress, checkpoint=checkpoint, **options) as private:
             private.setup = self.setup
-            return compared(fn, args, kwargs, self.setup, private.bundle, private._timed, checkpoint)
+            return compared(
+                fn, args, kwargs, self.setup, private.bundle, private._timed, checkpoint
+            )
 
     def _timed(self, bundle: Bundle, call: Call) -> float:
         """The grid's processor time for a call, or the elapsed time where that is unknown."""
