@@ -1,6 +1,8 @@
 """SciPy, pandas, scikit-learn, statsmodels and Matplotlib in the usual ways."""
 
 import io
+import sys
+from dataclasses import dataclass
 from functools import partial
 
 import matplotlib
@@ -47,6 +49,15 @@ COLUMNS = [
     ("k", OneHotEncoder(), ["kind"]),
 ]
 MODEL = make_pipeline(ColumnTransformer(COLUMNS), Ridge())
+
+
+@dataclass
+class Spring:
+    stiffness: float
+    limit: float | None if sys.version_info >= (3, 10) else float = None
+
+    def extension(self):
+        return optimize.brentq(lambda x: self.stiffness * x - 1, 0, 10)
 
 
 def fit():
@@ -113,6 +124,7 @@ if __name__ == "__main__":
     curves += [interpolate.RegularGridInterpolator([TABLE.x.to_numpy()], TABLE.y.to_numpy())]
     same(
         *(solve, frozen, tables, formula, plot, plot, partial(score, MODEL)),
+        Spring(2).extension,
         *(partial(evaluate, curve) for curve in curves),
         partial(product, sparse.csr_matrix(np.eye(2) * 3)),
         warns=[INT32],
