@@ -17,6 +17,10 @@ pub mod address;
 mod answer;
 pub mod candidates;
 pub mod coordinators;
+// The test harness would warn of its own tests.
+#[cfg_attr(not(test), deprecated(note = "no worker uses it; see `worker::protocol`"))]
+#[doc(hidden)]
+pub mod gossip;
 pub mod holders;
 pub mod naming;
 pub mod record;

@@ -49,6 +49,8 @@ use manyhands_core::crowd::Crowd as _;
 use manyhands_core::outlook::Outlook as _;
 use manyhands_core::part::Part as _;
 use manyhands_core::peer::Place as _;
+#[expect(deprecated, reason = "the path must still resolve")]
+use manyhands_core::peer::gossip::{Event as _, Gossip as _, Message as _, News as _, Send as _};
 use manyhands_core::peer::whereabouts::Place as _;
 use manyhands_core::query::Kept as _;
 use manyhands_core::refusal::Reached as _;

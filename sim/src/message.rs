@@ -1,8 +1,12 @@
 //! What hosts and the coordinator say to each other: the messages of the wire, without its bytes.
 
-use manyhands_core::base::id::HostId;
+use manyhands_core::api::command::{Renewal, ReplicaReport};
+use manyhands_core::api::reply::LeaseGrant;
+use manyhands_core::base::digest::Digest;
+use manyhands_core::base::id::{HostId, JobId, ReplicaId, UnitId};
 use manyhands_core::base::key::Key;
 use manyhands_core::base::time::Span;
+use manyhands_core::host::availability::AvailabilityForecast;
 use manyhands_core::worker::protocol::{Hello, Inbound, Outbound};
 
 /// A message on its way. It is lost if the coordinator dies before it arrives, and ignored if the
@@ -33,6 +37,21 @@ pub enum Uplink {
     Message(Outbound),
     /// Closes the connection.
     Bye,
+    #[deprecated(note = "the simulator ignores it; use `Message`")]
+    #[doc(hidden)]
+    Want(u16, AvailabilityForecast),
+    #[deprecated(note = "the simulator ignores it; use `Message`")]
+    #[doc(hidden)]
+    Slots(u16),
+    #[deprecated(note = "the simulator ignores it; use `Message`")]
+    #[doc(hidden)]
+    Renew(Vec<Renewal>),
+    #[deprecated(note = "the simulator ignores it; use `Message`")]
+    #[doc(hidden)]
+    Claim { job: JobId, units: Vec<(u32, Digest)> },
+    #[deprecated(note = "the simulator ignores it; use `Message`")]
+    #[doc(hidden)]
+    Reports(Vec<ReplicaReport>),
 }
 
 /// From the coordinator to a host.
@@ -47,6 +66,30 @@ pub enum Downlink {
         /// Why.
         why: Ending,
     },
+    #[deprecated(note = "the simulator ignores it; use `Message`")]
+    #[doc(hidden)]
+    Leases(Vec<LeaseGrant>),
+    #[deprecated(note = "the simulator ignores it; use `Message`")]
+    #[doc(hidden)]
+    Claimed { grants: Vec<LeaseGrant>, taken: Vec<UnitId> },
+    #[deprecated(note = "the simulator ignores it; use `Message`")]
+    #[doc(hidden)]
+    #[expect(deprecated, reason = "the variant is deprecated with its type")]
+    Acknowledged(Vec<Acknowledged>),
+    #[deprecated(note = "the simulator ignores it; use `Message`")]
+    #[doc(hidden)]
+    Abort(Vec<ReplicaId>),
+    #[deprecated(note = "the simulator ignores it; use `Message`")]
+    #[doc(hidden)]
+    CallBack(Vec<ReplicaId>),
+}
+
+#[deprecated(note = "use `Inbound::Acknowledged` of `manyhands_core::worker::protocol`")]
+#[doc(hidden)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Acknowledged {
+    pub replica: ReplicaId,
+    pub counts: bool,
 }
 
 /// Why a connection has ended.

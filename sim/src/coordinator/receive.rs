@@ -85,7 +85,8 @@ impl Coordinator {
                 self.end_session(place);
                 self.tell(Command::Go(host), now)?;
             }
-            Uplink::Hello { .. } => {}
+            // `Hello` is handled above, and no host sends the deprecated variants.
+            _ => {}
         }
         self.do_effects(now)
     }
