@@ -1,5 +1,5 @@
 //! `manyhands check`: the comparison with a native build, and the diagnostics. Modules are written
-//! in WAT and shell scripts stand in for native programs, so that only one test needs a compiler.
+//! in WAT and shell scripts stand in for native programs, so that no test needs a compiler.
 #![cfg(unix)]
 #![expect(clippy::unwrap_used, reason = "all of this is a test, its helpers included")]
 
@@ -9,7 +9,6 @@ use std::os::unix::fs::PermissionsExt as _;
 use std::path::PathBuf;
 use std::process::{Command, Stdio};
 
-use manyhands::cc::tools::{Surroundings, Tools};
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 use serde_json::{Value, json};
@@ -402,35 +401,4 @@ fn file_outside_the_writable_folders_suggests_profile_3() {
     project("", "scratch.dat").expect("check job.toml", 0, &["`scratch.dat`", "`profile = 3`"]);
     project("profile = 3", "scratch.dat").expect("check job.toml", 0, &["✓"]);
     project("", "tmp/scratch.dat").expect("check job.toml", 0, &["✓"]);
-}
-
-#[test]
-fn c_program_built_both_ways() {
-    let source = r#"#include <stdio.h>
-        #include <stdlib.h>
-        int main(int argc, char **argv) {
-            FILE *scratch = fopen("scratch.dat", "w");
-            REAL x = strtod(argv[1], NULL);
-            printf("%s %d %g\n", argv[0], scratch != NULL, (double)(x / (x + argc)));
-            printf("%lu\n", strtoul(argv[1], NULL, 10) * 100000);
-        }"#;
-    let has_gcc = Command::new("gcc").arg("--version").output().is_ok();
-    if !has_gcc
-        || !cfg!(target_pointer_width = "64")
-        || Tools::find(&Surroundings::detect()).is_err()
-    {
-        return;
-    }
-    let job = "args = [\"{n}\"]\naxis = [{ name = \"n\", values = [7, 100000] }]";
-    let project = Project::new(job, "", "", "");
-    project.write("a.c", source);
-    let mut gcc = Command::new("gcc");
-    gcc.args(["-DREAL=double", "a.c", "-o", "native"]).current_dir(project.path(""));
-    assert!(gcc.status().unwrap().success());
-    project.expect("cc -O2 -DREAL=double a.c -o program.wasm", 0, &[]);
-    let parts = ["unit 0    identical", "native   10000000000", "sandbox  1410065408"];
-    assert!(!project.expect(NATIVE, 1, &parts).contains("long double"));
-    project.write("a.c", source.replace("REAL", "long double"));
-    project.expect("cc -O2 a.c -o program.wasm", 0, &[]);
-    project.expect("check job.toml", 0, &["main` computes with `long double`"]);
 }

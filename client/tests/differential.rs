@@ -15,6 +15,7 @@ use std::process::{Command, ExitCode, Output, Stdio};
 
 use libtest_mimic::{Arguments, Completion, Trial};
 use manyhands::cc::tools::{Surroundings, Tools};
+use manyhands_test_support::trial::needs_libcxx;
 
 const MANYHANDS: &str = env!("CARGO_BIN_EXE_manyhands");
 
@@ -78,7 +79,12 @@ struct Program {
 impl Program {
     fn read(path: PathBuf) -> Result<Self, String> {
         Tools::find(&Surroundings::detect()).map_err(|missing| missing.to_string())?;
-        Ok(Self { source: fs::read_to_string(&path).unwrap(), path })
+        let program = Self { source: fs::read_to_string(&path).unwrap(), path };
+        let downloaded = ["<barrier>", "<filesystem>", "<future>", "<shared_mutex>"];
+        if downloaded.iter().any(|header| program.source.contains(header)) {
+            needs_libcxx(MANYHANDS)?;
+        }
+        Ok(program)
     }
 
     fn is_cxx(&self) -> bool {

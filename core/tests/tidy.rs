@@ -82,9 +82,7 @@ fn nothing_is_left_for_later() {
     // Put together here, so that this file does not find itself.
     let marks = [concat!("TO", "DO"), concat!("FIX", "ME"), concat!("XX", "X")];
     check(&sources(&["rs", "proto", "toml", "py", "c", "h"]), |source| {
-        // LLVM's files are kept unmodified.
-        let is_ours = !source.path.components().any(|it| it.as_os_str() == "libcxx");
-        let found = marks.iter().find(|mark| is_ours && source.text.contains(**mark))?;
+        let found = marks.iter().find(|mark| source.text.contains(**mark))?;
         Some(format!("`{found}`: do it, or file it"))
     });
 }
@@ -201,7 +199,7 @@ fn the_core_is_imported_by_its_current_paths() {
 
 #[test]
 fn every_folder_is_on_the_map() {
-    let Ok(map) = fs::read_to_string(root().join("ARCHITECTURE.md")) else { return };
+    let map = fs::read_to_string(root().join("ARCHITECTURE.md")).unwrap();
     let folders = fs::read_dir(root()).unwrap().map(|entry| entry.unwrap());
     for folder in folders.filter(|entry| entry.file_type().unwrap().is_dir()) {
         let name = folder.file_name().into_string().unwrap();

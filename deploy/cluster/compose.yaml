@@ -41,7 +41,7 @@ services:
   third: *coordinator
 
   database:
-    image: docker.io/library/postgres:15
+    image: postgres:15
     environment:
       POSTGRES_USER: grid
       POSTGRES_PASSWORD: ${DATABASE_PASSWORD:?}
@@ -53,7 +53,7 @@ services:
     restart: unless-stopped
 
   balancer:
-    image: docker.io/library/haproxy:3.2
+    image: haproxy:3.2
     volumes: [./haproxy.cfg:/usr/local/etc/haproxy/haproxy.cfg:ro]
     ports: ["7654:7654"]
     networks:

@@ -5,8 +5,8 @@
 #   examples/programs/build.sh              all programs, one file each beside this one
 #   examples/programs/build.sh nauty phyml  some of them
 #
-# MANYHANDS names the program `manyhands`, WORK a folder for sources and builds. Fetching needs Debian or
-# Ubuntu; building what README.md says. Nothing of it gets into this repository.
+# MANYHANDS names the program `manyhands`, WORK a folder for sources and builds. README.md lists
+# what it needs. Nothing of it gets into this repository.
 # shellcheck disable=SC1007,SC1090,SC2046,SC2154
 set -eu
 
@@ -18,17 +18,17 @@ die() { printf 'build.sh: %s\n' "$*" >&2; exit 1; }
 
 [ -x "$manyhands" ] || die "there is no $manyhands: build it, or name it in MANYHANDS"
 
-fetch() { # package
-    ls "$work/$1"_*.orig.tar.* >/dev/null 2>&1 || "$here/fetch.sh" "$work" $([ "$whole" ] || echo --tar-only) "$1"
-}
+fetch() { "$here/../../deploy/sources/fetch.sh" "$1"; }
 
-# The authors' source; `whole` is one that Debian took parts out of, which only builds with Debian's patches.
-unpack() { # into this folder
-    if [ "$whole" ]; then
-        dpkg-source --no-check -x "$work/$package"_*.dsc source && mv source/* . && rm -r source
-    else
-        tar -xf "$archive" --strip-components=1
-    fi
+# Unpacks the authors' source into this folder. `patched` marks one that Debian took parts out of,
+# and that builds only with Debian's patches.
+unpack() {
+    tar -xf "$archive" --strip-components=1
+    [ "$patched" ] || return 0
+    tar -xf "$(fetch "$name-patches")"
+    sed '/^#/d; /^$/d' debian/patches/series | while read -r patch _; do
+        patch -p1 <"debian/patches/$patch" || exit
+    done
 }
 
 # Runs the current program's `build` function, natively or under `manyhands cc --run`.
@@ -44,16 +44,13 @@ build_for_machine() {
 
 # Builds a program or library twice, and writes the job file of a program.
 make_both() { # name
-    name=$1 package=$1
-    about= binary= needs= libraries= whole= job= differs=
+    name=$1
+    about= binary= needs= libraries= patched= job= differs=
     . "$here/$name.sh"
     for other in $needs; do
         (make_both "$other") || return
     done
-    fetch "$package"
-    for archive in "$work/$package"_*.orig.tar.*; do
-        case $archive in *.asc) ;; *) break ;; esac
-    done
+    archive=$(fetch "$name") || return
     for machine in native grid; do
         mkdir -p "$work/$name/$machine"
         cd "$work/$name/$machine"
@@ -66,7 +63,7 @@ make_both() { # name
 }
 
 write_job() {
-    version=${archive##*/"$package"_} version=${version%%.orig.*}
+    version=${archive##*/"$name"_} version=${version%%.orig.*}
     cd "$work/$name"
     rm -rf input
     mkdir input

@@ -1,7 +1,7 @@
 # shellcheck shell=sh disable=SC2034,SC2154
 about='proteins of a family, found by a model of it'
 binary=src/hmmsearch
-whole=yes
+patched=yes
 needs=libdivsufsort
 build() {
     autoreconf -fi

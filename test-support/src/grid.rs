@@ -358,6 +358,11 @@ pub fn example(name: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("../examples").join(name)
 }
 
+/// A job of ten short units of a C command, with a quorum of two.
+pub fn graphs_job() -> PathBuf {
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("../worker/tests/guests/graphs.toml")
+}
+
 /// The number in `job 1: 133 of 669 units, …`.
 fn ended(line: &str) -> Option<u64> {
     let (_, rest) = line.split_once(": ")?;

@@ -26,6 +26,11 @@ pub mod slots;
 pub mod smith;
 pub mod trial;
 
+/// The size of a seeded campaign: `short`, or `full` if `MANYHANDS_TEST_FULL` is set.
+pub fn campaign_size<T>(short: T, full: T) -> T {
+    if std::env::var_os("MANYHANDS_TEST_FULL").is_some() { full } else { short }
+}
+
 /// The path of a program of the workspace that Cargo has built for this test or benchmark.
 pub fn program(name: &str) -> std::path::PathBuf {
     // Tests are in the folder `deps`, beside the programs.

@@ -16,7 +16,7 @@ use nix::unistd::Pid;
 use crate::program;
 
 /// The longest that any single event may take before a test gives up.
-pub const PATIENCE: Duration = Duration::from_secs(120);
+pub const PATIENCE: Duration = Duration::from_secs(300);
 
 /// Environment variables that name files.
 pub type Environment = Vec<(&'static str, PathBuf)>;

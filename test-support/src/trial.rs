@@ -1,6 +1,6 @@
 //! A test harness that reports a test as ignored if the machine lacks what it needs.
 
-use std::process::ExitCode;
+use std::process::{Command, ExitCode};
 
 use libtest_mimic::{Arguments, Completion, Trial};
 
@@ -21,4 +21,27 @@ pub fn all(tests: &[(&str, Test)]) -> ExitCode {
         Trial::ignorable_test(name, move || Ok(ended()))
     };
     libtest_mimic::run(&Arguments::from_args(), tests.iter().map(trial).collect()).exit_code()
+}
+
+/// The path of a file of `deploy/sources/pins.txt`. Tests download these only if `MANYHANDS_SOURCES`
+/// names a folder for them.
+pub fn pinned_source(name: &str) -> Result<String, String> {
+    std::env::var_os("MANYHANDS_SOURCES").ok_or("MANYHANDS_SOURCES names no folder for sources")?;
+    let script = concat!(env!("CARGO_MANIFEST_DIR"), "/../deploy/sources/fetch.sh");
+    let output = Command::new(script).arg(name).output().unwrap();
+    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+    Ok(String::from_utf8(output.stdout).unwrap().trim_end().to_owned())
+}
+
+/// Installs the downloaded parts of libc++ for `manyhands`, or says why that is impossible here.
+pub fn needs_libcxx(manyhands: &str) -> Result<(), String> {
+    let supplied = pinned_source("libcxx").map(|wheel| format!("--from={wheel}"));
+    let mut install = Command::new(manyhands);
+    let output = install.args(["cc", "--install", "libc++"]).args(supplied).output().unwrap();
+    let errors = String::from_utf8_lossy(&output.stderr);
+    if ["cannot download", "needs clang"].iter().any(|it| errors.contains(it)) {
+        return Err("the sources of libc++ 22 cannot be downloaded or used".to_owned());
+    }
+    assert!(output.status.success(), "{errors}");
+    Ok(())
 }

@@ -72,8 +72,9 @@ if [[ " ${runtimes[*]} " == *" numpy "* ]]; then
     numpy='step numpy @configure patches/numpy numpy_parts.py'
 fi
 
-step sysroot sources.txt
-together 'step libraries @sysroot' 'step host sources.txt patches/cpython'
+pins=../../../deploy/sources/pins.txt
+step sysroot "$pins"
+together 'step libraries @sysroot' "step host $pins patches/cpython"
 together 'step configure @libraries @host' 'step profile @host'
 together 'step cpython @configure @profile cpython.mk' "$numpy"
 for runtime in "${runtimes[@]}"; do

@@ -11,7 +11,7 @@ const ABI: u32 = 1;
 /// A source archive.
 #[derive(Debug, PartialEq, Eq)]
 pub struct Source {
-    /// Where it is downloaded from.
+    /// Its address, or `apt-source:SUITE/PACKAGE` for a source package of Debian.
     pub url: &'static str,
     /// Its SHA-256, in hexadecimal.
     pub sha256: &'static str,
@@ -24,8 +24,8 @@ pub struct Library {
     pub name: &'static str,
     /// The pinned version.
     pub version: &'static str,
-    /// Debian's archive, which may lack non-free documentation, then the makers', which stays
-    /// when Debian moves on to another version.
+    /// Debian's archive, which comes from the system's mirror and may lack non-free documentation,
+    /// then the makers', which needs no apt and stays when Debian moves on to another version.
     pub sources: [Source; 2],
     /// A shell script that builds the unpacked source and installs it to `$DESTDIR$PREFIX`.
     pub recipe: &'static str,
@@ -40,8 +40,7 @@ pub static LIBRARIES: [Library; 4] = [
         version: "1.3.1",
         sources: [
             Source {
-                url: "http://deb.debian.org/debian/pool/main/z/zlib/\
-                      zlib_1.3.dfsg+really1.3.1.orig.tar.gz",
+                url: "apt-source:trixie/zlib",
                 sha256: "60dd315c07f616887caa029408308a018ace66e3d142726a97db164b3b8f69fb",
             },
             Source {
@@ -57,7 +56,7 @@ pub static LIBRARIES: [Library; 4] = [
         version: "6.3.0",
         sources: [
             Source {
-                url: "http://deb.debian.org/debian/pool/main/g/gmp/gmp_6.3.0+dfsg.orig.tar.xz",
+                url: "apt-source:trixie/gmp",
                 sha256: "bd2966e6d277f79328e894a5a9f3ba3fbf2ed2be81def5f48623e30c23fb1572",
             },
             Source {
@@ -73,7 +72,7 @@ pub static LIBRARIES: [Library; 4] = [
         version: "2.8",
         sources: [
             Source {
-                url: "http://deb.debian.org/debian/pool/main/g/gsl/gsl_2.8+dfsg.orig.tar.gz",
+                url: "apt-source:trixie/gsl",
                 sha256: "69614b7005133a2d3a75827044164de98670568382e3192888a3185578451a70",
             },
             Source {
@@ -89,7 +88,7 @@ pub static LIBRARIES: [Library; 4] = [
         version: "3.3.10",
         sources: [
             Source {
-                url: "http://deb.debian.org/debian/pool/main/f/fftw3/fftw3_3.3.10.orig.tar.gz",
+                url: "apt-source:trixie/fftw3",
                 sha256: "56c932549852cddcfafdab3820b0200c7742675be92179e59e6215b340e26467",
             },
             Source {

@@ -45,6 +45,11 @@ pub enum SysrootError {
 /// The name by which programs are linked with our library.
 const ARCHIVE: &str = "libmanyhands-posix.a";
 
+/// The files of our library that include sources of libc++, and are compiled only on demand.
+const LIBCXX_FILES: [&str; 2] = ["cxx/filesystem.cc", "cxx/future.cc"];
+
+const CXX_STANDARD: &str = "-std=c++20";
+
 /// Where such folders are kept: in the user's folder for what can be made again.
 ///
 /// # Errors
@@ -128,16 +133,47 @@ fn make(tools: &Tools, exceptions: Exceptions, folder: &Path) -> Result<(), Sysr
 fn compile(tools: &Tools, exceptions: Exceptions, folder: &Path) -> Result<(), SysrootError> {
     let target = Target { triple: tools.triple, sysroot: folder, exceptions, is_trial: false };
     let sources = folder.join("src");
-    let cxx = tools.cxx().map(|_| (Language::Cxx, ".cc", "-std=c++20"));
+    let cxx = tools.cxx().map(|_| (Language::Cxx, ".cc", CXX_STANDARD));
     let library = folder.join("lib").join(tools.triple).join(ARCHIVE);
     for (language, ending, standard) in
         [Some((Language::C, ".c", "-std=c11")), cxx].into_iter().flatten()
     {
         let files = FILES.iter().filter_map(|(place, _)| place.strip_prefix("src/"));
-        let files: Vec<&str> = files.filter(|file| file.ends_with(ending)).collect();
+        let files = files.filter(|file| file.ends_with(ending) && !LIBCXX_FILES.contains(file));
+        let files: Vec<&str> = files.collect();
         archive((tools, target), (language, &[standard]), (&sources, &files), &library)?;
     }
     Ok(())
+}
+
+/// Where [`compile_libcxx`] puts its archive.
+#[doc(hidden)]
+#[must_use]
+pub fn libcxx_archive(target: Target<'_>) -> PathBuf {
+    target.sysroot.join("libcxx/libmanyhands-libcxx.a")
+}
+
+/// Compiles the parts of libc++ that distributions leave out, once, from `sources/libcxx`.
+///
+/// # Errors
+/// When they do not compile.
+#[doc(hidden)]
+pub fn compile_libcxx(
+    tools: &Tools,
+    target: Target<'_>,
+    sources: &Path,
+) -> Result<PathBuf, SysrootError> {
+    let library = libcxx_archive(target);
+    once(target.sysroot, "libcxx", |staged| {
+        let include = format!("-I{}", sources.display());
+        // `__FILE__` must not bring this machine's paths into programs.
+        let prefix = format!("-ffile-prefix-map={}/=", sources.display());
+        let options = [CXX_STANDARD, &include, &prefix];
+        let staged = staged.join(library.file_name().unwrap_or_default());
+        let files = (&*target.sysroot.join("src"), &LIBCXX_FILES[..]);
+        archive((tools, target), (Language::Cxx, &options), files, &staged)
+    })?;
+    Ok(library)
 }
 
 /// Compiles files of a folder with these options, and adds them to `library`.

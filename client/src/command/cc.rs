@@ -5,8 +5,10 @@
 mod build;
 mod clang;
 mod compiler;
+mod download;
 mod install;
 mod journal;
+mod libcxx;
 mod setup;
 mod trial;
 
@@ -23,7 +25,7 @@ use manyhands::cc::response_file;
 use manyhands::cc::sanitizer;
 use manyhands::cc::sysroot::SysrootError;
 use manyhands::cc::tools::{Missing, Surroundings};
-use manyhands_prepare::{resumable, serial};
+use manyhands_prepare::{Refusal, resumable, serial};
 
 use self::compiler::Compiler;
 use self::setup::HELP;
@@ -40,7 +42,7 @@ pub(crate) struct Cc {
     /// Run a build command, such as `make`, with this compiler in the place of gcc and g++
     #[arg(long, value_name = "COMMAND", num_args = 1..)]
     run: Vec<OsString>,
-    /// Build and install libraries for all later builds: zlib, gmp, gsl, fftw
+    /// Build and install libraries for all later builds: zlib, gmp, gsl, fftw, libc++
     #[arg(long, value_name = "LIBRARY", num_args = 1..)]
     install: Vec<String>,
     /// With --install: use this source archive instead of downloading it
@@ -127,7 +129,7 @@ fn compile(language: Language, given: &[OsString]) -> Result<ExitCode, Failure> 
     if is_common && language == Language::C {
         arguments.extend(clang::weak_globals(compiler.clang(), &arguments)?);
     }
-    finish(given, &plan, clang::run(|| compiler.clang(), &arguments)?)
+    finish(given, &plan, clang::run(&compiler, &arguments)?)
 }
 
 fn compile_fortran(given: &[OsString]) -> Result<ExitCode, Failure> {
@@ -138,13 +140,13 @@ fn compile_fortran(given: &[OsString]) -> Result<ExitCode, Failure> {
     given.push(FILE_BY_FILE.into());
     let plan = plan(Language::C, &given, compiler.target())?;
     let arguments = compiler.arguments(&plan)?;
-    let mut code = clang::run(|| compiler.clang(), &arguments)?;
+    let mut code = clang::run(&compiler, &arguments)?;
     if let Some(program) = plan.program.as_ref().filter(|_| code == ExitCode::SUCCESS)
         && let Some(widest) = blocks::widest(&fs::read(program)?)
     {
         let first = scratch.path().join("blocks.c");
         fs::write(&first, widest)?;
-        code = clang::run(|| compiler.clang(), &[vec![first.into()], arguments].concat())?;
+        code = clang::run(&compiler, &[vec![first.into()], arguments].concat())?;
     }
     finish(&given, &plan, code)
 }
@@ -159,8 +161,12 @@ fn finish(given: &[OsString], plan: &Plan, code: ExitCode) -> Result<ExitCode, F
     if !linked.starts_with(b"\0asm") {
         return Ok(code);
     }
-    let refused = |refusal| Failure::failed(format!("{}: {refusal}", path.display()));
-    let mut module = serial::lower(&linked).map_err(refused)?.unwrap_or(linked);
+    let is_for_grid = plan.program.is_some() && !dialect::is_feature_test(given);
+    let mut module = lowered(linked, is_for_grid).map_err(|refusal| {
+        // Make would take the output for up to date.
+        drop(fs::remove_file(&path));
+        Failure::failed(format!("{}: {refusal}", path.display()))
+    })?;
     resumable::mark_as_default(&mut module);
     fs::write(&path, module)?;
     if !dialect::is_feature_test(given) {
@@ -170,6 +176,20 @@ fn finish(given: &[OsString], plan: &Plan, code: ExitCode) -> Result<ExitCode, F
         trial::make_runnable(&path)?;
     }
     Ok(code)
+}
+
+/// The single-threaded form of a linked module, validated. A valid module that workers would refuse
+/// gets only a warning, because a later tool may change it.
+fn lowered(linked: Vec<u8>, is_for_grid: bool) -> Result<Vec<u8>, Refusal> {
+    let module = serial::lower(&linked)?.unwrap_or(linked);
+    match manyhands_prepare::validate(&module) {
+        Err(invalid @ Refusal::Invalid { .. }) => return Err(invalid),
+        Err(refusal) if is_for_grid => {
+            clang::show(&format!("warning: workers will refuse this program: {refusal}"));
+        }
+        Ok(()) | Err(_) => {}
+    }
+    Ok(module)
 }
 
 impl From<Unsupported> for Failure {

@@ -69,7 +69,7 @@ mod tests {
     #[test]
     fn the_examples_are_content_with_the_first_profile() {
         let examples = Path::new(env!("CARGO_MANIFEST_DIR")).join("../examples");
-        for example in ["mersenne", "geng", "dedoppler"] {
+        for example in ["mersenne", "dedoppler"] {
             assert_eq!(profile(&examples.join(example).join("job.toml")), 2, "{example}");
         }
     }

@@ -167,7 +167,7 @@ fn a_folder_with_the_characters_of_a_pattern_is_no_pattern() {
 #[test]
 fn the_examples_are_read_twice_alike() {
     let examples = Path::new(env!("CARGO_MANIFEST_DIR")).join("../examples");
-    for (path, units) in [("mersenne/job.toml", 669), ("geng/job.toml", 10)] {
+    for (path, units) in [("mersenne/job.toml", 669), ("dedoppler/job.toml", 6)] {
         let path = examples.join(path);
         let (one, two) =
             (JobFile::read(&path, SECRET).unwrap(), JobFile::read(&path, SECRET).unwrap());

@@ -1,7 +1,6 @@
 //! Builds that were written for GCC on x86-64 Linux.
 
-use std::env;
-use std::path::Path;
+use manyhands_test_support::trial::pinned_source;
 
 use crate::Folder;
 
@@ -169,8 +168,7 @@ pub(crate) fn code_that_assumes_a_64_bit_long() -> Result<(), String> {
 pub(crate) fn zlib_is_found_once_installed() -> Result<(), String> {
     let folder = Folder::new()?;
     folder.needs("make")?;
-    let archive = env::var_os("ZLIB_ARCHIVE").filter(|it| Path::new(it).is_file());
-    archive.ok_or("ZLIB_ARCHIVE does not name zlib's source archive")?;
+    let archive = pinned_source("zlib")?;
     folder.write(
         "program.c",
         r#"#include <stdio.h>
@@ -183,15 +181,10 @@ pub(crate) fn zlib_is_found_once_installed() -> Result<(), String> {
             printf("%s %lx", gzgets(gzopen("/tmp/a.gz", "r"), line, 9), crc32(0, (Bytef *)"a", 1));
         }"#,
     );
-    // A cache of its own, which shares the compiled sysroots but no installed library.
-    let script = r#"$M cc --version
-        mkdir -p cache/manyhands/cc
-        find "${XDG_CACHE_HOME:-$HOME/.cache}/manyhands/cc" -maxdepth 1 -type d \
-            -name '????????????????' -exec ln -s {} cache/manyhands/cc ';'"#;
-    folder.expect(script, 0, "");
+    folder.share_sysroot();
     let manyhands = |line: &str| format!("XDG_CACHE_HOME=$PWD/cache $M {line}");
     folder.expect(&manyhands("cc program.c -lz"), 1, "`manyhands cc --install zlib`");
-    folder.expect(&manyhands("cc --install zlib --from \"$ZLIB_ARCHIVE\""), 0, "is installed");
+    folder.expect(&manyhands(&format!("cc --install zlib --from '{archive}'")), 0, "is installed");
     folder.expect(&manyhands("cc program.c -lz"), 0, "");
     assert_eq!(folder.manyhands("cc-run a.out"), "42 e8b7be43");
     Ok(())

@@ -3,13 +3,16 @@
 //! Where there is no compiler for WebAssembly, the stories are reported as ignored, with what is missing.
 #![expect(clippy::unwrap_used, reason = "in a test, what is not there is a failure")]
 
+mod alone;
 mod builds;
+mod sources;
 
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::{Command, ExitCode, Output};
 
 use manyhands::cc::tools::{Surroundings, Tools};
+use manyhands_test_support::trial::needs_libcxx;
 
 use crate::builds::{
     a_makefile_that_names_gcc, an_installed_wasm_opt_is_not_run,
@@ -20,7 +23,12 @@ use crate::builds::{
 
 fn main() -> ExitCode {
     manyhands_test_support::run_trials!(
+        alone::every_library_function_works_alone,
+        sources::libcxx_is_needed_only_by_programs_that_use_it,
+        sources::geng_example_lists_every_graph_once,
         a_c_program,
+        check_compares_a_c_program_with_its_native_build,
+        invalid_module_is_reported_and_removed,
         a_cxx_program,
         a_fortran_program,
         threaded_program_resumes_from_a_checkpoint,
@@ -83,6 +91,18 @@ impl Folder {
         assert!(actual == code && output.contains(text), "{script}: {actual}\n{output}");
     }
 
+    /// Makes `cache`, a cache folder with the compiled sysroots but nothing that was installed.
+    fn share_sysroot(&self) {
+        let script = r#"$M cc --version
+            for sysroot in "${XDG_CACHE_HOME:-$HOME/.cache}"/manyhands/cc/????????????????/; do
+                copy=cache/manyhands/cc/$(basename "$sysroot")
+                mkdir -p "$copy"
+                ln -s "$sysroot"/include "$sysroot"/lib "$sysroot"/wrappers.rsp "$copy"
+                cp -R "$sysroot"/src "$copy"
+            done"#;
+        self.expect(script, 0, "");
+    }
+
     /// Says why the test cannot run, if one of these programs is not installed.
     fn needs(&self, programs: &str) -> Result<(), String> {
         let is_missing = |it: &&str| self.shell(&format!("command -v {it}")).0 != 0;
@@ -120,6 +140,47 @@ fn a_c_program() -> Result<(), String> {
     Ok(())
 }
 
+fn check_compares_a_c_program_with_its_native_build() -> Result<(), String> {
+    let folder = Folder::new()?;
+    folder.needs("gcc")?;
+    if !cfg!(target_pointer_width = "64") {
+        return Err("the native build needs a 64-bit `long`".into());
+    }
+    let source = r#"#include <stdio.h>
+        #include <stdlib.h>
+        int main(int argc, char **argv) {
+            FILE *scratch = fopen("scratch.dat", "w");
+            REAL x = strtod(argv[1], NULL);
+            printf("%s %d %g\n", argv[0], scratch != NULL, (double)(x / (x + argc)));
+            printf("%lu\n", strtoul(argv[1], NULL, 10) * 100000);
+        }"#;
+    let job = "args = [\"{n}\"]\naxis = [{ name = \"n\", values = [7, 100000] }]";
+    folder.write("job.toml", &format!("name = \"j\"\nmodule = \"program.wasm\"\n{job}\n"));
+    folder.write("a.c", source);
+    folder.run("gcc", "-DREAL=double a.c -o native");
+    folder.manyhands("cc -O2 -DREAL=double a.c -o program.wasm");
+    let (code, report) = folder.shell("$M check job.toml --native native");
+    for part in ["unit 0    identical", "native   10000000000", "sandbox  1410065408"] {
+        assert!(code == 1 && report.contains(part), "{report}");
+    }
+    assert!(!report.contains("long double"), "{report}");
+    folder.write("a.c", &source.replace("REAL", "long double"));
+    folder.manyhands("cc -O2 a.c -o program.wasm");
+    folder.expect("$M check job.toml", 0, "main` computes with `long double`");
+    Ok(())
+}
+
+fn invalid_module_is_reported_and_removed() -> Result<(), String> {
+    let folder = Folder::new()?;
+    folder.write("bad.c", r#"int main(void) { __asm__ volatile("i32.add"); }"#);
+    let unchecked = "-fno-lto -Wa,--no-type-check -Wno-everything";
+    folder.expect(&format!("$M cc {unchecked} bad.c -o bad"), 1, "not valid WebAssembly");
+    assert!(!folder.0.path().join("bad").exists());
+    folder.write("import.c", "int absent(void);\nint main(void) { return absent(); }");
+    folder.expect("$M cc import.c -Wl,--allow-undefined", 0, "workers will refuse this program");
+    Ok(())
+}
+
 fn a_cxx_program() -> Result<(), String> {
     let folder = Folder::new()?;
     folder.write(
@@ -146,9 +207,9 @@ fn a_cxx_program() -> Result<(), String> {
     Ok(())
 }
 
-/// The first object knows a block as shorter than the second one does, which writes all of it.
 fn threaded_program_resumes_from_a_checkpoint() -> Result<(), String> {
     let folder = Folder::new()?;
+    needs_libcxx(env!("CARGO_BIN_EXE_manyhands"))?;
     let pool = include_str!("../../../tasks/posix/tests/native/threads_pool.cc");
     folder.write("pool.cc", &pool.replace("i < 20000", "i < 500000"));
     folder.manyhands("c++ -std=c++17 -o pool.wasm pool.cc");
@@ -164,6 +225,7 @@ fn threaded_program_resumes_from_a_checkpoint() -> Result<(), String> {
     Ok(())
 }
 
+/// The first object knows a block as shorter than the second one does, which writes all of it.
 fn a_fortran_program() -> Result<(), String> {
     let folder = Folder::new()?;
     Surroundings::detect().libf2c.ok_or("LIBF2C does not name the source of f2c's library")?;

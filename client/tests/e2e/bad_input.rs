@@ -4,7 +4,7 @@ use std::fs;
 use std::process::Output;
 
 use crate::examples::short_mersenne;
-use crate::grid::{Grid, example};
+use crate::grid::{Grid, graphs_job};
 use crate::process::{assert_fails, run, stderr, stdout};
 
 /// Checks that a command was refused as bad input, in words.
@@ -108,7 +108,7 @@ fn wrong_usage_is_refused_like_bad_input() {
 fn a_running_coordinator_refuses_strangers_and_finds_what_it_has() {
     let grid = Grid::start();
     // The same manifest again is the same job.
-    let job_file = example("geng/job.toml");
+    let job_file = graphs_job();
     let first = grid.submit(&job_file);
     let again = grid.json(&["submit", &job_file.to_string_lossy(), "--json"]);
     assert_eq!((&again["job"], &again["existed"]), (&first.0.into(), &true.into()));

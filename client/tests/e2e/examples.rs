@@ -5,7 +5,7 @@ use std::fs;
 use std::path::PathBuf;
 use std::sync::OnceLock;
 
-use crate::grid::{Grid, JobNumber, example};
+use crate::grid::{Grid, JobNumber, example, graphs_job};
 
 /// Files by name.
 pub(crate) type Outputs = BTreeMap<String, Vec<u8>>;
@@ -19,7 +19,7 @@ pub(crate) fn undisturbed() -> &'static BTreeMap<&'static str, Outputs> {
 fn run_all(grid: &Grid) -> BTreeMap<&'static str, Outputs> {
     let jobs: [(&str, JobNumber); 3] = [
         ("mersenne", grid.submit(&short_mersenne(grid))),
-        ("geng", grid.submit(&example("geng/job.toml"))),
+        ("graphs", grid.submit(&graphs_job())),
         ("dedoppler", grid.submit(&example("dedoppler/job.toml"))),
     ];
     jobs.into_iter().map(|(name, job)| (name, grid.finish(job))).collect()
@@ -97,15 +97,15 @@ fn two_runs_of_each_example_give_the_same_bytes() {
 }
 
 #[test]
-fn an_unmodified_c_program_lists_every_graph_once() {
-    let outputs = &undisturbed()["geng"];
+fn a_plain_c_program_lists_every_graph_once() {
+    let outputs = &undisturbed()["graphs"];
     let text = |bytes: &Vec<u8>| String::from_utf8(bytes.clone()).unwrap();
     let lists = outputs.iter().filter(|(name, _)| name.ends_with("stdout"));
     let graphs: Vec<String> = lists
         .flat_map(|(_, list)| text(list).lines().map(str::to_owned).collect::<Vec<_>>())
         .collect();
-    // The number of connected graphs with 9 vertices (OEIS A001349).
-    assert_eq!(graphs.len(), 261_080);
+    // The number of connected labelled graphs with 6 vertices (OEIS A001187).
+    assert_eq!(graphs.len(), 26_704);
     assert_eq!(graphs.iter().collect::<BTreeSet<_>>().len(), graphs.len());
 }
 

@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use crate::grid::{Grid, example};
+use crate::grid::{Grid, graphs_job};
 use crate::process::{assert_fails, stderr, stdout};
 
 /// Does what its argument says: each way of failing is one unit of one job.
@@ -36,7 +36,7 @@ fn a_program_that_fails_says_why_in_every_unit() {
     assert!(line("memory").contains("unreachable"));
 
     // The workers are as good as before.
-    let next = grid.submit(&example("geng/job.toml"));
+    let next = grid.submit(&graphs_job());
     let fetched = grid.finish(next);
 
     // A file that is not what the coordinator has is replaced, and named.

@@ -8,7 +8,7 @@ use std::process::Output;
 use serde_json::Value;
 
 use crate::consent::{Asked, answer};
-use crate::grid::{Grid, JobNumber, example, files};
+use crate::grid::{Grid, JobNumber, files, graphs_job};
 use crate::process::{run, stderr, stdout};
 
 const NICKNAME: &str = "countess";
@@ -19,7 +19,7 @@ fn grid() -> (Grid, JobNumber) {
     let mut grid = Grid::start();
     grid.add_worker(NICKNAME, VOLUNTEER, "");
     grid.add_worker("grace", "grace", "");
-    let job = grid.submit(&example("geng/job.toml"));
+    let job = grid.submit(&graphs_job());
     grid.finish(job);
     (grid, job)
 }

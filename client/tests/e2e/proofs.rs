@@ -6,7 +6,7 @@ use std::process::Output;
 
 use serde_json::Value;
 
-use crate::grid::{Grid, example};
+use crate::grid::{Grid, graphs_job};
 use crate::process::{assert_fails, run, stderr, stdout};
 
 /// Somebody who never joined, with files that the scientist gave them.
@@ -50,7 +50,7 @@ struct Evidence {
 
 fn evidence() -> Evidence {
     let mut grid = Grid::with_workers(&["ada", "grace"]);
-    let job = grid.submit(&example("geng/job.toml"));
+    let job = grid.submit(&graphs_job());
     grid.finish(job);
     let number = job.0.to_string();
     let (receipt, ledger) = (grid.path("receipt.json"), grid.path("ledger.jsonl"));

@@ -5,7 +5,7 @@ mod sweeps;
 use serde_json::Value;
 
 use crate::examples::short_mersenne;
-use crate::grid::{Grid, example};
+use crate::grid::{Grid, graphs_job};
 use crate::process::stderr;
 
 #[test]
@@ -24,7 +24,7 @@ fn the_operator_bounds_what_a_scientist_has() {
     let bounds = ["--share", "2", "--jobs", "1", "--stored", "50 GB"];
     let said = grid.ok(&[&["scientist", &name, "--data", &data][..], &bounds].concat());
     assert!(said.contains("1 of 1\n") && said.contains(" of 46.5 GiB\n"), "{said}");
-    let job_file = example("geng/job.toml");
+    let job_file = graphs_job();
     let refused = grid.run(&["submit", &job_file.to_string_lossy()]);
     let why = format!("open jobs of {name}: 1, and there may be 1; wait until one ends");
     assert!(stderr(&refused).contains(&why), "{}", stderr(&refused));

@@ -1,6 +1,6 @@
 //! Who may check whom.
 
-use crate::grid::{Grid, example};
+use crate::grid::{Grid, graphs_job};
 
 /// A volunteer with three machines asks again and again, and still never checks themselves.
 #[test]
@@ -9,7 +9,7 @@ fn machines_of_one_volunteer_never_get_two_replicas_of_a_unit() {
     for name in ["lab-1", "lab-2", "lab-3"] {
         grid.add_worker(name, "lab", "");
     }
-    let job = grid.submit(&example("geng/job.toml"));
+    let job = grid.submit(&graphs_job());
     // Each unit was computed once, nothing is in flight, and no unit has ended.
     grid.wait_until(|grid| {
         let valid = grid.receipt(job)["replicas"]["leased"] == 10;

@@ -15,6 +15,8 @@ int __real___wasilibc_nocwd_fstatat(int, const char *, struct stat *, int);
 int __real___wasilibc_nocwd_openat_nomode(int, const char *, int);
 int __real___wasilibc_nocwd_mkdirat_nomode(int, const char *);
 int __real_fstat(int, struct stat *);
+__typeof__(__real___wasilibc_nocwd_fstatat) __wasilibc_nocwd_fstatat;
+LOADS_REAL(__wasilibc_nocwd_fstatat);
 
 enum { FILE_MODE = 0644, DIRECTORY_MODE = 0755, IS_RECORDED = 0x8000 };
 

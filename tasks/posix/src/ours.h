@@ -18,6 +18,11 @@ extern "C" {
     __typeof__(name) plain_##name __asm__(#name)                                                   \
         __attribute__((__weak__, __alias__("manyhands_" #name)))
 
+/* Needed wherever another function than `__wrap_NAME` reaches `__real_NAME`. The linker loads libc's
+ * NAME only if some object refers to it, and otherwise resolves `__real_NAME` to function 0 without
+ * an error. The variable itself is never linked in. */
+#define LOADS_REAL(name) OURS __typeof__(name) *const manyhands_loads_##name = name
+
 /* Sets `errno` and fails. */
 static inline int refuse(int error) {
     errno = error;

@@ -147,6 +147,16 @@ pub fn prepare(wasm: &[u8]) -> Result<Prepared, Refusal> {
     prepare_any(wasm).map_err(|refusal| refusal.named_by(wasm))
 }
 
+/// Checks a module's instructions, imports and exports, in a fraction of the time of [`prepare`].
+///
+/// # Errors
+/// The [`Refusal`] that [`prepare`] would give for them.
+#[doc(hidden)]
+pub fn validate(wasm: &[u8]) -> Result<(), Refusal> {
+    let checked = features::validate(wasm).and_then(|_| interface::check(&shape::read(wasm)?));
+    checked.map(drop).map_err(|refusal| refusal.named_by(wasm))
+}
+
 fn prepare_any(wasm: &[u8]) -> Result<Prepared, Refusal> {
     if wasm.len() > MODULE_BYTES_MAX {
         return Err(Refusal::TooLarge { bytes: wasm.len(), bytes_max: MODULE_BYTES_MAX });

@@ -1,5 +1,5 @@
 #!/bin/sh
-# Rebuilds the guest programs of the tests: home.wasm, tour-c.wasm, tour-rust.wasm, walk.wasm, throws.wasm, throws-older.wasm.
+# Rebuilds the guest programs of the tests.
 # Needs clang with a WASI libc, and a Rust that can build for wasm32-wasip1: either one with that target
 # installed (rustup target add wasm32-wasip1), or Debian's rustc-web, cargo-web and rust-web-src.
 set -eu
@@ -7,6 +7,7 @@ cd "$(dirname "$0")"
 CLANG=${CLANG:-clang-22}
 FLAGS="--target=wasm32-wasi -O2 -msimd128 -s"
 
+$CLANG $FLAGS graphs.c -o graphs.wasm
 $CLANG $FLAGS home.c -o home.wasm
 $CLANG $FLAGS tour.c -o tour-c.wasm
 $CLANG $FLAGS -mexec-model=reactor walk.c -o walk.wasm
@@ -32,15 +33,19 @@ strip = true
 codegen-units = 1
 TOML
 cd "$folder"
+remap=--remap-path-prefix=$folder=.
+for crates in "${CARGO_HOME:-$HOME/.cargo}"/registry/src/*; do
+  remap="$remap --remap-path-prefix=$crates=/crates"
+done
 if rustup target list --installed 2>/dev/null | grep -q '^wasm32-wasip1$'; then
-  RUSTFLAGS="-C target-feature=+simd128 --remap-path-prefix=$folder=." \
+  RUSTFLAGS="-C target-feature=+simd128 $remap" \
     cargo build --release --target wasm32-wasip1
 else
   printf '#!/bin/sh\nexec %s "$@" --target=wasm32-wasi\n' "$CLANG" >linker
   chmod +x linker
   RUSTC_BOOTSTRAP=1 RUSTC=${RUSTC_WEB:-/usr/bin/rustc} \
     CARGO_TARGET_WASM32_WASIP1_LINKER="$folder/linker" \
-    RUSTFLAGS="-C link-self-contained=no -C linker-flavor=gcc -C target-feature=+simd128 --remap-path-prefix=$folder=." \
+    RUSTFLAGS="-C link-self-contained=no -C linker-flavor=gcc -C target-feature=+simd128 $remap" \
     "${CARGO_WEB:-/usr/bin/cargo}" build --release --target wasm32-wasip1 -Z build-std=std,panic_abort
 fi
 cd - >/dev/null

@@ -16,22 +16,8 @@ TARGET="--target=wasm32-wasip1 --sysroot=$SYSROOT -mcpu=mvp -mmutable-globals -m
 TARGET+=" -mnontrapping-fptoint -mbulk-memory -msimd128 -ffile-prefix-map=$WORK/="
 WASM_CC="clang-22 $TARGET"
 
-# fetch NAME: prints the path of the verified download that sources.txt describes.
-fetch() {
-    local digest urls url file
-    read -r _ digest urls < <(grep "^$1 " "$HERE/sources.txt")
-    file=$WORK/downloads/$digest
-    mkdir -p "$WORK/downloads"
-    for url in '' $urls; do
-        [ -z "$url" ] || curl -fsSL --retry 3 -o "$file" "$url" || continue
-        if [ -f "$file" ] && [ "$(sha256sum <"$file")" = "$digest  -" ]; then
-            echo "$file"
-            return
-        fi
-    done
-    echo "cannot fetch $1 with the SHA-256 $digest from: $urls" >&2
-    return 1
-}
+# fetch NAME: prints the path of a pinned source.
+fetch() { "$HERE/../../../deploy/sources/fetch.sh" "$1"; }
 
 # fresh FOLDER: makes an empty folder and enters it.
 fresh() {

@@ -13,8 +13,9 @@ use manyhands::cc::common_symbols;
 use manyhands::cc::diagnostics::{FIX_IT, Findings};
 use manyhands::cc::dialect::{self, is_feature_test};
 
-use super::build;
+use super::compiler::{Compiler, for_linker};
 use super::journal::Entry;
+use super::{build, libcxx};
 use crate::failure::Failure;
 use crate::terminal::Terminal;
 
@@ -40,18 +41,31 @@ struct Run {
     diagnostics: Vec<u8>,
 }
 
-/// Runs the command that `clang` makes with `arguments`, and returns its exit status.
-pub(super) fn run(
-    clang: impl Fn() -> Command,
-    arguments: &[OsString],
-) -> Result<ExitCode, Failure> {
-    let mut run = Run::of(clang(), arguments)?;
-    let scratch = tempfile::tempdir()?;
+/// Runs clang with `arguments`, and returns its exit status.
+pub(super) fn run(compiler: &Compiler, arguments: &[OsString]) -> Result<ExitCode, Failure> {
     // Standard input cannot be read twice.
-    if !arguments.iter().any(|it| it == "-") {
-        let corrections = corrections(&run.findings, scratch.path())?;
-        if !corrections.is_empty() {
-            run = Run::of(clang(), &[&corrections, arguments].concat())?;
+    let can_repeat = !arguments.iter().any(|it| it == "-");
+    let mut run = Run::of(compiler.clang(), arguments)?;
+    let scratch = tempfile::tempdir()?;
+    let corrections = corrections(&run.findings, scratch.path())?;
+    let mut corrected = [&corrections, arguments].concat();
+    if can_repeat && !corrections.is_empty() {
+        run = Run::of(compiler.clang(), &corrected)?;
+    }
+    if libcxx::is_missed(compiler, &String::from_utf8_lossy(&run.diagnostics)) {
+        match libcxx::install(compiler, &[]) {
+            Ok(archive) if can_repeat => {
+                corrected.extend(for_linker(&archive));
+                run = Run::of(compiler.clang(), &corrected)?;
+            }
+            Ok(_) => {
+                let remedy = "missing parts of libc++ are now installed: run the command again";
+                run.findings.remedies.insert(remedy.to_owned());
+            }
+            Err(failure) => {
+                io::stderr().write_all(&run.diagnostics)?;
+                return Err(failure);
+            }
         }
     }
     io::stderr().write_all(&run.diagnostics)?;
@@ -74,7 +88,7 @@ pub(super) fn warn_of_options(given: &[OsString], is_link: bool) {
     }
 }
 
-fn show(advice: &str) {
+pub(super) fn show(advice: &str) {
     Terminal::detect().note(&format!("manyhands cc: {advice}"));
 }
 

@@ -2,7 +2,7 @@
 
 use std::env;
 use std::ffi::OsString;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use manyhands::cc::arguments::{Exceptions, Plan, Target};
@@ -52,8 +52,17 @@ impl Compiler {
         let mut arguments = plan.arguments.clone();
         arguments.push("--start-no-unused-arguments".into());
         arguments.extend(Store::of(&self.tools, &cache).search_options());
+        let libcxx = sysroot::libcxx_archive(self.target());
+        if plan.program.is_some() && libcxx.is_file() {
+            arguments.extend(for_linker(&libcxx));
+        }
         arguments.push(wrappers::without_wasm_opt(&self.tools, &cache)?);
         arguments.push("--end-no-unused-arguments".into());
         Ok(arguments)
     }
+}
+
+/// Options that pass an archive to the linker, whatever language an earlier `-x` has set.
+pub(super) fn for_linker(archive: &Path) -> [OsString; 2] {
+    ["-Xlinker".into(), archive.into()]
 }

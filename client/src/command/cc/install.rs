@@ -7,18 +7,16 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, ExitCode, Stdio};
 use std::{env, thread};
 
-use data_encoding::HEXLOWER;
 use manyhands::cc::environment::Variable;
-use manyhands::cc::library::{LIBRARIES, Library, Source, Store};
+use manyhands::cc::library::{LIBRARIES, Library, Store};
 use manyhands::cc::staging::create_once;
-use sha2::{Digest as _, Sha256};
 
+use super::compiler::Compiler;
+use super::download::{self, FILE_BYTES_MAX, has_digest, read_verified};
+use super::libcxx;
 use crate::failure::Failure;
 use crate::terminal::Terminal;
 use crate::update::mirror::Mirror;
-
-/// Four times the largest archive.
-const ARCHIVE_BYTES_MAX: u64 = 36 << 20;
 
 /// Variables of the caller's own build, which must not shape a library that all builds share.
 const CLEARED: &str = "\
@@ -30,16 +28,21 @@ const FLAGS: &str = "-O2 -fno-lto";
 /// Installs the libraries that `arguments` name, with a build environment of `variables`.
 pub(super) fn install(
     arguments: &[OsString],
+    compiler: &Compiler,
     store: &Store,
     variables: &[Variable],
 ) -> Result<ExitCode, Failure> {
-    let (libraries, archives) = parse(arguments)?;
+    let Request { libraries, has_libcxx, archives } = parse(arguments)?;
     let terminal = Terminal::detect();
+    if has_libcxx {
+        let archive = libcxx::install(compiler, &archives)?;
+        terminal.note(&format!("{} is installed in {}", libcxx::NAME, archive.display()));
+    }
     for library in libraries {
         let Library { name, version, .. } = library;
         let fill = |staging: &Path| {
             let archive = match archives.as_slice() {
-                [] => download(library, terminal)?,
+                [] => download_any(library, staging, terminal)?,
                 archives => read_matching(library, archives)?,
             };
             terminal.note(&format!("building {name} {version}"));
@@ -51,64 +54,77 @@ pub(super) fn install(
     Ok(ExitCode::SUCCESS)
 }
 
-/// The libraries, and the values of `--from`.
-fn parse(arguments: &[OsString]) -> Result<(Vec<&'static Library>, Vec<&Path>), Failure> {
+/// What the arguments of `--install` ask for.
+#[derive(Default)]
+struct Request<'a> {
+    libraries: Vec<&'static Library>,
+    has_libcxx: bool,
+    /// The values of `--from`.
+    archives: Vec<&'a Path>,
+}
+
+fn parse(arguments: &[OsString]) -> Result<Request<'_>, Failure> {
     let usage = |problem: String| {
-        let names: Vec<_> = LIBRARIES.iter().map(|it| it.name).collect();
+        let names: Vec<_> = LIBRARIES.iter().map(|it| it.name).chain([libcxx::NAME]).collect();
         Failure::bad_input(problem).hint(format!("there are recipes for {}", names.join(", ")))
     };
-    let (mut libraries, mut archives) = (Vec::new(), Vec::new());
+    let mut request = Request::default();
     let mut rest = arguments.iter();
     while let Some(argument) = rest.next() {
         if argument == "--from" {
             let archive = rest.next().ok_or_else(|| Failure::bad_input("--from needs a file"))?;
-            archives.push(Path::new(archive));
+            request.archives.push(Path::new(archive));
         } else if let Some(archive) = argument.to_str().and_then(|it| it.strip_prefix("--from=")) {
-            archives.push(Path::new(archive));
+            request.archives.push(Path::new(archive));
+        } else if argument == libcxx::NAME {
+            request.has_libcxx = true;
         } else {
             let library = LIBRARIES.iter().find(|it| argument == it.name);
             let unknown = || usage(format!("unknown library `{}`", argument.display()));
-            libraries.push(library.ok_or_else(unknown)?);
+            request.libraries.push(library.ok_or_else(unknown)?);
         }
     }
-    if libraries.is_empty() {
+    if request.libraries.is_empty() && !request.has_libcxx {
         return Err(usage("--install needs the name of a library".to_owned()));
     }
-    Ok((libraries, archives))
+    Ok(request)
 }
 
-fn is_source(source: &Source, bytes: &[u8]) -> bool {
-    HEXLOWER.encode(&Sha256::digest(bytes)) == source.sha256
-}
-
-fn download(library: &Library, terminal: Terminal) -> Result<Vec<u8>, Failure> {
+/// The content of the first source of `library` that can be downloaded.
+fn download_any(library: &Library, scratch: &Path, terminal: Terminal) -> Result<Vec<u8>, Failure> {
     let mut problems = Vec::new();
     for source in &library.sources {
         terminal.note(&format!("downloading {}", source.url));
-        let (site, file) = source.url.rsplit_once('/').unwrap_or_default();
-        match Mirror::new(site, None).read(file, ARCHIVE_BYTES_MAX) {
-            Ok(bytes) if is_source(source, &bytes) => return Ok(bytes),
-            Ok(_) => problems.push(format!("{} has the wrong SHA-256", source.url)),
-            Err(error) => problems.push(error.to_string()),
+        let folder = tempfile::tempdir_in(scratch)?;
+        let problem = download::download(source.url, folder.path()).err();
+        let mut files = fs::read_dir(folder.path())?.flatten();
+        if let Some(bytes) = files.find_map(|it| read_verified(&it.path(), source.sha256)) {
+            return Ok(bytes);
         }
+        problems.push(problem.unwrap_or_else(|| format!("{} has the wrong SHA-256", source.url)));
     }
-    let command = format!("manyhands cc --install {} --from ARCHIVE", library.name);
-    Err(Failure::failed(problems.join("; "))
-        .hint(format!("download one of them on another machine, then run `{command}`")))
+    let Library { name, sources: [_, upstream], .. } = library;
+    Err(Failure::failed(problems.join("; ")).hint(format!(
+        "download {} on another machine, then run `manyhands cc --install {name} --from ARCHIVE`",
+        upstream.url
+    )))
 }
 
 /// The content of the archive that is a pinned source of `library`.
 fn read_matching(library: &Library, archives: &[&Path]) -> Result<Vec<u8>, Failure> {
-    for archive in archives {
-        let bytes = Mirror::Folder("".into()).read(&archive.to_string_lossy(), ARCHIVE_BYTES_MAX);
+    // The source of libc++ may be among them, as a folder or a large archive.
+    let is_other =
+        |path: &Path| fs::metadata(path).is_ok_and(|it| it.is_dir() || it.len() > FILE_BYTES_MAX);
+    for archive in archives.iter().filter(|it| !is_other(it)) {
+        let bytes = Mirror::Folder("".into()).read(&archive.to_string_lossy(), FILE_BYTES_MAX);
         let bytes = bytes.map_err(|error| Failure::bad_input(error.to_string()))?;
-        if library.sources.iter().any(|source| is_source(source, &bytes)) {
+        if library.sources.iter().any(|source| has_digest(&bytes, source.sha256)) {
             return Ok(bytes);
         }
     }
-    let Library { name, version, sources, .. } = library;
+    let Library { name, version, sources: [_, upstream], .. } = library;
     Err(Failure::bad_input(format!("--from names no archive with the SHA-256 of {name} {version}"))
-        .hint(format!("the archive is {} or {}", sources[0].url, sources[1].url)))
+        .hint(format!("the archive is {}, or Debian's of the same version", upstream.url)))
 }
 
 /// Builds in `staging`, and returns the folder in it that is to become the prefix.
@@ -169,9 +185,10 @@ mod tests {
     fn arguments_name_known_libraries() {
         let count = |line: &str| {
             let arguments: Vec<_> = line.split_whitespace().map(OsString::from).collect();
-            parse(&arguments).ok().map(|(libraries, archives)| (libraries.len(), archives.len()))
+            parse(&arguments).ok().map(|it| (it.libraries.len(), it.archives.len()))
         };
         assert_eq!(count("zlib --from a gmp --from=b"), Some((2, 2)));
+        assert_eq!(count("libc++ --from a"), Some((0, 1)));
         assert_eq!(["", "zlib --from", "boost"].map(count), [None; 3]);
     }
 }

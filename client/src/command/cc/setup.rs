@@ -42,7 +42,8 @@ impl Setup {
 
     pub(super) fn run(self) -> Result<ExitCode, Failure> {
         // This also makes the sysroot, before a parallel build asks for it.
-        let (tools, cache) = (Compiler::find(&[])?.tools, sysroot::cache()?);
+        let (compiler, cache) = (Compiler::find(&[])?, sysroot::cache()?);
+        let tools = &compiler.tools;
         let environment =
             Environment { program: env::current_exe()?, folder: cache.join("environment") };
         match self {
@@ -50,17 +51,17 @@ impl Setup {
                 if sanitize {
                     writeln!(io::stdout(), "export {}=1", sanitizer::VARIABLE)?;
                 }
-                io::stdout().write_all(environment.write(&tools)?.as_bytes())?;
+                io::stdout().write_all(environment.write(tools)?.as_bytes())?;
                 Ok(ExitCode::SUCCESS)
             }
             Self::Run { sanitize, command } => {
-                let mut variables = environment.with_wrappers(&tools)?;
+                let mut variables = environment.with_wrappers(tools)?;
                 variables.extend(sanitize.then(|| (sanitizer::VARIABLE, "1".to_owned())));
                 build::run(&command, variables)
             }
             Self::Install(arguments) => {
-                let variables = environment.with_wrappers(&tools)?;
-                install::install(&arguments, &Store::of(&tools, &cache), &variables)
+                let variables = environment.with_wrappers(tools)?;
+                install::install(&arguments, &compiler, &Store::of(tools, &cache), &variables)
             }
         }
     }

@@ -8,7 +8,7 @@
 
 #include "../ours.h"
 
-// Whether the files in `libcxx`, and our definitions of internal functions, match the headers.
+// Whether the downloaded sources of libc++ and our definitions of internals match the headers.
 #define IS_KNOWN_LIBCXX (_LIBCPP_VERSION / 10000 == 22)
 
 // The start of the mangled name of a function or class in libc++'s inline namespace.

@@ -12,6 +12,7 @@ unsigned long long __real_strtoull(const char *, char **, int);
 float __real_strtof(const char *, char **);
 double __real_strtod(const char *, char **);
 long double __real_strtold(const char *, char **);
+LOADS_REAL(strtoll);
 
 static int is_valid(int base) { return base == 0 || (base >= 2 && base <= 36); }
 

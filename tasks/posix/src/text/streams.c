@@ -6,6 +6,7 @@
 
 int __real_fflush(FILE *);
 int __real___towrite(FILE *);
+LOADS_REAL(fflush);
 
 static int has_unread_input(FILE *stream) { return stream != NULL && __freadahead(stream) > 0; }
 

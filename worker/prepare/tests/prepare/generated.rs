@@ -33,7 +33,6 @@ pub(crate) fn config(globals: &str) -> Config {
         threads_enabled: false,
         // Of references, those to the host are refused.
         reference_types_enabled: false,
-        compact_imports_enabled: false,
         wide_arithmetic_enabled: false,
         ..Config::default()
     }

@@ -41,7 +41,7 @@ fn a_large_module_needs_the_third() {
 }
 
 /// Programs, and the digests to which they were prepared when there was no third profile. Whoever builds one anew
-/// takes its digest from `manyhands check --json` of the last release.
+/// takes its digest from `prepare` of the last release.
 const OF_THE_SECOND: [(&[u8], &str); 6] = [
     (
         include_bytes!("../../../tests/guests/tour-c.wasm"),
@@ -49,15 +49,15 @@ const OF_THE_SECOND: [(&[u8], &str); 6] = [
     ),
     (
         include_bytes!("../../../tests/guests/tour-rust.wasm"),
-        "8e5b778822aac7a57c559846fd2d361984e50865d8eaa92cc577dc0588dbe24b",
+        "3ddb4f783ab1dc9063eb841e0afd4d39c64494cf3e53f4dfc3f08459b7c5e6d2",
     ),
     (
         include_bytes!("../../../tests/guests/walk.wasm"),
         "0343234a605edb2b825cb224776763ffdb86bc1907f5354626128bfa988ff101",
     ),
     (
-        include_bytes!("../../../../examples/geng/geng.wasm"),
-        "6dca5ca86ed620cb8b7bcdb4abd3c1d14c326038c951acb0502a3ef21c82fe1f",
+        include_bytes!("../../../tests/guests/graphs.wasm"),
+        "ecdda2196d6f1901bc88e0a62f3643134f6e7c27f03d351f31b4078573dc2e77",
     ),
     (
         include_bytes!("../../../../tasks/wasm/dedoppler.wasm"),

@@ -8,7 +8,7 @@ use crate::case::{Case, unit};
 const C_EXAMPLE: &[u8] = include_bytes!("../../../../tasks/wasm/c-example.wasm");
 const DEDOPPLER: &[u8] = include_bytes!("../../../../tasks/wasm/dedoppler.wasm");
 const MERSENNE: &[u8] = include_bytes!("../../../../tasks/wasm/mersenne.wasm");
-const GENG: &[u8] = include_bytes!("../../../../examples/geng/geng.wasm");
+const GRAPHS: &[u8] = include_bytes!("../../../tests/guests/graphs.wasm");
 const THROWS: &[u8] = include_bytes!("../../../tests/guests/throws.wasm");
 const THROWS_OLDER: &[u8] = include_bytes!("../../../tests/guests/throws-older.wasm");
 const TOUR_C: &[u8] = include_bytes!("../../../tests/guests/tour-c.wasm");
@@ -30,8 +30,8 @@ pub fn programs() -> Vec<Case> {
     let mut cases = vec![
         case("collatz-200000", C_EXAMPLE, unit(&["collatz", "200000"])),
         case("collatz-without-argument", C_EXAMPLE, unit(&["collatz"])),
-        case("geng-7", GENG, unit(&["geng", "-q", "-c", "7"])),
-        case("geng-8-part", GENG, unit(&["geng", "-q", "-c", "8", "3/10"])),
+        case("graphs-5", GRAPHS, unit(&["graphs", "5", "0/1"])),
+        case("graphs-6-part", GRAPHS, unit(&["graphs", "6", "3/10"])),
         case("throws-50", THROWS, unit(&["throws", "50"])),
         case("throws-older-50", THROWS_OLDER, unit(&["throws", "50"])),
         case("throws-to-its-end", THROWS_OLDER, unit(&["throws", "7", "end"])),

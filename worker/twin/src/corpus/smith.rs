@@ -108,7 +108,6 @@ fn config(kind: Kind, seed: u64, shape: Vec<u8>) -> Config {
         exceptions_enabled: false,
         extended_const_enabled: false,
         gc_enabled: false,
-        compact_imports_enabled: false,
         memory64_enabled: false,
         relaxed_simd_enabled: false,
         tail_call_enabled: false,

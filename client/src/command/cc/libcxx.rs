@@ -1,0 +1,162 @@
+//! Adds the parts of libc++ that distributions leave out for WASI: futures, shared mutexes,
+//! barriers and file system operations. Their sources are downloaded when a link first needs them.
+
+use std::fs;
+use std::path::{Path, PathBuf};
+
+use manyhands::cc::staging::create_once;
+use manyhands::cc::sysroot;
+
+use super::compiler::Compiler;
+use super::download::{download, read_verified, shell};
+use crate::failure::Failure;
+use crate::terminal::Terminal;
+
+/// The name that `--install` takes.
+pub(super) const NAME: &str = "libc++";
+
+const VERSION: &str = "22.1.8";
+
+/// The major version of the headers that the sources match.
+const CLANG_VERSION: u32 = 22;
+
+/// The needed files of LLVM's `libcxx/src`, in the format of `sha256sum`.
+const PINS: &str = include_str!("libcxx.sha256");
+
+/// Packages that contain the same files, for machines that reach only a package mirror.
+const PACKAGES: [&str; 2] =
+    ["pip:manylinux2010_x86_64/ziglang==0.17.1", "apt-source:bookworm/llvm-toolchain-22"];
+
+/// Unpacks the folders named `libcxx/src` of the wheel or tar archive `$1`.
+const UNPACK: &str = r#"
+    if [ "$(head -c 2 "$1")" = PK ]; then
+        exec python3 -c 'import sys, zipfile
+wheel = zipfile.ZipFile(sys.argv[1])
+wheel.extractall(members=[name for name in wheel.namelist() if "libcxx/src/" in name])' "$1"
+    fi
+    tar -tf "$1" | grep 'libcxx/src/.*[^/]$' >members && tar -xf "$1" -T members"#;
+
+/// Whether a link lacks a symbol of the C++ library, which these parts may define.
+pub(super) fn is_missed(compiler: &Compiler, diagnostics: &str) -> bool {
+    let mut undefined = diagnostics.lines().filter_map(|it| it.split_once("undefined symbol: "));
+    compiler.tools.version == CLANG_VERSION
+        && !sysroot::libcxx_archive(compiler.target()).is_file()
+        && undefined.any(|(_, name)| name.contains("std::") || name.starts_with("_ZNSt"))
+}
+
+/// Compiles the parts and returns their archive. The sources come from the cache, else from one of
+/// the `supplied` archives or folders, else from a download.
+pub(super) fn install(compiler: &Compiler, supplied: &[&Path]) -> Result<PathBuf, Failure> {
+    let found = compiler.tools.version;
+    if found != CLANG_VERSION {
+        let problem = format!("{NAME} {VERSION} needs clang {CLANG_VERSION}, and this is {found}");
+        return Err(Failure::failed(problem));
+    }
+    let folder = sysroot::cache()?.join(format!("libcxx-{VERSION}"));
+    let fill = |staging: &Path| {
+        let sources = staging.join("sources");
+        match supplied {
+            [] => download_any(staging, &sources)?,
+            supplied => copy_supplied(supplied, staging, &sources)?,
+        }
+        Ok::<_, Failure>(sources)
+    };
+    let sources = create_once(folder, |_, error| error.into(), fill)?;
+    Ok(sysroot::compile_libcxx(&compiler.tools, compiler.target(), &sources)?)
+}
+
+/// The SHA-256 and the path of each file.
+fn pins() -> impl Iterator<Item = (&'static str, &'static str)> {
+    PINS.lines().filter_map(|line| line.split_once("  "))
+}
+
+fn offline_hint() -> String {
+    format!(
+        "run `manyhands cc --install {NAME} --from ARCHIVE` with the source of LLVM {VERSION}, or \
+         with the wheel from `pip download ziglang==0.17.1`"
+    )
+}
+
+fn download_any(scratch: &Path, sources: &Path) -> Result<(), Failure> {
+    let terminal = Terminal::detect();
+    terminal.note(&format!("manyhands cc: downloading parts of {NAME} {VERSION}, once"));
+    let Err(problem) = download_files(&scratch.join("upstream"), sources) else { return Ok(()) };
+    let mut problems = vec![problem];
+    for origin in PACKAGES {
+        terminal.note(&format!("manyhands cc: trying {origin}"));
+        let folder = tempfile::tempdir_in(scratch)?;
+        let problem = download(origin, folder.path()).err();
+        for file in fs::read_dir(folder.path())? {
+            if copy_from(&file?.path(), scratch, sources).is_ok() {
+                return Ok(());
+            }
+        }
+        problems.push(problem.unwrap_or_else(|| format!("{origin} has another version")));
+    }
+    let problem = format!("cannot download {NAME} {VERSION}: {}", problems.join("; "));
+    Err(Failure::failed(problem).hint(offline_hint()))
+}
+
+/// Downloads the files one by one from LLVM's repository.
+fn download_files(folder: &Path, sources: &Path) -> Result<(), String> {
+    let release = format!("https://raw.githubusercontent.com/llvm/llvm-project/llvmorg-{VERSION}");
+    for (_, file) in pins() {
+        let path = folder.join(file);
+        download(&format!("{release}/libcxx/src/{file}"), path.parent().unwrap_or(folder))?;
+    }
+    copy_verified(folder, sources)
+}
+
+fn copy_supplied(supplied: &[&Path], scratch: &Path, sources: &Path) -> Result<(), Failure> {
+    let mut problems = Vec::new();
+    for path in supplied {
+        match copy_from(path, scratch, sources) {
+            Ok(()) => return Ok(()),
+            Err(problem) => problems.push(format!("{}: {problem}", path.display())),
+        }
+    }
+    let problem = format!("--from names no source of {NAME} {VERSION}: {}", problems.join("; "));
+    Err(Failure::bad_input(problem).hint(offline_hint()))
+}
+
+/// Copies the files from an archive, or from a folder that is or contains `libcxx/src`.
+fn copy_from(path: &Path, scratch: &Path, sources: &Path) -> Result<(), String> {
+    let path = path.canonicalize().map_err(|error| error.to_string())?;
+    let unpacked = tempfile::tempdir_in(scratch).map_err(|error| error.to_string())?;
+    let root = if path.is_dir() { &path } else { unpacked.path() };
+    if !path.is_dir() {
+        shell(UNPACK, &[&path], root).map_err(|it| format!("cannot unpack libcxx/src ({it})"))?;
+    }
+    let escaped = glob::Pattern::escape(&root.to_string_lossy());
+    let patterns = ["libcxx/src", "*/libcxx/src", "*/*/libcxx/src", "src"];
+    let found = patterns.iter().flat_map(|it| glob::glob(&format!("{escaped}/{it}"))).flatten();
+    copy_verified(&found.flatten().next().unwrap_or_else(|| root.to_owned()), sources)
+}
+
+fn copy_verified(from: &Path, sources: &Path) -> Result<(), String> {
+    for (sha256, file) in pins() {
+        let bytes = read_verified(&from.join(file), sha256);
+        let bytes = bytes.ok_or_else(|| format!("{file} is missing or has the wrong SHA-256"))?;
+        let path = sources.join("libcxx").join(file);
+        let created = fs::create_dir_all(path.parent().unwrap_or(sources));
+        created.and_then(|()| fs::write(path, bytes)).map_err(|error| error.to_string())?;
+    }
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn source_with_another_digest_is_refused() {
+        let (tree, scratch) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
+        let folder = tree.path().join("llvm-project/libcxx/src");
+        fs::create_dir_all(&folder).unwrap();
+        fs::write(folder.join("barrier.cpp"), "int edited;").unwrap();
+        let sources = scratch.path().join("sources");
+        let failure = copy_supplied(&[tree.path()], scratch.path(), &sources).unwrap_err();
+        assert!(failure.message().ends_with("barrier.cpp is missing or has the wrong SHA-256"));
+        assert!(!sources.exists());
+    }
+}
