@@ -1,6 +1,8 @@
 //! Folders that earlier releases left, opened by this one. `tests/released/README.md` says what is in them.
 
 mod people;
+mod servers;
+mod workflow;
 mod writing;
 
 use std::collections::BTreeSet;
@@ -106,6 +108,22 @@ fn released_folders_migrate_to_a_cluster_and_back() {
         grid.restart_worker("ada");
         grid.add_worker("grace", "grace", "");
         grid.finish(JobNumber(4));
+    }
+}
+
+#[test]
+#[ignore = "needs servers: run deploy/cluster/check.sh"]
+fn released_cluster_opens_whole_and_its_open_job_finishes() {
+    let mut stored = releases();
+    stored.retain(|release| release.join("cluster").is_dir());
+    assert!(!stored.is_empty(), "no release left a cluster");
+    for release in stored {
+        let mut grid = servers::open(&release);
+        assert_whole(&grid, &release);
+        grid.restart_worker("ada");
+        grid.add_worker("grace", "grace", "");
+        grid.finish(JobNumber(4));
+        assert_eq!(grid.receipt(JobNumber(4))["replicas"]["invalid"], 0);
     }
 }
 
@@ -218,9 +236,10 @@ fn start(dir: tempfile::TempDir) -> Grid {
     grid
 }
 
-/// How far the unit is that it computes.
+/// The progress of the worker's most advanced unit.
 fn progress(worker: &Value) -> u64 {
-    worker["slots"][0]["work"]["progress_ppm"].as_u64().unwrap_or(0)
+    let slots = worker["slots"].as_array().into_iter().flatten();
+    slots.filter_map(|slot| slot["work"]["progress_ppm"].as_u64()).max().unwrap_or(0)
 }
 
 /// All that can be said but for values, such as `manyhands worker --join`: as the shell's completions have it, without what is

@@ -2,7 +2,7 @@
 
 import { execFile, spawn } from "node:child_process";
 import { once } from "node:events";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { promisify } from "node:util";
@@ -32,8 +32,13 @@ export class Grid {
   folder = mkdtempSync(`${tmpdir()}/manyhands-tabs-`);
   profile = `${this.folder}/scientist`;
 
-  static async start(browsers = "anonymous") {
+  /** `data` is a coordinator's data folder to start from. */
+  static async start(browsers = "anonymous", data = undefined) {
     const grid = new Grid();
+    if (data) {
+      cpSync(data, `${grid.folder}/data`, { recursive: true });
+      await promisify(execFile)("chmod", ["-R", "go=", grid.folder]);
+    }
     const site = `127.0.0.1:${await freePort()}`;
     [grid.site, grid.listen] = [`http://${site}`, `127.0.0.1:${await freePort()}`];
     grid.write("grid.toml", `[site]\nlisten = "${site}"\nname = "Primes"
@@ -83,9 +88,13 @@ export class Grid {
       [[axis]]\nname = "p"\nvalues = [${exponents}]`));
   }
 
+  stopCoordinator() {
+    return stop(this.coordinator, "SIGTERM");
+  }
+
   async stop() {
     await stop(this.worker, "SIGTERM");
-    await stop(this.coordinator, "SIGTERM");
+    await this.stopCoordinator();
     rmSync(this.folder, { recursive: true });
   }
 }

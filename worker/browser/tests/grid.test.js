@@ -10,9 +10,10 @@ import { test } from "node:test";
 import { promisify } from "node:util";
 import { BROWSERS, launch } from "./browsers.js";
 import { Grid } from "./grid.js";
+import { compute, firstStep, holds, reaches, visit } from "./page.js";
 
-const { REPOSITORY, MANYHANDS_RUNTIMES, SCREENSHOTS } = process.env;
-const PATIENCE = { timeout: 300_000, polling: 50 };
+const { REPOSITORY, MANYHANDS_RUNTIMES, SCREENSHOTS, SHORT } = process.env;
+const LONG = { skip: SHORT && "long: run .ci/full browsers" };
 
 /** Throws and catches, and writes an output that is uploaded in several parts. */
 const THROWER = `#include <cstdio>
@@ -32,23 +33,6 @@ async function setUp(t, browserName, browsers) {
   const [grid, browser] = await Promise.all([Grid.start(browsers), launch(browserName)]);
   t.after(() => browser.close().finally(() => grid.stop()));
   return [grid, browser];
-}
-
-async function visit(browser, grid) {
-  const page = await browser.newPage();
-  await page.goto(`${grid.site}/compute`);
-  await reaches(page, "ready");
-  return page;
-}
-
-const holds = (page, condition, ...args) => page.waitForFunction(condition, PATIENCE, ...args);
-const reaches = (page, state) =>
-  holds(page, (it) => !document.querySelector(`[data-state=${it}]`).hidden, state);
-const firstStep = (page) => page.$eval("#slots li", (row) => Number(row.dataset.firstStep));
-
-async function compute(page) {
-  await page.click("#start");
-  await reaches(page, "computing");
 }
 
 async function photograph(page, name) {
@@ -87,17 +71,18 @@ for (const name of BROWSERS) {
     for (const job of jobs) await grid.run("watch", job);
     await holds(page, () => document.querySelector("#verified").textContent === "10");
 
-    await t.test("a Python call", { skip: !MANYHANDS_RUNTIMES }, async () => {
+    const skip = LONG.skip ?? (!MANYHANDS_RUNTIMES && "MANYHANDS_RUNTIMES is not set");
+    await t.test("a Python call", { skip }, async () => {
       const env = { ...process.env, PYTHONPATH: `${REPOSITORY}/client/python/python` };
       const script = grid.write("call.py", PYTHON);
-      const python = [`${REPOSITORY}/target/python/bin/python`, [script, grid.profile]];
+      const python = ["python3", [script, grid.profile]];
       const { stdout } = await promisify(execFile)(...python, { env, timeout: 600_000 });
       assert.equal(stdout, "[285, 328350, 332833500]\n");
     });
   });
 }
 
-test("a unit survives a closed tab, a pause and a coordinator's crash", async (t) => {
+test("a unit survives a closed tab, a pause and a coordinator's crash", LONG, async (t) => {
   const [grid, browser] = await setUp(t, "chromium");
   const job = await grid.mersenne([86243]);
   let page = await visit(browser, grid);
@@ -171,7 +156,10 @@ test("only the site's own page connects, and only if the operator allows it", as
   assert.equal(await status(off, off.site), 404);
   const page = await fetch(`${on.site}/compute`);
   assert.match(page.headers.get("content-security-policy"), /frame-ancestors 'none'/);
-  const served = (await page.text()).match(/\/compute\/\w+\//)[0];
+  const [link, served] = (await page.text()).match(/(\/compute\/\w+\/)licences\.txt/);
+  const notices = await fetch(`${on.site}${link}`);
+  assert.match(notices.headers.get("content-type"), /^text\/plain/);
+  assert.match(await notices.text(), /^ {2}curve25519-dalek .*^ {2}zstd-sys /ms);
   const runtime = await (await fetch(`${on.site}${served}runtime.wasm.gz`)).arrayBuffer();
   assert.ok(WebAssembly.validate(runtime) && readFileSync("web/runtime.wasm.gz").length < 950_000);
 });

@@ -1,7 +1,7 @@
 //! Leaves the folder of a release, for all later ones to open:
 //!
 //! ```text
-//! RELEASE=1.2 cargo test --release --locked --test e2e -- --ignored leaves_the_folder_of_a_release
+//! RELEASE=1.2 deploy/cluster/check.sh cargo test --workspace --test e2e -- --ignored leaves_the
 //! ```
 //!
 //! The program is this build's. What lies beside this file is what it is given: settings, job files, a guest.
@@ -10,24 +10,24 @@ use std::path::Path;
 use std::{env, fs};
 
 use manyhands_coordinator::store::sqlite::SqliteStore;
-use serde_json::Value;
 
 use super::{FOLDER, HALF_PPM, JOBS, LIARS, PLACE, command_line, people, progress, released};
+use super::{servers, workflow};
 use crate::colluders::is_out_for_good;
 use crate::grid::{Grid, JobNumber, files};
 
 /// With ada as many as it takes to outvote the liars, who answer first.
 const OTHERS: [&str; 2] = ["grace", "emmy"];
 
-/// Steps of each unit of the open job. The coordinator goes away while the worker is at one of the two long ones, in whichever order
-/// it has them, and the worker is stopped when it is at the other.
-const STEPS: [usize; 5] = [1, 300, 2, 300, 3];
+/// Steps of each unit of the open job. The coordinator goes away while the worker computes both long
+/// ones, and the worker is stopped when it has finished one of them.
+const STEPS: [usize; 5] = [1, 200, 2, 450, 3];
 
 /// More steps than anybody waits for.
 const WITHOUT_END: usize = 9_999;
 
 /// What a machine makes anew for itself, or only while it runs.
-const PASSING: [&str; 4] = ["/lock", "/modules/", "/slots/", "-shm"];
+const PASSING: [&str; 5] = ["/lock", "/modules/", "/slots/", "-shm", ".log"];
 
 #[test]
 #[ignore = "leaves a folder in tests/released"]
@@ -46,6 +46,9 @@ fn leaves_the_folder_of_a_release() {
     fs::write(grid.path("command-line"), said.join("\n") + "\n").unwrap();
     stop_in_the_middle(&mut grid);
     keep(&grid, &kept);
+    servers::write(&kept);
+    keep(&workflow::write(), &kept.join("workflow"));
+    servers::write(&kept.join("workflow"));
 }
 
 /// Gives the project a key of its own. Its record names a place where nobody ever is, since workers dial that too while their
@@ -121,23 +124,28 @@ fn catch_two_liars(grid: &mut Grid) {
 
 /// First the coordinator goes away, and then the worker is stopped.
 fn stop_in_the_middle(grid: &mut Grid) {
+    grid.stop_worker("ada");
+    let settings = fs::read_to_string(grid.path("ada.toml")).unwrap();
+    fs::write(grid.path("ada.toml"), settings.replace("slots = 1", "slots = 2")).unwrap();
+    grid.restart_worker("ada").wait_for(|line| line.starts_with("connected"));
     submit(grid, 4);
-    grid.wait_until(|grid| progress(&grid.status("ada")) > 0);
+    grid.wait_until(|grid| {
+        let slots = &grid.status("ada")["slots"];
+        (0..2).all(|slot| slots[slot]["work"]["progress_ppm"].as_u64() > Some(0))
+    });
     grid.ok(&["coordinator", "backup", &grid.text("backup"), "--data", &grid.text("coordinator")]);
-    let replica = |worker: &Value| worker["slots"][0]["work"]["replica"].clone();
-    let first = replica(&grid.status("ada"));
     grid.stop_coordinator();
     grid.wait_until(|grid| {
         let now = grid.status("ada");
-        replica(&now) != first && progress(&now) >= HALF_PPM
+        now["held"]["reports"].as_u64() > Some(0) && progress(&now) >= HALF_PPM
     });
     grid.stop_worker("ada");
-    // Nothing that can be kept.
-    fs::remove_file(grid.path("ada/control")).unwrap();
 }
 
 /// Copies what lasts, as if the grid had been where all of them are said to have been.
 fn keep(grid: &Grid, kept: &Path) {
+    // A socket cannot be copied.
+    fs::remove_file(grid.path("ada/control")).unwrap();
     // Folds the log into the database: it would be larger than all the rest.
     drop(SqliteStore::open(&grid.path("coordinator/coordinator.db")).unwrap());
     let place = format!("127.0.0.1:{}", grid.port());

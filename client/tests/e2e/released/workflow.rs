@@ -1,0 +1,82 @@
+//! A second grid of each release since the third: a workflow of a resumable program, stopped while
+//! the worker has a checkpoint of the second generation.
+
+use std::fs;
+use std::path::{Path, PathBuf};
+
+use super::{open, progress, releases, servers};
+use crate::grid::{Grid, JobNumber, files, write_files};
+
+/// The number of the workflow's last stage.
+const JOB: JobNumber = JobNumber(2);
+
+/// The least progress of the checkpoint.
+const CHECKPOINT_PPM: u64 = 400_000;
+
+#[test]
+fn released_worker_resumes_its_checkpoint_and_the_workflow_finishes() {
+    for folder in folders() {
+        finish(open(&folder), &folder);
+    }
+}
+
+#[test]
+#[ignore = "needs servers: run deploy/cluster/check.sh"]
+fn released_workflow_finishes_in_its_cluster() {
+    for folder in folders() {
+        finish(servers::open(&folder), &folder);
+    }
+}
+
+fn folders() -> Vec<PathBuf> {
+    let folders = releases().into_iter().map(|release| release.join("workflow"));
+    let folders: Vec<PathBuf> = folders.filter(|folder| folder.is_dir()).collect();
+    assert!(!folders.is_empty(), "no release left a workflow");
+    folders
+}
+
+fn finish(mut grid: Grid, folder: &Path) {
+    assert_eq!(grid.job(JobNumber(1))["units"]["done"], 1);
+    assert_eq!(grid.submit(&grid.path("workflow.toml")).0, JOB.0, "the job file changed meaning");
+    grid.stop_coordinator();
+    grid.restart_worker("ada").wait_for(|line| line.starts_with("the coordinator is not there"));
+    grid.wait_until(|grid| {
+        let status = grid.status("ada");
+        let progress = progress(&status);
+        assert!(progress == 0 || progress >= CHECKPOINT_PPM, "the unit restarted: {status}");
+        status["held"]["reports"] == 1
+    });
+    grid.start_coordinator();
+    let expected = files(&folder.join("undisturbed"));
+    assert!(grid.finish(JOB) == expected, "the results differ from an undisturbed run's");
+    let receipt = grid.receipt(JobNumber(1));
+    assert_eq!(grid.paid(JobNumber(1)), 2, "{receipt}");
+}
+
+/// Returns the stopped grid, with the results of an undisturbed run in `undisturbed`.
+pub(super) fn write() -> Grid {
+    let start = || {
+        let mut grid = Grid::start_with("lan = false");
+        let programs = [("walk", include_str!("walk.wat")), ("copy", include_str!("../copy.wat"))];
+        for (name, text) in programs {
+            fs::write(grid.path(&format!("{name}.wasm")), wat::parse_str(text).unwrap()).unwrap();
+        }
+        fs::write(grid.path("start.txt"), "12345678").unwrap();
+        fs::write(grid.path("workflow.toml"), include_str!("workflow.toml")).unwrap();
+        grid.add_worker(
+            "ada",
+            "ada",
+            "lan = false\ndrain_grace = \"3 s\"\n[peers]\nmode = \"off\"",
+        );
+        assert_eq!(grid.submit(&grid.path("workflow.toml")).0, JOB.0);
+        grid
+    };
+    let undisturbed = start().finish(JOB);
+    let mut grid = start();
+    write_files(&grid.path("undisturbed"), &undisturbed);
+    grid.wait_until(|grid| grid.status("ada")["slots"][0]["work"]["replica"] == "1/1.0");
+    grid.terminate_coordinator();
+    grid.wait_until(|grid| progress(&grid.status("ada")) >= CHECKPOINT_PPM);
+    grid.stop_worker("ada");
+    grid
+}
