@@ -79,19 +79,14 @@ trap 'rm -rf "$work"' EXIT
 SOURCE_DATE_EPOCH=$(git log -1 --format=%ct)
 export SOURCE_DATE_EPOCH
 
-# The program for a processor, without its symbols. A panic must unwind, because slots catch them.
+# Builds the program and the Python extension module for a processor, without symbols, and prints
+# their folder. One build shares the dependencies. A panic must unwind, because slots catch them. The
+# extension uses the stable ABI, so it needs no Python for that processor.
 build() {
-    CARGO_PROFILE_RELEASE_STRIP=true \
-        cargo zigbuild --release --locked -p manyhands --target "$1-unknown-linux-gnu.$GLIBC" >&2
-    echo "${CARGO_TARGET_DIR:-target}/$1-unknown-linux-gnu/release/manyhands"
-}
-
-# The Python extension module. It uses the stable ABI, so it needs no Python for that processor.
-build_extension() {
     CARGO_PROFILE_RELEASE_STRIP=true PYO3_BUILD_EXTENSION_MODULE=1 PYO3_NO_PYTHON=1 \
-        cargo zigbuild --release --locked -p manyhands-python \
+        cargo zigbuild --release --locked -p manyhands -p manyhands-python \
         --target "$1-unknown-linux-gnu.$GLIBC" >&2
-    echo "${CARGO_TARGET_DIR:-target}/$1-unknown-linux-gnu/release/lib_native.so"
+    echo "${CARGO_TARGET_DIR:-target}/$1-unknown-linux-gnu/release"
 }
 
 # The newest version of glibc that the files ask for.
@@ -104,7 +99,7 @@ pack_wheel() {
     minor=$(glibc_of "$program" "$library" | cut -d . -f 2)
     # pip knows no tag below glibc 2.17 for aarch64.
     python3 deploy/packages/wheel.py "$out" "manylinux_2_$((minor > 17 ? minor : 17))_$processor" \
-        "$program" "$library"
+        "$program" "$library" "$work/licences.txt"
 }
 
 pack() {
@@ -118,7 +113,7 @@ pack() {
     version=${version##* }
     glibc=$(glibc_of "$program")
 
-    deploy/packages/words.sh "$work/words" "$processor-unknown-linux-gnu" "${runner[@]}" "$program"
+    deploy/packages/words.sh "$work/words" "$work/licences.txt" "${runner[@]}" "$program"
     name=manyhands-$version-$processor-linux
     deploy/packages/stage.sh "$work/$name" /usr/local "$work/words" "$program"
     tar -C "$work" --sort=name --owner=0 --group=0 --numeric-owner --mtime="@$SOURCE_DATE_EPOCH" -c "$name" \
@@ -126,6 +121,7 @@ pack() {
 
     # The program alone, for `manyhands update`.
     zstd -q "-${PACKING:-19}" "$program" -o "$out/$name.zst"
+    cp "$work/licences.txt" "$out/$name-licences.txt"
 
     deploy/packages/stage.sh "$work/root/usr" /usr "$work/words" "$program"
     install -D -m 644 deploy/coordinator.toml "$work/root/etc/manyhands/coordinator.toml"
@@ -163,9 +159,13 @@ for processor in "${processors[@]}"; do
         release_windows
         continue
     fi
-    program=${binary:-$(build "$processor")}
+    program=$binary
+    if [ -z "$binary" ]; then
+        built=$(build "$processor")
+        program=$built/manyhands extension=$built/lib_native.so
+    fi
+    deploy/packages/notices.py "$processor-unknown-linux-gnu" > "$work/licences.txt"
     pack "$processor" "$program"
-    [ -n "$binary" ] || extension=$(build_extension "$processor")
     [ -z "$extension" ] || pack_wheel "$processor" "$program" "$extension"
 done
 

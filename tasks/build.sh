@@ -2,7 +2,7 @@
 # Builds every guest program in this folder into wasm/ and checks the digests.
 #
 #   tasks/build.sh            build, and fail if a module differs from wasm/DIGESTS
-#   tasks/build.sh --update   build, and write wasm/DIGESTS
+#   tasks/build.sh --update   build, and write wasm/DIGESTS, SHA256SUMS and licences.txt
 #
 # Two tool chains are known, and README.md tells which one made the committed modules:
 #   rustup   `rustup target add wasm32-wasip1` was run;
@@ -66,7 +66,7 @@ build_rust() {
     "cargo_$toolchain" --bins -p kernels
     kernels=$(cd kernels/src/bin && printf '%s ' *.rs | sed 's/\.rs / /g')
     for name in mersenne dedoppler fold $kernels; do
-        install -m 644 "target/$target/release/$name.wasm" "wasm/$name.wasm"
+        install -m 644 "${CARGO_TARGET_DIR:-target}/$target/release/$name.wasm" "wasm/$name.wasm"
     done
 }
 
@@ -107,3 +107,7 @@ toolchain=$(choose_toolchain)
 build_rust
 build_c
 check_digests "${1:---check}"
+if [ "${1:-}" = --update ]; then
+    ../deploy/packages/notices.py "$target" >wasm/licences.txt
+    ../.ci/built.sh record tasks
+fi

@@ -14,24 +14,19 @@ cc -x c -o "$work/manyhands" - <<'C'
 #include <unistd.h>
 int main(int count, char **words) { (void)count; return execv(getenv("MANYHANDS_STANDS_FOR"), words); }
 C
-sign=()
-if command -v minisign >/dev/null; then
-    minisign -GW -p "$work/public" -s "$work/secret" >/dev/null
-    sign=(--key "$work/secret")
-fi
+minisign -GW -p "$work/public" -s "$work/secret" >/dev/null
 mkdir "$work/runtimes"
 touch "$work"/runtimes/manyhands_runtime{,_numpy}-0-py3-none-any.whl
 LEVEL=0 PACKING=1 deploy/release.sh --binary "$work/manyhands" --extension "$work/manyhands" \
-    --runtimes "$work/runtimes" --out "$work/out" "${sign[@]}" "$(uname -m)" > "$work/said" 2>&1 \
+    --runtimes "$work/runtimes" --out "$work/out" --key "$work/secret" "$(uname -m)" > "$work/said" 2>&1 \
     || { cat "$work/said"; exit 1; }
 
 cd "$work/out"
 sha256sum --check --quiet SHA256SUMS
-if [ ${#sign[@]} -gt 0 ]; then
-    minisign -VQ -p "$work/public" -m SHA256SUMS >/dev/null
-    # So does whoever updates from there.
-    "$work/manyhands" update --check --from "$PWD" --key "$(tail -n 1 "$work/public")" | grep -q 'is the newest version$'
-fi
+minisign -VQ -p "$work/public" -m SHA256SUMS >/dev/null
+# So does whoever updates from there.
+"$work/manyhands" update --check --from "$PWD" --key "$(tail -n 1 "$work/public")" |
+    grep -q 'is the newest version$'
 
 # The checksums cover both runtimes and the client's wheel, which pip accepts.
 [ "$(grep -c '\.whl$' SHA256SUMS)" = 3 ]
@@ -53,4 +48,14 @@ grep -q '^ExecStart=/usr/bin/manyhands worker ' "$work/root/usr/lib/systemd/syst
 [ "$(dpkg-deb --ctrl-tarfile ./*.deb | tar -xO ./conffiles)" = /etc/manyhands/coordinator.toml ]
 "$work/manyhands" --help | sed -n 's/^  \([a-z]\{1,\}\)  .*/\1/p' | grep -vx help | while read -r command; do
     grep -qx "/usr/share/man/man1/manyhands-$command.1.gz" "$work/deb" || { echo "no page for manyhands $command"; exit 1; }
+done
+
+# Every form of the program comes with the same third-party notices.
+notices=$(echo ./*-licences.txt)
+for name in curve25519-dalek governor ring zstd-sys "Rust's standard library" wasi-libc; do
+    grep -q "^  $name" "$notices" || { echo "the notices lack $name"; exit 1; }
+done
+cmp "$notices" "$work"/site/manyhands-*.dist-info/licenses/licences.txt
+for prefix in "$work/anywhere" "$work/root/usr"; do
+    gzip -dc "$prefix/share/doc/manyhands/licences.gz" | cmp "$notices" -
 done

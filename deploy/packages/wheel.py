@@ -1,9 +1,10 @@
 """Packs the Python client's wheel from files that are already built. Needs Python 3.11.
 
-    wheel.py OUT PLATFORM PROGRAM EXTENSION
+    wheel.py OUT PLATFORM PROGRAM EXTENSION NOTICES
 
-The wheel has the same files as the one that pip builds from client/python. setuptools-rust is not
-used here because a release cross-compiles, and ships the same program in all of its packages.
+NOTICES is the output of notices.py. The wheel has the same files as the one that pip builds from
+client/python. setuptools-rust is not used here because a release cross-compiles, and ships the same
+program in all of its packages.
 """
 
 import base64
@@ -19,6 +20,7 @@ from typing import Any
 ROOT = Path(__file__).resolve().parent.parent.parent
 CLIENT = ROOT / "client/python"
 LICENSES = ("LICENSE-APACHE", "LICENSE-MIT")
+NOTICES = "licences.txt"
 ZIP_EPOCH = 315532800
 
 
@@ -31,7 +33,7 @@ def metadata(project: dict[str, Any]) -> str:
         f"Summary: {project['description']}",
         f"License-Expression: {project['license']}",
         f"Requires-Python: {project['requires-python']}",
-        *(f"License-File: {name}" for name in LICENSES),
+        *(f"License-File: {name}" for name in (*LICENSES, NOTICES)),
         *(f"Classifier: {classifier}" for classifier in project.get("classifiers", [])),
         *(f"Requires-Dist: {requirement}" for requirement in project.get("dependencies", [])),
     ]
@@ -44,7 +46,7 @@ def record_line(name: str, content: bytes) -> str:
     return f"{name},sha256={digest},{len(content)}\n"
 
 
-def pack(out: Path, platform: str, program: Path, extension: Path) -> None:
+def pack(out: Path, platform: str, program: Path, extension: Path, notices: Path) -> None:
     """Writes the wheel. The same inputs and SOURCE_DATE_EPOCH give the same bytes."""
     settings = tomllib.loads((CLIENT / "pyproject.toml").read_text(encoding="utf-8"))
     project, sources = settings["project"], CLIENT / "python"
@@ -60,6 +62,7 @@ def pack(out: Path, platform: str, program: Path, extension: Path) -> None:
         f"manyhands/{module}": extension.read_bytes(),
         script: program.read_bytes(),
         **{f"{info}/licenses/{name}": (ROOT / name).read_bytes() for name in LICENSES},
+        f"{info}/licenses/{NOTICES}": notices.read_bytes(),
         f"{info}/METADATA": metadata(project).encode(),
         f"{info}/WHEEL": wheel.encode(),
     }
@@ -74,4 +77,4 @@ def pack(out: Path, platform: str, program: Path, extension: Path) -> None:
 
 
 if __name__ == "__main__":
-    pack(Path(sys.argv[1]), sys.argv[2], Path(sys.argv[3]), Path(sys.argv[4]))
+    pack(Path(sys.argv[1]), sys.argv[2], Path(sys.argv[3]), Path(sys.argv[4]), Path(sys.argv[5]))

@@ -37,6 +37,7 @@ touch -d "@${SOURCE_DATE_EPOCH:-$(date +%s)}" "$files"/*
 
 (cd "$work" && zip -qX "$out/$name.zip" "$name"/*)
 zstd -q "-${PACKING:-19}" "$files/manyhands.exe" -o "$out/$name.zst"
+cp "$files/licences.txt" "$out/$name-licences.txt"
 
 makensis -V2 -WX -X"SetCompressor ${COMPRESSOR:-/SOLID lzma}" -DVERSION="$version" -DFILES="$files" \
     -DOUT="$out/$name-setup.exe" ${SIGN:+-DSIGN="$SIGN"} "$here/setup.nsi"
@@ -57,5 +58,6 @@ sign "$out/$name-setup.exe" "$msi"
 if [ -n "$extension" ]; then
     cp "$extension" "$work/_native.pyd"
     sign "$work/_native.pyd"
-    python3 "$here/../packages/wheel.py" "$out" win_amd64 "$files/manyhands.exe" "$work/_native.pyd"
+    python3 "$here/../packages/wheel.py" "$out" win_amd64 "$files/manyhands.exe" \
+        "$work/_native.pyd" "$files/licences.txt"
 fi

@@ -5,7 +5,7 @@
 #   deploy/windows/wine.sh --install
 #   deploy/windows/wine.sh wine PROGRAM.exe ...
 set -euo pipefail
-root=${XDG_CACHE_HOME:-$HOME/.cache}/manyhands-ci/wine-trixie
+root=${XDG_CACHE_HOME:-$HOME/.cache}/manyhands/wine-trixie
 packages=wine,wine64,fonts-wine,fonts-dejavu-core,fontconfig,libxi6,libxrandr2,libxrender1
 packages+=,libxcursor1,libxfixes3
 # Debian's launcher otherwise asks for the 32-bit half, which nothing here needs.

@@ -21,8 +21,15 @@ macro_rules! files {
     };
 }
 
-const FILES: &[(&str, &[u8])] =
-    files!["page.js", "agent.js", "slot.js", "runtime.js", "storage.js", "runtime.wasm.gz"];
+const FILES: &[(&str, &[u8])] = files![
+    "page.js",
+    "agent.js",
+    "slot.js",
+    "runtime.js",
+    "storage.js",
+    "runtime.wasm.gz",
+    "licences.txt"
+];
 
 /// Part of the files' path, so that a browser's cache never mixes two releases.
 static VERSION: LazyLock<String> = LazyLock::new(|| {
@@ -41,8 +48,13 @@ pub(in crate::site) async fn file(v: &Visit) -> Shown {
     let found = FILES.iter().find(|(name, _)| *name == v.field("name") && is_enabled(v));
     let (name, bytes) = found.ok_or_else(|| v.missing())?;
     let is_wasm = name.ends_with(".gz");
+    let content_type = match name.rsplit_once('.') {
+        Some((_, "gz")) => "application/wasm",
+        Some((_, "txt")) => "text/plain; charset=utf-8",
+        _ => "text/javascript; charset=utf-8",
+    };
     let headers = [
-        (CONTENT_TYPE, if is_wasm { "application/wasm" } else { "text/javascript; charset=utf-8" }),
+        (CONTENT_TYPE, content_type),
         (CACHE_CONTROL, "max-age=86400"),
         (CONTENT_SECURITY_POLICY, WORKER_POLICY),
     ];
@@ -103,6 +115,11 @@ pub(in crate::site) async fn page(v: &Visit) -> Shown {
                 }
                 p { (v.t("The installed program computes more, and only while your computer is idle.")) }
                 p { a.button href="/join" target="_blank" { (v.t("Get the program")) } }
+                p.faint {
+                    a #licences href={ "/compute/" (*VERSION) "/licences.txt" } target="_blank" {
+                        (v.t("Third-party licences"))
+                    }
+                }
             }
         }
         script type="module" src={ "/compute/" (*VERSION) "/page.js" } {}
