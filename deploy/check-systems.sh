@@ -1,51 +1,33 @@
 #!/usr/bin/env bash
-# Type-checks and lints the programs for other systems. Nothing is linked or run.
+# Type-checks and lints the code for other systems. Nothing is linked or run.
 #
-#   deploy/check-systems.sh [TARGET...]        default: Windows and macOS
+#   deploy/check-systems.sh [TARGET...]        default: Windows, macOS and the browser
 #
-# Uses the installed Rust if it has the targets (`rustup target add TARGET`). Otherwise micromamba
-# installs conda-forge's compiler and standard libraries under target/.
+# Needs micromamba, or `rustup target add TARGET`.
 set -euo pipefail
 cd "$(dirname "$0")/.."
-unset RUSTC_WORKSPACE_WRAPPER CLIPPY_ARGS
+. .ci/cache.sh
+. .ci/rust.sh
 
-targets=("$@")
-[ $# -gt 0 ] || targets=(x86_64-pc-windows-msvc aarch64-apple-darwin)
-version=1.96.0
-
-has_targets() {
-    local target
-    for target in "${targets[@]}"; do [ -d "$1/lib/rustlib/$target" ] || return 1; done
-}
-
-if ! has_targets "$(rustc --print sysroot)"; then
-    sysroot=$PWD/target/rust-$version-systems
-    if ! has_targets "$sysroot"; then
-        command -v micromamba >/dev/null ||
-            { echo "missing: run 'rustup target add ${targets[*]}', or install micromamba" >&2; exit 2; }
-        libraries=("$(rustc -vV | sed -n 's/^host: //p')" "${targets[@]}")
-        libraries=("${libraries[@]/#/rust-std-}")
-        micromamba create -q -y -p "$sysroot" -c conda-forge --override-channels --no-deps \
-            "rust=$version" "${libraries[@]/%/=$version}"
-    fi
-    PATH=$sysroot/bin:$PATH
-fi
+[ $# -gt 0 ] || set -- x86_64-pc-windows-msvc aarch64-apple-darwin wasm32-unknown-unknown
+use_cross_rust "$@"
+folder=${CARGO_TARGET_DIR:-$PWD/target}/systems
 
 # Build scripts compile C for the target. Nothing is linked, so they get a compiler that does
 # nothing, and an archiver that leaves an empty library where MSVC's must exist.
-archiver=$PWD/target/systems/archiver
-mkdir -p "${archiver%/*}"
-cat > "$archiver" <<'SH'
+mkdir -p "$folder"
+cat > "$folder/archiver" <<'SH'
 #!/bin/sh
 for word; do case $word in -out:*) : > "${word#-out:}" ;; esac; done
 SH
-chmod 755 "$archiver"
+chmod 755 "$folder/archiver"
 
-for target in "${targets[@]}"; do
+for target; do
     name=${target//-/_}
-    env "CC_$name=true" "CXX_$name=true" "AR_$name=$archiver" CARGO_FEATURE_PURE=1 \
-        cargo clippy --quiet --locked --target "$target" --target-dir target/systems \
-        --config 'profile.dev.package."*".opt-level=0' \
-        -p manyhands -p manyhands-launcher -- -D warnings
+    packages=(-p manyhands -p manyhands-launcher)
+    [[ $target != wasm32-* ]] || packages=(-p manyhands-browser)
+    env "CC_$name=true" "CXX_$name=true" "AR_$name=$folder/archiver" CARGO_FEATURE_PURE=1 \
+        cargo clippy --quiet --locked --target "$target" --target-dir "$folder" "${packages[@]}" \
+        -- -D warnings
     echo "$target: ok"
 done

@@ -1,8 +1,10 @@
 #!/usr/bin/env bash
-# Checks the service files with systemd's own checker, against a stand-in for the binary,
-# since a build machine has not installed it; packs another one; and runs what clusters' schedulers would, with a third.
+# Checks the service files with systemd's own checker, and runs the pilots' scripts with a stand-in
+# for the worker. Needs a debug build, and Python's yaml.
 set -euo pipefail
-cd "$(dirname "$0")/systemd"
+cd "$(dirname "$0")/.."
+manyhands=$(realpath -e "${CARGO_TARGET_DIR:-target}/debug/manyhands")
+cd deploy/systemd
 
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
@@ -19,22 +21,11 @@ for unit in *.service; do
     echo "$unit: ok"
 done
 
-# A user's own, as `manyhands worker install` writes it, if the program has been built.
-manyhands=$PWD/../../target/debug/manyhands
-if [[ -x $manyhands ]]; then
-    HOME=$work XDG_CONFIG_HOME=$work/config "$manyhands" worker install --no-start --yes \
-        --join manyhands+plain://127.0.0.1:9/ >/dev/null
-    XDG_RUNTIME_DIR=$work check --user "$work/config/systemd/user/manyhands-worker.service"
-    echo "manyhands-worker.service of a user: ok"
-fi
-
-# What releases consist of.
-if [[ ! -x $manyhands ]] || ! { command -v help2man && command -v rpmbuild; } >/dev/null; then
-    echo "packages were not checked, for want of a built program, help2man or rpm"
-else
-    ../packages/check.sh "$manyhands"
-    echo "packages: ok"
-fi
+# A user's own, as `manyhands worker install` writes it.
+HOME=$work XDG_CONFIG_HOME=$work/config "$manyhands" worker install --no-start --yes \
+    --join manyhands+plain://127.0.0.1:9/ >/dev/null
+XDG_RUNTIME_DIR=$work check --user "$work/config/systemd/user/manyhands-worker.service"
+echo "manyhands-worker.service of a user: ok"
 
 # What schedulers run, here with a worker that only says with which words it was started, and waits for SIGTERM.
 cd ../pilots
@@ -74,8 +65,7 @@ else
     echo "htcondor.sh: ok; htcondor.sub was not checked, for want of condor_submit"
 fi
 
-if python3 -c 'import yaml' 2>/dev/null; then
-    python3 - kubernetes.yaml >> "$work/words" <<'PY'
+python3 - kubernetes.yaml >> "$work/words" <<'PY'
 import sys, yaml
 job = yaml.safe_load(open(sys.argv[1]))
 assert (job["apiVersion"], job["kind"]) == ("batch/v1", "Job")
@@ -89,16 +79,11 @@ grace = args[args.index("--grace") + 1]
 assert int(grace.removesuffix("s")) < pod["terminationGracePeriodSeconds"], grace
 print(*args)
 PY
-    echo "kubernetes.yaml: ok"
-else
-    echo "kubernetes.yaml was not checked, for want of Python's yaml"
-fi
+echo "kubernetes.yaml: ok"
 
 # Each option that they name is one of the worker's.
-if [[ -x $manyhands ]]; then
-    "$manyhands" worker --help > "$work/help"
-    grep -oE -- '--[a-z][a-z-]*' "$work/words" | sort -u | while read -r option; do
-        grep -qE -- "$option( |$)" "$work/help" || { echo "the worker has no $option"; exit 1; }
-    done
-    echo "options of the pilots: ok"
-fi
+"$manyhands" worker --help > "$work/help"
+grep -oE -- '--[a-z][a-z-]*' "$work/words" | sort -u | while read -r option; do
+    grep -qE -- "$option( |$)" "$work/help" || { echo "the worker has no $option"; exit 1; }
+done
+echo "options of the pilots: ok"

@@ -1,4 +1,4 @@
-# Builds, tests and packages on real Windows and macOS. `.ci/run` covers Linux.
+# Builds, tests and packages on real Windows and macOS. linux.yml covers Linux.
 name: platforms
 
 on:

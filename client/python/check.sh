@@ -1,33 +1,39 @@
 #!/usr/bin/env bash
-# Builds the extension module beside the Python files, checks the types, and tests the package with the program of this checkout.
-# Then pip builds and installs it, and it computes something in a place that knows nothing of this checkout.
-# Needs what `pip install client/python[test]` brings.
+# Tests the Python package. Needs what `pip install client/python[test]` brings.
+#
+#   check.sh [ARGUMENTS OF PYTEST]   builds the extension, checks the types and runs pytest
+#   check.sh --build                 only builds the extension, beside the Python files
+#   check.sh --install               installs the package with pip, in a release build, and uses it
 set -euo pipefail
 cd "$(dirname "$0")/../.."
+package=$PWD/client/python
+built=$(realpath -m "${CARGO_TARGET_DIR:-target}/debug")
 
-# Said here, so that pip's build finds all as it left it: otherwise what is compiled for Python depends on the PATH.
-PYO3_PYTHON="$(command -v python3)"
-export PYO3_PYTHON PYO3_BUILD_EXTENSION_MODULE=1
-# With the examples, libraries have the features that they have for the tests, and none is compiled again.
-cargo build --locked --workspace --lib --bins --examples
+build() {
+    local library
+    # With the examples, dependencies have the same features as for the tests, and are not rebuilt.
+    # Naming the interpreter keeps PyO3's build from depending on the PATH.
+    PYO3_PYTHON="$(command -v python3)" PYO3_BUILD_EXTENSION_MODULE=1 \
+        cargo build --locked --workspace --lib --bins --examples
+    for library in "$built"/lib_native.{so,dylib}; do
+        [ ! -e "$library" ] || cp "$library" "$package/python/manyhands/_native.abi3.so"
+    done
+}
 
-built="$(realpath "${CARGO_TARGET_DIR:-target}/debug")"
-for library in "$built"/lib_native.{so,dylib}; do
-    if [ -e "$library" ]; then
-        cp "$library" client/python/python/manyhands/_native.abi3.so
+install() {
+    clean=$(mktemp -d)
+    trap 'rm -rf "$clean" "$package/build"' EXIT
+    cd "$clean"
+    python3 -m venv venv
+    env -u RUSTC_WORKSPACE_WRAPPER venv/bin/pip install --verbose "$package" >pip.log 2>&1 ||
+        { cat pip.log && exit 1; }
+    # The extension is built first. The program must add only its own crate.
+    if sed -n '/^ *Finished /,$p' pip.log | grep ' Compiling ' | grep -v ' Compiling manyhands v'; then
+        echo "these crates were compiled for the program again" >&2
+        exit 1
     fi
-done
-
-cd client/python
-python3 -m mypy python runtime
-MANYHANDS="$built/manyhands" python3 -m pytest "$@"
-
-package="$PWD"
-clean="$(mktemp -d)"
-trap 'rm -rf "$clean" "$package/build"' EXIT
-python3 -m venv "$clean/venv"
-CARGO="$package/cargo.sh" SETUPTOOLS_RUST_CARGO_PROFILE=dev "$clean/venv/bin/pip" install --quiet .
-cat >"$clean/first.py" <<'END'
+    grep -q '^  zstd-sys ' venv/lib/*/site-packages/manyhands-*.dist-info/licenses/*/licences.txt
+    cat >first.py <<'END'
 from manyhands import Grid
 
 
@@ -39,5 +45,16 @@ with Grid.local() as grid:
     assert list(grid.map(double, [1, 2])) == [2, 4]
 print("the installed package computes")
 END
-cd "$clean"
-env -u MANYHANDS -u PYTHONPATH venv/bin/python first.py
+    env -u MANYHANDS -u PYTHONPATH venv/bin/python first.py
+}
+
+case ${1:-} in
+--build) build ;;
+--install) install ;;
+*)
+    build
+    cd "$package"
+    python3 -m mypy python runtime setup.py
+    MANYHANDS="$built/manyhands" python3 -m pytest "$@"
+    ;;
+esac

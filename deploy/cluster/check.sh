@@ -3,6 +3,7 @@
 # conformance suite, and three coordinators behind HAProxy through restarts and failures.
 #
 #   deploy/cluster/check.sh              the tests
+#   deploy/cluster/check.sh --short      the conformance suite, the fixtures, one failover test
 #   deploy/cluster/check.sh COMMAND...   another command with the same servers, such as a benchmark
 #
 # Needs Debian's postgresql and haproxy, openssl, curl, and SeaweedFS's `weed` on the PATH.
@@ -100,11 +101,15 @@ until s3_put science '' || true; s3_put science/ready yes; do
     sleep 0.5
 done
 
-if (($# > 0)); then
+tests=(cluster)
+if [ "${1:-}" = --short ]; then
+    tests=(killed_leaders large_files released_cluster released_workflow)
+    export FAILOVER_KILLS=1
+elif (($# > 0)); then
     "$@"
     exit
 fi
 # One at a time: one of them restarts the database.
-cargo test --workspace --test e2e -- --ignored --test-threads 1 --nocapture cluster
+cargo test --workspace --test e2e -- --ignored --test-threads 1 --nocapture "${tests[@]}"
 # Last, because recovery after a crash takes time for each of its hundred databases.
 cargo test --workspace --test postgres

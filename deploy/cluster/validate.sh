@@ -4,8 +4,9 @@
 #
 # Needs haproxy, docker-compose, kubernetes-validate with PyYAML, and a debug build.
 set -euo pipefail
-cd "$(dirname "$0")"
-manyhands=$PWD/../../target/debug/manyhands
+cd "$(dirname "$0")/../.."
+manyhands=$(realpath -e "${CARGO_TARGET_DIR:-target}/debug/manyhands")
+cd deploy/cluster
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 

@@ -13,12 +13,10 @@ use manyhands_sim::liveness;
 use manyhands_sim::report::Report;
 use manyhands_sim::scenario::Scenario;
 use manyhands_sim::world::World;
+use manyhands_test_support::campaign_size;
 
 /// The seed of the snapshots.
 const SEED: u64 = 1;
-
-/// Seeds under which each fault scenario has to survive, beside that of its snapshot.
-const OTHER_SEEDS: std::ops::Range<u64> = 2..5;
 
 #[test]
 fn faults_are_survived_as_before() {
@@ -33,13 +31,13 @@ fn attacks_gain_what_they_gained_before() {
 #[test]
 fn faults_are_survived_whatever_the_seed() {
     for path in scenarios("fault") {
-        OTHER_SEEDS.for_each(|seed| drop(run(&path, seed)));
+        (SEED + 1..campaign_size(3, 5)).for_each(|seed| drop(run(&path, seed)));
     }
 }
 
 #[test]
 fn jobs_end_once_faults_stop() {
-    let summary = liveness::check_all(1..201);
+    let summary = liveness::check_all(1..campaign_size(41, 201));
     assert!(summary.violations.is_empty(), "{summary}");
 }
 
@@ -74,7 +72,7 @@ hosts = [
 #[test]
 fn a_host_looks_again_for_work_that_is_behind_the_units_of_others() {
     let scenario = Scenario::parse(BEHIND_THE_UNITS_OF_OTHERS).unwrap();
-    for seed in 1..5 {
+    for seed in 1..campaign_size(2, 5) {
         let report = World::new(&scenario, seed).and_then(World::run);
         let report = report.unwrap_or_else(|failure| panic!("seed {seed}: {failure}"));
         assert_eq!(report.units.done, 530);
@@ -142,7 +140,7 @@ fn visitors_who_leave_after_seconds_do_not_delay_a_job() {
     let workers = "{ name = 'workers', count = 8, slots = 2 }";
     let visitors = "{ name = 'visitors', count = 100, slots = 4, browser = true, \
                     join_over = '45m', lifetime = '10s' }";
-    for seed in 1..5 {
+    for seed in 1..campaign_size(2, 5) {
         let [alone, visited] = [workers, &format!("{workers}, {visitors}")].map(|hosts| {
             let job = "jobs = [{ units = 400, cost = '1m', spread = 0.3 }]";
             let text = format!("title = 'visitors'\n{job}\nhosts = [{hosts}]");

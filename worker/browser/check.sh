@@ -2,12 +2,13 @@
 # Lints the scripts, and tests the committed runtime in Chromium and Firefox against native workers.
 #
 #   check.sh [ARGUMENTS OF NODE --test]
+#   check.sh --short                       without the corpus and the test of a long unit
 #
 # Needs node, npm, chromium and firefox-esr, and the binaries that `cargo test --workspace` builds.
 # MANYHANDS and TWIN name others. With MANYHANDS_RUNTIMES, it runs a Python call too.
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
-target=$here/../../target
+target=$(realpath -m "${CARGO_TARGET_DIR:-$here/../../target}")
 export MANYHANDS=${MANYHANDS:-$target/debug/manyhands} TWIN=${TWIN:-$target/debug/manyhands-twin}
 export REPOSITORY=$here/../..
 
@@ -20,5 +21,9 @@ npm install --silent --no-package-lock --no-audit --no-fund --ignore-scripts
 npx eslint .
 npx tsc --allowJs --checkJs --strict --noEmit --target es2023 --module es2022 \
     --typeRoots none web/*.js
+if [ "${1:-}" = --short ]; then
+    export SHORT=1
+    set -- tests/{grid,released}.test.js
+fi
 (($# > 0)) || set -- tests/*.test.js
 exec node --test --test-reporter=spec --test-concurrency=1 "$@"

@@ -12,6 +12,8 @@ from manyhands import Grid
 from manyhands._private import Child, keep_compiled, run, settings
 from manyhands._runtime import cache_folder
 
+pytestmark = pytest.mark.long
+
 INTERRUPTIONS = 20
 DEADLINE_S = 300
 

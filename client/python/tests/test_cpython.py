@@ -12,6 +12,8 @@ from pathlib import Path
 
 import pytest
 
+pytestmark = pytest.mark.long
+
 INSTALLED = Path(os.__file__).parent / "test" / "test_concurrent_futures"
 FOLDER = Path(os.environ.get("MANYHANDS_EXECUTOR_TESTS", INSTALLED))
 

@@ -20,6 +20,8 @@ import manyhands
 from manyhands._runtime import runtimes
 from programs.harness import outline
 
+pytestmark = pytest.mark.long
+
 PROGRAMS = Path(__file__).parent / "programs"
 SCRIPTS = sorted({path.stem for path in PROGRAMS.glob("*.py")} - {"harness"})
 

@@ -16,6 +16,8 @@ pytest.importorskip("manyhands._native", reason="the extension is not built: cli
 
 EXAMPLES = Path(__file__).parents[3] / "examples" / "python"
 
+pytestmark = pytest.mark.long
+
 
 def test_the_notebook_runs(monkeypatch: pytest.MonkeyPatch) -> None:
     nbformat = pytest.importorskip("nbformat")

@@ -15,6 +15,8 @@ from manyhands._runtime import THIRD_PARTY, Runtime, cache_folder, files_of, pro
 if TYPE_CHECKING:
     from manyhands._native import Link
 
+pytestmark = pytest.mark.long
+
 GUEST = """
 import json
 

@@ -56,7 +56,7 @@ fn backup_that_is_killed_leaves_the_old_state_or_the_new_one() {
         fs::write(grid.path("coordinator/site/about.md"), job.to_string()).unwrap();
     };
     let mut job = 1;
-    while interrupted < 50 {
+    while interrupted < manyhands_test_support::campaign_size(10, 50) {
         job += 1;
         assert!(job < 500, "only {interrupted} backups were interrupted");
         advance(job);

@@ -42,7 +42,7 @@ const LEFT_OUT: [(&str, &str); 27] = [
         "it builds the program; `client/python/check.sh` tests the package",
     ),
     (
-        "sudo apt install ./manyhands_0.2.0-1_amd64.deb",
+        "sudo apt install ./manyhands_0.3.0-1_amd64.deb",
         "it changes the machine; `deploy/check.sh` makes the package",
     ),
     ("sha256sum --check --ignore-missing SHA256SUMS", "it is for files of a release"),

@@ -37,9 +37,9 @@ fn large() -> String {
 }
 
 fn write(grid: &Grid, text: &str) -> PathBuf {
-    for (name, program) in
-        [("copy.wasm", include_str!("copy.wat")), ("join.wasm", include_str!("join.wat"))]
-    {
+    // These tests have hundreds of units, and none needs them to take time.
+    let copy = include_str!("copy.wat").replace("200000000", "1");
+    for (name, program) in [("copy.wasm", &*copy), ("join.wasm", include_str!("join.wat"))] {
         fs::write(grid.path(name), wat::parse_str(program).unwrap()).unwrap();
     }
     for (name, content) in [("small.txt", SMALL), ("large.txt", &large()), ("job.toml", text)] {

@@ -1,12 +1,10 @@
 //! Modules that nobody would write: both counters agree on every one that returns.
 
 use manyhands_prepare::prepare;
-use manyhands_test_support::smith;
+use manyhands_test_support::{campaign_size, smith};
 use wasm_smith::Config;
 
 use crate::twins::twins_of;
-
-const SEEDS: u64 = 1_600;
 
 const GLOBALS: &str = r#"
     (global (export "a") (mut i32) (i32.const 0))
@@ -27,7 +25,8 @@ fn module(seed: u64) -> Option<Vec<u8>> {
 #[test]
 fn modules_from_a_generator() {
     let (mut prepared, mut returned, mut branching) = (0, 0, 0);
-    for seed in 0..SEEDS {
+    let hundreds = campaign_size(3, 16);
+    for seed in 0..u64::from(hundreds) * 100 {
         let Some(wasm) = module(seed) else { continue };
         // Some use what is not allowed; that is another test's matter.
         let Ok(report) = prepare(&wasm).map(|prepared| prepared.report) else { continue };
@@ -54,5 +53,8 @@ fn modules_from_a_generator() {
     }
     let counts =
         format!("{prepared} prepared, {returned} returned, {branching} of them with loops");
-    assert!(prepared >= 800 && returned >= 500 && branching >= 400, "{counts}");
+    assert!(
+        prepared >= 50 * hundreds && returned >= 500 * hundreds / 16 && branching >= 25 * hundreds,
+        "{counts}"
+    );
 }

@@ -1,5 +1,6 @@
 //! The compiler's code for this processor and the engine's interpreter agree on the whole corpus.
 
+use manyhands_test_support::campaign_size;
 use manyhands_twin::{Case, How, Machine, Table, answers, corpus};
 
 fn table<C: Iterator<Item = Case> + Send>(cases: impl Fn() -> C) -> Table {
@@ -27,11 +28,12 @@ fn programs() {
 
 #[test]
 fn every_float_instruction_along_every_route() {
-    let cases = corpus::floats("");
+    // The stride is a prime, so that it does not fall in step with the routes.
+    let cases: Vec<_> = corpus::floats("").into_iter().step_by(campaign_size(7, 1)).collect();
     let table = table(|| cases.iter().cloned());
     assert_equal(&table);
     let traps = table.count("floats", How::Trap);
-    assert!(traps > 100, "conversions of NaNs trap\n{table}");
+    assert!(traps > campaign_size(14, 100), "conversions of NaNs trap\n{table}");
     assert_eq!(table.count("floats", How::Success) + traps, cases.len(), "{table}");
 }
 
@@ -52,7 +54,7 @@ fn throwing_guests_agree(seeds: usize) {
 
 #[test]
 fn guests_that_nobody_would_write() {
-    generated_guests_agree(1_000);
+    generated_guests_agree(campaign_size(300, 1_000));
 }
 
 #[test]
@@ -61,13 +63,13 @@ fn guests_that_throw() {
 }
 
 #[test]
-#[ignore = "a long campaign, which CI runs as a step of its own"]
+#[ignore = "a long campaign: run .ci/full campaigns"]
 fn campaign_of_generated_guests() {
     generated_guests_agree(10_000);
 }
 
 #[test]
-#[ignore = "a long campaign, which CI runs as a step of its own"]
+#[ignore = "a long campaign: run .ci/full campaigns"]
 fn campaign_of_throwing_guests() {
     throwing_guests_agree(4_000);
 }

@@ -104,7 +104,7 @@ static GUESTS: LazyLock<Vec<(Guest, Answer, States)>> = LazyLock::new(|| {
     let names = ["programs/walk", "programs/mersenne-1277", "programs/collatz-200000"];
     let programs = corpus::programs().into_iter().filter(|c| names.contains(&c.name.as_str()));
     // Made guests take few steps, but keep floats in globals and in memory.
-    let made = (0..200).step_by(2).map(corpus::smith);
+    let made = (0..240).step_by(2).map(corpus::smith);
     let runs = |case: &Case| prepare(&case.wasm).is_ok_and(|p| p.report.kind == Kind::Step);
     programs
         .chain(made)

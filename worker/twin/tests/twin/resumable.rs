@@ -7,6 +7,7 @@ use manyhands_prepare::{Refusal, prepare, resumable};
 use manyhands_sandbox::{
     AppErrorKind, Control, Outcome, Program, RunReport, Sandbox, Trap, check_with_interruption, run,
 };
+use manyhands_test_support::campaign_size;
 use manyhands_twin::{Answer, Case, corpus};
 
 static SANDBOX: LazyLock<Sandbox> = LazyLock::new(|| Sandbox::new(None).unwrap());
@@ -56,7 +57,8 @@ fn suspended(seeds: u64, guest: fn(u64) -> Case) -> usize {
 
 #[test]
 fn generated_control_flow() {
-    assert_eq!(suspended(300, |seed| corpus::control_flow(10_000 + seed)), 300);
+    let seeds = campaign_size(100, 300);
+    assert_eq!(suspended(seeds, |seed| corpus::control_flow(10_000 + seed)) as u64, seeds);
 }
 
 #[test]
@@ -69,9 +71,11 @@ fn ten_thousand_generated_modules() {
 /// Odd seeds make commands that stay within their memory. Many change a table, and are refused.
 #[test]
 fn wasm_smith_commands() {
-    let plain = suspended(400, |seed| corpus::smith(2 * seed + 1));
-    let throwing = suspended(400, |seed| corpus::throwing(2 * seed + 1));
-    assert!(plain > 20 && throwing > 5, "{plain} and {throwing}");
+    let seeds = campaign_size(150, 400);
+    let plain = suspended(seeds, |seed| corpus::smith(2 * seed + 1));
+    let throwing = suspended(seeds, |seed| corpus::throwing(2 * seed + 1));
+    let (plain_min, throwing_min) = campaign_size((7, 1), (20, 5));
+    assert!(plain > plain_min && throwing > throwing_min, "{plain} and {throwing}");
 }
 
 #[test]

@@ -1,0 +1,95 @@
+"""Checks the public Rust API against a release's: api.py REVISION.
+
+cargo-semver-checks finds most breaks. It neither compares types nor looks at hidden items, so
+signatures.py does both.
+"""
+
+import os
+import re
+import shutil
+import subprocess
+import sys
+import tempfile
+from pathlib import Path
+
+from signatures import Api
+
+ROOT = Path(__file__).resolve().parents[1]
+TARGET = Path(os.environ.get("CARGO_TARGET_DIR", ROOT / "target")) / "api"
+
+STRICT = {"manyhands", "manyhands_task"}
+"""The client library and the guest SDK, for which every finding is a failure."""
+
+ADDITIONS = {
+    "constructible_struct_adds_field",
+    "constructible_struct_adds_private_field",
+    "enum_discriminants_undefined_non_unit_variant",
+    "enum_no_repr_variant_discriminant_changed",
+    "enum_struct_variant_field_added",
+    "enum_variant_added",
+    "trait_method_added",
+}
+"""The findings that a new variant, field or trait method causes. Other crates may have them."""
+
+FOR_TESTS = {"manyhands_test_support", "_native"}
+"""Crates that no other Rust code can use: fixtures, and the Python extension."""
+
+
+def document(checkout: Path, folder: Path) -> None:
+    """Writes rustdoc's JSON for each library of a checkout into `folder`."""
+    flags = "-Zunstable-options --output-format=json --document-private-items"
+    flags += " --document-hidden-items --cap-lints=allow"
+    environment = dict(os.environ, RUSTC_BOOTSTRAP="1", RUSTDOCFLAGS=flags)
+    environment["CARGO_TARGET_DIR"] = str(TARGET)
+    shutil.rmtree(TARGET / "doc", ignore_errors=True)
+    for workspace, packages in (".", "--workspace"), ("tasks", "--package=manyhands-task"):
+        # Both checkouts share the dependencies, and modification times do not tell them apart.
+        for fingerprint in TARGET.glob("debug/.fingerprint/manyhands-*"):
+            shutil.rmtree(fingerprint)
+        command = ["cargo", "doc", "--quiet", "--locked", "--lib", "--no-deps", "--all-features"]
+        subprocess.run([*command, packages], cwd=checkout / workspace, env=environment, check=True)
+    shutil.rmtree(folder, ignore_errors=True)
+    (TARGET / "doc").rename(folder)
+
+
+def document_release(revision: str) -> Path:
+    """The folder with the JSON of a revision, which is written once."""
+    folder = TARGET / f"release-{revision}"
+    if not folder.is_dir():
+        archive = subprocess.check_output(["git", "archive", revision], cwd=ROOT)
+        with tempfile.TemporaryDirectory() as checkout:
+            subprocess.run(["tar", "-x"], input=archive, cwd=checkout, check=True)
+            document(Path(checkout), folder)
+    return folder
+
+
+def semver_findings(released: Path, current: Path) -> list[str]:
+    """The reports of cargo-semver-checks that count for this crate."""
+    files = [f"--baseline-rustdoc={released}", f"--current-rustdoc={current}"]
+    command = ["cargo", "semver-checks", "--release-type=minor", "--color=never", *files]
+    ran = subprocess.run(command, cwd=ROOT, capture_output=True, text=True)
+    findings = re.findall(r"(?ms)^--- (?:failure|warning) (\w+):(.*?)(?=^--- |\Z)", ran.stdout)
+    if ran.returncode != 0 and not findings:
+        sys.exit(f"cargo-semver-checks failed for {released.stem}:\n{ran.stderr}")
+    allowed = set() if released.stem in STRICT else ADDITIONS
+    return [f"{lint}:{text}" for lint, text in findings if lint not in allowed]
+
+
+def main(revision: str) -> int:
+    """Prints the breaks of each crate, and returns the exit status."""
+    released, current = document_release(revision), TARGET / "current"
+    document(ROOT, current)
+    before, now = Api(released), Api(current)
+    status = 0
+    for crate in sorted(before.crates.keys() - FOR_TESTS):
+        breaks = now.changes_since(before, crate)
+        if crate in now.crates:
+            breaks += semver_findings(released / f"{crate}.json", current / f"{crate}.json")
+        print(f"{crate}: {len(before.items(crate))} released items, {len(breaks)} breaks")
+        print(*(f"  {it}\n" for it in breaks), sep="", end="", flush=True)
+        status |= bool(breaks)
+    return status
+
+
+if __name__ == "__main__":
+    sys.exit(main(sys.argv[1]))

@@ -1,0 +1,62 @@
+# shellcheck shell=bash
+# A cache outside the checkout. Each entry is a folder that is named after the digest of its inputs.
+#
+#   MANYHANDS_CI_CACHE       its place, by default ~/.cache/manyhands-ci
+#   MANYHANDS_CI_CACHE_MIB   the size to which `trim_cache` reduces it
+
+shopt -s inherit_errexit
+export MANYHANDS_CI_CACHE=${MANYHANDS_CI_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/manyhands-ci}
+
+# cache_entry NAME INPUT...: prints the path of an entry, and marks it as used.
+cache_entry() {
+    local digest entry
+    digest=$(printf '%s\0' "$@" | sha256sum)
+    entry=$MANYHANDS_CI_CACHE/$1-${digest:0:16}
+    mkdir -p "$entry"
+    touch "$entry"
+    echo "$entry"
+}
+
+# fill_once ENTRY COMMAND...: runs the command unless it has succeeded for this entry. The command
+# finds no folder there. It is not renamed afterwards, because environments record their own path.
+fill_once() {
+    local entry=$1
+    shift
+    [ ! -e "$entry/.complete" ] || return 0
+    rm -rf "$entry"
+    "$@"
+    touch "$entry/.complete"
+}
+
+# Removes the least recently used entries until the cache fits. It ignores other files.
+trim_cache() {
+    local entry size total=0 limit=${MANYHANDS_CI_CACHE_MIB:-16384}
+    while read -rd '' _ entry; do
+        size=$(du -sm "$entry" | cut -f 1)
+        if ((total + size > limit)); then
+            echo "removing $entry from the cache, $size MiB"
+            rm -rf "$entry"
+        else
+            total=$((total + size))
+        fi
+    done < <(find "$MANYHANDS_CI_CACHE/" -mindepth 1 -maxdepth 1 -type d -regextype posix-extended \
+        -regex '.*/[a-z-]+-[0-9a-f]{16}' -printf '%T@ %p\0' | sort -zrn)
+    echo "the cache $MANYHANDS_CI_CACHE has $total of $limit MiB"
+}
+
+# Waits until no other run uses the cache, and keeps it until this shell ends.
+lock_cache() {
+    mkdir -p "$MANYHANDS_CI_CACHE"
+    exec 9>"$MANYHANDS_CI_CACHE/lock"
+    flock --nonblock 9 || { echo "waiting for another run that uses the cache" && flock 9; }
+}
+
+# conda_environment NAME PACKAGE...: prints a prefix with these packages of conda-forge.
+conda_environment() {
+    local entry
+    entry=$(cache_entry "$@")
+    shift
+    fill_once "$entry" micromamba create -q -y -p "$entry" -c conda-forge --override-channels \
+        "$@" >&2
+    echo "$entry"
+}

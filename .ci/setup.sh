@@ -1,0 +1,87 @@
+# shellcheck shell=bash
+# What `.ci/run` and `.ci/full` share: the environment, the tools, and the checks of both tiers.
+# Sourced in the repository's root. Needs Debian 12, root, Rust, Python and micromamba.
+
+. .ci/cache.sh
+lock_cache
+trim_cache
+. .ci/steps.sh
+
+# pip, npm, micromamba and `manyhands` name their cached files after the inputs themselves.
+XDG_CACHE_HOME=$(cache_entry tools "$(date +%Y-%m)")
+export XDG_CACHE_HOME MAMBA_ROOT_PREFIX=$XDG_CACHE_HOME/mamba npm_config_cache=$XDG_CACHE_HOME/npm
+export MANYHANDS_SOURCES=${MANYHANDS_SOURCES:-$XDG_CACHE_HOME/sources}
+LIBF2C=$(cache_entry fortran "$(grep '^libf2c ' deploy/sources/pins.txt)")
+export LIBF2C
+# The WASI project's own test programs, if they are beside this checkout.
+export WASI_TESTSUITE=${WASI_TESTSUITE:-$PWD/../shared/wasi-testsuite}
+
+# Cargo names each dependency's files after its version, features and profile. So a new lock file
+# reuses the entry, and `trim_cache` bounds what accumulates.
+CARGO_TARGET_DIR=$(cache_entry target "$(rustc -vV)" "$(cc --version)")
+export CARGO_TARGET_DIR CARGO_INCREMENTAL=0 CARGO_PROFILE_DEV_DEBUG=none
+# Clippy checks our code while it is compiled for the tests, which saves a second compilation.
+export RUSTC_WORKSPACE_WRAPPER=clippy-driver CLIPPY_ARGS=-Dwarnings__CLIPPY_HACKERY__
+# Many tests wait for other processes or for timers.
+RUST_TEST_THREADS=$(($(nproc) + 1))
+export RUST_TEST_THREADS
+
+python_packages=(astropy attrs hypothesis ipykernel joblib kubernetes-validate matplotlib mpmath
+    mypy nbclient networkx numpy pandas pandas-stubs pytest scikit-learn scipy statsmodels sympy
+    tqdm uv)
+venv=$(cache_entry python "$(python3 -VV)" "$(date +%Y-%m)" "${python_packages[@]}")
+conda_packages=(actionlint docker-compose seaweedfs)
+conda=$(cache_entry servers "${conda_packages[@]}")
+
+# Cargo judges our own crates by modification times, which say nothing across checkouts.
+forget_other_checkout() {
+    [ "$(cat "$CARGO_TARGET_DIR/checkout" 2>/dev/null)" != "$PWD" ] || return 0
+    local ours='manyhands|mersenne|dedoppler|fold|kernels|observation'
+    find "$CARGO_TARGET_DIR" -regextype posix-extended -regex ".*/\.fingerprint/($ours)-[^/]*" \
+        -prune -exec rm -rf {} +
+    echo "$PWD" >"$CARGO_TARGET_DIR/checkout"
+}
+forget_other_checkout
+
+apt_install() {
+    dpkg-query -W -f '${db:Status-Abbrev}\n' "$@" 2>&1 | grep -qv '^ii' || return 0
+    apt-get update -qq
+    DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends "$@" >/dev/null
+}
+
+make_venv() {
+    python3 -m venv "$1"
+    "$1/bin/pip" install --quiet --no-compile "${@:2}"
+}
+
+unpack_libf2c() {
+    mkdir "$LIBF2C"
+    tar -xf "$(deploy/sources/fetch.sh libf2c)" -C "$LIBF2C" --strip-components=1
+}
+
+install_tools() {
+    local packages=(chromium curl f2c firefox-esr flake8 haproxy make mypy nginx-light openssl pebble
+        postgresql shellcheck systemd wasi-libc {clang,lld,llvm}-22
+        lib{clang-rt,c++,c++abi}-22-dev-wasm32)
+    command -v npm >/dev/null || packages+=(nodejs npm)
+    apt_install "${packages[@]}"
+    conda_environment servers "${conda_packages[@]}" >/dev/null
+    fill_once "$venv" make_venv "$venv" "${python_packages[@]}"
+    fill_once "$LIBF2C" unpack_libf2c
+}
+
+compile_tests() { cargo test --workspace --all-targets --locked --no-run; }
+
+# Runs a test suite, and fails if it skips a test that may-skip.txt does not list. A missing tool
+# makes tests skip, so that they are usable on any machine.
+without_skips() {
+    local log skipped
+    log=$(mktemp)
+    "$@" 2>&1 | tee "$log"
+    skipped=$(grep -E '^test .* \.\.\. ignored|^SKIPPED |^ *﹣ ' "$log" |
+        grep -vEf <(grep -v '^#' .ci/may-skip.txt) || true)
+    rm "$log"
+    [ -z "$skipped" ] || { printf 'These tests must not be skipped:\n%s\n' "$skipped" && return 1; }
+}
+
+with_tools() { PATH=$venv/bin:$conda/bin:$PATH "$@"; }

@@ -1,0 +1,92 @@
+# shellcheck shell=bash
+# Runs named steps, each in its own process group, and prints their durations. When the script ends
+# for any reason, so do all steps and their children.
+#
+#   step NAME COMMAND...         runs it now
+#   background NAME COMMAND...   starts it at the lowest priority; nothing in it may have a timeout
+#   join                         waits for the background steps, and prints their output
+
+steps_folder=$(mktemp -d)
+step_groups=() background_groups=()
+touch "$steps_folder/durations"
+
+minutes() { printf '%d:%02d' $(($1 / 60)) $(($1 % 60)); }
+
+# Runs a step's command, and records its duration even if it fails.
+timed() {
+    timed_name=$1 timed_start=$SECONDS
+    shift
+    printf '\n== %s (%s, %s free)\n' "$timed_name" "$(date +%T)" \
+        "$(df -Ph . | awk 'END { print $4 }')"
+    trap 'record_step $?' EXIT
+    trap 'exit 143' TERM
+    "$@"
+}
+
+record_step() {
+    local note=''
+    case $1 in 0) ;; 143) note=' (stopped)' ;; *) note=' (FAILED)' ;; esac
+    printf '%6s  %s%s\n' "$(minutes $((SECONDS - timed_start)))" "$timed_name" "$note" |
+        tee -a "$steps_folder/durations"
+}
+
+# Starts a step, and sets `group` to the ID of its process group.
+start_step() {
+    set -m
+    # Descriptor 9 is the lock of cache.sh, which a leftover daemon must not hold.
+    timed "$@" </dev/null 9>&- &
+    group=$!
+    set +m
+    step_groups+=("$group")
+}
+
+step() {
+    local group
+    start_step "$@"
+    wait "$group"
+}
+
+at_idle_priority() {
+    chrt --idle --pid 0 "$BASHPID"
+    "$@"
+}
+
+background() {
+    local group name=$1
+    shift
+    start_step "$name, in the background" at_idle_priority "$@" \
+        >"$steps_folder/${#background_groups[@]}.log" 2>&1
+    background_groups+=("$group")
+}
+
+join() {
+    local index status
+    for index in "${!background_groups[@]}"; do
+        status=0
+        wait "${background_groups[index]}" || status=$?
+        cat "$steps_folder/$index.log"
+        ((status == 0)) || return "$status"
+    done
+    background_groups=()
+}
+
+# Whether a process of one of the steps is alive. Orphans may stay zombies in a container.
+is_any_step_running() {
+    local IFS=,
+    ((${#step_groups[@]} > 0)) && pgrep -g "${step_groups[*]}" -r D,R,S,T >/dev/null
+}
+
+end_steps() {
+    local deadline=$((SECONDS + 10)) groups=("${step_groups[@]/#/-}")
+    # SIGTERM first, so that scripts stop the servers that they started.
+    kill -TERM -- "${groups[@]}" 2>/dev/null || true
+    while is_any_step_running && ((SECONDS < deadline)); do sleep 0.1; done
+    kill -KILL -- "${groups[@]}" 2>/dev/null || true
+    printf '\n== durations\n'
+    cat "$steps_folder/durations"
+    printf '%6s  total\n' "$(minutes "$SECONDS")"
+    rm -rf "$steps_folder"
+}
+
+trap end_steps EXIT
+trap 'exit 130' INT TERM HUP

@@ -1,0 +1,63 @@
+#!/usr/bin/env bash
+# Tests steps.sh and cache.sh.
+set -euo pipefail
+cd "$(dirname "$0")/.."
+work=$(mktemp -d)
+trap 'rm -rf "$work"' EXIT
+export work MANYHANDS_CI_CACHE=$work/cache
+
+# expect STATUS SCRIPT: runs a script that uses both files, with its output in $work/output.
+expect() {
+    local status=0
+    timeout 120 bash -euo pipefail -c ". .ci/cache.sh; . .ci/steps.sh; $2" >"$work/output" 2>&1 ||
+        status=$?
+    ((status == $1)) || { cat "$work/output"; echo "exit status $status, not $1: $2"; exit 1; }
+}
+
+failing_step_ends_background_jobs_and_their_children() {
+    mkfifo "$work/started"
+    expect 3 '
+        hold() { flock "$work/held" sh -c "echo >$work/started; sleep 1000"; }
+        fail() { read -r <"$work/started"; (exit 3); echo "ran on"; }
+        background holder hold
+        step failing fail'
+    flock --nonblock "$work/held" true
+    grep -q 'failing (FAILED)' "$work/output"
+    grep -q 'holder, in the background (stopped)' "$work/output"
+    if grep -q 'ran on' "$work/output"; then return 1; fi
+}
+
+failing_background_step_fails_the_run() {
+    expect 4 'background failing sh -c "echo cause; exit 4"; step passing true; join'
+    grep -qx cause "$work/output"
+    expect 0 'background passing true; join; step passing true'
+    grep -qE '^ +[0-9]+:[0-9]{2}  passing$' "$work/output"
+}
+
+entry_is_filled_once_for_its_inputs_and_again_after_a_failure() {
+    local fill='fill() { mkdir "$1"; echo >>"$work/fills"; $2; true; }
+        use() { entry=$(cache_entry tool "$1"); fill_once "$entry" fill "$entry" "$2"; }'
+    expect 1 "$fill; use 1 false"
+    expect 0 "$fill; use 1 true; use 1 true; use 2 true"
+    [ "$(wc -l <"$work/fills")" = 3 ]
+}
+
+cache_keeps_the_latest_entries_that_fit_and_foreign_files() {
+    rm -rf "$work/cache"
+    mkdir -p "$work/cache/notes"
+    expect 0 '
+        for age in 1 2 3; do
+            entry=$(cache_entry tool $age)
+            head -c 2M /dev/urandom >"$entry/$age"
+            touch -d "$age days ago" "$entry"
+        done
+        cache_entry tool 3
+        MANYHANDS_CI_CACHE_MIB=6 trim_cache'
+    [ "$(find "$work/cache" -type f -printf '%f\n' | sort | xargs)" = '1 3' ]
+    [ -d "$work/cache/notes" ]
+}
+
+for name in $(declare -F | cut -d ' ' -f 3 | grep -vx expect); do
+    "$name"
+    echo "$name: ok"
+done
