@@ -14,8 +14,8 @@ declare -A builders=([browser]=worker/browser/build.sh [tasks]='tasks/build.sh -
 
 # Prints the digests of the files at these paths, without documents and tests.
 digests() {
-    git ls-files -z --cached --others --exclude-standard -- "$@" \
-        ':!*.md' ':!*/tests.rs' ':!*/tests/*' | LC_ALL=C sort -zu |
+    git ls-files -z --cached --others --exclude-standard -- "$@" |
+        grep -zvE '\.md$|/tests\.rs$|/tests/|/SHA256SUMS$' | LC_ALL=C sort -zu |
         while read -rd '' file; do [ ! -f "$file" ] || printf '%s\0' "$file"; done |
         xargs -0 sha256sum
 }
@@ -41,8 +41,8 @@ stamp() {
         outputs=$(sha256sum worker/browser/web/{runtime.wasm.gz,licences.txt})
         ;;
     tasks)
-        inputs=$(digests tasks ':!tasks/posix' ':!tasks/wasm')
-        outputs=$(digests tasks/wasm ":!${stamps[tasks]}")
+        inputs=$(digests tasks | grep -vE '  tasks/(posix|wasm)/')
+        outputs=$(digests tasks/wasm)
         ;;
     esac
     printf '%s  inputs\n%s\n' "$(sha256sum <<<"$inputs" | cut -d ' ' -f 1)" "$outputs"
