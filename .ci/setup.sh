@@ -7,7 +7,8 @@ lock_cache
 trim_cache
 . .ci/steps.sh
 
-# pip, npm, micromamba and `manyhands` name their cached files after the inputs themselves.
+# pip, npm, micromamba and `manyhands` name their cached files after the inputs themselves. The month
+# in a key renews what is not pinned.
 XDG_CACHE_HOME=$(cache_entry tools "$(date +%Y-%m)")
 export XDG_CACHE_HOME MAMBA_ROOT_PREFIX=$XDG_CACHE_HOME/mamba npm_config_cache=$XDG_CACHE_HOME/npm
 export MANYHANDS_SOURCES=${MANYHANDS_SOURCES:-$XDG_CACHE_HOME/sources}

@@ -44,6 +44,8 @@ step() {
     local group
     start_step "$@"
     wait "$group"
+    # A background step that has failed ends the run here, not after all other steps.
+    ! grep -q '(FAILED)$' "$steps_folder/durations" || join
 }
 
 at_idle_priority() {

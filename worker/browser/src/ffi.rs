@@ -97,7 +97,6 @@ extern "C" fn returned(value: i32) {
 
 /// Serves an import of the guest. After -1, the guest must trap.
 #[unsafe(no_mangle)]
-#[expect(clippy::too_many_arguments, reason = "`path_open` has nine")]
 extern "C" fn call(
     import: usize,
     a: u64,
