@@ -52,7 +52,7 @@ pub(super) fn run(compiler: &Compiler, arguments: &[OsString]) -> Result<ExitCod
     if can_repeat && !corrections.is_empty() {
         run = Run::of(compiler.clang(), &corrected)?;
     }
-    if libcxx::is_missed(compiler, &String::from_utf8_lossy(&run.diagnostics)) {
+    if libcxx::is_missed(compiler, arguments, &String::from_utf8_lossy(&run.diagnostics)) {
         match libcxx::install(compiler, &[]) {
             Ok(archive) if can_repeat => {
                 corrected.extend(for_linker(&archive));
@@ -63,8 +63,8 @@ pub(super) fn run(compiler: &Compiler, arguments: &[OsString]) -> Result<ExitCod
                 run.findings.remedies.insert(remedy.to_owned());
             }
             Err(failure) => {
-                io::stderr().write_all(&run.diagnostics)?;
-                return Err(failure);
+                let remedy = format!("{}; {}", failure.message(), libcxx::offline_hint());
+                run.findings.remedies.insert(remedy);
             }
         }
     }

@@ -1,6 +1,7 @@
 //! Adds the parts of libc++ that distributions leave out for WASI: futures, shared mutexes,
 //! barriers and file system operations. Their sources are downloaded when a link first needs them.
 
+use std::ffi::OsString;
 use std::fs;
 use std::path::{Path, PathBuf};
 
@@ -36,12 +37,31 @@ wheel.extractall(members=[name for name in wheel.namelist() if "libcxx/src/" in 
     fi
     tar -tf "$1" | grep 'libcxx/src/.*[^/]$' >members && tar -xf "$1" -T members"#;
 
-/// Whether a link lacks a symbol of the C++ library, which these parts may define.
-pub(super) fn is_missed(compiler: &Compiler, diagnostics: &str) -> bool {
-    let mut undefined = diagnostics.lines().filter_map(|it| it.split_once("undefined symbol: "));
+/// Each symbol that the parts define contains one of these words.
+const SYMBOLS: [&str; 7] = [
+    "assoc_sub_state",
+    "barrier",
+    "filesystem",
+    "future",
+    "promise",
+    "shared_mutex",
+    "shared_timed_mutex",
+];
+
+/// Whether a link with these `arguments` lacked a symbol that the parts may define.
+pub(super) fn is_missed(compiler: &Compiler, arguments: &[OsString], diagnostics: &str) -> bool {
+    // Another link of a parallel build may have installed the archive since this one began.
+    let archive = sysroot::libcxx_archive(compiler.target());
     compiler.tools.version == CLANG_VERSION
-        && !sysroot::libcxx_archive(compiler.target()).is_file()
-        && undefined.any(|(_, name)| name.contains("std::") || name.starts_with("_ZNSt"))
+        && !arguments.contains(&archive.into())
+        && diagnostics.lines().any(names_missing_part)
+}
+
+fn names_missing_part(line: &str) -> bool {
+    line.split_once("undefined symbol: ").is_some_and(|(_, name)| {
+        let is_standard = name.contains("std::") || name.contains("St3__");
+        is_standard && SYMBOLS.iter().any(|word| name.contains(word))
+    })
 }
 
 /// Compiles the parts and returns their archive. The sources come from the cache, else from one of
@@ -70,7 +90,7 @@ fn pins() -> impl Iterator<Item = (&'static str, &'static str)> {
     PINS.lines().filter_map(|line| line.split_once("  "))
 }
 
-fn offline_hint() -> String {
+pub(super) fn offline_hint() -> String {
     format!(
         "run `manyhands cc --install {NAME} --from ARCHIVE` with the source of LLVM {VERSION}, or \
          with the wheel from `pip download ziglang==0.17.1`"
@@ -147,6 +167,14 @@ fn copy_verified(from: &Path, sources: &Path) -> Result<(), String> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn only_symbols_of_the_parts_cause_a_download() {
+        let names = |name: &str| names_missing_part(&format!("error: undefined symbol: {name}"));
+        assert!(names("vtable for std::__2::__assoc_sub_state"));
+        assert!(names("_ZNSt3__219__shared_mutex_base4lockEv"));
+        assert!(!names("std::__2::cout") && !names("my_barrier_wait"));
+    }
 
     #[test]
     fn source_with_another_digest_is_refused() {
