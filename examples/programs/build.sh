@@ -71,7 +71,7 @@ write_job() {
     printf '%s' "$differs" >differs
     {
         printf 'name = "%s %s"\ndescription = "%s"\n' "$name" "${version%%[+~]*}" "$about"
-        printf 'module = "grid/%s"\ncheckpoint = false\n%s\n\n[quorum]\nsize = 2\n' "$binary" "$job"
+        printf 'module = "grid/%s"\n%s\n\n[quorum]\nsize = 2\n' "$binary" "$job"
         [ -z "$(ls input)" ] || printf '\n[[input]]\nfiles = "input/*"\n'
     } >job.toml
 }

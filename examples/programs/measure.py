@@ -11,6 +11,7 @@ import re
 import resource
 import shutil
 import signal
+import statistics
 import subprocess
 import sys
 import tomllib
@@ -59,13 +60,14 @@ class Program:
             raise Refused(f"natively it ends with {ended.returncode}: {last_line(ended.stderr.decode(errors='replace'))}")
         return round(1000 * (used.ru_utime + used.ru_stime - before.ru_utime - before.ru_stime))
 
-    def in_sandbox(self, manyhands: Path) -> int:
-        """Runs it as a volunteer's machine would, and gives its CPU time in milliseconds."""
+    def in_sandbox(self, manyhands: Path) -> tuple[int, int]:
+        """Its CPU time in milliseconds as a worker runs it by default, and without checkpoints."""
         command = [str(manyhands), "check", str(self.job_file), "--json"]
         checked = subprocess.run(command, capture_output=True, text=True, timeout=2 * RUN_S_MAX, check=False)
         if checked.returncode != 0:
             raise Refused(f"`manyhands check` says: {last_line(checked.stderr)}")
-        return int(json.loads(checked.stdout)["cpu_ms"])
+        report = json.loads(checked.stdout)
+        return report["cpu_ms"], report["checkpoint"]["original_cpu_ms"]
 
     def outputs(self, folder: Path) -> dict[str, bytes]:
         """What the program printed and wrote, without what differs between any two runs."""
@@ -131,16 +133,16 @@ def size(count: int) -> str:
     return f"{count} bytes"
 
 
-def row(grid: Grid, program: Program) -> float:
-    """Prints a program's row, and gives how many times as long as natively it takes in the sandbox."""
-    rounds = [(program.natively(), program.in_sandbox(grid.manyhands)) for _ in range(ROUNDS)]
-    native, sandbox = min(native for native, _ in rounds), min(sandbox for _, sandbox in rounds)
+def row(grid: Grid, program: Program) -> tuple[float, float]:
+    """Prints a program's row, and returns its ratios with and without checkpoints."""
+    rounds = [(program.natively(), *program.in_sandbox(grid.manyhands)) for _ in range(ROUNDS)]
+    native, sandbox, plain = map(min, zip(*rounds))
     equal, outputs = on_grid(grid, program)
     said = difference(program.outputs(program.folder / "native.run"), outputs)
-    times = f"{native / 1000:.2f} s | {sandbox / 1000:.2f} s | {sandbox / native:.2f}"
+    times = f"{native / 1000:.2f} s | {sandbox / 1000:.2f} s | {sandbox / native:.2f} | {plain / native:.2f}"
     about = f"{program.job['name']} | {program.job['description']}"
     print(f"| {about} | {equal} | {said} | {times} |", flush=True)
-    return sandbox / native
+    return sandbox / native, plain / native
 
 
 def main(manyhands: Path, work: Path, names: list[str]) -> int:
@@ -149,18 +151,18 @@ def main(manyhands: Path, work: Path, names: list[str]) -> int:
     place = work / "grid"
     shutil.rmtree(place, ignore_errors=True)
     ratios = {}
-    print("| program | what it computes | equal answers | beside the native program | native | sandbox | ratio |")
-    print("|---|---|---|---|---|---|---|", flush=True)
+    print("| program | what it computes | equal answers | beside the native program | native | sandbox | ratio |", end="")
+    print(" without checkpoints |\n|---|---|---|---|---|---|---|---|", flush=True)
     with Grid(manyhands, place) as grid:
         for name in names:
             try:
                 ratios[name] = row(grid, Program(work / name))
             except (Refused, subprocess.TimeoutExpired) as error:
                 print(f"{name}: {error}", file=sys.stderr, flush=True)
-    for name, ratio in ratios.items():
+    for name, (ratio, _) in ratios.items():
         print(f"figure {name}_over_native {ratio:.2f} ratio")
-    if ratios:
-        print(f"figure programs_over_native {math.exp(sum(map(math.log, ratios.values())) / len(ratios)):.2f} ratio")
+    for name, column in zip(("programs", "programs_without_checkpoints"), zip(*ratios.values())):
+        print(f"figure {name}_over_native {statistics.geometric_mean(column):.2f} ratio")
     return 0 if len(ratios) == len(names) else 1
 
 
