@@ -29,7 +29,7 @@ browser_inputs() {
     done < <(sed -n "s|.* ($PWD/\([^)]*\)).*|\1|p" <<<"$tree" | sort -u)
     # shellcheck disable=SC2001
     sed 's| (/[^)]*)||' <<<"$tree" | LC_ALL=C sort -u
-    sed -nE '/^\[profile\.(release|browser)\]/,/^$/p' Cargo.toml | grep -v '^#'
+    sed -nE '/^\[profile\.(release|browser)[].]/,/^$/p' Cargo.toml | grep -v '^#'
     digests "${paths[@]}"
 }
 
@@ -58,7 +58,7 @@ check)
     for name in "${!stamps[@]}"; do
         text=$(stamp "$name")
         diff "${stamps[$name]}" - <<<"$text" && continue
-        echo "the binaries in ${stamps[$name]} do not match their sources: run ${builders[$name]}" >&2
+        echo "the binaries in ${stamps[$name]} are out of date: run ${builders[$name]}" >&2
         status=1
     done
     exit "$status"

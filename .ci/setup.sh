@@ -7,8 +7,8 @@ lock_cache
 trim_cache
 . .ci/steps.sh
 
-# pip, npm, micromamba and `manyhands` name their cached files after the inputs themselves. The month
-# in a key renews what is not pinned.
+# pip, npm, micromamba and `manyhands` name their cached files after the inputs themselves. The
+# month in a key renews what is not pinned.
 XDG_CACHE_HOME=$(cache_entry tools "$(date +%Y-%m)")
 export XDG_CACHE_HOME MAMBA_ROOT_PREFIX=$XDG_CACHE_HOME/mamba npm_config_cache=$XDG_CACHE_HOME/npm
 export MANYHANDS_SOURCES=${MANYHANDS_SOURCES:-$XDG_CACHE_HOME/sources}
@@ -45,7 +45,9 @@ forget_other_checkout() {
 forget_other_checkout
 
 apt_install() {
-    dpkg-query -W -f '${db:Status-Abbrev}\n' "$@" 2>&1 | grep -qv '^ii' || return 0
+    local installed
+    installed=$(dpkg-query -W -f '${db:Status-Abbrev}\n' "$@" 2>/dev/null | grep -c '^ii' || true)
+    ((installed < $#)) || return 0
     apt-get update -qq
     DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends "$@" >/dev/null
 }
@@ -61,8 +63,8 @@ unpack_libf2c() {
 }
 
 install_tools() {
-    local packages=(chromium curl f2c firefox-esr flake8 haproxy make mypy nginx-light openssl pebble
-        postgresql shellcheck systemd wasi-libc {clang,lld,llvm}-22
+    local packages=(chromium curl f2c firefox-esr flake8 haproxy make mypy nginx-light openssl
+        pebble postgresql shellcheck systemd wasi-libc {clang,lld,llvm}-22
         lib{clang-rt,c++,c++abi}-22-dev-wasm32)
     command -v npm >/dev/null || packages+=(nodejs npm)
     apt_install "${packages[@]}"

@@ -16,6 +16,7 @@ minutes() { printf '%d:%02d' $(($1 / 60)) $(($1 % 60)); }
 timed() {
     timed_name=$1 timed_start=$SECONDS
     shift
+    [ -z "${step_log:-}" ] || exec >"$step_log" 2>&1
     printf '\n== %s (%s, %s free)\n' "$timed_name" "$(date +%T)" \
         "$(df -Ph . | awk 'END { print $4 }')"
     trap 'record_step $?' EXIT
@@ -54,10 +55,9 @@ at_idle_priority() {
 }
 
 background() {
-    local group name=$1
+    local group name=$1 step_log=$steps_folder/${#background_groups[@]}.log
     shift
-    start_step "$name, in the background" at_idle_priority "$@" \
-        >"$steps_folder/${#background_groups[@]}.log" 2>&1
+    start_step "$name, in the background" at_idle_priority "$@"
     background_groups+=("$group")
 }
 
@@ -67,6 +67,7 @@ join() {
         status=0
         wait "${background_groups[index]}" || status=$?
         cat "$steps_folder/$index.log"
+        rm "$steps_folder/$index.log"
         ((status == 0)) || return "$status"
     done
     background_groups=()
@@ -84,6 +85,8 @@ end_steps() {
     kill -TERM -- "${groups[@]}" 2>/dev/null || true
     while is_any_step_running && ((SECONDS < deadline)); do sleep 0.1; done
     kill -KILL -- "${groups[@]}" 2>/dev/null || true
+    # `join` has removed the logs that it printed.
+    grep -l '(FAILED)$' "$steps_folder"/*.log 2>/dev/null | xargs -r cat || true
     printf '\n== durations\n'
     cat "$steps_folder/durations"
     printf '%6s  total\n' "$(minutes "$SECONDS")"

@@ -29,6 +29,9 @@ failing_step_ends_background_jobs_and_their_children() {
 
 failing_background_step_fails_the_run() {
     expect 4 'background failing sh -c "echo cause; exit 4"; step passing true; join'
+    [ "$(grep -cx cause "$work/output")" = 1 ]
+    # Its output is printed even if another step fails first.
+    expect 5 'background failing sh -c "echo cause; exit 4"; wait; step other sh -c "exit 5"'
     grep -qx cause "$work/output"
     expect 0 'background passing true; join; step passing true'
     grep -qE '^ +[0-9]+:[0-9]{2}  passing$' "$work/output"

@@ -80,8 +80,8 @@ SOURCE_DATE_EPOCH=$(git log -1 --format=%ct)
 export SOURCE_DATE_EPOCH
 
 # Builds the program and the Python extension module for a processor, without symbols, and prints
-# their folder. One build shares the dependencies. A panic must unwind, because slots catch them. The
-# extension uses the stable ABI, so it needs no Python for that processor.
+# their folder. One build shares the dependencies. A panic must unwind, because slots catch them.
+# The extension uses the stable ABI, so it needs no Python for that processor.
 build() {
     CARGO_PROFILE_RELEASE_STRIP=true PYO3_BUILD_EXTENSION_MODULE=1 PYO3_NO_PYTHON=1 \
         cargo zigbuild --release --locked -p manyhands -p manyhands-python \

@@ -24,7 +24,7 @@ jobs:
         run: |
           {
               echo run
-              if [[ $GITHUB_EVENT_NAME =~ schedule|workflow_dispatch || $GITHUB_REF_TYPE = tag ]]; then
+              if [[ $GITHUB_EVENT_NAME =~ schedule|dispatch || $GITHUB_REF_TYPE = tag ]]; then
                   .ci/full --list | sed 's/^/full /'
               fi
               [ "$GITHUB_REF_TYPE" != tag ] || echo full release

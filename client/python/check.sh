@@ -28,7 +28,7 @@ install() {
     env -u RUSTC_WORKSPACE_WRAPPER venv/bin/pip install --verbose "$package" >pip.log 2>&1 ||
         { cat pip.log && exit 1; }
     # The extension is built first. The program must add only its own crate.
-    if sed -n '/^ *Finished /,$p' pip.log | grep ' Compiling ' | grep -v ' Compiling manyhands v'; then
+    if sed -n '/^ *Finished /,$p' pip.log | grep -P ' Compiling (?!manyhands v)'; then
         echo "these crates were compiled for the program again" >&2
         exit 1
     fi

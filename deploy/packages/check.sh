@@ -18,8 +18,8 @@ minisign -GW -p "$work/public" -s "$work/secret" >/dev/null
 mkdir "$work/runtimes"
 touch "$work"/runtimes/manyhands_runtime{,_numpy}-0-py3-none-any.whl
 LEVEL=0 PACKING=1 deploy/release.sh --binary "$work/manyhands" --extension "$work/manyhands" \
-    --runtimes "$work/runtimes" --out "$work/out" --key "$work/secret" "$(uname -m)" > "$work/said" 2>&1 \
-    || { cat "$work/said"; exit 1; }
+    --runtimes "$work/runtimes" --out "$work/out" --key "$work/secret" "$(uname -m)" \
+    > "$work/said" 2>&1 || { cat "$work/said"; exit 1; }
 
 cd "$work/out"
 sha256sum --check --quiet SHA256SUMS

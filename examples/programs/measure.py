@@ -136,7 +136,7 @@ def size(count: int) -> str:
 def row(grid: Grid, program: Program) -> tuple[float, float]:
     """Prints a program's row, and returns its ratios with and without checkpoints."""
     rounds = [(program.natively(), *program.in_sandbox(grid.manyhands)) for _ in range(ROUNDS)]
-    native, sandbox, plain = map(min, zip(*rounds))
+    native, sandbox, plain = (min(times) for times in zip(*rounds))
     equal, outputs = on_grid(grid, program)
     said = difference(program.outputs(program.folder / "native.run"), outputs)
     times = f"{native / 1000:.2f} s | {sandbox / 1000:.2f} s | {sandbox / native:.2f} | {plain / native:.2f}"

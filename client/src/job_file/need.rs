@@ -69,8 +69,9 @@ mod tests {
     #[test]
     fn the_examples_are_content_with_the_first_profile() {
         let examples = Path::new(env!("CARGO_MANIFEST_DIR")).join("../examples");
-        for example in ["mersenne", "dedoppler"] {
-            assert_eq!(profile(&examples.join(example).join("job.toml")), 2, "{example}");
+        for job in ["mersenne/job.toml", "dedoppler/job.toml", "../worker/tests/guests/graphs.toml"]
+        {
+            assert_eq!(profile(&examples.join(job)), 2, "{job}");
         }
     }
 

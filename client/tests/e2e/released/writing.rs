@@ -19,8 +19,8 @@ use crate::grid::{Grid, JobNumber, files};
 /// With ada as many as it takes to outvote the liars, who answer first.
 const OTHERS: [&str; 2] = ["grace", "emmy"];
 
-/// Steps of each unit of the open job. The coordinator goes away while the worker computes both long
-/// ones, and the worker is stopped when it has finished one of them.
+/// Steps of each unit of the open job. The coordinator goes away while the worker computes both
+/// long ones, and the worker is stopped when it has finished one of them.
 const STEPS: [usize; 5] = [1, 200, 2, 450, 3];
 
 /// More steps than anybody waits for.
