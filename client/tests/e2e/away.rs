@@ -42,7 +42,8 @@ fn what_a_worker_chose_itself_counts_when_a_coordinator_is_back() {
     let total = units["total"].as_u64().unwrap();
     let own_choice = (0..total).find(|unit| is_own_choice(&grid, job, *unit));
     assert!(own_choice.is_some(), "nothing that was chosen was granted");
-    assert_eq!(grid.paid(job), grid.receipt(job)["replicas"]["valid"]);
+    // A late replica may be validated between the two queries.
+    grid.wait_until(|grid| grid.paid(job) == grid.receipt(job)["replicas"]["valid"]);
 }
 
 /// Whether ada was told of credit: a worker that earned none chooses nothing.

@@ -27,6 +27,10 @@ fn two_projects_get_the_machines_time_by_their_shares() {
     let mut machine = Machine::start(&primes, &[("primes", &primes, 3), ("stars", &stars, 1)]);
     // Until both programs are compiled, one project has the machine to itself.
     primes.wait_until(|_| machine.computed_ms().iter().all(|ms| *ms > 0));
+    // Then the other catches up, which it has done when both get turns again.
+    let compiled = machine.computed_ms();
+    let has_turns = |(now, before): (&u64, &u64)| *now >= before + COMPUTED_MS / 20;
+    primes.wait_until(|_| machine.computed_ms().iter().zip(&compiled).all(has_turns));
     let start = machine.computed_ms();
     let since_start = || [0, 1].map(|project| machine.computed_ms()[project] - start[project]);
     primes.wait_until(|_| since_start().iter().sum::<u64>() >= COMPUTED_MS);
