@@ -5,11 +5,12 @@ use std::fs::{self, File};
 use std::num::NonZero;
 use std::path::{Path, PathBuf};
 use std::process::{Command, ExitCode, Stdio};
-use std::{env, thread};
+use std::{env, io, thread};
 
 use manyhands::cc::environment::Variable;
 use manyhands::cc::library::{LIBRARIES, Library, Store};
 use manyhands::cc::staging::create_once;
+use manyhands::cc::sysroot::SysrootError;
 
 use super::compiler::Compiler;
 use super::download::{self, FILE_BYTES_MAX, has_digest, read_verified};
@@ -41,6 +42,7 @@ pub(super) fn install(
     for library in libraries {
         let Library { name, version, .. } = library;
         let fill = |staging: &Path| {
+            check_unquoted(store.folder())?;
             let archive = match archives.as_slice() {
                 [] => download_any(library, staging, terminal)?,
                 archives => read_matching(library, archives)?,
@@ -48,10 +50,22 @@ pub(super) fn install(
             terminal.note(&format!("building {name} {version}"));
             build(library, &archive, store, variables, staging)
         };
-        let prefix = create_once(store.prefix(library), |_, error| error.into(), fill)?;
+        let prefix = create_once(store.prefix(library), cannot_write, fill)?;
         terminal.note(&format!("{name} {version} is installed in {}", prefix.display()));
     }
     Ok(ExitCode::SUCCESS)
+}
+
+pub(super) fn cannot_write(path: &Path, source: io::Error) -> Failure {
+    SysrootError::Write { path: path.into(), source }.into()
+}
+
+/// The libraries' Makefiles do not quote paths, so `make install` would remove other files.
+fn check_unquoted(folder: &Path) -> Result<(), Failure> {
+    let is_special = |it: &char| it.is_whitespace() || "\"'`$&|;<>()*?#\\".contains(*it);
+    let Some(found) = folder.to_string_lossy().chars().find(is_special) else { return Ok(()) };
+    let problem = format!("cannot build in {}: make cannot handle {found:?}", folder.display());
+    Err(Failure::bad_input(problem).hint("set XDG_CACHE_HOME to a path without that character"))
 }
 
 /// What the arguments of `--install` ask for.
@@ -179,6 +193,13 @@ mod tests {
         let archive = tempfile::NamedTempFile::new().unwrap();
         let failure = read_matching(&LIBRARIES[0], &[archive.path()]).unwrap_err();
         assert!(failure.message().contains("SHA-256 of zlib"), "{failure:?}");
+    }
+
+    #[test]
+    fn folder_that_a_shell_would_split_or_expand_is_refused() {
+        let is_accepted = |path: &str| check_unquoted(Path::new(path)).is_ok();
+        assert!(is_accepted("/home/józef.k-2@lab/.cache"));
+        assert_eq!(["/my cache", "/a;b", "/a*", "/a#b", "/$a"].map(is_accepted), [false; 5]);
     }
 
     #[test]

@@ -10,6 +10,7 @@ use manyhands::cc::sysroot;
 
 use super::compiler::Compiler;
 use super::download::{download, read_verified, shell};
+use super::install::cannot_write;
 use crate::failure::Failure;
 use crate::terminal::Terminal;
 
@@ -73,6 +74,10 @@ pub(super) fn install(compiler: &Compiler, supplied: &[&Path]) -> Result<PathBuf
         return Err(Failure::failed(problem));
     }
     let folder = sysroot::cache()?.join(format!("libcxx-{VERSION}"));
+    let read = |(sha256, file)| read_verified(&folder.join("libcxx").join(file), sha256);
+    if folder.is_dir() && !pins().all(|pin| read(pin).is_some()) {
+        fs::remove_dir_all(&folder).map_err(|error| cannot_write(&folder, error))?;
+    }
     let fill = |staging: &Path| {
         let sources = staging.join("sources");
         match supplied {
@@ -81,7 +86,7 @@ pub(super) fn install(compiler: &Compiler, supplied: &[&Path]) -> Result<PathBuf
         }
         Ok::<_, Failure>(sources)
     };
-    let sources = create_once(folder, |_, error| error.into(), fill)?;
+    let sources = create_once(folder, cannot_write, fill)?;
     Ok(sysroot::compile_libcxx(&compiler.tools, compiler.target(), &sources)?)
 }
 
