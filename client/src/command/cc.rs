@@ -9,6 +9,7 @@ mod download;
 mod install;
 mod journal;
 mod libcxx;
+mod overrides;
 mod setup;
 mod trial;
 

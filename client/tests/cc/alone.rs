@@ -20,7 +20,7 @@ pub(crate) fn every_library_function_works_alone() -> Result<(), String> {
     folder.write("alone.h", HEADER);
     folder.manyhands("cc -fno-builtin -c -x c-header alone.h -o alone.pch");
     let functions = functions(&folder)?;
-    assert!(functions["atol"] && functions["strtol"] && !functions["rand"], "{functions:?}");
+    assert!(functions["strtod"] && !functions["rand"], "{functions:?}");
     let calls = calls();
     let is_public = |name: &&String| !name.starts_with('_') && !name.starts_with("manyhands_");
     let public: BTreeSet<&str> = functions.keys().filter(is_public).map(String::as_str).collect();
@@ -28,8 +28,9 @@ pub(crate) fn every_library_function_works_alone() -> Result<(), String> {
     let unmatched: Vec<_> = public.symmetric_difference(&listed).collect();
     assert!(unmatched.is_empty(), "only in the library, or only in alone.txt: {unmatched:?}");
 
-    // The short run has the functions that can depend on what the linker wraps.
-    let names = functions.iter().filter(|(_, wraps)| campaign_size(**wraps, true));
+    // The short run has the functions that can depend on what the linker wraps, and the parsers.
+    let is_short = |name: &str| name == "atol" || name.starts_with("strto");
+    let names = functions.iter().filter(|(it, wraps)| campaign_size(**wraps || is_short(it), true));
     let (queue, failures) = (Mutex::new(names.map(|(name, _)| name)), Mutex::new(Vec::new()));
     let next = || queue.lock().unwrap().next();
     let work = || {

@@ -5,6 +5,7 @@
 
 mod alone;
 mod builds;
+mod overrides;
 mod sources;
 
 use std::fs;
@@ -24,6 +25,8 @@ use crate::builds::{
 fn main() -> ExitCode {
     manyhands_test_support::run_trials!(
         alone::every_library_function_works_alone,
+        overrides::own_definition_is_called_directly,
+        overrides::own_wrapper_replaces_ours_with_a_warning,
         sources::libcxx_is_needed_only_by_programs_that_use_it,
         sources::geng_example_lists_every_graph_once,
         a_c_program,

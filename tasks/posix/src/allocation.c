@@ -15,20 +15,20 @@ static void *refused(void) {
 }
 
 void *__real_malloc(size_t size);
-void *__wrap_malloc(size_t size) {
+OURS void *__wrap_malloc(size_t size) {
     void *memory = __real_malloc(size);
     return memory != NULL || size == 0 ? memory : refused();
 }
 
 void *__real_calloc(size_t count, size_t size);
-void *__wrap_calloc(size_t count, size_t size) {
+OURS void *__wrap_calloc(size_t count, size_t size) {
     void *memory = __real_calloc(count, size);
     return memory != NULL || count == 0 || size == 0 ? memory : refused();
 }
 
 /* Like glibc, a size of 0 frees the memory. */
 void *__real_realloc(void *old, size_t size);
-void *__wrap_realloc(void *old, size_t size) {
+OURS void *__wrap_realloc(void *old, size_t size) {
     if (old != NULL && size == 0) return free(old), NULL;
     void *memory = __real_realloc(old, size);
     return memory != NULL || size == 0 ? memory : refused();

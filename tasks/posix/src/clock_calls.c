@@ -43,7 +43,7 @@ static clockid_t wasi_clock(clockid_t clock) {
 
 __typeof__(clock_gettime) __real_clock_gettime, __real_clock_getres;
 
-int __wrap_clock_gettime(clockid_t clock, struct timespec *into) {
+OURS int __wrap_clock_gettime(clockid_t clock, struct timespec *into) {
     if (clock == CLOCK_PROCESS_CPUTIME_ID || clock == CLOCK_THREAD_CPUTIME_ID) {
         long long used = manyhands_cpu_time_ns();
         *into = (struct timespec){used / SECOND, used % SECOND};
@@ -51,7 +51,7 @@ int __wrap_clock_gettime(clockid_t clock, struct timespec *into) {
     }
     return wasi_clock(clock) == 0 ? refuse(EINVAL) : __real_clock_gettime(wasi_clock(clock), into);
 }
-int __wrap_clock_getres(clockid_t clock, struct timespec *into) {
+OURS int __wrap_clock_getres(clockid_t clock, struct timespec *into) {
     if (wasi_clock(clock) == 0) return refuse(EINVAL);
     return into == NULL ? 0 : __real_clock_getres(wasi_clock(clock), into);
 }

@@ -54,15 +54,15 @@ static FILE *positioned(FILE *stream, const char *mode) {
     errno = saved;
     return stream;
 }
-FILE *__wrap_fopen(const char *path, const char *mode) {
+OURS FILE *__wrap_fopen(const char *path, const char *mode) {
     return positioned(__real_fopen(path, mode), mode);
 }
-FILE *__wrap_freopen(const char *path, const char *mode, FILE *stream) {
+OURS FILE *__wrap_freopen(const char *path, const char *mode, FILE *stream) {
     return positioned(__real_freopen(path, mode, stream), mode);
 }
 
 /* glibc checks the descriptor and its access mode; musl does not. */
-FILE *__wrap_fdopen(int number, const char *mode) {
+OURS FILE *__wrap_fdopen(int number, const char *mode) {
     struct open_file *file = file_of(number);
     if (file == NULL) return refuse_pointer(EBADF);
     int needed = strchr(mode, '+') != NULL ? O_RDWR : mode[0] == 'r' ? O_RDONLY : O_WRONLY;

@@ -59,7 +59,7 @@ static int complete(struct stat *status) {
     return 0;
 }
 
-int __wrap_fstat(int descriptor, struct stat *status) {
+OURS int __wrap_fstat(int descriptor, struct stat *status) {
     return __real_fstat(descriptor, status) != 0 ? -1 : complete(status);
 }
 int __wrap___wasilibc_nocwd_fstatat(int at, const char *path, struct stat *status, int flags) {

@@ -2,10 +2,12 @@
 #include <errno.h>
 #include <stdint.h>
 
+#include "ours.h"
+
 enum { WASM_PAGE = 65536 };
 
 void *__real_sbrk(intptr_t);
-void *__wrap_sbrk(intptr_t increment) {
+OURS void *__wrap_sbrk(intptr_t increment) {
     /* Bytes between the break and `end`, which was the end of memory after the last call. */
     static uintptr_t spare, end;
     if (end != (uintptr_t)__real_sbrk(0)) spare = 0, end = (uintptr_t)__real_sbrk(0);

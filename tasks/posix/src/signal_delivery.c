@@ -68,7 +68,7 @@ int manyhands_send_signal(int number, int code) {
 OURS int raise(int number) { return manyhands_send_signal(number, SI_TKILL); }
 
 _Noreturn void __real_abort(void);
-_Noreturn void __wrap_abort(void) {
+OURS _Noreturn void __wrap_abort(void) {
     signals.blocked &= ~BIT(SIGABRT);
     if (signals.send != NULL && signals.actions[SIGABRT].sa_handler != SIG_DFL) {
         signals.send(SIGABRT, SI_TKILL);

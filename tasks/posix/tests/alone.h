@@ -12,6 +12,7 @@
 #include <getopt.h>
 #include <grp.h>
 #include <ifaddrs.h>
+#include <inttypes.h>
 #include <locale.h>
 #include <malloc.h>
 #include <math.h>

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 use std::ffi::OsString;
-use std::io::{self, BufRead as _, BufReader, IsTerminal as _, Read as _, Write as _};
+use std::io::{self, BufRead as _, BufReader, IsTerminal as _, Read as _, Seek as _, Write as _};
 use std::path::{Path, PathBuf};
 use std::process::{Command, ExitCode, ExitStatus, Stdio};
 use std::{env, fs};
@@ -15,6 +15,7 @@ use manyhands::cc::dialect::{self, is_feature_test};
 
 use super::compiler::{Compiler, for_linker};
 use super::journal::Entry;
+use super::overrides::{self, Intercepted, Trace};
 use super::{build, libcxx};
 use crate::failure::Failure;
 use crate::terminal::Terminal;
@@ -39,24 +40,31 @@ struct Run {
     findings: Findings,
     /// Its standard error, held back because a second run may replace it.
     diagnostics: Vec<u8>,
+    /// Its standard output, if it linked a program.
+    trace: Trace,
 }
 
 /// Runs clang with `arguments`, and returns its exit status.
 pub(super) fn run(compiler: &Compiler, arguments: &[OsString]) -> Result<ExitCode, Failure> {
     // Standard input cannot be read twice.
     let can_repeat = !arguments.iter().any(|it| it == "-");
-    let mut run = Run::of(compiler.clang(), arguments)?;
+    let intercepted = Intercepted::of(arguments, compiler.target().sysroot)?;
+    let attempt = |arguments: &[OsString]| match &intercepted {
+        Some(intercepted) => Run::traced(compiler.clang(), arguments, intercepted),
+        None => Run::of(compiler.clang(), arguments),
+    };
+    let mut run = attempt(arguments)?;
     let scratch = tempfile::tempdir()?;
     let corrections = corrections(&run.findings, scratch.path())?;
     let mut corrected = [&corrections, arguments].concat();
     if can_repeat && !corrections.is_empty() {
-        run = Run::of(compiler.clang(), &corrected)?;
+        run = attempt(&corrected)?;
     }
     if libcxx::is_missed(compiler, arguments, &String::from_utf8_lossy(&run.diagnostics)) {
         match libcxx::install(compiler, &[]) {
             Ok(archive) if can_repeat => {
                 corrected.extend(for_linker(&archive));
-                run = Run::of(compiler.clang(), &corrected)?;
+                run = attempt(&corrected)?;
             }
             Ok(_) => {
                 let remedy = "missing parts of libc++ are now installed: run the command again";
@@ -68,6 +76,16 @@ pub(super) fn run(compiler: &Compiler, arguments: &[OsString]) -> Result<ExitCod
             }
         }
     }
+    match intercepted.as_ref().and_then(|it| it.without(&run.trace.defined, &corrected)) {
+        Some(unwrapped) if can_repeat => run = attempt(&unwrapped)?,
+        Some(_) => {
+            let warning = "a program from standard input cannot replace functions of the C library";
+            run.findings.warnings.insert(warning.to_owned());
+        }
+        None => {}
+    }
+    run.findings.warnings.extend(overrides::warnings(&run.trace.defined));
+    io::stdout().write_all(&run.trace.rest)?;
     io::stderr().write_all(&run.diagnostics)?;
     run.advise(is_feature_test(arguments));
     if run.findings.errors.is_empty() || !run.status.success() {
@@ -110,6 +128,15 @@ impl Run {
         Entry::Compiled(has_succeeded || is_feature_test).record();
     }
 
+    fn traced(mut clang: Command, arguments: &[OsString], names: &Intercepted) -> io::Result<Self> {
+        let (mut file, mut output) = (tempfile::tempfile()?, Vec::new());
+        clang.args(names.trace_options()).stdout(file.try_clone()?);
+        let run = Self::of(clang, arguments)?;
+        file.rewind()?;
+        file.read_to_end(&mut output)?;
+        Ok(Self { trace: names.read(&output), ..run })
+    }
+
     fn of(mut clang: Command, arguments: &[OsString]) -> io::Result<Self> {
         clang.args(["--start-no-unused-arguments", "-fdiagnostics-parseable-fixits"]);
         let is_plain =
@@ -132,7 +159,7 @@ impl Run {
                 io::stderr().write_all(&std::mem::take(&mut diagnostics))?;
             }
         }
-        Ok(Self { status: child.wait()?, findings, diagnostics })
+        Ok(Self { status: child.wait()?, findings, diagnostics, trace: Trace::default() })
     }
 }
 

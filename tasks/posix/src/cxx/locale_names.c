@@ -18,7 +18,7 @@ static int is_national_locale(const char *name) {
     return (language == 2 || language == 3) && name[language] == '_';
 }
 
-locale_t __wrap_newlocale(int categories, const char *name, locale_t base) {
+OURS locale_t __wrap_newlocale(int categories, const char *name, locale_t base) {
     if (name == NULL) return refuse_pointer(EINVAL);
     if (is_national_locale(name)) {
         STUB("newlocale: a national locale formats, parses and sorts like the C locale");

@@ -3,7 +3,7 @@
 
 char *__real_strerror(int);
 
-char *__wrap_strerror(int error) {
+OURS char *__wrap_strerror(int error) {
     switch (error) {
     case 0: return "Success";
     case EADDRINUSE: return "Address already in use";

@@ -10,7 +10,7 @@ static int is_c_locale(const char *name) {
     return strcmp(name, "POSIX") == 0 || (name[0] == 'C' && strchr(".;", name[1]) != NULL);
 }
 
-char *__wrap_setlocale(int category, const char *name) {
+OURS char *__wrap_setlocale(int category, const char *name) {
     char *result = __real_setlocale(category, name);
     if (name != NULL && result != NULL && category != LC_CTYPE && !is_c_locale(result)) {
         STUB("setlocale: numbers, dates and collation stay those of the C locale");

@@ -263,7 +263,7 @@ static int print(struct output *out, const char *format, va_list given) {
 }
 
 /* All of musl's narrow printf functions call vfprintf. */
-int __wrap_vfprintf(FILE *stream, const char *format, va_list arguments) {
+OURS int __wrap_vfprintf(FILE *stream, const char *format, va_list arguments) {
     char buffer[BUFFER_SIZE];
     return print(&(struct output){.stream = stream, .buffer = buffer}, format, arguments);
 }

@@ -11,7 +11,7 @@ LOADS_REAL(fflush);
 static int has_unread_input(FILE *stream) { return stream != NULL && __freadahead(stream) > 0; }
 
 /* `fflush(stdin)` keeps the buffered input if the stream cannot seek back to it. */
-int __wrap_fflush(FILE *stream) {
+OURS int __wrap_fflush(FILE *stream) {
     int error = errno;
     if (has_unread_input(stream) && ftello(stream) < 0) return errno = error, 0;
     return __real_fflush(stream);

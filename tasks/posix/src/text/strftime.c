@@ -31,7 +31,7 @@ static size_t format_field(char *field, const char *directive, size_t length, co
     return size;
 }
 
-size_t __wrap_strftime(char *text, size_t capacity, const char *format, const struct tm *tm) {
+OURS size_t __wrap_strftime(char *text, size_t capacity, const char *format, const struct tm *tm) {
     size_t used = 0;
     while (*format != '\0') {
         char field[LONGEST_FIELD] = {*format};
