@@ -1,12 +1,14 @@
 //! Downloads third-party sources: from an address, or by name through apt or pip.
 
-use std::fs;
 use std::path::Path;
 use std::process::{Command, Stdio};
+use std::{fs, io};
 
 use data_encoding::HEXLOWER;
+use manyhands::cc::sysroot::SysrootError;
 use sha2::{Digest as _, Sha256};
 
+use crate::failure::Failure;
 use crate::update::mirror::Mirror;
 
 const SCRIPT: &str = include_str!("../../../../deploy/sources/download.sh");
@@ -24,6 +26,10 @@ pub(super) fn download(origin: &str, folder: &Path) -> Result<(), String> {
     let bytes = Mirror::new(site, None).read(file, FILE_BYTES_MAX).map_err(|it| it.to_string())?;
     let written = fs::create_dir_all(folder).and_then(|()| fs::write(folder.join(file), bytes));
     written.map_err(|error| format!("cannot write to {}: {error}", folder.display()))
+}
+
+pub(super) fn cannot_write(path: &Path, source: io::Error) -> Failure {
+    SysrootError::Write { path: path.into(), source }.into()
 }
 
 /// Runs a shell script in `folder`. The error is the last line of its standard error.

@@ -5,15 +5,14 @@ use std::fs::{self, File};
 use std::num::NonZero;
 use std::path::{Path, PathBuf};
 use std::process::{Command, ExitCode, Stdio};
-use std::{env, io, thread};
+use std::{env, thread};
 
 use manyhands::cc::environment::Variable;
 use manyhands::cc::library::{LIBRARIES, Library, Store};
 use manyhands::cc::staging::create_once;
-use manyhands::cc::sysroot::SysrootError;
 
 use super::compiler::Compiler;
-use super::download::{self, FILE_BYTES_MAX, has_digest, read_verified};
+use super::download::{self, FILE_BYTES_MAX, cannot_write, has_digest, read_verified};
 use super::libcxx;
 use crate::failure::Failure;
 use crate::terminal::Terminal;
@@ -54,10 +53,6 @@ pub(super) fn install(
         terminal.note(&format!("{name} {version} is installed in {}", prefix.display()));
     }
     Ok(ExitCode::SUCCESS)
-}
-
-pub(super) fn cannot_write(path: &Path, source: io::Error) -> Failure {
-    SysrootError::Write { path: path.into(), source }.into()
 }
 
 /// The libraries' Makefiles do not quote paths, so `make install` would remove other files.

@@ -9,8 +9,7 @@ use manyhands::cc::staging::create_once;
 use manyhands::cc::sysroot;
 
 use super::compiler::Compiler;
-use super::download::{download, read_verified, shell};
-use super::install::cannot_write;
+use super::download::{cannot_write, download, read_verified, shell};
 use crate::failure::Failure;
 use crate::terminal::Terminal;
 
