@@ -73,7 +73,8 @@ const DEFINITIONS: [&str; 8] = [
 pub(super) const FIRST: [&str; 2] = ["include/x86", "include/cxx"];
 
 /// The sysroot's response file with a `--wrap` option for each function that we intercept.
-pub(super) const WRAPPERS: &str = "wrappers.rsp";
+#[doc(hidden)]
+pub const WRAPPERS: &str = "wrappers.rsp";
 
 /// Ours comes before the C library, so that what is in both is ours: see `tasks/posix`.
 const LIBRARIES: [&str; 6] = [

@@ -9,6 +9,8 @@ use std::ffi::OsString;
 use std::path::Path;
 use std::{fs, io};
 
+use manyhands::cc::arguments::WRAPPERS;
+
 const WRAP: &str = "-Wl,--wrap=";
 
 /// The starts of the names of the archives that make up our C library.
@@ -37,7 +39,7 @@ pub(super) struct Trace {
 impl Intercepted {
     /// `None` unless `arguments` link a program with the libraries of `sysroot`.
     pub(super) fn of(arguments: &[OsString], sysroot: &Path) -> io::Result<Option<Self>> {
-        let path = sysroot.join("wrappers.rsp");
+        let path = sysroot.join(WRAPPERS);
         let mut argument = OsString::from("@");
         argument.push(&path);
         if !arguments.contains(&argument) {
