@@ -8,7 +8,9 @@ import random
 from contextlib import redirect_stdout
 from functools import cache, lru_cache, partial
 
+import mpmath
 from harness import expect, grid, pool, warned
+from mpmath import iv, mp
 
 CALLS = 0
 SEEN = []
@@ -16,6 +18,8 @@ HOLDER = {"seen": SEEN}
 NUMBERS = itertools.count()
 LARGE = list(range(20_000))
 MODEL = None
+CONTEXT = decimal.getcontext()
+iv.dps = 25
 
 
 class Herd:
@@ -59,6 +63,14 @@ def change_interpreter(number):
     os.environ["SET_BY_CALL"] = "1"
     os.chdir("/")
     return before
+
+
+def change_through_aliases(number):
+    was_inexact = bool(CONTEXT.flags[decimal.Inexact])
+    CONTEXT.prec += number
+    mp.dps += number
+    iv.dps += number
+    return was_inexact, [str(kind(1) / 3) for kind in (decimal.Decimal, mpmath.mpf, mpmath.iv.mpf)]
 
 
 def load(size):
@@ -134,6 +146,7 @@ if __name__ == "__main__":
     )
     compare(change_large, "changed LARGE")
     compare(change_interpreter)
+    compare(change_through_aliases)
     with warned("MODEL holds an iterator"), grid(initializer=start_stream) as there:
         there.submit(take, 0).result()
     compare(use_caches, "cached result of get_generator", "cached result of get_buffer")

@@ -24,6 +24,9 @@ CREATED: List[Any] = []
 
 MODULES: Dict[str, types.ModuleType] = {}
 
+LIBRARY_OBJECTS: Dict[int, Any] = {}
+"""Objects that belong to a library, by id. A variable may refer to one, but does not own it."""
+
 
 class CannotRebuild(Exception):
     """The function or an argument cannot be restored in the sandbox."""
@@ -48,6 +51,7 @@ def resolve(module: str, path: str = "") -> Any:
         if not hasattr(found, name):
             raise CannotRebuild(f"{module} has no {path} in the sandbox, where its version differs")
         found = getattr(found, name)
+    LIBRARY_OBJECTS[id(found)] = found
     return found
 
 

@@ -87,6 +87,7 @@ class Guest:
 
     def take_baseline(self) -> None:
         """Takes the current state as the one that every call starts from."""
+        definitions.LIBRARY_OBJECTS.update((id(it), it) for it in settings.contexts())
         self.state, self.baseline = State(definitions.CREATED), settings.Baseline()
         self.caches = Caches(objects.CACHED)
         self.environment.remember()

@@ -48,10 +48,10 @@ def apply_numpy(module: Any, options: Dict[str, Any]) -> None:
     module.set_printoptions(**options["print"])
 
 
-def apply_mpmath(module: Any, options: Dict[str, Any]) -> None:
-    """The working precision."""
-    for name, value in options.items():
-        setattr(module.mp, name, value)
+def apply_mpmath(module: Any, options: Dict[Tuple[str, str], Any]) -> None:
+    """The working precisions."""
+    for (context, name), value in options.items():
+        setattr(getattr(module, context), name, value)
 
 
 def apply_pandas(module: Any, options: Dict[str, Any]) -> None:
@@ -88,6 +88,21 @@ def hooks(settings: Dict[str, bytes]) -> Dict[str, Hook]:
     return {name: hook(name) for name in settings}
 
 
+DECIMAL_FIELDS = ("prec", "rounding", "Emin", "Emax", "capitals", "clamp", "traps", "flags")
+
+
+def contexts() -> List[Any]:
+    """The arithmetic contexts of the libraries that are loaded."""
+    found = [sys.modules["decimal"].getcontext()] if "decimal" in sys.modules else []
+    return found + mpmath_contexts()
+
+
+def mpmath_contexts() -> List[Any]:
+    """The contexts for numbers and for intervals, if mpmath is loaded."""
+    module = sys.modules.get("mpmath")
+    return [] if module is None else [module.mp, module.iv]
+
+
 class Baseline:
     """The settings that calls commonly change, as they were before the first call.
 
@@ -98,7 +113,8 @@ class Baseline:
         self.recursion_limit = sys.getrecursionlimit()
         self.filters = list(warnings.filters)
         self.modules = len(sys.modules)
-        self.precision = sys.modules["mpmath"].mp.prec if "mpmath" in sys.modules else 53
+        self.precisions = [context.prec for context in mpmath_contexts()] or [53, 53]
+        self.decimal: Any = None
 
     def enter(self) -> None:
         """Restores them. Call it within the call's context."""
@@ -109,9 +125,16 @@ class Baseline:
             warnings.resetwarnings()
             warnings.filters.extend(self.filters)  # type: ignore[attr-defined]
         if "decimal" in sys.modules:
-            decimal = sys.modules["decimal"]
-            decimal.setcontext(decimal.getcontext().copy())
-        if "mpmath" in sys.modules:
-            sys.modules["mpmath"].mp.prec = self.precision
+            self.restore_decimal(sys.modules["decimal"].getcontext())
+        for context, precision in zip(mpmath_contexts(), self.precisions):
+            context.prec = precision
         if "matplotlib.pyplot" in sys.modules:
             sys.modules["matplotlib.pyplot"].close("all")
+
+    def restore_decimal(self, context: Any) -> None:
+        """Restores the context in place, because a variable may refer to it."""
+        if self.decimal is None:
+            self.decimal = context.copy()
+        original = self.decimal.copy()
+        for name in DECIMAL_FIELDS:
+            setattr(context, name, getattr(original, name))

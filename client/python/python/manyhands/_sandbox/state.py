@@ -17,7 +17,7 @@ import types
 import zlib
 from typing import Any, Dict, Iterable, List, Set, Tuple
 
-from .definitions import assign
+from .definitions import LIBRARY_OBJECTS, assign
 from .generators import is_generator
 from .objects import is_array, reduce_count, reduce_view
 
@@ -75,7 +75,7 @@ class Snapshotter(pickle.Pickler):
             return reduce_view(value)
         if is_generator(value):
             self.generators.append(value)
-        elif not isinstance(value, DEFINITIONS) and type(value) is not object:
+        elif is_data(value):
             try:
                 reduced = value.__reduce_ex__(5)
             except Exception:  # a connection, a lock, a compiled pattern
@@ -97,6 +97,12 @@ class Comparer(Snapshotter):
             return reduced
         state = {key: it for key, it in reduced[2].items() if not is_cache(type(value), key)}
         return (*reduced[:2], state, *reduced[3:])
+
+
+def is_data(value: Any) -> bool:
+    """Whether a copy can replace the value. A library would not see changes to a copy."""
+    is_unique = type(value) is object or id(value) in LIBRARY_OBJECTS
+    return not is_unique and not isinstance(value, DEFINITIONS)
 
 
 def is_stream(value: Any) -> bool:

@@ -65,7 +65,9 @@ PROCESS_STATE: Dict[type, Callable[[Any], Any]] = {
 
 
 def reduce_process_state(value: Any) -> Any:
-    """What a forked worker inherits, although it cannot be pickled."""
+    """What a forked worker inherits, and a pickle would not give it."""
+    if type(value).__module__ == "decimal" and value is sys.modules["decimal"].getcontext():
+        return objects.new, ("decimal", "getcontext")
     reducer = PROCESS_STATE.get(type(value))
     return NotImplemented if reducer is None else reducer(value)
 

@@ -24,6 +24,13 @@ NUMPY_PRINT = {
     "floatmode": "maxprec",
     "legacy": False,
 }
+MPMATH = {
+    ("mp", "prec"): 53,
+    ("mp", "trap_complex"): False,
+    ("mp", "pretty"): False,
+    ("iv", "prec"): 53,
+    ("iv", "pretty"): False,
+}
 MACHINE_RC = ("backend", "backend_fallback", "interactive")
 SKLEARN = ("assume_finite", "working_memory", "transform_output", "enable_metadata_routing")
 
@@ -111,9 +118,9 @@ def read_matplotlib(module: Any) -> Any:
 
 
 def read_mpmath(module: Any) -> Any:
-    """The working precision."""
-    found = {key: getattr(module.mp, key) for key in ("prec", "trap_complex", "pretty")}
-    return found if found != {"prec": 53, "trap_complex": False, "pretty": False} else None
+    """The working precisions."""
+    found = {(context, key): getattr(getattr(module, context), key) for context, key in MPMATH}
+    return found if found != MPMATH else None
 
 
 READERS: Dict[str, Callable[[Any], Any]] = {
