@@ -23,6 +23,9 @@ const PROTOTYPES: [&str; 11] = [
     "void tzset(void);",
 ];
 
+/// The C library has these in one object file.
+const ALLOCATOR: [&str; 4] = ["malloc", "calloc", "realloc", "free"];
+
 const ASSEMBLY: &str = "\
     x86 assembly cannot be compiled. Choose the build's portable code: for `configure`, add \
     `--host=wasm32-unknown-linux-gnu` or an option such as `--disable-asm`";
@@ -103,7 +106,8 @@ impl Findings {
             self.has_main_with_environment |= name == "main";
             self.warnings.insert(format!(
                 "`{name}` is declared differently from its definition, so calling it ends the \
-                 program; include its header"
+                 program; include its header. If it is your own function and the C library has one \
+                 of that name, rename yours or make it `static`"
             ));
         } else if message.contains("-Wimplicit-function-declaration") {
             let call = format!(" {}(", message.split('\'').nth(1).unwrap_or_default());
@@ -167,6 +171,9 @@ fn remedy(message: &str) -> Option<String> {
     let text = if message.contains("unknown file type") || message.contains("neither Wasm object") {
         "the link includes native objects. If they are from an earlier build, run `make clean` or \
          build in a fresh copy of the source"
+    } else if message.strip_prefix("duplicate symbol: ").is_some_and(|it| ALLOCATOR.contains(&it)) {
+        "a program with its own allocator must define all of `malloc`, `calloc`, `realloc` and \
+         `free`, and each other allocation function that it uses"
     } else if message.starts_with("duplicate symbol") {
         "if old C code defines a global variable in several files, compile each file on its own \
          with `-fcommon`"
@@ -294,6 +301,14 @@ mod tests {
             "a.c:3:9: error: invalid output constraint '=a' in asm",
         ] {
             assert_eq!(findings(line).remedies, [ASSEMBLY.to_owned()].into());
+        }
+    }
+
+    #[test]
+    fn duplicate_allocator_is_not_taken_for_a_common_variable() {
+        for (name, advice) in [("malloc", "own allocator"), ("free_list", "-fcommon")] {
+            let found = findings(&format!("wasm-ld: error: duplicate symbol: {name}"));
+            assert!(found.remedies.first().unwrap().contains(advice), "{found:?}");
         }
     }
 

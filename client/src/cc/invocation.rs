@@ -72,7 +72,10 @@ impl<'a> Invocation<'a> {
             match *argument {
                 "-nostdlib" | "-nodefaultlibs" | "-r" => invocation.is_bare = true,
                 "-shared" | "--shared" => linked = Product::Shared,
-                "-o" => invocation.output = rest.next().copied(),
+                "-o" | "--output" => invocation.output = rest.next().copied(),
+                it if it.starts_with("--output=") => {
+                    invocation.output = it.strip_prefix("--output=")
+                }
                 it if it.starts_with("-o") => invocation.output = it.strip_prefix("-o"),
                 it if WITH_VALUE.contains(&it) => {
                     rest.next();
@@ -116,5 +119,6 @@ mod tests {
         assert!(!of("-o conftest a.c").is_trial);
         assert_eq!(of("a.o -o a").output, Some("a"));
         assert_eq!(of("a.o -oa").output, Some("a"));
+        assert_eq!(["a.o --output a", "a.o --output=a"].map(|it| of(it).output), [Some("a"); 2]);
     }
 }

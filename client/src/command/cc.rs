@@ -9,6 +9,7 @@ mod download;
 mod install;
 mod journal;
 mod libcxx;
+mod output;
 mod overrides;
 mod setup;
 mod trial;
@@ -26,9 +27,9 @@ use manyhands::cc::response_file;
 use manyhands::cc::sanitizer;
 use manyhands::cc::sysroot::SysrootError;
 use manyhands::cc::tools::{Missing, Surroundings};
-use manyhands_prepare::{Refusal, resumable, serial};
 
 use self::compiler::Compiler;
+use self::output::Output;
 use self::setup::HELP;
 use crate::failure::Failure;
 
@@ -130,7 +131,9 @@ fn compile(language: Language, given: &[OsString]) -> Result<ExitCode, Failure> 
     if is_common && language == Language::C {
         arguments.extend(clang::weak_globals(compiler.clang(), &arguments)?);
     }
-    finish(given, &plan, clang::run(&compiler, &arguments)?)
+    let output = Output::of(given)?;
+    arguments.extend(output.iter().flat_map(Output::options));
+    finish(output, &plan, clang::run(&compiler, &arguments)?)
 }
 
 fn compile_fortran(given: &[OsString]) -> Result<ExitCode, Failure> {
@@ -140,57 +143,25 @@ fn compile_fortran(given: &[OsString]) -> Result<ExitCode, Failure> {
     // Files do not agree on the types of what they share, such as common blocks.
     given.push(FILE_BY_FILE.into());
     let plan = plan(Language::C, &given, compiler.target())?;
-    let arguments = compiler.arguments(&plan)?;
+    let (mut arguments, output) = (compiler.arguments(&plan)?, Output::of(&given)?);
+    arguments.extend(output.iter().flat_map(Output::options));
     let mut code = clang::run(&compiler, &arguments)?;
-    if let Some(program) = plan.program.as_ref().filter(|_| code == ExitCode::SUCCESS)
-        && let Some(widest) = blocks::widest(&fs::read(program)?)
+    if let Some(output) =
+        output.as_ref().filter(|_| plan.program.is_some() && code == ExitCode::SUCCESS)
+        && let Some(widest) = blocks::widest(&fs::read(output.staged())?)
     {
         let first = scratch.path().join("blocks.c");
         fs::write(&first, widest)?;
         code = clang::run(&compiler, &[vec![first.into()], arguments].concat())?;
     }
-    finish(&given, &plan, code)
+    finish(output, &plan, code)
 }
 
-/// What is left to do when clang has ended so.
-fn finish(given: &[OsString], plan: &Plan, code: ExitCode) -> Result<ExitCode, Failure> {
-    // Neither `-###` nor `-o /dev/null` leaves a module.
-    let Some(path) = module(given).filter(|it| code == ExitCode::SUCCESS && it.is_file()) else {
-        return Ok(code);
-    };
-    let linked = fs::read(&path)?;
-    if !linked.starts_with(b"\0asm") {
-        return Ok(code);
-    }
-    let is_for_grid = plan.program.is_some() && !dialect::is_feature_test(given);
-    let mut module = lowered(linked, is_for_grid).map_err(|refusal| {
-        // Make would take the output for up to date.
-        drop(fs::remove_file(&path));
-        Failure::failed(format!("{}: {refusal}", path.display()))
-    })?;
-    resumable::mark_as_default(&mut module);
-    fs::write(&path, module)?;
-    if !dialect::is_feature_test(given) {
-        journal::Entry::Linked(std::path::absolute(&path)?).record();
-    }
-    if plan.is_trial {
-        trial::make_runnable(&path)?;
+fn finish(output: Option<Output<'_>>, plan: &Plan, code: ExitCode) -> Result<ExitCode, Failure> {
+    if let Some(output) = output.filter(|_| code == ExitCode::SUCCESS) {
+        output.finish(plan)?;
     }
     Ok(code)
-}
-
-/// The single-threaded form of a linked module, validated. A valid module that workers would refuse
-/// gets only a warning, because a later tool may change it.
-fn lowered(linked: Vec<u8>, is_for_grid: bool) -> Result<Vec<u8>, Refusal> {
-    let module = serial::lower(&linked)?.unwrap_or(linked);
-    match manyhands_prepare::validate(&module) {
-        Err(invalid @ Refusal::Invalid { .. }) => return Err(invalid),
-        Err(refusal) if is_for_grid => {
-            clang::show(&format!("warning: workers will refuse this program: {refusal}"));
-        }
-        Ok(()) | Err(_) => {}
-    }
-    Ok(module)
 }
 
 impl From<Unsupported> for Failure {

@@ -5,6 +5,7 @@
 
 mod alone;
 mod builds;
+mod output;
 mod overrides;
 mod sources;
 
@@ -25,13 +26,15 @@ use crate::builds::{
 fn main() -> ExitCode {
     manyhands_test_support::run_trials!(
         alone::every_library_function_works_alone,
+        output::invalid_module_is_reported_and_not_written,
+        output::killed_link_keeps_the_previous_program,
+        output::dependency_file_names_the_program,
         overrides::own_definition_is_called_directly,
         overrides::own_wrapper_replaces_ours_with_a_warning,
         sources::libcxx_is_needed_only_by_programs_that_use_it,
         sources::geng_example_lists_every_graph_once,
         a_c_program,
         check_compares_a_c_program_with_its_native_build,
-        invalid_module_is_reported_and_removed,
         a_cxx_program,
         a_fortran_program,
         threaded_program_resumes_from_a_checkpoint,
@@ -170,17 +173,6 @@ fn check_compares_a_c_program_with_its_native_build() -> Result<(), String> {
     folder.write("a.c", &source.replace("REAL", "long double"));
     folder.manyhands("cc -O2 a.c -o program.wasm");
     folder.expect("$M check job.toml", 0, "main` computes with `long double`");
-    Ok(())
-}
-
-fn invalid_module_is_reported_and_removed() -> Result<(), String> {
-    let folder = Folder::new()?;
-    folder.write("bad.c", r#"int main(void) { __asm__ volatile("i32.add"); }"#);
-    let unchecked = "-fno-lto -Wa,--no-type-check -Wno-everything";
-    folder.expect(&format!("$M cc {unchecked} bad.c -o bad"), 1, "not valid WebAssembly");
-    assert!(!folder.0.path().join("bad").exists());
-    folder.write("import.c", "int absent(void);\nint main(void) { return absent(); }");
-    folder.expect("$M cc import.c -Wl,--allow-undefined", 0, "workers will refuse this program");
     Ok(())
 }
 

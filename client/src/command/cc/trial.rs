@@ -36,18 +36,17 @@ const INPUT_BYTES_MAX: u64 = 1 << 30;
 /// What the system reads at the beginning of a script.
 const MARK: &[u8] = b"#!";
 
-/// Writes who runs it at the beginning of the module at `path`.
-pub(super) fn make_runnable(path: &Path) -> io::Result<()> {
-    let module = fs::read(path)?;
+/// The module behind a first line that names this program as its interpreter.
+pub(super) fn runnable(module: &[u8]) -> io::Result<Vec<u8>> {
     let this = env::current_exe()?;
     let mut script = MARK.to_vec();
     script.extend(this.as_os_str().as_encoded_bytes());
     script.extend(format!(" {RUN}\n").bytes());
     script.extend(module);
-    fs::write(path, script)
+    Ok(script)
 }
 
-/// Undoes [`make_runnable`], if the file at `path` still exists and is such a program.
+/// Undoes [`runnable`], if the file at `path` still exists and is such a program.
 pub(super) fn make_plain(path: &Path) -> io::Result<()> {
     let Ok(script) = fs::read(path) else { return Ok(()) };
     let module = without_interpreter(&script);
