@@ -1,7 +1,7 @@
 """CPython's own tests of executors, run on the grid.
 
 They come from the `test` package of this Python, or from the folder `test_concurrent_futures` that
-MANYHANDS_EXECUTOR_TESTS names. Many builds of Python leave them out.
+MANYHANDS_EXECUTOR_TESTS names. Many builds of Python leave them out, so CI names those of 3.13.
 """
 
 import importlib
@@ -41,6 +41,16 @@ EXCLUDED = {
 }
 
 
+class Event:
+    """Tests wait for an event only to have a call that is pending just after its submission."""
+
+    def wait(self):
+        pass
+
+    def set(self):
+        pass
+
+
 def cases(suite):
     names = unittest.defaultTestLoader.getTestCaseNames(suite)
     return [suite(name) for name in names if name not in EXCLUDED]
@@ -52,11 +62,16 @@ def test_suite_passes(module, connect, tmp_path, monkeypatch):
     # Outside the standard library, their functions travel like the scientist's.
     shutil.copytree(FOLDER, tmp_path / "executor_tests")
     monkeypatch.syspath_prepend(str(tmp_path))
+    # What the tests of 3.13 need and an older Python lacks.
+    support = importlib.import_module("test.support")
+    monkeypatch.setattr(support, "Py_GIL_DISABLED", False, raising=False)
+    monkeypatch.setattr(support, "skip_if_sanitizer", lambda *_, **__: lambda it: it, raising=False)
     util = importlib.import_module("executor_tests.util")
     mixin = getattr(importlib.import_module(f"executor_tests.{module}"), SUITES[module])
 
     class Suite(mixin, util.ExecutorMixin, unittest.TestCase):
         executor_type = staticmethod(connect)
+        create_event = Event
 
     result = unittest.TestResult()
     unittest.TestSuite(cases(Suite)).run(result)

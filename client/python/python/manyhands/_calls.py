@@ -77,7 +77,11 @@ class Call(Future[Any]):
         self.begin_waiting()
         try:
             self.await_outcome(timeout)
-            return super().result(timeout)
+            result = super().result(timeout)
+            # An older Python's `Future` returns None for an exception whose truth value is false.
+            if self._exception is not None:
+                raise self._exception
+            return result
         finally:
             BARS.hide()
 
