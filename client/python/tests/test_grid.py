@@ -274,3 +274,15 @@ def test_a_private_grid_ends_with_a_killed_program() -> None:
         program.send_signal(signal.SIGKILL)
     while os.path.exists(folder):
         time.sleep(0.05)
+
+
+@pytest.mark.skipif(sys.platform != "linux", reason="needs /proc")
+@pytest.mark.parametrize("position, name", [(0, "coordinator"), (1, "worker")])
+def test_calls_fail_when_a_process_of_a_private_grid_dies(position, name, capfd):
+    with Grid.local() as grid:
+        supervisor = grid._private.process.pid
+        with open(f"/proc/{supervisor}/task/{supervisor}/children") as children:
+            os.kill(int(children.read().split()[position]), signal.SIGKILL)
+        with pytest.raises(ConnectionError, match="the private grid has ended"):
+            grid.submit(abs, -1).result(timeout=300)
+    assert f"{name} ended with status -9" in capfd.readouterr().err

@@ -13,12 +13,14 @@ import shutil
 import subprocess
 import sys
 import tempfile
+import threading
 import time
 from pathlib import Path
 from typing import IO, Any, List, Optional
 
 START_SECONDS = 60
 STOP_SECONDS = 15
+POLL_SECONDS = 1
 RUNTIME_BYTES_MIN = 1 << 20
 CPU_ATTEMPTS = 5
 JOB_MEMORY_MIB_MAX = 4096
@@ -57,7 +59,8 @@ class Private:
     def is_closed(self) -> bool:
         """Whether it was told to end, or ended by itself."""
         assert self.process.stdin is not None
-        return self.process.stdin.closed or self.process.poll() is not None
+        has_ended = self.process.poll() is not None or not os.path.isdir(self.profile)
+        return self.process.stdin.closed or has_ended
 
     def cpu_seconds(self) -> Optional[float]:
         """The CPU time that its processes have used; None if it is closed or the OS cannot tell."""
@@ -106,7 +109,7 @@ class Child:
     """A `manyhands` process whose log is a file."""
 
     def __init__(self, program: str, arguments: List[str], log: str) -> None:
-        self.log = log
+        self.name, self.log = arguments[0], log
         with open(log, "wb") as errors:
             self.process = subprocess.Popen(
                 [program, *arguments],
@@ -213,6 +216,20 @@ def heritage(program: str, cache: Path) -> Path:
     return folder
 
 
+def supervise(children: List[Child]) -> None:
+    """Waits for the end of standard input, or of a child: its calls would wait forever."""
+    reader = threading.Thread(target=os.read, args=(sys.stdin.fileno(), 1), daemon=True)
+    reader.start()
+    while reader.is_alive():
+        for child in children:
+            status = child.process.poll()
+            if status is not None:
+                problem = f"the private grid's {child.name} ended with status {status}"
+                print(f"{problem}; its last message: {last_line(child.log)}", file=sys.stderr)
+                return
+        reader.join(POLL_SECONDS)
+
+
 def serve(wanted: Any, place: str, children: List[Child], answers: IO[str]) -> None:
     """Starts the grid, says where it is, and waits until nobody wants it any more."""
     program = wanted["program"]
@@ -231,7 +248,7 @@ def serve(wanted: Any, place: str, children: List[Child], answers: IO[str]) -> N
     children.append(Child(program, ["worker", "--yes", "--config", config], os.path.join(place, "worker.log")))
     children[1].line()
     print(json.dumps({"profile": profile}), file=answers, flush=True)
-    sys.stdin.read()
+    supervise(children)
     link_runtimes(Path(place), kept, cache)
 
 

@@ -146,8 +146,11 @@ class Run(threading.Thread):
             try:
                 link = self.grid.link()
                 return ask(link)
-            except ConnectionError as error:
+            except Exception as error:
+                # Its profile is removed with it, so the error may be of any kind.
                 if self.grid.is_gone():
+                    raise ConnectionError("the private grid has ended") from error
+                if not isinstance(error, ConnectionError):
                     raise
                 self.waits(f"waits for the coordinator: {error}")
                 time.sleep(rest)
