@@ -53,6 +53,17 @@ fn a_database_from_a_newer_version_is_left_untouched() {
 }
 
 #[test]
+fn overwritten_unit_is_never_read_from_the_cache() {
+    let dir = tempfile::tempdir().unwrap();
+    let mut store = SqliteStore::open(&dir.path().join("c.db")).unwrap();
+    for unit in rows::units(JobId(1)) {
+        store.apply(vec![Write::PutUnit(rows::unit(unit.id))]).unwrap();
+        store.apply(vec![Write::PutUnit(unit.clone())]).unwrap();
+        assert_eq!(store.unit(unit.id).unwrap(), Some(unit));
+    }
+}
+
+#[test]
 fn rows_of_a_transaction_that_was_given_up_are_not_remembered() {
     let dir = tempfile::tempdir().unwrap();
     let mut store = SqliteStore::open(&dir.path().join("c.db")).unwrap();

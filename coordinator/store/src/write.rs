@@ -63,6 +63,9 @@ impl<C: Sql> SqlStore<C> {
         // Nobody asks soon for one that has ended.
         if matches!(unit.state, UnitState::Open | UnitState::Validated { .. }) {
             self.recent.units.put(unit_key(unit.id), unit);
+        } else {
+            // A range query reads a unit without taking its cached row.
+            self.recent.units.take(unit_key(unit.id));
         }
         Ok(())
     }
