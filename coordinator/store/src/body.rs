@@ -22,5 +22,5 @@ pub(super) use job::{
 };
 pub(super) use joining::{AccountBody, InviteBody, account, invite, invited_volunteer};
 pub(super) use statement::{EvidenceBody, evidence};
-pub(super) use unit::{UnitBody, unit, unit_state_column};
+pub(super) use unit::{UnitBody, started_count, unit, unit_state_column};
 pub(super) use workflow::{LinksBody, UpdateBody, links, update};

@@ -18,6 +18,7 @@ mod open;
 pub mod postgres;
 mod read;
 mod recent;
+mod recount;
 mod shown;
 pub mod sql;
 pub mod transfer;

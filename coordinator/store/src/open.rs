@@ -8,13 +8,13 @@ use rusqlite::config::DbConfig;
 use rusqlite::{Connection, OpenFlags, Transaction};
 use rusqlite_migration::{HookError, HookResult, M, Migrations};
 
-use super::{checkpoint, forgetting, ledger};
+use super::{checkpoint, forgetting, ledger, recount};
 
 /// Marks a file as ours: "MHND".
 const APPLICATION_ID: i32 = 0x4d48_4e44;
 
 /// How many steps [`migrations`] has.
-const FORMAT: usize = 15;
+const FORMAT: usize = 16;
 
 /// The first format whose free pages are clean.
 const CLEAN_SINCE: usize = 11;
@@ -216,6 +216,7 @@ fn migrations() -> Migrations<'static> {
         M::up(include_str!("../migrations/0013_deleted.sql")),
         M::up(include_str!("../migrations/0014_adjusted.sql")),
         M::up(include_str!("../migrations/0015_workflows.sql")),
+        M::up_with_hook(include_str!("../migrations/0016_recounted.sql"), recount_units),
     ];
     Migrations::new(steps.to_vec())
 }
@@ -228,6 +229,10 @@ fn chain_old_rows(transaction: &Transaction<'_>) -> HookResult {
 /// Tells of rows that are from before it was asked whose they are.
 fn name_volunteers(transaction: &Transaction<'_>) -> HookResult {
     forgetting::name_volunteers(transaction).map_err(|error| HookError::Hook(error.to_string()))
+}
+
+fn recount_units(transaction: &Transaction<'_>) -> HookResult {
+    recount::repair_jobs(&**transaction).map_err(|error| HookError::Hook(error.to_string()))
 }
 
 pub(super) fn failed(path: &Path, error: rusqlite::Error) -> OpenError {

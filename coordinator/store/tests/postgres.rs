@@ -4,6 +4,7 @@
 use std::time::Duration;
 
 use manyhands_core::base::id::{HostId, JobId};
+use manyhands_core::job::Counts;
 use manyhands_core::store::conformance::{Fixture, rows};
 use manyhands_core::store::{Store, Write};
 use manyhands_store::SqlStore;
@@ -160,6 +161,19 @@ fn no_transaction_commits_after_one_that_failed() {
 }
 
 #[test]
+fn migration_repairs_unit_counts() {
+    let url = migrated();
+    let mut store = SqlStore::new(Postgres::new(&url));
+    let job = rows::job(1);
+    let rows = vec![Write::PutUnit(rows::unit(job.id.unit(0))), Write::PutJob(Box::new(job))];
+    store.apply(rows).unwrap();
+    store.connection().execute("delete from manyhands_format where step > 1", ()).unwrap();
+    store.connection().migrate().unwrap();
+    let counts = store.job(JobId(1)).unwrap().unwrap().counts;
+    assert_eq!(counts, Counts { waiting: 999_999, open: 1, ..Counts::default() });
+}
+
+#[test]
 fn a_newer_format_and_an_unverified_server_are_refused() {
     let text = new_database();
     let migrate = |text: &str| Postgres::new(&text.parse().unwrap()).migrate();
@@ -169,6 +183,6 @@ fn a_newer_format_and_an_unverified_server_are_refused() {
         let refused = migrate(other).unwrap_err().to_string();
         assert!(refused.contains("certificate"), "{refused}");
     }
-    psql(&text, "insert into manyhands_format select generate_series(2, 99)");
+    psql(&text, "insert into manyhands_format select generate_series(3, 99)");
     assert!(migrate(&text).unwrap_err().to_string().contains("format 99"));
 }

@@ -2,6 +2,7 @@
 
 use manyhands_core::base::id::HostId;
 use manyhands_core::base::time::Timestamp;
+use manyhands_core::job::Counts;
 use manyhands_core::store::StoreError;
 use manyhands_core::trust::job_stats::Test;
 use manyhands_core::unit::{AuditAssignment, FailReason, UnitState, WorkUnit};
@@ -79,6 +80,18 @@ pub(crate) fn unit_state_column(state: &UnitState) -> i64 {
         UnitState::Cancelled => 4,
         UnitState::Blocked => 5,
         UnitState::Released => 6,
+    }
+}
+
+/// The count that includes a unit with this state column, unless the unit is still waiting.
+pub(crate) fn started_count(counts: &mut Counts, state: i64) -> Option<&mut u32> {
+    match state {
+        0 => Some(&mut counts.open),
+        1 => Some(&mut counts.validated),
+        2 => Some(&mut counts.done),
+        3 => Some(&mut counts.failed),
+        4 => Some(&mut counts.cancelled),
+        _ => None,
     }
 }
 

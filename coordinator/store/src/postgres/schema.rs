@@ -1,10 +1,14 @@
 //! Creates and migrates the tables.
 
 use super::connection::{Postgres, message};
+use crate::recount;
 use crate::sql::{Queries as _, Result};
 
 /// Append only: a database's format is how many of these it has run.
-const MIGRATIONS: [&str; 1] = [include_str!("../../migrations/postgres/0001_start.sql")];
+const MIGRATIONS: [fn(&Postgres) -> Result<()>; 2] = [
+    |database| database.execute_batch(include_str!("../../migrations/postgres/0001_start.sql")),
+    recount::repair_jobs,
+];
 
 /// The advisory lock under which coordinators that start together migrate one at a time: "MHND".
 const LOCK: &str = "select pg_advisory_xact_lock(1296584260)";
@@ -30,8 +34,8 @@ impl Postgres {
                      the newer version that migrated it"
                 )));
             }
-            for (step, sql) in (1_u32..).zip(MIGRATIONS).filter(|it| u64::from(it.0) > found) {
-                self.execute_batch(sql)?;
+            for (step, run) in (1_u32..).zip(MIGRATIONS).filter(|it| u64::from(it.0) > found) {
+                run(self)?;
                 self.execute("insert into manyhands_format values (?1)", [step])?;
             }
             Ok(())
