@@ -182,8 +182,11 @@ fn what_a_released_worker_had_done_is_not_done_again() {
             assert!(progress == 0 || progress >= HALF_PPM, "it began anew: {now}");
             now["projects"][0]["units"] == 0
         });
+        // Past the deadline, a request for work could overtake a report and lease its unit again.
+        grid.ok(&["worker", "pause", "--data", &grid.text("ada")]);
         grid.start_coordinator_at("127.0.0.1");
         grid.wait_until(|grid| grid.status("ada")["held"]["reports"] == 0);
+        grid.ok(&["worker", "resume", "--data", &grid.text("ada")]);
 
         grid.add_worker("grace", "grace", "");
         let open = JobNumber(4);
