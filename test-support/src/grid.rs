@@ -3,11 +3,13 @@
 use std::collections::BTreeMap;
 use std::fs;
 use std::io::Write as _;
+use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::process::Output;
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
 use serde_json::Value;
+use socket2::{Domain, Socket, Type};
 use tempfile::TempDir;
 
 use crate::process::{Environment, PATIENCE, Process, run, stderr, stdout};
@@ -21,6 +23,8 @@ pub struct Grid {
     coordinator: Option<Process>,
     workers: BTreeMap<String, Process>,
     port: String,
+    /// Keeps other tests from getting the port while the coordinator is down.
+    reservation: Option<Socket>,
     /// Variables for the coordinator and for workers, by name.
     environments: BTreeMap<String, Environment>,
 }
@@ -53,7 +57,7 @@ impl Grid {
 
     fn in_folder(dir: TempDir) -> Self {
         let (workers, environments) = Default::default();
-        Self { dir, coordinator: None, workers, port: "0".into(), environments }
+        Self { dir, coordinator: None, workers, port: "0".into(), reservation: None, environments }
     }
 
     pub fn join_as_scientist(&self) {
@@ -130,6 +134,7 @@ impl Grid {
     )]
     pub fn stop_coordinator(&mut self) -> u64 {
         self.coordinator.take().expect("a coordinator runs").kill();
+        self.reserve_port();
         let since = SystemTime::now().duration_since(UNIX_EPOCH).expect("a clock");
         u64::try_from(since.as_millis()).expect("a time")
     }
@@ -141,6 +146,17 @@ impl Grid {
     /// Stops the coordinator as its owner would.
     pub fn terminate_coordinator(&mut self) {
         assert_eq!(self.coordinator.take().expect("a coordinator runs").terminate(), Some(0));
+        self.reserve_port();
+    }
+
+    /// Linux assigns a bound port to no other socket, but lets a server listen on it.
+    fn reserve_port(&mut self) {
+        if cfg!(target_os = "linux") {
+            let address = SocketAddr::from(([127, 0, 0, 1], self.port.parse().expect("a port")));
+            let socket = Socket::new(Domain::IPV4, Type::STREAM, None).expect("a socket");
+            socket.set_reuse_address(true).expect("the option is set");
+            self.reservation = socket.bind(&address.into()).is_ok().then_some(socket);
+        }
     }
 
     /// A job that had ended by then shows nothing of what came later.
