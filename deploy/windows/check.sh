@@ -8,6 +8,8 @@
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 packages='' linux='' runtimes=${MANYHANDS_RUNTIMES:-}
+# Python under Wine must find the runtime that is installed there.
+unset MANYHANDS_RUNTIMES
 while [[ ${1:-} == --* ]]; do
     case $1 in
     --packages) packages=$(realpath -e -- "$2") ;;
