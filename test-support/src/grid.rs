@@ -168,7 +168,7 @@ impl Grid {
 
     /// Kills the coordinator, as a power cut would, and starts it again where it was.
     pub fn crash_coordinator(&mut self) {
-        self.coordinator.take().expect("a coordinator runs").kill();
+        self.stop_coordinator();
         self.start_coordinator();
     }
 
