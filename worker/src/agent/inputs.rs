@@ -4,14 +4,19 @@ pub(super) mod dependent;
 
 use std::sync::Arc;
 
+use futures_util::{StreamExt as _, stream};
 use manyhands_core::base::digest::Digest;
 use manyhands_core::job::manifest::Artefact;
+use manyhands_core::swarm::WHOLE_BYTES_MAX;
 use manyhands_core::unit::replica::CheckpointRef;
 use manyhands_core::worker::protocol::Fetch;
 
 use super::resources::Native;
 use crate::cache::{self, Cache, DownloadError, Origin, Pin};
 use crate::sandbox::checkpoint;
+
+/// Small blobs that are downloaded at a time for one unit.
+const DOWNLOADS_AT_ONCE: usize = 16;
 
 /// Where blobs come from: the cache, else other workers and the coordinator, if there is a connection to it.
 #[derive(Clone, Debug)]
@@ -35,6 +40,24 @@ impl BlobSource {
     /// [`DownloadError`]; it passes, if nobody is there who has it.
     pub(super) async fn obtain(&self, digest: Digest, bytes: u64) -> Result<Pin, DownloadError> {
         self.cache.obtain(self.origin.as_ref(), digest, bytes).await
+    }
+
+    /// The blobs with these digests and sizes, in the same order. Small ones come several at a
+    /// time, because each costs a round trip to the coordinator, and maybe one to its bucket.
+    pub(super) async fn obtain_all(
+        &self,
+        blobs: Vec<(Digest, u64)>,
+    ) -> Result<Vec<Arc<Pin>>, DownloadError> {
+        let mut pins = Vec::with_capacity(blobs.len());
+        for alike in blobs.chunk_by(|a, b| a.1.max(b.1) <= WHOLE_BYTES_MAX) {
+            let downloads =
+                stream::iter(alike.to_vec()).map(|(digest, bytes)| self.obtain(digest, bytes));
+            let mut downloads = downloads.buffered(DOWNLOADS_AT_ONCE);
+            while let Some(pin) = downloads.next().await {
+                pins.push(Arc::new(pin?));
+            }
+        }
+        Ok(pins)
     }
 }
 
@@ -108,9 +131,9 @@ pub(super) async fn fetch(
     };
     let mut inputs =
         Inputs { dependent: dependent::fetch(fetch, source).await?, ..Inputs::default() };
-    for (path, blob) in unit.inputs {
-        inputs.files.push((path, pin(blob.digest, blob.bytes).await?));
-    }
+    let (paths, blobs): (Vec<_>, _) =
+        unit.inputs.into_iter().map(|(path, blob)| (path, (blob.digest, blob.bytes))).unzip();
+    inputs.files = paths.into_iter().zip(source.obtain_all(blobs).await?).collect();
     if let Some(blob) = unit.stdin {
         inputs.stdin = Some(pin(blob.digest, blob.bytes).await?);
     }

@@ -105,11 +105,9 @@ pub(super) async fn load(
     let manifest = convert::decode_manifest(&bytes)?;
     check_fit(&manifest, slot_memory_bytes)?;
     blobs.cache().check_fit(fixed_artefacts(&manifest))?;
-    let mut fixed = BTreeMap::new();
-    for artefact in fixed_artefacts(&manifest) {
-        let pin = blobs.obtain(artefact.digest, artefact.bytes).await?;
-        fixed.insert(artefact.digest, Arc::new(pin));
-    }
+    let wanted: Vec<_> = fixed_artefacts(&manifest).map(|it| (it.digest, it.bytes)).collect();
+    let pins = blobs.obtain_all(wanted.clone()).await?;
+    let fixed: BTreeMap<_, _> = wanted.into_iter().map(|(digest, _)| digest).zip(pins).collect();
     let program = Program::ready(blobs, toolchain, &manifest, &fixed).await?;
     Ok(Job { digest, manifest, program, fixed })
 }

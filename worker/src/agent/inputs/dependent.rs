@@ -63,6 +63,9 @@ pub(super) async fn fetch(fetch: &Fetch<Native>, source: &BlobSource) -> Result<
         if page.is_empty() || contents.len() + page.len() > count {
             return Err(FetchError::Outdated);
         }
+        let stored = page.iter().filter(|it| it.inline.is_none()).map(|it| (it.digest, it.bytes));
+        // These pins keep the blobs in the cache for the loop below.
+        let _pinned = source.obtain_all(stored.collect()).await?;
         for Output { digest, bytes, inline, .. } in page {
             hasher.add(&digest, bytes);
             memory_bytes += inline.as_ref().map_or(0, Vec::len);
