@@ -55,7 +55,8 @@ services:
   balancer:
     image: haproxy:3.2
     volumes: [./haproxy.cfg:/usr/local/etc/haproxy/haproxy.cfg:ro]
-    ports: ["7654:7654"]
+    # Not on IPv6: Docker would relay those clients, and all would have its own private address.
+    ports: ["0.0.0.0:7654:7654"]
     networks:
       default: { ipv4_address: 172.29.76.2 }
     ulimits: { nofile: 65536 }

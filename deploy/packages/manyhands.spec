@@ -4,6 +4,7 @@ Version: %{version}
 Release: %{revision}
 Summary: Volunteer computing grid
 License: MIT OR Apache-2.0
+Recommends: ca-certificates
 
 # The program is finished, and old versions of rpm know this compression.
 %global __os_install_post %{nil}
