@@ -8,7 +8,7 @@ use manyhands_core::job::Counts;
 use manyhands_core::store::conformance::{Fixture, rows};
 use manyhands_core::store::{Store, Write};
 use manyhands_store::SqlStore;
-use manyhands_store::postgres::{DatabaseUrl, Postgres, Writer, lease};
+use manyhands_store::postgres::{DatabaseUrl, Outage, Postgres, Writer, lease};
 use manyhands_store::sql::Queries as _;
 use manyhands_test_support::servers::{new_database, psql};
 
@@ -167,7 +167,10 @@ fn migration_repairs_unit_counts() {
     let job = rows::job(1);
     let rows = vec![Write::PutUnit(rows::unit(job.id.unit(0))), Write::PutJob(Box::new(job))];
     store.apply(rows).unwrap();
-    store.connection().execute("delete from manyhands_format where step > 1", ()).unwrap();
+    let keys = ["leader", "fence", "summed", "manyhands_format"]
+        .map(|table| format!("alter table {table} drop constraint {table}_pkey;"));
+    let undo = keys.concat() + "drop table claim; delete from manyhands_format where step > 1";
+    store.connection().execute_batch(&undo).unwrap();
     store.connection().migrate().unwrap();
     let counts = store.job(JobId(1)).unwrap().unwrap().counts;
     assert_eq!(counts, Counts { waiting: 999_999, open: 1, ..Counts::default() });
@@ -183,6 +186,46 @@ fn a_newer_format_and_an_unverified_server_are_refused() {
         let refused = migrate(other).unwrap_err().to_string();
         assert!(refused.contains("certificate"), "{refused}");
     }
-    psql(&text, "insert into manyhands_format select generate_series(3, 99)");
+    let any_name = text.replace("@localhost", "@127.0.0.1").replace("verify-full", "verify-ca");
+    migrate(&any_name).unwrap();
+    let (without_authority, _) = any_name.split_once("&sslrootcert").unwrap();
+    assert!(migrate(without_authority).unwrap_err().to_string().contains("certificate"));
+    psql(&text, "insert into manyhands_format select generate_series(4, 99)");
     assert!(migrate(&text).unwrap_err().to_string().contains("format 99"));
+}
+
+/// Logical replication refuses updates of a table without one.
+#[test]
+fn every_table_has_a_primary_key() {
+    let sql = "select relname::text from pg_class c
+               where relkind = 'r' and relnamespace = 'public'::regnamespace
+               and not exists (select from pg_index where indrelid = c.oid and indisprimary)";
+    let without: Vec<(String,)> = Postgres::new(&migrated()).list(sql, (), Ok).unwrap();
+    assert_eq!(without, []);
+}
+
+#[test]
+fn statements_that_time_out_leave_no_backends() {
+    let url = migrated();
+    let (holder, db) =
+        (Postgres::new(&url), Postgres::new(&url).with_timeout(Duration::from_secs(1)));
+    holder.execute("begin", ()).unwrap();
+    holder.execute("lock table leader", ()).unwrap();
+    for _ in 0..4 {
+        assert_eq!(Outage::of(&lease::leader(&db).unwrap_err()), Some(Outage::Silent));
+    }
+    let waiting =
+        "select count(*) from pg_locks where not granted and relation = 'leader'::regclass";
+    assert!(holder.number(waiting, ()).unwrap() <= Some(1));
+}
+
+#[test]
+fn a_silent_first_server_is_passed_over() {
+    let silent = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+    let hosts = format!("@localhost:{},localhost", silent.local_addr().unwrap().port());
+    let url: DatabaseUrl = new_database().replace("@localhost", &hosts).parse().unwrap();
+    let first = url.addresses().remove(0);
+    let db = Postgres::new(&url).with_timeout(Duration::from_secs(3));
+    assert_eq!(db.number("select count(*)", ()).unwrap(), Some(1));
+    assert_eq!(url.addresses()[1], first);
 }

@@ -1,57 +1,58 @@
 //! A blocking connection to PostgreSQL, which reconnects between transactions.
 
 use std::cell::{Cell, RefCell};
-use std::collections::BTreeMap;
-use std::error::Error;
-use std::fmt;
-use std::sync::{Arc, Mutex, PoisonError};
-use std::time::Duration;
+use std::hash::{BuildHasher as _, RandomState};
+use std::time::{Duration, Instant};
 
-use manyhands_core::store::StoreError;
-use tokio::task::AbortHandle;
-use tokio_postgres::{Client, Statement};
-
-use super::runtime::{RUNTIME, block_on};
+use super::error::{Outage, failed};
+use super::runtime::block_on;
+use super::session::{Session, within};
 use super::url::DatabaseUrl;
-use super::value::{Param, translate};
+use super::value::Param;
 use crate::sql::{Result, Sql, ToSql, Visit};
 
 /// How long a statement may take by default.
 const TIMEOUT: Duration = Duration::from_secs(30);
 
-/// Commits must be durable, whatever the server's default is. Every query has an index, and a plan
-/// that was cached while a table was small must not scan it later.
-const SETTINGS: &str = "
-    select set_config('synchronous_commit', 'on', false)
-    where current_setting('synchronous_commit') = 'off';
-    set enable_seqscan = off; set jit = off; set client_min_messages = warning";
+/// Ends this connection's earlier backends, and counts those that wait for a standby. Such a
+/// backend notices neither a timeout nor a closed socket, so each retry would leave another one.
+const END_EARLIER_BACKENDS: &str = "
+    select count(*) filter (where wait_event = 'SyncRep'),
+           count(case when application_name = current_setting('application_name')
+                      and pid <> pg_backend_pid() then pg_terminate_backend(pid) end)
+    from pg_stat_activity where usename = current_user";
 
 /// A connection to PostgreSQL.
 #[derive(Debug)]
 pub struct Postgres {
-    url: DatabaseUrl,
+    pub(super) url: DatabaseUrl,
+    /// The application name of its backends, and of no others.
+    name: String,
     timeout: Duration,
-    session: RefCell<Option<Arc<Session>>>,
+    session: RefCell<Option<Session>>,
+    has_connected: Cell<bool>,
+    /// When a backend was last seen to wait for a synchronous standby.
+    standby_awaited_at: Cell<Option<Instant>>,
     /// A new session would commit the rest of an open transaction by itself.
     is_in_transaction: Cell<bool>,
-}
-
-/// One server process, and its prepared statements.
-pub(super) struct Session {
-    pub(super) client: Client,
-    statements: Mutex<BTreeMap<String, Statement>>,
-    task: AbortHandle,
 }
 
 impl Postgres {
     /// Connects with the first statement.
     #[must_use]
     pub fn new(url: &DatabaseUrl) -> Self {
-        let (session, is_in_transaction) = Default::default();
-        Self { url: url.clone(), timeout: TIMEOUT, session, is_in_transaction }
+        Self {
+            url: url.clone(),
+            name: format!("manyhands {:016x}", RandomState::new().hash_one(())),
+            timeout: TIMEOUT,
+            session: RefCell::default(),
+            has_connected: Cell::default(),
+            standby_awaited_at: Cell::default(),
+            is_in_transaction: Cell::default(),
+        }
     }
 
-    /// Gives up on each statement after this time.
+    /// Gives up on each statement after this time. Connecting has a timeout of its own.
     #[must_use]
     pub fn with_timeout(self, timeout: Duration) -> Self {
         Self { timeout, ..self }
@@ -59,37 +60,66 @@ impl Postgres {
 
     /// Runs several statements without parameters.
     pub fn execute_batch(&self, sql: &str) -> Result<()> {
-        self.call(async |session| session.client.batch_execute(sql).await.map_err(failed))
+        self.call(async |session| session.link.text(sql).await.map(drop))
     }
 
     fn call<T>(&self, call: impl AsyncFnOnce(&Session) -> Result<T>) -> Result<T> {
-        let open = self.session.take().filter(|session| !session.client.is_closed());
-        block_on(within(self.timeout, async {
-            let session = match open {
-                Some(session) => session,
-                None if self.is_in_transaction.get() => {
-                    return Err(message("the connection broke"));
-                }
-                None => Arc::new(Session::open(&self.url, "manyhands").await?),
-            };
-            let result = call(&session).await;
-            // After a timeout this is not reached, and dropping the session closes it.
-            self.session.replace(Some(session));
-            result
-        }))
+        let session = match self.session.take().filter(|session| self.is_usable(session)) {
+            Some(session) => session,
+            None if self.is_in_transaction.get() => {
+                return Err(Outage::Unreachable.error("the connection to PostgreSQL is lost"));
+            }
+            None => block_on(self.connect())?,
+        };
+        let awaits_standby = self.standby_awaited_at.get().is_some_and(|at| at.elapsed() < TIMEOUT);
+        let result = block_on(within(self.timeout, call(&session)));
+        match result.as_ref().err().and_then(Outage::of) {
+            None => drop(self.session.replace(Some(session))),
+            Some(Outage::Silent) if awaits_standby => {
+                return Err(Outage::NoStandby.error(
+                    "PostgreSQL's commits wait for a synchronous standby: start it, or change \
+                     `synchronous_standby_names`",
+                ));
+            }
+            Some(_) => {}
+        }
+        result
+    }
+
+    /// After a failover, the former primary may still answer, with outdated rows.
+    fn is_usable(&self, session: &Session) -> bool {
+        !session.link.client.is_closed()
+            && (self.is_in_transaction.get() || self.url.is_preferred(&session.link.server))
+    }
+
+    async fn connect(&self) -> Result<Session> {
+        let session = Session::open(&self.url, &self.name, self.timeout).await?;
+        if self.has_connected.replace(true) {
+            let waiting = within(self.timeout, session.link.text(END_EARLIER_BACKENDS)).await?;
+            if waiting != "0" {
+                self.standby_awaited_at.set(Some(Instant::now()));
+            }
+        }
+        Ok(session)
     }
 }
 
 impl Sql for Postgres {
     fn query(&self, sql: &str, params: &[&dyn ToSql], visit: Visit<'_>) -> Result<()> {
-        let rows = self.call(async |session| session.query(sql, &Param::all(params)?).await)?;
-        rows.iter().try_for_each(|row| visit(row))
+        let query = || self.call(async |session| session.query(sql, &Param::all(params)?).await);
+        // The server may have closed an idle connection just now. A read can be repeated.
+        let may_repeat = self.session.borrow().is_some() && sql.trim_start().starts_with("select");
+        let rows = match query() {
+            Err(error) if may_repeat && Outage::of(&error) == Some(Outage::Unreachable) => query(),
+            rows => rows,
+        };
+        rows?.iter().try_for_each(|row| visit(row))
     }
 
     fn run(&self, sql: &str, params: &[&dyn ToSql]) -> Result<u64> {
         let changed = self.call(async |session| {
             let statement = session.prepare(sql).await?;
-            session.client.execute_raw(&statement, Param::all(params)?).await.map_err(failed)
+            session.link.client.execute_raw(&statement, Param::all(params)?).await.map_err(failed)
         });
         match sql.split(' ').next() {
             Some("begin") => self.is_in_transaction.set(changed.is_ok()),
@@ -97,81 +127,5 @@ impl Sql for Postgres {
             _ => {}
         }
         changed
-    }
-}
-
-impl Session {
-    pub(super) async fn open(url: &DatabaseUrl, application: &str) -> Result<Self> {
-        let unreachable = |cause| message(format!("cannot connect to {url}: {cause}"));
-        let tls = url.tls().map_err(unreachable)?;
-        let connected = url.config(application).connect(tls).await;
-        let (client, connection) = connected.map_err(|error| unreachable(describe(&error)))?;
-        let task = RUNTIME.spawn(connection).abort_handle();
-        let session = Self { client, statements: Mutex::default(), task };
-        session.client.batch_execute(SETTINGS).await.map_err(failed)?;
-        Ok(session)
-    }
-
-    pub(super) async fn prepare(&self, sql: &str) -> Result<Statement> {
-        let statements = || self.statements.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some(statement) = statements().get(sql) {
-            return Ok(statement.clone());
-        }
-        let statement = self.client.prepare(&translate(sql)).await.map_err(failed)?;
-        statements().insert(sql.to_owned(), statement.clone());
-        Ok(statement)
-    }
-
-    pub(super) async fn query(
-        &self,
-        sql: &str,
-        params: &[Param],
-    ) -> Result<Vec<tokio_postgres::Row>> {
-        let statement = self.prepare(sql).await?;
-        let rows = self.client.query_raw(&statement, params).await.map_err(failed)?;
-        futures_util::TryStreamExt::try_collect(rows).await.map_err(failed)
-    }
-
-    /// Closes the socket, which rolls an open transaction back.
-    pub(super) fn close(&self) {
-        self.task.abort();
-    }
-}
-
-impl Drop for Session {
-    fn drop(&mut self) {
-        self.close();
-    }
-}
-
-impl fmt::Debug for Session {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Session").finish_non_exhaustive()
-    }
-}
-
-pub(super) async fn within<T>(time: Duration, call: impl Future<Output = Result<T>>) -> Result<T> {
-    let late = || message(format!("PostgreSQL did not answer within {} s", time.as_secs()));
-    tokio::time::timeout(time, call).await.unwrap_or_else(|_elapsed| Err(late()))
-}
-
-#[expect(clippy::needless_pass_by_value, reason = "given to map_err")]
-pub(super) fn failed(error: tokio_postgres::Error) -> StoreError {
-    message(format!("PostgreSQL: {}", describe(&error)))
-}
-
-pub(super) fn message(text: impl Into<String>) -> StoreError {
-    StoreError::Backend(text.into().into())
-}
-
-/// The server's detail is left out, because it quotes rows.
-fn describe(error: &tokio_postgres::Error) -> String {
-    match (error.as_db_error(), error.source()) {
-        (Some(error), _) => error.message().to_owned(),
-        (None, Some(cause)) if cause.to_string() == "password missing" => {
-            "it needs a password: set PGPASSWORD, or put it in the URL".to_owned()
-        }
-        (None, Some(cause)) => format!("{error}: {cause}"),
-        (None, None) => error.to_string(),
     }
 }

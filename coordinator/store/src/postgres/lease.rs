@@ -5,7 +5,7 @@
 
 use std::time::Duration;
 
-use super::connection::message;
+use super::error::message;
 use crate::sql::{Queries as _, Result, Sql, params};
 
 /// The latest leader.
@@ -26,6 +26,12 @@ pub fn leader(db: &dyn Sql) -> Result<Leader> {
         Ok(Leader { epoch: epoch.cast_unsigned(), address, is_alive })
     });
     found?.ok_or_else(|| message("the table `leader` is empty"))
+}
+
+/// A text that changes whenever the lease is taken or renewed.
+pub fn version(db: &dyn Sql) -> Result<String> {
+    let found = db.one("select cast(expires_at as text) from leader", (), |(text,)| Ok(text));
+    Ok(found?.unwrap_or_default())
 }
 
 /// Takes the lease if it has expired, and returns the new epoch.

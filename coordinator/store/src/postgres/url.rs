@@ -4,16 +4,15 @@ use std::fmt;
 use std::net::IpAddr;
 use std::path::PathBuf;
 use std::str::FromStr;
-use std::sync::Arc;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use percent_encoding::percent_decode_str;
-use rustls::pki_types::CertificateDer;
-use rustls::pki_types::pem::PemObject as _;
-use rustls::{ClientConfig, RootCertStore};
 use tokio_postgres::Config;
-use tokio_postgres::config::{Host, SslMode};
+use tokio_postgres::config::{Host, SslMode, TargetSessionAttrs};
 use tokio_postgres_rustls::MakeRustlsConnect;
+
+use super::tls::Tls;
 
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 
@@ -21,11 +20,21 @@ const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 const TCP_TIMEOUT: Duration = Duration::from_secs(15);
 
 /// A `postgres://` URL.
-#[derive(Clone, PartialEq, Eq)]
+#[derive(Clone)]
 pub struct DatabaseUrl {
     config: Box<Config>,
-    /// A PEM file that replaces the system's certificate authorities.
-    authorities: Option<PathBuf>,
+    tls: Tls,
+    /// The server of the latest connection. Clones share it.
+    preferred: Arc<Mutex<Option<Server>>>,
+}
+
+/// One of the servers of a URL.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct Server {
+    pub(super) host: Host,
+    /// One of the host's addresses, if that is known.
+    pub(super) address: Option<IpAddr>,
+    pub(super) port: u16,
 }
 
 /// Why a text is no database URL. It quotes nothing of the text, which may have a password.
@@ -40,7 +49,7 @@ pub enum UrlError {
     /// It has a parameter that the client does not know, or an invalid value.
     #[error(
         "the database URL has an invalid port or parameter; the usual parameters are `sslmode`, \
-         `sslrootcert`, `host` and `target_session_attrs`"
+         `sslrootcert`, `sslcert`, `sslkey`, `host` and `connect_timeout`"
     )]
     Parameter,
 }
@@ -60,18 +69,20 @@ impl FromStr for DatabaseUrl {
         if is_ambiguous {
             return Err(UrlError::Syntax);
         }
-        let (mut mode, mut authorities, mut others) = (None, None, Vec::new());
+        let (mut mode, mut tls) = (None, Tls::default());
+        // A later parameter overrides this one.
+        let mut others = vec!["target_session_attrs=read-write"];
+        let path = |it| Some(PathBuf::from(&*percent_decode_str(it).decode_utf8_lossy()));
         for parameter in query.split('&').filter(|it| !it.is_empty()) {
             match parameter.split_once('=') {
                 Some(("sslmode", "disable")) => mode = Some(SslMode::Disable),
-                Some(("sslmode", "require" | "verify-ca" | "verify-full")) => {
-                    mode = Some(SslMode::Require);
+                Some(("sslmode", value @ ("require" | "verify-ca" | "verify-full"))) => {
+                    (mode, tls.ignores_name) = (Some(SslMode::Require), value == "verify-ca");
                 }
                 Some(("sslmode", "allow" | "prefer") | ("sslrootcert", "system")) => {}
-                Some(("sslrootcert", path)) => {
-                    authorities =
-                        Some(percent_decode_str(path).decode_utf8_lossy().as_ref().into());
-                }
+                Some(("sslrootcert", value)) => tls.authorities = path(value),
+                Some(("sslcert", value)) => tls.certificate = path(value),
+                Some(("sslkey", value)) => tls.key = path(value),
                 _ => others.push(parameter),
             }
         }
@@ -80,9 +91,9 @@ impl FromStr for DatabaseUrl {
         if config.get_hosts().is_empty() {
             return Err(UrlError::Syntax);
         }
-        let is_plain = authorities.is_none() && config.get_hosts().iter().all(is_local);
+        let is_plain = tls == Tls::default() && config.get_hosts().iter().all(is_local);
         config.ssl_mode(mode.unwrap_or(if is_plain { SslMode::Disable } else { SslMode::Require }));
-        Ok(Self { config, authorities })
+        Ok(Self { config, tls, preferred: Arc::default() })
     }
 }
 
@@ -116,32 +127,92 @@ impl DatabaseUrl {
         other
     }
 
-    /// The client's settings. Without a password in the URL, `PGPASSWORD` is used.
-    pub(super) fn config(&self, application: &str) -> Config {
-        let mut config = (*self.config).clone();
-        if let (None, Ok(password)) = (config.get_password(), std::env::var("PGPASSWORD")) {
-            config.password(password);
+    /// Each server with the database's name, as `HOST:PORT/NAME`.
+    #[must_use]
+    pub fn addresses(&self) -> Vec<String> {
+        let name = self.config.get_dbname().unwrap_or_default();
+        self.servers().iter().map(|server| format!("{server}/{name}")).collect()
+    }
+
+    /// The servers in their order, but the preferred one first.
+    pub(super) fn servers(&self) -> Vec<Server> {
+        let (ports, addresses) = (self.config.get_ports(), self.config.get_hostaddrs());
+        let server = |(index, host): (usize, &Host)| Server {
+            host: host.clone(),
+            address: addresses.get(index).copied(),
+            port: ports.get(index).or_else(|| ports.first()).copied().unwrap_or(5432),
+        };
+        let mut servers: Vec<_> = self.config.get_hosts().iter().enumerate().map(server).collect();
+        if let Some(preferred) = &*self.preferred() {
+            servers.sort_by_key(|it| it.host != preferred.host || it.port != preferred.port);
         }
-        config.connect_timeout(config.get_connect_timeout().copied().unwrap_or(CONNECT_TIMEOUT));
-        config.application_name(application);
+        servers
+    }
+
+    pub(super) fn prefer(&self, server: &Server) {
+        *self.preferred() = Some(server.clone());
+    }
+
+    pub(super) fn is_preferred(&self, server: &Server) -> bool {
+        self.preferred().as_ref() == Some(server)
+    }
+
+    fn preferred(&self) -> MutexGuard<'_, Option<Server>> {
+        self.preferred.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Whether a read-only server is refused.
+    pub(super) fn needs_writes(&self) -> bool {
+        self.config.get_target_session_attrs() == TargetSessionAttrs::ReadWrite
+    }
+
+    pub(super) fn connect_timeout(&self) -> Duration {
+        self.config.get_connect_timeout().copied().unwrap_or(CONNECT_TIMEOUT)
+    }
+
+    /// The client's settings for one server. Without a password in the URL, `PGPASSWORD` is used.
+    pub(super) fn config(&self, server: &Server, application: &str) -> Config {
+        let (all, mut config) = (&self.config, Config::new());
+        match &server.host {
+            Host::Tcp(name) => config.host(name),
+            #[cfg(unix)]
+            Host::Unix(path) => config.host_path(path),
+        };
+        let variable = || std::env::var("PGPASSWORD").ok().map(String::into_bytes);
+        all.get_password().map(Vec::from).or_else(variable).map(|it| config.password(it));
+        server.address.map(|it| config.hostaddr(it));
+        all.get_user().map(|it| config.user(it));
+        all.get_dbname().map(|it| config.dbname(it));
+        all.get_options().map(|it| config.options(it));
+        all.get_keepalives_interval().map(|it| config.keepalives_interval(it));
+        all.get_keepalives_retries().map(|it| config.keepalives_retries(it));
+        config.port(server.port).application_name(application);
+        config.ssl_mode(all.get_ssl_mode()).ssl_negotiation(all.get_ssl_negotiation());
+        config.channel_binding(all.get_channel_binding()).keepalives(all.get_keepalives());
         config.tcp_user_timeout(TCP_TIMEOUT).keepalives_idle(TCP_TIMEOUT);
         config
     }
 
-    /// TLS always verifies the server's certificate and its name.
     pub(super) fn tls(&self) -> Result<MakeRustlsConnect, String> {
-        let mut roots = RootCertStore::empty();
-        if let Some(path) = &self.authorities {
-            let failed = |error| format!("sslrootcert: cannot read {}: {error}", path.display());
-            let found = CertificateDer::pem_file_iter(path).map_err(failed)?;
-            roots.add_parsable_certificates(found.flatten());
-        } else if self.config.get_ssl_mode() != SslMode::Disable {
-            roots.add_parsable_certificates(rustls_native_certs::load_native_certs().certs);
+        self.tls.connector(self.config.get_ssl_mode() != SslMode::Disable)
+    }
+}
+
+impl PartialEq for DatabaseUrl {
+    fn eq(&self, other: &Self) -> bool {
+        self.config == other.config && self.tls == other.tls
+    }
+}
+
+impl Eq for DatabaseUrl {}
+
+impl fmt::Display for Server {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match &self.host {
+            Host::Tcp(name) => write!(f, "{name}:{}", self.port),
+            #[cfg(unix)]
+            Host::Unix(path) => write!(f, "{}:{}", path.display(), self.port),
         }
-        let provider = Arc::new(rustls::crypto::ring::default_provider());
-        let builder = ClientConfig::builder_with_provider(provider);
-        let builder = builder.with_safe_default_protocol_versions().map_err(|it| it.to_string())?;
-        Ok(MakeRustlsConnect::new(builder.with_root_certificates(roots).with_no_client_auth()))
     }
 }
 
@@ -172,6 +243,22 @@ mod tests {
             let text = format!("postgres://grid:{password}@db.example/main");
             assert_eq!(text.parse::<DatabaseUrl>(), Err(UrlError::Syntax), "{password}");
         }
+    }
+
+    #[test]
+    fn the_last_good_server_comes_first_for_all_clones() {
+        let url: DatabaseUrl = "postgres://one,two:6432,three/grid".parse().unwrap();
+        assert_eq!(url.addresses(), ["one:5432/grid", "two:6432/grid", "three:5432/grid"]);
+        let address = Some([192, 0, 2, 1].into());
+        url.clone().prefer(&Server { address, ..url.servers().remove(1) });
+        assert_eq!(url.addresses(), ["two:6432/grid", "one:5432/grid", "three:5432/grid"]);
+    }
+
+    #[test]
+    fn a_read_only_server_is_refused_unless_the_url_allows_it() {
+        let needs_writes = |text: &str| text.parse::<DatabaseUrl>().unwrap().needs_writes();
+        assert!(needs_writes("postgres://db/grid"));
+        assert!(!needs_writes("postgres://db/grid?target_session_attrs=any"));
     }
 
     #[test]

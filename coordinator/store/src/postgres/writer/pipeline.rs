@@ -8,8 +8,9 @@ use std::time::Duration;
 use futures_util::FutureExt as _;
 use futures_util::future::{BoxFuture, Shared, poll_immediate, ready};
 
-use crate::postgres::connection::{Session, failed, message, within};
+use crate::postgres::error::{failed, message};
 use crate::postgres::runtime::{RUNTIME, block_on};
+use crate::postgres::session::{Session, within};
 use crate::postgres::url::DatabaseUrl;
 use crate::postgres::value::Param;
 use crate::sql::{Result, Sql, ToSql, Value, Visit};
@@ -58,7 +59,7 @@ impl Pipeline {
     pub(super) fn open(url: &DatabaseUrl, epoch: u64) -> Result<Self> {
         let epoch = epoch.cast_signed();
         let session = block_on(within(TIMEOUT, async {
-            let session = Session::open(url, &format!("{NAME}{epoch}")).await?;
+            let session = Session::open(url, &format!("{NAME}{epoch}"), TIMEOUT).await?;
             let epoch = [Param::One(epoch.into())];
             session.query(EVICT, &epoch).await?;
             let raise = "update fence set epoch = ?1 where epoch < ?1 returning epoch";
@@ -96,7 +97,7 @@ impl Pipeline {
         let task = RUNTIME.spawn(async move {
             previous.await?;
             let sent = within(TIMEOUT, send(&session, statements)).await;
-            sent.inspect_err(|_| session.close()).map_err(|error| error.to_string())
+            sent.inspect_err(|_| session.link.close()).map_err(|error| error.to_string())
         });
         let outcome = task.map(|joined| joined.unwrap_or_else(|error| Err(error.to_string())));
         self.last = Commit(outcome.boxed().shared());
@@ -118,7 +119,7 @@ impl Pipeline {
 
     /// Fails if the connection has broken. A failed commit closes it too.
     pub(super) fn check(&self) -> Result<()> {
-        match self.session.client.is_closed() {
+        match self.session.link.client.is_closed() {
             true => Err(message("the connection to PostgreSQL is lost")),
             false => Ok(()),
         }
@@ -161,7 +162,7 @@ async fn send(session: &Session, statements: Vec<Statement>) -> Result<()> {
     let mut answers = Vec::with_capacity(prepared.len());
     for (statement, params) in &prepared {
         // The first poll sends it. If it cannot be encoded, the commit behind it must not be sent.
-        let mut answer = Box::pin(session.client.execute_raw(statement, params));
+        let mut answer = Box::pin(session.link.client.execute_raw(statement, params));
         match poll_immediate(&mut answer).await {
             Some(answered) => drop(answered.map_err(failed)?),
             None => answers.push(answer),
