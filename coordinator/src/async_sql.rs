@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use manyhands_core::store::StoreError;
+use manyhands_store::postgres::spawn_blocking;
 use manyhands_store::sql::{Connection, Result, Sql};
 use tokio::sync::Mutex;
 
@@ -17,13 +18,13 @@ impl AsyncSql {
         Self(Arc::new(Mutex::new(Box::new(connection))))
     }
 
-    /// Runs statements on a thread that may block.
+    /// Runs statements on a thread for which no transfer competes.
     pub(crate) async fn try_run<T: Send + 'static>(
         &self,
         task: impl FnOnce(&dyn Sql) -> Result<T> + Send + 'static,
     ) -> Result<T> {
         let connection = Arc::clone(&self.0).lock_owned().await;
-        let done = tokio::task::spawn_blocking(move || task(&**connection)).await;
+        let done = spawn_blocking(move || task(&**connection)).await;
         done.unwrap_or_else(|stopped| Err(StoreError::Backend(stopped.into())))
     }
 
@@ -32,9 +33,6 @@ impl AsyncSql {
         &self,
         task: impl FnOnce(&dyn Sql) -> Result<T> + Send + 'static,
     ) -> std::result::Result<T, EngineError> {
-        self.try_run(task).await.map_err(|error| {
-            tracing::error!(%error, "the site's database failed");
-            EngineError::Failed
-        })
+        self.try_run(task).await.map_err(|error| EngineError::of_statement(&error))
     }
 }

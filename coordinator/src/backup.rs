@@ -1,29 +1,31 @@
-//! Backs up a data folder beside the coordinator that uses it, and restores it.
+//! Backs up a running grid, wherever its rows and blobs are, and restores it.
 //!
-//! A backup is laid out like a data folder, and `backup.json` lists its files with their digests.
-//! Blobs never change, so they are added in place. Everything else is written to `next/` first;
-//! writing the catalogue there commits the new state, and only then do files move into place. So at
-//! any moment the folder holds the old backup or the new one.
+//! A backup is laid out like a plain data folder, and `backup.json` lists its files with their
+//! digests. Blobs never change, so they are added in place. Everything else is written to `next/`
+//! first; writing the catalogue there commits the new state, and only then do files move into
+//! place. So at any moment the folder holds the old backup or the new one.
 
 mod catalogue;
 mod commit;
 mod error;
 mod folders;
+mod restore;
 mod snapshot;
 
 use std::fmt;
 use std::path::Path;
 
 use manyhands_core::base::size::Size;
-use manyhands_os::disk;
+use manyhands_store::postgres::DatabaseUrl;
 
 use self::commit::STAGING;
 pub use self::error::BackupError;
 use self::error::at;
-use self::folders::{Source, TOP_LEVEL};
+use self::folders::Source;
 use self::snapshot::Snapshot;
-use crate::blobs::Blobs;
-use crate::folder::{BLOBS, LOCK, RESTORING};
+use crate::blobs::{Blobs, BucketUrl};
+use crate::config::Config;
+use crate::folder::BLOBS;
 use crate::progress::OnProgress;
 
 /// What was copied.
@@ -35,6 +37,17 @@ pub struct Copied {
     pub fresh_bytes: u64,
     /// Bytes of the database.
     pub database_bytes: u64,
+}
+
+/// Where a restore puts what does not stay in the data folder.
+#[derive(Debug, Clone, Default)]
+pub struct Target {
+    /// An empty database for the rows.
+    pub database: Option<DatabaseUrl>,
+    /// A bucket for the blobs. Objects that are there already are verified, and not copied again.
+    pub bucket: Option<BucketUrl>,
+    /// Whether to take the bucket's prefix over if another copy of the grid owns it.
+    pub take_over: bool,
 }
 
 impl fmt::Display for Copied {
@@ -63,12 +76,26 @@ pub fn backup_with_progress(
     to: &Path,
     progress: OnProgress<'_>,
 ) -> Result<Copied, BackupError> {
-    folders::check_apart(data, to)?;
-    let source = Source::open(data)?;
+    backup_grid(&Config::in_folder(data.to_owned()), to, progress)
+}
+
+/// As [`backup`], of the grid of `config`. The backup needs neither PostgreSQL nor a bucket.
+///
+/// # Errors
+/// As [`backup`].
+pub fn backup_grid(
+    config: &Config,
+    to: &Path,
+    progress: OnProgress<'_>,
+) -> Result<Copied, BackupError> {
+    folders::check_apart(&config.data_dir, to)?;
+    let source = Source::open(config)?;
     let to = &folders::resolve(to).map_err(at(to))?;
     let lock = folders::take_for_backup(to, &source)?;
     commit::finish(to)?;
-    let taken = Snapshot::take(&source, &to.join(STAGING), to, progress).and_then(|snapshot| {
+    let taken =
+        Snapshot::take(&source, (&to.join(STAGING), to), |_| Snapshot::open_blobs(to), progress);
+    let taken = taken.and_then(|snapshot| {
         snapshot.catalogue.write(&to.join(STAGING))?;
         Ok(snapshot)
     });
@@ -98,20 +125,18 @@ pub fn restore_with_progress(
     data: &Path,
     progress: OnProgress<'_>,
 ) -> Result<Copied, BackupError> {
-    folders::check_apart(backup, data)?;
-    let source = Source::open(backup)?;
-    let _lock = folders::take_for_restore(data)?;
-    let remove = |names: &[&str]| {
-        let mut paths = names.iter().map(|name| data.join(name));
-        paths.try_for_each(|path| disk::remove(&path).map_err(at(&path)))
-    };
-    remove(&TOP_LEVEL)?;
-    let snapshot = Snapshot::take(&source, data, data, progress);
-    if snapshot.is_err() {
-        remove(&TOP_LEVEL)?;
-        remove(&[LOCK])?;
-    }
-    remove(&[RESTORING])?;
-    disk::sync_folder(data).map_err(at(data))?;
-    snapshot?.outcome()
+    restore_to(backup, data, &Target::default(), progress)
+}
+
+/// As [`restore`], into a database and a bucket. An interrupted restore can be run again.
+///
+/// # Errors
+/// As [`restore`].
+pub fn restore_to(
+    backup: &Path,
+    data: &Path,
+    target: &Target,
+    progress: OnProgress<'_>,
+) -> Result<Copied, BackupError> {
+    restore::restore(backup, data, target, progress)
 }

@@ -1,50 +1,59 @@
-//! Bytes on disk by their BLAKE3 digest.
+//! Bytes by their BLAKE3 digest, in a folder or in a bucket.
 //!
-//! A blob is written to `incoming/`, verified, made durable, and only then renamed to its place
-//! `ab/cdef…`, so what stands under a digest is always whole and has that digest. What a crash
-//! leaves in `incoming/` is removed at the next start. Beside a blob that workers fetched in pieces lies `cdef….bao`,
-//! with which each piece can be proved.
+//! [`Blobs`] verifies what comes in and goes out, and a `backend` stores it: `folder`, or `cached`
+//! in front of the bucket's `remote`. Blobs are always read from a local file. Beside one that
+//! workers fetched in pieces lies `….bao`, which proves each piece.
 //!
-//! A disk may still change a file later. Reading a whole blob verifies it, and a damaged one is
-//! moved to `quarantine/`, so that it can be put again.
-//!
-//! With a bucket, `remote` holds the blobs, and the folder is only a cache of them (`cached`).
-//!
-//! Everything here blocks; the services call it off the runtime's threads.
+//! Everything here blocks, except `permits`. The services call it off the runtime's threads.
 
+mod backend;
 mod bucket;
 mod cache;
 mod cached;
 mod catalogue;
+mod collect;
+mod copy;
+mod error;
+mod folder;
 mod incoming;
-mod quarantine;
+pub(crate) mod listing;
+pub(crate) mod owner;
+mod permits;
 mod reader;
 mod remote;
-mod sweep;
 
-use std::collections::BTreeMap;
-use std::fs::{self, File, FileTimes};
+use std::collections::{BTreeMap, BTreeSet};
+use std::fs::{self, File};
 use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, PoisonError, RwLock, RwLockReadGuard};
-use std::time::Duration;
+use std::sync::{Arc, Mutex};
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use manyhands_core::base::digest::Digest;
-use manyhands_os::{advice, disk};
+use manyhands_os::disk;
 use manyhands_swarm::Blob as Pieces;
 
+pub(crate) use backend::relative_path;
+use backend::{Backend, Sweep};
 pub use bucket::{BucketUrl, BucketUrlError};
 use cached::Cached;
 pub(crate) use catalogue::Catalogue;
+pub(crate) use copy::concurrently;
+pub use error::BlobError;
+use folder::Folder;
 pub use incoming::Incoming;
+use owner::Access;
+pub use owner::NotOwner;
+pub(crate) use permits::Permit;
+use permits::Permits;
 pub use reader::BlobReader;
 pub(crate) use remote::Remote;
-pub use sweep::Swept;
 
 use crate::clock;
+use crate::config::BlobPolicy;
 
-/// The blob store of one data folder; clones share it.
+/// The blob store of one grid; clones share it.
 #[derive(Debug, Clone)]
 pub struct Blobs {
     shared: Arc<Shared>,
@@ -52,25 +61,13 @@ pub struct Blobs {
 
 #[derive(Debug)]
 struct Shared {
-    root: PathBuf,
+    backend: Box<dyn Backend>,
     size_bytes_max: u64,
     grace: Duration,
-    /// Read by whoever relies on a blob staying, written by the sweep for each removal.
-    presence: RwLock<()>,
-    /// Held while a blob is checked again and moved to quarantine.
-    quarantining: Mutex<()>,
+    access: Mutex<Access>,
+    permits: Permits,
     /// Whether a read has found a blob damaged or missing.
     is_suspect: AtomicBool,
-    /// The bucket, if `root` is its cache.
-    cached: Option<Cached>,
-}
-
-impl Shared {
-    fn new(root: &Path, size_bytes_max: u64, grace: Duration) -> Self {
-        let (presence, quarantining, is_suspect, cached) = Default::default();
-        let root = root.to_owned();
-        Self { root, size_bytes_max, grace, presence, quarantining, is_suspect, cached }
-    }
 }
 
 /// How much is held.
@@ -82,67 +79,20 @@ pub struct BlobStats {
     pub bytes: u64,
 }
 
-/// Why a blob was not stored or not found. Nothing of a refused blob is kept.
-#[derive(Debug, thiserror::Error)]
-pub enum BlobError {
-    /// The bytes have another digest than the one given.
-    #[error("the bytes have digest {actual}, not {declared}: put them again")]
-    Mismatch {
-        /// What the sender said.
-        declared: Digest,
-        /// What arrived.
-        actual: Digest,
-    },
-    /// More or fewer bytes came than were announced.
-    #[error("{received} bytes came, {declared} were announced")]
-    Size {
-        /// What the sender said.
-        declared: u64,
-        /// What arrived so far.
-        received: u64,
-    },
-    /// The blob is larger than this store accepts.
-    #[error("a blob of {size} bytes is above the limit of {max} bytes")]
-    TooLarge {
-        /// What the sender said.
-        size: u64,
-        /// The limit.
-        max: u64,
-    },
-    /// No such blob.
-    #[error("blob {0} is not held here")]
-    NotHeld(Digest),
-    /// The stored file no longer has its digest.
-    #[error("blob {0} is damaged on the coordinator's disk")]
-    Damaged(Digest),
-    /// A range that starts or ends behind the blob's end.
-    #[error("the range starts at {offset} and has {length} bytes, the blob has {size}")]
-    Range {
-        /// First byte wanted.
-        offset: u64,
-        /// Bytes wanted.
-        length: u64,
-        /// Bytes there are.
-        size: u64,
-    },
-    /// The disk is full; the same may work later.
-    #[error("no space is left for blobs: free some, then try again")]
-    Full,
-    /// It is not what it should be, or empty.
-    #[error("the blob cannot be had in pieces: {0}")]
-    Pieces(manyhands_swarm::BlobError),
-    /// The file system failed otherwise.
-    #[error("the coordinator's blob store failed: {}", advice::own_words(.0))]
-    Io(io::Error),
+impl BlobStats {
+    pub(crate) fn add(&mut self, bytes: u64) {
+        self.blobs += 1;
+        self.bytes += bytes;
+    }
 }
 
-impl From<io::Error> for BlobError {
-    fn from(error: io::Error) -> Self {
-        match error.kind() {
-            io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded => Self::Full,
-            _ => Self::Io(error),
-        }
-    }
+/// What a sweep did.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub struct Swept {
+    /// What it removed.
+    pub removed: BlobStats,
+    /// What it left.
+    pub left: BlobStats,
 }
 
 impl Blobs {
@@ -153,31 +103,54 @@ impl Blobs {
     /// # Errors
     /// When the folder cannot be made or read.
     pub fn open(root: &Path, size_bytes_max: u64, grace: Duration) -> Result<Self, BlobError> {
-        let incoming = root.join("incoming");
-        fs::create_dir_all(&incoming)?;
-        for leftover in fs::read_dir(&incoming)? {
+        let blobs = Self::new(Folder::new(root, grace), size_bytes_max, grace);
+        fs::create_dir_all(blobs.incoming_dir())?;
+        for leftover in fs::read_dir(blobs.incoming_dir())? {
             fs::remove_file(leftover?.path())?;
         }
-        Ok(Self::at(root, size_bytes_max, grace))
+        Ok(blobs)
     }
 
     /// The store in `root`, which another process may be using. Nothing is created or cleared.
     pub(crate) fn existing(root: &Path) -> Self {
-        Self::at(root, u64::MAX, Duration::ZERO)
+        Self::new(Folder::new(root, Duration::ZERO), u64::MAX, Duration::ZERO)
     }
 
-    fn at(root: &Path, size_bytes_max: u64, grace: Duration) -> Self {
-        Self { shared: Arc::new(Shared::new(root, size_bytes_max, grace)) }
+    /// The store in a bucket. The folder `cache` is emptied.
+    pub(crate) fn in_bucket(remote: Remote, cache: &Path, policy: &BlobPolicy) -> io::Result<Self> {
+        Ok(Self::new(Cached::new(remote, cache, policy)?, policy.size_bytes_max, policy.grace))
+    }
+
+    /// The store in a bucket that a coordinator may be using.
+    pub(crate) fn beside(remote: Remote) -> io::Result<Self> {
+        Ok(Self::new(Cached::scratch(remote)?, u64::MAX, Duration::MAX))
+    }
+
+    /// A bucket is only read until [`Blobs::check_owner`] has succeeded.
+    fn new(backend: impl Backend + 'static, size_bytes_max: u64, grace: Duration) -> Self {
+        let access =
+            backend.remote().map_or(Access::Private, |_| Access::Denied(NotOwner::Unknown));
+        let (backend, access) = (Box::new(backend), Mutex::new(access));
+        let (permits, is_suspect) = Default::default();
+        Self {
+            shared: Shared { backend, size_bytes_max, grace, access, permits, is_suspect }.into(),
+        }
+    }
+
+    /// The bucket, if the blobs are in one.
+    pub(crate) fn remote(&self) -> Option<&Remote> {
+        self.backend().remote()
+    }
+
+    /// Why blobs cannot be stored now, if that is known. Does not block.
+    pub(crate) fn outage(&self) -> Option<BlobError> {
+        let bucket = self.remote().and_then(|remote| remote.bucket.outage());
+        bucket.map(BlobError::Bucket).or_else(|| self.check_writable().err())
     }
 
     /// The blob's size, if it is held. Unlike [`Blobs::keep`], this changes nothing.
     pub(crate) fn size(&self, digest: &Digest) -> Result<Option<u64>, BlobError> {
-        match self.remote() {
-            Some(remote) => Ok(remote.object(digest)?.map(|object| object.bytes)),
-            None => {
-                Ok(self.path(digest).metadata().ok().filter(|it| it.is_file()).map(|it| it.len()))
-            }
-        }
+        self.backend().size(digest)
     }
 
     /// Whether the blob is known to be held. This changes nothing either.
@@ -195,9 +168,12 @@ impl Blobs {
         self.shared.is_suspect.store(true, Ordering::Relaxed);
     }
 
-    fn not_held(&self, digest: &Digest) -> BlobError {
-        self.raise_suspicion();
-        BlobError::NotHeld(*digest)
+    /// Raises suspicion if the error is a loss.
+    fn noticed(&self, error: BlobError) -> BlobError {
+        if error.is_loss() {
+            self.raise_suspicion();
+        }
+        error
     }
 
     /// Begins to store a blob of exactly `size_bytes`.
@@ -206,6 +182,7 @@ impl Blobs {
     /// When that is above the limit, or the disk refuses.
     pub fn begin(&self, digest: Digest, size_bytes: u64) -> Result<Incoming, BlobError> {
         self.check_size(size_bytes)?;
+        self.check_writable()?;
         Incoming::create(self.clone(), digest, size_bytes)
     }
 
@@ -237,39 +214,12 @@ impl Blobs {
         Ok(!self.held(&[*digest])?.is_empty())
     }
 
-    /// The size of a blob in the folder, which is kept, if it is held.
-    fn kept(&self, digest: &Digest) -> Result<Option<u64>, BlobError> {
-        let _present = self.present();
-        let path = self.path(digest);
-        let metadata = match fs::metadata(&path) {
-            Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
-            other => other?,
-        };
-        let now = clock::file_time();
-        let age = now.duration_since(metadata.modified()?).unwrap_or_default();
-        // A stamp is exact enough when it is young: asking for the same blob all day then costs
-        // one write in the first quarter of its grace, not one for each question.
-        if age > self.shared.grace / 4 {
-            // Windows needs write access for this.
-            let file = File::options().read(true).append(cfg!(windows)).open(&path)?;
-            file.set_times(FileTimes::new().set_modified(now))?;
-        }
-        Ok(Some(metadata.len()))
-    }
-
     /// Those of `digests` that are held, each with its size. They are kept as by [`Blobs::keep`].
     ///
     /// # Errors
     /// When the file system fails.
     pub fn held(&self, digests: &[Digest]) -> Result<BTreeMap<Digest, u64>, BlobError> {
-        if let Some(remote) = self.remote() {
-            return remote.keep(digests);
-        }
-        let mut held = BTreeMap::new();
-        for digest in digests {
-            held.extend(self.kept(digest)?.map(|bytes| (*digest, bytes)));
-        }
-        Ok(held)
+        self.backend().keep(digests)
     }
 
     /// Those of `digests` that are not held, in the same order. The others are kept as by
@@ -282,14 +232,20 @@ impl Blobs {
         Ok(digests.iter().filter(|digest| !held.contains_key(digest)).copied().collect())
     }
 
+    /// Checks that a bucket still has these blobs. Those that it has lost are no longer held, so
+    /// that whoever has them puts them again.
+    pub(crate) fn confirm(&self, digests: &[Digest]) -> Result<(), BlobError> {
+        self.backend().confirm(digests)
+    }
+
     /// Opens `length` bytes from `offset`; a `length` of 0 means to the end.
     ///
     /// # Errors
     /// When the blob is not held or the range is not within it.
     pub fn read(&self, digest: &Digest, offset: u64, length: u64) -> Result<BlobReader, BlobError> {
-        self.fetch(digest)?;
+        self.backend().fetch(digest).map_err(|error| self.noticed(error))?;
         let file = File::open(self.path(digest)).map_err(|error| match error.kind() {
-            io::ErrorKind::NotFound => self.not_held(digest),
+            io::ErrorKind::NotFound => self.noticed(BlobError::NotHeld(*digest)),
             _ => BlobError::from(error),
         })?;
         BlobReader::open(self.clone(), *digest, file, offset, length)
@@ -314,16 +270,12 @@ impl Blobs {
     /// When it is not held or is damaged, or the file system fails.
     pub(crate) fn in_pieces(&self, digest: &Digest) -> Result<Pieces, BlobError> {
         if !self.keep(digest)? {
-            return Err(self.not_held(digest));
+            return Err(self.noticed(BlobError::NotHeld(*digest)));
         }
-        self.fetch(digest)?;
-        let path = self.path(digest);
-        let pieces = {
-            let _present = self.present();
-            disk::remove_file(&outboard(&path))?;
-            Pieces::whole(&path, &outboard(&path), *digest)
-        };
-        pieces.or_else(|error| {
+        self.backend().fetch(digest).map_err(|error| self.noticed(error))?;
+        let outboard = self.backend().files().outboard(digest);
+        disk::remove_file(&outboard)?;
+        Pieces::whole(&self.path(digest), &outboard, *digest).or_else(|error| {
             self.verify(digest)?;
             Err(match error {
                 manyhands_swarm::BlobError::Io(error) => error.into(),
@@ -337,49 +289,88 @@ impl Blobs {
     /// # Errors
     /// When the file system fails.
     pub fn stats(&self) -> Result<BlobStats, BlobError> {
-        if let Some(remote) = self.remote() {
-            return remote.catalogue.stats();
+        self.backend().stats()
+    }
+
+    /// Hashes a stored blob and returns its size. A damaged one is then no longer held.
+    pub(crate) fn verify(&self, digest: &Digest) -> Result<u64, BlobError> {
+        self.backend().verify(digest).map_err(|error| self.noticed(error))
+    }
+
+    /// Stores a lost blob again, if the cache has a copy.
+    pub(crate) fn restore_from_cache(&self, digest: &Digest) -> Result<(), BlobError> {
+        let cache = Self::existing(&self.backend().files().0);
+        if cache.contains(digest) && !self.contains(digest) {
+            self.copy_from(&cache, digest)?;
         }
-        let mut stats = BlobStats::default();
-        self.for_each(|_, metadata| {
-            stats.blobs += 1;
-            stats.bytes += metadata.len();
-            Ok(())
-        })?;
-        Ok(stats)
+        Ok(())
+    }
+
+    /// Removes each blob for which `referred` is false and whose grace is over.
+    ///
+    /// A blob that somebody put or asked about within the grace stays even when nothing refers to
+    /// it yet: a submission may be under way that will.
+    ///
+    /// # Errors
+    /// When the file system fails; what was removed until then stays removed.
+    pub fn sweep(&self, referred: impl Fn(&Digest) -> bool) -> Result<Swept, BlobError> {
+        self.sweep_since(clock::file_time(), referred)
+    }
+
+    /// The same with references that were read after `began_at`, however long ago that was.
+    pub(crate) fn sweep_since(
+        &self,
+        began_at: SystemTime,
+        referred: impl Fn(&Digest) -> bool,
+    ) -> Result<Swept, BlobError> {
+        self.check_writable()?;
+        let before = began_at.checked_sub(self.shared.grace).unwrap_or(UNIX_EPOCH);
+        let check_owner = &|| self.confirm_owner();
+        self.backend().sweep(&Sweep { before, is_referred: &referred, check_owner })
+    }
+
+    /// Removes cached copies that were not read for the grace period.
+    pub(crate) fn expire_cache(&self) {
+        self.backend().expire_cache();
+    }
+
+    /// The blobs whose digests begin with this byte.
+    pub(crate) fn shard(&self, first: u8) -> Result<Vec<Digest>, BlobError> {
+        self.backend().shard(first)
+    }
+
+    /// All blobs.
+    pub(crate) fn digests(&self) -> Result<Vec<Digest>, BlobError> {
+        let shards: Result<Vec<_>, _> = (0..=u8::MAX).map(|first| self.shard(first)).collect();
+        Ok(shards?.concat())
+    }
+
+    /// The blobs that the background scrub verifies in the turn of this shard.
+    pub(crate) fn to_scrub(&self, first: u8) -> Result<Vec<Digest>, BlobError> {
+        self.backend().to_scrub(first)
+    }
+
+    /// All blobs, if asking for them one by one would cost a query each; otherwise none.
+    pub(crate) fn inventory(&self) -> Result<BTreeSet<Digest>, BlobError> {
+        self.backend().inventory()
     }
 
     /// What messages call a blob.
     pub(crate) fn name(&self, digest: &Digest) -> String {
-        match self.remote() {
-            Some(_) => format!("blob {digest}"),
-            None => self.path(digest).display().to_string(),
-        }
+        self.backend().name(digest)
     }
 
     pub(crate) fn path(&self, digest: &Digest) -> PathBuf {
-        self.shared.root.join(relative_path(digest))
+        self.backend().files().path(digest)
     }
 
     fn incoming_dir(&self) -> PathBuf {
-        self.shared.root.join("incoming")
+        self.backend().files().incoming()
     }
 
-    fn present(&self) -> RwLockReadGuard<'_, ()> {
-        // Nothing is behind the lock, so a panic while it was held broke nothing.
-        self.shared.presence.read().unwrap_or_else(PoisonError::into_inner)
+    fn backend(&self) -> &dyn Backend {
+        &*self.shared.backend
     }
-}
-
-/// Where a blob is, below the folder of a store.
-pub(crate) fn relative_path(digest: &Digest) -> PathBuf {
-    let name = digest.to_string();
-    Path::new(&name[..2]).join(&name[2..])
-}
-
-/// What proves the pieces of the blob at `path`.
-fn outboard(path: &Path) -> PathBuf {
-    path.with_extension("bao")
 }
 
 #[cfg(test)]

@@ -20,7 +20,7 @@ use std::sync::atomic::AtomicBool;
 
 use manyhands_core::api::settings::Settings;
 use manyhands_proto::identity::Identity;
-use manyhands_store::postgres::DatabaseUrl;
+use manyhands_store::postgres::{DatabaseUrl, Outage};
 use tokio::sync::watch;
 use tokio::task::JoinSet;
 use tokio_util::sync::CancellationToken;
@@ -66,7 +66,10 @@ enum Route {
 
 /// This coordinator's view of the cluster.
 #[derive(Debug)]
-pub(crate) struct Cluster(watch::Receiver<Route>);
+pub(crate) struct Cluster {
+    route: watch::Receiver<Route>,
+    outage: watch::Receiver<Option<Outage>>,
+}
 
 /// The cluster's tasks. Dropping this aborts them, and the lease then expires.
 #[derive(Debug)]
@@ -80,11 +83,12 @@ impl Cluster {
     /// Joins the cluster. Commands to the returned handle wait until there is a leader.
     pub(crate) fn join(node: Node) -> (Self, EngineHandle, Tasks) {
         let (node, (route, routes)) = (Arc::new(node), watch::channel(Route::Unknown));
+        let (outage, outages) = watch::channel(None);
         let (engine, asks) = EngineHandle::forwarding();
         let mut tasks = Tasks { set: JoinSet::new(), resigned: CancellationToken::new() };
-        tasks.set.spawn(election::run(Arc::clone(&node), route, tasks.resigned.clone()));
-        tasks.set.spawn(forward::run(node, asks, routes.clone()));
-        (Self(routes), engine, tasks)
+        tasks.set.spawn(election::run(Arc::clone(&node), (route, outage), tasks.resigned.clone()));
+        tasks.set.spawn(forward::run(node, asks, (routes.clone(), outages.clone())));
+        (Self { route: routes, outage: outages }, engine, tasks)
     }
 
     /// Whether this coordinator believes that it is the leader. It may be wrong after a pause.
@@ -92,8 +96,13 @@ impl Cluster {
         self.term().is_some()
     }
 
+    /// Why the election cannot use the database, if that is so.
+    pub(crate) fn outage(&self) -> Option<Outage> {
+        *self.outage.borrow()
+    }
+
     fn term(&self) -> Option<Arc<Term>> {
-        match &*self.0.borrow() {
+        match &*self.route.borrow() {
             Route::Local(term) => Some(Arc::clone(term)),
             Route::Unknown | Route::Remote { .. } => None,
         }

@@ -21,6 +21,7 @@ use manyhands_core::api::reply::Reply;
 use manyhands_core::engine::Engine;
 use manyhands_core::store::StoreError;
 use manyhands_os::advice;
+use manyhands_store::postgres::Outage;
 use tokio::sync::{mpsc, oneshot};
 
 use crate::metrics::SharedMetrics;
@@ -72,6 +73,20 @@ pub(crate) enum EngineError {
     /// No leader was reached in time. The command may have been committed.
     #[error("the grid's coordinators cannot reach their database or their leader: try again later")]
     NoLeader,
+    /// PostgreSQL is unavailable. A command may have been committed.
+    #[error("the grid waits for its database, which {0}")]
+    Database(Outage),
+}
+
+impl EngineError {
+    /// For a statement that has failed. It is logged, unless it is an outage: the election logs
+    /// those.
+    pub(crate) fn of_statement(error: &StoreError) -> Self {
+        Outage::of(error).map(Self::Database).unwrap_or_else(|| {
+            tracing::error!(%error, "a database statement failed");
+            Self::Failed
+        })
+    }
 }
 
 /// Sends commands to the engine's thread. Clones share the mailbox.
@@ -130,7 +145,8 @@ impl EngineHandle {
         Reader::open(vec![store], self.on_disk.clone())
     }
 
-    /// Waits until no command is decided any more, which happens before a stop only if something failed.
+    /// Waits until no command is decided any more, which happens before a stop only if something
+    /// failed.
     pub(crate) async fn closed(&self) {
         self.mailbox.closed().await;
     }

@@ -27,6 +27,8 @@ pub(crate) const ACME: &str = "acme";
 pub(crate) const UPLOADS: &str = "uploads";
 /// Held while a coordinator runs. No backup has this file.
 pub(crate) const LOCK: &str = "lock";
+/// Marks a backup from its first moment, and is held while one is written.
+pub(crate) const BACKUP_LOCK: &str = "backup.lock";
 /// Left by `scrub` for a running coordinator: there is damage to repair.
 pub(crate) const RESCAN: &str = "rescan";
 /// Where the background scrub goes on.

@@ -14,6 +14,7 @@
 //! - `hub` brings effects to those who wait for them; `ticker` says when something is due.
 //! - `cluster` elects a leader among coordinators that share PostgreSQL, and forwards to it.
 //! - `storage` opens the database and the blobs where they are, and [`migrate`] moves them.
+//! - `outages` says what the grid waits for, and [`reconcile`] repairs a bucket's catalogue.
 //! - `peers` dials back to hosts that say where they take calls, and signs what it saw.
 //! - `origin` deals large blobs out in pieces, which workers pass on.
 //! - `project` keeps the project's word on where its coordinators are.
@@ -39,6 +40,7 @@ mod cluster;
 mod community;
 pub mod config;
 mod damage;
+mod database;
 mod engine;
 mod folder;
 mod hub;
@@ -49,9 +51,11 @@ mod monitor;
 mod notices;
 mod open_files;
 mod origin;
+mod outages;
 mod peers;
 pub mod progress;
 mod project;
+pub mod reconcile;
 mod references;
 mod repair;
 mod rpc;

@@ -34,6 +34,7 @@ pub(crate) struct Metrics {
     suspensions: Counter,
     hosts_connected: Gauge,
     leader: Gauge,
+    blobs_writable: Gauge,
     jobs_open: Gauge,
     units: Family<State, Gauge>,
     blob_bytes: Gauge,
@@ -69,6 +70,7 @@ struct State {
 pub(crate) struct Standing {
     pub(crate) hosts_connected: usize,
     pub(crate) is_leader: bool,
+    pub(crate) are_blobs_writable: bool,
     pub(crate) jobs: Vec<Job>,
     pub(crate) disk_free_bytes: u64,
     pub(crate) damaged_files: usize,
@@ -93,6 +95,7 @@ impl Default for Metrics {
             suspensions: Counter::default(),
             hosts_connected: Gauge::default(),
             leader: Gauge::default(),
+            blobs_writable: Gauge::default(),
             jobs_open: Gauge::default(),
             units: Family::default(),
             blob_bytes: Gauge::default(),
@@ -132,6 +135,8 @@ impl Metrics {
         all.register("suspensions", help, self.suspensions.clone());
         all.register("hosts_connected", "Hosts that are connected", self.hosts_connected.clone());
         all.register("leader", "1 if this coordinator runs the engine", self.leader.clone());
+        let help = "0 while the bucket is unavailable, or belongs to another copy of the grid";
+        all.register("blobs_writable", help, self.blobs_writable.clone());
         all.register("jobs_open", "Jobs that are open", self.jobs_open.clone());
         all.register("units", "Units of open jobs by their state", self.units.clone());
         let help = "Bytes of programs, inputs and results on disk, at the last sweep";
@@ -211,6 +216,7 @@ impl Metrics {
     /// All numbers, in Prometheus' own text format: `promtool` does not read OpenMetrics.
     pub(crate) fn page(&self, now: &Standing) -> String {
         self.leader.set(now.is_leader.into());
+        self.blobs_writable.set(now.are_blobs_writable.into());
         self.hosts_connected.set(signed(now.hosts_connected as u64));
         self.jobs_open.set(signed(now.jobs.len() as u64));
         self.damaged_files.set(signed(now.damaged_files as u64));

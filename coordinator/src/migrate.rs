@@ -3,31 +3,27 @@
 //! Nothing at the source is deleted. Blobs are copied first, and all rows in one transaction, so an
 //! interrupted migration can be run again.
 
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
-use std::sync::mpsc;
-use std::{fmt, fs, io, thread};
+use std::{fmt, fs, io};
 
 use manyhands_core::base::digest::Digest;
 use manyhands_core::base::size::Size;
 use manyhands_core::store::StoreError;
 use manyhands_os::disk;
-use manyhands_proto::identity::Identity;
-use manyhands_store::postgres::{DatabaseUrl, Postgres, lease};
-use manyhands_store::sql::{Connection, Queries as _, Sql};
-use manyhands_store::transfer::{self, Table};
+use manyhands_store::postgres::Postgres;
+use manyhands_store::sql::Queries as _;
 
-use crate::blobs::{BlobError, Blobs, BucketUrl, Catalogue, Remote};
-use crate::community::Community;
+use crate::blobs::{BlobError, Blobs, concurrently, listing, owner};
 use crate::config::Config;
-use crate::folder::{self, BLOBS, CATALOGUE, COMMUNITY, DATABASE, Folder, FolderError, KEY};
+use crate::database::{Database, for_maintenance};
+use crate::folder::{self, BLOBS, Folder, FolderError, KEY};
 use crate::progress::{OnProgress, Phase, Progress};
-use crate::secrets::Secrets;
-use crate::storage::{Database, GridRow, Placement, StorageError, existing_bucket, sealed_secrets};
+use crate::storage::{
+    IfOwned, Location, Placement, Stopped, StorageError, existing_bucket, target,
+};
 use crate::store::sqlite::{OpenError, SqliteStore};
 use crate::watermark::Watermark;
-
-/// Blobs that are copied at once.
-const TRANSFERS: usize = 8;
 
 /// What stays in each coordinator's folder.
 const LOCAL: [&str; 5] = [KEY, folder::COORDINATORS, folder::STARTS, folder::SITE, folder::ACME];
@@ -74,13 +70,25 @@ pub enum MigrateError {
     Running(String),
     /// The source or the target cannot be used.
     #[error(transparent)]
-    Storage(#[from] StorageError),
+    Storage(StorageError),
     /// An SQLite file cannot be opened.
     #[error(transparent)]
     Open(#[from] OpenError),
     /// A file cannot be copied.
     #[error("cannot copy the grid's files: {0}")]
     File(#[from] io::Error),
+}
+
+impl From<StorageError> for MigrateError {
+    fn from(error: StorageError) -> Self {
+        match error {
+            StorageError::Occupied(name) => Self::Occupied(name),
+            StorageError::Running(address) => Self::Running(address),
+            StorageError::Open(error) => Self::Open(error),
+            StorageError::File(error) => Self::File(error),
+            other => Self::Storage(other),
+        }
+    }
 }
 
 macro_rules! storage_errors {
@@ -97,55 +105,70 @@ storage_errors!(StoreError, BlobError, FolderError, manyhands_proto::identity::K
 
 type Result<T> = std::result::Result<T, MigrateError>;
 
-/// A stopped grid, as it is now.
-struct Source {
-    data: PathBuf,
-    identity: Identity,
-    database: Database,
-    bucket: Option<BucketUrl>,
-    /// The last leader's epoch, with PostgreSQL.
-    epoch: Option<u64>,
-    _folder: Folder,
-}
-
 /// Moves the grid of `config.data_dir` to the database and the bucket that `config` names. Blocks.
 ///
 /// # Errors
 /// [`MigrateError`].
 pub fn migrate(config: &Config, progress: OnProgress<'_>) -> Result<Migrated> {
-    let source = Source::open(config)?;
-    let target = config.database.as_ref().filter(|_| source.database.url().is_none());
+    move_grid(config, IfOwned::Refuse, progress)
+}
+
+/// As [`migrate`], and takes the bucket's prefix over if another copy of the grid owns it.
+///
+/// # Errors
+/// [`MigrateError`].
+pub fn migrate_taking_over(config: &Config, progress: OnProgress<'_>) -> Result<Migrated> {
+    move_grid(config, IfOwned::TakeOver, progress)
+}
+
+fn move_grid(config: &Config, if_owned: IfOwned, progress: OnProgress<'_>) -> Result<Migrated> {
+    let (source, stopped) = open(config)?;
+    let url = config.database.as_ref().filter(|_| source.database.url().is_none());
     let bucket = source.bucket.clone().or_else(|| config.blobs.bucket.clone());
-    if let Some(actual) =
-        source.bucket.as_ref().filter(|_| existing_bucket(config, bucket.clone()).is_err())
+    if let Some(actual) = &source.bucket
+        && existing_bucket(config, bucket.clone()).is_err()
     {
         return Err(MigrateError::OtherBucket(actual.to_string()));
     }
-    if target.is_none() && bucket == source.bucket {
+    if url.is_none() && bucket == source.bucket {
         return Err(MigrateError::Nothing);
     }
-    if let Some(url) = target
-        && GridRow::read(&Postgres::new(url), &source.data)?.is_some()
-    {
-        return Err(MigrateError::Occupied(url.to_string()));
-    }
-    let database = target.cloned().map_or_else(|| source.database.clone(), Database::Postgres);
+    url.map(target::prepare_database).transpose()?;
+    let database = url.cloned().map_or_else(|| source.database.clone(), Database::Postgres);
+    let (target, from) = (Location { database, bucket, ..source.clone() }, source.blobs()?);
     let mut migrated = Migrated::default();
-    if let (None, Some(bucket)) = (&source.bucket, &bucket) {
-        let remote = Remote::open(bucket, database.catalogue()?, source.identity.public_key())?;
-        migrated = copy_blobs(&source.blobs()?, &Blobs::beside(remote)?, progress)?;
+    if let (None, Some(bucket)) = (&source.bucket, &target.bucket) {
+        let to = target.prepare_bucket(bucket, if_owned, |blob| from.contains(blob))?;
+        migrated = copy_blobs(&source, (&from, &to), progress)?;
+    } else {
+        if if_owned == IfOwned::Refuse {
+            check_either_owns(&from, [&source, &target])?;
+        }
+        if let Some(remote) = from.remote() {
+            remote.drop_lost(&listing::compare(remote)?.missing)?;
+        }
+        migrated.problems = source.references(&from)?.problems();
     }
     progress(Progress { phase: Phase::Database, done: 0, total: 1 });
-    if let Some(url) = target {
-        migrated.rows = source.import(url, bucket.as_ref())?;
-    } else if let Some(url) = database.url() {
-        source.check_stopped()?;
-        let name = bucket.as_ref().map(ToString::to_string);
+    if url.is_some() {
+        let hand_over =
+            || source.bucket.as_ref().map_or(Ok(()), |_| from.take_over(&target.database));
+        migrated.rows = source.import(&target, || Ok(hand_over()?))?;
+    } else if let Some(url) = target.database.url() {
+        stopped.check()?;
+        let name = target.bucket.as_ref().map(ToString::to_string);
         Postgres::new(url).execute("update grid set bucket = ?1", [name])?;
     }
-    let database = database.url().map(ToString::to_string);
-    Placement { database, bucket, is_migrating: false }.write(&source.data)?;
+    target.placement().write(&target.data)?;
     Ok(migrated)
+}
+
+/// An interrupted migration may have handed the blobs to the target already.
+fn check_either_owns(blobs: &Blobs, [source, target]: [&Location; 2]) -> Result<()> {
+    match blobs.check_owner(&source.database, owner::Progress::Compare) {
+        Err(BlobError::NotOwner(_)) if blobs.was_claimed_by(&target.database)? => Ok(()),
+        checked => Ok(checked?),
+    }
 }
 
 /// Copies the grid of `config` into the new folder `to`, which then needs no server. Blocks.
@@ -153,7 +176,7 @@ pub fn migrate(config: &Config, progress: OnProgress<'_>) -> Result<Migrated> {
 /// # Errors
 /// [`MigrateError`].
 pub fn migrate_to_folder(config: &Config, to: &Path, progress: OnProgress<'_>) -> Result<Migrated> {
-    let source = Source::open(config)?;
+    let (source, stopped) = open(config)?;
     existing_bucket(config, source.bucket.clone())?;
     let (marker, own_marker) = (to.join(folder::RESTORING), b"migration\n");
     let is_resumed = fs::read(&marker).is_ok_and(|text| text == own_marker);
@@ -163,19 +186,11 @@ pub fn migrate_to_folder(config: &Config, to: &Path, progress: OnProgress<'_>) -
     disk::private_folder(to)?;
     disk::replace(&marker, own_marker)?;
     let blobs = Blobs::open(&to.join(BLOBS), u64::MAX, config.blobs.grace)?;
-    let mut migrated = copy_blobs(&source.blobs()?, &blobs, progress)?;
+    let mut migrated = copy_blobs(&source, (&source.blobs()?, &blobs), progress)?;
     progress(Progress { phase: Phase::Database, done: 0, total: 1 });
-    let store = SqliteStore::open(&to.join(DATABASE))?;
-    let (rows, db) = (source.rows()?, store.connection());
-    migrated.rows = db.atomically(|| copy_tables(&transfer::ENGINE, &*rows, db))?;
-    store.close().map_err(io::Error::other)?;
-    if let Some(site) = source.site()? {
-        let db = Community::connect(&to.join(COMMUNITY))?;
-        migrated.rows += db.atomically(|| copy_tables(&transfer::SITE, &*site, &db))?;
-    }
-    source.secrets().copy_to(&Secrets::open(to.join(folder::SECRETS))?)?;
+    migrated.rows = source.export(to)?;
     LOCAL.iter().try_for_each(|name| copy_tree(&source.data.join(name), &to.join(name)))?;
-    source.check_stopped()?;
+    stopped.check()?;
     fs::write(to.join(folder::LOCK), "")?;
     disk::sync_folder(to)?;
     disk::remove_file(&marker)?;
@@ -183,153 +198,62 @@ pub fn migrate_to_folder(config: &Config, to: &Path, progress: OnProgress<'_>) -
     Ok(migrated)
 }
 
-impl Source {
-    fn open(config: &Config) -> Result<Self> {
-        let data = config.data_dir.clone();
-        if !data.join(KEY).exists() {
-            return Err(MigrateError::NoGrid(data));
-        }
-        let (folder, known) = (Folder::take(&data)?, Placement::read(&data)?);
-        let identity = Identity::load(&folder.key())?;
-        // A folder with only the key is enough to reach a grid in PostgreSQL.
-        let is_local = known.database.is_none() && folder.database().exists();
-        if !is_local {
-            let name = known.database.clone().ok_or_else(|| MigrateError::NoGrid(data.clone()));
-            let Some(url) = &config.database else {
-                return Err(StorageError::NeedsDatabase(name?).into());
-            };
-            let db = Postgres::new(url);
-            if let Some(GridRow { bucket, .. }) = GridRow::read(&db, &data)? {
-                if known.is_migrating {
-                    Placement { is_migrating: false, bucket: bucket.clone(), ..known }
-                        .write(&data)?;
-                }
-                let (database, epoch) = (Database::Postgres(url.clone()), Some(stopped(&db)?));
-                if bucket.is_none() && !folder.blobs().exists() {
-                    return Err(StorageError::UnsharedBlobs.into());
-                }
-                return Ok(Self { data, identity, database, bucket, epoch, _folder: folder });
-            }
-            if !known.is_migrating {
-                return Err(StorageError::Empty { named: url.to_string(), known: name? }.into());
+/// Finds a stopped grid, and brings its tables up to date.
+fn open(config: &Config) -> Result<(Location, Stopped)> {
+    let data = &config.data_dir;
+    if !data.join(KEY).exists() {
+        return Err(MigrateError::NoGrid(data.clone()));
+    }
+    let (folder, grid) = (Folder::take(data)?, Location::find(config)?);
+    let stopped = Stopped::new(&grid, folder)?;
+    match &grid.database {
+        Database::Postgres(url) => {
+            for_maintenance(url).migrate()?;
+            if Placement::read(data)?.is_migrating {
+                grid.placement().write(data)?;
             }
         }
-        let store = SqliteStore::open(&folder.database())?;
-        if let Some(loss) = Watermark::read(&data).check(&store) {
-            return Err(FolderError::Behind { path: folder.database(), loss }.into());
-        }
-        let database = Database::Sqlite(folder.database());
-        if let Some(url) = &known.bucket {
-            let remote = Remote::open(url, database.catalogue()?, identity.public_key())?;
-            remote.rebuild_catalogue_if_empty()?;
-        }
-        Ok(Self { data, identity, database, bucket: known.bucket, epoch: None, _folder: folder })
-    }
-
-    /// Checks that no coordinator has run since the migration began.
-    fn check_stopped(&self) -> Result<()> {
-        let Some(db) = self.database.url().map(Postgres::new) else { return Ok(()) };
-        match Some(stopped(&db)?) == self.epoch {
-            true => Ok(()),
-            false => Err(MigrateError::Running(lease::leader(&db)?.address)),
-        }
-    }
-
-    fn rows(&self) -> Result<Connection> {
-        Ok(self.database.reader()?.into_connection())
-    }
-
-    fn site(&self) -> Result<Option<Connection>> {
-        let path = self.data.join(COMMUNITY);
-        match self.database {
-            Database::Postgres(_) => self.rows().map(Some),
-            Database::Sqlite(_) if path.exists() => Ok(Some(Box::new(Community::connect(&path)?))),
-            Database::Sqlite(_) => Ok(None),
-        }
-    }
-
-    fn secrets(&self) -> Secrets {
-        match self.database.url() {
-            Some(url) => sealed_secrets(url, &self.identity),
-            None => Secrets::existing(self.data.join(folder::SECRETS)),
-        }
-    }
-
-    fn blobs(&self) -> Result<Blobs> {
-        let Some(url) = &self.bucket else { return Ok(Blobs::existing(&self.data.join(BLOBS))) };
-        let remote = Remote::open(url, self.database.catalogue()?, self.identity.public_key())?;
-        Ok(Blobs::beside(remote)?)
-    }
-
-    /// Copies the rows to an empty PostgreSQL database, and returns their number.
-    fn import(&self, url: &DatabaseUrl, bucket: Option<&BucketUrl>) -> Result<u64> {
-        self.secrets().copy_to(&sealed_secrets(url, &self.identity))?;
-        let db = Postgres::new(url);
-        let rows = db.atomically(|| {
-            if !GridRow::insert(&db, self.identity.public_key(), bucket)? {
-                return Err(MigrateError::Occupied(url.to_string()));
+        Database::Sqlite(path) if path.exists() => {
+            if let Some(loss) = Watermark::read(data).check(&SqliteStore::open(path)?) {
+                return Err(FolderError::Behind { path: path.clone(), loss }.into());
             }
-            let mut rows = copy_tables(&transfer::ENGINE, &*self.rows()?, &db)?;
-            if let Some(site) = self.site()? {
-                rows += copy_tables(&transfer::SITE, &*site, &db)?;
-            }
-            if self.bucket.is_some() {
-                let catalogue = Catalogue::connect(&self.data.join(CATALOGUE))?;
-                rows += copy_tables(&[transfer::OBJECTS], &*catalogue, &db)?;
-            }
-            // From the commit on, the folder must not run by itself: the grid would fork.
-            let (database, bucket) = (Some(url.to_string()), self.bucket.clone());
-            Placement { database, bucket, is_migrating: true }.write(&self.data)?;
-            Ok(rows)
-        })?;
-        // Autovacuum does this too, but only after a while.
-        let names = transfer::ENGINE.iter().chain(&transfer::SITE).map(|table| table.name);
-        drop(db.execute_batch(&format!("analyze {}", names.collect::<Vec<_>>().join(", "))));
-        Ok(rows)
+        }
+        Database::Sqlite(_) => return Err(MigrateError::NoGrid(data.clone())),
     }
+    Ok((grid, stopped))
 }
 
-/// The last epoch, if no coordinator leads.
-fn stopped(db: &Postgres) -> Result<u64> {
-    match lease::leader(db)? {
-        leader if leader.is_alive => Err(MigrateError::Running(leader.address)),
-        leader => Ok(leader.epoch),
-    }
-}
-
-fn copy_tables(tables: &[Table], from: &dyn Sql, to: &dyn Sql) -> Result<u64> {
-    Ok(tables.iter().map(|table| table.copy(from, to)).sum::<std::result::Result<u64, _>>()?)
-}
-
-/// Copies every blob that `to` does not have yet.
-fn copy_blobs(from: &Blobs, to: &Blobs, progress: OnProgress<'_>) -> Result<Migrated> {
-    let mut digests: Vec<Digest> = Vec::new();
-    for shard in 0..=u8::MAX {
-        digests.extend(from.shard(shard)?);
-    }
-    let copy = |digest| to.size(digest)?.map_or_else(|| to.copy_from(from, digest), Ok);
-    let (mut migrated, total) = (Migrated::default(), digests.len() as u64);
-    thread::scope(|scope| {
-        let (results, copied) = mpsc::sync_channel(TRANSFERS);
-        for share in digests.chunks(digests.len().div_ceil(TRANSFERS).max(1)) {
-            let results = results.clone();
-            scope.spawn(move || share.iter().all(|digest| results.send(copy(digest)).is_ok()));
-        }
-        drop(results);
-        for (done, result) in (1..).zip(copied) {
-            progress(Progress { phase: Phase::Blobs, done, total });
-            match result {
-                Ok(bytes) => {
-                    (migrated.blobs, migrated.bytes) = (migrated.blobs + 1, migrated.bytes + bytes)
-                }
-                Err(lost @ (BlobError::Damaged(_) | BlobError::NotHeld(_))) => {
-                    migrated.problems.push(lost.to_string());
-                }
-                Err(error) => return Err(error),
+/// Copies every blob that `to` does not have intact, and checks that it then has all that jobs
+/// need.
+fn copy_blobs(
+    grid: &Location,
+    (from, to): (&Blobs, &Blobs),
+    progress: OnProgress<'_>,
+) -> Result<Migrated> {
+    let (digests, mut migrated, mut lost) = (from.digests()?, Migrated::default(), BTreeSet::new());
+    // A bucket's objects were verified when they were adopted.
+    let intact =
+        |it: &Digest| if to.remote().is_some() { to.size(it) } else { Ok(to.verify(it).ok()) };
+    let copy = |it: &Digest| intact(it)?.map_or_else(|| to.copy_from(from, it), Ok);
+    concurrently(&digests, to.transfers_with(from), copy, |digest, copied| {
+        match copied {
+            Ok(bytes) => {
+                (migrated.blobs, migrated.bytes) = (migrated.blobs + 1, migrated.bytes + bytes)
             }
+            Err(error) if error.is_loss() => {
+                lost.insert(*digest);
+                migrated.problems.push(error.to_string());
+            }
+            Err(error) => return Err(error),
         }
+        let done = migrated.blobs + lost.len() as u64;
+        progress(Progress { phase: Phase::Blobs, done, total: digests.len() as u64 });
         Ok(())
     })?;
+    target::check_listed(to)?;
+    let mut references = grid.references(to)?;
+    references.damage.retain(|damage| damage.blob().is_none_or(|blob| !lost.contains(&blob)));
+    migrated.problems.extend(references.problems());
     Ok(migrated)
 }
 

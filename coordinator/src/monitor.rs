@@ -13,7 +13,9 @@ use manyhands_core::base::limits::JOBS_OPEN_MAX;
 use manyhands_core::store::Store as _;
 use prometheus_client::encoding::prometheus_text;
 
+use crate::engine::EngineError;
 use crate::metrics::Standing;
+use crate::outages;
 use crate::rpc::Shared;
 
 /// The pages `/metrics`, `/live` and `/ready`.
@@ -31,6 +33,7 @@ async fn metrics(State(shared): State<Arc<Shared>>) -> Result<impl IntoResponse,
         damaged_files: shared.repairs.count(),
         jobs: jobs.map_err(|error| Unready(error.to_string()))?,
         hosts_connected: shared.hub.connected_here(),
+        are_blobs_writable: shared.blobs.outage().is_none(),
         is_leader: shared.is_leader(),
         disk_free_bytes: fs4::available_space(&shared.config.data_dir).unwrap_or(0),
     };
@@ -41,6 +44,9 @@ async fn metrics(State(shared): State<Arc<Shared>>) -> Result<impl IntoResponse,
 async fn ready(State(shared): State<Arc<Shared>>) -> Result<&'static str, Unready> {
     if shared.draining.is_cancelled() {
         return Err(Unready("it is stopping".to_owned()));
+    }
+    if let Some(outage) = outages::of_database(&shared) {
+        return Err(Unready(EngineError::Database(outage).to_string()));
     }
     let asked = shared.engine.ask(Command::Foresee(JobId(0))).await;
     asked.map(|_answer| "ready\n").map_err(|error| Unready(error.to_string()))

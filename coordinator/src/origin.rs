@@ -87,13 +87,17 @@ impl Origin {
         if self.swarm.status(digest).is_some() {
             return Ok(());
         }
+        let permit = self.blobs.read_permit(digest).await?;
         let _turn = self.turn.lock().await;
         if self.swarm.status(digest).is_some() {
             return Ok(());
         }
         let blobs = self.blobs.clone();
-        let blob = tokio::task::spawn_blocking(move || blobs.in_pieces(&digest)).await;
-        let blob = blob.map_err(|_stopped| OriginError::Stopped)??;
+        let blob = tokio::task::spawn_blocking(move || {
+            let _held = permit;
+            blobs.in_pieces(&digest)
+        });
+        let blob = blob.await.map_err(|_stopped| OriginError::Stopped)??;
         let size_bytes = blob.geometry().size_bytes();
         let budget_bytes = size_bytes.saturating_mul(self.budget_percent.into()) / 100;
         tracing::info!(%digest, size_bytes, "a blob is dealt out in pieces");

@@ -24,7 +24,7 @@ pub(crate) struct References {
     /// Not all of these are files: checkpoints and outvoted outputs may be absent.
     blobs: BTreeSet<Digest>,
     /// Whether a manifest cannot be read, so that the inputs of its job are unknown.
-    is_partial: bool,
+    pub(crate) is_partial: bool,
     pub(crate) damage: BTreeSet<Damage>,
 }
 
@@ -67,7 +67,18 @@ impl References {
 
     /// Whether a blob has to be kept. While a manifest is lost, any blob may be an input.
     pub(crate) fn may_need(&self, blob: &Digest) -> bool {
-        self.is_partial || self.blobs.contains(blob)
+        self.is_partial || self.refers_to(blob)
+    }
+
+    pub(crate) fn refers_to(&self, blob: &Digest) -> bool {
+        self.blobs.contains(blob)
+    }
+
+    /// A line for each lost file. Jobs can share a blob, which is named once.
+    pub(crate) fn problems(&self) -> Vec<String> {
+        let mut named = BTreeSet::new();
+        let lost = self.damage.iter().filter(|it| it.blob().is_none_or(|blob| named.insert(blob)));
+        lost.map(ToString::to_string).collect()
     }
 
     /// Inputs are needed as long as somebody may compute with them or check what was computed.

@@ -1,4 +1,4 @@
-//! Repairs lost files: first from workers' caches, then by recomputing units.
+//! Repairs lost files: first from its own and workers' caches, then by recomputing units.
 //!
 //! Nothing of this is stored. A scan of the database finds the damage again after a restart.
 
@@ -34,6 +34,9 @@ const HOSTS_PER_ROUND: usize = 8;
 
 /// Any member can ask for a missing blob, so scans take at most one part in so many of the time.
 const SCAN_DUTY: u32 = 20;
+
+/// The time after a failed scan, which has mostly waited for an outage.
+const RETRY_AFTER: Duration = Duration::from_secs(15);
 
 /// Damaged files that one scan logs.
 const LOGGED_MAX: usize = 100;
@@ -118,11 +121,15 @@ pub(crate) async fn run(shared: Arc<Shared>) {
     for round in 0.. {
         if Instant::now() >= next_scan_at && is_scan_wanted(&shared) {
             let began_at = Instant::now();
-            scan(&shared).await;
-            next_scan_at = began_at + began_at.elapsed() * SCAN_DUTY;
+            let is_done = scan(&shared).await;
+            next_scan_at = match is_done {
+                true => began_at + began_at.elapsed() * SCAN_DUTY,
+                false => Instant::now() + RETRY_AFTER,
+            };
         }
         let batch = shared.repairs.batch(last);
         last = batch.last().copied();
+        restore_from_cache(&shared, &batch).await;
         ask_workers(&shared, &batch, round);
         sleep(ROUND).await;
         if last.is_some()
@@ -138,7 +145,8 @@ fn is_scan_wanted(shared: &Shared) -> bool {
     shared.blobs.take_suspicion() | fs::remove_file(shared.config.data_dir.join(RESCAN)).is_ok()
 }
 
-async fn scan(shared: &Shared) {
+/// Says whether it succeeded. Otherwise another one is wanted.
+async fn scan(shared: &Shared) -> bool {
     let (blobs, secrets) = (shared.blobs.clone(), shared.secrets.clone());
     let database = shared.database.clone();
     let collect = move || -> Result<References, ReferenceError> {
@@ -149,9 +157,22 @@ async fn scan(shared: &Shared) {
             let mut known = shared.repairs.damage();
             damage.difference(&known).take(LOGGED_MAX).for_each(|new| tracing::error!("{new}"));
             *known = damage;
+            return true;
         }
         Ok(Err(error)) => tracing::error!(%error, "cannot scan the database for lost files"),
         Err(_stopped) => {}
+    }
+    shared.blobs.raise_suspicion();
+    false
+}
+
+async fn restore_from_cache(shared: &Shared, batch: &[Damage]) {
+    let lost: Vec<Digest> = batch.iter().filter_map(|damage| damage.blob()).collect();
+    if !lost.is_empty() {
+        let blobs = shared.blobs.clone();
+        // Workers are asked in any case.
+        let restore = move || lost.iter().try_for_each(|blob| blobs.restore_from_cache(blob));
+        drop(spawn_blocking(restore).await);
     }
 }
 

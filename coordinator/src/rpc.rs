@@ -17,7 +17,7 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 
 pub(crate) use admin::Admin;
-pub(crate) use blobs::off_runtime;
+pub(crate) use blobs::{off_runtime, reading};
 pub(crate) use callers::{Callers, engine_key};
 pub(crate) use jobs::{Jobs, reuse, submit_for, workflow};
 use manyhands_core::api::command::Command;
@@ -52,6 +52,7 @@ use crate::clock;
 use crate::cluster::{Cluster, FRAME_BYTES_MAX};
 use crate::community::Community;
 use crate::config::Config;
+use crate::database::Database;
 use crate::engine::{EngineHandle, Reader};
 use crate::hub::Hub;
 use crate::metrics::SharedMetrics;
@@ -61,7 +62,6 @@ use crate::peers::Peers;
 use crate::repair::Repairs;
 use crate::secrets::Secrets;
 use crate::sessions::SessionStore;
-use crate::storage::Database;
 
 /// The result of a gRPC method.
 type RpcResult<T> = Result<Response<T>, Status>;
@@ -157,7 +157,7 @@ pub(crate) fn routes(shared: &Arc<Shared>) -> Routes {
 
 /// Reads a stored manifest.
 pub(crate) async fn read_manifest(shared: &Shared, digest: Digest) -> Result<Manifest, Status> {
-    let blobs = shared.blobs.clone();
-    let read = move || Ok(decode_manifest(&blobs.get(&digest, MANIFEST_BYTES_MAX as u64)?));
-    off_runtime(read).await?.map_err(status::wire)
+    let read =
+        move |blobs: &Blobs| Ok(decode_manifest(&blobs.get(&digest, MANIFEST_BYTES_MAX as u64)?));
+    reading(&shared.blobs, digest, read).await?.map_err(status::wire)
 }

@@ -1,4 +1,4 @@
-//! Verifies a data folder: on demand, also beside a running coordinator, and slowly in the
+//! Verifies a grid: on demand, also beside a running coordinator, and slowly in the
 //! background. Damaged blobs are quarantined, and `repair` restores them.
 
 use std::collections::BTreeSet;
@@ -18,13 +18,15 @@ use tokio::task::spawn_blocking;
 use tokio::time::{Instant, sleep};
 use tokio_util::sync::CancellationToken;
 
-use crate::blobs::{BlobError, Blobs};
-use crate::folder::{self, BLOBS, COMMUNITY, COORDINATORS, DATABASE, KEY, RESCAN, SECRETS};
+use crate::blobs::{BlobError, Blobs, concurrently};
+use crate::config::Config;
+use crate::database::Database;
+use crate::folder::{self, BLOBS, COMMUNITY, COORDINATORS, DATABASE, KEY, RESCAN};
 use crate::progress::{OnProgress, Phase, Progress};
 use crate::references::References;
 use crate::rpc::Shared;
 use crate::secrets::Secrets;
-use crate::storage::{Placement, blobs_beside};
+use crate::storage::Location;
 use crate::store::sqlite::{SqliteStore, check_database};
 use crate::watermark::Watermark;
 
@@ -45,7 +47,7 @@ pub struct Scrubbed {
     pub problems: Vec<String>,
 }
 
-/// The folder is not one that a coordinator has used, or it does not hold its grid's database.
+/// The folder is not one that a coordinator has used, or its database or bucket cannot be used.
 #[derive(Debug, thiserror::Error)]
 #[error("{0}")]
 pub struct NotADataFolder(String);
@@ -61,15 +63,21 @@ impl fmt::Display for Scrubbed {
 /// # Errors
 /// If it is no data folder. Damage is part of the result.
 pub fn scrub(data: &Path, progress: OnProgress<'_>) -> Result<Scrubbed, NotADataFolder> {
-    if !folder::is_data_folder(data) {
+    scrub_grid(&Config::in_folder(data.to_owned()), progress)
+}
+
+/// As [`scrub`], of the grid of `config`. PostgreSQL checks its own pages.
+///
+/// # Errors
+/// As [`scrub`].
+pub fn scrub_grid(config: &Config, progress: OnProgress<'_>) -> Result<Scrubbed, NotADataFolder> {
+    let (data, refused) = (&config.data_dir, |error| NotADataFolder(format!("{error}")));
+    let grid = Location::find(config).map_err(refused)?;
+    if grid.database.url().is_none() && !folder::is_data_folder(data) {
         let advice = "is not the data folder of a coordinator; to verify a backup, restore it";
         return Err(NotADataFolder(format!("{} {advice}", data.display())));
     }
-    if let Ok(Placement { database: Some(name), .. }) = Placement::read(data) {
-        let advice = "its leader verifies the ledger and the blobs in the background";
-        return Err(NotADataFolder(format!("this grid's database is {name}; {advice}")));
-    }
-    let blobs = blobs_beside(data).map_err(|error| NotADataFolder(error.to_string()))?;
+    let (blobs, secrets) = (grid.blobs().map_err(refused)?, grid.secrets().map_err(refused)?);
     let mut found = Scrubbed::default();
     let mut quarantined = Vec::new();
     for shard in 0..=u8::MAX {
@@ -78,27 +86,27 @@ pub fn scrub(data: &Path, progress: OnProgress<'_>) -> Result<Scrubbed, NotAData
             found.problems.push(format!("{BLOBS}/{shard:02x}: {error}"));
             Vec::new()
         });
-        for digest in digests {
-            match blobs.verify(&digest) {
+        let verify = |digest: &_| blobs.verify(digest);
+        concurrently(&digests, blobs.transfers_with(&blobs), verify, |digest, verified| {
+            match verified {
                 Ok(bytes) => (found.blobs, found.bytes) = (found.blobs + 1, found.bytes + bytes),
                 Err(BlobError::NotHeld(_)) => {}
-                Err(BlobError::Damaged(_)) => quarantined.push(digest),
-                Err(error) => {
-                    found.problems.push(format!("{}: {error}", blobs.name(&digest)));
-                }
+                Err(BlobError::Damaged(_)) => quarantined.push(*digest),
+                Err(outage @ BlobError::Bucket(_)) => return Err(refused(outage.into())),
+                Err(error) => found.problems.push(format!("{}: {error}", blobs.name(digest))),
             }
-        }
+            Ok(())
+        })?;
     }
     progress(Progress { phase: Phase::Database, done: 0, total: 1 });
-    let (problems, references) = check_records(data, &blobs, &CancellationToken::new());
-    let damage = references.map(|references| references.damage).unwrap_or_default();
+    let stores = Stores { data, database: &grid.database, blobs: &blobs, secrets: &secrets };
+    let (problems, references) = check_records(&stores, &CancellationToken::new());
+    let references = references.unwrap_or_default();
+    let damage = &references.damage;
     let explained: BTreeSet<_> = damage.iter().filter_map(|it| it.blob()).collect();
     let others = quarantined.iter().filter(|digest| !explained.contains(digest));
     let others = others.map(|it| format!("{}: damaged, and quarantined", blobs.name(it)));
-    // Jobs can share a blob, which is named once.
-    let mut named = BTreeSet::new();
-    let lost = damage.iter().filter(|it| it.blob().is_none_or(|blob| named.insert(blob)));
-    found.problems.extend(problems.into_iter().chain(lost.map(ToString::to_string)));
+    found.problems.extend(problems.into_iter().chain(references.problems()));
     found.problems.extend(others);
     if !damage.is_empty()
         && let Err(error) = fs::write(data.join(RESCAN), "")
@@ -108,26 +116,35 @@ pub fn scrub(data: &Path, progress: OnProgress<'_>) -> Result<Scrubbed, NotAData
     Ok(found)
 }
 
+/// What is checked.
+struct Stores<'a> {
+    data: &'a Path,
+    database: &'a Database,
+    blobs: &'a Blobs,
+    secrets: &'a Secrets,
+}
+
 /// Checks all but the contents of blobs. Returns the problems that no repair can solve.
 fn check_records(
-    data: &Path,
-    blobs: &Blobs,
+    stores: &Stores<'_>,
     stop: &CancellationToken,
 ) -> (Vec<String>, Option<References>) {
+    let (data, url) = (stores.data, stores.database.url());
     let check = |name| {
         let stop = stop.clone();
         check_database(&data.join(name), move || stop.is_cancelled()).map_err(|it| it.to_string())
     };
     let mut problems = Vec::new();
-    if folder::had_site(data) || data.join(COMMUNITY).exists() {
+    if url.is_none() && (folder::had_site(data) || data.join(COMMUNITY).exists()) {
         problems.extend(check(COMMUNITY).err());
     }
     if data.join(COORDINATORS).exists() {
         let error = read_file(&data.join(COORDINATORS)).err();
         problems.extend(error.map(|error| format!("{COORDINATORS}: {error}")));
     }
-    let references = check(DATABASE).and_then(|()| {
-        check_rows(data, blobs, &mut problems).map_err(|error| format!("{DATABASE}: {error}"))
+    let name = url.map_or_else(|| DATABASE.to_owned(), ToString::to_string);
+    let references = url.map_or_else(|| check(DATABASE), |_| Ok(())).and_then(|()| {
+        check_rows(stores, &name, &mut problems).map_err(|error| format!("{name}: {error}"))
     });
     let references = references.map_err(|problem| problems.push(problem)).ok();
     (problems, references)
@@ -136,32 +153,30 @@ fn check_records(
 type AnyError = Box<dyn std::error::Error>;
 
 fn check_rows(
-    data: &Path,
-    blobs: &Blobs,
+    &Stores { data, database, blobs, secrets }: &Stores<'_>,
+    name: &str,
     problems: &mut Vec<String>,
 ) -> Result<References, AnyError> {
-    if !SqliteStore::is_current(&data.join(DATABASE))? {
-        return Err("it is of an earlier release: start the coordinator once to update it".into());
-    }
-    let watermark = Watermark::read(data);
-    let store = SqliteStore::open_reader(&data.join(DATABASE))?;
-    problems.extend(watermark.check(&store).map(|loss| format!("{DATABASE}: {loss}")));
+    let watermark = match database {
+        Database::Sqlite(path) if SqliteStore::is_current(path)? => Watermark::read(data),
+        Database::Sqlite(_) => {
+            return Err(
+                "it is of an earlier release: start the coordinator once to update it".into()
+            );
+        }
+        Database::Postgres(_) => Watermark::default(),
+    };
+    let store = database.reader()?;
+    problems.extend(watermark.check(&store).map(|loss| format!("{name}: {loss}")));
     problems.extend(check_key(data, &store).err().map(|error| format!("{KEY}: {error}")));
-    problems.extend(check_ledger(&store).err().map(|error| format!("{DATABASE}: ledger: {error}")));
-    Ok(References::collect(&store, blobs, &Secrets::existing(data.join(SECRETS)))?)
+    problems.extend(check_ledger(&store).err().map(|error| format!("{name}: ledger: {error}")));
+    Ok(References::collect(&store, blobs, secrets)?)
 }
 
-/// The same for the background scrub. PostgreSQL checks its own pages.
+/// The same for the background scrub.
 fn check_running(shared: &Shared) -> (Vec<String>, Option<References>) {
-    if shared.cluster.is_none() {
-        return check_records(&shared.config.data_dir, &shared.blobs, &shared.draining);
-    }
-    let check = || -> Result<References, AnyError> {
-        let store = shared.database.reader()?;
-        check_ledger(&store).map_err(|error| format!("ledger: {error}"))?;
-        Ok(References::collect(&store, &shared.blobs, &shared.secrets)?)
-    };
-    check().map_or_else(|error| (vec![error.to_string()], None), |found| (Vec::new(), Some(found)))
+    let Shared { config, database, blobs, secrets, .. } = shared;
+    check_records(&Stores { data: &config.data_dir, database, blobs, secrets }, &shared.draining)
 }
 
 /// A changed letter makes another valid key. The database knows every key that it has run under.

@@ -27,7 +27,7 @@ use crate::rpc::{self, Shared};
 use crate::site::{JobReader, Site, SiteError};
 use crate::storage::StorageError;
 use crate::store::sqlite::{OpenError, TransactionError};
-use crate::{allocator, cluster, monitor, repair, scrub, sweeper, ticker, watermark};
+use crate::{allocator, cluster, monitor, outages, repair, scrub, sweeper, ticker, watermark};
 
 /// A coordinator that listens and is ready to serve. Dropped, it lets go of everything.
 #[derive(Debug)]
@@ -278,11 +278,12 @@ impl Background {
         if let Some(site) = site {
             tasks.spawn(site.serve(Arc::clone(shared)));
         }
-        // In a cluster, the leader's term has the timer, and PostgreSQL looks after its own log.
+        // In a cluster, the leader's term has the timer.
         if shared.cluster.is_none() {
             tasks.spawn(ticker::run(shared.engine.clone(), Arc::clone(&shared.hub)));
-            tasks.spawn(watermark::run(Arc::clone(shared)));
         }
+        tasks.spawn(watermark::run(Arc::clone(shared)));
+        tasks.spawn(outages::run(Arc::clone(shared)));
         tasks.spawn(rpc::reuse::run(Arc::clone(shared)));
         tasks.spawn(sweeper::run(Arc::clone(shared)));
         tasks.spawn(scrub::run(Arc::clone(shared)));

@@ -3,56 +3,32 @@
 //! A start never moves a grid and never begins a new one by mistake. If the settings differ from
 //! where the data is, it is refused.
 
+mod location;
+mod rows;
+mod stopped;
+pub(crate) mod target;
+
 use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
 
 use manyhands_core::base::text::decode;
 use manyhands_core::store::StoreError;
-use manyhands_os::disk;
+use manyhands_os::{advice, disk};
 use manyhands_proto::identity::{Identity, KeyFileError, PublicKey};
-use manyhands_store::SqlStore;
 use manyhands_store::postgres::{DatabaseUrl, Postgres};
 use manyhands_store::sql::{Queries as _, params};
 use serde::{Deserialize, Serialize};
 
-use crate::blobs::{BlobError, Blobs, BucketUrl, Catalogue, Remote};
+pub(crate) use self::location::Location;
+pub(crate) use self::stopped::Stopped;
+pub(crate) use self::target::IfOwned;
+use crate::blobs::{BlobError, Blobs, BucketUrl};
 use crate::config::Config;
-use crate::folder::{BLOBS, CACHE, CATALOGUE, DATABASE, Folder, FolderError, KEY, PLACEMENT};
-use crate::secrets::{SealedSecrets, Secrets};
-use crate::store::sqlite::{OpenError, SqliteStore};
-
-/// The engine's database.
-#[derive(Clone, Debug)]
-pub(crate) enum Database {
-    Sqlite(PathBuf),
-    Postgres(DatabaseUrl),
-}
-
-impl Database {
-    /// A connection that only reads.
-    pub(crate) fn reader(&self) -> Result<SqlStore, OpenError> {
-        Ok(match self {
-            Self::Sqlite(path) => SqliteStore::open_reader(path)?.erased(),
-            Self::Postgres(url) => SqlStore::new(Postgres::new(url)).erased(),
-        })
-    }
-
-    pub(crate) fn url(&self) -> Option<&DatabaseUrl> {
-        match self {
-            Self::Sqlite(_) => None,
-            Self::Postgres(url) => Some(url),
-        }
-    }
-
-    /// The catalogue of a bucket, which is `blobs.db` beside an SQLite database.
-    pub(crate) fn catalogue(&self) -> Result<Catalogue, BlobError> {
-        Ok(Catalogue::new(match self {
-            Self::Sqlite(path) => Catalogue::connect(&path.with_file_name(CATALOGUE))?,
-            Self::Postgres(url) => Box::new(Postgres::new(url)),
-        }))
-    }
-}
+use crate::database::{Database, for_maintenance};
+use crate::folder::{CACHE, Folder, FolderError, KEY, PLACEMENT};
+use crate::secrets::Secrets;
+use crate::store::sqlite::OpenError;
 
 /// What a data folder does not hold itself. A folder that holds everything has no such file.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -95,9 +71,15 @@ pub(crate) struct GridRow {
 }
 
 impl GridRow {
-    /// Migrates the tables, and reads the row. It must be of the key in the data folder.
+    pub(crate) fn exists(db: &Postgres) -> Result<bool, StoreError> {
+        Ok(db.format()? > 0 && db.number("select count(*) from grid", ())? > Some(0))
+    }
+
+    /// The row, if there is one. It must be of the key in the data folder.
     pub(crate) fn read(db: &Postgres, data: &Path) -> Result<Option<Self>, StorageError> {
-        db.migrate()?;
+        if db.format()? == 0 {
+            return Ok(None);
+        }
         let row =
             db.one("select key, bucket from grid", (), |(key, bucket): (_, Option<String>)| {
                 let bucket = bucket.map(|it| it.parse::<BucketUrl>()).transpose();
@@ -155,6 +137,21 @@ pub enum StorageError {
     /// A migration was killed.
     #[error("a migration of this folder was interrupted: run it again")]
     Interrupted,
+    /// The target of a migration or a restore has a grid.
+    #[error("{0} has a grid already, and nothing is overwritten: name an empty database")]
+    Occupied(String),
+    /// A coordinator is using the database.
+    #[error("the coordinator at {0} is running: stop all coordinators of this grid first")]
+    Running(String),
+    /// Objects that were copied to a bucket are not there.
+    #[error("{0} objects have vanished from the bucket: check its lifecycle rules, and try again")]
+    Vanished(usize),
+    /// An SQLite file cannot be opened.
+    #[error(transparent)]
+    Open(#[from] OpenError),
+    /// A file cannot be read or written.
+    #[error("{}", advice::file(.0))]
+    File(#[from] io::Error),
     /// PostgreSQL failed.
     #[error("{}", cause(.0))]
     Postgres(#[from] StoreError),
@@ -187,89 +184,70 @@ pub(crate) struct Storage {
 impl Storage {
     /// Opens the grid of a data folder, or starts a new one. Blocks.
     pub(crate) fn open(config: &Config, folder: &Folder) -> Result<Self, StorageError> {
-        let data = &config.data_dir;
-        let known = Placement::read(data)?;
-        let has_file = known.database.is_none() && folder.database().exists();
-        let (identity, database, bucket) = match (&config.database, &known.database) {
-            _ if known.is_migrating => return Err(StorageError::Interrupted),
-            (None, Some(name)) => return Err(StorageError::NeedsDatabase(name.clone())),
-            (Some(_), _) if has_file => {
-                let place = format!("this grid's rows are in {}", folder.database().display());
-                return Err(StorageError::Elsewhere(place));
-            }
-            (Some(url), _) => {
-                let (identity, bucket) = join(config, url, &known)?;
-                (identity, Database::Postgres(url.clone()), bucket)
-            }
-            (None, None) => {
-                let bucket = match has_file {
-                    true => existing_bucket(config, known.bucket.clone())?,
-                    false => config.blobs.bucket.clone(),
-                };
-                let identity = Identity::load_or_create(&folder.key())?;
-                (identity, Database::Sqlite(folder.database()), bucket)
-            }
-        };
+        let known = Placement::read(&config.data_dir)?;
+        let grid = locate(config, folder, &known)?;
         let unusable = |path: PathBuf| move |source| FolderError::Unusable { path, source };
-        let blobs = match &bucket {
-            None => {
-                match Blobs::open(&folder.blobs(), config.blobs.size_bytes_max, config.blobs.grace)
-                {
-                    Err(BlobError::Io(source)) => {
-                        return Err(unusable(folder.blobs())(source).into());
-                    }
-                    opened => opened?,
-                }
-            }
-            Some(url) => {
-                let remote = Remote::open(url, database.catalogue()?, identity.public_key())?;
-                if has_file {
-                    remote.rebuild_catalogue_if_empty()?;
-                }
-                let cache = data.join(CACHE);
-                Blobs::in_bucket(remote, &cache, &config.blobs).map_err(unusable(cache))?
-            }
+        let (policy, cache) = (&config.blobs, config.data_dir.join(CACHE));
+        let blobs = match grid.remote()? {
+            Some(remote) => Blobs::in_bucket(remote, &cache, policy).map_err(unusable(cache))?,
+            None => match Blobs::open(&folder.blobs(), policy.size_bytes_max, policy.grace) {
+                Err(BlobError::Io(source)) => return Err(unusable(folder.blobs())(source).into()),
+                opened => opened?,
+            },
         };
-        let secrets = match database.url() {
-            None => Secrets::open(folder.secrets()).map_err(unusable(folder.secrets()))?,
-            Some(url) => sealed_secrets(url, &identity),
-        };
-        let name = database.url().map(ToString::to_string);
-        let placement = Placement { database: name, bucket, is_migrating: false };
-        if placement != known {
-            placement.write(data)?;
+        if grid.database.url().is_none() {
+            disk::private_folder(&folder.secrets()).map_err(unusable(folder.secrets()))?;
         }
-        Ok(Self { identity, database, blobs, secrets })
+        if grid.placement() != known {
+            grid.placement().write(&grid.data)?;
+        }
+        let (identity, secrets) = (grid.identity()?, grid.secrets()?);
+        Ok(Self { identity, database: grid.database, blobs, secrets })
     }
 }
 
-pub(crate) fn sealed_secrets(url: &DatabaseUrl, identity: &Identity) -> Secrets {
-    Secrets::sealed(SealedSecrets::new(Box::new(Postgres::new(url)), identity))
+/// Where the grid is that a coordinator with these settings serves. It may be a new one.
+fn locate(config: &Config, folder: &Folder, known: &Placement) -> Result<Location, StorageError> {
+    let has_file = known.database.is_none() && folder.database().exists();
+    match (&config.database, &known.database) {
+        _ if known.is_migrating => Err(StorageError::Interrupted),
+        (None, Some(name)) => Err(StorageError::NeedsDatabase(name.clone())),
+        (Some(_), _) if has_file => {
+            let place = format!("this grid's rows are in {}", folder.database().display());
+            Err(StorageError::Elsewhere(place))
+        }
+        (Some(url), _) => join(config, url, known),
+        (None, None) => {
+            let bucket = match has_file {
+                true => existing_bucket(config, known.bucket.clone())?,
+                false => config.blobs.bucket.clone(),
+            };
+            Identity::load_or_create(&folder.key())?;
+            Ok(Location { bucket, ..Location::in_folder(config.data_dir.clone()) })
+        }
+    }
 }
 
-/// Joins the grid of a PostgreSQL database, or starts one in it. Returns its key and its bucket.
-fn join(
-    config: &Config,
-    url: &DatabaseUrl,
-    known: &Placement,
-) -> Result<(Identity, Option<BucketUrl>), StorageError> {
-    let (db, data) = (Postgres::new(url), &config.data_dir);
-    let row = GridRow::read(&db, data)?;
-    let identity = Identity::load_or_create(&data.join(KEY))?;
+/// Joins the grid of a PostgreSQL database, or starts one in it.
+fn join(config: &Config, url: &DatabaseUrl, known: &Placement) -> Result<Location, StorageError> {
+    let (db, data) = (for_maintenance(url), config.data_dir.clone());
+    db.check_pooler()?;
+    let row = GridRow::read(&db, &data)?;
+    db.migrate()?;
+    let key = Identity::load_or_create(&data.join(KEY))?.public_key();
+    let (database, bucket) = (Database::Postgres(url.clone()), config.blobs.bucket.clone());
+    let grid = Location { data, database, bucket };
     match (row, &known.database) {
         (Some(GridRow { bucket: None, .. }), None) => Err(StorageError::UnsharedBlobs),
-        (Some(row), _) => Ok((identity, existing_bucket(config, row.bucket)?)),
+        (Some(row), _) => Ok(Location { bucket: existing_bucket(config, row.bucket)?, ..grid }),
         (None, Some(known)) => {
             Err(StorageError::Empty { named: url.to_string(), known: known.clone() })
         }
         (None, None) => {
-            let (key, bucket) = (identity.public_key(), config.blobs.bucket.as_ref());
             // Tried first, so that a mistyped bucket is not recorded.
-            if let Some(bucket) = bucket {
-                Remote::open(bucket, Database::Postgres(url.clone()).catalogue()?, key)?;
-            }
-            match GridRow::insert(&db, key, bucket)? {
-                true => Ok((identity, bucket.cloned())),
+            grid.remote()?;
+            match GridRow::insert(&db, key, grid.bucket.as_ref())? {
+                true => Ok(grid),
                 false => join(config, url, known),
             }
         }
@@ -286,14 +264,4 @@ pub(crate) fn existing_bucket(
         return Err(StorageError::Elsewhere(format!("this grid's blobs are in {place}")));
     }
     Ok(actual)
-}
-
-/// The blobs of a folder with an SQLite database, which a coordinator may be using. Blocks.
-pub(crate) fn blobs_beside(data: &Path) -> Result<Blobs, StorageError> {
-    let Some(url) = Placement::read(data)?.bucket else {
-        return Ok(Blobs::existing(&data.join(BLOBS)));
-    };
-    let catalogue = Database::Sqlite(data.join(DATABASE)).catalogue()?;
-    let remote = Remote::open(&url, catalogue, Identity::load(&data.join(KEY))?.public_key())?;
-    Ok(Blobs::beside(remote).map_err(BlobError::from)?)
 }

@@ -11,11 +11,13 @@ use manyhands_core::job::retention::Action;
 use manyhands_core::query::temporary_since;
 use manyhands_core::store::Store as _;
 
+use crate::blobs::owner::Progress;
 use crate::blobs::{BlobError, BlobStats, Swept};
 use crate::clock;
 use crate::engine::EngineError;
 use crate::references::{ReferenceError, References, listed};
 use crate::rpc::Shared;
+use crate::watermark::Watermark;
 
 /// Runs until dropped.
 pub(crate) async fn run(shared: Arc<Shared>) {
@@ -23,7 +25,12 @@ pub(crate) async fn run(shared: Arc<Shared>) {
         tokio::time::sleep(shared.config.blobs.sweep).await;
         let cache = shared.blobs.clone();
         drop(tokio::task::spawn_blocking(move || cache.expire_cache()).await);
+        if !is_owner(&shared).await {
+            continue;
+        }
         if !shared.is_leader() {
+            // This coordinator's cache may have the last copy of a lost blob.
+            shared.blobs.raise_suspicion();
             continue;
         }
         if let Err(error) = retire(&shared).await {
@@ -56,6 +63,23 @@ pub(crate) async fn run(shared: Arc<Shared>) {
             }
             Ok(Err(error)) => tracing::error!(%error, "the sweep stopped: nothing is lost"),
             Err(_stopped) => return,
+        }
+    }
+}
+
+/// Checks who owns the blobs. The leader also records how far the database has come.
+async fn is_owner(shared: &Shared) -> bool {
+    let Ok(watermark) = shared.reader.read(|store| Watermark::of(store)).await else {
+        return false;
+    };
+    let progress = if shared.is_leader() { Progress::Record(watermark) } else { Progress::Ignore };
+    let (blobs, database) = (shared.blobs.clone(), shared.database.clone());
+    match tokio::task::spawn_blocking(move || blobs.check_owner(&database, progress)).await {
+        Ok(Ok(())) => true,
+        Ok(Err(BlobError::NotOwner(_))) | Err(_) => false,
+        Ok(Err(error)) => {
+            tracing::error!(%error, "the sweep is skipped");
+            false
         }
     }
 }

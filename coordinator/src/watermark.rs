@@ -2,7 +2,8 @@
 //!
 //! SQLite takes a log that is missing, cut or damaged for one that a crash interrupted, and goes on
 //! silently from an earlier state. The watermark is written only after that state was on disk, so a
-//! database that is behind it has lost commits.
+//! database that is behind it has lost commits. PostgreSQL loses them in a failover to an
+//! asynchronous standby.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -57,13 +58,20 @@ impl fmt::Display for Watermark {
 
 /// Runs until dropped.
 pub(crate) async fn run(shared: Arc<Shared>) {
-    let (path, mut written) = (shared.config.data_dir.join(WATERMARK), None);
+    let data = &shared.config.data_dir;
+    let (path, mut written) = (data.join(WATERMARK), Watermark::read(data));
     loop {
         if let Ok(mark) = shared.reader.read(|store| Watermark::of(store)).await
-            && written != Some(mark)
+            && mark != written
             && tokio::fs::write(&path, format!("{:?}\n", mark.0)).await.is_ok()
         {
-            written = Some(mark);
+            if mark.is_behind(written) {
+                tracing::error!(
+                    "the database had {written}, and now has {mark}: it was restored, or has lost \
+                     commits in a failover"
+                );
+            }
+            written = mark;
         }
         tokio::time::sleep(WRITE_EVERY).await;
     }

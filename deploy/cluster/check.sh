@@ -3,15 +3,16 @@
 # conformance suite, and three coordinators behind HAProxy through restarts and failures.
 #
 #   deploy/cluster/check.sh              the tests
-#   deploy/cluster/check.sh --short      the conformance suite, the fixtures, one failover test
+#   deploy/cluster/check.sh --short      the conformance suite, the fixtures, a few faults
 #   deploy/cluster/check.sh COMMAND...   another command with the same servers, such as a benchmark
 #
-# Needs Debian's postgresql and haproxy, openssl, curl, and SeaweedFS's `weed` on the PATH.
+# Needs Debian's postgresql, pgbouncer and haproxy, openssl, curl, and SeaweedFS's `weed`.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 
+PATH=$PATH:/usr/sbin
 bin=$(find /usr/lib/postgresql -mindepth 2 -maxdepth 2 -name bin | sort -V | tail -1)
-for program in "$bin/initdb" haproxy openssl curl weed; do
+for program in "$bin/initdb" haproxy openssl curl weed pgbouncer; do
     command -v "$program" >/dev/null || { echo "$program is not installed" >&2; exit 1; }
 done
 
@@ -65,6 +66,7 @@ chmod 755 "$work/pg_ctl"
 # The grid's own role is no superuser.
 PGPASSWORD=$password "$bin/psql" -q -h 127.0.0.1 -p "${ports[0]}" -U admin postgres \
     -c "create role grid login createdb password '$password'"
+export MANYHANDS_TEST_PG_BIN=$bin
 export MANYHANDS_TEST_POSTGRES=postgres://grid:$password@localhost:${ports[0]}
 export MANYHANDS_TEST_POSTGRES_CERTIFICATE=$work/pg/server.crt MANYHANDS_TEST_PG_CTL=$work/pg_ctl
 
@@ -103,8 +105,9 @@ done
 
 tests=(cluster)
 if [ "${1:-}" = --short ]; then
-    tests=(killed_leaders large_files released_cluster released_workflow)
-    export FAILOVER_KILLS=1
+    tests=(killed_leaders large_files released_cluster released_workflow server_faults
+        restored_dump)
+    export FAILOVER_KILLS=1 CHAOS_FAULTS=3
 elif (($# > 0)); then
     "$@"
     exit

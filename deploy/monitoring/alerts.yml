@@ -47,6 +47,12 @@ groups:
         annotations:
           summary: Decisions take more than a second
           description: The disk of the data folder is slow, or something else uses it.
+      - alert: BlobsCannotBeStored
+        expr: manyhands_blobs_writable == 0
+        for: 5m
+        annotations:
+          summary: The bucket is unavailable, or belongs to another copy of the grid
+          description: The coordinator's log has the cause.
       - alert: FilesAreDamaged
         expr: manyhands_damaged_files > 0
         for: 1h

@@ -246,6 +246,19 @@ impl Grid {
         stdout(&output)
     }
 
+    /// What a command prints once it succeeds. It is repeated until then.
+    pub fn eventually(&self, args: &[&str]) -> String {
+        let end = Instant::now() + PATIENCE;
+        loop {
+            let output = self.run(args);
+            if output.status.success() {
+                return stdout(&output);
+            }
+            assert!(Instant::now() < end, "{args:?}: {}", stderr(&output));
+            std::thread::sleep(Duration::from_millis(100));
+        }
+    }
+
     /// What a command complains about that must fail with this exit code.
     pub fn fails(&self, code: i32, args: &[&str]) -> String {
         let output = self.run(args);

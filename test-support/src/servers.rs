@@ -1,7 +1,8 @@
 //! The PostgreSQL and S3 servers that `deploy/cluster/check.sh` provides.
 
 use std::env;
-use std::process::Command;
+use std::io::Write as _;
+use std::process::{Command, Stdio};
 use std::sync::atomic::{AtomicU32, Ordering};
 
 /// One of the script's variables.
@@ -39,4 +40,24 @@ pub fn crash_database() {
     let mut restart = Command::new(variable("MANYHANDS_TEST_PG_CTL"));
     let output = restart.args(["restart", "-m", "immediate"]).output().expect("pg_ctl runs");
     assert!(output.status.success(), "{output:?}");
+}
+
+/// Sends curl's own signed request about an object below a prefix, and returns the answer.
+pub fn s3(method: &str, prefix: &str, name: &str, body: &[u8]) -> Vec<u8> {
+    let user = ["AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY"].map(variable).join(":");
+    let url = format!("{}/{}/{name}", variable("AWS_ENDPOINT_URL"), prefix.replace("s3://", ""));
+    let mut curl = Command::new("curl");
+    curl.args(["-fsS", "--noproxy", "*", "-X", method, "--data-binary", "@-", "--user", &user]);
+    curl.args([
+        "--aws-sigv4",
+        "aws:amz:us-east-1:s3",
+        "-H",
+        "content-type: application/octet-stream",
+    ]);
+    curl.args(["-H", "x-amz-content-sha256: UNSIGNED-PAYLOAD", &url]);
+    let mut curl = curl.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().expect("curl runs");
+    curl.stdin.take().expect("an input").write_all(body).expect("curl reads it");
+    let output = curl.wait_with_output().expect("curl ends");
+    assert!(output.status.success(), "{method} {url}");
+    output.stdout
 }

@@ -2,6 +2,8 @@
 
 mod meter;
 mod migrate;
+mod reconcile;
+mod storage;
 mod upkeep;
 mod uploaded;
 
@@ -13,7 +15,7 @@ use manyhands_coordinator::{
     Config, ConfigError, Coordinator as Server, Network, RunError, SiteConfig,
 };
 
-use self::migrate::Storage;
+use self::storage::Storage;
 use self::upkeep::Action;
 use crate::context::{Context, shown};
 use crate::failure::Failure;

@@ -1,5 +1,6 @@
 //! `manyhands watch`: a job's progress until it has ended.
 
+use std::error::Error as _;
 use std::time::Duration;
 
 use clap::Args;
@@ -45,12 +46,12 @@ pub(crate) async fn until_over(
     job: u64,
 ) -> Result<v1::Job, Failure> {
     let (mut progress, mut session) = (Progress::new(context.terminal), session.clone());
-    let mut lost_at = None;
+    let (mut lost_at, mut refusal, mut announced) = (None, None, None);
     loop {
         let followed = async {
             let mut states = session.jobs().watch(v1::GetJobRequest { job }).await?.into_inner();
             while let Some(job) = states.message().await? {
-                lost_at = None;
+                (lost_at, refusal, announced) = (None, None, None);
                 let job = workflow::total(&job);
                 match progress.show(&job) {
                     Ok(()) if !is_over(&job) => {}
@@ -66,11 +67,21 @@ pub(crate) async fn until_over(
             }
             Err(status) => status,
         };
+        let is_answer = status.code() == Code::Unavailable && status.source().is_none();
         // A broken connection shows as any of these.
         let lost = [Code::Unavailable, Code::Unknown, Code::Internal, Code::Cancelled];
         if !lost.contains(&status.code()) {
             return Err(status.into());
         }
+        // A coordinator that keeps giving the same reason is waiting for something.
+        let reason = Some(plain(status.message())).filter(|_| is_answer);
+        if let Some(reason) = reason.as_ref().filter(|_| reason == refusal) {
+            if announced.replace(reason.clone()).as_ref() != Some(reason) {
+                progress.announce(&format!("job {job}: {reason}"))?;
+            }
+            lost_at = None;
+        }
+        refusal = reason;
         let deadline = *lost_at.get_or_insert_with(Instant::now) + RECONNECT_MAX;
         session = timeout_at(deadline, reconnect(context)).await.map_err(|_late| {
             Failure::failed(format!("lost the coordinator: {}", plain(status.message())))

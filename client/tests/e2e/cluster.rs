@@ -1,5 +1,7 @@
 //! Grids on PostgreSQL and S3. `deploy/cluster/check.sh` provides the servers and runs these.
 
+mod chaos;
+mod copies;
 mod failover;
 mod hosts;
 mod nodes;
@@ -111,7 +113,8 @@ fn a_start_with_other_storage_is_refused_and_changes_nothing() {
     fs::copy(grid.path("coordinator/coordinator.key"), grid.path("other/coordinator.key")).unwrap();
     refused(&grid, &other, &["--database", &database], "before adding another");
     let backup = ["coordinator", "backup", &grid.text("backup"), "--data", &data];
-    assert!(grid.fails(2, &backup).contains("pg_dump"));
+    assert!(grid.fails(2, &backup).contains("--database"));
+    grid.ok(&[&backup[..], &["--database", &database]].concat());
 
     grid.ok(&[&migrate[..], &["--blobs", &bucket]].concat());
     refused(&grid, &grid.text("new"), &["--blobs", &bucket], "belongs to another grid");

@@ -138,7 +138,8 @@ impl Chaos {
 
     fn submit(&mut self, workload: Workload) -> JobNumber {
         self.submitted += 1;
-        let job = workload.submit(&self.grid, self.submitted, self.machines.len() - 1);
+        let file = workload.job_file(&self.grid, self.submitted, self.machines.len() - 1);
+        let job = self.grid.submit(&file);
         self.history.push(format!("job {}: {workload:?}", job.0));
         self.jobs.push((job, workload));
         job

@@ -102,13 +102,13 @@ pub enum BackupError {
     /// The database cannot be copied.
     #[error("cannot copy `coordinator.db`: {0}")]
     Database(#[from] CopyError),
-    /// The folder's database is in PostgreSQL. An SQLite file that is still there is outdated.
+    /// The folder's database is in PostgreSQL, and none was named.
     #[error(
-        "this grid's database is {0}: back it up with pg_dump, or copy the stopped grid into a \
-         folder with `manyhands coordinator migrate --to`"
+        "this grid's database is {0}: name it with --database, --config or MANYHANDS_DATABASE, and \
+         the backup will have its rows, blobs and key"
     )]
     Postgres(String),
-    /// The folder's bucket cannot be read.
+    /// PostgreSQL or the bucket cannot be used.
     #[error(transparent)]
     Storage(#[from] crate::storage::StorageError),
     /// A blob cannot be written.

@@ -13,14 +13,12 @@ use super::catalogue::{CATALOGUE, Catalogue};
 use super::commit::STAGING;
 use super::error::{BackupError, at};
 use crate::clock;
+use crate::config::Config;
 use crate::folder::{
-    ACME, BLOBS, COMMUNITY, COORDINATORS, DATABASE, KEY, LOCK, RESTORING, SECRETS, SITE, STARTS,
-    is_data_folder,
+    ACME, BACKUP_LOCK, BLOBS, COMMUNITY, COORDINATORS, DATABASE, KEY, LOCK, RESTORING, SECRETS,
+    SITE, STARTS, is_data_folder,
 };
-use crate::storage::{Placement, StorageError};
-
-/// Marks a backup from its first moment, and is held while one is written.
-const BACKUP_LOCK: &str = "backup.lock";
+use crate::storage::{Location, StorageError};
 
 /// What is copied besides the blobs.
 pub(super) const FILES: [&str; 5] = [KEY, DATABASE, COMMUNITY, COORDINATORS, STARTS];
@@ -51,6 +49,7 @@ const IGNORED: [&str; 4] = ["lost+found", ".DS_Store", "Thumbs.db", "desktop.ini
 #[derive(Debug)]
 pub(super) struct Source {
     pub(super) root: PathBuf,
+    pub(super) grid: Location,
     /// Whether a coordinator may be writing to it.
     pub(super) is_live: bool,
     /// Of a backup that has one.
@@ -61,15 +60,18 @@ pub(super) struct Source {
 }
 
 impl Source {
-    pub(super) fn open(root: &Path) -> Result<Self, BackupError> {
+    pub(super) fn open(config: &Config) -> Result<Self, BackupError> {
+        let root = &config.data_dir;
         let not_one = |missing| BackupError::NotOne { path: root.to_owned(), missing };
         if root.join(RESTORING).exists() {
             return Err(not_one(DATABASE));
         }
-        if let Some(name) = Placement::read(root).map_err(StorageError::from)?.database {
-            return Err(BackupError::Postgres(name));
-        }
-        let is_live = is_data_folder(root);
+        let grid = Location::find(config).map_err(|error| match error {
+            StorageError::NeedsDatabase(name) => BackupError::Postgres(name),
+            other => other.into(),
+        })?;
+        let needed = if grid.database.url().is_some() { &[KEY][..] } else { &[DATABASE, KEY] };
+        let is_live = is_data_folder(root) || grid.database.url().is_some();
         let lock = File::open(root.join(BACKUP_LOCK)).ok().filter(|_| !is_live);
         // Read-only media may have no locks.
         if let Some(Err(TryLockError::WouldBlock)) = lock.as_ref().map(File::try_lock_shared) {
@@ -81,8 +83,9 @@ impl Source {
             is_staged = staged.is_some();
             catalogue = if is_staged { staged } else { Catalogue::read(root)? };
         }
-        let source = Self { root: root.to_owned(), is_live, catalogue, is_staged, _lock: lock };
-        if let Some(missing) = [DATABASE, KEY].into_iter().find(|it| !source.file(it).exists()) {
+        let source =
+            Self { root: root.to_owned(), grid, is_live, catalogue, is_staged, _lock: lock };
+        if let Some(missing) = needed.iter().find(|it| !source.file(it).exists()) {
             return Err(not_one(missing));
         }
         if is_live && let Err(KeyFileError::Malformed { path }) = Identity::load(&root.join(KEY)) {

@@ -1,6 +1,6 @@
 //! Copies one state of a data folder or a backup, and verifies every file on the way.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{self, File};
 use std::io::{self, Read as _, Write as _};
 use std::path::{Path, PathBuf};
@@ -14,13 +14,16 @@ use super::catalogue::{CATALOGUE, Catalogue};
 use super::commit::sync_tree;
 use super::error::{BackupError, at};
 use super::folders::{FOLDERS, Source};
-use crate::blobs::{BlobError, Blobs, relative_path};
+use crate::blobs::{BlobError, Blobs, concurrently, relative_path};
 use crate::damage::Lost;
-use crate::folder::{BLOBS, COMMUNITY, COORDINATORS, DATABASE, KEY, SECRETS, STARTS, had_site};
+use crate::folder::{
+    ACME, BLOBS, COMMUNITY, COORDINATORS, DATABASE, KEY, SECRETS, SITE, STARTS, had_site,
+};
 use crate::progress::{OnProgress, Phase, Progress};
 use crate::references::{References, listed};
 use crate::secrets::Secrets;
-use crate::storage::{StorageError, blobs_beside};
+use crate::storage::StorageError;
+use crate::storage::target::check_listed;
 use crate::store::sqlite::{
     CopyError, SqliteStore, copy_closed_database, copy_database_with_progress,
 };
@@ -42,28 +45,33 @@ pub(super) struct Snapshot {
 }
 
 impl Snapshot {
-    /// Copies blobs to `root/blobs`, and all other files to `files`. If those two differ, `root` is
-    /// an earlier backup, whose files stand in for damaged ones.
+    /// Copies blobs to the store that `open_blobs` gives for the source's, and all other files to
+    /// `files`. If that is not `root`, `root` is an earlier backup, whose files replace damaged
+    /// ones.
     pub(super) fn take(
         source: &Source,
-        files: &Path,
-        root: &Path,
+        (files, root): (&Path, &Path),
+        open_blobs: impl FnOnce(&Blobs) -> Result<Blobs, BackupError>,
         progress: OnProgress<'_>,
     ) -> Result<Self, BackupError> {
         disk::private_folder(files).map_err(at(files))?;
-        let blobs = Blobs::open(&root.join(BLOBS), u64::MAX, Duration::ZERO)?;
         let catalogue = Catalogue { made_at_ms: source.made_at_ms(), ..Catalogue::default() };
         let snapshot = Self { catalogue, ..Self::default() };
-        let watermark = Watermark::read(&source.root);
-        let mut copier = Copier { source, files, root, blobs, progress, snapshot };
+        let is_shared = source.grid.database.url().is_some();
+        // PostgreSQL may have been restored on purpose, and the coordinator logs that.
+        let watermark =
+            if is_shared { Watermark::default() } else { Watermark::read(&source.root) };
+        let mut copier = Copier { source, files, root, progress, snapshot };
         match &source.catalogue {
             Some(catalogue) => copier.copy_listed(catalogue)?,
+            None if is_shared => copier.export()?,
             None => copier.copy_unlisted()?,
         }
         let scratch = files.join(SCRATCH);
         let store = open_database(&source.root, &files.join(DATABASE), &scratch)?;
         copier.check_watermark(&store, watermark)?;
-        copier.copy_blobs(&store)?;
+        let from = source.grid.blobs()?;
+        copier.copy_blobs(&store, (&from, &open_blobs(&from)?))?;
         store.close().map_err(|error| BackupError::Read(error.into()))?;
         disk::remove(&scratch).map_err(at(&scratch))?;
         FOLDERS.iter().try_for_each(|name| sync_tree(&files.join(name))).map_err(at(files))?;
@@ -74,12 +82,21 @@ impl Snapshot {
         Ok(copier.snapshot)
     }
 
+    /// The store in the folder of a backup or a restore.
+    pub(super) fn open_blobs(root: &Path) -> Result<Blobs, BackupError> {
+        Ok(Blobs::open(&root.join(BLOBS), u64::MAX, Duration::ZERO)?)
+    }
+
     pub(super) fn outcome(self) -> Result<Copied, BackupError> {
-        let Self { copied, problems, .. } = self;
+        Self::outcome_of(self.copied, self.problems.into_values().collect())
+    }
+
+    pub(super) fn outcome_of(copied: Copied, problems: Vec<String>) -> Result<Copied, BackupError> {
         if problems.is_empty() {
-            return Ok(copied);
+            Ok(copied)
+        } else {
+            Err(BackupError::Incomplete { copied, problems })
         }
-        Err(BackupError::Incomplete { copied, problems: problems.into_values().collect() })
     }
 }
 
@@ -87,7 +104,6 @@ struct Copier<'a> {
     source: &'a Source,
     files: &'a Path,
     root: &'a Path,
-    blobs: Blobs,
     progress: OnProgress<'a>,
     snapshot: Snapshot,
 }
@@ -126,10 +142,30 @@ impl Copier<'_> {
             self.keep_previous(COMMUNITY)?;
         }
         self.copy_database(DATABASE)?;
+        self.copy_tree(SECRETS, &mut vec![self.root.to_owned()])?;
+        self.copy_local_files()
+    }
+
+    /// Writes a snapshot of PostgreSQL as the files of a plain data folder.
+    fn export(&mut self) -> Result<(), BackupError> {
+        (self.progress)(Progress { phase: Phase::Database, done: 0, total: 1 });
+        self.source.grid.export(self.files)?;
+        let secrets = disk::entries(&self.files.join(SECRETS)).map_err(at(self.files))?;
+        let secrets = secrets.iter().filter_map(|path| path.file_name()?.to_str());
+        let secrets = secrets.map(|name| format!("{SECRETS}/{name}"));
+        for name in [DATABASE, COMMUNITY].map(str::to_owned).into_iter().chain(secrets) {
+            self.list(&name).map_err(at(self.files))?;
+        }
+        self.copy_local_files()
+    }
+
+    /// Copies what is in a coordinator's folder with any database.
+    fn copy_local_files(&mut self) -> Result<(), BackupError> {
+        let from = &self.source.root;
         if let Err(reason) = self.copy_file(&from.join(KEY), KEY, None)? {
             return Err(BackupError::Corrupt { path: from.join(KEY), reason });
         }
-        for name in [COORDINATORS, STARTS].into_iter().chain(FOLDERS) {
+        for name in [COORDINATORS, STARTS, SITE, ACME] {
             self.copy_tree(name, &mut vec![self.root.to_owned()])?;
         }
         Ok(())
@@ -146,7 +182,13 @@ impl Copier<'_> {
             }
             Some(copied) => copied?,
         }
-        let digest = blake3::Hasher::new().update_reader(File::open(&to)?)?.finalize();
+        Ok(self.list(name)?)
+    }
+
+    /// Adds a file of the copy to the catalogue.
+    fn list(&mut self, name: &str) -> io::Result<()> {
+        let digest =
+            blake3::Hasher::new().update_reader(File::open(self.files.join(name))?)?.finalize();
         self.snapshot.catalogue.files.insert(name.to_owned(), Digest(digest.into()));
         Ok(())
     }
@@ -259,28 +301,25 @@ impl Copier<'_> {
     }
 
     /// Copies the blobs that the copied database refers to.
-    fn copy_blobs(&mut self, store: &SqliteStore) -> Result<(), BackupError> {
-        let from = blobs_beside(&self.source.root)?;
+    fn copy_blobs(
+        &mut self,
+        store: &SqliteStore,
+        (from, to): (&Blobs, &Blobs),
+    ) -> Result<(), BackupError> {
         let secrets = Secrets::existing(self.files.join(SECRETS));
         let unreadable = |error: Box<dyn std::error::Error + Send + Sync>| BackupError::Read(error);
-        for job in listed(store).map_err(|error| unreadable(error.into()))? {
-            self.copy_blob(&from, job.manifest)?;
-        }
-        let collect = |blobs: &Blobs| {
-            References::collect(store, blobs, &secrets).map_err(|error| unreadable(error.into()))
-        };
-        let references = collect(&self.blobs)?;
+        let jobs = listed(store).map_err(|error| unreadable(error.into()))?;
+        self.copy_each(jobs.iter().map(|job| job.manifest).collect(), (from, to))?;
+        let collect =
+            || References::collect(store, to, &secrets).map_err(|error| unreadable(error.into()));
+        let references = collect()?;
         let mut wanted =
             self.source.catalogue.as_ref().map(|it| it.blobs.clone()).unwrap_or_default();
-        for shard in 0..=u8::MAX {
-            let held = from.shard(shard)?.into_iter().chain(self.blobs.shard(shard)?);
-            wanted.extend(held.filter(|blob| references.may_need(blob)));
-        }
-        for (done, blob) in (0..).zip(&wanted) {
-            (self.progress)(Progress { phase: Phase::Blobs, done, total: wanted.len() as u64 });
-            self.copy_blob(&from, *blob)?;
-        }
-        for damage in collect(&self.blobs)?.damage {
+        let held = from.digests().map_err(StorageError::from)?.into_iter().chain(to.digests()?);
+        wanted.extend(held.filter(|blob| references.may_need(blob)));
+        self.copy_each(wanted, (from, to))?;
+        check_listed(to)?;
+        for damage in collect()?.damage {
             let name = damage.file().display().to_string();
             self.snapshot.problems.insert(name, damage.to_string());
             if let Lost::Secret { manifest, .. } = damage.lost {
@@ -291,59 +330,34 @@ impl Copier<'_> {
         Ok(())
     }
 
-    /// Verifies the blob in the target, and copies it if it is missing or damaged there.
-    fn copy_blob(&mut self, from: &Blobs, blob: Digest) -> Result<(), BackupError> {
-        if self.snapshot.catalogue.blobs.contains(&blob) {
-            return Ok(());
-        }
-        let name = blob_name(&blob);
-        match self.blobs.verify(&blob) {
-            Ok(bytes) if from.size(&blob)? == Some(bytes) => {}
-            Ok(_) => self.report(&name, "damaged or missing in the source; the backup's is intact"),
-            Err(BlobError::NotHeld(_) | BlobError::Damaged(_)) => {
-                if let Err(reason) = self.write_blob(from, blob)? {
-                    self.report(&name, &format!("not copied: {reason}"));
+    fn copy_each(
+        &mut self,
+        wanted: BTreeSet<Digest>,
+        (from, to): (&Blobs, &Blobs),
+    ) -> Result<(), BackupError> {
+        let copied = &self.snapshot.catalogue.blobs;
+        let wanted: Vec<Digest> = wanted.into_iter().filter(|it| !copied.contains(it)).collect();
+        let mut progress = Progress { phase: Phase::Blobs, done: 0, total: wanted.len() as u64 };
+        let copy = |blob: &Digest| copy_blob(from, to, blob);
+        concurrently(&wanted, to.transfers_with(from), copy, |blob, outcome| {
+            (self.progress)(progress);
+            progress.done += 1;
+            match outcome {
+                Ok(Some(fresh_bytes)) => self.snapshot.copied.fresh_bytes += fresh_bytes,
+                Ok(None) => {
+                    let problem = "damaged or missing in the source; the backup's is intact";
+                    self.report(&blob_name(blob), problem);
+                }
+                Err(error) if error.is_loss() => {
+                    self.report(&blob_name(blob), &format!("not copied: {}", loss(&error)));
                     return Ok(());
                 }
+                Err(error @ BlobError::Bucket(_)) => return Err(StorageError::from(error).into()),
+                Err(error) => return Err(error.into()),
             }
-            Err(error) => return Err(error.into()),
-        }
-        self.snapshot.catalogue.blobs.insert(blob);
-        Ok(())
-    }
-
-    fn write_blob(
-        &mut self,
-        from: &Blobs,
-        blob: Digest,
-    ) -> Result<Result<(), Skipped>, BackupError> {
-        if from.remote().is_some() {
-            return match self.blobs.copy_from(from, &blob) {
-                Err(BlobError::NotHeld(_) | BlobError::Damaged(_)) => {
-                    Ok(Err("it is damaged or missing in the bucket".to_owned()))
-                }
-                bytes => {
-                    self.snapshot.copied.fresh_bytes += bytes.map_err(StorageError::from)?;
-                    Ok(Ok(()))
-                }
-            };
-        }
-        let from = &from.path(&blob);
-        let Ok(bytes) = fs::metadata(from).map(|file| file.len()) else {
-            return Ok(Err("it is missing".to_owned()));
-        };
-        let mut incoming = self.blobs.begin(blob, bytes)?;
-        if let Err(reason) = read_pieces(from, |piece| Ok(incoming.write(piece)?))? {
-            return Ok(Err(reason));
-        }
-        match incoming.finish() {
-            Err(BlobError::Mismatch { .. }) => {
-                return Ok(Err("it has the wrong digest".to_owned()));
-            }
-            finished => finished?,
-        }
-        self.snapshot.copied.fresh_bytes += bytes;
-        Ok(Ok(()))
+            self.snapshot.catalogue.blobs.insert(*blob);
+            Ok(())
+        })
     }
 
     fn report(&mut self, name: &str, problem: &str) {
@@ -359,6 +373,24 @@ fn open_database(source: &Path, copy: &Path, scratch: &Path) -> Result<SqliteSto
     }
     fs::copy(copy, scratch)?;
     SqliteStore::open_copy(&source.join(DATABASE), scratch)
+}
+
+/// Copies a blob unless the target has it intact. Returns the bytes copied, or `None` if only the
+/// target has it.
+fn copy_blob(from: &Blobs, to: &Blobs, blob: &Digest) -> Result<Option<u64>, BlobError> {
+    match to.verify(blob) {
+        Ok(bytes) => Ok((from.size(blob)? == Some(bytes)).then_some(0)),
+        Err(error) if error.is_loss() => to.copy_from(from, blob).map(Some),
+        Err(error) => Err(error),
+    }
+}
+
+fn loss(error: &BlobError) -> String {
+    match error {
+        BlobError::Unreadable(_, error) => advice::file(error).to_string(),
+        BlobError::Damaged(_) => "it has the wrong digest".to_owned(),
+        _ => "it is missing".to_owned(),
+    }
 }
 
 fn blob_name(blob: &Digest) -> String {

@@ -1,13 +1,16 @@
 //! The S3 client. Requests are retried, and errors never carry credentials. All calls block.
 
-use std::collections::BTreeSet;
+mod url;
+
+use std::collections::BTreeMap;
+use std::error::Error as _;
 use std::fmt;
 use std::fs::File;
 use std::io::{self, Read as _};
-use std::str::FromStr;
+use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use futures_util::TryStreamExt as _;
+use futures_util::{StreamExt as _, TryStreamExt as _, stream};
 use manyhands_store::postgres::block_on;
 use object_store::aws::{AmazonS3, AmazonS3Builder, AmazonS3ConfigKey as Key};
 use object_store::path::Path;
@@ -16,8 +19,23 @@ use object_store::{
     BackoffConfig, ClientConfigKey, MultipartUpload, ObjectStore as _, ObjectStoreExt as _,
     RetryConfig,
 };
+use tokio::time::{Instant, sleep};
 
+pub use self::url::{BucketUrl, BucketUrlError};
 use super::BlobError;
+
+/// Requests that one command makes at a time.
+pub(super) const REQUESTS_AT_ONCE: usize = 16;
+
+/// How long the server may be silent before a request is repeated, and how long it is repeated.
+const SILENCE_MAX: Duration = Duration::from_secs(15);
+const RETRY_MAX: Duration = Duration::from_secs(20);
+
+/// An upload that is slower than this is given up, although the server answers other requests.
+const BYTES_PER_S_MIN: u64 = 2 << 10;
+
+/// An object up to this size is uploaded like any other request.
+const SMALL_BYTES: usize = 16 << 10;
 
 /// Larger blobs are uploaded in parts of at least this size.
 const PART_BYTES: u64 = 16 << 20;
@@ -34,59 +52,14 @@ const URL_LIFETIME: Duration = Duration::from_secs(15 * 60);
 /// The environment variables whose values are removed from error messages.
 const CREDENTIALS: [&str; 3] = ["AWS_SECRET_ACCESS_KEY", "AWS_SESSION_TOKEN", "AWS_ACCESS_KEY_ID"];
 
-/// `s3://BUCKET` or `s3://BUCKET/PREFIX`.
-#[derive(Clone, Debug, PartialEq, Eq, serde::Deserialize, serde::Serialize)]
-#[serde(try_from = "String", into = "String")]
-pub struct BucketUrl {
-    name: String,
-    prefix: Path,
-}
-
-/// A text that is no [`BucketUrl`]. It is not quoted, in case it has credentials.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-#[error(
-    "write the bucket as s3://BUCKET or s3://BUCKET/PREFIX; the server and the credentials come \
-     from AWS_ENDPOINT_URL, AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY"
-)]
-pub struct BucketUrlError;
-
-impl FromStr for BucketUrl {
-    type Err = BucketUrlError;
-
-    fn from_str(text: &str) -> Result<Self, BucketUrlError> {
-        let rest = text.trim().strip_prefix("s3://").ok_or(BucketUrlError)?;
-        let (name, prefix) = rest.split_once('/').unwrap_or((rest, ""));
-        let is_plain = |c: char| c.is_ascii_alphanumeric() || "-._".contains(c);
-        let is_valid = !name.is_empty() && name.chars().all(is_plain) && !rest.contains(['@', '?']);
-        let prefix = Path::parse(prefix).ok().filter(|_| is_valid).ok_or(BucketUrlError)?;
-        Ok(Self { name: name.to_owned(), prefix })
-    }
-}
-
-impl TryFrom<String> for BucketUrl {
-    type Error = BucketUrlError;
-
-    fn try_from(text: String) -> Result<Self, BucketUrlError> {
-        text.parse()
-    }
-}
-
-impl From<BucketUrl> for String {
-    fn from(url: BucketUrl) -> Self {
-        url.to_string()
-    }
-}
-
-impl fmt::Display for BucketUrl {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(format!("s3://{}/{}", self.name, self.prefix).trim_end_matches('/'))
-    }
-}
-
 /// The objects below one prefix.
 pub(super) struct Bucket {
     s3: AmazonS3,
+    /// Without a read timeout, which would include the time for sending a request.
+    uploads: AmazonS3,
     pub(super) url: BucketUrl,
+    /// Why the last request failed, if it did.
+    outage: Mutex<Option<String>>,
 }
 
 impl fmt::Debug for Bucket {
@@ -130,16 +103,34 @@ impl Bucket {
         }
         let backoff = BackoffConfig { max_backoff: Duration::from_secs(2), ..Default::default() };
         let retry = RetryConfig { backoff, max_retries: 12, ..Default::default() };
-        // A large download may take hours, so only silence is bounded.
-        let s3 = builder
+        // A large download may take hours. Some providers lack the bulk request for deletions.
+        let builder = builder
             .with_config(Key::Client(ClientConfigKey::Timeout), "1 day")
-            .with_config(Key::Client(ClientConfigKey::ReadTimeout), "2 min")
-            .with_retry(RetryConfig { retry_timeout: Duration::from_secs(180), ..retry });
-        Ok(Self { s3: s3.build().map_err(failed)?, url: url.clone() })
+            .with_disable_bulk_delete(true);
+        let uploads = builder.clone().with_retry(retry.clone());
+        let silence = format!("{} s", SILENCE_MAX.as_secs());
+        let s3 = builder
+            .with_config(Key::Client(ClientConfigKey::ReadTimeout), silence)
+            .with_retry(RetryConfig { retry_timeout: RETRY_MAX, ..retry });
+        let build = |it: AmazonS3Builder| it.build().map_err(|it| io::Error::other(describe(&it)));
+        let (url, outage) = (url.clone(), Mutex::default());
+        Ok(Self { s3: build(s3)?, uploads: build(uploads)?, url, outage })
+    }
+
+    /// Why the last request failed, if it did.
+    pub(super) fn outage(&self) -> Option<String> {
+        self.last_failure().clone()
     }
 
     pub(super) fn put(&self, name: &str, bytes: Vec<u8>) -> Result<(), BlobError> {
-        block_on(self.s3.put(&self.path(name), bytes.into())).map(drop).map_err(failed)
+        let (path, size) = (self.path(name), bytes.len());
+        match size {
+            ..=SMALL_BYTES => self.note(block_on(self.s3.put(&path, bytes.into()))),
+            _ => self
+                .slowly(size as u64, self.uploads.put(&path, bytes.into()))
+                .and_then(|it| self.note(it)),
+        }
+        .map(drop)
     }
 
     /// Uploads the rest of a file, which is `size` bytes long.
@@ -152,15 +143,52 @@ impl Bucket {
         if size <= part_bytes {
             return self.put(name, next()?);
         }
-        let mut upload = block_on(self.s3.put_multipart(&self.path(name))).map_err(failed)?;
+        let path = self.path(name);
+        let mut upload = self.note(self.slowly(0, self.uploads.put_multipart(&path))?)?;
         let send = |upload: &mut dyn MultipartUpload| {
             for _ in 0..size.div_ceil(part_bytes) {
                 let part = next()?;
-                block_on(async { upload.put_part(part.into()).await }).map_err(failed)?;
+                self.note(self.slowly(part_bytes, async { upload.put_part(part.into()).await })?)?;
             }
-            block_on(upload.complete()).map(drop).map_err(failed)
+            self.note(self.slowly(size, upload.complete())?).map(drop)
         };
-        send(&mut *upload).inspect_err(|_| drop(block_on(upload.abort())))
+        send(&mut *upload).inspect_err(|_| drop(self.slowly(0, upload.abort())))
+    }
+
+    /// Runs a request that may take long to move so many bytes, as long as the server answers
+    /// others.
+    fn slowly<T>(&self, bytes: u64, request: impl Future<Output = T>) -> Result<T, BlobError> {
+        let watchdog = async {
+            let limit = 4 * SILENCE_MAX + Duration::from_secs(bytes / BYTES_PER_S_MIN);
+            let started_at = Instant::now();
+            while started_at.elapsed() < limit {
+                sleep(SILENCE_MAX / 3).await;
+                if let Err(error) =
+                    self.found(self.s3.head(&self.path(super::backend::OWNER)).await)
+                {
+                    return error;
+                }
+            }
+            BlobError::Bucket("an upload makes no progress".to_owned())
+        };
+        block_on(async {
+            tokio::select! {
+                result = request => Ok(result),
+                error = watchdog => Err(error),
+            }
+        })
+    }
+
+    /// The beginning of an object, if it exists.
+    pub(super) fn get_small(&self, name: &str) -> Result<Option<Vec<u8>>, BlobError> {
+        repeating(|| {
+            let mut text = Vec::new();
+            let is_there = self.get(name, &mut |bytes| {
+                text.extend(bytes.iter().take(SMALL_BYTES.saturating_sub(text.len())));
+                Ok(())
+            });
+            Ok(is_there?.then_some(text))
+        })
     }
 
     /// Passes an object's bytes to `take`, and says whether it exists.
@@ -169,7 +197,7 @@ impl Bucket {
         name: &str,
         take: &mut dyn FnMut(&[u8]) -> Result<(), BlobError>,
     ) -> Result<bool, BlobError> {
-        let Some(object) = found(block_on(self.s3.get(&self.path(name))))? else {
+        let Some(object) = self.found(block_on(self.s3.get(&self.path(name))))? else {
             return Ok(false);
         };
         let mut pieces = object.into_stream();
@@ -182,27 +210,68 @@ impl Bucket {
     }
 
     /// Copies an object within the bucket, and says whether it exists.
-    pub(super) fn copy(&self, from: &str, to: &str) -> Result<bool, BlobError> {
-        Ok(found(block_on(self.s3.copy(&self.path(from), &self.path(to))))?.is_some())
+    pub(super) fn copy(&self, from: &str, to: &str, bytes: u64) -> Result<bool, BlobError> {
+        let (from, to) = (self.path(from), self.path(to));
+        Ok(self.found(self.slowly(bytes, self.uploads.copy(&from, &to))?)?.is_some())
     }
 
-    pub(super) fn delete(&self, name: &str) -> Result<(), BlobError> {
-        found(block_on(self.s3.delete(&self.path(name)))).map(drop)
+    /// Deletes objects, several at a time. The outcomes are in the same order.
+    pub(super) fn delete_all<'a>(
+        &self,
+        names: impl IntoIterator<Item = &'a str>,
+    ) -> Vec<Result<(), BlobError>> {
+        let delete = async |name| self.found(self.s3.delete(&self.path(name)).await).map(drop);
+        block_on(stream::iter(names).map(delete).buffered(REQUESTS_AT_ONCE).collect())
     }
 
-    /// The names and sizes of all objects in a folder.
-    pub(super) fn list(&self, folder: &str) -> Result<BTreeSet<(String, u64)>, BlobError> {
-        let named = self.s3.list(Some(&self.path(folder))).map_ok(|object| {
+    /// The sizes of objects, in the same order, as far as they are known within `limit`.
+    pub(super) fn sizes<'a>(
+        &self,
+        names: impl IntoIterator<Item = &'a str>,
+        limit: Duration,
+    ) -> Result<Vec<Option<u64>>, BlobError> {
+        let size =
+            async |name| Ok(self.found(self.s3.head(&self.path(name)).await)?.map(|it| it.size));
+        let sizes = stream::iter(names).map(size).buffered(2 * REQUESTS_AT_ONCE);
+        block_on(async { sizes.take_until(sleep(limit)).try_collect().await })
+    }
+
+    /// The names and sizes of the first objects in a folder.
+    pub(super) fn list(
+        &self,
+        folder: &str,
+        max: usize,
+    ) -> Result<BTreeMap<String, u64>, BlobError> {
+        let named = self.s3.list(Some(&self.path(folder))).take(max).map_ok(|object| {
             let name = object.location.as_ref().strip_prefix(self.url.prefix.as_ref());
             (name.unwrap_or_default().trim_start_matches('/').to_owned(), object.size)
         });
-        block_on(named.try_collect()).map_err(failed)
+        self.note(block_on(named.try_collect()))
     }
 
     /// A URL for one kind of request about an object. It cannot bound the size of an upload.
     pub(super) fn presign(&self, method: Method, name: &str) -> Result<String, BlobError> {
         let url = block_on(self.s3.signed_url(method, &self.path(name), URL_LIFETIME));
-        url.map(String::from).map_err(failed)
+        url.map(String::from).map_err(|error| BlobError::Bucket(describe(&error)))
+    }
+
+    /// `None` if the object does not exist.
+    fn found<T>(&self, result: object_store::Result<T>) -> Result<Option<T>, BlobError> {
+        self.note(match result {
+            Err(object_store::Error::NotFound { .. }) => Ok(None),
+            other => other.map(Some),
+        })
+    }
+
+    /// Records whether the bucket works.
+    fn note<T>(&self, result: object_store::Result<T>) -> Result<T, BlobError> {
+        let result = result.map_err(|error| describe(&error));
+        *self.last_failure() = result.as_ref().err().cloned();
+        result.map_err(BlobError::Bucket)
+    }
+
+    fn last_failure(&self) -> MutexGuard<'_, Option<String>> {
+        self.outage.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     fn path(&self, name: &str) -> Path {
@@ -231,18 +300,6 @@ pub(super) fn repeating<T>(mut read: impl FnMut() -> Result<T, BlobError>) -> Re
     read()
 }
 
-fn found<T>(result: object_store::Result<T>) -> Result<Option<T>, BlobError> {
-    match result {
-        Err(object_store::Error::NotFound { .. }) => Ok(None),
-        other => other.map(Some).map_err(failed),
-    }
-}
-
-#[expect(clippy::needless_pass_by_value, reason = "given to map_err")]
-fn failed(error: object_store::Error) -> BlobError {
-    BlobError::Io(io::Error::other(describe(&error)))
-}
-
 fn describe(error: &object_store::Error) -> String {
     let secrets = CREDENTIALS.iter().filter_map(|name| std::env::var(name).ok());
     let advice = match error {
@@ -252,7 +309,16 @@ fn describe(error: &object_store::Error) -> String {
         }
         _ => "",
     };
-    redacted(&error.to_string(), secrets) + advice
+    // Only the innermost error of a connection says what went wrong.
+    let message = error.to_string();
+    let cause = std::iter::successors(error.source(), |it| (*it).source()).last();
+    let cause = cause.map(ToString::to_string).filter(|cause| !message.contains(cause));
+    let cause = cause.map_or_else(String::new, |cause| format!(": {cause}"));
+    let advice = match cause.contains("No CA certificates") {
+        true => "; install the package ca-certificates, or set SSL_CERT_FILE",
+        false => advice,
+    };
+    redacted(&(message + &cause), secrets) + advice
 }
 
 /// Keeps only the code of an XML error, because S3 quotes the request and its credentials there.
@@ -268,16 +334,6 @@ fn redacted(message: &str, secrets: impl Iterator<Item = String>) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn a_url_names_a_bucket_and_a_prefix_and_nothing_else() {
-        let shown = |text: &str| text.parse::<BucketUrl>().map(|url| url.to_string());
-        assert_eq!(shown("s3://grid/").as_deref(), Ok("s3://grid"));
-        assert_eq!(shown(" s3://grid/a/b/ ").as_deref(), Ok("s3://grid/a/b"));
-        for text in ["grid", "s3://", "s3://key:secret@grid", "s3://a/b@c", "s3://a/../b"] {
-            assert_eq!(shown(text), Err(BucketUrlError), "{text}");
-        }
-    }
 
     #[test]
     fn errors_carry_no_credentials() {

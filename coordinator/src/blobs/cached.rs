@@ -1,157 +1,190 @@
-//! A store whose blobs are in a bucket. Its folder is a cache of verified copies.
+//! Blobs in a bucket, with a folder that caches verified copies.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{self, File};
 use std::io::{self, Write as _};
 use std::path::Path;
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use manyhands_core::base::digest::Digest;
 use manyhands_os::disk;
 use tempfile::{NamedTempFile, TempDir};
 
-use super::bucket::repeating;
+use super::backend::{Backend, Files, OWNER, Result, Sink, Sweep};
+use super::bucket::{REQUESTS_AT_ONCE, repeating};
 use super::cache::Cache;
-use super::remote::Remote;
-use super::{BlobError, Blobs, Shared, outboard};
+use super::catalogue::Object;
+use super::folder::intact_size;
+use super::{BlobError, BlobStats, Remote, Swept, collect, listing};
 use crate::config::BlobPolicy;
 
 /// The cache of a command that runs beside the coordinator. It only needs manifests.
 const SCRATCH_BYTES: u64 = 64 << 20;
 
+/// How long a caller waits for objects to be confirmed. A later read finds any other loss.
+const CONFIRM_MAX: Duration = Duration::from_secs(8);
+
 /// See the module.
 #[derive(Debug)]
 pub(super) struct Cached {
-    pub(super) remote: Remote,
+    remote: Remote,
+    files: Files,
     cache: Cache,
+    /// How long an unused copy stays, so that deleted blobs leave the cache too.
+    idle_max: Duration,
     _scratch: Option<TempDir>,
 }
 
-impl Blobs {
-    /// The store in a bucket. The folder `cache` is emptied.
-    pub(crate) fn in_bucket(remote: Remote, cache: &Path, policy: &BlobPolicy) -> io::Result<Self> {
-        disk::remove(cache)?;
-        let cached = Cached { remote, cache: Cache::new(policy.cache_bytes_max), _scratch: None };
-        Self::with_cache(Shared::new(cache, policy.size_bytes_max, policy.grace), cached)
+impl Backend for Cached {
+    fn files(&self) -> &Files {
+        &self.files
     }
 
-    /// The store in a bucket that a coordinator may be using.
-    pub(crate) fn beside(remote: Remote) -> io::Result<Self> {
-        let scratch = tempfile::tempdir()?;
-        let shared = Shared::new(scratch.path(), u64::MAX, std::time::Duration::MAX);
-        let cache = Cache::new(SCRATCH_BYTES);
-        Self::with_cache(shared, Cached { remote, cache, _scratch: Some(scratch) })
+    fn name(&self, digest: &Digest) -> String {
+        format!("blob {digest}")
     }
 
-    fn with_cache(shared: Shared, cached: Cached) -> io::Result<Self> {
-        let blobs = Self { shared: Shared { cached: Some(cached), ..shared }.into() };
-        fs::create_dir_all(blobs.incoming_dir())?;
-        Ok(blobs)
+    fn transfers(&self) -> usize {
+        REQUESTS_AT_ONCE
     }
 
-    /// The bucket, if the blobs are in one.
-    pub(crate) fn remote(&self) -> Option<&Remote> {
-        self.shared.cached.as_ref().map(|cached| &cached.remote)
+    fn size(&self, digest: &Digest) -> Result<Option<u64>> {
+        Ok(self.remote.object(digest)?.map(|object| object.bytes))
     }
 
-    /// Makes sure that the blob's file exists, if it is in a bucket.
-    pub(super) fn fetch(&self, digest: &Digest) -> Result<(), BlobError> {
-        let Some(cached) = &self.shared.cached else { return Ok(()) };
-        let object = cached.remote.object(digest)?.ok_or_else(|| self.not_held(digest))?;
-        let _alone = cached.cache.download(*digest);
-        self.touch(cached, *digest, object.bytes);
-        if self.path(digest).is_file() {
+    fn keep(&self, digests: &[Digest]) -> Result<BTreeMap<Digest, u64>> {
+        self.remote.keep(digests)
+    }
+
+    fn is_local(&self, digest: &Digest) -> bool {
+        self.files.path(digest).is_file()
+    }
+
+    fn fetch(&self, digest: &Digest) -> Result<()> {
+        let object = self.object(digest)?;
+        let _alone = self.cache.download(*digest);
+        self.touch(*digest, object.bytes);
+        if self.is_local(digest) {
             return Ok(());
         }
         let file = repeating(|| {
-            let mut file = NamedTempFile::new_in(self.incoming_dir())?;
-            self.download(digest, &mut |bytes| Ok(file.write_all(bytes)?)).map(|_| file)
+            let mut file = NamedTempFile::new_in(self.files.incoming())?;
+            self.remote.download(&object, &mut |bytes| Ok(file.write_all(bytes)?)).map(|()| file)
         })?;
-        Ok(self.cache_file(cached, file, *digest, object.bytes)?)
+        Ok(self.insert(file, *digest, object.bytes)?)
     }
 
-    /// Passes the bytes of a blob in the bucket to `take`, verifies them, and returns their number.
-    pub(super) fn download(
-        &self,
-        digest: &Digest,
-        take: &mut dyn FnMut(&[u8]) -> Result<(), BlobError>,
-    ) -> Result<u64, BlobError> {
-        let remote = self.remote().ok_or(BlobError::NotHeld(*digest))?;
-        let object = remote.object(digest)?.ok_or(BlobError::NotHeld(*digest))?;
-        remote.download(&object, take).inspect_err(|error| {
-            if matches!(error, BlobError::NotHeld(_) | BlobError::Damaged(_)) {
-                self.raise_suspicion();
-            }
-        })?;
-        Ok(object.bytes)
+    /// The file stays as a copy: it is usually read soon.
+    fn store(&self, file: NamedTempFile, digest: Digest, bytes: u64) -> Result<()> {
+        self.remote.upload(digest, bytes, &File::open(file.path())?)?;
+        Ok(self.insert(file, digest, bytes)?)
     }
 
-    /// Uploads a verified file, and keeps it as a copy: it is usually read soon.
-    pub(super) fn upload(
-        &self,
-        cached: &Cached,
-        file: NamedTempFile,
-        digest: Digest,
-        bytes: u64,
-    ) -> Result<(), BlobError> {
-        cached.remote.upload(digest, bytes, &File::open(file.path())?)?;
-        Ok(self.cache_file(cached, file, digest, bytes)?)
+    fn stream(&self, digest: &Digest, sink: Sink<'_>) -> Result<()> {
+        self.remote.download(&self.object(digest)?, sink)
     }
 
-    fn cache_file(
-        &self,
-        cached: &Cached,
-        file: NamedTempFile,
-        digest: Digest,
-        bytes: u64,
-    ) -> io::Result<()> {
-        let path = self.path(&digest);
+    fn verify(&self, digest: &Digest) -> Result<u64> {
+        if matches!(intact_size(&self.files.path(digest), digest), Err(BlobError::Damaged(_))) {
+            self.evict(digest);
+        }
+        let object = self.object(digest)?;
+        repeating(|| self.remote.download(&object, &mut |_| Ok(()))).map(|()| object.bytes)
+    }
+
+    fn shard(&self, first: u8) -> Result<Vec<Digest>> {
+        self.remote.digests(&format!("{first:02x}"))
+    }
+
+    /// Reading a bucket costs money, so it is only listed, in the turn of the first shard.
+    fn to_scrub(&self, first: u8) -> Result<Vec<Digest>> {
+        if first > 0 {
+            return Ok(Vec::new());
+        }
+        let found = listing::compare(&self.remote)?;
+        if !found.orphans.is_empty() {
+            tracing::warn!(
+                objects = found.orphans.len(),
+                "the bucket has objects that the database does not know, as after a restore: run \
+                 `manyhands coordinator reconcile`"
+            );
+        }
+        Ok(found.missing.iter().map(|object| object.digest).collect())
+    }
+
+    fn stats(&self) -> Result<BlobStats> {
+        self.remote.catalogue.stats()
+    }
+
+    fn sweep(&self, sweep: &Sweep<'_>) -> Result<Swept> {
+        collect::sweep(&self.remote, sweep)
+    }
+
+    fn read_owner(&self) -> Result<Option<Vec<u8>>> {
+        self.remote.bucket.get_small(OWNER)
+    }
+
+    fn write_owner(&self, record: Vec<u8>) -> Result<()> {
+        self.remote.restore_marker()?;
+        self.remote.bucket.put(OWNER, record)
+    }
+
+    fn inventory(&self) -> Result<BTreeSet<Digest>> {
+        Ok(self.remote.digests("")?.into_iter().collect())
+    }
+
+    fn confirm(&self, digests: &[Digest]) -> Result<()> {
+        let absent = |objects| listing::absent(&self.remote, objects, CONFIRM_MAX);
+        // An outage is no loss, and must not fail a caller who needs no transfer.
+        let lost = absent(self.remote.catalogue.live(digests)?).and_then(absent);
+        self.remote.drop_lost(&lost.unwrap_or_default())
+    }
+
+    fn expire_cache(&self) {
+        self.cache.expire(self.idle_max, Instant::now(), |old| self.evict(old));
+    }
+
+    fn remote(&self) -> Option<&Remote> {
+        Some(&self.remote)
+    }
+}
+
+impl Cached {
+    /// With a cache in this folder, which is emptied.
+    pub(super) fn new(remote: Remote, folder: &Path, policy: &BlobPolicy) -> io::Result<Self> {
+        disk::remove(folder)?;
+        let (files, cache) = (Files(folder.to_owned()), Cache::new(policy.cache_bytes_max));
+        fs::create_dir_all(files.incoming())?;
+        Ok(Self { remote, files, cache, idle_max: policy.grace, _scratch: None })
+    }
+
+    /// With a small temporary cache.
+    pub(super) fn scratch(remote: Remote) -> io::Result<Self> {
+        let scratch = tempfile::tempdir()?;
+        let (files, cache) = (Files(scratch.path().to_owned()), Cache::new(SCRATCH_BYTES));
+        fs::create_dir_all(files.incoming())?;
+        Ok(Self { remote, files, cache, idle_max: Duration::MAX, _scratch: Some(scratch) })
+    }
+
+    fn object(&self, digest: &Digest) -> Result<Object> {
+        self.remote.object(digest)?.ok_or(BlobError::NotHeld(*digest))
+    }
+
+    fn insert(&self, file: NamedTempFile, digest: Digest, bytes: u64) -> io::Result<()> {
+        let path = self.files.path(&digest);
         path.parent().map(fs::create_dir_all).transpose()?;
-        self.touch(cached, digest, bytes);
+        self.touch(digest, bytes);
         disk::persist(file.into_temp_path(), &path)
     }
 
-    fn touch(&self, cached: &Cached, digest: Digest, bytes: u64) {
-        cached.cache.touch(digest, bytes, Instant::now(), |old| self.evict(old));
+    fn touch(&self, digest: Digest, bytes: u64) {
+        self.cache.touch(digest, bytes, Instant::now(), |old| self.evict(old));
     }
 
-    /// Removes the copies that were not read for the grace period, so that deleted blobs go too.
-    pub(crate) fn expire_cache(&self) {
-        if let Some(cached) = &self.shared.cached {
-            cached.cache.expire(self.shared.grace, Instant::now(), |old| self.evict(old));
+    fn evict(&self, digest: &Digest) {
+        let paths = [self.files.outboard(digest), self.files.path(digest)];
+        if let Err(error) = paths.iter().try_for_each(|path| disk::remove_file(path)) {
+            tracing::warn!(%digest, %error, "cannot evict a cached blob");
         }
-    }
-
-    /// Removes a local copy.
-    pub(super) fn evict(&self, digest: &Digest) {
-        let path = self.path(digest);
-        if let Err(error) =
-            [&outboard(&path), &path].iter().try_for_each(|it| disk::remove_file(it))
-        {
-            tracing::warn!(file = %path.display(), %error, "cannot evict a cached blob");
-        }
-    }
-
-    /// All blobs, if asking for them one by one would cost a query each; otherwise none.
-    pub(crate) fn inventory(&self) -> Result<BTreeSet<Digest>, BlobError> {
-        let digests = self.remote().map(|remote| remote.digests("")).transpose()?;
-        Ok(digests.into_iter().flatten().collect())
-    }
-
-    /// Copies a blob from another store, and verifies it on the way. Returns its size.
-    pub(crate) fn copy_from(&self, from: &Self, digest: &Digest) -> Result<u64, BlobError> {
-        let bytes = from.size(digest)?.ok_or(BlobError::NotHeld(*digest))?;
-        repeating(|| {
-            let mut incoming = self.begin(*digest, bytes)?;
-            if from.remote().is_some() {
-                from.download(digest, &mut |piece| incoming.write(piece))?;
-            } else {
-                let mut reader = from.read(digest, 0, 0)?;
-                while let Some(piece) = reader.next_piece(1 << 20)? {
-                    incoming.write(&piece)?;
-                }
-            }
-            incoming.finish().map(|()| bytes)
-        })
     }
 }

@@ -10,9 +10,12 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use manyhands_core::base::digest::Digest;
 use manyhands_core::base::time::Timestamp;
 use manyhands_core::store::StoreError;
+use manyhands_store::postgres::Postgres;
 use manyhands_store::sql::{Connection, Params, Queries as _, ToSql, params};
 
 use super::{BlobError, BlobStats};
+use crate::database::Database;
+use crate::folder::CATALOGUE;
 
 const SCHEMA: &str = "
     pragma journal_mode = wal; pragma synchronous = full; pragma fullfsync = on;
@@ -23,7 +26,12 @@ const SCHEMA: &str = "
         state        integer not null,
         unused_since integer
     ) strict;
-    create unique index if not exists object_live on object (digest) where state = 1";
+    create unique index if not exists object_live on object (digest) where state = 1;
+    create table if not exists claim (
+        singleton integer primary key,
+        lineage   text not null,
+        token     text not null
+    ) strict";
 
 const SELECT: &str = "select name, digest, bytes, state, unused_since from object";
 
@@ -43,13 +51,21 @@ pub(super) enum State {
 
 /// A row.
 #[derive(Clone, Debug)]
-pub(super) struct Object {
+pub(crate) struct Object {
     pub(super) name: String,
-    pub(super) digest: Digest,
-    pub(super) bytes: u64,
+    pub(crate) digest: Digest,
+    pub(crate) bytes: u64,
     pub(super) state: State,
     /// When a sweep first found nothing that refers to it. Any use clears this.
     pub(super) unused_since: Option<Timestamp>,
+}
+
+/// A database's claim to its blobs. The owner's record has the same token.
+#[derive(Clone, Debug)]
+pub(super) struct Claim {
+    /// That of the database which made the claim. A restored dump has the row, and another lineage.
+    pub(super) lineage: String,
+    pub(super) token: String,
 }
 
 /// See the module. All calls block.
@@ -57,16 +73,45 @@ pub(super) struct Object {
 pub(crate) struct Catalogue(Mutex<Connection>);
 
 impl Catalogue {
-    /// The catalogue in a database that has its table.
-    pub(crate) fn new(connection: Connection) -> Self {
-        Self(Mutex::new(connection))
+    /// The catalogue of a database. Beside an SQLite file it is `blobs.db`, which may be created.
+    pub(crate) fn open(database: &Database) -> Result<Self, BlobError> {
+        Ok(Self(Mutex::new(match database {
+            Database::Sqlite(path) => Self::connect(&path.with_file_name(CATALOGUE))?,
+            Database::Postgres(url) => Box::new(Postgres::new(url)),
+        })))
+    }
+
+    /// An empty one that is not stored.
+    pub(crate) fn in_memory() -> Result<Self, BlobError> {
+        let connection = rusqlite::Connection::open_in_memory();
+        let connection = connection.and_then(|it| it.execute_batch(SCHEMA).map(|()| it));
+        Ok(Self(Mutex::new(Box::new(connection.map_err(io::Error::other)?))))
     }
 
     /// Opens or creates the SQLite file of a catalogue.
     pub(crate) fn connect(path: &Path) -> Result<Connection, BlobError> {
         let connection = rusqlite::Connection::open(manyhands_os::disk::long_path(path));
         let connection = connection.and_then(|it| it.execute_batch(SCHEMA).map(|()| it));
-        Ok(Box::new(connection.map_err(io::Error::other)?))
+        let failed = |error| io::Error::other(format!("{}: {error}", path.display()));
+        Ok(Box::new(connection.map_err(failed)?))
+    }
+
+    pub(super) fn claim(&self) -> Result<Option<Claim>, BlobError> {
+        let claim = |(lineage, token)| Ok(Claim { lineage, token });
+        self.db().one("select lineage, token from claim", (), claim).map_err(failed)
+    }
+
+    /// Stores a claim unless another coordinator was quicker, and returns the stored one.
+    pub(super) fn first_claim(&self, claim: &Claim) -> Result<Claim, BlobError> {
+        let sql = "insert into claim values (1, ?1, ?2) on conflict do nothing";
+        self.change(sql, [&claim.lineage, &claim.token])?;
+        Ok(self.claim()?.unwrap_or_else(|| claim.clone()))
+    }
+
+    pub(super) fn set_claim(&self, claim: &Claim) -> Result<(), BlobError> {
+        let sql = "insert into claim values (1, ?1, ?2)
+                   on conflict (singleton) do update set lineage = ?1, token = ?2";
+        self.change(sql, [&claim.lineage, &claim.token]).map(drop)
     }
 
     /// The live objects of these blobs.
@@ -125,17 +170,26 @@ impl Catalogue {
         self.change("insert into object values (?1, ?2, ?3, 0, ?4)", row).map(drop)
     }
 
-    /// Adds objects as live, all or none.
+    /// Adds objects as live, in one transaction, unless their blob has one. Returns how many.
     pub(super) fn adopt(
         &self,
-        mut objects: impl Iterator<Item = (String, Digest, u64)>,
-    ) -> Result<(), BlobError> {
+        objects: impl IntoIterator<Item = Object>,
+    ) -> Result<u64, BlobError> {
         let (db, sql) =
             (self.db(), "insert into object values (?1, ?2, ?3, 1, null) on conflict do nothing");
-        let insert = |(name, digest, bytes): (String, Digest, u64)| {
-            db.execute(sql, params![name, digest.0, bytes.cast_signed()]).map(drop)
-        };
-        db.atomically(|| objects.try_for_each(insert)).map_err(failed)
+        let insert =
+            |it: Object| db.execute(sql, params![it.name, it.digest.0, it.bytes.cast_signed()]);
+        db.atomically(|| objects.into_iter().map(insert).sum()).map_err(failed)
+    }
+
+    /// Whether it has a live object.
+    pub(super) fn has_blobs(&self) -> Result<bool, BlobError> {
+        Ok(!self.select("where state = 1 limit 1", ())?.is_empty())
+    }
+
+    /// Forgets all objects.
+    pub(crate) fn clear(&self) -> Result<(), BlobError> {
+        self.change("delete from object", ()).map(drop)
     }
 
     /// Makes an upload live, unless its blob has a live object or a sweep has given up on it.
@@ -197,8 +251,7 @@ mod tests {
 
     #[test]
     fn an_object_is_either_used_or_deleted_and_a_digest_has_one() {
-        let dir = tempfile::tempdir().unwrap();
-        let all = Catalogue::new(Catalogue::connect(&dir.path().join("blobs.db")).unwrap());
+        let all = Catalogue::in_memory().unwrap();
         let digest = Digest::of(b"x");
         ["a", "b", "c"].iter().for_each(|it| all.begin(it, digest, 1, Timestamp(5)).unwrap());
         assert_eq!(["a", "b"].map(|it| all.finish(it).unwrap()), [true, false]);

@@ -1,10 +1,8 @@
 //! A blob on its way in: bounded, hashed as it comes, durable before it has its name.
 
-use std::fs;
 use std::io::Write as _;
 
 use manyhands_core::base::digest::Digest;
-use manyhands_os::disk;
 use tempfile::NamedTempFile;
 
 use super::{BlobError, Blobs};
@@ -52,22 +50,12 @@ impl Incoming {
         if actual != self.digest {
             return Err(BlobError::Mismatch { declared: self.digest, actual });
         }
-        if let Some(cached) = &self.blobs.shared.cached {
-            return self.blobs.upload(cached, self.file, self.digest, self.size_bytes);
-        }
-        self.file.as_file().sync_all()?;
-        let place = self.blobs.path(&self.digest);
-        let _present = self.blobs.present();
-        let dir = place.parent().unwrap_or(&self.blobs.shared.root);
-        if !dir.is_dir() {
-            fs::create_dir_all(dir)?;
-            disk::sync_folder(&self.blobs.shared.root)?;
-        }
-        // The same blob may have been finished meanwhile by somebody else: equal bytes, so
-        // replacing it is harmless, and it makes the blob young again.
-        disk::persist(self.file.into_temp_path(), &place)?;
-        disk::sync_folder(dir)?;
-        Ok(())
+        self.blobs.backend().store(self.file, self.digest, self.size_bytes)
+    }
+
+    /// The announced size.
+    pub(crate) fn size_bytes(&self) -> u64 {
+        self.size_bytes
     }
 
     fn wrong_size(&self) -> BlobError {

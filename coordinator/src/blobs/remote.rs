@@ -1,7 +1,7 @@
-//! Blobs in a bucket: uploads, verified downloads and garbage collection.
+//! Blobs in a bucket: uploads and verified downloads.
 //!
 //! An object is named `blobs/DIGEST.RANDOM`. A name is never used twice, so a late deletion cannot
-//! hit a newer upload of the same blob. Only objects that the catalogue has doomed are deleted.
+//! hit a newer upload of the same blob.
 
 use std::collections::BTreeMap;
 use std::fs::File;
@@ -9,23 +9,22 @@ use std::io;
 
 use http::Method;
 use manyhands_core::base::digest::Digest;
-use manyhands_core::base::time::{Span, Timestamp};
 use manyhands_proto::identity::PublicKey;
 
 use super::bucket::{Bucket, BucketUrl, interrupted, repeating};
 use super::catalogue::{Catalogue, Object, State};
-use super::{BlobError, Swept};
+use super::{BlobError, listing};
 use crate::clock;
 
 /// The object that names the grid which uses this prefix.
 const MARKER: &str = "grid";
 
 /// The folders of blobs, and of presigned uploads that are not verified yet.
-const BLOBS: &str = "blobs";
-const UPLOADS: &str = "uploads";
+pub(super) const BLOBS: &str = "blobs";
+pub(super) const UPLOADS: &str = "uploads";
 
-/// An upload that has not finished after this time is collected.
-const UPLOAD_MAX: Span = Span::hours(24);
+/// Objects that are looked at to recognise a prefix that has lost its marker.
+const SAMPLE: usize = 100;
 
 /// S3 takes no more in one request.
 const PUT_BYTES_MAX: u64 = 5 << 30;
@@ -33,62 +32,80 @@ const PUT_BYTES_MAX: u64 = 5 << 30;
 /// A bucket and its catalogue. All calls block.
 #[derive(Debug)]
 pub(crate) struct Remote {
-    bucket: Bucket,
-    pub(super) catalogue: Catalogue,
+    pub(super) bucket: Bucket,
+    pub(crate) catalogue: Catalogue,
     grid: PublicKey,
 }
 
 impl Remote {
-    /// Connects, and checks that the prefix is this grid's. An unused prefix is claimed, unless the
-    /// catalogue expects objects in it.
-    pub(crate) fn open(
+    /// A client that has sent nothing yet.
+    pub(crate) fn new(
         url: &BucketUrl,
         catalogue: Catalogue,
         grid: PublicKey,
     ) -> Result<Self, BlobError> {
-        let remote = Self { bucket: Bucket::new(url)?, catalogue, grid };
-        if remote.marker()?.is_none() && remote.is_empty()? {
-            remote.bucket.put(MARKER, format!("{grid}\n").into())?;
+        Ok(Self { bucket: Bucket::new(url)?, catalogue, grid })
+    }
+
+    /// Checks that the prefix is this grid's. An unused one is marked as such, unless the catalogue
+    /// expects objects in it.
+    pub(crate) fn open(self) -> Result<Self, BlobError> {
+        if !self.catalogue.has_blobs()? {
+            self.restore_marker()?;
         }
-        remote.check_marker()?;
-        Ok(remote)
+        self.check_marker().map(|()| self)
     }
 
-    /// Whether the catalogue has no blobs.
-    pub(crate) fn is_empty(&self) -> Result<bool, BlobError> {
-        Ok(self.catalogue.stats()?.blobs == 0)
+    /// Writes the marker if there is none.
+    pub(crate) fn restore_marker(&self) -> Result<(), BlobError> {
+        match self.bucket.get_small(MARKER)? {
+            Some(_) => Ok(()),
+            None => self.bucket.put(MARKER, format!("{}\n", self.grid).into()),
+        }
     }
 
-    fn marker(&self) -> Result<Option<Vec<u8>>, BlobError> {
-        repeating(|| {
-            let mut text = Vec::new();
-            let is_there = self.bucket.get(MARKER, &mut |bytes| {
-                text.extend(bytes.iter().take(256_usize.saturating_sub(text.len())));
-                Ok(())
-            });
-            Ok(is_there?.then_some(text))
-        })
-    }
-
-    fn check_marker(&self) -> Result<(), BlobError> {
-        let cause = match self.marker()? {
+    pub(crate) fn check_marker(&self) -> Result<(), BlobError> {
+        let cause = match self.bucket.get_small(MARKER)? {
             Some(text) if text.trim_ascii() == self.grid.to_string().as_bytes() => return Ok(()),
             Some(_) => "belongs to another grid: choose another prefix",
-            None => "does not have this grid's objects: check AWS_ENDPOINT_URL",
+            None if self.has_known_object()? => return Ok(()),
+            None => {
+                "has none of this grid's objects: check its name and AWS_ENDPOINT_URL; if they are \
+                 lost, run `manyhands coordinator reconcile --take-over`"
+            }
         };
         Err(io::Error::other(format!("{} {cause}", self.bucket.url)).into())
     }
 
+    /// Names are random, so one that the catalogue knows identifies the grid.
+    fn has_known_object(&self) -> Result<bool, BlobError> {
+        for name in self.bucket.list(BLOBS, SAMPLE)?.keys() {
+            if self.catalogue.by_name(name)?.is_some() {
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
+
     /// Fills a catalogue that was lost from the bucket's listing.
     pub(crate) fn rebuild_catalogue_if_empty(&self) -> Result<(), BlobError> {
-        if !self.is_empty()? {
-            return Ok(());
+        if !self.catalogue.has_blobs()? {
+            self.catalogue.adopt(listing::objects(self.bucket.list(BLOBS, usize::MAX)?))?;
         }
-        let objects = self.bucket.list(BLOBS)?.into_iter().filter_map(|(name, bytes)| {
-            let digest = name.split(['/', '.']).nth(1)?.parse().ok()?;
-            Some((name, digest, bytes))
-        });
-        self.catalogue.adopt(objects)
+        Ok(())
+    }
+
+    /// Removes lost objects from the catalogue, so that their blobs are uploaded again. Nothing is
+    /// deleted from the bucket.
+    pub(crate) fn drop_lost(&self, objects: &[Object]) -> Result<(), BlobError> {
+        if !objects.is_empty() {
+            // A wrong server has none of the objects, and they are not lost for that.
+            self.check_marker()?;
+        }
+        objects.iter().try_for_each(|object| {
+            tracing::error!(object = object.name, "an object in the bucket is damaged or missing");
+            self.catalogue.remove(&object.name)
+        })
     }
 
     pub(super) fn object(&self, digest: &Digest) -> Result<Option<Object>, BlobError> {
@@ -142,10 +159,8 @@ impl Remote {
         Err(io::Error::other("the upload took too long: repeat it").into())
     }
 
-    /// Passes a blob's bytes to `take`. They are the blob's only if this succeeds.
-    ///
-    /// An object that is missing or damaged leaves the catalogue, so that the blob is uploaded
-    /// again. Nothing is deleted from the bucket.
+    /// Passes a blob's bytes to `take`. They are the blob's only if this succeeds. An object that
+    /// is read badly twice is lost.
     pub(super) fn download(
         &self,
         object: &Object,
@@ -159,15 +174,12 @@ impl Remote {
             Some(false) => BlobError::Damaged(object.digest),
             None => BlobError::NotHeld(object.digest),
         };
-        // A wrong server has none of the objects, and they are not lost for that.
-        self.check_marker()?;
-        tracing::error!(object = object.name, "an object in the bucket is damaged or missing");
-        self.catalogue.remove(&object.name)?;
+        self.drop_lost(std::slice::from_ref(object))?;
         Err(error)
     }
 
     /// Whether the object has its size and digest; `None` if it does not exist.
-    fn read(
+    pub(super) fn read(
         &self,
         object: &Object,
         take: &mut dyn FnMut(&[u8]) -> Result<(), BlobError>,
@@ -183,54 +195,6 @@ impl Remote {
             Err(BlobError::Size { .. }) => Ok(Some(false)),
             is_there => Ok(is_there?.then_some(is_intact)),
         }
-    }
-
-    /// The live blobs that the bucket does not list with their size.
-    pub(super) fn unlisted(&self) -> Result<Vec<Digest>, BlobError> {
-        let (listed, mut found) = (self.bucket.list(BLOBS)?, Vec::new());
-        self.catalogue.for_each(BLOBS, |Object { name, digest, bytes, state, .. }| {
-            found.extend(
-                (state == State::Live && !listed.contains(&(name, bytes))).then_some(digest),
-            );
-            Ok(())
-        })?;
-        Ok(found)
-    }
-
-    /// Marks the objects that nothing refers to, and deletes those marked at `cutoff` or earlier.
-    pub(super) fn sweep(
-        &self,
-        cutoff: Timestamp,
-        referred: impl Fn(&Digest) -> bool,
-    ) -> Result<Swept, BlobError> {
-        let mut swept = Swept::default();
-        self.catalogue.for_each("", |object| {
-            let is_doomed = match (object.state, object.unused_since, referred(&object.digest)) {
-                (State::Deleting, ..) => true,
-                (State::Uploading, ..) => self
-                    .catalogue
-                    .condemn(&object, Timestamp(cutoff.0.saturating_sub(UPLOAD_MAX.0)))?,
-                (State::Live, Some(since), false) => {
-                    since <= cutoff && self.catalogue.condemn(&object, cutoff)?
-                }
-                (State::Live, None, true) => false,
-                (State::Live, _, is_referred) => {
-                    self.catalogue.mark(&object.name, (!is_referred).then(clock::now))?;
-                    false
-                }
-            };
-            if is_doomed {
-                self.bucket.delete(&object.name)?;
-                self.catalogue.remove(&object.name)?;
-            }
-            if object.state == State::Live {
-                let stats = if is_doomed { &mut swept.removed } else { &mut swept.left };
-                stats.blobs += 1;
-                stats.bytes += object.bytes;
-            }
-            Ok(())
-        })?;
-        Ok(swept)
     }
 
     /// A URL from which anybody can read the blob for a while.
@@ -258,13 +222,35 @@ impl Remote {
         let upload = self.catalogue.by_name(name)?.filter(|it| it.name.starts_with(UPLOADS));
         let Some(upload) = upload else { return Ok(false) };
         let copy = Object { name: self.begin(BLOBS, upload.digest, upload.bytes)?, ..upload };
-        let is_intact = self.bucket.copy(name, &copy.name)?
+        let is_intact = self.bucket.copy(name, &copy.name, copy.bytes)?
             && repeating(|| self.read(&copy, &mut |_| Ok(())))? == Some(true);
         if is_intact {
             self.finish(&copy.name, copy.digest)?;
         }
         // Its row stays, so that a sweep also deletes what is written to the URL later.
-        drop(self.bucket.delete(name));
+        drop(self.bucket.delete_all([name]));
         Ok(is_intact)
+    }
+}
+
+/// The digest in an object's name, if the name is one of ours.
+pub(super) fn parse_name(name: &str) -> Option<Digest> {
+    let (digest, token) = name.split_once('/')?.1.split_once('.')?;
+    let is_token = token.len() == 32 && token.bytes().all(|it| it.is_ascii_hexdigit());
+    digest.parse().ok().filter(|_| is_token)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn objects_that_others_wrote_have_no_digest() {
+        let (digest, token) = (Digest::of(b"x"), clock::fresh_token().unwrap());
+        assert_eq!(parse_name(&format!("blobs/{digest}.{token}")), Some(digest));
+        for end in ["", ".txt", &format!(".{token}.copy")] {
+            assert_eq!(parse_name(&format!("blobs/{digest}{end}")), None, "{end}");
+        }
+        assert_eq!(parse_name(&format!("blobs/old/{digest}.{token}")), None);
     }
 }

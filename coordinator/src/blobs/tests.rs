@@ -1,5 +1,6 @@
 //! What the blob store promises, on a real folder.
 
+use std::fs::FileTimes;
 use std::thread;
 
 use super::*;

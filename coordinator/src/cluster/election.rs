@@ -3,9 +3,10 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use manyhands_store::postgres::{Postgres, lease};
+use manyhands_core::store::StoreError;
+use manyhands_store::postgres::{Outage, Postgres, lease, spawn_blocking};
 use tokio::sync::watch;
-use tokio::time::{Instant, sleep, timeout};
+use tokio::time::{Instant, sleep, timeout, timeout_at};
 use tokio_util::sync::CancellationToken;
 
 use super::term::Term;
@@ -21,34 +22,47 @@ struct Election {
     node: Arc<Node>,
     db: AsyncSql,
     route: watch::Sender<Route>,
+    outage: watch::Sender<Option<Outage>>,
+    /// Whether an error was logged since the database last worked.
+    has_failed: bool,
+    /// Whether a leader was seen to renew its lease since the start, and since the last error.
+    is_lease_trusted: bool,
+    /// The epoch and the version of the lease at the last look, until then.
+    last_lease: Option<(u64, String)>,
 }
 
 /// Runs until dropped. A draining coordinator only follows, and cancels `resigned` to say so.
-pub(super) async fn run(node: Arc<Node>, route: watch::Sender<Route>, resigned: CancellationToken) {
+pub(super) async fn run(
+    node: Arc<Node>,
+    (route, outage): (watch::Sender<Route>, watch::Sender<Option<Outage>>),
+    resigned: CancellationToken,
+) {
     let _resigned_at_the_latest = resigned.clone().drop_guard();
     let db = AsyncSql::new(Postgres::new(&node.database).with_timeout(LEASE));
-    let (election, mut has_failed) = (Election { node, db, route }, false);
+    let (has_failed, is_lease_trusted, last_lease) = Default::default();
+    let mut election =
+        Election { node, db, route, outage, has_failed, is_lease_trusted, last_lease };
     loop {
         let is_candidate = !election.node.draining.is_cancelled();
         if !is_candidate {
             resigned.cancel();
         }
-        let outcome = election.step(is_candidate).await;
-        match (&outcome, has_failed) {
-            (Err(error), false) => tracing::error!(%error, "cannot find out who the leader is"),
-            (Ok(()), true) => tracing::info!("the database is back"),
-            _ => {}
+        if let Err(error) = election.step(is_candidate).await {
+            election.note_failure(&error);
+            sleep(RENEW_EVERY).await;
         }
-        has_failed = outcome.is_err();
         sleep(POLL_EVERY).await;
     }
 }
 
 impl Election {
-    async fn step(&self, is_candidate: bool) -> manyhands_store::sql::Result<()> {
+    async fn step(&mut self, is_candidate: bool) -> Result<(), StoreError> {
         let leader = self.db.try_run(lease::leader).await?;
         if leader.is_alive {
-            self.follow(leader);
+            if self.is_lease_trusted || self.was_renewed(leader.epoch).await? {
+                self.note_success();
+                self.follow(leader);
+            }
             return Ok(());
         }
         let address = self.node.address.clone();
@@ -56,10 +70,36 @@ impl Election {
             && let Some(epoch) =
                 self.db.try_run(move |db| lease::acquire(db, &address, LEASE)).await?
         {
+            self.note_success();
             self.lead(epoch).await;
             self.db.try_run(move |db| lease::renew(db, epoch, Duration::ZERO)).await?;
         }
         Ok(())
+    }
+
+    /// A lease can look alive without a working leader. In a fresh copy of the database, it names
+    /// the original's leader, which must not get our commands. Without a standby, it may come from
+    /// an abandoned commit.
+    async fn was_renewed(&mut self, epoch: u64) -> Result<bool, StoreError> {
+        let version = self.db.try_run(lease::version).await?;
+        let last = self.last_lease.replace((epoch, version.clone()));
+        Ok(last.is_some_and(|last| last.0 == epoch && last.1 != version))
+    }
+
+    fn note_failure(&mut self, error: &StoreError) {
+        let outage = Outage::of(error);
+        if self.outage.send_replace(outage) != outage || !self.has_failed {
+            tracing::error!(%error, "the grid waits for its database");
+        }
+        (self.has_failed, self.is_lease_trusted, self.last_lease) = (true, false, None);
+    }
+
+    fn note_success(&mut self) {
+        if self.has_failed {
+            tracing::warn!("the database is back");
+            self.outage.send_replace(None);
+        }
+        (self.has_failed, self.is_lease_trusted) = (false, true);
     }
 
     fn follow(&self, lease::Leader { epoch, address, .. }: lease::Leader) {
@@ -84,6 +124,7 @@ impl Election {
         };
         tracing::info!(epoch, "leading");
         self.route.send_replace(Route::Local(Arc::clone(&term)));
+        self.warn_of_asynchronous_replicas();
         let reason = tokio::select! {
             () = renewing => "the lease was not renewed",
             () = term.run() => "the database failed",
@@ -100,12 +141,25 @@ impl Election {
         loop {
             sleep(RENEW_EVERY).await;
             let asked_at = Instant::now();
-            match self.db.try_run(move |db| lease::renew(db, epoch, LEASE)).await {
-                Ok(true) => renewed_at = asked_at,
-                Err(_) if renewed_at.elapsed() < LEASE => {}
-                Ok(false) | Err(_) => return,
+            let renewal = self.db.try_run(move |db| lease::renew(db, epoch, LEASE));
+            match timeout_at(asked_at + LEASE, renewal).await {
+                Ok(Ok(true)) => renewed_at = asked_at,
+                Ok(Err(_)) if renewed_at.elapsed() < LEASE => {}
+                Ok(_) | Err(_) => return,
             }
         }
+    }
+
+    fn warn_of_asynchronous_replicas(&self) {
+        let db = Postgres::new(&self.node.database);
+        spawn_blocking(move || {
+            if db.replicates_asynchronously().is_ok_and(|is_so| is_so) {
+                tracing::warn!(
+                    "PostgreSQL replicates asynchronously, so a failover can lose acknowledged \
+                     results: set `synchronous_standby_names`"
+                );
+            }
+        });
     }
 
     /// A stopping leader first serves its own hosts' last reports: it may be the only coordinator.

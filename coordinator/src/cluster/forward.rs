@@ -17,6 +17,7 @@ use manyhands_core::api::reply::Reply;
 use manyhands_core::base::id::HostId;
 use manyhands_core::schedule::host_tracker::Presence;
 use manyhands_proto::cluster::FromLeader;
+use manyhands_store::postgres::Outage;
 use tokio::sync::{mpsc, watch};
 use tokio::time::{Instant, sleep};
 
@@ -38,6 +39,7 @@ type Up = mpsc::UnboundedSender<Command>;
 struct Forwarder {
     node: Arc<Node>,
     asks: mpsc::Receiver<Ask>,
+    outage: watch::Receiver<Option<Outage>>,
     /// The hosts whose streams end here. Each new link starts with them.
     connected: BTreeMap<HostId, Presence>,
     /// In the order in which they were sent, each with a copy if it may be sent again.
@@ -48,10 +50,10 @@ struct Forwarder {
 pub(super) async fn run(
     node: Arc<Node>,
     asks: mpsc::Receiver<Ask>,
-    mut routes: watch::Receiver<Route>,
+    (mut routes, outage): (watch::Receiver<Route>, watch::Receiver<Option<Outage>>),
 ) {
     let (connected, unanswered) = Default::default();
-    let mut forwarder = Forwarder { node: Arc::clone(&node), asks, connected, unanswered };
+    let mut forwarder = Forwarder { node: Arc::clone(&node), asks, outage, connected, unanswered };
     loop {
         let mut link = tokio::select! {
             link = connect(&node, &mut routes) => link,
@@ -95,10 +97,11 @@ impl Forwarder {
             () = sleep(PATIENCE) => {}
             () = stopping => {}
         }
-        self.unanswered.drain(..).for_each(|(_, it)| tell(it, Err(EngineError::NoLeader)));
+        let outage = self.outage.clone();
+        let failure = || Err(outage.borrow().map_or(EngineError::NoLeader, EngineError::Database));
+        self.unanswered.drain(..).for_each(|(_, it)| tell(it, failure()));
         while let Some(Ask { command, answer }) = self.asks.recv().await {
-            let outcome =
-                if self.note(&command) { Ok(Reply::Noted) } else { Err(EngineError::NoLeader) };
+            let outcome = if self.note(&command) { Ok(Reply::Noted) } else { failure() };
             tell(Some(answer), outcome);
         }
     }

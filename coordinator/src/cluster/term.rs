@@ -13,7 +13,7 @@ use manyhands_core::api::reply::Reply;
 use manyhands_core::base::id::HostId;
 use manyhands_core::engine::Engine;
 use manyhands_proto::cluster::FromLeader;
-use manyhands_store::postgres::Writer;
+use manyhands_store::postgres::{Writer, spawn_blocking};
 use tokio::sync::{Mutex, broadcast, mpsc};
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
@@ -96,7 +96,7 @@ impl Term {
                 EngineHandle::open(engine, writer, &publish, Arc::clone(&node.metrics))?;
             Ok((engine, is_paused))
         };
-        let (engine, is_paused) = tokio::task::spawn_blocking(open).await??;
+        let (engine, is_paused) = spawn_blocking(open).await??;
         engine.ask(Command::Pause(is_paused)).await?;
         let (owners, next_link, ended, links) = Default::default();
         let is_paused = is_paused.into();

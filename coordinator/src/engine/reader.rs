@@ -80,11 +80,14 @@ impl Reader {
         rows: impl FnOnce(&SqlStore) -> Result<T, StoreError> + Send + 'static,
     ) -> Result<T, EngineError> {
         let (answer, answered) = oneshot::channel();
-        let question: Question = Box::new(move |store| drop(answer.send(rows(store))));
+        // After an outage, the queue is full of questions whose callers have given up.
+        let question: Question = Box::new(move |store| {
+            if !answer.is_closed() {
+                drop(answer.send(rows(store)));
+            }
+        });
         self.questions.send(question).await.map_err(|_unsent| EngineError::Closed)?;
-        answered.await.map_err(|_gone| EngineError::Closed)?.map_err(|error| {
-            tracing::error!(%error, "a question could not be answered");
-            EngineError::Failed
-        })
+        let found = answered.await.map_err(|_gone| EngineError::Closed)?;
+        found.map_err(|error| EngineError::of_statement(&error))
     }
 }

@@ -13,7 +13,7 @@ use manyhands_proto::v1;
 use tonic::{Request, Response, Status, Streaming};
 
 use super::{RpcResult, Shared, status};
-use crate::blobs::{BlobError, BlobReader, Incoming};
+use crate::blobs::{BlobError, BlobReader, Blobs, Incoming, Permit};
 
 /// Digests in one question.
 const MISSING_MAX: usize = 10_000;
@@ -41,7 +41,9 @@ impl v1::blobs_server::Blobs for BlobService {
             asked.iter().map(|bytes| convert::digest("digests", bytes)).collect();
         let digests = digests.map_err(status::wire)?;
         let blobs = self.0.blobs.clone();
-        let missing = off_runtime(move || blobs.missing(&digests)).await?;
+        // The caller has these blobs, so this is the moment to notice that the bucket has lost one.
+        let ask = move || blobs.confirm(&digests).and_then(|()| blobs.missing(&digests));
+        let missing = transferring(self.0.blobs.write_permit(0).await, ask).await?;
         let digests = missing.iter().map(|digest| Bytes::copy_from_slice(&digest.0)).collect();
         Ok(Response::new(v1::MissingReply { digests }))
     }
@@ -71,7 +73,7 @@ impl v1::blobs_server::Blobs for BlobService {
             }
         }
         let incoming = write(incoming, gathered).await?;
-        off_runtime(move || incoming.finish()).await?;
+        finish(&self.0.blobs, incoming).await?;
         Ok(Response::new(v1::PutReply {}))
     }
 
@@ -81,8 +83,8 @@ impl v1::blobs_server::Blobs for BlobService {
         self.0.callers.member(&request).await?;
         let v1::GetRequest { digest, offset, length } = request.into_inner();
         let digest = convert::digest("digest", &digest).map_err(status::wire)?;
-        let blobs = self.0.blobs.clone();
-        let reader = off_runtime(move || blobs.read(&digest, offset, length)).await?;
+        let reader =
+            reading(&self.0.blobs, digest, move |it| it.read(&digest, offset, length)).await?;
         Ok(Response::new(Box::pin(stream::try_unfold(reader, piece))))
     }
 }
@@ -130,6 +132,29 @@ pub(crate) async fn off_runtime<T: Send + 'static>(
 ) -> Result<T, Status> {
     let done = tokio::task::spawn_blocking(blocking).await;
     done.map_err(|_panicked| status::confused())?.map_err(status::blob)
+}
+
+/// The same for what may transfer a blob to or from the bucket.
+pub(super) async fn transferring<T: Send + 'static>(
+    permit: Result<Permit, BlobError>,
+    transfer: impl FnOnce() -> Result<T, BlobError> + Send + 'static,
+) -> Result<T, Status> {
+    off_runtime(move || permit.and_then(|_held| transfer())).await
+}
+
+/// The same for what reads this blob.
+pub(crate) async fn reading<T: Send + 'static>(
+    blobs: &Blobs,
+    digest: Digest,
+    read: impl FnOnce(&Blobs) -> Result<T, BlobError> + Send + 'static,
+) -> Result<T, Status> {
+    let own = blobs.clone();
+    transferring(blobs.read_permit(digest).await, move || read(&own)).await
+}
+
+/// Verifies and stores a blob that has arrived.
+pub(super) async fn finish(blobs: &Blobs, incoming: Incoming) -> Result<(), Status> {
+    transferring(blobs.write_permit(incoming.size_bytes()).await, || incoming.finish()).await
 }
 
 /// Those of `digests` that are not held.

@@ -31,6 +31,7 @@ use tonic::{Request, Response, Status};
 use super::admin::page;
 use super::callers::engine_key;
 use super::{RpcResult, Shared, status};
+use crate::outages;
 
 /// The service `Jobs`.
 #[derive(Debug)]
@@ -214,7 +215,10 @@ impl v1::jobs_server::Jobs for Jobs {
                 let mut warnings = Vec::new();
                 match subject {
                     Subject::Job(id) => {
-                        sentence += &view::forecast(&self.0, id).await?.to_string();
+                        match outages::sentence(&self.0) {
+                            Some(outage) => sentence = format!("{sentence}; {outage}"),
+                            None => sentence += &view::forecast(&self.0, id).await?.to_string(),
+                        }
                         warnings = view::warnings(&self.0, &job(&self.0, id).await?);
                     }
                     Subject::Unit(id) => {

@@ -105,9 +105,9 @@ pub(super) fn blob(error: BlobError) -> Status {
         }
         BlobError::NotHeld(_) => Code::NotFound,
         BlobError::Range { .. } => Code::OutOfRange,
-        BlobError::Full => Code::Unavailable,
+        BlobError::Full | BlobError::Bucket(_) | BlobError::NotOwner(_) => Code::Unavailable,
         BlobError::Pieces(_) | BlobError::Damaged(_) => Code::DataLoss,
-        BlobError::Io(source) => {
+        BlobError::Io(source) | BlobError::Unreadable(_, source) => {
             tracing::error!(%source, "the blob store failed");
             Code::Unavailable
         }

@@ -7,7 +7,8 @@ use manyhands_proto::identity::PublicKey;
 use manyhands_proto::{convert, v1};
 use tonic::{Request, Response, Status};
 
-use super::{RpcResult, Shared, engine_key, off_runtime, status};
+use super::blobs::transferring;
+use super::{RpcResult, Shared, engine_key, status};
 use crate::blobs::{BlobError, Remote};
 
 #[derive(Debug)]
@@ -30,6 +31,7 @@ impl v1::transfers_server::Transfers for Transfers {
         let v1::PutHead { digest, size_bytes } = request.into_inner();
         let digest = convert::digest("digest", &digest).map_err(status::wire)?;
         self.0.blobs.check_size(size_bytes).map_err(status::blob)?;
+        self.0.blobs.check_writable().map_err(status::blob)?;
         let signed =
             self.presigning(key, move |remote| remote.presign_put(digest, size_bytes)).await?;
         let (url, upload) = signed.unwrap_or_default();
@@ -38,6 +40,7 @@ impl v1::transfers_server::Transfers for Transfers {
 
     async fn finish_put(&self, request: Request<v1::FinishPutRequest>) -> RpcResult<v1::PutReply> {
         let key = self.0.callers.member(&request).await?;
+        self.0.blobs.check_writable().map_err(status::blob)?;
         let upload = request.into_inner().upload;
         match self.presigning(key, move |remote| remote.finish_put(&upload).map(Some)).await? {
             Some(true) => Ok(Response::new(v1::PutReply {})),
@@ -62,6 +65,9 @@ impl Transfers {
             return Ok(None);
         }
         let blobs = self.0.blobs.clone();
-        off_runtime(move || blobs.remote().map_or(Ok(None), call)).await
+        transferring(self.0.blobs.write_permit(0).await, move || {
+            blobs.remote().map_or(Ok(None), call)
+        })
+        .await
     }
 }

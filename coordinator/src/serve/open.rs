@@ -25,10 +25,13 @@ use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
 use super::{Backend, Coordinator, RunError};
+use crate::blobs::BlobError;
+use crate::blobs::owner::Progress;
 use crate::clock;
 use crate::cluster::{Cluster, Node};
 use crate::community::Community;
 use crate::config::{Config, Suspension};
+use crate::database::Database;
 use crate::engine::{EngineError, EngineHandle, OpenEngineError, Reader};
 use crate::folder::{COMMUNITY, Folder, FolderError, KEY, had_site};
 use crate::hub::Hub;
@@ -40,7 +43,7 @@ use crate::repair::Repairs;
 use crate::rpc::{Callers, Shared};
 use crate::sessions::SessionStore;
 use crate::site::Site;
-use crate::storage::{Database, Storage};
+use crate::storage::{Storage, StorageError};
 use crate::store::sqlite::SqliteStore;
 use crate::store::sqlite::postgres::DatabaseUrl;
 use crate::watermark::Watermark;
@@ -58,6 +61,11 @@ pub(super) async fn open(config: Config) -> Result<Coordinator, RunError> {
     let start = starts::number(&folder.starts(), started_at)
         .map_err(|source| FolderError::Unusable { path: folder.starts(), source })?;
     let store = database.url().is_none().then(|| open_store(&config, &folder)).transpose()?;
+    match blobs.check_owner(&database, Progress::Compare) {
+        // A copy runs, and only reads.
+        Ok(()) | Err(BlobError::NotOwner(_)) => {}
+        Err(error) => return Err(StorageError::from(error).into()),
+    }
 
     let (incoming, address) = listen(&config, &identity).await?;
     let monitor = match config.monitor {

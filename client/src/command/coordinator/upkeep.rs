@@ -4,12 +4,14 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::{Args, Subcommand};
-use manyhands_coordinator::backup::{BackupError, backup_with_progress, restore_with_progress};
-use manyhands_coordinator::scrub::scrub;
+use manyhands_coordinator::backup::{BackupError, Target, backup_grid, restore_to};
+use manyhands_coordinator::scrub::scrub_grid;
 use manyhands_proto::v1;
 
 use super::meter::Meter;
 use super::migrate::Migrate;
+use super::reconcile::Reconcile;
+use super::storage::{self, Secret, Storage, parsed};
 use crate::context::{Context, shown};
 use crate::failure::Failure;
 use crate::operator::Grid;
@@ -24,27 +26,27 @@ pub(super) enum Action {
     Backup(Backup),
     Restore(Restore),
     Scrub(Scrub),
+    Reconcile(Reconcile),
     Migrate(Migrate),
     Pause(Pause),
     Resume(Resume),
 }
 
-/// Copy a coordinator's data folder while it runs
+/// Copy a grid into a folder while it runs, also from PostgreSQL and S3
 ///
-/// Files that the backup already has are verified and not copied again. If the data folder has
-/// damaged files, the rest is backed up, they are named, and the exit code is 1.
+/// Files that the backup already has are verified and not copied again. If the grid has damaged
+/// files, the rest is backed up, they are named, and the exit code is 1.
 #[derive(Debug, Args)]
 #[command(after_help = "Example: manyhands coordinator backup /mnt/backup/grid --data grid")]
 pub(super) struct Backup {
     /// The folder of the backup; it is made if it is missing
     #[arg(value_name = "DIR")]
     to: PathBuf,
-    /// The coordinator's data folder
-    #[arg(long, value_name = "DIR")]
-    data: PathBuf,
+    #[command(flatten)]
+    storage: Storage,
 }
 
-/// Make a data folder from a backup
+/// Make a grid from a backup: in a new data folder, or also in PostgreSQL and S3
 #[derive(Debug, Args)]
 #[command(after_help = "Example: manyhands coordinator restore /mnt/backup/grid --data grid")]
 pub(super) struct Restore {
@@ -54,18 +56,26 @@ pub(super) struct Restore {
     /// The new data folder
     #[arg(long, value_name = "DIR")]
     data: PathBuf,
+    /// An empty PostgreSQL database for the rows; PGPASSWORD may have the password
+    #[arg(long, value_name = "URL")]
+    database: Option<Secret>,
+    /// An S3 bucket for the blobs, as s3://BUCKET/PREFIX
+    #[arg(long, value_name = "URL")]
+    blobs: Option<Secret>,
+    /// Use the bucket's prefix although another copy of this grid owns it
+    #[arg(long, requires = "blobs")]
+    take_over: bool,
 }
 
-/// Verify the databases and all files of a data folder, also while it is in use
+/// Verify the databases and all files of a grid, also while it runs
 ///
 /// Damaged files are named and quarantined, and the coordinator repairs them where it can. The exit
 /// code is 1 if anything is damaged or missing.
 #[derive(Debug, Args)]
 #[command(after_help = "Example: manyhands coordinator scrub --data grid")]
 pub(super) struct Scrub {
-    /// The coordinator's data folder
-    #[arg(long, value_name = "DIR")]
-    data: PathBuf,
+    #[command(flatten)]
+    storage: Storage,
 }
 
 /// Give out no more work, for maintenance
@@ -95,15 +105,26 @@ impl Action {
         let mut meter = Meter::new(context.terminal);
         let mut show = |progress| meter.show(progress);
         let (copied, place) = match self {
-            Self::Backup(Backup { to, data }) => (backup_with_progress(&data, &to, &mut show), to),
-            Self::Restore(Restore { from, data }) => {
-                (restore_with_progress(&from, &data, &mut show), data)
+            Self::Backup(Backup { to, storage }) => {
+                (backup_grid(&storage.config()?, &to, &mut show), to)
             }
-            Self::Scrub(Scrub { data }) => {
-                let found = scrub(&data, &mut show);
+            Self::Restore(Restore { from, data, database, blobs, take_over }) => {
+                let target =
+                    Target { database: parsed(database)?, bucket: parsed(blobs)?, take_over };
+                (restore_to(&from, &data, &target, &mut show), data)
+            }
+            Self::Reconcile(reconcile) => {
+                drop(meter);
+                let hint = "bring their versions back or name a --replica, and run this again; \
+                            otherwise outputs are recomputed, and inputs must be submitted again";
+                return fail_on(context, &reconcile.run(context)?, hint);
+            }
+            Self::Scrub(Scrub { storage }) => {
+                let config = storage.config()?;
+                let found = scrub_grid(&config, &mut show);
                 drop(meter);
                 let found = found.map_err(|error| Failure::bad_input(error.to_string()))?;
-                context.terminal.line(&format!("{}: {found}", shown(&data)))?;
+                context.terminal.line(&format!("{}: {found}", shown(&config.data_dir)))?;
                 let hint = "a running coordinator repairs blobs, and `manyhands why job N` shows what is \
                             left; for a database or the key, restore a backup";
                 return fail_on(context, &found.problems, hint);
@@ -177,6 +198,7 @@ impl From<BackupError> for Failure {
             | BackupError::Linked(_)
             | BackupError::Postgres(_)
             | BackupError::Newer(_) => Self::bad_input(error.to_string()),
+            BackupError::Storage(error) => storage::failure(&error),
             _ => Self::failed(error.to_string()),
         }
     }

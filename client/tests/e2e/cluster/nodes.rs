@@ -10,7 +10,7 @@ use manyhands_test_support::servers::{new_bucket, psql};
 use nix::sys::signal::{Signal, kill};
 
 use crate::grid::Grid;
-use crate::process::{PATIENCE, Process};
+use crate::process::{Environment, PATIENCE, Process};
 
 pub(super) const NODES: usize = 3;
 
@@ -27,9 +27,10 @@ const NAMES: [&str; NODES] = ["coordinator", "second", "third"];
 pub(super) struct Cluster {
     pub(super) grid: Grid,
     pub(super) database: String,
+    pub(super) bucket: String,
     pub(super) ports: [u16; NODES],
     nodes: [Option<Process>; NODES],
-    log_filter: &'static str,
+    environment: Environment,
     _balancer: Process,
 }
 
@@ -40,14 +41,18 @@ pub(super) struct Leader {
 }
 
 impl Cluster {
-    pub(super) fn start(database: &str, log_filter: &'static str) -> Self {
+    pub(super) fn start(database: &str, log_filter: &str) -> Self {
+        Self::start_with(database, vec![("MANYHANDS_LOG", log_filter.into())], "")
+    }
+
+    pub(super) fn start_with(database: &str, environment: Environment, settings: &str) -> Self {
+        let bucket = new_bucket();
         let listeners = [(); NODES + 1].map(|()| TcpListener::bind("127.0.0.1:0").unwrap());
         let [front, ports @ ..] = listeners.map(|it| it.local_addr().unwrap().port());
         let grid = Grid::stopped(&format!(
             "public = '127.0.0.1:{front}'\nopen_enrolment = true\n\
              load_balancers = ['{BALANCER}/32']\n\
-             database = '{database}'\nblobs.bucket = '{}'\n",
-            new_bucket()
+             database = '{database}'\nblobs.bucket = '{bucket}'\n{settings}"
         ));
         let mut config = format!(
             "listen grid\n mode tcp\n bind 127.0.0.1:{front}\n source {BALANCER}\n retries 9\n\
@@ -62,8 +67,15 @@ impl Cluster {
         let mut haproxy = Command::new("haproxy");
         haproxy.args(["-db", "-f", &grid.text("haproxy.cfg")]);
         let (database, nodes) = (database.to_owned(), Default::default());
-        let mut cluster =
-            Self { grid, database, ports, nodes, log_filter, _balancer: Process::spawn(haproxy) };
+        let mut cluster = Self {
+            grid,
+            database,
+            bucket,
+            ports,
+            nodes,
+            environment,
+            _balancer: Process::spawn(haproxy),
+        };
         for node in 0..NODES {
             cluster.start_node(node);
         }
@@ -84,7 +96,7 @@ impl Cluster {
             (grid.text("coordinator.toml"), format!("127.0.0.1:{}", self.ports[node]));
         let args =
             ["coordinator", "--config", &config, "--data", &grid.text(name), "--listen", &listen];
-        let environment = vec![("MANYHANDS_LOG", self.log_filter.into())];
+        let environment = self.environment.clone();
         let process = Process::logging(&args, environment, &grid.path(&format!("{name}.log")));
         process.wait_for(|line| line.starts_with("manyhands://"));
         self.nodes[node] = Some(process);

@@ -2,8 +2,11 @@
 
 use std::io::{Read as _, Write as _};
 use std::net::{Shutdown, TcpListener, TcpStream};
-use std::sync::Arc;
+use std::sync::{Arc, Condvar, Mutex};
 use std::thread;
+use std::time::Duration;
+
+use manyhands_test_support::servers::variable;
 
 /// Calls `serve` with each connection and a new one to `server`, and returns the relay's port. It
 /// runs until the tests end.
@@ -43,4 +46,41 @@ fn copy(mut from: &TcpStream, mut to: &TcpStream, mut inspect: impl FnMut(&mut [
         }
     }
     [from, to].iter().for_each(|it| drop(it.shutdown(Shutdown::Both)));
+}
+
+/// A relay that can delay the server's answers, or withhold them.
+pub(super) struct Valve {
+    pub(super) port: u16,
+    /// `None` while it is closed.
+    delay: Arc<(Mutex<Option<Duration>>, Condvar)>,
+}
+
+impl Valve {
+    pub(super) fn new(server: String) -> Self {
+        let delay = Arc::new((Mutex::new(Some(Duration::ZERO)), Condvar::new()));
+        let shared = Arc::clone(&delay);
+        let hold = move || {
+            let delay = *shared.1.wait_while(shared.0.lock().unwrap(), |it| it.is_none()).unwrap();
+            thread::sleep(delay.unwrap());
+            true
+        };
+        Self { port: relay(server, move |client, server| pass(client, server, |_| hold())), delay }
+    }
+
+    pub(super) fn to_bucket() -> Self {
+        Self::new(variable("AWS_ENDPOINT_URL").replace("http://", ""))
+    }
+
+    pub(super) fn open(&self) {
+        self.delay(Duration::ZERO);
+    }
+
+    pub(super) fn delay(&self, delay: Duration) {
+        *self.delay.0.lock().unwrap() = Some(delay);
+        self.delay.1.notify_all();
+    }
+
+    pub(super) fn close(&self) {
+        *self.delay.0.lock().unwrap() = None;
+    }
 }

@@ -1,8 +1,9 @@
 //! The jobs of the chaos test. They have default leases and deadlines, and need every worker.
 
 use std::fs;
+use std::path::PathBuf;
 
-use crate::grid::{Grid, JobNumber};
+use crate::grid::Grid;
 
 /// A kind of job.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -30,8 +31,8 @@ impl Workload {
         }
     }
 
-    /// Submits a job. `serial` makes it differ from all earlier ones.
-    pub(super) fn submit(self, grid: &Grid, serial: usize, workers: usize) -> JobNumber {
+    /// Writes a job file. `serial` makes it differ from all earlier ones.
+    pub(super) fn job_file(self, grid: &Grid, serial: usize, workers: usize) -> PathBuf {
         let mersenne = concat!(env!("CARGO_MANIFEST_DIR"), "/../tasks/wasm/mersenne.wasm");
         let mersenne =
             format!("module = {mersenne:?}\nargs = ['{{p}}']\noutputs = ['result.txt']\n");
@@ -57,6 +58,6 @@ impl Workload {
         };
         let path = grid.path("job.toml");
         fs::write(&path, format!("name = 'job {serial}'\nmemory = '64 MiB'\n{body}\n")).unwrap();
-        grid.submit(&path)
+        path
     }
 }

@@ -19,7 +19,7 @@ use tonic::Status;
 use super::{reuse, view};
 use crate::blobs::{BlobError, Blobs};
 use crate::references::named;
-use crate::rpc::blobs::off_runtime;
+use crate::rpc::blobs::{off_runtime, reading};
 use crate::rpc::callers::engine_key;
 use crate::rpc::{Shared, status};
 
@@ -59,8 +59,7 @@ async fn take(
     secret: &[u8],
     source: Option<JobId>,
 ) -> Result<v1::SubmitReply, Status> {
-    let blobs = shared.blobs.clone();
-    let Some(read) = off_runtime(move || read(&blobs, digest)).await? else {
+    let Some(read) = reading(&shared.blobs, digest, move |blobs| read(blobs, digest)).await? else {
         return Ok(lacking(&[digest]));
     };
     let manifest = read.manifest.map_err(status::wire)?;

@@ -16,8 +16,8 @@ use tokio::time::{Instant, timeout_at};
 use tonic::Status;
 
 use super::workflow;
-use crate::clock;
 use crate::rpc::{Shared, status};
+use crate::{clock, outages};
 
 /// Longest wait for what is to be expected: the engine is asked in turn with all hosts, and may have much to do.
 const FORECAST_MAX: Duration = Duration::from_millis(300);
@@ -62,7 +62,8 @@ pub(super) async fn foreseen(shared: &Shared, job: Job, until: Instant) -> Resul
         | JobState::Cancelled
         | JobState::Finished => Forecast::default(),
     };
-    let waits_for = waits.map_or_else(String::new, |wait| wait.to_string());
+    let outage = outages::sentence(shared).filter(|_| job.state == JobState::Open);
+    let waits_for = outage.or_else(|| waits.map(|wait| wait.to_string())).unwrap_or_default();
     let (keep, grace) = (shared.config.keep, shared.config.keep_grace);
     let kept_until = keep.kept_until(&job, grace, clock::engine::now());
     let (left_ms, kept_until_ms) = (left.map(|left| left.0), kept_until.map(|at| at.0));

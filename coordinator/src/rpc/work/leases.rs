@@ -15,7 +15,7 @@ use tonic::Status;
 
 use super::inputs;
 use super::session::Session;
-use crate::rpc::blobs::off_runtime;
+use crate::rpc::blobs::{off_runtime, reading};
 use crate::rpc::jobs::UNSIGNED;
 use crate::rpc::{Shared, status};
 use crate::secrets::Private;
@@ -65,8 +65,8 @@ async fn private(shared: &Shared, manifest: Digest) -> Result<Private, Status> {
     if let Some(known) = shared.secrets.known(&manifest) {
         return Ok(known);
     }
-    let (secrets, blobs) = (shared.secrets.clone(), shared.blobs.clone());
-    off_runtime(move || secrets.learn(&blobs, &manifest)).await
+    let secrets = shared.secrets.clone();
+    reading(&shared.blobs, manifest, move |blobs| secrets.learn(blobs, &manifest)).await
 }
 
 /// What a worker needs to know of a job to fetch and check its manifest.

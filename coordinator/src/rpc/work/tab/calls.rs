@@ -14,6 +14,7 @@ use prost::Message as _;
 use tonic::Status;
 
 use crate::blobs::Incoming;
+use crate::rpc::blobs::{finish, reading};
 use crate::rpc::work::{forgetting, inputs};
 use crate::rpc::{Shared, engine_key, off_runtime, status};
 
@@ -57,14 +58,12 @@ impl Calls {
             None => return Err(Status::aborted("offset: no upload has reached it")),
         };
         let next = part.offset + part.data.len() as u64;
-        let write = move || {
-            incoming.write(&part.data)?;
-            if next < size_bytes { Ok(Some(incoming)) } else { incoming.finish().map(|_| None) }
-        };
-        if let Some(incoming) = off_runtime(write).await? {
-            self.uploads.truncate(UPLOADS_MAX - 1);
-            self.uploads.push_front(((digest, next), incoming));
+        let incoming = off_runtime(move || incoming.write(&part.data).map(|()| incoming)).await?;
+        if next >= size_bytes {
+            return finish(&self.shared.blobs, incoming).await;
         }
+        self.uploads.truncate(UPLOADS_MAX - 1);
+        self.uploads.push_front(((digest, next), incoming));
         Ok(())
     }
 
@@ -85,8 +84,7 @@ async fn get(shared: &Shared, range: v1::GetRequest) -> Result<Vec<u8>, Status> 
     if !(1..=PART_BYTES_MAX as u64).contains(&range.length) {
         return Err(Status::invalid_argument(format!("length: must be 1 to {PART_BYTES_MAX}")));
     }
-    let blobs = shared.blobs.clone();
-    off_runtime(move || {
+    reading(&shared.blobs, digest, move |blobs| {
         let (mut reader, mut bytes) =
             (blobs.read(&digest, range.offset, range.length)?, Vec::new());
         while let Some(piece) = reader.next_piece(PART_BYTES_MAX)? {

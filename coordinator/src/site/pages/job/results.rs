@@ -17,7 +17,7 @@ use maud::{Markup, html};
 use tonic::Status;
 
 use super::access::Access;
-use crate::rpc::off_runtime;
+use crate::rpc::{off_runtime, reading};
 use crate::site::download::{self, PIECE_BYTES};
 use crate::site::layout;
 use crate::site::parts::{facts, more, sentence, table};
@@ -97,8 +97,8 @@ pub(in crate::site) async fn file(v: &Visit) -> Shown {
     let body = if let Some(content) = inline.filter(|content| Digest::of(content) == digest) {
         content.into()
     } else {
-        let blobs = v.ground.shared.blobs.clone();
-        let blob = off_runtime(move || blobs.read(&digest, 0, 0)).await?;
+        let blobs = &v.ground.shared.blobs;
+        let blob = reading(blobs, digest, move |blobs| blobs.read(&digest, 0, 0)).await?;
         Body::from_stream(stream::try_unfold(blob, |mut blob| {
             off_runtime(move || Ok(blob.next_piece(PIECE_BYTES)?.map(|piece| (piece, blob))))
         }))

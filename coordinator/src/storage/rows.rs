@@ -1,0 +1,104 @@
+//! Copies a grid's rows and secrets between SQLite files and PostgreSQL.
+
+use std::fs::File;
+use std::io;
+use std::path::Path;
+
+use manyhands_os::disk;
+use manyhands_store::sql::{Connection, Queries as _, Sql};
+use manyhands_store::transfer::{self, Table};
+
+use super::{GridRow, Location, Placement, StorageError};
+use crate::blobs::Catalogue;
+use crate::community::Community;
+use crate::database::for_maintenance;
+use crate::folder::{CATALOGUE, COMMUNITY, DATABASE, SECRETS};
+use crate::secrets::Secrets;
+use crate::store::sqlite::SqliteStore;
+
+type Result<T> = std::result::Result<T, StorageError>;
+
+impl Location {
+    /// Writes the databases and the secrets into a folder, and returns the number of rows. With
+    /// PostgreSQL they are one snapshot, so the grid may be running. The files have no side files.
+    pub(crate) fn export(&self, to: &Path) -> Result<u64> {
+        let store = SqliteStore::open(&to.join(DATABASE))?.into_connection();
+        let mut rows = 0;
+        if let Some(url) = self.database.url() {
+            let db = for_maintenance(url);
+            db.execute("begin isolation level repeatable read, read only", ())?;
+            rows += store.atomically(|| copy_tables(&transfer::ENGINE, &db, &store))?;
+            store.atomically(|| db.migrate_copy(&store))?;
+            rows += export_site(&db, to)?;
+        } else {
+            let engine = self.database.reader()?.into_connection();
+            rows += store.atomically(|| copy_tables(&transfer::ENGINE, &engine, &store))?;
+            rows += self.site_file()?.map_or(Ok(0), |site| export_site(&site, to))?;
+        }
+        close(store, &to.join(DATABASE))?;
+        // A secret is stored before its job, so none of the snapshot's is missed.
+        self.secrets()?.copy_to(&Secrets::open(to.join(SECRETS))?)?;
+        Ok(rows)
+    }
+
+    /// Copies this stopped grid from SQLite to the empty PostgreSQL database of `target`, in one
+    /// transaction, and returns the number of rows. `before_commit` is the last step before that.
+    pub(crate) fn import(
+        &self,
+        target: &Self,
+        before_commit: impl FnOnce() -> Result<()>,
+    ) -> Result<u64> {
+        let Some(url) = target.database.url() else { return Ok(0) };
+        self.secrets()?.copy_to(&target.secrets()?)?;
+        let db = for_maintenance(url);
+        let rows = db.atomically(|| {
+            if !GridRow::insert(&db, self.identity()?.public_key(), target.bucket.as_ref())? {
+                return Err(StorageError::Occupied(url.to_string()));
+            }
+            let engine = self.database.reader()?.into_connection();
+            let mut rows = copy_tables(&transfer::ENGINE, &engine, &db)?;
+            if let Some(site) = self.site_file()? {
+                rows += copy_tables(&transfer::SITE, &site, &db)?;
+            }
+            if self.bucket.is_some() {
+                let catalogue = Catalogue::connect(&self.data.join(CATALOGUE))?;
+                rows += copy_tables(&[transfer::OBJECTS], &catalogue, &db)?;
+            }
+            // From the commit on, the folder must not run by itself: the grid would fork.
+            let bucket = self.bucket.clone();
+            Placement { bucket, is_migrating: true, ..target.placement() }.write(&self.data)?;
+            before_commit().map(|()| rows)
+        })?;
+        // Autovacuum does this too, but only after a while.
+        let names = transfer::ENGINE.iter().chain(&transfer::SITE).map(|table| table.name);
+        drop(db.execute_batch(&format!("analyze {}", names.collect::<Vec<_>>().join(", "))));
+        Ok(rows)
+    }
+
+    fn site_file(&self) -> Result<Option<Connection>> {
+        let path = self.data.join(COMMUNITY);
+        Ok(if path.exists() { Some(Box::new(Community::connect(&path)?)) } else { None })
+    }
+}
+
+fn export_site(from: &dyn Sql, to: &Path) -> Result<u64> {
+    let site = Community::connect(&to.join(COMMUNITY))?;
+    let rows = site.atomically(|| copy_tables(&transfer::SITE, from, &site))?;
+    close(site, &to.join(COMMUNITY))?;
+    Ok(rows)
+}
+
+fn copy_tables(tables: &[Table], from: &dyn Sql, to: &dyn Sql) -> Result<u64> {
+    tables.iter().map(|table| Ok(table.copy(from, to)?)).sum()
+}
+
+/// Leaves one durable file, for its owner only, that can be read on read-only media.
+fn close(db: rusqlite::Connection, path: &Path) -> io::Result<()> {
+    db.pragma_update(None, "journal_mode", "delete").map_err(io::Error::other)?;
+    db.close().map_err(|(_db, error)| io::Error::other(error))?;
+    let file = File::options().write(true).open(path)?;
+    #[cfg(unix)]
+    file.set_permissions(std::os::unix::fs::PermissionsExt::from_mode(0o600))?;
+    file.sync_all()?;
+    path.parent().map_or(Ok(()), disk::sync_folder)
+}
