@@ -13,7 +13,13 @@ use crate::process::{Process, stderr, stdout};
 const NEEDS_SERVERS: &str = "it needs servers; `deploy/cluster/check.sh` runs it";
 
 /// Commands that are not run here, and why.
-const LEFT_OUT: [(&str, &str); 27] = [
+const LEFT_OUT: [(&str, &str); 30] = [
+    ("manyhands coordinator backup /mnt/backup/grid --config grid.toml", NEEDS_SERVERS),
+    (
+        "manyhands coordinator restore /mnt/backup/grid --data new --database postgres://grid@db/new --blobs s3://science/new",
+        NEEDS_SERVERS,
+    ),
+    ("manyhands coordinator reconcile --config grid.toml --take-over", NEEDS_SERVERS),
     (
         "manyhands coordinator migrate --data grid --database postgres://grid@db/grid --blobs s3://science/grid",
         NEEDS_SERVERS,
