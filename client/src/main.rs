@@ -8,6 +8,7 @@ mod context;
 mod demo;
 mod failure;
 mod listing;
+mod logging;
 mod operator;
 mod progress;
 mod question;
@@ -24,7 +25,6 @@ use std::process::ExitCode;
 use clap::CommandFactory as _;
 use manyhands_coordinator::Allocator;
 use manyhands_core::base::path::at_home;
-use tracing_subscriber::EnvFilter;
 
 use crate::cli::{Cli, Command};
 use crate::command::cc::Call;
@@ -70,7 +70,7 @@ fn with_home(argument: OsString) -> OsString {
 }
 
 fn run(command: Command, context: &Context) -> Result<(), Failure> {
-    log_to_stderr(context.terminal);
+    logging::to_stderr(context.terminal);
     let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build()?;
     // Boxed, because each command's future is large and only one of them ever runs.
     runtime.block_on(Box::pin(dispatch(command, context)))
@@ -114,18 +114,5 @@ async fn dispatch(command: Command, context: &Context) -> Result<(), Failure> {
         Command::Watch(it) => it.run(context).await,
         Command::Why(it) => it.run(context).await,
         Command::Worker(it) => Box::pin(it.run(context)).await,
-    }
-}
-
-/// Logs go to standard error: warnings, or what `MANYHANDS_LOG` asks for, such as `info`; as text, or as one JSON object a
-/// line if `MANYHANDS_LOG_FORMAT` is `json`.
-fn log_to_stderr(terminal: Terminal) {
-    let filter =
-        EnvFilter::try_from_env("MANYHANDS_LOG").unwrap_or_else(|_| EnvFilter::new("warn"));
-    let log = tracing_subscriber::fmt().with_env_filter(filter).with_writer(std::io::stderr);
-    if std::env::var("MANYHANDS_LOG_FORMAT").is_ok_and(|format| format == "json") {
-        log.json().flatten_event(true).init();
-    } else {
-        log.with_ansi(terminal.colour()).init();
     }
 }

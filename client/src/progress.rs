@@ -9,7 +9,7 @@ use manyhands_core::base::time::Span;
 use manyhands_proto::v1;
 
 use crate::failure::Failure;
-use crate::terminal::{Style, Terminal, plain};
+use crate::terminal::{Style, Terminal, plain, render};
 
 /// How often a live display moves even when nothing was reported.
 const TICK: Duration = Duration::from_millis(100);
@@ -58,7 +58,7 @@ impl Progress {
         self.bar.set_position(ended(&units));
         self.bar
             .set_message(job.left_ms.map_or_else(String::new, |it| format!("{} left", Span(it))));
-        self.status.set_message(self.status_line(job, &units));
+        self.status.set_message(render(&self.status_line(job, &units)));
         while self.stages.len() < job.stages.len() {
             self.stages.push(self.add_line());
         }
@@ -67,12 +67,12 @@ impl Progress {
             let units = stage.units.unwrap_or_default();
             let (name, failed) =
                 (plain(stage_name(stage)), Style::Bad.paint(&failures(&units), self.terminal));
-            line.set_message(format!(
+            line.set_message(render(&format!(
                 "  {name:width$}  {} of {} done, {} running{failed}",
                 units.done + units.validated,
                 units.total,
                 units.open
-            ));
+            )));
         }
         Ok(())
     }
@@ -87,7 +87,7 @@ impl Progress {
     /// A line above the display.
     pub(crate) fn announce(&self, text: &str) -> Result<(), Failure> {
         if self.terminal.live() {
-            return Ok(self.screen.println(text)?);
+            return Ok(self.screen.println(render(text))?);
         }
         self.terminal.line(text)
     }

@@ -2,6 +2,8 @@
 
 use std::io::{self, BufRead as _, Read as _, Write as _};
 
+use crate::terminal::render;
+
 /// Longest answer that is looked at.
 const ANSWER_BYTES_MAX: u64 = 64;
 
@@ -13,7 +15,7 @@ pub(crate) fn says_yes(question: &str) -> io::Result<bool> {
 /// Asks, and waits for a line; nothing if there will be none.
 pub(crate) fn said(question: &str) -> io::Result<Option<String>> {
     let mut screen = io::stderr().lock();
-    write!(screen, "{question}")?;
+    write!(screen, "{}", render(question))?;
     screen.flush()?;
     let mut answer = String::new();
     let bytes = io::stdin().lock().take(ANSWER_BYTES_MAX).read_line(&mut answer)?;

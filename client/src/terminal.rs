@@ -1,11 +1,20 @@
 //! What people see: lines, tables and JSON on stdout, notes on stderr.
+//!
+//! Any text may quote a program, a host or another user, so no control code in it is passed on.
 
+use std::hash::{BuildHasher as _, RandomState};
 use std::io::{self, IsTerminal as _, Write as _};
 use std::process::ExitCode;
+use std::sync::LazyLock;
 
 use serde::Serialize;
 
 use crate::failure::Failure;
+
+/// Stands for the start of an escape sequence until [`render`]. It is random, so that no foreign
+/// text can have it.
+static OWN_ESCAPE: LazyLock<String> =
+    LazyLock::new(|| format!("\0{:016x}", RandomState::new().hash_one(0)));
 
 /// Where a command's words go.
 #[derive(Clone, Copy, Debug)]
@@ -25,7 +34,7 @@ pub(crate) enum Style {
 }
 
 impl Style {
-    /// `text` in this style; unchanged where the terminal shows none.
+    /// `text` in this style; unchanged where the terminal shows none. See [`render`].
     pub(crate) fn paint(self, text: &str, terminal: Terminal) -> String {
         if !terminal.colour {
             return text.to_owned();
@@ -37,7 +46,7 @@ impl Style {
             Self::Bad => "1;31",
             Self::Accent => "36",
         };
-        format!("\x1b[{code}m{text}\x1b[0m")
+        format!("{0}{code}m{text}{0}0m", *OWN_ESCAPE)
     }
 }
 
@@ -66,14 +75,14 @@ impl Terminal {
     /// One line of the command's answer.
     pub(crate) fn line(self, text: &str) -> Result<(), Failure> {
         let mut out = io::stdout().lock();
-        writeln!(out, "{text}")?;
+        writeln!(out, "{}", render(text))?;
         Ok(out.flush()?)
     }
 
     /// The command's answer as JSON, one document.
     pub(crate) fn json<T: Serialize>(self, value: &T) -> Result<(), Failure> {
         match serde_json::to_string_pretty(value) {
-            Ok(text) => self.line(&text),
+            Ok(text) => self.line(&escape_json(&text)),
             Err(error) => Err(Failure::failed(format!("the answer cannot be encoded: {error}"))),
         }
     }
@@ -81,7 +90,7 @@ impl Terminal {
     /// A word beside the answer, for people. Lost where nobody can see it.
     pub(crate) fn note(self, text: &str) {
         // A closed stderr leaves nowhere to complain to.
-        drop(writeln!(io::stderr().lock(), "{text}"));
+        drop(writeln!(io::stderr().lock(), "{}", render(text)));
     }
 
     /// Prints a failure and returns its exit code.
@@ -107,15 +116,41 @@ impl Terminal {
         let titles: Vec<String> = headers.iter().map(|&header| header.to_owned()).collect();
         self.line(&Style::Faint.paint(&aligned(&titles, &widths), self))?;
         for row in rows {
-            self.line(&aligned(row, &widths))?;
+            self.line(&aligned(row, &widths).replace(['\n', '\t'], " "))?;
         }
         Ok(())
     }
 }
 
+/// The text for a terminal: with our own styles, line breaks and tabs, and no other control codes.
+pub(crate) fn render(text: &str) -> String {
+    let clean = |part: &str| {
+        let shown = |c| if is_control(c) && c != '\n' && c != '\t' { '\u{fffd}' } else { c };
+        part.replace("\r\n", "\n").chars().map(shown).collect::<String>()
+    };
+    text.split(&*OWN_ESCAPE).map(clean).collect::<Vec<_>>().join("\x1b[")
+}
+
+/// The same JSON, with escapes for the control codes that encoders leave as they are.
+pub(crate) fn escape_json(json: &str) -> String {
+    let mut escaped = String::with_capacity(json.len());
+    for c in json.chars() {
+        match c > '~' && is_control(c) {
+            true => escaped.push_str(&format!("\\u{:04x}", u32::from(c))),
+            false => escaped.push(c),
+        }
+    }
+    escaped
+}
+
+/// Includes the codes that reverse the direction of the text after them.
+fn is_control(c: char) -> bool {
+    c.is_control() || matches!(c, '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}')
+}
+
 /// A text from elsewhere, without characters that would move the cursor or change colours.
 pub(crate) fn plain(text: &str) -> String {
-    text.chars().map(|c| if c.is_control() { '\u{fffd}' } else { c }).collect()
+    text.chars().map(|c| if is_control(c) { '\u{fffd}' } else { c }).collect()
 }
 
 /// Like [`plain`], but keeps line breaks. Later lines are indented, so they cannot pass for ours.
@@ -160,6 +195,23 @@ mod tests {
         let plain = Terminal { colour: false, live: false };
         assert_eq!(Style::Good.paint("ok", plain), "ok");
         let colours = Terminal { colour: true, live: true };
-        assert_eq!(Style::Good.paint("ok", colours), "\x1b[32mok\x1b[0m");
+        assert_eq!(render(&Style::Good.paint("ok", colours)), "\x1b[32mok\x1b[0m");
+    }
+
+    #[test]
+    fn only_own_styles_are_rendered() {
+        let painted = Style::Faint.paint("\x1b[0m", Terminal { colour: true, live: true });
+        assert_eq!(
+            render(&format!("\x1b[32m\t{painted}\r\n\r\x07\u{202e}")),
+            "\u{fffd}[32m\t\x1b[2m\u{fffd}[0m\x1b[0m\n\u{fffd}\u{fffd}\u{fffd}"
+        );
+    }
+
+    #[test]
+    fn json_keeps_its_value_without_control_codes() {
+        let text = "\x1b\x7f\u{9b}\u{202e}ü";
+        let json = escape_json(&serde_json::to_string(text).unwrap());
+        assert_eq!(json, r#""\u001b\u007f\u009b\u202eü""#);
+        assert_eq!(serde_json::from_str::<String>(&json).unwrap(), text);
     }
 }

@@ -7,7 +7,7 @@ use manyhands_proto::v1;
 use crate::context::Context;
 use crate::failure::Failure;
 use crate::progress::{Progress, is_over};
-use crate::terminal::{Style, Terminal};
+use crate::terminal::{Style, Terminal, render};
 
 /// The job's bar and a line for each host.
 pub(crate) struct Stage {
@@ -49,7 +49,7 @@ impl Stage {
                 self.hosts.push(self.progress.add_line());
             }
             for (line, host) in self.hosts.iter().zip(hosts) {
-                line.set_message(host_line(host, self.terminal));
+                line.set_message(render(&host_line(host, self.terminal)));
             }
         }
         if let (false, Some(liar)) = (self.caught, hosts.iter().find(|host| host.suspended)) {

@@ -5,6 +5,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use manyhands_core::job::manifest::Manifest;
+use manyhands_core::job::output_layout::guard_formulas;
 use manyhands_core::unit::replica::Output;
 use manyhands_os::disk;
 use tempfile::NamedTempFile;
@@ -32,7 +33,7 @@ impl<'a> Index<'a> {
             // With the permissions of any new file, not those of a temporary one.
             let file = tempfile::Builder::new().make_in(dir, |path| fs::File::create_new(path))?;
             let mut file = csv::Writer::from_writer(file);
-            file.write_record(titles(manifest))?;
+            file.write_record(titles(manifest).into_iter().map(guard_formulas))?;
             Ok(file)
         };
         match begin() {
@@ -67,9 +68,10 @@ impl<'a> Index<'a> {
         let values = self.manifest.unit(unit).map(|unit| unit.values).unwrap_or_default();
         let number = unit.to_string();
         let values = values.iter().map(|(_, value)| value.as_str());
-        let fields: Vec<&str> =
-            [number.as_str()].into_iter().chain(values).chain(rest.iter().copied()).collect();
-        self.file.write_record(fields).map_err(|error| self.failure(error.into()))
+        let fields = [number.as_str()].into_iter().chain(values).chain(rest.iter().copied());
+        self.file
+            .write_record(fields.map(guard_formulas))
+            .map_err(|error| self.failure(error.into()))
     }
 
     /// Shows the table under its name. Returns whether another file had to be set aside for it.

@@ -4,6 +4,8 @@ use std::fs::File;
 use std::io::{BufRead as _, BufReader, Read as _};
 use std::path::{Path, PathBuf};
 
+use manyhands_core::job::output_layout::unguard_formulas;
+
 use super::FetchedError;
 
 /// Longest record: values of eight axes or the row of a table, a path, a failure's reason, each character quoted.
@@ -57,7 +59,7 @@ impl Table {
             return Err(self.blame(what));
         }
         let mut last = record.split_off(found - LAST.len()).into_iter();
-        let mut next = || last.next().unwrap_or_default();
+        let mut next = || unguard_formulas(&last.next().unwrap_or_default());
         Ok(Some(Cells {
             unit: record.swap_remove(0),
             outcome: next(),

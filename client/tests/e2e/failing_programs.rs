@@ -135,3 +135,39 @@ fn more_small_outputs_than_fit_into_a_report_are_returned() {
     let fetched = grid.finish(grid.submit(writing(&grid, &names).as_ref()));
     assert_eq!(fetched.values().filter(|bytes| bytes.len() == 10_000).count(), 40);
 }
+
+#[test]
+fn foreign_text_has_no_control_codes_and_no_formulas() {
+    let grid = Grid::with_workers(&["ada", "grace"]);
+    // Sets the window's title, clears the screen with a C1 code, and fails if it is told to.
+    let module = MODULE
+        .replace(r#""\00\08\00\00\03\00"#, r#""\00\08\00\00\10\00"#)
+        .replace(r#""ok\n""#, r#""\1b]0;x\07\c2\9b2Jwords\n""#)
+        .replace("(call $fd_write (i32.const 1)", "(call $fd_write (i32.const 2)")
+        .replace("(then (call $proc_exit", "(then (call $write (i32.const 1032)) (call $proc_exit");
+    fs::write(grid.path("failing.wasm"), wat::parse_str(module).unwrap()).unwrap();
+    let text = "name = 'a\u{202e}b'\nmodule = 'failing.wasm'\nargs = ['{how}']\n\
+        axis = [{ name = 'how', values = ['exit', '=1+1', '-1.5'] }]";
+    fs::write(grid.path("job.toml"), text).unwrap();
+    let (file, folder) = (grid.text("job.toml"), grid.text("results-1"));
+    let commands: [&[&str]; 8] = [
+        &["check", &file],
+        &["submit", &file, "--watch"],
+        &["why", "unit", "1/0"],
+        &["jobs"],
+        &["jobs", "1"],
+        &["jobs", "--json"],
+        &["receipt", "1"],
+        &["fetch", "1", "--to", &folder],
+    ];
+    let shown = commands.map(|args| grid.run(args)).map(|it| stdout(&it) + &stderr(&it));
+    assert!(shown[0].contains("words") && shown[2].contains("words"), "{shown:#?}");
+    for text in &shown {
+        assert!(
+            !text.contains(['\x1b', '\x07', '\u{9b}', '\u{202e}']) && !text.contains("Usage"),
+            "{text:?}"
+        );
+    }
+    let table = fs::read_to_string(grid.path("results-1/results.csv")).unwrap();
+    assert!(table.contains("\n1,'=1+1,done") && table.contains("\n2,-1.5,done"), "{table}");
+}

@@ -62,6 +62,32 @@ pub fn titles(manifest: &Manifest) -> Vec<&str> {
     ["unit"].into_iter().chain(axes).chain(after).collect()
 }
 
+/// A cell in which a spreadsheet finds no formula: it gets an apostrophe where one would begin.
+/// Numbers stay as they are. Some spreadsheets also start a cell after a semicolon.
+#[doc(hidden)]
+#[must_use]
+pub fn guard_formulas(cell: &str) -> String {
+    map_formulas(cell, |part| format!("'{part}"))
+}
+
+/// The inverse of [`guard_formulas`].
+#[doc(hidden)]
+#[must_use]
+pub fn unguard_formulas(cell: &str) -> String {
+    map_formulas(cell, |part| part.strip_prefix('\'').unwrap_or(part).to_owned())
+}
+
+fn map_formulas(cell: &str, change: impl Fn(&str) -> String) -> String {
+    let is_whole = !cell.contains(';');
+    let parts = cell.split(';').enumerate().map(|(at, part)| {
+        let bare = part.trim_start_matches('\'').trim();
+        let is_number = (at > 0 || is_whole) && bare.parse::<f64>().is_ok();
+        let is_formula = bare.starts_with(['=', '+', '-', '@']) && !is_number;
+        if is_formula { change(part) } else { part.to_owned() }
+    });
+    parts.collect::<Vec<_>>().join(";")
+}
+
 /// One line of a comma-separated table (RFC 4180), without its end.
 #[must_use]
 pub fn csv_line(fields: &[&str]) -> String {
@@ -84,6 +110,17 @@ mod tests {
     fn single_files_are_flat_and_several_get_folders() {
         assert_eq!(Layout { flat: true, digits: 3 }.path(17, "a.txt"), "017-a.txt");
         assert_eq!(Layout { flat: false, digits: 1 }.path(0, "b/a.txt"), "0/b/a.txt");
+    }
+
+    #[test]
+    fn numbers_stay_numbers_and_formulas_become_text() {
+        let cells = ["-1.5e3", "+7", "=1+1", "-1+1", "\t@a", "a;=1", "1;-2", "-1;a", "'=1", "'a"];
+        let guarded = cells.map(guard_formulas);
+        assert_eq!(
+            guarded,
+            ["-1.5e3", "+7", "'=1+1", "'-1+1", "'\t@a", "a;'=1", "1;-2", "'-1;a", "''=1", "'a"]
+        );
+        assert_eq!(guarded.map(|cell| unguard_formulas(&cell)), cells);
     }
 
     #[test]

@@ -6,7 +6,7 @@ use axum::body::Body;
 use futures_util::TryStreamExt as _;
 use manyhands_core::base::id::JobId;
 use manyhands_core::job::manifest::Manifest;
-use manyhands_core::job::output_layout::{INDEX_FILE, LOST, Layout, titles};
+use manyhands_core::job::output_layout::{INDEX_FILE, LOST, Layout, guard_formulas, titles};
 use manyhands_core::store::Store as _;
 use manyhands_core::unit::UnitState;
 use manyhands_core::unit::replica::Output;
@@ -200,27 +200,5 @@ fn copy(ground: &Ground, output: &Output, to: &mut dyn Write) -> Written {
 
 /// A line in which a spreadsheet finds no formula.
 fn line(table: &mut csv::Writer<impl Write>, cells: &[&str]) -> Written {
-    let tame = |cell: &&str| {
-        let is_formula = cell.trim_start().starts_with(['=', '+', '-', '@'])
-            && cell.trim().parse::<f64>().is_err();
-        // Where a semicolon parts the cells, one would begin behind it.
-        let cell = cell.replace(";=", ";'=");
-        if is_formula { format!("'{cell}") } else { cell }
-    };
-    Ok(table.write_record(cells.iter().map(tame))?)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn numbers_stay_numbers_and_formulas_become_text() {
-        let mut out = csv::Writer::from_writer(Vec::new());
-        line(&mut out, &["-1.5e3", "=1+1", "-1+1", "\t@a", "a;=1", "a,b"]).unwrap();
-        assert_eq!(
-            String::from_utf8(out.into_inner().unwrap()).unwrap(),
-            "-1.5e3,'=1+1,'-1+1,'\t@a,a;'=1,\"a,b\"\n"
-        );
-    }
+    Ok(table.write_record(cells.iter().map(|cell| guard_formulas(cell)))?)
 }
