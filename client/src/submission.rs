@@ -5,7 +5,7 @@ use manyhands_proto::convert::{Fault, MANIFEST_SIGNATURE};
 use manyhands_proto::identity::Identity;
 use manyhands_proto::v1;
 use thiserror::Error;
-use tonic::Status;
+use tonic::{Code, Status};
 
 use crate::job_file::JobFile;
 use crate::session::Session;
@@ -47,9 +47,13 @@ pub async fn submit_reusing(
     job_file: JobFile,
     source: Option<u64>,
 ) -> Result<(v1::SubmitReply, Uploaded), SubmitError> {
-    let has_seed = job_file.manifest.seed().is_some().then_some("`seed`");
-    let is_dependent = !job_file.manifest.dependencies().is_empty();
-    let new_feature = is_dependent.then_some("inputs from other units").or(has_seed);
+    let manifest = &job_file.manifest;
+    let features = [
+        (!manifest.allows_browsers(), "`browsers = false`"),
+        (!manifest.dependencies().is_empty(), "inputs from other units"),
+        (manifest.seed().is_some(), "`seed`"),
+    ];
+    let new_feature = features.into_iter().find_map(|(is_used, name)| is_used.then_some(name));
     let uploaded =
         upload::put_missing_by(&session.blobs(), Some(session.transfers()), job_file.blobs).await?;
     let digest = job_file.digest;
@@ -60,6 +64,10 @@ pub async fn submit_reusing(
         secret: job_file.secret.map_or_else(Bytes::new, |it| Bytes::copy_from_slice(&it.0)),
     };
     let reply = match source {
+        _ if !job_file.manifest.allows_browsers() => {
+            let request = v1::SubmitWithoutBrowsersRequest { submit: Some(request), source };
+            session.jobs().submit_without_browsers(request).await
+        }
         Some(source) => {
             session.jobs().extend(v1::ExtendRequest { submit: Some(request), source }).await
         }
@@ -72,9 +80,12 @@ pub async fn submit_reusing(
     }
 }
 
-/// A coordinator that predates a feature refuses its field as a non-canonical encoding.
+/// A coordinator that predates a feature refuses its field as a non-canonical encoding, or lacks
+/// its method.
 fn explain(status: Status, feature: Option<&str>) -> Status {
-    match feature.filter(|_| status.message().ends_with(&Fault::NotCanonical.to_string())) {
+    let is_unknown = status.code() == Code::Unimplemented
+        || status.message().ends_with(&Fault::NotCanonical.to_string());
+    match feature.filter(|_| is_unknown) {
         Some(feature) => Status::failed_precondition(format!(
             "the coordinator is too old for {feature}: ask its operator to update it, or remove the key"
         )),

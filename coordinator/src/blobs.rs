@@ -21,13 +21,14 @@ pub(crate) mod owner;
 mod permits;
 mod reader;
 mod remote;
+mod reserve;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{self, File};
 use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Mutex, OnceLock};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use manyhands_core::base::digest::Digest;
@@ -66,6 +67,8 @@ struct Shared {
     grace: Duration,
     access: Mutex<Access>,
     permits: Permits,
+    /// Bytes that uploads leave free on the disk.
+    reserve: OnceLock<u64>,
     /// Whether a read has found a blob damaged or missing.
     is_suspect: AtomicBool,
 }
@@ -131,9 +134,10 @@ impl Blobs {
         let access =
             backend.remote().map_or(Access::Private, |_| Access::Denied(NotOwner::Unknown));
         let (backend, access) = (Box::new(backend), Mutex::new(access));
-        let (permits, is_suspect) = Default::default();
+        let (permits, reserve, is_suspect) = Default::default();
         Self {
-            shared: Shared { backend, size_bytes_max, grace, access, permits, is_suspect }.into(),
+            shared: Shared { backend, size_bytes_max, grace, access, permits, reserve, is_suspect }
+                .into(),
         }
     }
 
@@ -142,10 +146,11 @@ impl Blobs {
         self.backend().remote()
     }
 
-    /// Why blobs cannot be stored now, if that is known. Does not block.
+    /// Why blobs cannot be stored now, if that is known. Asks no server.
     pub(crate) fn outage(&self) -> Option<BlobError> {
         let bucket = self.remote().and_then(|remote| remote.bucket.outage());
-        bucket.map(BlobError::Bucket).or_else(|| self.check_writable().err())
+        let own = || self.check_writable().and_then(|()| self.check_room(0)).err();
+        bucket.map(BlobError::Bucket).or_else(own)
     }
 
     /// The blob's size, if it is held. Unlike [`Blobs::keep`], this changes nothing.
@@ -183,6 +188,7 @@ impl Blobs {
     pub fn begin(&self, digest: Digest, size_bytes: u64) -> Result<Incoming, BlobError> {
         self.check_size(size_bytes)?;
         self.check_writable()?;
+        self.check_room(size_bytes)?;
         Incoming::create(self.clone(), digest, size_bytes)
     }
 

@@ -16,6 +16,7 @@ use manyhands_core::base::path::at_home;
 use manyhands_core::base::text::{decode, explained};
 use manyhands_core::base::time::Span;
 use manyhands_core::job::retention::Retention;
+use manyhands_core::uploads::DailyBytes;
 use manyhands_net::balancer::LoadBalancers;
 use manyhands_os::advice;
 pub use network::{Network, NetworkError};
@@ -66,10 +67,21 @@ pub struct Config {
     pub keep_grace: Span,
     /// What is kept on disk by digest.
     pub blobs: BlobPolicy,
+    /// What strangers may upload.
+    pub uploads: UploadPolicy,
     /// How large blobs come to workers.
     pub peers: Sharing,
     /// Bounds that protect the coordinator.
     pub limits: Limits,
+}
+
+/// What strangers may upload.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct UploadPolicy {
+    /// The daily budgets.
+    pub daily: DailyBytes,
+    /// Whether workers count as strangers. By default they do if anybody can join the grid.
+    pub workers: Option<bool>,
 }
 
 /// How large blobs come to workers.
@@ -105,6 +117,8 @@ pub struct BlobPolicy {
     pub grace: Duration,
     /// Largest blob accepted.
     pub size_bytes_max: u64,
+    /// Disk space that uploads leave free. The default depends on the size of the disk.
+    pub reserve_bytes: Option<u64>,
     /// A bucket that replaces the folder's blobs.
     pub bucket: Option<BucketUrl>,
     /// How much of it is cached in the folder.
@@ -209,6 +223,13 @@ impl Config {
         network::block(&self.own_networks, address)
     }
 
+    /// Whether a worker at this address has an upload budget, unless its invite named a volunteer.
+    pub(crate) fn budgets_worker(&self, address: IpAddr) -> bool {
+        let has_public_invite = self.site.as_ref().is_some_and(|site| site.invite.is_some());
+        let is_own = self.own_networks.iter().any(|it| it.0.contains(&address.to_canonical()));
+        self.uploads.workers.unwrap_or(self.open_enrolment || has_public_invite) && !is_own
+    }
+
     /// The networks whose connections start with a PROXY protocol header.
     pub(crate) fn balancers(&self) -> LoadBalancers {
         self.load_balancers.iter().map(|network| network.0).collect()
@@ -265,6 +286,12 @@ impl Config {
             ),
             (limits.inline_bytes_max > 64 << 10, "limits.inline", "must be at most 64 KiB"),
             (!(1..=10_000).contains(&limits.batch_max), "limits.batch", "must be from 1 to 10000"),
+            (
+                self.uploads.daily.per_address == 0,
+                "uploads.per_address",
+                "must be greater than zero",
+            ),
+            (self.uploads.daily.total == 0, "uploads.total", "must be greater than zero"),
             (limits.hosts_max == 0, "limits.hosts", "must be 1 or more"),
             (limits.requests_max == 0, "limits.requests", "must be 1 or more"),
             (limits.requests_per_s == 0, "limits.requests_per_s", "must be 1 or more"),
@@ -279,7 +306,7 @@ const WEEK_S: u64 = 7 * 86_400;
 
 /// Fills in the defaults.
 fn mean(written: Written) -> Config {
-    let Written { site, suspension, keep, blobs, peers, limits, .. } = written;
+    let Written { site, suspension, keep, blobs, uploads, peers, limits, .. } = written;
     let span = |given: Option<quantity::Span>, seconds| {
         given.map_or_else(|| Duration::from_secs(seconds), |span| span.0)
     };
@@ -315,9 +342,17 @@ fn mean(written: Written) -> Config {
             sweep: span(blobs.sweep, 3_600),
             grace: span(blobs.grace, 86_400),
             size_bytes_max: blobs.size_max.map_or(4 << 30, |size| size.0),
+            reserve_bytes: blobs.reserve.map(|size| size.0),
             bucket: blobs.bucket,
             cache_bytes_max: blobs.cache.map_or(10 << 30, |size| size.0),
             presign: blobs.presign.unwrap_or(false),
+        },
+        uploads: UploadPolicy {
+            daily: DailyBytes {
+                per_address: uploads.per_address.map_or(16 << 30, |size| size.0),
+                total: uploads.total.map_or(128 << 30, |size| size.0),
+            },
+            workers: uploads.workers,
         },
         peers: Sharing {
             share: peers.share.unwrap_or(true),

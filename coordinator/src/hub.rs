@@ -5,7 +5,6 @@
 //! wants again; a watcher looks again.
 
 mod connection;
-mod queue;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -15,9 +14,8 @@ use manyhands_core::base::id::{HostId, JobId};
 use manyhands_core::base::time::Timestamp;
 use tokio::sync::{broadcast, oneshot, watch};
 
+pub(crate) use connection::HostConnection;
 use connection::HostConnections;
-pub(crate) use connection::{HostConnection, Parked};
-pub(crate) use queue::Offer;
 
 use crate::engine::Publish;
 

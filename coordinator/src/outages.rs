@@ -1,4 +1,4 @@
-//! What the grid waits for while its database or its bucket is unavailable.
+//! What the grid waits for while its database or its blob store is unavailable.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -28,6 +28,9 @@ pub(crate) fn sentence(shared: &Shared) -> Option<String> {
                 BlobError::NotOwner(_) => {
                     "the grid stores no files until its operator takes them over"
                 }
+                BlobError::Reserve => {
+                    "the grid stores no files until its operator frees disk space"
+                }
                 _ => "the grid waits for its bucket, which is unavailable",
             }
             .to_owned(),
@@ -47,7 +50,7 @@ pub(crate) async fn run(shared: Arc<Shared>) {
                 "{reason}; objects are only read, and no job can store a file. If the original is \
                  gone for good, run `manyhands coordinator reconcile --take-over`"
             ),
-            Some(error) => tracing::error!("{error}; transfers wait for it"),
+            Some(error) => tracing::error!("{error}; transfers wait"),
             None => tracing::warn!("blobs can be stored again"),
         }
         logged = kind;

@@ -11,6 +11,7 @@ mod peers;
 mod site;
 pub(crate) mod status;
 mod transfers;
+mod uploads;
 mod work;
 
 use std::sync::Arc;
@@ -45,6 +46,7 @@ use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 use tonic::service::Routes;
 use tonic::{Response, Status};
+pub(crate) use uploads::UploadBudgets;
 pub(crate) use work::Tab;
 
 use crate::blobs::Blobs;
@@ -80,6 +82,7 @@ pub(crate) struct Shared {
     pub(crate) hub: Arc<Hub>,
     pub(crate) metrics: SharedMetrics,
     pub(crate) blobs: Blobs,
+    pub(crate) uploads: UploadBudgets,
     pub(crate) secrets: Secrets,
     pub(crate) repairs: Repairs,
     pub(crate) callers: Arc<Callers>,

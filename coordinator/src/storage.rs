@@ -93,6 +93,10 @@ impl GridRow {
         Ok(Some(row))
     }
 
+    pub(crate) fn set_bucket(db: &Postgres, bucket: Option<&BucketUrl>) -> Result<(), StoreError> {
+        db.execute("update grid set bucket = ?1", [bucket.map(ToString::to_string)]).map(drop)
+    }
+
     /// Says whether the database had no grid yet.
     pub(crate) fn insert(
         db: &Postgres,
@@ -195,6 +199,7 @@ impl Storage {
                 opened => opened?,
             },
         };
+        blobs.set_reserve(policy.reserve_bytes).map_err(unusable(config.data_dir.clone()))?;
         if grid.database.url().is_none() {
             disk::private_folder(&folder.secrets()).map_err(unusable(folder.secrets()))?;
         }

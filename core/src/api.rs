@@ -7,6 +7,8 @@
 pub mod audit_log;
 pub mod command;
 pub mod effect;
+#[doc(hidden)]
+pub mod offers;
 pub mod poll_backoff;
 pub mod refusal;
 pub mod reply;

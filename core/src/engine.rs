@@ -29,7 +29,7 @@ use self::ground::context::{Context, Decision};
 use self::ground::effects::Effects;
 use crate::api::command::Command;
 use crate::api::effect::Effect;
-use crate::api::reply::Reply;
+use crate::api::reply::{Reply, Roster};
 use crate::api::settings::Settings;
 use crate::base::id::UnitId;
 use crate::base::time::Timestamp;
@@ -203,6 +203,10 @@ fn decide(
         }
         Command::Go(host) => leave::decide(store.host(host)?, host, cx),
         Command::Foresee(job) => foresee::foresee(store, job, cx)?,
+        Command::Roster => {
+            let (connected, absent) = (cx.crowd.connected().collect(), cx.crowd.absent().collect());
+            Decision { reply: Reply::Roster(Roster { connected, absent }), writes: Vec::new() }
+        }
         Command::Claim(claim) => claim::decide(claim::load(store, &claim, cx)?, &claim, cx),
         Command::Renew(renew) => renew::decide(renew::load(store, &renew)?, &renew, cx),
         Command::Report(report) => report::decide(report::load(store, &report)?, report, cx),

@@ -23,6 +23,7 @@
 //! - [`engine`]: the only writer, with one file for each [`Command`](api::command::Command).
 //! - [`peer`] and [`swarm`]: peer discovery, and blob exchange between hosts.
 //! - [`worker`]: the decisions of a worker.
+//! - [`uploads`]: the budgets of what strangers may upload.
 //!
 //! ```
 //! use manyhands_core::api::command::{Command, Request};
@@ -73,6 +74,8 @@ pub mod store;
 pub mod swarm;
 pub mod trust;
 pub mod unit;
+#[doc(hidden)]
+pub mod uploads;
 pub mod worker;
 
 #[doc(hidden)]

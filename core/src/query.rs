@@ -3,6 +3,7 @@
 use crate::account::invite::Invite;
 use crate::api::audit_log::AuditLogEntry;
 use crate::api::refusal::Refusal;
+use crate::api::reply::Roster;
 use crate::base::digest::Digest;
 use crate::base::id::{HostId, JobId, UnitId};
 use crate::base::key::Key;
@@ -17,6 +18,7 @@ use crate::unit::WorkUnit;
 use crate::unit::replica::Output;
 
 mod assurance;
+mod candidates;
 mod disputed;
 mod disputes;
 mod export;
@@ -199,10 +201,19 @@ pub fn ask(store: &dyn Store, query: &Query, now: Timestamp) -> Result<Answer, S
             Some(_) => Answer::Evidence(store.evidence(*id)?.map(Box::new)),
             None => Answer::Refused(Refusal::UnknownHost(*id)),
         },
-        Query::Why(subject) => {
-            why::explain(store, *subject, now)?.map_or_else(Answer::Refused, Answer::Why)
-        }
+        Query::Why(subject) => explain(store, *subject, None, now)?,
     })
+}
+
+/// Answers [`Query::Why`]. With the engine's roster, hosts that have left for good do not count.
+#[doc(hidden)]
+pub fn explain(
+    store: &dyn Store,
+    subject: Subject,
+    roster: Option<&Roster>,
+    now: Timestamp,
+) -> Result<Answer, StoreError> {
+    Ok(why::explain(store, subject, roster, now)?.map_or_else(Answer::Refused, Answer::Why))
 }
 
 fn unit(store: &dyn Store, id: UnitId) -> Result<Answer, StoreError> {

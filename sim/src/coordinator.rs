@@ -4,11 +4,11 @@ mod offer;
 mod receive;
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::num::NonZeroU64;
 
 use manyhands_core::account::invite::{Invite, Role};
 use manyhands_core::api::command::{Admit, Command, Submit};
 use manyhands_core::api::effect::Effect;
+use manyhands_core::api::offers::{OfferQueue, Waiter};
 use manyhands_core::api::refusal::Refusal;
 use manyhands_core::api::reply::Reply;
 use manyhands_core::api::settings::Settings;
@@ -23,7 +23,6 @@ use manyhands_core::store::memory::MemoryStore;
 use manyhands_core::worker::protocol::Inbound;
 use rand_core::Rng as _;
 
-pub use self::offer::{Line, Looks};
 use crate::chance::Chance;
 use crate::message::{Downlink, Ending};
 use crate::workload::SCIENTIST;
@@ -43,8 +42,9 @@ pub struct Coordinator {
     places: Vec<u32>,
     /// The places of the hosts whose connection has described a job.
     described: BTreeMap<JobId, BTreeSet<u32>>,
-    line: Line,
-    looks: Looks,
+    waiting: OfferQueue<u32>,
+    /// When hosts ask again without an offer, by place.
+    polls: BTreeMap<u32, Timestamp>,
     /// When the engine wants to hear `Expire`.
     alarm_at: Option<Timestamp>,
     boot: u32,
@@ -82,8 +82,7 @@ struct Session {
     want: u16,
     /// The slots that the engine knows the host to have.
     slots: u16,
-    /// Its ticket in the line, if it is in it.
-    ticket: Option<NonZeroU64>,
+    waiter: Waiter,
     /// Who it is.
     host: Option<HostId>,
     /// From which public address block it comes.
@@ -149,8 +148,8 @@ impl Coordinator {
             outlooks: BTreeMap::new(),
             places: Vec::new(),
             described: BTreeMap::new(),
-            line: Line::default(),
-            looks: Looks::default(),
+            waiting: OfferQueue::default(),
+            polls: BTreeMap::new(),
             alarm_at: None,
             boot: 0,
             life: Life::Down,
@@ -220,8 +219,8 @@ impl Coordinator {
         self.effects.clear();
         self.out.clear();
         self.alarm_at = None;
-        self.line = Line::default();
-        self.looks = Looks::default();
+        self.waiting = OfferQueue::default();
+        self.polls.clear();
         self.outlooks.clear();
         self.described.clear();
         for (place, session) in (0..).zip(&mut self.sessions) {

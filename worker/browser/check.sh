@@ -4,8 +4,9 @@
 #   check.sh [ARGUMENTS OF NODE --test]
 #   check.sh --short                       without the corpus and the test of a long unit
 #
-# Needs node, npm, chromium and firefox-esr, and the binaries that `cargo test --workspace` builds.
-# MANYHANDS and TWIN name others. With MANYHANDS_RUNTIMES, it runs a Python call too.
+# Needs node, npm, chromium, firefox-esr, nginx and openssl, and the binaries that
+# `cargo test --workspace` builds. MANYHANDS and TWIN name others.
+# With MANYHANDS_RUNTIMES, it runs a Python call too.
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
 target=$(realpath -m "${CARGO_TARGET_DIR:-$here/../../target}")

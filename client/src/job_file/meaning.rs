@@ -74,6 +74,7 @@ pub(super) fn describe(
     let content = Content::Memory(module.bytes.clone());
     files.add(LocalBlob { digest: draft.app.module, size_bytes: draft.app.module_bytes, content });
     let manifest = Manifest::new(draft)
+        .map(|manifest| manifest.with_browsers(written.browsers.unwrap_or(true)))
         .and_then(|manifest| manifest.with_seed(written.seed)?.with_dependencies(dependencies));
     let manifest = manifest.map_err(|error| match blame::span(written, &error) {
         Some(span) => source.error(span, error.into()),

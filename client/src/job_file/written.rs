@@ -50,6 +50,8 @@ pub(super) struct Written {
     /// are stored encrypted. Default: false.
     #[serde(default)]
     pub(super) private: bool,
+    /// Whether browser tabs, which need no invite, may compute the job. Default: true.
+    pub(super) browsers: Option<bool>,
     /// The sweep: one unit for each combination of values, the first axis changing slowest.
     #[serde(default)]
     pub(super) axis: Vec<Spanned<Axis>>,

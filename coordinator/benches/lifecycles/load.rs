@@ -235,6 +235,17 @@ impl Stream {
         }
     }
 
+    /// Leases a replica and reports it. Returns how long the lease took.
+    pub(crate) async fn compute_one(&mut self) -> Duration {
+        let started = Instant::now();
+        self.round(1, Vec::new()).await;
+        let leases = self.answers(false, &AtomicBool::new(false)).await.unwrap();
+        let took = started.elapsed();
+        self.round(0, self.successes(leases)).await;
+        while !matches!(self.next().await.unwrap(), In::Acknowledged(_)) {}
+        took
+    }
+
     pub(crate) async fn next(&mut self) -> Option<In> {
         self.from.message().await.unwrap().and_then(|message| message.message)
     }

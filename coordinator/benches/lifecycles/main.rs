@@ -13,6 +13,7 @@
 
 mod backup;
 mod connections;
+mod departed;
 mod floor;
 mod grid;
 mod load;
@@ -46,6 +47,9 @@ fn main() {
     }
     if std::env::args().any(|argument| argument == "backup") {
         return runtime().block_on(backup::measure());
+    }
+    if std::env::args().any(|argument| argument == "departed") {
+        return runtime().block_on(Box::pin(departed::measure()));
     }
     if std::env::args().any(|argument| argument == "site") {
         return runtime().block_on(Box::pin(site::measure()));

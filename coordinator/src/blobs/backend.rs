@@ -86,6 +86,9 @@ pub(super) trait Backend: Debug + Send + Sync {
     /// Removes cached copies that were not read lately.
     fn expire_cache(&self) {}
 
+    /// Removes all copies that are not in use.
+    fn empty_cache(&self) {}
+
     /// The bucket, for what only a bucket can do: presigned URLs and reconciliation.
     fn remote(&self) -> Option<&Remote> {
         None

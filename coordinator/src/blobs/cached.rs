@@ -144,6 +144,10 @@ impl Backend for Cached {
         self.cache.expire(self.idle_max, Instant::now(), |old| self.evict(old));
     }
 
+    fn empty_cache(&self) {
+        self.cache.expire(Duration::ZERO, Instant::now(), |old| self.evict(old));
+    }
+
     fn remote(&self) -> Option<&Remote> {
         Some(&self.remote)
     }

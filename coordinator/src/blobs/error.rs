@@ -65,6 +65,11 @@ pub enum BlobError {
     /// Another database owns the blobs.
     #[error(transparent)]
     NotOwner(#[from] NotOwner),
+    /// The blob would use the disk's reserve; the same may work later.
+    #[error(
+        "the coordinator's disk is nearly full (`blobs.reserve`): its operator must free space"
+    )]
+    Reserve,
     /// The file system failed otherwise.
     #[error("the coordinator's blob store failed: {}", advice::own_words(.0))]
     Io(io::Error),

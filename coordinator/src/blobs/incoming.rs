@@ -33,6 +33,10 @@ impl Incoming {
         if self.received > self.size_bytes {
             return Err(self.wrong_size());
         }
+        if (bytes.len() as u64) < self.size_bytes {
+            // Other uploads may have taken the room that there was at the start.
+            self.blobs.check_room(bytes.len() as u64)?;
+        }
         self.hasher.update(bytes);
         self.file.write_all(bytes)?;
         Ok(())

@@ -162,7 +162,11 @@ impl Forwarder {
     fn send(&mut self, up: &Up, command: Command, answer: Answer) {
         let is_idempotent = matches!(
             command,
-            Command::Report(_) | Command::Renew(_) | Command::Foresee(_) | Command::Repair(_)
+            Command::Report(_)
+                | Command::Renew(_)
+                | Command::Foresee(_)
+                | Command::Roster
+                | Command::Repair(_)
         );
         self.unanswered.push_back((is_idempotent.then(|| command.clone()), answer));
         // A broken link shows when it is read.

@@ -66,6 +66,7 @@ pub(super) struct Written {
     pub(super) suspension: Suspension,
     pub(super) keep: Keep,
     pub(super) blobs: Blobs,
+    pub(super) uploads: Uploads,
     pub(super) peers: Peers,
     pub(super) limits: Limits,
 }
@@ -108,12 +109,26 @@ pub(super) struct Blobs {
     pub(super) grace: Option<Span>,
     /// Largest blob accepted.
     pub(super) size_max: Option<Size>,
+    /// Disk space that uploads leave free.
+    pub(super) reserve: Option<Size>,
     /// A bucket that replaces the folder's blobs.
     pub(super) bucket: Option<BucketUrl>,
     /// How much of it is cached in the folder.
     pub(super) cache: Option<Size>,
     /// Whether scientists transfer large files directly to and from it.
     pub(super) presign: Option<bool>,
+}
+
+/// The table `[uploads]`: what strangers may upload.
+#[derive(Debug, Default, Deserialize)]
+#[serde(deny_unknown_fields, default)]
+pub(super) struct Uploads {
+    /// In a day, from one address block.
+    pub(super) per_address: Option<Size>,
+    /// In a day, from all of them.
+    pub(super) total: Option<Size>,
+    /// Whether workers count as strangers, as tabs do.
+    pub(super) workers: Option<bool>,
 }
 
 /// The table `[peers]`: large blobs come in pieces, which workers pass on to each other.

@@ -3,11 +3,12 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use manyhands_core::api::offers::{Miss, Offer, OfferQueue, Waiter};
 use manyhands_core::base::id::{HostId, ReplicaId};
+use manyhands_core::base::time::Span;
 use tokio::sync::{mpsc, oneshot};
 use tokio_util::sync::CancellationToken;
 
-use super::queue::{Offer, Queue};
 use super::{Hub, HubFull, lock};
 
 /// Batches of aborts that may wait for a slow stream; more are dropped, since the host's next
@@ -25,18 +26,15 @@ const TURNS_MAX: usize = 16;
 pub(super) struct HostConnections {
     hosts_max: usize,
     hosts: BTreeMap<HostId, Entry>,
-    queue: Queue,
+    queue: OfferQueue<HostId>,
     next_serial: u64,
-    /// Counts how often work appeared.
-    epoch: u64,
 }
 
 /// The hub's side of a [`HostConnection`].
 #[derive(Debug)]
 struct Entry {
     serial: u64,
-    /// Of a host that waits for work.
-    ticket: Option<u64>,
+    waiter: Waiter,
     /// A host is offered work only while it waits, and then once: one place is enough.
     offers: mpsc::Sender<Offer>,
     aborts: mpsc::Sender<Vec<ReplicaId>>,
@@ -75,19 +73,10 @@ pub(crate) struct HostConnection {
     gone: CancellationToken,
 }
 
-/// What came of wanting to wait.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Parked {
-    /// An offer will come when there is work.
-    Waiting,
-    /// The same, but work appeared since the engine said that there is none.
-    Missed,
-}
-
 impl HostConnections {
     pub(super) fn new(hosts_max: usize) -> Self {
-        let (hosts, queue) = (BTreeMap::new(), Queue::default());
-        Self { hosts_max, hosts, queue, next_serial: 0, epoch: 0 }
+        let (hosts, queue) = (BTreeMap::new(), OfferQueue::default());
+        Self { hosts_max, hosts, queue, next_serial: 0 }
     }
 
     pub(super) fn contains(&self, host: HostId) -> bool {
@@ -99,7 +88,6 @@ impl HostConnections {
     }
 
     pub(super) fn work_ready(&mut self, count: u32) {
-        self.epoch += 1;
         let offer = self.queue.offer(count);
         self.hand_out(offer);
     }
@@ -130,7 +118,8 @@ impl HostConnections {
     }
 
     pub(super) fn refill_all(&mut self) {
-        self.epoch += 1;
+        // Requests that are under way have missed whatever there is.
+        self.queue.offer(0);
         self.hosts.keys().for_each(|host| self.refill(*host));
     }
 
@@ -164,10 +153,7 @@ impl HostConnections {
 
     fn hand_out(&mut self, mut offer: Offer) {
         while let Some((host, part, rest)) = self.queue.next(offer) {
-            let reached = self.hosts.get_mut(&host).is_some_and(|entry| {
-                entry.ticket = None;
-                entry.offers.try_send(part).is_ok()
-            });
+            let reached = self.hosts.get(&host).is_some_and(|it| it.offers.try_send(part).is_ok());
             if reached {
                 offer = rest;
             }
@@ -176,15 +162,10 @@ impl HostConnections {
 
     fn leave(&mut self, host: HostId, serial: u64) {
         if self.hosts.get(&host).is_some_and(|entry| entry.serial == serial)
-            && let Some(Entry { ticket: Some(ticket), .. }) = self.hosts.remove(&host)
+            && let Some(mut entry) = self.hosts.remove(&host)
         {
-            self.queue.leave(ticket);
+            self.queue.leave(&mut entry.waiter);
         }
-    }
-
-    /// The host's entry, unless a newer stream has replaced it.
-    fn of(&mut self, host: HostId, serial: u64) -> Option<&mut Entry> {
-        self.hosts.get_mut(&host).filter(|entry| entry.serial == serial)
     }
 }
 
@@ -199,9 +180,9 @@ impl HostConnection {
         if older.is_none() && all.hosts.len() >= all.hosts_max {
             return Err(HubFull { max: all.hosts_max });
         }
-        let predecessor = older.map(|older| {
+        let predecessor = older.map(|mut older| {
             older.superseded.cancel();
-            older.ticket.into_iter().for_each(|ticket| all.queue.leave(ticket));
+            all.queue.leave(&mut older.waiter);
             older.gone
         });
         let serial = all.next_serial;
@@ -214,7 +195,7 @@ impl HostConnection {
         let [superseded, dismissed, gone] = std::array::from_fn(|_| CancellationToken::new());
         let entry = Entry {
             serial,
-            ticket: None,
+            waiter: Waiter::default(),
             offers,
             aborts,
             calls,
@@ -245,34 +226,37 @@ impl HostConnection {
 
     /// A mark of now, to be read before the engine is asked for work.
     pub(crate) fn epoch(&self) -> u64 {
-        lock(&self.hub.connections).epoch
+        lock(&self.hub.connections).queue.epoch()
     }
 
-    /// Waits in line for `want` leases, and says whether work appeared since `epoch`.
-    pub(crate) fn park(&self, want: u32, epoch: u64) -> Parked {
-        let mut all = lock(&self.hub.connections);
-        let all = &mut *all;
-        if let Some(entry) = all.hosts.get_mut(&self.host)
-            && entry.serial == self.serial
-        {
-            entry.ticket.into_iter().for_each(|ticket| all.queue.leave(ticket));
-            entry.ticket = Some(all.queue.join(self.host, want));
-        }
-        if all.epoch == epoch { Parked::Waiting } else { Parked::Missed }
+    /// Waits in the queue for `want` leases. Returns how soon to ask again without an offer.
+    pub(crate) fn park(&self, want: u32, miss: Miss) -> Option<Span> {
+        self.with_waiter(|queue, waiter| queue.join(waiter, self.host, want, miss))?
     }
 
-    /// Leaves the line, if it is in it.
+    /// Leaves the queue, if it is in it.
     pub(crate) fn unpark(&self) {
-        let mut all = lock(&self.hub.connections);
-        if let Some(ticket) = all.of(self.host, self.serial).and_then(|entry| entry.ticket.take()) {
-            all.queue.leave(ticket);
-        }
+        self.with_waiter(OfferQueue::leave);
+    }
+
+    /// The host got a lease.
+    pub(crate) fn reset_backoff(&self) {
+        self.with_waiter(|_, waiter| waiter.reset());
+    }
+
+    /// Does nothing if a newer stream has replaced this one.
+    fn with_waiter<T>(
+        &self,
+        change: impl FnOnce(&mut OfferQueue<HostId>, &mut Waiter) -> T,
+    ) -> Option<T> {
+        let HostConnections { hosts, queue, .. } = &mut *lock(&self.hub.connections);
+        let entry = hosts.get_mut(&self.host).filter(|entry| entry.serial == self.serial)?;
+        Some(change(queue, &mut entry.waiter))
     }
 
     /// Passes on what this host could not use of an offer.
     pub(crate) fn pass_on(&self, offer: Offer, used: u32) {
-        let share = offer.share.saturating_sub(used);
-        lock(&self.hub.connections).hand_out(Offer { share, ..offer });
+        lock(&self.hub.connections).hand_out(offer.minus(used));
     }
 }
 

@@ -1,8 +1,14 @@
 //! Who is woken by what.
 
 use manyhands_core::api::effect::Effect;
+use manyhands_core::api::offers::Miss;
+use manyhands_core::base::time::Span;
 
 use super::*;
+
+fn miss(epoch: u64) -> Miss {
+    Miss { epoch, ..Miss::default() }
+}
 
 fn work(hub: &Hub, count: u32) {
     hub.release(vec![Effect::WorkReady { job: JobId(1), count }]);
@@ -11,7 +17,7 @@ fn work(hub: &Hub, count: u32) {
 /// A host that waits for `want` leases.
 fn waiting(hub: &Arc<Hub>, host: u64, want: u32) -> HostConnection {
     let connection = hub.connect(HostId(host), Vec::new()).unwrap();
-    assert_eq!(connection.park(want, connection.epoch()), Parked::Waiting);
+    assert_eq!(connection.park(want, miss(connection.epoch())), None);
     connection
 }
 
@@ -39,10 +45,10 @@ fn a_share_that_is_of_no_use_goes_to_the_next_but_never_round_in_circles() {
     let [mut first, mut second] = [1, 2].map(|host| waiting(&hub, host, 1));
     work(&hub, 1);
     let offer = first.offers.try_recv().unwrap();
-    first.park(1, first.epoch());
+    first.park(1, miss(first.epoch()));
     first.pass_on(offer, 0);
     let offer = second.offers.try_recv().unwrap();
-    second.park(1, second.epoch());
+    second.park(1, miss(second.epoch()));
     second.pass_on(offer, 0);
     assert_eq!((share(&mut first), share(&mut second)), (None, None));
 }
@@ -63,8 +69,8 @@ fn work_that_appears_between_asking_and_waiting_is_not_missed() {
     let mut connection = hub.connect(HostId(1), Vec::new()).unwrap();
     let epoch = connection.epoch();
     work(&hub, 1);
-    assert_eq!(connection.park(1, epoch), Parked::Missed);
-    assert_eq!(connection.park(1, connection.epoch()), Parked::Waiting);
+    assert_eq!(connection.park(1, miss(epoch)), Some(Span::ZERO));
+    assert_eq!(connection.park(1, miss(connection.epoch())), None);
     work(&hub, 1);
     assert_eq!(share(&mut connection), Some(1), "it waits in line, missed or not");
 }

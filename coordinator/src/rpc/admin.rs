@@ -253,11 +253,5 @@ fn names<Id: Ord + Copy>(
 
 /// How many copies of units hosts have.
 fn leases(store: &dyn Store) -> Result<u64, StoreError> {
-    let (mut leases, mut after) = (0, None);
-    loop {
-        let hosts = store.hosts(after, PAGE_MAX)?;
-        let Some(last) = hosts.last() else { return Ok(leases) };
-        after = Some(last.id);
-        leases += hosts.iter().map(|host| host.leases.len() as u64).sum::<u64>();
-    }
+    Ok(super::jobs::leased(store)?.into_values().map(u64::from).sum())
 }

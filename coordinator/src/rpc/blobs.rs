@@ -8,12 +8,14 @@ use std::time::Duration;
 use bytes::Bytes;
 use futures_util::stream::{self, Stream};
 use manyhands_core::base::digest::Digest;
+use manyhands_net::link;
 use manyhands_proto::convert;
 use manyhands_proto::v1;
 use tonic::{Request, Response, Status, Streaming};
 
+use super::uploads::Upload;
 use super::{RpcResult, Shared, status};
-use crate::blobs::{BlobError, BlobReader, Blobs, Incoming, Permit};
+use crate::blobs::{BlobError, BlobReader, Blobs, Permit};
 
 /// Digests in one question.
 const MISSING_MAX: usize = 10_000;
@@ -49,31 +51,24 @@ impl v1::blobs_server::Blobs for BlobService {
     }
 
     async fn put(&self, request: Request<Streaming<v1::PutChunk>>) -> RpcResult<v1::PutReply> {
-        self.0.callers.member(&request).await?;
+        let key = self.0.callers.member(&request).await?;
+        let from = link::peer(&request)?.addr.ip();
         let mut chunks =
             Chunks { stream: request.into_inner(), patience: self.0.config.limits.request_time };
         let Some(v1::PutChunk { head: Some(head), data }) = chunks.next().await? else {
             return Err(Status::invalid_argument("head: is missing in the first chunk"));
         };
         let digest = convert::digest("head.digest", &head.digest).map_err(status::wire)?;
-        let blobs = self.0.blobs.clone();
-        let begin = move || blobs.begin(digest, head.size_bytes);
-        let mut incoming = off_runtime(begin).await.map_err(|status| match status.code() {
-            tonic::Code::InvalidArgument => Status::invalid_argument(format!(
-                "{} (`blobs.size_max` in the coordinator's settings)",
-                status.message()
-            )),
-            _ => status,
-        })?;
+        let mut upload =
+            Upload::begin(&self.0, (key, from, false), digest, head.size_bytes).await?;
         let mut gathered = vec![data];
         while let Some(chunk) = chunks.next().await? {
             gathered.push(chunk.data);
             if gathered.iter().map(Bytes::len).sum::<usize>() >= WRITE_BYTES {
-                incoming = write(incoming, std::mem::take(&mut gathered)).await?;
+                upload = upload.write(std::mem::take(&mut gathered)).await?;
             }
         }
-        let incoming = write(incoming, gathered).await?;
-        finish(&self.0.blobs, incoming).await?;
+        upload.write(gathered).await?.finish(&self.0).await?;
         Ok(Response::new(v1::PutReply {}))
     }
 
@@ -94,14 +89,6 @@ async fn piece(mut reader: BlobReader) -> Result<Option<(v1::GetChunk, BlobReade
     let next = move || Ok((reader.next_piece(CHUNK_BYTES_MAX)?, reader));
     let (piece, reader) = off_runtime(next).await?;
     Ok(piece.map(|data| (v1::GetChunk { data: data.into() }, reader)))
-}
-
-async fn write(mut incoming: Incoming, chunks: Vec<Bytes>) -> Result<Incoming, Status> {
-    off_runtime(move || {
-        chunks.iter().try_for_each(|chunk| incoming.write(chunk))?;
-        Ok(incoming)
-    })
-    .await
 }
 
 /// A caller's chunks, each of which must come within bounded time.
@@ -150,11 +137,6 @@ pub(crate) async fn reading<T: Send + 'static>(
 ) -> Result<T, Status> {
     let own = blobs.clone();
     transferring(blobs.read_permit(digest).await, move || read(&own)).await
-}
-
-/// Verifies and stores a blob that has arrived.
-pub(super) async fn finish(blobs: &Blobs, incoming: Incoming) -> Result<(), Status> {
-    transferring(blobs.write_permit(incoming.size_bytes()).await, || incoming.finish()).await
 }
 
 /// Those of `digests` that are not held.

@@ -27,6 +27,7 @@ use manyhands_proto::identity::PublicKey;
 use manyhands_proto::v1;
 pub(crate) use submit::{UNSIGNED, submit_for};
 use tonic::{Request, Response, Status};
+pub(super) use view::leased;
 
 use super::admin::page;
 use super::callers::engine_key;
@@ -77,14 +78,27 @@ impl v1::jobs_server::Jobs for Jobs {
 
     async fn submit(&self, request: Request<v1::SubmitRequest>) -> RpcResult<v1::SubmitReply> {
         let key = self.0.callers.member(&request).await?;
-        submit::submit(&self.0, key, request.into_inner(), None).await.map(Response::new)
+        let options = submit::Options { source: None, allows_browsers: true };
+        submit::submit(&self.0, key, request.into_inner(), options).await.map(Response::new)
     }
 
     async fn extend(&self, request: Request<v1::ExtendRequest>) -> RpcResult<v1::SubmitReply> {
         let key = self.0.callers.member(&request).await?;
         let v1::ExtendRequest { submit, source } = request.into_inner();
         let request = submit.ok_or_else(|| Status::invalid_argument("submit: is missing"))?;
-        submit::submit(&self.0, key, request, Some(JobId(source))).await.map(Response::new)
+        let options = submit::Options { source: Some(JobId(source)), allows_browsers: true };
+        submit::submit(&self.0, key, request, options).await.map(Response::new)
+    }
+
+    async fn submit_without_browsers(
+        &self,
+        request: Request<v1::SubmitWithoutBrowsersRequest>,
+    ) -> RpcResult<v1::SubmitReply> {
+        let key = self.0.callers.member(&request).await?;
+        let v1::SubmitWithoutBrowsersRequest { submit, source } = request.into_inner();
+        let request = submit.ok_or_else(|| Status::invalid_argument("submit: is missing"))?;
+        let options = submit::Options { source: source.map(JobId), allows_browsers: false };
+        submit::submit(&self.0, key, request, options).await.map(Response::new)
     }
 
     async fn define_workflow(
@@ -210,7 +224,7 @@ impl v1::jobs_server::Jobs for Jobs {
     async fn why(&self, request: Request<v1::WhyRequest>) -> RpcResult<v1::WhyReply> {
         self.0.callers.member(&request).await?;
         let subject = Subject::try_from(request.into_inner()).map_err(status::wire)?;
-        match self.0.query(Query::Why(subject)).await? {
+        match view::explain(&self.0, subject).await? {
             Answer::Why(mut sentence) => {
                 let mut warnings = Vec::new();
                 match subject {

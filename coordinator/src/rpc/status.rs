@@ -105,7 +105,9 @@ pub(super) fn blob(error: BlobError) -> Status {
         }
         BlobError::NotHeld(_) => Code::NotFound,
         BlobError::Range { .. } => Code::OutOfRange,
-        BlobError::Full | BlobError::Bucket(_) | BlobError::NotOwner(_) => Code::Unavailable,
+        BlobError::Full | BlobError::Reserve | BlobError::NotOwner(_) => Code::Unavailable,
+        // The cause names the server. It is in the log.
+        BlobError::Bucket(_) => return Status::unavailable("the grid's bucket is unavailable"),
         BlobError::Pieces(_) | BlobError::Damaged(_) => Code::DataLoss,
         BlobError::Io(source) | BlobError::Unreadable(_, source) => {
             tracing::error!(%source, "the blob store failed");

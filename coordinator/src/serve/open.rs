@@ -93,6 +93,7 @@ pub(super) async fn open(config: Config) -> Result<Coordinator, RunError> {
     let Local { hub, metrics, is_paused, draining } = local;
     let shared = Arc::new(Shared {
         sessions: SessionStore::new(site.as_ref().map(Site::address), database.url()),
+        uploads: crate::rpc::UploadBudgets::new(config.uploads.daily),
         config,
         identity,
         engine,

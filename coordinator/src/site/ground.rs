@@ -44,6 +44,8 @@ pub struct UploadedJob {
     pub doubts: Vec<String>,
     /// If it is a workflow: all its stages in the order of submission, the last being `manifest`.
     pub stages: Vec<UploadedStage>,
+    /// The manifests whose jobs no browser tab may compute.
+    pub without_browsers: Vec<Digest>,
 }
 
 /// One stage of an uploaded workflow.

@@ -16,5 +16,7 @@ mod scientists;
 mod sharing;
 mod signed_in;
 mod site;
+mod strangers;
+mod tab;
 mod visitor;
 mod worker;

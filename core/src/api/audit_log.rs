@@ -64,6 +64,7 @@ pub fn describe(command: &Command) -> (String, Option<Key>) {
         | Command::Come(_)
         | Command::Go(_)
         | Command::Foresee(_)
+        | Command::Roster
         | Command::MarkExpiry(..)
         | Command::Repair(_)
         | Command::Request(_)

@@ -86,6 +86,8 @@ pub enum Command {
     Pause(bool),
     /// Any of those that are for whoever runs the grid, in somebody's name: it is written down.
     Administer(Box<Administer>),
+    /// Lists the hosts that jobs can count on. Nothing is changed.
+    Roster,
 }
 
 /// A change of a job's [`Expiry`](crate::job::Expiry).

@@ -85,6 +85,17 @@ pub enum Reply {
     Appointed,
     /// To `Revoke`.
     Revoked,
+    /// To `Roster`.
+    Roster(Roster),
+}
+
+/// The hosts that jobs can count on.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Roster {
+    /// All that are connected.
+    pub connected: Vec<HostId>,
+    /// The absent workers that are likeliest to return.
+    pub absent: Vec<HostId>,
 }
 
 /// What a host got.
@@ -98,6 +109,8 @@ pub struct Leased {
     pub idle: Option<Idle>,
     /// Whether the host has all that it is to have for now, and is told when it may ask for more.
     pub is_served: bool,
+    /// Whether all its slots have work. It is told when one is free.
+    pub is_busy: bool,
 }
 
 /// What a host got of what it had chosen itself.

@@ -43,6 +43,7 @@ pub struct Manifest {
     units_total: u32,
     seed: Option<seed::Seed>,
     dependencies: Dependencies,
+    allows_browsers: bool,
 }
 
 impl Manifest {
@@ -65,6 +66,7 @@ impl Manifest {
             units_total,
             seed: None,
             dependencies: Dependencies::default(),
+            allows_browsers: true,
         })
     }
 
@@ -114,6 +116,19 @@ impl Manifest {
             return Err(ManifestError::Profile { profile, need: "a seed", needed });
         }
         Ok(Self { seed: seed.map(|seed| seed::Seed::new(seed, &self.draft.axes)), ..self })
+    }
+
+    /// Sets whether browser tabs may compute the job. Only the coordinator needs to know, so this
+    /// is submitted beside the encoding: the digest stays, and released workers can read it.
+    #[must_use]
+    pub fn with_browsers(self, allows_browsers: bool) -> Self {
+        Self { allows_browsers, ..self }
+    }
+
+    /// See [`with_browsers`](Self::with_browsers).
+    #[must_use]
+    pub fn allows_browsers(&self) -> bool {
+        self.allows_browsers
     }
 
     /// The job's seed, if it has one.

@@ -1,12 +1,13 @@
 //! One sentence on why something does not move.
 
+use super::candidates::Candidates;
 use super::listed::job;
 use super::{Disputes, disputed, has_unstarted, workflow};
 use crate::api::refusal::Refusal;
-use crate::api::reply::Idle;
+use crate::api::reply::{Idle, Roster};
 use crate::base::id::{HostId, JobId, UnitId};
-use crate::base::limits::{JOBS_OPEN_MAX, LEASES_PER_HOST_MAX, PAGE_MAX};
-use crate::base::plural::{counted, hosts, units};
+use crate::base::limits::{JOBS_OPEN_MAX, LEASES_PER_HOST_MAX};
+use crate::base::plural::{counted, units};
 use crate::base::time::{Span, Timestamp};
 use crate::host::errors::one_line;
 use crate::host::{Decided, Host};
@@ -37,13 +38,18 @@ pub enum Subject {
 /// What was found, or why there is nothing to be found.
 type Found<T> = Result<Result<T, Refusal>, StoreError>;
 
-pub(super) fn explain(store: &dyn Store, subject: Subject, now: Timestamp) -> Found<String> {
+pub(super) fn explain(
+    store: &dyn Store,
+    subject: Subject,
+    roster: Option<&Roster>,
+    now: Timestamp,
+) -> Found<String> {
     match subject {
         Subject::Job(id) => match job(store, id)? {
             Ok(job) => Ok(Ok(explain_job(&job) + &disputes(store, id)?)),
             Err(refusal) => Ok(Err(refusal)),
         },
-        Subject::Unit(id) => explain_unit(store, id, now),
+        Subject::Unit(id) => explain_unit(store, roster, id, now),
         Subject::Host(id) => match store.host(id)? {
             Some(host) => {
                 let found = disputed::of_host(store, &host)?;
@@ -99,7 +105,12 @@ fn explain_job(job: &Job) -> String {
     }
 }
 
-fn explain_unit(store: &dyn Store, id: UnitId, now: Timestamp) -> Found<String> {
+fn explain_unit(
+    store: &dyn Store,
+    roster: Option<&Roster>,
+    id: UnitId,
+    now: Timestamp,
+) -> Found<String> {
     let job = match job(store, id.job)? {
         Ok(job) => job,
         Err(refusal) => return Ok(Err(refusal)),
@@ -122,23 +133,28 @@ fn explain_unit(store: &dyn Store, id: UnitId, now: Timestamp) -> Found<String> 
         return Ok(Ok(format!("unit {id} waits for its job; {wait}")));
     }
     Ok(Ok(match unit {
-        None => explain_fresh(store, &job, id)?,
+        None => explain_fresh(store, roster, &job, id)?,
         Some(unit) => {
             let dispute = store.dispute(id)?;
             let found = dispute.as_ref().map(disputed::found).unwrap_or_default();
             match dispute.and_then(|dispute| dispute.under_way) {
                 Some(under_way) => disputed::under_way(id, &under_way) + &found,
-                None => explain_begun(store, &job, &unit, now)? + &chosen(&unit) + &found,
+                None => explain_begun(store, roster, &job, &unit, now)? + &chosen(&unit) + &found,
             }
         }
     }))
 }
 
-fn explain_fresh(store: &dyn Store, job: &Job, id: UnitId) -> Result<String, StoreError> {
+fn explain_fresh(
+    store: &dyn Store,
+    roster: Option<&Roster>,
+    job: &Job,
+    id: UnitId,
+) -> Result<String, StoreError> {
     let Some(next) = job.fresh_next() else {
         return Ok(format!("unit {id} was cancelled before any host had it"));
     };
-    let hosts = Candidates::count(store, job, None)?;
+    let hosts = Candidates::count(store, roster, job, None)?;
     // Where the order is secret, how many come before is secret, too.
     // Where units go to hosts for their files, none is behind another.
     let place = match (job.order, job.file_axis) {
@@ -152,14 +168,15 @@ fn explain_fresh(store: &dyn Store, job: &Job, id: UnitId) -> Result<String, Sto
 
 fn explain_begun(
     store: &dyn Store,
+    roster: Option<&Roster>,
     job: &Job,
     unit: &WorkUnit,
     now: Timestamp,
 ) -> Result<String, StoreError> {
     let id = unit.id;
     Ok(match &unit.state {
-        UnitState::Blocked | UnitState::Released => explain_fresh(store, job, id)?,
-        UnitState::Open => explain_open(store, job, unit, now)?,
+        UnitState::Blocked | UnitState::Released => explain_fresh(store, roster, job, id)?,
+        UnitState::Open => explain_open(store, roster, job, unit, now)?,
         UnitState::Validated { canonical } | UnitState::Done { canonical } => {
             let canonical = unit.replica_id(*canonical);
             match job.policy.confidence {
@@ -176,6 +193,7 @@ fn explain_begun(
 
 fn explain_open(
     store: &dyn Store,
+    roster: Option<&Roster>,
     job: &Job,
     unit: &WorkUnit,
     now: Timestamp,
@@ -209,7 +227,7 @@ fn explain_open(
             format!("unit {id} pauses for {} after {after}", at.since(now))
         }
         Some(_) => {
-            let hosts = Candidates::count(store, job, Some(unit))?;
+            let hosts = Candidates::count(store, roster, job, Some(unit))?;
             let errors =
                 unit.copies().filter_map(|it| Some((it.leased_at, it.host, it.host_error()?)));
             let error = errors.max().map_or_else(String::new, |(_, host, message)| {
@@ -238,71 +256,6 @@ fn loss(replica: &Replica) -> Option<&str> {
         | ReplicaState::Success { .. }
         | ReplicaState::AppError { .. }
         | ReplicaState::Returned => None,
-    }
-}
-
-/// Hosts by whether they may have a unit; of a large grid, only those that enrolled first.
-#[derive(Default)]
-struct Candidates {
-    willing: usize,
-    unfit: usize,
-    involved: usize,
-    /// Of other volunteers, but in the address block of a host that had the unit.
-    next_door: usize,
-    suspended: usize,
-    revoked: usize,
-    forgotten: usize,
-}
-
-impl Candidates {
-    fn count(store: &dyn Store, job: &Job, unit: Option<&WorkUnit>) -> Result<Self, StoreError> {
-        let mut all = Self::default();
-        for host in store.hosts(None, PAGE_MAX)? {
-            let is_known = unit.is_some_and(|unit| unit.eligibility(&host) == Eligibility::Barred);
-            let raised = unit.map(WorkUnit::raised_limits).unwrap_or_default();
-            let is_next_door = is_known && unit.is_some_and(|unit| !has_volunteer(unit, &host));
-            let fits = host.fits(job);
-            let group = match fits.and_then(|()| raised.fits(&host.capabilities)) {
-                _ if host.is_forgotten() => &mut all.forgotten,
-                _ if host.is_suspended() => &mut all.suspended,
-                _ if !host.is_active() => &mut all.revoked,
-                Err(_) => &mut all.unfit,
-                Ok(()) if is_next_door => &mut all.next_door,
-                Ok(()) if is_known => &mut all.involved,
-                Ok(()) => &mut all.willing,
-            };
-            *group += 1;
-        }
-        Ok(all)
-    }
-}
-
-/// Whether the host's volunteer had the unit, from wherever.
-fn has_volunteer(unit: &WorkUnit, host: &Host) -> bool {
-    unit.copies().any(|replica| replica.volunteer == host.volunteer)
-}
-
-impl std::fmt::Display for Candidates {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        let Self { willing, unfit, involved, next_door, suspended, revoked, forgotten } = self;
-        if *willing > 0 {
-            let hosts = hosts(*willing);
-            return write!(f, "{hosts} may have it, and will when asking next");
-        }
-        let groups = [
-            (unfit, "cannot run it"),
-            (involved, "of volunteers who had it"),
-            (next_door, "in the public address block of one who had it (see `own_networks`)"),
-            (suspended, "suspended"),
-            (revoked, "revoked by the operator"),
-            (forgotten, "forgotten"),
-        ];
-        let groups = groups.iter().filter(|(count, _)| **count > 0);
-        let groups: Vec<String> = groups.map(|(count, what)| format!("{count} {what}")).collect();
-        match groups.as_slice() {
-            [] => write!(f, "no host has joined"),
-            groups => write!(f, "no host may have it: {}", groups.join(", ")),
-        }
     }
 }
 

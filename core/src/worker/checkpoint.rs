@@ -10,7 +10,7 @@ const UPLOAD_SHARE: u64 = 10;
 
 /// The upload speed that is assumed, in bytes per millisecond: about one megabyte a second, which
 /// most lines reach.
-const BYTES_PER_MS: u64 = 1_000;
+pub(crate) const BYTES_PER_MS: u64 = 1_000;
 
 /// How often a step program is saved on the host's disk.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

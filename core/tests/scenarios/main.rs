@@ -11,6 +11,7 @@ mod chains;
 mod confidence;
 mod credit;
 mod deleting;
+mod departed;
 mod disputes;
 mod engines;
 mod equivocation;

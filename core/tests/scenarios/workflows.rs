@@ -14,6 +14,7 @@ use manyhands_core::base::limits::UPDATE_READS;
 use manyhands_core::base::time::Span;
 use manyhands_core::job::JobState;
 use manyhands_core::job::manifest::dependency::AxisMatch;
+use manyhands_core::job::policy::Policy;
 use manyhands_core::job::retention::{Action, Retention};
 use manyhands_core::query::Subject;
 use manyhands_core::store::Store as _;
@@ -23,7 +24,7 @@ use rand_chacha::ChaCha8Rng;
 use rand_core::{Rng as _, SeedableRng as _};
 
 use self::study::{RUN, START, SUM, Study, axis, reading, submit};
-use crate::grid::{SCIENTIST, app_error, quorum_of, success};
+use crate::grid::{Grid, SCIENTIST, app_error, confident, quorum_of, success};
 
 fn honestly(_: UnitId) -> Option<Outcome> {
     None
@@ -55,6 +56,37 @@ fn discard(study: &mut Study) {
     for job in [START, RUN, SUM] {
         study.grid.tell(Command::Discard(job));
     }
+}
+
+#[test]
+fn stage_is_closed_to_browsers_if_a_stage_that_it_reads_is() {
+    let stages = |first: Policy, allows_browsers| {
+        let Command::Submit(mut start) = submit("start", Vec::new(), Vec::new(), first) else {
+            panic!()
+        };
+        start.manifest = start.manifest.with_browsers(allows_browsers);
+        let next = |name, source| {
+            submit(name, Vec::new(), vec![reading(source, Vec::new(), false)], quorum_of(2))
+        };
+        [Command::Submit(start), next("run", "start"), next("sum", "run")]
+    };
+    let open = |grid: &mut Grid, stages: [Command; 3]| {
+        for stage in stages {
+            assert!(matches!(grid.tell(stage), Reply::Submitted { .. }));
+        }
+        [START, RUN, SUM].map(|job| grid.job_row(job).admits_browser(true))
+    };
+    for (first, allows_browsers) in
+        [(quorum_of(2), false), (quorum_of(1), true), (confident(), true)]
+    {
+        let mut grid = Grid::new();
+        let _volunteers = [grid.host(), grid.host()];
+        assert_eq!(open(&mut grid, stages(first, allows_browsers)), [false; 3]);
+    }
+    let mut grid = Grid::new();
+    assert_eq!(open(&mut grid, stages(quorum_of(2), true)), [true; 3]);
+    assert_eq!(open(&mut grid, stages(quorum_of(2), false)), [false; 3], "submitted again");
+    assert_eq!(open(&mut grid, stages(quorum_of(2), true)), [false; 3], "it is never reopened");
 }
 
 #[test]

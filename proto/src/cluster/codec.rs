@@ -202,10 +202,11 @@ impl Wire for Manifest {
     /// A manifest that was decoded can be encoded. Otherwise the other side would refuse it.
     fn put(&self, out: &mut Vec<u8>) {
         put_slice(&encode_manifest(self).map(|(bytes, _)| bytes).unwrap_or_default(), out);
+        self.allows_browsers().put(out);
     }
 
     fn take(input: &mut Input<'_>) -> Result<Self, Malformed> {
-        decode_manifest(input.slice()?).or(Err(Malformed))
+        Ok(decode_manifest(input.slice()?).or(Err(Malformed))?.with_browsers(Wire::take(input)?))
     }
 }
 

@@ -13,7 +13,7 @@ use manyhands_core::api::command::{
 use manyhands_core::api::effect::Effect;
 use manyhands_core::api::refusal::Refusal;
 use manyhands_core::api::reply::{
-    Assimilated, Claimed, Idle, LeaseGrant, Leased, Renewed, Reply, Reported,
+    Assimilated, Claimed, Idle, LeaseGrant, Leased, Renewed, Reply, Reported, Roster,
 };
 use manyhands_core::base::address_block::AddressBlock;
 use manyhands_core::base::digest::Digest;
@@ -120,7 +120,8 @@ layouts! {
         Administer { by, command }
         Extend { submit, source }
         Adjust { job, by, is_held, priority, deadline_ms }
-        Leased { leases, manifests, idle, is_served }
+        Leased { leases, manifests, idle, is_served, is_busy }
+        Roster { connected, absent }
         Claimed { leased, taken }
         LeaseGrant { replica, deadline_at, hard_deadline_at, resume_from, replay, raised, inputs }
         Invite { token, role, uses_left, expires_at }
@@ -146,7 +147,7 @@ layouts! {
             Invite(a), Enrol(a), Admit(a), Submit(a), Extend(a), CopyResults(a), DefineWorkflow(a),
             Discard(a), Adjust(a), Come(a), Go(a), Foresee(a), Request(a), Claim(a), Renew(a),
             Report(a), Expire, Assimilate(a), Cancel(a), Retry(a), Delete(a), MarkExpiry(a, b),
-            Repair(a), Pardon(a), Forget(a), Allot(a), Appoint(a), Revoke(a), Pause(a),
+            Repair(a), Pardon(a), Forget(a), Allot(a), Appoint(a), Revoke(a), Pause(a), Roster,
             Administer(a),
         }
         ExpiryMark { Fetched(a), Announced(a), }
@@ -160,6 +161,7 @@ layouts! {
             Noted, WorkflowDefined(a), Foreseen(a), Leased(a), Claimed(a), Renewed(a), Reported(a),
             Expired { leases }, Assimilated(a), Cancelling { is_new }, Retrying { units }, Adjusted,
             Copied, Deleted, Pardoned, Forgotten { host, is_new }, Allotted(a), Appointed, Revoked,
+            Roster(a),
         }
         Idle {
             LeasesFull { held }, Served, Paused, NoJobs, Held, NothingFits(a), OnProbation, TooLong,

@@ -1,92 +1,16 @@
-//! Work that appears is offered to hosts that wait for it, the longest waiting first, as the
-//! coordinator does it: each is asked at most once for one offer. A host for which the engine could not
-//! look at everything looks again: nobody will call for work that is there already.
-
-use std::collections::BTreeMap;
-use std::num::NonZeroU64;
+//! Offers work to waiting hosts, through the queue that the coordinator uses.
 
 use manyhands_core::api::command::{Command, Request};
-use manyhands_core::api::poll_backoff::{self, PollBackoff};
+use manyhands_core::api::offers::Miss;
 use manyhands_core::api::refusal::Refusal;
 use manyhands_core::api::reply::{Leased, Reply};
 use manyhands_core::base::id::HostId;
-use manyhands_core::base::time::Timestamp;
+use manyhands_core::base::time::{Span, Timestamp};
 use manyhands_core::host::availability::AvailabilityForecast;
 use manyhands_core::worker::protocol::{Grant, Inbound, JobDescription};
 
 use super::{Coordinator, Fault, Outgoing, confused};
 use crate::message::Ending;
-
-/// Hosts for which the engine could not look at everything, by their places. They are few.
-#[derive(Debug, Default)]
-pub struct Looks(BTreeMap<u32, Look>);
-
-#[derive(Clone, Copy, Debug, Default)]
-struct Look {
-    looking: PollBackoff,
-    /// When it looks again.
-    at: Option<Timestamp>,
-}
-
-impl Looks {
-    /// The host got something, or is gone.
-    pub(super) fn forget(&mut self, place: u32) {
-        self.0.remove(&place);
-    }
-
-    /// The host asks now, whatever it had planned.
-    fn ask(&mut self, place: u32) {
-        if let Some(look) = self.0.get_mut(&place) {
-            look.at = None;
-        }
-    }
-
-    /// Whether the host is to look now.
-    fn is_due(&self, place: u32, now: Timestamp) -> bool {
-        self.0.get(&place).is_some_and(|look| look.at == Some(now))
-    }
-
-    /// The host looked in vain and not everywhere. When it is to look again: at once the first time.
-    fn missed(&mut self, place: u32, now: Timestamp) -> Option<Timestamp> {
-        let look = self.0.entry(place).or_default();
-        look.at = look.looking.missed().map(|wait| now.plus(wait));
-        look.at
-    }
-}
-
-/// Hosts that wait for work, in the order in which they began to wait.
-#[derive(Debug)]
-pub struct Line {
-    waiting: BTreeMap<NonZeroU64, u32>,
-    next_ticket: NonZeroU64,
-}
-
-impl Default for Line {
-    fn default() -> Self {
-        Self { waiting: BTreeMap::new(), next_ticket: NonZeroU64::MIN }
-    }
-}
-
-impl Line {
-    /// Puts the host at `place` at the end; the ticket takes it out again.
-    fn join(&mut self, place: u32) -> NonZeroU64 {
-        let ticket = self.next_ticket;
-        self.next_ticket = ticket.saturating_add(1);
-        self.waiting.insert(ticket, place);
-        ticket
-    }
-
-    /// Takes a host out.
-    pub(super) fn leave(&mut self, ticket: NonZeroU64) {
-        self.waiting.remove(&ticket);
-    }
-
-    /// The host that waits longest, if it began to wait before `before`.
-    fn next(&mut self, before: NonZeroU64) -> Option<u32> {
-        let first = self.waiting.first_entry()?;
-        (*first.key() < before).then(|| first.remove())
-    }
-}
 
 impl Coordinator {
     /// It is a host's turn: it gets one lease more than it wanted.
@@ -113,14 +37,11 @@ impl Coordinator {
 
     /// Offers about `count` leases to those who wait now.
     pub(super) fn offer(&mut self, count: u32, now: Timestamp) -> Result<(), Fault> {
-        let before = self.line.next_ticket;
-        let mut left = count;
-        while left > 0
-            && let Some(place) = self.line.next(before)
-        {
-            self.session(place).ticket = None;
+        let mut offers = vec![self.waiting.offer(count)];
+        while let Some(offer) = offers.pop() {
+            let Some((place, part, rest)) = self.waiting.next(offer) else { continue };
             let granted = self.serve(place, now)?;
-            left = left.saturating_sub(granted);
+            offers.extend([rest.minus(granted.saturating_sub(part.share)), part.minus(granted)]);
         }
         Ok(())
     }
@@ -130,7 +51,7 @@ impl Coordinator {
     /// # Errors
     /// If the engine does what it must not.
     pub fn look(&mut self, place: u32, now: Timestamp) -> Result<(), Fault> {
-        if self.looks.is_due(place, now) {
+        if self.polls.get(&place) == Some(&now) {
             self.leave_line(place);
             self.serve(place, now)?;
         }
@@ -147,14 +68,14 @@ impl Coordinator {
                 None => false,
                 Some((host, leased)) => {
                     sum = sum.saturating_add(self.granted(place, &leased));
-                    let (has_unseen, is_served) =
-                        (poll_backoff::is_some_left(leased.idle), leased.is_served);
+                    let (miss, is_served) =
+                        (Miss::new(self.waiting.epoch(), &leased), leased.is_served);
                     if sum > before {
                         self.send_leases(host, place, leased);
                     }
                     self.session(place).want > 0
                         && !is_served
-                        && (sum > before || self.waits(place, has_unseen, now))
+                        && (sum > before || self.waits(place, miss, now))
                 }
             };
             if !asks_again {
@@ -169,7 +90,7 @@ impl Coordinator {
         let Some(host) = session.host.filter(|_| session.connection > 0 && session.want > 0) else {
             return Ok(None);
         };
-        self.looks.ask(place);
+        self.polls.remove(&place);
         let outlook = self.outlooks.get(&place).copied().unwrap_or(AvailabilityForecast::ALWAYS);
         let request = Request { host, count: session.want, block: session.block, outlook };
         let request = Command::Request(request);
@@ -204,24 +125,23 @@ impl Coordinator {
         let session = self.session(place);
         session.want = session.want.saturating_sub(granted);
         if granted > 0 {
-            self.looks.forget(place);
+            session.waiter.reset();
         }
         granted.into()
     }
 
-    /// There was nothing for a host: whether it looks again at once. Else it waits in line, and may
-    /// look again later.
-    fn waits(&mut self, place: u32, has_unseen: bool, now: Timestamp) -> bool {
-        let look_at = if has_unseen {
-            let Some(at) = self.looks.missed(place, now) else { return true };
-            Some(at)
-        } else {
-            self.looks.forget(place);
-            None
-        };
-        let ticket = self.line.join(place);
-        self.session(place).ticket = Some(ticket);
-        self.out.extend(look_at.map(|at| Outgoing::Look { place, at }));
+    /// Queues a host that got nothing, unless it is to ask again at once. Returns whether it is.
+    fn waits(&mut self, place: u32, miss: Miss, now: Timestamp) -> bool {
+        let session = &mut self.sessions[place as usize];
+        let ask_in = self.waiting.join(&mut session.waiter, place, session.want.into(), miss);
+        if ask_in == Some(Span::ZERO) {
+            self.leave_line(place);
+            return true;
+        }
+        if let Some(at) = ask_in.map(|wait| now.plus(wait)) {
+            self.polls.insert(place, at);
+            self.out.push(Outgoing::Look { place, at });
+        }
         false
     }
 }

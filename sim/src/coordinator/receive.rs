@@ -107,15 +107,13 @@ impl Coordinator {
     /// Ends a host's session, and with it its request for leases.
     fn end_session(&mut self, place: u32) -> Session {
         self.leave_line(place);
-        self.looks.forget(place);
+        self.polls.remove(&place);
         self.described.values_mut().for_each(|places| _ = places.remove(&place));
         std::mem::take(self.session(place))
     }
 
     pub(super) fn leave_line(&mut self, place: u32) {
-        if let Some(ticket) = self.session(place).ticket.take() {
-            self.line.leave(ticket);
-        }
+        self.waiting.leave(&mut self.sessions[place as usize].waiter);
     }
 
     fn greet(

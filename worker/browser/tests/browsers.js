@@ -7,7 +7,7 @@ import puppeteer from "puppeteer-core";
 
 export const BROWSERS = ["chromium", "firefox"];
 
-export function launch(name) {
+export function launch(name, more = {}) {
   const program = name === "firefox" ? "firefox-esr" : "chromium";
   const executablePath = execFileSync("which", [program], { encoding: "utf8" }).trim();
   // Chromium does not start as root with its sandbox.
@@ -15,7 +15,7 @@ export function launch(name) {
   const options = name === "firefox"
     ? { browser: "firefox" }
     : { args: [...asRoot, "--disable-background-networking"] };
-  return puppeteer.launch({ executablePath, protocolTimeout: 1_800_000, ...options });
+  return puppeteer.launch({ executablePath, protocolTimeout: 1_800_000, ...options, ...more });
 }
 
 /** Returns `{ name, native, nativeMs, topic, text, isEqual, ms }` for each case in `folder`. */

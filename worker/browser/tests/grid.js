@@ -2,9 +2,10 @@
 
 import { execFile, spawn } from "node:child_process";
 import { once } from "node:events";
-import { cpSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { createServer } from "node:net";
+import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { connect, createServer } from "node:net";
 import { tmpdir } from "node:os";
+import { setTimeout } from "node:timers/promises";
 import { promisify } from "node:util";
 
 const { MANYHANDS, REPOSITORY } = process.env;
@@ -15,6 +16,11 @@ async function freePort() {
   const { port } = server.address();
   await once(server.close(), "close");
   return port;
+}
+
+async function isListening(port) {
+  const socket = connect(port, "127.0.0.1");
+  return once(socket, "connect").then(() => Boolean(socket.destroy()), () => false);
 }
 
 /** Starts `manyhands`, and waits for its first line. */
@@ -55,6 +61,32 @@ export class Grid {
     this.coordinator = await start("coordinator", "--listen", this.listen, ...settings);
   }
 
+  /** Moves the site behind nginx with the shipped configuration, and a self-signed certificate. */
+  async addNginx() {
+    const [inner, port] = [new URL(this.site).host, await freePort()];
+    this.site = `https://127.0.0.1:${port}`;
+    const settings = readFileSync(`${this.folder}/grid.toml`);
+    this.write("grid.toml", `${settings}\naddress = "${this.site}"`);
+    await this.restart();
+    const request = "req -x509 -newkey rsa:2048 -nodes -subj /CN=127.0.0.1";
+    const files = "-keyout privkey.pem -out fullchain.pem";
+    await promisify(execFile)("openssl", `${request} ${files}`.split(" "), { cwd: this.folder });
+    const shipped = readFileSync(`${REPOSITORY}/deploy/nginx.conf`, "utf8")
+      .replace("listen 443", `listen 127.0.0.1:${port}`)
+      .replaceAll("127.0.0.1:8080", inner)
+      .replaceAll("/etc/ssl/grid.example.org", this.folder);
+    const kinds = ["client_body", "proxy", "fastcgi", "uwsgi", "scgi"];
+    const config = this.write("nginx.conf", `daemon off; master_process off; pid nginx.pid;
+      events {} http { access_log off; ${kinds.map((it) => `${it}_temp_path ${it};`).join("")}
+      ${shipped} }`);
+    const options = { stdio: "inherit" };
+    this.nginx = spawn("nginx", ["-p", this.folder, "-e", "stderr", "-c", config], options);
+    while (!(await isListening(port))) {
+      if (this.nginx.exitCode !== null) throw new Error("nginx has exited");
+      await setTimeout(20);
+    }
+  }
+
   async addWorker() {
     const config = this.write("worker.toml", `invite = "${await this.invite("worker")}"
       data_dir = "${this.folder}/worker"\nslots = 1\nslot_memory = "1 GiB"\nalways = true
@@ -93,6 +125,7 @@ export class Grid {
   }
 
   async stop() {
+    await stop(this.nginx, "SIGTERM");
     await stop(this.worker, "SIGTERM");
     await this.stopCoordinator();
     rmSync(this.folder, { recursive: true });

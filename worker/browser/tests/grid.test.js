@@ -121,6 +121,26 @@ test("a unit survives a closed tab, a pause and a coordinator's crash", LONG, as
   await holds(page, () => document.querySelector("#verified").textContent === "1");
 });
 
+test("a tab computes a workflow through nginx, and no job that is closed to it", async (t) => {
+  const grid = await Grid.start();
+  const browser = await launch("chromium", { acceptInsecureCerts: true });
+  t.after(() => browser.close().finally(() => grid.stop()));
+  await grid.addNginx();
+  await grid.addWorker();
+  await grid.run("c++", "-O1", grid.write("a.cc", THROWER), "-o", `${grid.folder}/a.wasm`);
+  const workflow = (name, keys) => grid.submit(grid.write("a.toml", `name = "${name}"
+    module = "a.wasm"\n[[stage]]\nname = "first"\n${keys}
+    [[stage]]\nname = "second"\nstdin = { stage = "first", output = "stdout" }`));
+  await workflow("closed", "browsers = false");
+  const page = await visit(browser, grid);
+  await page.click("#start");
+  await grid.run("watch", await workflow("open", ""));
+  await holds(page, () => document.querySelector("#verified").textContent === "2");
+  assert.match(await grid.run("why", "job", "1"), /volunteers/);
+  await page.reload();
+  assert.doesNotMatch(await page.$eval("main", (it) => it.textContent), /closed\//);
+});
+
 test("it pauses on battery, and a script's click starts nothing", async (t) => {
   const [grid, browser] = await setUp(t, "chromium", "independent");
   await grid.mersenne([216091], 1);

@@ -140,6 +140,8 @@ async function start() {
   const power = /** @type {{ getBattery?(): Promise<Battery> }} */ (navigator);
   battery ??= await power.getBattery?.().catch(() => undefined);
   battery?.addEventListener("chargingchange", update);
+  // Otherwise the browser may evict the key, and the credit with it. It may ask, or refuse.
+  navigator.storage?.persist?.().catch(() => {});
   isWanted = true;
   await update();
 }
@@ -158,5 +160,6 @@ if (find("#compute").dataset.origin !== location.origin) {
     void update();
   };
   find("#controls").hidden = false;
-  showState("ready");
+  const { wasDiscarded } = /** @type {{ wasDiscarded?: boolean }} */ (document);
+  showState(wasDiscarded ? "discarded" : "ready");
 }

@@ -22,19 +22,20 @@ pub(super) fn read(path: &Path, secret: JobSecret, blobs: &Blobs) -> Result<Uplo
     let workflow =
         WorkflowFile::read_uploaded(path).and_then(describe).map_err(|error| error.to_string())?;
     let is_plain_job = workflow.is_plain_job();
-    let (mut stages, mut doubts) = (Vec::new(), Vec::new());
+    let (mut stages, mut doubts, mut without_browsers) = (Vec::new(), Vec::new(), Vec::new());
     for Stage { job, temporary, .. } in workflow.stages {
         job.blobs
             .iter()
             .try_for_each(|blob| put(blobs, blob))
             .map_err(|error| error.to_string())?;
+        without_browsers.extend((!job.manifest.allows_browsers()).then_some(job.digest));
         doubts.extend(job.doubts);
         stages.push(UploadedStage { manifest: job.digest, secret: job.secret, temporary });
     }
     let (manifest, secret) =
         stages.last().map(|it| (it.manifest, it.secret)).ok_or("the file has no job")?;
     stages.retain(|_| !is_plain_job);
-    Ok(UploadedJob { manifest, secret, doubts, stages })
+    Ok(UploadedJob { manifest, secret, doubts, stages, without_browsers })
 }
 
 fn put(blobs: &Blobs, blob: &LocalBlob) -> Result<(), Box<dyn Error>> {

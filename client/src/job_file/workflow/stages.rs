@@ -69,6 +69,7 @@ fn with_defaults(mut stage: Written, file: &Written) -> Written {
     or(&mut stage.description, &file.description);
     or(&mut stage.checkpoint, &file.checkpoint);
     or(&mut stage.profile, &file.profile);
+    or(&mut stage.browsers, &file.browsers);
     or(&mut stage.seed, &file.seed);
     or(&mut stage.memory, &file.memory);
     or(&mut stage.priority, &file.priority);

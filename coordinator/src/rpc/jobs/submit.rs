@@ -27,18 +27,26 @@ use crate::rpc::{Shared, status};
 /// signature of it.
 pub(crate) const UNSIGNED: Signature = Signature([0; 64]);
 
+/// What a submission says beside its manifest.
+#[derive(Clone, Copy)]
+pub(super) struct Options {
+    /// The job whose results it reuses.
+    pub(super) source: Option<JobId>,
+    pub(super) allows_browsers: bool,
+}
+
 /// Submits, or names the blobs that must be put before.
 pub(super) async fn submit(
     shared: &Shared,
     submitter: PublicKey,
     request: v1::SubmitRequest,
-    source: Option<JobId>,
+    options: Options,
 ) -> Result<v1::SubmitReply, Status> {
     let digest = convert::digest("manifest", &request.manifest).map_err(status::wire)?;
     let signature = convert::signature("signature", &request.signature).map_err(status::wire)?;
     let is_signed = submitter.verify(MANIFEST_SIGNATURE, digest.as_bytes(), &request.signature);
     is_signed.map_err(|error| Status::invalid_argument(format!("signature: {error}")))?;
-    take(shared, submitter, (digest, signature), &request.secret, source).await
+    take(shared, submitter, (digest, signature), &request.secret, options).await
 }
 
 /// The same for somebody who is signed in at the site.
@@ -47,9 +55,11 @@ pub(crate) async fn submit_for(
     submitter: PublicKey,
     digest: Digest,
     secret: Option<JobSecret>,
+    allows_browsers: bool,
 ) -> Result<v1::SubmitReply, Status> {
     let secret = secret.as_ref().map_or(&[][..], |it| &it.0);
-    take(shared, submitter, (digest, UNSIGNED), secret, None).await
+    take(shared, submitter, (digest, UNSIGNED), secret, Options { source: None, allows_browsers })
+        .await
 }
 
 async fn take(
@@ -57,12 +67,12 @@ async fn take(
     submitter: PublicKey,
     (digest, signature): (Digest, Signature),
     secret: &[u8],
-    source: Option<JobId>,
+    options: Options,
 ) -> Result<v1::SubmitReply, Status> {
     let Some(read) = reading(&shared.blobs, digest, move |blobs| read(blobs, digest)).await? else {
         return Ok(lacking(&[digest]));
     };
-    let manifest = read.manifest.map_err(status::wire)?;
+    let manifest = read.manifest.map_err(status::wire)?.with_browsers(options.allows_browsers);
     if !read.missing.is_empty() {
         return Ok(lacking(&read.missing));
     }
@@ -73,7 +83,7 @@ async fn take(
     }
     let submitter = engine_key(submitter);
     let submit = Submit { manifest, digest, submitter, signature, stored_bytes: read.bytes };
-    let reply = match source {
+    let reply = match options.source {
         Some(source) => reuse::extend(shared, submit, source).await?,
         None => {
             shared.engine.ask(Command::Submit(Box::new(submit))).await.map_err(status::engine)?

@@ -5,10 +5,10 @@ use std::time::Duration;
 
 use manyhands_core::api::command::Command;
 use manyhands_core::api::reply::Reply;
-use manyhands_core::base::id::{HostId, JobId};
-use manyhands_core::base::limits::PAGE_MAX;
+use manyhands_core::base::id::JobId;
+use manyhands_core::base::time::Timestamp;
 use manyhands_core::job::{Job, JobState};
-use manyhands_core::query::Disputes;
+use manyhands_core::query::{self, Answer, Disputes, Subject};
 use manyhands_core::schedule::forecast::Forecast;
 use manyhands_core::store::{Store, StoreError};
 use manyhands_proto::v1;
@@ -71,10 +71,11 @@ pub(super) async fn foreseen(shared: &Shared, job: Job, until: Instant) -> Resul
     Ok(v1::Job { left_ms, waits_for, kept_until_ms, warnings, awaits_fetch, ..job.into() })
 }
 
-/// Sentences about damaged files, and about results that will be deleted.
+/// Sentences about damaged files, and about results that wait or will be deleted.
 pub(super) fn warnings(shared: &Shared, job: &Job) -> Vec<String> {
     let expiry = shared.config.keep.warning(job, shared.config.keep_grace, clock::engine::now());
-    shared.repairs.warning(job.id, None).into_iter().chain(expiry).collect()
+    let budget = shared.uploads.warning().filter(|_| job.state == JobState::Open);
+    shared.repairs.warning(job.id, None).into_iter().chain(expiry).chain(budget).collect()
 }
 
 /// What is to be expected of a job: the engine knows who is here.
@@ -82,6 +83,24 @@ pub(super) async fn forecast(shared: &Shared, id: JobId) -> Result<Forecast, Sta
     match shared.execute(Command::Foresee(id)).await? {
         Reply::Foreseen(forecast) => Ok(forecast),
         _ => Err(status::confused()),
+    }
+}
+
+/// Why something does not move, as far as the store shows it.
+pub(super) async fn explain(shared: &Shared, subject: Subject) -> Result<Answer, Status> {
+    let roster = match subject {
+        Subject::Unit(_) => match shared.engine.ask(Command::Roster).await {
+            Ok(Reply::Roster(roster)) => Some(roster),
+            Ok(_) | Err(_) => None,
+        },
+        Subject::Job(_) | Subject::Host(_) => None,
+    };
+    let now = clock::engine::now();
+    let read =
+        shared.reader.read(move |store| query::explain(store, subject, roster.as_ref(), now));
+    match read.await.map_err(status::engine)? {
+        Answer::Refused(refusal) => Err(status::refused(&refusal)),
+        answer => Ok(answer),
     }
 }
 
@@ -96,16 +115,12 @@ pub(super) async fn disputes(shared: &Shared, job: &Job) -> Result<Option<v1::Di
 }
 
 /// Replicas under a lease now, by job.
-fn leased(store: &dyn Store) -> Result<BTreeMap<JobId, u32>, StoreError> {
-    let (mut leased, mut after) = (BTreeMap::new(), HostId(0));
-    loop {
-        let hosts = store.hosts(Some(after), PAGE_MAX)?;
-        for lease in hosts.iter().flat_map(|host| &host.leases) {
-            *leased.entry(lease.replica.unit.job).or_default() += 1;
-        }
-        match hosts.last() {
-            Some(last) if hosts.len() == PAGE_MAX => after = last.id,
-            Some(_) | None => return Ok(leased),
-        }
+pub(in crate::rpc) fn leased(store: &dyn Store) -> Result<BTreeMap<JobId, u32>, StoreError> {
+    let mut leased = BTreeMap::new();
+    // Every lease has a deadline, so this finds the holders by an index.
+    for lease in store.hosts_due(Timestamp(u64::MAX), usize::MAX)?.iter().flat_map(|it| &it.leases)
+    {
+        *leased.entry(lease.replica.unit.job).or_default() += 1;
     }
+    Ok(leased)
 }

@@ -28,6 +28,9 @@ const SIGN_OF_LIFE: Duration = Duration::from_secs(5);
 /// How long an older stream of the same host may take to let go.
 const LET_GO: Duration = Duration::from_secs(5);
 
+/// By what factor the connected hosts are expected to grow, at most.
+const GROWTH_MAX: u64 = 10;
+
 /// Registers an enrolled host with the hub, and tells the engine what it offers now. The row that is
 /// returned holds every lease that an older stream ever got.
 pub(super) async fn register(
@@ -88,7 +91,8 @@ pub(super) async fn welcome(
     let limits = &session.shared.config.limits;
     let heartbeat = session.shared.config.heartbeat.as_millis();
     let heartbeat = Span(u64::try_from(heartbeat).unwrap_or(u64::MAX));
-    // Those who are not connected now may be when this coordinator goes away, most of all after a start.
+    // More may connect before this coordinator goes away, but most stored hosts may have left.
+    let expected = session.shared.hub.connected() as u64 * GROWTH_MAX;
     let last =
         session.shared.reader.read(|store| store.last_ids()).await.map_err(status::engine)?;
     let welcome = v1::Welcome {
@@ -96,7 +100,7 @@ pub(super) async fn welcome(
         heartbeat_ms: heartbeat.0,
         inline_bytes_max: limits.inline_bytes_max,
         batch_max: limits.batch_max,
-        return_ms: return_within(last.host, heartbeat).0,
+        return_ms: return_within(last.host.min(expected), heartbeat).0,
         has_swarm: session.shared.origin.is_some(),
         coordinators: session.shared.coordinators().map(Into::into),
         takes_back: true,

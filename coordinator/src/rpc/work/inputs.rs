@@ -12,7 +12,7 @@ use tonic::Status;
 use crate::rpc::{Shared, status};
 
 /// Inputs in one message, of leases or of a page.
-const MESSAGE_BYTES: usize = 2 << 20;
+pub(super) const MESSAGE_BYTES: usize = 2 << 20;
 
 /// Inputs that come with one lease. Workers write leases to their spool.
 const LEASE_BYTES: usize = 64 << 10;

@@ -11,7 +11,7 @@ use std::time::Duration;
 use futures_util::stream::{BoxStream, FuturesOrdered};
 use futures_util::{StreamExt as _, TryStreamExt as _};
 use manyhands_core::api::command::{Command, Renewal, Request};
-use manyhands_core::api::poll_backoff;
+use manyhands_core::api::offers::{Miss, Offer};
 use manyhands_core::api::refusal::Refusal;
 use manyhands_core::api::reply::{Reply, Reported};
 use manyhands_core::base::address_block::AddressBlock;
@@ -31,7 +31,7 @@ use super::reports::{Batch, Credit};
 use super::wishes::Wishes;
 use super::{claims, hello, reports};
 use crate::engine::{EngineError, Pending};
-use crate::hub::{HostConnection, Offer};
+use crate::hub::HostConnection;
 use crate::notices::Notice;
 use crate::rpc::{Shared, status};
 
@@ -261,8 +261,7 @@ impl Session {
         match (asked, reply) {
             (Asked::Work { epoch }, Some(Reply::Leased(leased))) => {
                 let granted = u32::try_from(leased.leases.len()).unwrap_or(u32::MAX);
-                let (has_unseen, is_served) =
-                    (poll_backoff::is_some_left(leased.idle), leased.is_served);
+                let (miss, is_served) = (Miss::new(epoch, &leased), leased.is_served);
                 self.wishes.granted(&self.connection, granted);
                 self.send_leases(leased).await?;
                 if self.wishes.is_outdated() || (granted > 0 && !is_served) {
@@ -271,7 +270,7 @@ impl Session {
                     // It is called when it may have more.
                     Ok(())
                 } else {
-                    self.wait(epoch, has_unseen).await
+                    self.wait(miss).await
                 }
             }
             (Asked::Turn, Some(Reply::Leased(leased))) => {
@@ -346,13 +345,9 @@ impl Session {
         self.hand_in(request, Asked::Work { epoch }).await
     }
 
-    /// There was no work at `epoch`: waits in line, or asks again if there is some since, or may be.
-    async fn wait(&mut self, epoch: u64, has_unseen: bool) -> Result<(), Status> {
-        if self.wishes.wait(&self.connection, epoch, has_unseen) {
-            self.ask().await
-        } else {
-            Ok(())
-        }
+    /// There was no work: waits in the queue, or asks again if there may be some by now.
+    async fn wait(&mut self, miss: Miss) -> Result<(), Status> {
+        if self.wishes.wait(&self.connection, miss) { self.ask().await } else { Ok(()) }
     }
 
     async fn offered(&mut self, offer: Offer) -> Result<(), Status> {

@@ -1,7 +1,9 @@
 //! A browser tab's socket: the proof of its key, its enrolment, and then a worker's stream.
 
 mod calls;
+mod readable;
 
+use std::net::IpAddr;
 use std::pin::Pin;
 use std::sync::Arc;
 use std::time::Duration;
@@ -36,6 +38,8 @@ pub(crate) struct Tab {
     pub(crate) shared: Arc<Shared>,
     /// The origin of the site.
     pub(crate) origin: String,
+    pub(crate) address: IpAddr,
+    /// The block that counts for its votes.
     pub(crate) block: Option<AddressBlock>,
     pub(crate) inbound: Pin<Box<dyn Stream<Item = Result<v1::TabMessage, Status>> + Send>>,
     pub(crate) outbound: mpsc::Sender<Out>,
@@ -125,7 +129,7 @@ impl Tab {
         key: PublicKey,
         work: mpsc::Sender<v1::WorkerMessage>,
     ) -> Result<(), Status> {
-        let mut calls = Calls::new(Arc::clone(&self.shared), key);
+        let mut calls = Calls::new(Arc::clone(&self.shared), key, self.address);
         loop {
             match self.next().await? {
                 In::Work(message) => work.send(message).await.map_err(|_unsent| gone())?,

@@ -2,10 +2,11 @@
 
 use std::time::Duration;
 
-use manyhands_core::api::poll_backoff::PollBackoff;
+use manyhands_core::api::offers::{Miss, Offer};
+use manyhands_core::base::time::Span;
 use tokio::time::Instant;
 
-use crate::hub::{HostConnection, Offer, Parked};
+use crate::hub::HostConnection;
 
 /// A worker's standing wish.
 #[derive(Debug, Default)]
@@ -18,7 +19,6 @@ pub(super) struct Wishes {
     is_outdated: bool,
     /// The offer on which the engine is being asked.
     offer: Option<Offer>,
-    looking: PollBackoff,
     look_at: Option<Instant>,
 }
 
@@ -53,7 +53,7 @@ impl Wishes {
         self.is_asking = false;
         self.want = self.want.saturating_sub(granted);
         if granted > 0 {
-            self.looking.ends();
+            connection.reset_backoff();
         }
         if let Some(offer) = self.offer.take() {
             connection.pass_on(offer, granted);
@@ -70,27 +70,14 @@ impl Wishes {
         }
     }
 
-    /// There was no work at `epoch`: waits in line. True if the engine is to be asked again at once,
-    /// because some appeared since, or because there is some that it could not look at or may not give yet
-    /// (`has_unseen`): nobody will call for work that is there already.
-    ///
-    /// Where work for others appears all the time, that would be true all the time; so looks become rarer.
-    pub(super) fn wait(
-        &mut self,
-        connection: &HostConnection,
-        epoch: u64,
-        has_unseen: bool,
-    ) -> bool {
+    /// There was no work: waits in the queue. Returns whether to ask again at once.
+    pub(super) fn wait(&mut self, connection: &HostConnection, miss: Miss) -> bool {
         if self.want == 0 {
             return false;
         }
-        if connection.park(self.want, epoch) == Parked::Waiting && !has_unseen {
-            self.looking.ends();
-            return false;
-        }
-        let wait = self.looking.missed();
-        self.look_at = wait.map(|wait| Instant::now() + Duration::from_millis(wait.0));
-        wait.is_none()
+        let ask_in = connection.park(self.want, miss);
+        self.look_at = ask_in.map(|wait| Instant::now() + Duration::from_millis(wait.0));
+        ask_in == Some(Span::ZERO)
     }
 
     /// Waits until it is time for another look; for ever, if there is none to be taken.
@@ -119,6 +106,10 @@ mod tests {
     use super::*;
     use crate::hub::Hub;
 
+    fn miss(epoch: u64, has_unseen: bool) -> Miss {
+        Miss { epoch, has_unseen, is_busy: false }
+    }
+
     fn work(hub: &Arc<Hub>) {
         hub.release(vec![Effect::WorkReady { job: JobId(1), count: 1 }]);
     }
@@ -132,13 +123,18 @@ mod tests {
         let before = connection.epoch();
         work(&hub);
         wishes.granted(&connection, 0);
-        assert!(wishes.wait(&connection, before, false), "the first miss is made good at once");
+        assert!(
+            wishes.wait(&connection, miss(before, false)),
+            "the first miss is made good at once"
+        );
         assert_eq!(wishes.ask(), Some(1));
         wishes.granted(&connection, 0);
-        assert!(!wishes.wait(&connection, before, false) && wishes.look_at.is_some());
+        assert!(!wishes.wait(&connection, miss(before, false)) && wishes.look_at.is_some());
         assert_eq!(wishes.ask(), Some(1));
         wishes.granted(&connection, 0);
-        assert!(!wishes.wait(&connection, connection.epoch(), false) && wishes.look_at.is_none());
+        assert!(
+            !wishes.wait(&connection, miss(connection.epoch(), false)) && wishes.look_at.is_none()
+        );
     }
 
     /// Nobody calls for work that was there before and was not seen.
@@ -149,17 +145,20 @@ mod tests {
         let mut wishes = Wishes { want: 1, ..Wishes::default() };
         assert_eq!(wishes.ask(), Some(1));
         wishes.granted(&connection, 0);
-        assert!(wishes.wait(&connection, connection.epoch(), true), "once at once");
+        assert!(wishes.wait(&connection, miss(connection.epoch(), true)), "once at once");
         for _ in 0..20 {
             assert_eq!(wishes.ask(), Some(1));
             wishes.granted(&connection, 0);
             assert!(
-                !wishes.wait(&connection, connection.epoch(), true) && wishes.look_at.is_some()
+                !wishes.wait(&connection, miss(connection.epoch(), true))
+                    && wishes.look_at.is_some()
             );
         }
         assert_eq!(wishes.ask(), Some(1));
         wishes.granted(&connection, 0);
-        assert!(!wishes.wait(&connection, connection.epoch(), false) && wishes.look_at.is_none());
+        assert!(
+            !wishes.wait(&connection, miss(connection.epoch(), false)) && wishes.look_at.is_none()
+        );
     }
 
     /// Else it would wait for ever for a call that it had already.
@@ -182,8 +181,8 @@ mod tests {
         let hub = Hub::new(2);
         let [mut first, mut second] =
             [1, 2].map(|host| hub.connect(HostId(host), Vec::new()).unwrap());
-        first.park(1, first.epoch());
-        second.park(1, second.epoch());
+        first.park(1, miss(first.epoch(), false));
+        second.park(1, miss(second.epoch(), false));
         work(&hub);
         let mut wishes = Wishes { want: 1, ..Wishes::default() };
         let offer = first.offers.try_recv().unwrap();

@@ -139,6 +139,7 @@ fn controls(v: &Visit) -> Markup {
         ("paused", v.t("Paused.")),
         ("battery", v.t("Paused until your device is plugged in.")),
         ("taken", v.t("Another tab of this browser is computing already.")),
+        ("discarded", v.t("Your browser has unloaded this tab to save memory. Start again to continue.")),
         ("failed", v.t("This tab has stopped after an error.")),
         ("unsupported", v.t("This browser cannot compute here. It needs WebAssembly, Web Workers and site storage.")),
     ];

@@ -33,13 +33,14 @@ pub(in crate::engine) fn decide(
         return Decision::refuse(refusal);
     }
     let mut decision = submit::decide(&loaded.submit, &extend.submit, cx);
-    if let (Reply::Submitted { .. }, Some(job)) = (&decision.reply, &loaded.submit.existing)
-        && job.state == JobState::Open
-        && job.counts.waiting > 0
-        && job.id != extend.source
-    {
+    if let (Reply::Submitted { .. }, Some(job)) = (&decision.reply, &loaded.submit.existing) {
+        if job.state != JobState::Open || job.counts.waiting == 0 || job.id == extend.source {
+            return decision;
+        }
         cx.effects.changed(job.id);
-        decision.writes.push(Write::PutJob(Box::new(job.clone())));
+        if decision.writes.is_empty() {
+            decision.writes.push(Write::PutJob(Box::new(job.clone())));
+        }
     }
     if let Some(Write::PutJob(job)) = decision.writes.first_mut() {
         job.reusing.get_or_insert(ReuseCursor { source: extend.source, next: 0 });

@@ -1,12 +1,12 @@
 //! How long a job takes still, or what it waits for: one answer for whoever watches it, lists it, asks why or submits it.
 //!
-//! It is asked of the engine, which alone knows who is here and how long units take. It reads a bounded number of rows and
-//! writes none.
+//! It is asked of the engine, which alone knows who is here and how long units take. It writes no rows,
+//! and reads many hosts only for a job that waits.
 
 use crate::api::refusal::Refusal;
 use crate::api::reply::Reply;
 use crate::base::id::{HostId, JobId};
-use crate::base::limits::{JOBS_OPEN_MAX, PAGE_MAX};
+use crate::base::limits::JOBS_OPEN_MAX;
 use crate::base::time::Span;
 use crate::engine::ground::context::{Context, Decision};
 use crate::host::Host;
@@ -21,8 +21,8 @@ use crate::unit::eligibility::Eligibility;
 use crate::unit::party::Parties;
 use crate::unit::validate::Rule;
 
-/// Pages of hosts that are looked through.
-const PAGES_MAX: usize = 10;
+/// Connected hosts that are read even if fewer show that the job can go on.
+const CONNECTED_MIN: usize = 16;
 
 /// Units that are looked at for how long those take that wait.
 const SAMPLES: u32 = 32;
@@ -36,6 +36,8 @@ struct Able {
     all: Vec<Host>,
     hosts: usize,
     working: Parties,
+    /// Those of the working ones that do not keep failing.
+    healthy: Parties,
     resting: usize,
     away: usize,
 }
@@ -63,8 +65,8 @@ fn of_open(store: &dyn Store, job: &Job, cx: &Context<'_>) -> Result<Forecast, S
     if *cx.is_paused {
         return Ok(Forecast { left: None, waits: Some(Wait::Paused) });
     }
-    let able = able(store, job, cx)?;
     let has_unstarted = has_unstarted(store, job)?;
+    let able = able(store, job, has_unstarted, cx)?;
     if job.counts.open == 0
         && !has_unstarted
         && let Some(source) = awaited_source(store, job)?
@@ -90,16 +92,20 @@ fn voices(job: &Job) -> usize {
     Rule::of(&job.policy).voices_min(&any)
 }
 
-fn able(store: &dyn Store, job: &Job, cx: &Context<'_>) -> Result<Able, StoreError> {
+fn able(
+    store: &dyn Store,
+    job: &Job,
+    has_unstarted: bool,
+    cx: &Context<'_>,
+) -> Result<Able, StoreError> {
+    let may_be_stuck = !has_unstarted && job.counts.open > 0 && !cx.crowd.has_leases(job.id);
     let mut able = Able::default();
-    let mut after = None;
-    for _ in 0..PAGES_MAX {
-        let hosts = store.hosts(after, PAGE_MAX)?;
-        after = hosts.last().map(|host| host.id);
-        hosts.iter().filter(|host| host.is_active()).for_each(|host| able.add(host, job, cx));
-        if hosts.len() < PAGE_MAX {
+    let read_anyway = cx.crowd.connected().take(CONNECTED_MIN).count();
+    for (read, id) in cx.crowd.roster().enumerate() {
+        if read >= read_anyway && !may_be_stuck && able.healthy.count() >= voices(job) {
             break;
         }
+        store.host(id)?.iter().filter(|host| host.is_active()).for_each(|it| able.add(it, job, cx));
     }
     Ok(able)
 }
@@ -119,6 +125,9 @@ impl Able {
         self.all.push(host.clone());
         if cx.crowd.is_working(host.id) {
             self.working.add(host);
+            if !host.keeps_failing(job.id) {
+                self.healthy.add(host);
+            }
         } else if cx.crowd.is_resting(host.id) {
             self.resting += 1;
         } else {
@@ -172,7 +181,7 @@ impl Able {
         has_unstarted: bool,
         cx: &Context<'_>,
     ) -> Result<Option<Wait>, StoreError> {
-        if has_unstarted || cx.crowd.longest(job.id, cx.now).is_some() {
+        if has_unstarted || cx.crowd.has_leases(job.id) {
             return Ok(None);
         }
         let left = store.units_ready(job.id, cx.now, 0, SAMPLES as usize)?;

@@ -9,6 +9,9 @@ use crate::store::Write;
 
 pub(in crate::engine) fn decide(host: Option<Host>, id: HostId, cx: &mut Context<'_>) -> Decision {
     cx.crowd.goes(id, cx.now);
+    if let Some(host) = &host {
+        cx.crowd.keep(host, cx.now);
+    }
     let mut writes = Vec::new();
     if let Some(mut tab) = host.filter(|it| it.capabilities.is_browser() && !it.leases.is_empty()) {
         let due_at = cx.now.plus(CLOSED_GRACE);

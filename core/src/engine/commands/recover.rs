@@ -35,7 +35,7 @@ pub(in crate::engine) fn lost_effects(store: &dyn Store) -> Result<Vec<Effect>, 
     Ok(effects)
 }
 
-/// Who holds something. Nobody is taken to be here before they say so.
+/// Rebuilds the lease holders and the absent workers. No host counts as connected yet.
 pub(in crate::engine) fn crowd(
     store: &dyn Store,
     now: Timestamp,

@@ -136,6 +136,7 @@ pub(in crate::engine) fn decide(
     let is_left_out =
         matches!(idle, Idle::TooLong | Idle::NothingFits(_) | Idle::OnProbation | Idle::Backoff);
     leased.is_served = room.is_some_and(|room| serve(&rows, request.host, (room, is_left_out), cx));
+    leased.is_busy = room.is_some_and(|room| room.served_until().is_some());
     let idle = if leased.is_served { Idle::Served } else { idle };
     leased.idle = leased.leases.is_empty().then_some(idle);
     let is_stale = cx.now.since(rows.host(request.host).seen_at) >= SEEN_MS;

@@ -10,7 +10,7 @@ use crate::api::command::Submit;
 use crate::api::refusal::Refusal;
 use crate::api::reply::Reply;
 use crate::base::id::JobId;
-use crate::base::limits::{JOBS_OPEN_MAX, PAGE_MAX};
+use crate::base::limits::JOBS_OPEN_MAX;
 use crate::engine::ground::context::{Context, Decision};
 use crate::engine::work::draw::STANDING_SEEN;
 use crate::host::browser;
@@ -22,9 +22,6 @@ use crate::job::{Counts, Expiry, Job, JobState, Tally};
 use crate::store::{LastIds, Store, StoreError, Write};
 use crate::trust::Plan;
 use crate::unit::party::Parties;
-
-/// Pages of hosts that are looked through for enough volunteers.
-const PAGES_MAX: usize = 10;
 
 pub(in crate::engine) struct Loaded {
     pub(super) account: Option<Account>,
@@ -70,8 +67,7 @@ pub(in crate::engine) fn decide(
         return Decision::refuse(Refusal::NotAdmitted(submit.submitter));
     };
     if let Some(job) = &loaded.existing {
-        let reply = Reply::Submitted { job: job.id, is_new: false };
-        return Decision { reply, writes: Vec::new() };
+        return resubmit(job, loaded, submit);
     }
     if let Err(reached) = account.may_submit(loaded.own as u64, loaded.held, submit.stored_bytes) {
         return Decision::refuse(Refusal::Reached(reached));
@@ -88,6 +84,7 @@ pub(in crate::engine) fn decide(
         return Decision::refuse(refusal);
     }
     let mut job = new_job(JobId(loaded.last.job + 1), submit, cx);
+    job.suits_browsers &= loaded.sources.allow_browsers(&job);
     let connections = loaded.sources.connect(&mut job, submit, cx);
     let replicas = job.units_total.saturating_mul(job.policy.quorum.into());
     cx.effects.changed(job.id);
@@ -101,6 +98,19 @@ pub(in crate::engine) fn decide(
     }
 }
 
+/// Finds an existing job, and closes it to browsers if the submission or a source now says so.
+fn resubmit(job: &Job, loaded: &Loaded, submit: &Submit) -> Decision {
+    let mut writes = Vec::new();
+    let is_allowed = submit.manifest.allows_browsers() && loaded.sources.allow_browsers(job);
+    if job.suits_browsers && !is_allowed {
+        if job.submitter != submit.submitter {
+            return Decision::refuse(Refusal::NotSubmitter(job.id));
+        }
+        writes.push(Write::PutJob(Box::new(Job { suits_browsers: false, ..job.clone() })));
+    }
+    Decision { reply: Reply::Submitted { job: job.id, is_new: false }, writes }
+}
+
 /// How many volunteers must be here, so that the first answers can stand: with a quorum they may come
 /// later, for whoever asks for it knows whom they wait for.
 fn needed(submit: &Submit) -> usize {
@@ -111,16 +121,13 @@ fn needed(submit: &Submit) -> usize {
 /// Whose hosts were seen lately; it is enough to find `limit` parties.
 fn parties(store: &dyn Store, limit: usize, cx: &Context<'_>) -> Result<Parties, StoreError> {
     let mut found = Parties::default();
-    let mut after = None;
-    for _ in 0..PAGES_MAX {
-        let hosts = store.hosts(after, PAGE_MAX)?;
-        after = hosts.last().map(|host| host.id);
-        let seen = hosts.iter().filter(|host| {
-            cx.crowd.is_working(host.id) || cx.now.since(host.seen_at) <= STANDING_SEEN
-        });
-        seen.filter(|host| host.is_active() && !host.capabilities.is_browser())
-            .for_each(|host| found.add(host));
-        if found.count() >= limit || after.is_none() {
+    for id in cx.crowd.roster() {
+        let Some(host) = store.host(id)? else { continue };
+        let is_seen = cx.crowd.is_working(id) || cx.now.since(host.seen_at) <= STANDING_SEEN;
+        if is_seen && host.is_active() && !host.capabilities.is_browser() {
+            found.add(&host);
+        }
+        if found.count() >= limit {
             break;
         }
     }
@@ -166,7 +173,7 @@ fn new_job(id: JobId, submit: &Submit, cx: &mut Context<'_>) -> Job {
         ended_at: None,
         deleted_at: None,
         held_at: None,
-        suits_browsers: suits_browsers(&submit.manifest),
+        suits_browsers: submit.manifest.allows_browsers() && suits_browsers(&submit.manifest),
         expiry: Expiry::default(),
         reusing: None,
         reused: 0,

@@ -25,6 +25,7 @@ use crate::store::{Store, StoreError};
 use crate::trust::Plan;
 use crate::trust::job_stats::Test;
 use crate::unit::eligibility::Eligibility;
+use crate::unit::party::Parties;
 use crate::unit::replica::{Failure, Replica};
 use crate::unit::transition;
 use crate::unit::{AuditAssignment, WorkUnit};
@@ -157,10 +158,16 @@ pub(in crate::engine) fn candidates(
         let host = unit.and_then(given);
         found.by_work.extend(host);
     }
-    let after = HostId(below(store.last_ids()?.host, cx.rng));
+    let hosts_total = store.last_ids()?.host;
+    let after = HostId(below(hosts_total, cx.rng));
     let mut others = store.hosts(Some(after), CANDIDATES)?;
     if others.len() < CANDIDATES {
         others.extend(store.hosts(None, CANDIDATES - others.len())?);
+    }
+    // Most rows may be closed tabs and finished pilots.
+    let is_sample = hosts_total > CANDIDATES as u64;
+    if is_sample && !others.iter().any(|host| may_check(host, rows.job(job), cx)) {
+        others = connected_sample(store, cx)?;
     }
     for host in others {
         found.others.push(host.id);
@@ -168,6 +175,14 @@ pub(in crate::engine) fn candidates(
     }
     found.by_work.iter().try_for_each(|host| rows.load_host(store, *host))?;
     Ok(found)
+}
+
+/// Working hosts, each as likely as any other.
+fn connected_sample(store: &dyn Store, cx: &mut Context<'_>) -> Result<Vec<Host>, StoreError> {
+    let working: Vec<HostId> = cx.crowd.working().collect();
+    let from = usize::try_from(below(working.len() as u64, cx.rng)).unwrap_or(0);
+    let sample = working.iter().cycle().skip(from).take(CANDIDATES.min(working.len()));
+    sample.filter_map(|host| store.host(*host).transpose()).collect()
 }
 
 /// Whether so few have standing that nobody is believed alone.
@@ -180,6 +195,17 @@ pub(in crate::engine) fn is_founding(
     let plan = Plan::new(confidence);
     let founders = plan.founders() as usize;
     let seen_since = cx.now.minus(STANDING_SEEN);
+    if cx.crowd.has_many_absent() {
+        // The store would go through all the departed hosts that once had standing.
+        let mut parties = Parties::default();
+        for id in cx.crowd.working().take(founders * CANDIDATES) {
+            let counts = |it: &&Host| it.has_standing(plan.probation) && it.seen_at >= seen_since;
+            store.host(id)?.iter().filter(counts).for_each(|host| parties.add(host));
+            if parties.count() >= founders {
+                return Ok(false);
+            }
+        }
+    }
     Ok(store.parties_of_standing(plan.probation, seen_since, founders)? < founders)
 }
 

@@ -39,8 +39,7 @@ pub(in crate::engine) struct Spare(BTreeMap<Key, usize>);
 impl Spare {
     fn new(jobs: &[Job], bounds: &BTreeMap<Key, u32>, cx: &Context<'_>) -> Self {
         // A held job stops counting when its last replica has ended, or it would block the others.
-        let is_running =
-            |job: &Job| job.held_at.is_none() || cx.crowd.longest(job.id, cx.now).is_some();
+        let is_running = |job: &Job| job.held_at.is_none() || cx.crowd.has_leases(job.id);
         let spare = |(key, max): (&Key, &u32)| {
             let begun = begun(jobs.iter().filter(|job| job.submitter == *key && is_running(job)));
             (*key, (*max as usize).saturating_sub(begun as usize))

@@ -1,8 +1,6 @@
 //! Decisions that depend on who else could compute a unit. They keep a small grid from waiting for
 //! a volunteer that it does not have.
 
-use std::collections::BTreeSet;
-
 use crate::base::id::HostId;
 use crate::base::time::Span;
 use crate::engine::ground::context::Context;
@@ -15,13 +13,6 @@ use crate::unit::WorkUnit;
 use crate::unit::eligibility::Eligibility;
 use crate::unit::party::Parties;
 use crate::unit::validate::Rule;
-
-/// Connected hosts that a scan reads first. In a large grid one of them settles the question.
-const CONNECTED_MAX: usize = 16;
-
-/// Stored hosts that a scan reads at a time, and how many such pages.
-const PAGE: usize = 100;
-const PAGES_MAX: usize = 100;
 
 /// Connected hosts with a good outlook that are read to find enough parties among them.
 const RELIABLE_MAX: usize = 64;
@@ -110,8 +101,7 @@ impl Voters<'_> {
         needed: usize,
         cx: &Context<'_>,
     ) -> Result<bool, StoreError> {
-        if !has_unstarted(self.store, self.job)? && cx.crowd.longest(self.job.id, cx.now).is_none()
-        {
+        if !has_unstarted(self.store, self.job)? && !cx.crowd.has_leases(self.job.id) {
             // Whoever they are, none of them has taken the job's last units.
             return Ok(false);
         }
@@ -167,24 +157,13 @@ impl Voters<'_> {
         cx: &Context<'_>,
         mut is_done: impl FnMut(&Host) -> bool,
     ) -> Result<(), StoreError> {
-        // Nothing waits for a closed tab.
-        let is_awaited =
-            |host: &Host| !host.capabilities.is_browser() || cx.crowd.is_working(host.id);
-        let mut visit = |host: &Host| self.can_vote(host) && is_awaited(host) && is_done(host);
-        let connected: BTreeSet<HostId> = cx.crowd.working().take(CONNECTED_MAX).collect();
-        for id in &connected {
-            if self.store.host(*id)?.as_ref().is_some_and(&mut visit) {
-                return Ok(());
-            }
-        }
-        let mut after = None;
-        for _ in 0..PAGES_MAX {
-            let hosts = self.store.hosts(after, PAGE)?;
-            let mut others = hosts.iter().filter(|host| !connected.contains(&host.id));
-            if others.any(&mut visit) || hosts.len() < PAGE {
+        for id in cx.crowd.roster() {
+            let voter = self.store.host(id)?.filter(|host| self.can_vote(host));
+            // Nothing waits for a tab that does not compute.
+            let is_awaited = |it: &Host| !it.capabilities.is_browser() || cx.crowd.is_working(id);
+            if voter.is_some_and(|host| is_awaited(&host) && is_done(&host)) {
                 break;
             }
-            after = hosts.last().map(|host| host.id);
         }
         Ok(())
     }

@@ -1,6 +1,9 @@
 //! One tracked host: its connection state and its leases, in the order it will run them.
 
-use crate::base::id::{HostId, ReplicaId};
+use std::collections::BTreeMap;
+
+use crate::base::counter;
+use crate::base::id::{HostId, JobId, ReplicaId};
 use crate::base::time::{Span, Timestamp};
 use crate::host::Host;
 use crate::host::availability::AvailabilityForecast;
@@ -38,13 +41,35 @@ pub struct PendingReplica {
     pub left: Span,
 }
 
+/// How many leases of each job the tracked hosts hold.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(super) struct LeaseCounts(BTreeMap<JobId, usize>);
+
+impl LeaseCounts {
+    pub(super) fn contains(&self, job: JobId) -> bool {
+        self.0.contains_key(&job)
+    }
+
+    fn add(&mut self, replica: ReplicaId) {
+        *self.0.entry(replica.unit.job).or_default() += 1;
+    }
+
+    fn remove(&mut self, replica: ReplicaId) {
+        let count = self.0.entry(replica.unit.job).or_default();
+        *count = counter::minus(*count, 1);
+        if *count == 0 {
+            self.0.remove(&replica.unit.job);
+        }
+    }
+}
+
 /// The state of one host.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct TrackedHost {
     /// Replicas that it computes side by side now.
     slots: u16,
     /// Whether it is connected.
-    is_here: bool,
+    pub(super) is_here: bool,
     gives_back: bool,
     /// Slots for which there was nothing when it asked.
     pub(super) lacks: u16,
@@ -113,27 +138,34 @@ impl TrackedHost {
         begun.for_each(|at| *at = at.plus(paused));
     }
 
-    pub(super) fn take(&mut self, replica: ReplicaId, run: Span) {
-        self.held.retain(|held| held.replica != replica);
+    pub(super) fn take(&mut self, replica: ReplicaId, run: Span, leases: &mut LeaseCounts) {
+        self.release(|held| held == replica, leases);
+        leases.add(replica);
         self.held.push(Held { replica, run, begun_at: None });
         self.lacks = 0;
     }
 
     /// Forgets what it holds no lease on any more, and takes up what nobody has told of; whether it may have more now.
-    pub(super) fn keep(&mut self, host: &Host, now: Timestamp) -> bool {
+    pub(super) fn keep(&mut self, host: &Host, now: Timestamp, leases: &mut LeaseCounts) -> bool {
         let before = self.held.len();
-        self.held.retain(|held| host.lease(held.replica).is_some());
+        self.release(|held| host.lease(held).is_none(), leases);
         let is_less = self.held.len() < before;
         if self.held.len() < host.leases.len() {
-            self.find(host);
+            self.find(host, leases);
         }
         self.begin(now);
         is_less && self.is_hungry()
     }
 
-    fn find(&mut self, host: &Host) {
+    fn release(&mut self, is_gone: impl Fn(ReplicaId) -> bool, leases: &mut LeaseCounts) {
+        let gone = self.held.extract_if(.., |held| is_gone(held.replica));
+        gone.for_each(|held| leases.remove(held.replica));
+    }
+
+    fn find(&mut self, host: &Host, leases: &mut LeaseCounts) {
         for lease in &host.leases {
             if !self.held.iter().any(|held| held.replica == lease.replica) {
+                leases.add(lease.replica);
                 self.held.push(Held { replica: lease.replica, run: STOCK, begun_at: None });
             }
         }

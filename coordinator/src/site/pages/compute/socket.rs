@@ -51,7 +51,10 @@ pub(in crate::site) async fn upgrade(v: &Visit) -> Shown {
             }
             drop(sink.close().await);
         };
-        tokio::join!(Box::pin(Tab { shared, origin, block, inbound, outbound }.serve()), write);
+        tokio::join!(
+            Box::pin(Tab { shared, origin, address, block, inbound, outbound }.serve()),
+            write
+        );
         drop(admitted);
     });
     let accept = derive_accept_key(v.header("sec-websocket-key").as_bytes());

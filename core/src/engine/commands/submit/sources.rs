@@ -46,6 +46,13 @@ impl Sources {
         Ok(())
     }
 
+    /// Whether every tab that may compute `job` may also compute the jobs that it reads. A tab
+    /// learns their outputs from its inputs.
+    pub(super) fn allow_browsers(&self, job: &Job) -> bool {
+        let mut admitted = [false, true].into_iter().filter(|it| job.admits_browser(*it));
+        admitted.all(|is_anonymous| self.0.values().all(|it| it.admits_browser(is_anonymous)))
+    }
+
     /// Records the connections in both directions, and has the first units released.
     pub(super) fn connect(
         &self,

@@ -1,0 +1,38 @@
+//! Workers that are not connected, ordered by how likely they are to return.
+
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet};
+
+use crate::base::id::HostId;
+use crate::base::time::Timestamp;
+use crate::host::Host;
+
+/// A worker is expected back for as long as it has been a member. So a lab machine that is off for
+/// the weekend ranks before any number of pilots that ran for an hour and have finished since.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(super) struct Absent {
+    expected_until: BTreeMap<HostId, Timestamp>,
+    ranked: BTreeSet<(Reverse<Timestamp>, HostId)>,
+}
+
+impl Absent {
+    /// Adds or updates a host. Nothing waits for a closed tab, so that is left out.
+    pub(super) fn insert(&mut self, host: &Host) {
+        self.remove(host.id);
+        if !host.capabilities.is_browser() {
+            let until = host.seen_at.plus(host.seen_at.since(host.enrolled_at));
+            self.expected_until.insert(host.id, until);
+            self.ranked.insert((Reverse(until), host.id));
+        }
+    }
+
+    pub(super) fn remove(&mut self, host: HostId) {
+        if let Some(until) = self.expected_until.remove(&host) {
+            self.ranked.remove(&(Reverse(until), host));
+        }
+    }
+
+    pub(super) fn iter(&self) -> impl ExactSizeIterator<Item = HostId> {
+        self.ranked.iter().map(|(_, host)| *host)
+    }
+}

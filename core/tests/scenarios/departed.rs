@@ -1,0 +1,93 @@
+//! Closed tabs and finished pilots do not hide the hosts that remain.
+
+use manyhands_core::api::command::Command;
+use manyhands_core::api::reply::Reply;
+use manyhands_core::base::digest::Digest;
+use manyhands_core::base::id::HostId;
+use manyhands_core::base::key::Key;
+use manyhands_core::base::time::Span;
+use manyhands_core::host::Host;
+use manyhands_core::query::{self, Answer, Subject};
+use manyhands_core::schedule::forecast::Wait;
+use manyhands_core::schedule::host_tracker::Presence;
+use manyhands_core::store::{Store as _, Write};
+use manyhands_core::trust::Plan;
+
+use crate::grid::{CONFIDENCE, Grid, confident, quorum_of};
+
+/// Stores copies of a host, as if so many had joined and left.
+fn depart(grid: &mut Grid, like: HostId, count: u64) {
+    let (model, last) = (grid.host_row(like), grid.store.last_ids().unwrap().host);
+    let copy = |id: u64| Host {
+        id: HostId(id),
+        key: Key(Digest::of(&id.to_le_bytes()).0),
+        ..model.clone()
+    };
+    let writes = (last + 1..=last + count).map(|id| Write::PutHost(Box::new(copy(id))));
+    grid.store.apply(writes.collect()).unwrap();
+    grid.restart();
+}
+
+fn connect(grid: &mut Grid, host: HostId) -> HostId {
+    grid.tell(Command::Come(Presence { host, slots: 1, gives_back: false }));
+    host
+}
+
+fn why(grid: &mut Grid, subject: Subject) -> String {
+    let Reply::Roster(roster) = grid.tell(Command::Roster) else { panic!() };
+    match query::explain(&grid.store, subject, Some(&roster), grid.now).unwrap() {
+        Answer::Why(sentence) => sentence,
+        other => panic!("{other:?}"),
+    }
+}
+
+#[test]
+fn workers_that_join_after_closed_tabs_are_counted() {
+    let mut grid = Grid::new();
+    let tab = grid.tab();
+    depart(&mut grid, tab, 10_500);
+    let workers = [(); 3].map(|()| grid.host());
+    let job = grid.job(1, confident());
+    let Reply::Foreseen(forecast) = grid.tell(Command::Foresee(job)) else { panic!() };
+    assert_eq!(forecast.waits, Some(Wait::Away { able: 3, resting: 0, away: 3 }));
+    assert!(grid.why(Subject::Unit(job.unit(0))).contains("; 3 hosts may have it"));
+
+    connect(&mut grid, workers[2]);
+    let open_to_tabs = grid.job(1, quorum_of(2));
+    assert!(why(&mut grid, Subject::Unit(open_to_tabs.unit(0))).contains("; 1 host may have it"));
+}
+
+#[test]
+fn long_standing_member_ranks_before_finished_pilots() {
+    let mut grid = Grid::new();
+    let member = grid.host();
+    grid.wait(Span::hours(30 * 24));
+    grid.request(member, 1);
+    grid.tell(Command::Go(member));
+    grid.wait(Span::hours(48));
+    let pilot = grid.host();
+    depart(&mut grid, pilot, 1_500);
+    let Reply::Roster(roster) = grid.tell(Command::Roster) else { panic!() };
+    assert_eq!((roster.absent[0], roster.absent.len()), (member, 1_000));
+
+    connect(&mut grid, member);
+    let Reply::Roster(roster) = grid.tell(Command::Roster) else { panic!() };
+    assert!(roster.connected == [member] && !roster.absent.contains(&member));
+}
+
+#[test]
+fn auditor_is_drawn_at_once_among_finished_pilots() {
+    let (mut grid, plan) = (Grid::new(), Plan::new(&CONFIDENCE));
+    let pilot = grid.host_of_standing(plan.probation);
+    depart(&mut grid, pilot, 3_000);
+    grid.wait(Span::hours(8 * 24));
+    let join = |_| {
+        let host = grid.host_of_standing(plan.probation);
+        connect(&mut grid, host)
+    };
+    let workers: Vec<HostId> = (0..plan.founders() + 2).map(join).collect();
+    let job = grid.job(1, confident());
+    grid.compute(workers[0], "42");
+    grid.wait(Span(0));
+    assert!(grid.auditor(job.unit(0)).is_some_and(|host| workers[1..].contains(&host)));
+}
