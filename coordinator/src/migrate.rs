@@ -12,7 +12,6 @@ use manyhands_core::base::size::Size;
 use manyhands_core::store::StoreError;
 use manyhands_os::disk;
 use manyhands_store::postgres::Postgres;
-use manyhands_store::sql::Queries as _;
 
 use crate::blobs::{BlobError, Blobs, concurrently, listing, owner};
 use crate::config::Config;
@@ -20,7 +19,7 @@ use crate::database::{Database, for_maintenance};
 use crate::folder::{self, BLOBS, Folder, FolderError, KEY};
 use crate::progress::{OnProgress, Phase, Progress};
 use crate::storage::{
-    IfOwned, Location, Placement, Stopped, StorageError, existing_bucket, target,
+    GridRow, IfOwned, Location, Placement, Stopped, StorageError, existing_bucket, target,
 };
 use crate::store::sqlite::{OpenError, SqliteStore};
 use crate::watermark::Watermark;
@@ -59,7 +58,7 @@ pub enum MigrateError {
     /// The blobs are in another bucket than the one that is named.
     #[error(
         "this grid's blobs are in {0} already; to change the bucket, copy the grid into a folder \
-         with --to, and migrate that"
+         with --to, and migrate that, or switch to a replica with `reconcile --take-over`"
     )]
     OtherBucket(String),
     /// The target has data.
@@ -156,8 +155,7 @@ fn move_grid(config: &Config, if_owned: IfOwned, progress: OnProgress<'_>) -> Re
         migrated.rows = source.import(&target, || Ok(hand_over()?))?;
     } else if let Some(url) = target.database.url() {
         stopped.check()?;
-        let name = target.bucket.as_ref().map(ToString::to_string);
-        Postgres::new(url).execute("update grid set bucket = ?1", [name])?;
+        GridRow::set_bucket(&Postgres::new(url), target.bucket.as_ref())?;
     }
     target.placement().write(&target.data)?;
     Ok(migrated)

@@ -6,7 +6,6 @@ use std::{fmt, fs};
 use manyhands_core::base::digest::Digest;
 use manyhands_core::base::size::Size;
 use manyhands_store::postgres::Postgres;
-use manyhands_store::sql::Queries as _;
 
 use crate::blobs::owner::Progress;
 use crate::blobs::{
@@ -16,7 +15,7 @@ use crate::config::Config;
 use crate::database::for_maintenance;
 use crate::folder::{DATABASE, Folder, RESCAN};
 use crate::references::References;
-use crate::storage::{Location, Stopped, StorageError};
+use crate::storage::{GridRow, Location, Stopped, StorageError};
 
 /// What may be changed besides the catalogue.
 #[derive(Clone, Debug, Default)]
@@ -131,7 +130,7 @@ fn switch(grid: &mut Location, bucket: &BucketUrl) -> Result<(), StorageError> {
     grid.client(bucket)?.check_marker()?;
     grid.bucket = Some(bucket.clone());
     if let Some(url) = grid.database.url() {
-        Postgres::new(url).execute("update grid set bucket = ?1", [bucket.to_string()])?;
+        GridRow::set_bucket(&Postgres::new(url), Some(bucket))?;
     }
     Ok(grid.placement().write(&grid.data)?)
 }

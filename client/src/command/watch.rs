@@ -46,12 +46,12 @@ pub(crate) async fn until_over(
     job: u64,
 ) -> Result<v1::Job, Failure> {
     let (mut progress, mut session) = (Progress::new(context.terminal), session.clone());
-    let (mut lost_at, mut refusal, mut announced) = (None, None, None);
+    let mut outage = Outage::default();
     loop {
         let followed = async {
             let mut states = session.jobs().watch(v1::GetJobRequest { job }).await?.into_inner();
             while let Some(job) = states.message().await? {
-                (lost_at, refusal, announced) = (None, None, None);
+                outage = Outage::default();
                 let job = workflow::total(&job);
                 match progress.show(&job) {
                     Ok(()) if !is_over(&job) => {}
@@ -67,26 +67,44 @@ pub(crate) async fn until_over(
             }
             Err(status) => status,
         };
-        let is_answer = status.code() == Code::Unavailable && status.source().is_none();
         // A broken connection shows as any of these.
         let lost = [Code::Unavailable, Code::Unknown, Code::Internal, Code::Cancelled];
         if !lost.contains(&status.code()) {
             return Err(status.into());
         }
-        // A coordinator that keeps giving the same reason is waiting for something.
-        let reason = Some(plain(status.message())).filter(|_| is_answer);
-        if let Some(reason) = reason.as_ref().filter(|_| reason == refusal) {
-            if announced.replace(reason.clone()).as_ref() != Some(reason) {
-                progress.announce(&format!("job {job}: {reason}"))?;
-            }
-            lost_at = None;
+        if let Some(reason) = outage.note(&status) {
+            progress.announce(&format!("job {job}: {reason}"))?;
         }
-        refusal = reason;
-        let deadline = *lost_at.get_or_insert_with(Instant::now) + RECONNECT_MAX;
+        let deadline = *outage.lost_at.get_or_insert_with(Instant::now) + RECONNECT_MAX;
         session = timeout_at(deadline, reconnect(context)).await.map_err(|_late| {
             Failure::failed(format!("lost the coordinator: {}", plain(status.message())))
                 .hint(format!("the job is not affected; `manyhands watch {job}` goes on"))
         })?;
+    }
+}
+
+/// The failures since the job's last state.
+#[derive(Default)]
+struct Outage {
+    /// Since when no coordinator has answered.
+    lost_at: Option<Instant>,
+    /// What the coordinator answered last, and how often in a row.
+    refusal: Option<(String, u32)>,
+}
+
+impl Outage {
+    /// A coordinator that repeats a refusal is waiting for something, and is not lost. Returns the
+    /// reason at its first repetition.
+    fn note(&mut self, status: &Status) -> Option<String> {
+        let last = self.refusal.take();
+        if status.code() != Code::Unavailable || status.source().is_some() {
+            return None;
+        }
+        let reason = plain(status.message());
+        let repeats = last.filter(|(last, _)| *last == reason).map_or(0, |(_, count)| count + 1);
+        self.lost_at.take_if(|_| repeats > 0);
+        self.refusal = Some((reason.clone(), repeats));
+        (repeats == 1).then_some(reason)
     }
 }
 

@@ -5,6 +5,7 @@ mod copies;
 mod failover;
 mod hosts;
 mod nodes;
+mod outages;
 mod relay;
 mod s3;
 

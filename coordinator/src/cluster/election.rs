@@ -25,10 +25,14 @@ struct Election {
     outage: watch::Sender<Option<Outage>>,
     /// Whether an error was logged since the database last worked.
     has_failed: bool,
-    /// Whether a leader was seen to renew its lease since the start, and since the last error.
-    is_lease_trusted: bool,
-    /// The epoch and the version of the lease at the last look, until then.
-    last_lease: Option<(u64, String)>,
+    trust: Trust,
+}
+
+/// Whether a leader was seen to renew its lease since the start, and since the last error.
+enum Trust {
+    /// With the epoch and the version of the lease at the last look.
+    Pending(Option<(u64, String)>),
+    Established,
 }
 
 /// Runs until dropped. A draining coordinator only follows, and cancels `resigned` to say so.
@@ -39,9 +43,8 @@ pub(super) async fn run(
 ) {
     let _resigned_at_the_latest = resigned.clone().drop_guard();
     let db = AsyncSql::new(Postgres::new(&node.database).with_timeout(LEASE));
-    let (has_failed, is_lease_trusted, last_lease) = Default::default();
-    let mut election =
-        Election { node, db, route, outage, has_failed, is_lease_trusted, last_lease };
+    let trust = Trust::Pending(None);
+    let mut election = Election { node, db, route, outage, has_failed: false, trust };
     loop {
         let is_candidate = !election.node.draining.is_cancelled();
         if !is_candidate {
@@ -59,7 +62,7 @@ impl Election {
     async fn step(&mut self, is_candidate: bool) -> Result<(), StoreError> {
         let leader = self.db.try_run(lease::leader).await?;
         if leader.is_alive {
-            if self.is_lease_trusted || self.was_renewed(leader.epoch).await? {
+            if self.is_trusted(leader.epoch).await? {
                 self.note_success();
                 self.follow(leader);
             }
@@ -80,9 +83,10 @@ impl Election {
     /// A lease can look alive without a working leader. In a fresh copy of the database, it names
     /// the original's leader, which must not get our commands. Without a standby, it may come from
     /// an abandoned commit.
-    async fn was_renewed(&mut self, epoch: u64) -> Result<bool, StoreError> {
+    async fn is_trusted(&mut self, epoch: u64) -> Result<bool, StoreError> {
+        let Trust::Pending(last) = &mut self.trust else { return Ok(true) };
         let version = self.db.try_run(lease::version).await?;
-        let last = self.last_lease.replace((epoch, version.clone()));
+        let last = last.replace((epoch, version.clone()));
         Ok(last.is_some_and(|last| last.0 == epoch && last.1 != version))
     }
 
@@ -91,7 +95,7 @@ impl Election {
         if self.outage.send_replace(outage) != outage || !self.has_failed {
             tracing::error!(%error, "the grid waits for its database");
         }
-        (self.has_failed, self.is_lease_trusted, self.last_lease) = (true, false, None);
+        (self.has_failed, self.trust) = (true, Trust::Pending(None));
     }
 
     fn note_success(&mut self) {
@@ -99,7 +103,7 @@ impl Election {
             tracing::warn!("the database is back");
             self.outage.send_replace(None);
         }
-        (self.has_failed, self.is_lease_trusted) = (false, true);
+        (self.has_failed, self.trust) = (false, Trust::Established);
     }
 
     fn follow(&self, lease::Leader { epoch, address, .. }: lease::Leader) {

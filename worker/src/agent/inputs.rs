@@ -131,9 +131,13 @@ pub(super) async fn fetch(
     };
     let mut inputs =
         Inputs { dependent: dependent::fetch(fetch, source).await?, ..Inputs::default() };
-    let (paths, blobs): (Vec<_>, _) =
-        unit.inputs.into_iter().map(|(path, blob)| (path, (blob.digest, blob.bytes))).unzip();
-    inputs.files = paths.into_iter().zip(source.obtain_all(blobs).await?).collect();
+    let own = unit.inputs.iter().filter(|(_, blob)| !fetch.job.fixed.contains_key(&blob.digest));
+    let own = own.map(|(_, blob)| (blob.digest, blob.bytes)).collect();
+    let mut own = source.obtain_all(own).await?.into_iter();
+    let with_pin = |(path, blob): (String, Artefact)| {
+        Some((path, fetch.job.fixed.get(&blob.digest).cloned().or_else(|| own.next())?))
+    };
+    inputs.files = unit.inputs.into_iter().filter_map(with_pin).collect();
     if let Some(blob) = unit.stdin {
         inputs.stdin = Some(pin(blob.digest, blob.bytes).await?);
     }

@@ -66,7 +66,7 @@ fn start(settings: &str, fails_every: usize) -> (Grid, Requests) {
     (grid, requests)
 }
 
-fn read_head(mut client: &TcpStream) -> Option<String> {
+pub(super) fn read_head(mut client: &TcpStream) -> Option<String> {
     let (mut head, mut byte) = (Vec::new(), [0]);
     while !head.ends_with(b"\r\n\r\n") {
         client.read_exact(&mut byte).ok()?;

@@ -64,22 +64,18 @@ pub(super) async fn fetch(fetch: &Fetch<Native>, source: &BlobSource) -> Result<
             return Err(FetchError::Outdated);
         }
         let stored = page.iter().filter(|it| it.inline.is_none()).map(|it| (it.digest, it.bytes));
-        // These pins keep the blobs in the cache for the loop below.
-        let _pinned = source.obtain_all(stored.collect()).await?;
+        let mut pins = source.obtain_all(stored.collect()).await?.into_iter();
         for Output { digest, bytes, inline, .. } in page {
             hasher.add(&digest, bytes);
             memory_bytes += inline.as_ref().map_or(0, Vec::len);
-            let pin = match inline {
-                Some(inline) if memory_bytes <= MEMORY_BYTES_MAX => {
-                    contents.push(Content::Memory(inline.into()));
-                    continue;
-                }
+            contents.push(match inline {
+                Some(inline) if memory_bytes <= MEMORY_BYTES_MAX => Content::Memory(inline.into()),
                 Some(inline) => {
-                    source.cache.put_input(inline.into()).await.map_err(DownloadError::from)?
+                    let pin = source.cache.put_input(inline.into()).await;
+                    Content::Cached(Arc::new(pin.map_err(DownloadError::from)?))
                 }
-                None => source.obtain(digest, bytes).await?,
-            };
-            contents.push(Content::Cached(Arc::new(pin)));
+                None => Content::Cached(pins.next().ok_or(FetchError::Outdated)?),
+            });
         }
     }
     with_paths(fetch, &hasher, contents)

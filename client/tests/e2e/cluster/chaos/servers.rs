@@ -59,7 +59,7 @@ impl Servers {
     }
 
     /// The URL that lists both servers.
-    pub(super) fn url(&self) -> String {
+    pub(in crate::cluster) fn url(&self) -> String {
         let [first, second] = self.valves.each_ref().map(|valve| valve.port);
         format!("postgres://grid@127.0.0.1:{first},127.0.0.1:{second}/grid")
     }
@@ -80,7 +80,7 @@ impl Servers {
     }
 
     /// Starts a server, as a standby unless it is the primary.
-    pub(super) fn start_server(&self, server: usize) {
+    pub(in crate::cluster) fn start_server(&self, server: usize) {
         let (own, other) = (self.ports[server], self.ports[1 - server]);
         let data = self.dir.path().join(server.to_string());
         let settings = format!(
@@ -95,7 +95,7 @@ impl Servers {
         self.run("pg_ctl", &format!("start -D {server} -l {server}.log -t 300"));
     }
 
-    pub(super) fn stop_server(&self, server: usize) {
+    pub(in crate::cluster) fn stop_server(&self, server: usize) {
         self.run("pg_ctl", &format!("stop -D {server} -m fast -t 300"));
     }
 
@@ -112,6 +112,24 @@ impl Servers {
         self.promote(self.primary);
         self.start_server(1 - self.primary);
         self.require_standby();
+    }
+
+    /// Makes the primary admit the grid only with a client certificate. Returns the paths of one
+    /// that is also the server's, and of its key.
+    pub(in crate::cluster) fn require_certificate(&self) -> [String; 2] {
+        self.run(
+            "openssl",
+            "req -x509 -newkey rsa:2048 -nodes -subj /CN=grid -addext basicConstraints=CA:FALSE \
+             -keyout 0/server.key -out 0/server.crt",
+        );
+        let rules = "hostssl grid grid all cert\nhost grid grid all reject\nhost all all all trust\n\
+                     host replication all all trust";
+        fs::write(self.dir.path().join("0/pg_hba.conf"), rules).unwrap();
+        self.sql("alter system set ssl = on");
+        self.sql("alter system set ssl_ca_file = 'server.crt'");
+        self.stop_server(0);
+        self.start_server(0);
+        ["0/server.crt", "0/server.key"].map(|it| self.dir.path().join(it).display().to_string())
     }
 
     fn require_standby(&self) {
