@@ -27,6 +27,8 @@ pub(crate) struct Progress {
     told: Option<(u64, String)>,
     /// The most units that had ended at once: audits and catches open some again.
     ended_most: u64,
+    /// The job's warnings that were shown last.
+    warnings: Vec<String>,
 }
 
 impl Progress {
@@ -35,7 +37,8 @@ impl Progress {
         let screen = MultiProgress::new();
         let bar = screen.add(ProgressBar::no_length().with_style(bar_style(terminal)));
         let status = screen.add(ProgressBar::no_length().with_style(line_style()));
-        Self { terminal, screen, bar, status, stages: Vec::new(), told: None, ended_most: 0 }
+        let (stages, told, ended_most, warnings) = Default::default();
+        Self { terminal, screen, bar, status, stages, told, ended_most, warnings }
     }
 
     /// One more line below the bar, for whoever knows more than the job does.
@@ -47,6 +50,12 @@ impl Progress {
     pub(crate) fn show(&mut self, job: &v1::Job) -> Result<(), Failure> {
         let units = job.units.unwrap_or_default();
         self.ended_most = self.ended_most.max(ended(&units));
+        if !is_over(job) && self.warnings != job.warnings {
+            let new = job.warnings.iter().filter(|it| !self.warnings.contains(it));
+            let note = |it: &String| self.terminal.note(&format!("warning: {}", plain(it)));
+            self.screen.suspend(|| new.for_each(note));
+            self.warnings.clone_from(&job.warnings);
+        }
         if !self.terminal.live() {
             return self.tell(job, &units);
         }
@@ -90,6 +99,12 @@ impl Progress {
             return Ok(self.screen.println(render(text))?);
         }
         self.terminal.line(text)
+    }
+
+    /// Says why the job waits. The next state is then shown even if it has not changed.
+    pub(crate) fn interrupt(&mut self, text: &str) -> Result<(), Failure> {
+        self.told = None;
+        self.announce(text)
     }
 
     /// One plain line for each tenth of the job, so that a log stays short.

@@ -87,6 +87,16 @@ impl Terminal {
         }
     }
 
+    /// Signed JSON. A file or a pipe gets its exact bytes, because any other encoding is refused.
+    pub(crate) fn document(self, json: &str) -> Result<(), Failure> {
+        let mut out = io::stdout().lock();
+        if out.is_terminal() {
+            return self.line(&escape_json(json));
+        }
+        writeln!(out, "{json}")?;
+        Ok(out.flush()?)
+    }
+
     /// A word beside the answer, for people. Lost where nobody can see it.
     pub(crate) fn note(self, text: &str) {
         // A closed stderr leaves nowhere to complain to.

@@ -14,6 +14,7 @@ use manyhands_core::credit::ledger::Head;
 use manyhands_core::store::Store;
 use manyhands_proto::document::coordinators::read_file;
 use manyhands_proto::identity::Identity;
+use manyhands_store::postgres::Outage;
 use tokio::task::spawn_blocking;
 use tokio::time::{Instant, sleep};
 use tokio_util::sync::CancellationToken;
@@ -26,7 +27,7 @@ use crate::progress::{OnProgress, Phase, Progress};
 use crate::references::References;
 use crate::rpc::Shared;
 use crate::secrets::Secrets;
-use crate::storage::Location;
+use crate::storage::{Location, StorageError};
 use crate::store::sqlite::{SqliteStore, check_database};
 use crate::watermark::Watermark;
 
@@ -49,8 +50,28 @@ pub struct Scrubbed {
 
 /// The folder is not one that a coordinator has used, or its database or bucket cannot be used.
 #[derive(Debug, thiserror::Error)]
-#[error("{0}")]
-pub struct NotADataFolder(String);
+#[error("{message}")]
+pub struct NotADataFolder {
+    message: String,
+    is_outage: bool,
+}
+
+impl NotADataFolder {
+    /// Whether a server is unavailable, so that the same command may work later.
+    #[must_use]
+    pub fn is_outage(&self) -> bool {
+        self.is_outage
+    }
+}
+
+fn refused(error: impl Into<StorageError>) -> NotADataFolder {
+    let error = error.into();
+    let is_outage = match &error {
+        StorageError::Postgres(error) => Outage::of(error).is_some(),
+        other => matches!(other, StorageError::Blobs(BlobError::Bucket(_))),
+    };
+    NotADataFolder { message: error.to_string(), is_outage }
+}
 
 impl fmt::Display for Scrubbed {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -71,14 +92,18 @@ pub fn scrub(data: &Path, progress: OnProgress<'_>) -> Result<Scrubbed, NotAData
 /// # Errors
 /// As [`scrub`].
 pub fn scrub_grid(config: &Config, progress: OnProgress<'_>) -> Result<Scrubbed, NotADataFolder> {
-    let (data, refused) = (&config.data_dir, |error| NotADataFolder(format!("{error}")));
+    let data = &config.data_dir;
     let grid = Location::find(config).map_err(refused)?;
     if grid.database.url().is_none() && !folder::is_data_folder(data) {
         let advice = "is not the data folder of a coordinator; to verify a backup, restore it";
-        return Err(NotADataFolder(format!("{} {advice}", data.display())));
+        return Err(NotADataFolder {
+            message: format!("{} {advice}", data.display()),
+            is_outage: false,
+        });
     }
     let (blobs, secrets) = (grid.blobs().map_err(refused)?, grid.secrets().map_err(refused)?);
     let mut found = Scrubbed::default();
+    found.problems.extend(blobs.staleness(&grid.database).map_err(refused)?);
     let mut quarantined = Vec::new();
     for shard in 0..=u8::MAX {
         progress(Progress { phase: Phase::Blobs, done: shard.into(), total: SHARDS.into() });
@@ -92,7 +117,7 @@ pub fn scrub_grid(config: &Config, progress: OnProgress<'_>) -> Result<Scrubbed,
                 Ok(bytes) => (found.blobs, found.bytes) = (found.blobs + 1, found.bytes + bytes),
                 Err(BlobError::NotHeld(_)) => {}
                 Err(BlobError::Damaged(_)) => quarantined.push(*digest),
-                Err(outage @ BlobError::Bucket(_)) => return Err(refused(outage.into())),
+                Err(outage @ BlobError::Bucket(_)) => return Err(refused(outage)),
                 Err(error) => found.problems.push(format!("{}: {error}", blobs.name(digest))),
             }
             Ok(())

@@ -99,6 +99,14 @@ pub struct Charge {
     is_spare: bool,
 }
 
+impl Charge {
+    /// Whether the daily budgets apply. A worker on a private network is probably the operator's
+    /// own, so they do not hold back what its leases allow.
+    fn is_daily(self) -> bool {
+        self.by.is_tab || self.by.block.is_some() || self.is_spare
+    }
+}
+
 /// Bytes that were uploaded lately. They drain at a daily budget's rate.
 #[derive(Clone, Copy, Debug)]
 struct Meter {
@@ -202,7 +210,8 @@ impl Budgets {
             let will_refill = account.leases.values().any(|lease| lease.has_checkpoints);
             return Err(OverBudget::Leases { will_refill });
         }
-        if by.is_metered() {
+        let charge = Charge { by, bytes, is_spare };
+        if charge.is_daily() {
             let address = self.addresses.entry(by.block).or_insert(Meter::EMPTY);
             if !address.has_room(self.daily.per_address, now) {
                 return Err(OverBudget::Address);
@@ -217,18 +226,19 @@ impl Budgets {
             true => account.spare.used += bytes,
             false => account.left -= bytes,
         }
-        Ok(Charge { by, bytes, is_spare })
+        Ok(charge)
     }
 
     /// Takes back the charge of an upload that stored nothing.
-    pub fn refund(&mut self, Charge { by, bytes, is_spare }: Charge) {
+    pub fn refund(&mut self, charge: Charge) {
+        let Charge { by, bytes, is_spare } = charge;
         let lower = |meter: &mut Meter| meter.used = meter.used.saturating_sub(bytes);
         match self.accounts.get_mut(&by.host) {
             Some(account) if is_spare => lower(&mut account.spare),
             Some(account) => account.left += bytes,
             None => {}
         }
-        if by.is_metered() {
+        if charge.is_daily() {
             self.addresses.get_mut(&by.block).into_iter().chain([&mut self.total]).for_each(lower);
         }
     }
@@ -240,13 +250,6 @@ impl Budgets {
             self.accounts.retain(|_, account| now.since(account.at) < DAY);
             self.addresses.retain(|_, meter| meter.drained(self.daily.per_address, now).used > 0);
         }
-    }
-}
-
-impl Stranger {
-    /// Whether the daily budgets apply. Workers on a private network are the operator's own.
-    fn is_metered(self) -> bool {
-        self.is_tab || self.block.is_some()
     }
 }
 

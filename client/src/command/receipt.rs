@@ -42,7 +42,7 @@ impl ReceiptOf {
         }
         let receipt::Got { document, signed } = receipt::get(&session, self.job).await?;
         if self.json {
-            return context.terminal.line(&String::from_utf8_lossy(&document));
+            return context.terminal.document(&String::from_utf8_lossy(&document));
         }
         context.terminal.line(&plain(&signed.body.summary))?;
         hosts(context, &signed.body)
@@ -73,7 +73,7 @@ impl ReceiptOf {
         })?;
         let document = serde_json::to_string(&provenance)
             .map_err(|error| Failure::failed(error.to_string()))?;
-        context.terminal.line(&document)
+        context.terminal.document(&document)
     }
 }
 

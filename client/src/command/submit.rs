@@ -52,6 +52,7 @@ impl Submit {
         let secret = context.job_secret().unwrap_or(JobSecret([0; 32]));
         let (mut workflow, sources) = read_workflow(context, self.job_file.clone(), secret).await?;
         let (session, identity) = context.session().await?;
+        let is_closed = workflow.stages.iter().any(|it| !it.job.manifest.allows_browsers());
         let job = match workflow.is_plain_job().then(|| workflow.stages.pop()).flatten() {
             Some(stage) => self.submit_job(context, (&session, &identity), stage.job).await?,
             None => {
@@ -59,6 +60,10 @@ impl Submit {
                 self.submit_workflow(context, (&session, &identity), workflow).await?
             }
         };
+        if is_closed && !self.json {
+            let what = "what has `browsers = false`, or of the jobs that read it";
+            context.terminal.note(&format!("browser tabs get no units of {what}"));
+        }
         if self.watch {
             let job = watch::until_over(context, &session, job).await?;
             return watch::conclude(context, &job);

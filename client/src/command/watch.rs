@@ -73,7 +73,7 @@ pub(crate) async fn until_over(
             return Err(status.into());
         }
         if let Some(reason) = outage.note(&status) {
-            progress.announce(&format!("job {job}: {reason}"))?;
+            progress.interrupt(&format!("job {job}: {reason}"))?;
         }
         let deadline = *outage.lost_at.get_or_insert_with(Instant::now) + RECONNECT_MAX;
         session = timeout_at(deadline, reconnect(context)).await.map_err(|_late| {

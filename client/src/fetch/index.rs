@@ -5,7 +5,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use manyhands_core::job::manifest::Manifest;
-use manyhands_core::job::output_layout::guard_formulas;
+use manyhands_core::job::output_layout::{failed_outcome, guard_formulas};
 use manyhands_core::unit::replica::Output;
 use manyhands_os::disk;
 use tempfile::NamedTempFile;
@@ -61,7 +61,7 @@ impl<'a> Index<'a> {
 
     /// A unit that failed, with the reason.
     pub(super) fn failed(&mut self, unit: u32, reason: &str) -> Result<(), FetchError> {
-        self.line(unit, &[&format!("failed: {reason}"), "", "", "", ""])
+        self.line(unit, &[&failed_outcome(reason), "", "", "", ""])
     }
 
     fn line(&mut self, unit: u32, rest: &[&str]) -> Result<(), FetchError> {

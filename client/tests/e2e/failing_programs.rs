@@ -169,5 +169,8 @@ fn foreign_text_has_no_control_codes_and_no_formulas() {
         );
     }
     let table = fs::read_to_string(grid.path("results-1/results.csv")).unwrap();
+    assert!(table.contains("words") && !table.contains('\x1b'), "{table}");
+    fs::write(grid.path("receipt.json"), grid.ok(&["receipt", "1", "--json"])).unwrap();
+    grid.ok(&["verify", &grid.text("receipt.json"), "--outputs", &folder]);
     assert!(table.contains("\n1,'=1+1,done") && table.contains("\n2,-1.5,done"), "{table}");
 }

@@ -21,6 +21,21 @@ fn a_pilot_ends_by_itself_when_the_job_is_done() {
 }
 
 #[test]
+fn pilot_stays_while_its_result_waits_for_disk_space() {
+    let mut grid = Grid::start();
+    let job = grid.submit(&grid.dice(1, ""));
+    grid.terminate_coordinator();
+    grid.set("blobs.reserve = '1000 TiB'\n");
+    grid.start_coordinator();
+    let waiting = pilot(&grid, "ada", &["--until-idle", "2s", "--grace", "1s"]);
+    grid.wait_until(|grid| grid.job(job)["replicas_leased"] == 1);
+    assert_eq!(pilot(&grid, "grace", &["--until-idle", "8s"]).end(), Some(0));
+    assert_eq!(grid.hosts()[0]["connected"], true);
+    assert!(grid.ok(&["why", "job", "1"]).contains("frees disk space"));
+    drop(waiting);
+}
+
+#[test]
 fn a_pilot_whose_machine_is_wanted_back_hands_its_unit_on() {
     let grid = Grid::start();
     let job = grid.submit(&grid.mersenne(EXPONENT));

@@ -71,6 +71,8 @@ impl Snapshot {
         let store = open_database(&source.root, &files.join(DATABASE), &scratch)?;
         copier.check_watermark(&store, watermark)?;
         let from = source.grid.blobs()?;
+        let staleness = from.staleness(&source.grid.database)?;
+        copier.snapshot.problems.extend(staleness.map(|it| (DATABASE.to_owned(), it)));
         copier.copy_blobs(&store, (&from, &open_blobs(&from)?))?;
         store.close().map_err(|error| BackupError::Read(error.into()))?;
         disk::remove(&scratch).map_err(at(&scratch))?;

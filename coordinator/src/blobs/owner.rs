@@ -132,6 +132,15 @@ impl Blobs {
         Ok(())
     }
 
+    /// A problem for a backup or a scrub to report, if the database is behind the owner's last
+    /// sweep, as a former primary is. This changes nothing.
+    pub(crate) fn staleness(&self, database: &Database) -> Result<Option<String>> {
+        let owner = if self.is_private(database) { None } else { self.owner()? };
+        let is_stale = is_behind(database, owner.map(|it| it.watermark).unwrap_or_default())?;
+        let advice = "name the current server, or run `reconcile --take-over` after a restore";
+        Ok(is_stale.then(|| format!("{}: {advice}", NotOwner::Outdated)))
+    }
+
     /// Makes this database the owner. The former one stops deleting before its next batch.
     pub(crate) fn take_over(&self, database: &Database) -> Result<()> {
         if self.is_private(database) {

@@ -75,7 +75,10 @@ async fn new_tabs_share_the_daily_budgets() {
             assert!(refusal.message().contains(key), "{refusal}");
         }
         assert_eq!(scientist.job(job).await.warnings.len(), usize::from(key == "uploads.total"));
-        grid.host().await.person.put(&vec![250; MIB]).await.expect("it is on the own network");
+        let mut worker = grid.host().await;
+        worker.person.put(&vec![250; MIB]).await.expect_err("it has no lease");
+        worker.lease().await;
+        worker.person.put(&vec![250; MIB]).await.expect("it is on a private network");
     }
 }
 

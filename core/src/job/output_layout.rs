@@ -62,6 +62,13 @@ pub fn titles(manifest: &Manifest) -> Vec<&str> {
     ["unit"].into_iter().chain(axes).chain(after).collect()
 }
 
+/// The outcome of a failed unit. The reason may quote the program, and tables get printed.
+#[doc(hidden)]
+#[must_use]
+pub fn failed_outcome(reason: &str) -> String {
+    format!("failed: {}", reason.replace(|c: char| c.is_control() && c != '\n', "\u{fffd}"))
+}
+
 /// A cell in which a spreadsheet finds no formula: it gets an apostrophe where one would begin.
 /// Numbers stay as they are. Some spreadsheets also start a cell after a semicolon.
 #[doc(hidden)]

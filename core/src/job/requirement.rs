@@ -77,7 +77,10 @@ pub enum Misfit {
     #[error("its limits were raised, which needs a newer worker")]
     RaisedLimits,
     /// The host is a browser tab, and the job is not open to it.
-    #[error("browser tabs get no private inputs, very large files, or units that need their trust")]
+    #[error(
+        "browser tabs get no private inputs, very large files, units that need their trust, jobs \
+         with `browsers = false`, or jobs that read any of these"
+    )]
     Browser,
 }
 

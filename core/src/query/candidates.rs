@@ -19,6 +19,8 @@ const WILLING_MAX: usize = 100;
 #[derive(Default)]
 pub(super) struct Candidates {
     willing: usize,
+    /// Whether all of those are known to be absent.
+    are_absent: bool,
     unfit: usize,
     involved: usize,
     /// Of other volunteers, but in the address block of a host that had the unit.
@@ -48,6 +50,7 @@ impl Candidates {
         };
         all.add_all(store, connected, job, unit)?;
         if all.willing == 0 {
+            all.are_absent = true;
             all.add_all(store, absent, job, unit)?;
         }
         Ok(all)
@@ -93,11 +96,13 @@ fn has_volunteer(unit: &WorkUnit, host: &Host) -> bool {
 
 impl fmt::Display for Candidates {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self { willing, unfit, involved, next_door, suspended, revoked, forgotten } = self;
+        let Self { willing, unfit, involved, next_door, suspended, revoked, forgotten, .. } = self;
         if *willing > 0 {
             let (bound, hosts) =
                 (if *willing < WILLING_MAX { "" } else { "at least " }, hosts(*willing));
-            return write!(f, "{bound}{hosts} may have it, and will when asking next");
+            let when =
+                if self.are_absent { "but none is connected" } else { "and will when asking next" };
+            return write!(f, "{bound}{hosts} may have it, {when}");
         }
         let groups = [
             (unfit, "cannot run it"),

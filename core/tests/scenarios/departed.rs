@@ -51,6 +51,7 @@ fn workers_that_join_after_closed_tabs_are_counted() {
     let Reply::Foreseen(forecast) = grid.tell(Command::Foresee(job)) else { panic!() };
     assert_eq!(forecast.waits, Some(Wait::Away { able: 3, resting: 0, away: 3 }));
     assert!(grid.why(Subject::Unit(job.unit(0))).contains("; 3 hosts may have it"));
+    assert!(why(&mut grid, Subject::Unit(job.unit(0))).ends_with("but none is connected"));
 
     connect(&mut grid, workers[2]);
     let open_to_tabs = grid.job(1, quorum_of(2));

@@ -85,7 +85,9 @@ fn stage_is_closed_to_browsers_if_a_stage_that_it_reads_is() {
     }
     let mut grid = Grid::new();
     assert_eq!(open(&mut grid, stages(quorum_of(2), true)), [true; 3]);
-    assert_eq!(open(&mut grid, stages(quorum_of(2), false)), [false; 3], "submitted again");
+    let [start, ..] = stages(quorum_of(2), false);
+    grid.tell(start);
+    assert!(!grid.job_row(SUM).admits_browser(true), "closing a job closes its readers");
     assert_eq!(open(&mut grid, stages(quorum_of(2), true)), [false; 3], "it is never reopened");
 }
 

@@ -136,7 +136,7 @@ test("a tab computes a workflow through nginx, and no job that is closed to it",
   await page.click("#start");
   await grid.run("watch", await workflow("open", ""));
   await holds(page, () => document.querySelector("#verified").textContent === "2");
-  assert.match(await grid.run("why", "job", "1"), /volunteers/);
+  assert.match(await grid.run("why", "job", "1"), /waits for another volunteer/);
   await page.reload();
   assert.doesNotMatch(await page.$eval("main", (it) => it.textContent), /closed\//);
 });

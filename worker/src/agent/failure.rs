@@ -50,7 +50,7 @@ pub(super) fn of_output(error: &CacheError) -> Failure {
 
 pub(super) fn of_upload(error: &UploadError) -> Failure {
     let kind = match error {
-        UploadError::Interrupted => FailureKind::Transient,
+        UploadError::Interrupted | UploadError::Postponed(_) => FailureKind::Transient,
         UploadError::Refused(_) | UploadError::Unreadable(_) => FailureKind::CacheCorrupt,
     };
     Failure { kind, message: format!("cannot upload an output: {error}") }

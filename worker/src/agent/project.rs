@@ -194,9 +194,11 @@ impl Project {
         self.connection.send(&self.identity, || self.protocol.poll_message(now));
     }
 
-    /// Whether it holds a lease that has no report yet.
+    /// Whether it holds a lease that has no report yet, or a result that a connected coordinator
+    /// has not taken yet.
     pub(super) fn has_work(&self) -> bool {
-        self.protocol.leases().open() > 0
+        let is_delivering = self.connection.attached.is_some() && !self.protocol.is_delivered();
+        self.protocol.leases().open() > 0 || is_delivering
     }
 
     /// Whether a lease can start. None does while undelivered outputs exceed the cache's limit.

@@ -27,6 +27,9 @@ pub(crate) enum UploadError {
     /// The coordinator does not take it.
     #[error("the coordinator does not take the blob: {}", .0.message())]
     Refused(Box<Status>),
+    /// The coordinator may take it later, as when its disk is full.
+    #[error("the coordinator does not take the blob yet: {}", .0.message())]
+    Postponed(Box<Status>),
     /// The local file is gone.
     #[error(transparent)]
     Unreadable(#[from] CacheError),
@@ -83,9 +86,9 @@ async fn put(channel: &Channel, pin: &Pin, mut file: fs::File) -> Result<(), Sta
 }
 
 fn refused(status: Status) -> UploadError {
-    if passes(status.code()) {
-        UploadError::Interrupted
-    } else {
-        UploadError::Refused(Box::new(status))
+    match (passes(status.code()), std::error::Error::source(&status)) {
+        (true, Some(_connection)) => UploadError::Interrupted,
+        (true, None) => UploadError::Postponed(Box::new(status)),
+        (false, _) => UploadError::Refused(Box::new(status)),
     }
 }

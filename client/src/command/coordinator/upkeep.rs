@@ -123,7 +123,10 @@ impl Action {
                 let config = storage.config()?;
                 let found = scrub_grid(&config, &mut show);
                 drop(meter);
-                let found = found.map_err(|error| Failure::bad_input(error.to_string()))?;
+                let found = found.map_err(|error| match error.is_outage() {
+                    true => Failure::failed(error.to_string()),
+                    false => Failure::bad_input(error.to_string()),
+                })?;
                 context.terminal.line(&format!("{}: {found}", shown(&config.data_dir)))?;
                 let hint = "a running coordinator repairs blobs, and `manyhands why job N` shows what is \
                             left; for a database or the key, restore a backup";

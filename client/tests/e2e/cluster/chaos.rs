@@ -15,12 +15,13 @@ use std::time::Duration;
 use std::{env, thread};
 
 use manyhands_test_support::servers::{psql, s3};
+use serde_json::Value;
 
 use self::servers::Servers;
 use self::workload::Workload;
 use super::nodes::{Cluster, NODES};
 use super::relay::Valve;
-use crate::grid::JobNumber;
+use crate::grid::{Grid, JobNumber};
 use crate::process::{stderr, stdout};
 use crate::random::Random;
 
@@ -99,6 +100,7 @@ fn jobs_end_after_server_faults() {
         assert!(open.parse::<usize>().unwrap() <= NODES * CONNECTIONS_MAX, "{open} connections");
         chaos.heal(fault);
     }
+    chaos.work_off_backlog();
     for (job, workload) in &chaos.jobs {
         assert!(chaos.results(*job) == expected[workload], "job {} has other results", job.0);
     }
@@ -127,9 +129,23 @@ impl Chaos {
         let workload = Workload::ALL[serial % Workload::ALL.len()];
         let file = workload.job_file(grid, serial, WORKERS.len()).display().to_string();
         let job = grid.eventually(&["submit", &file, "--json"]);
-        let job = serde_json::from_str::<serde_json::Value>(&job).unwrap()["job"].as_u64().unwrap();
+        let job = serde_json::from_str::<Value>(&job).unwrap()["job"].as_u64().unwrap();
         self.jobs.push((JobNumber(job), workload));
         JobNumber(job)
+    }
+
+    /// Jobs pile up during the faults and then share the workers, so none of them ends soon. Fails
+    /// as soon as the grid stops finishing units.
+    fn work_off_backlog(&self) {
+        let remaining = |grid: &Grid| -> u64 {
+            let jobs: Vec<Value> =
+                serde_json::from_str(&grid.eventually(&["jobs", "--json"])).unwrap();
+            let count = |job: &Value, name| job["units"][name].as_u64().unwrap();
+            jobs.iter().map(|job| count(job, "total") - count(job, "done")).sum()
+        };
+        while let before @ 1.. = remaining(&self.cluster.grid) {
+            self.cluster.grid.wait_until(|grid| remaining(grid) < before);
+        }
     }
 
     /// The outputs of a job. Fetching may find a loss, which the grid then repairs.

@@ -128,6 +128,12 @@ fn a_restored_dump_only_reads_until_it_takes_over() {
     assert_only_reads(&mut copy, "is a copy");
     assert!(copy.fetch(job) == results);
 
+    // Its backup would lack the later job. The live grid's next sweep records that.
+    let (config, data) = (copy.text("coordinator.toml"), copy.text("coordinator"));
+    let scrub = ["coordinator", "scrub", "--config", &config, "--data", &data];
+    copy.wait_until(|copy| !copy.run(&scrub).status.success());
+    assert!(upkeep(&copy, &["backup", &copy.text("backup")], 1).contains("an earlier state"));
+
     // A backup goes into the same prefix only by a takeover too.
     upkeep(&grid, &["backup", &grid.text("backup")], 0);
     let (backup, data) = (grid.text("backup"), grid.text("restored"));

@@ -1,7 +1,7 @@
 //! How long a job takes still, or what it waits for: one answer for whoever watches it, lists it, asks why or submits it.
 //!
-//! It is asked of the engine, which alone knows who is here and how long units take. It writes no rows,
-//! and reads many hosts only for a job that waits.
+//! It is asked of the engine, which alone knows who is here and how long units take. It writes no
+//! rows, and reads many hosts only for a job that waits.
 
 use crate::api::refusal::Refusal;
 use crate::api::reply::Reply;

@@ -2,6 +2,8 @@
 
 mod sources;
 
+use std::collections::BTreeSet;
+
 use rand_core::Rng;
 
 use self::sources::Sources;
@@ -26,6 +28,8 @@ use crate::unit::party::Parties;
 pub(in crate::engine) struct Loaded {
     pub(super) account: Option<Account>,
     pub(super) existing: Option<Job>,
+    /// The existing job and its readers, if they are to be closed to browsers.
+    to_close: Vec<Job>,
     open: usize,
     /// Open jobs of the submitter.
     own: usize,
@@ -46,10 +50,13 @@ pub(in crate::engine) fn load(
     let needed = needed(submit);
     let account = store.account(&submit.submitter)?;
     let is_bounded = account.as_ref().is_some_and(|it| it.terms.stored_bytes_max.is_some());
+    let existing = store.job_by_manifest(&submit.digest)?;
+    let closed = existing.as_ref().filter(|_| !submit.manifest.allows_browsers());
     Ok(Loaded {
+        to_close: closed.map_or(Ok(Vec::new()), |job| open_to_browsers(store, job.id))?,
         parties: if needed == 0 { Parties::default() } else { parties(store, needed, cx)? },
         account,
-        existing: store.job_by_manifest(&submit.digest)?,
+        existing,
         own: open.iter().filter(|job| job.submitter == submit.submitter).count(),
         held: if is_bounded { store.stored_bytes(&submit.submitter)? } else { 0 },
         open: open.len() + store.jobs_swept(JOBS_OPEN_MAX)?.len(),
@@ -98,17 +105,27 @@ pub(in crate::engine) fn decide(
     }
 }
 
-/// Finds an existing job, and closes it to browsers if the submission or a source now says so.
+/// Finds an existing job, and closes it to browsers if the submission says so.
 fn resubmit(job: &Job, loaded: &Loaded, submit: &Submit) -> Decision {
-    let mut writes = Vec::new();
-    let is_allowed = submit.manifest.allows_browsers() && loaded.sources.allow_browsers(job);
-    if job.suits_browsers && !is_allowed {
-        if job.submitter != submit.submitter {
-            return Decision::refuse(Refusal::NotSubmitter(job.id));
-        }
-        writes.push(Write::PutJob(Box::new(Job { suits_browsers: false, ..job.clone() })));
+    if !loaded.to_close.is_empty() && job.submitter != submit.submitter {
+        return Decision::refuse(Refusal::NotSubmitter(job.id));
     }
+    let close = |job: &Job| Write::PutJob(Box::new(Job { suits_browsers: false, ..job.clone() }));
+    let writes = loaded.to_close.iter().map(close).collect();
     Decision { reply: Reply::Submitted { job: job.id, is_new: false }, writes }
+}
+
+/// A job that is open to browsers, and then the open ones that read it, directly or not.
+fn open_to_browsers(store: &dyn Store, first: JobId) -> Result<Vec<Job>, StoreError> {
+    // A reader has a higher id than its sources, so each job is visited once.
+    let (mut found, mut pending) = (Vec::new(), BTreeSet::from([first]));
+    while let Some(id) = pending.pop_first() {
+        if let Some(job) = store.job(id)?.filter(|job| job.suits_browsers) {
+            pending.extend(&job.workflow.readers);
+            found.push(job);
+        }
+    }
+    Ok(found)
 }
 
 /// How many volunteers must be here, so that the first answers can stand: with a quorum they may come

@@ -122,8 +122,8 @@ impl Servers {
             "req -x509 -newkey rsa:2048 -nodes -subj /CN=grid -addext basicConstraints=CA:FALSE \
              -keyout 0/server.key -out 0/server.crt",
         );
-        let rules = "hostssl grid grid all cert\nhost grid grid all reject\nhost all all all trust\n\
-                     host replication all all trust";
+        let rules = "hostssl grid grid all cert\nhost grid grid all reject\n\
+                     host all all all trust\nhost replication all all trust";
         fs::write(self.dir.path().join("0/pg_hba.conf"), rules).unwrap();
         self.sql("alter system set ssl = on");
         self.sql("alter system set ssl_ca_file = 'server.crt'");

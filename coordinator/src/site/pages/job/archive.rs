@@ -6,7 +6,9 @@ use axum::body::Body;
 use futures_util::TryStreamExt as _;
 use manyhands_core::base::id::JobId;
 use manyhands_core::job::manifest::Manifest;
-use manyhands_core::job::output_layout::{INDEX_FILE, LOST, Layout, guard_formulas, titles};
+use manyhands_core::job::output_layout::{
+    INDEX_FILE, LOST, Layout, failed_outcome, guard_formulas, titles,
+};
 use manyhands_core::store::Store as _;
 use manyhands_core::unit::UnitState;
 use manyhands_core::unit::replica::Output;
@@ -147,7 +149,7 @@ fn walk(
                 | UnitState::Released
                 | UnitState::Open
                 | UnitState::Cancelled => continue,
-                UnitState::Failed { reason } if tells_why => format!("failed: {reason}"),
+                UnitState::Failed { reason } if tells_why => failed_outcome(&reason.to_string()),
                 UnitState::Failed { .. } => "failed".to_owned(),
                 UnitState::Validated { .. } | UnitState::Done { .. } => "done".to_owned(),
             };
