@@ -74,6 +74,9 @@ fn a_backup_under_load_restores_wherever_it_is_killed() {
     let args = ["coordinator", "backup", &backup, "--config", &config, "--data", &data];
     let (mut random, mut took) = (Random(1), Duration::ZERO);
     for round in 0..=env::var("BACKUP_KILLS").map_or(3, |text| text.parse().unwrap()) {
+        let before = grid.paid(load);
+        grid.ok(&["release", &load.0.to_string()]);
+        grid.wait_until(|grid| grid.paid(load) > before);
         if round % 4 == 0 {
             let began_at = Instant::now();
             grid.ok(&args);
@@ -82,6 +85,8 @@ fn a_backup_under_load_restores_wherever_it_is_killed() {
         let killed = Process::start(&args);
         thread::sleep(took * u32::try_from(random.below(1_100)).unwrap() / 1_000);
         killed.kill();
+        // Otherwise each round would make the next one longer.
+        grid.ok(&["hold", &load.0.to_string()]);
 
         // Into a folder, and every other time into PostgreSQL and S3, with an interruption.
         let (database, bucket) = (new_database(), new_bucket());
