@@ -171,8 +171,8 @@ fn damage_to_a_data_folder_is_named_by_scrub_and_spares_the_backup() {
 fn log_that_is_damaged_after_a_crash_is_named() {
     let mut grid = backed_up();
     grid.submit(&grid.dice(1, ""));
-    let watermark = |grid: &Grid| fs::read_to_string(grid.path("coordinator/watermark")).unwrap();
-    grid.wait_until(|grid| watermark(grid).starts_with("[2,"));
+    let watermark = |grid: &Grid| fs::read_to_string(grid.path("coordinator/watermark"));
+    grid.wait_until(|grid| watermark(grid).is_ok_and(|it| it.starts_with("[2,")));
     grid.stop_coordinator();
     let (data, log) = (grid.text("coordinator"), "coordinator.db-wal".to_owned());
     // It is rebuilt from the log.
