@@ -7,6 +7,7 @@ use std::io::{self, IsTerminal as _, Write as _};
 use std::process::ExitCode;
 use std::sync::LazyLock;
 
+use manyhands_core::base::text::is_control;
 use serde::Serialize;
 
 use crate::failure::Failure;
@@ -151,11 +152,6 @@ pub(crate) fn escape_json(json: &str) -> String {
         }
     }
     escaped
-}
-
-/// Includes the codes that reverse the direction of the text after them.
-fn is_control(c: char) -> bool {
-    c.is_control() || matches!(c, '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}')
 }
 
 /// A text from elsewhere, without characters that would move the cursor or change colours.

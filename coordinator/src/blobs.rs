@@ -69,6 +69,8 @@ struct Shared {
     permits: Permits,
     /// Bytes that uploads leave free on the disk.
     reserve: OnceLock<u64>,
+    /// Whether the last look at the disk found no more than that.
+    is_at_reserve: AtomicBool,
     /// Whether a read has found a blob damaged or missing.
     is_suspect: AtomicBool,
 }
@@ -134,11 +136,17 @@ impl Blobs {
         let access =
             backend.remote().map_or(Access::Private, |_| Access::Denied(NotOwner::Unknown));
         let (backend, access) = (Box::new(backend), Mutex::new(access));
-        let (permits, reserve, is_suspect) = Default::default();
-        Self {
-            shared: Shared { backend, size_bytes_max, grace, access, permits, reserve, is_suspect }
-                .into(),
-        }
+        let shared = Shared {
+            backend,
+            size_bytes_max,
+            grace,
+            access,
+            permits: Permits::default(),
+            reserve: OnceLock::new(),
+            is_at_reserve: AtomicBool::new(false),
+            is_suspect: AtomicBool::new(false),
+        };
+        Self { shared: shared.into() }
     }
 
     /// The bucket, if the blobs are in one.
@@ -146,11 +154,11 @@ impl Blobs {
         self.backend().remote()
     }
 
-    /// Why blobs cannot be stored now, if that is known. Asks no server.
+    /// Why blobs cannot be stored now, if that is known. Does not block.
     pub(crate) fn outage(&self) -> Option<BlobError> {
         let bucket = self.remote().and_then(|remote| remote.bucket.outage());
-        let own = || self.check_writable().and_then(|()| self.check_room(0)).err();
-        bucket.map(BlobError::Bucket).or_else(own)
+        let full = self.shared.is_at_reserve.load(Ordering::Relaxed).then_some(BlobError::Reserve);
+        bucket.map(BlobError::Bucket).or_else(|| self.check_writable().err()).or(full)
     }
 
     /// The blob's size, if it is held. Unlike [`Blobs::keep`], this changes nothing.

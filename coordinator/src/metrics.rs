@@ -135,7 +135,7 @@ impl Metrics {
         all.register("suspensions", help, self.suspensions.clone());
         all.register("hosts_connected", "Hosts that are connected", self.hosts_connected.clone());
         all.register("leader", "1 if this coordinator runs the engine", self.leader.clone());
-        let help = "0 while the bucket is unavailable, or belongs to another copy of the grid";
+        let help = "0 while the disk is nearly full, or the bucket is unavailable or another's";
         all.register("blobs_writable", help, self.blobs_writable.clone());
         all.register("jobs_open", "Jobs that are open", self.jobs_open.clone());
         all.register("units", "Units of open jobs by their state", self.units.clone());

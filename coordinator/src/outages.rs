@@ -22,26 +22,20 @@ pub(crate) fn of_database(shared: &Shared) -> Option<Outage> {
 /// A sentence for scientists. It names no addresses, because the site may show it to anybody.
 pub(crate) fn sentence(shared: &Shared) -> Option<String> {
     let database = of_database(shared).map(|it| EngineError::Database(it).to_string());
-    database.or_else(|| {
-        Some(
-            match shared.blobs.outage()? {
-                BlobError::NotOwner(_) => {
-                    "the grid stores no files until its operator takes them over"
-                }
-                BlobError::Reserve => {
-                    "the grid stores no files until its operator frees disk space"
-                }
-                _ => "the grid waits for its bucket, which is unavailable",
-            }
-            .to_owned(),
-        )
-    })
+    let blobs = shared.blobs.outage().map(|outage| match outage {
+        BlobError::NotOwner(_) => "the grid stores no files until its operator takes them over",
+        BlobError::Reserve => "the grid stores no files until its operator frees disk space",
+        _ => "the grid waits for its bucket, which is unavailable",
+    });
+    database.or_else(|| blobs.map(str::to_owned))
 }
 
 /// Logs when blobs cannot be stored, and finds out when they can again. Runs until dropped.
 pub(crate) async fn run(shared: Arc<Shared>) {
     let mut logged = None;
     loop {
+        let blobs = shared.blobs.clone();
+        drop(spawn_blocking(move || blobs.measure_room()).await);
         let outage = shared.blobs.outage();
         let kind = outage.as_ref().map(std::mem::discriminant);
         match &outage {

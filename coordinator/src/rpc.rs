@@ -115,10 +115,7 @@ impl Shared {
 
     /// Runs a read-only query. A refusal becomes a gRPC error.
     async fn query(&self, query: Query) -> Result<Answer, Status> {
-        match self.reader.ask(query).await.map_err(status::engine)? {
-            Answer::Refused(refusal) => Err(status::refused(&refusal)),
-            answer => Ok(answer),
-        }
+        status::answer(self.reader.ask(query).await)
     }
 
     /// Whether this coordinator does the work that one of a grid is enough for.

@@ -1,6 +1,7 @@
 //! Free disk space that uploads must leave, so that the database can still be written.
 
 use std::io;
+use std::sync::atomic::Ordering;
 
 use super::{BlobError, Blobs};
 
@@ -12,7 +13,14 @@ impl Blobs {
     pub(crate) fn set_reserve(&self, bytes: Option<u64>) -> io::Result<()> {
         let default = (fs4::total_space(self.incoming_dir())? / 20).min(DEFAULT_MAX);
         self.shared.reserve.get_or_init(|| bytes.unwrap_or(default));
+        self.measure_room();
         Ok(())
+    }
+
+    /// Looks at the disk, for [`Blobs::outage`].
+    pub(crate) fn measure_room(&self) {
+        let is_at_reserve = matches!(self.check_room(0), Err(BlobError::Reserve));
+        self.shared.is_at_reserve.store(is_at_reserve, Ordering::Relaxed);
     }
 
     /// Refuses to write so many bytes if they would use the reserve.

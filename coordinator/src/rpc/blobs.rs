@@ -13,7 +13,7 @@ use manyhands_proto::convert;
 use manyhands_proto::v1;
 use tonic::{Request, Response, Status, Streaming};
 
-use super::uploads::Upload;
+use super::uploads::{Sender, Upload};
 use super::{RpcResult, Shared, status};
 use crate::blobs::{BlobError, BlobReader, Blobs, Permit};
 
@@ -59,8 +59,8 @@ impl v1::blobs_server::Blobs for BlobService {
             return Err(Status::invalid_argument("head: is missing in the first chunk"));
         };
         let digest = convert::digest("head.digest", &head.digest).map_err(status::wire)?;
-        let mut upload =
-            Upload::begin(&self.0, (key, from, false), digest, head.size_bytes).await?;
+        let sender = Sender { key, from, is_tab: false };
+        let mut upload = Upload::begin(&self.0, sender, digest, head.size_bytes).await?;
         let mut gathered = vec![data];
         while let Some(chunk) = chunks.next().await? {
             gathered.push(chunk.data);

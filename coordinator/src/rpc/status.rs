@@ -2,6 +2,7 @@
 
 use manyhands_core::api::refusal::Refusal;
 use manyhands_core::base::time::Span;
+use manyhands_core::query::Answer;
 use manyhands_proto::convert::WireError;
 use manyhands_proto::pushback::with_pushback;
 use manyhands_swarm::FetchError;
@@ -94,6 +95,14 @@ pub(crate) fn session(error: SessionError) -> Status {
 #[expect(clippy::needless_pass_by_value, reason = "given to map_err")]
 pub(crate) fn wire(error: WireError) -> Status {
     Status::invalid_argument(error.to_string())
+}
+
+/// A query's answer, unless it failed or is a refusal.
+pub(super) fn answer(answer: Result<Answer, EngineError>) -> Result<Answer, Status> {
+    match answer.map_err(engine)? {
+        Answer::Refused(refusal) => Err(refused(&refusal)),
+        answer => Ok(answer),
+    }
 }
 
 /// A blob that was not stored or found.

@@ -38,12 +38,29 @@ impl UploadBudgets {
 }
 
 /// A charge that is refunded when it is dropped.
-struct Pending(UploadBudgets, Option<Charge>);
+struct Pending {
+    budgets: UploadBudgets,
+    charge: Option<Charge>,
+}
+
+impl Pending {
+    fn keep(mut self) {
+        self.charge = None;
+    }
+}
 
 impl Drop for Pending {
     fn drop(&mut self) {
-        self.1.into_iter().for_each(|charge| self.0.lock().refund(charge));
+        self.charge.into_iter().for_each(|charge| self.budgets.lock().refund(charge));
     }
+}
+
+/// Who uploads.
+#[derive(Clone, Copy)]
+pub(super) struct Sender {
+    pub(super) key: PublicKey,
+    pub(super) from: IpAddr,
+    pub(super) is_tab: bool,
 }
 
 /// A blob that a caller is sending. It costs nothing unless it is finished and new.
@@ -56,7 +73,7 @@ pub(super) struct Upload {
 impl Upload {
     pub(super) async fn begin(
         shared: &Shared,
-        (key, from, is_tab): (PublicKey, IpAddr, bool),
+        Sender { key, from, is_tab }: Sender,
         digest: Digest,
         size_bytes: u64,
     ) -> Result<Self, Status> {
@@ -65,7 +82,8 @@ impl Upload {
             true => charge(shared, key, from, size_bytes).await?,
             false => None,
         };
-        let (blobs, pending) = (shared.blobs.clone(), Pending(shared.uploads.clone(), charge));
+        let pending = Pending { budgets: shared.uploads.clone(), charge };
+        let blobs = shared.blobs.clone();
         let begin = move || {
             if charge.is_some() {
                 blobs.check_room_for_stranger(size_bytes)?;
@@ -85,13 +103,14 @@ impl Upload {
 
     /// Verifies and stores the blob.
     pub(super) async fn finish(self, shared: &Shared) -> Result<(), Status> {
-        let (Self { incoming, digest, mut pending }, blobs) = (self, shared.blobs.clone());
+        let (Self { incoming, digest, pending }, blobs) = (self, shared.blobs.clone());
         let permit = blobs.write_permit(incoming.size_bytes()).await;
         transferring(permit, move || {
-            let is_charged = pending.1.is_some() && !blobs.contains(&digest);
+            let is_charged = pending.charge.is_some() && !blobs.contains(&digest);
             incoming.finish()?;
-            pending.1.take_if(|_| is_charged);
-            drop(pending);
+            if is_charged {
+                pending.keep();
+            }
             Ok(())
         })
         .await

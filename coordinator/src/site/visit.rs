@@ -14,6 +14,7 @@ use http::request::Parts;
 use manyhands_core::account::Account;
 use manyhands_core::account::rank::Rank;
 use manyhands_core::base::id::VolunteerId;
+use manyhands_core::base::text::is_control;
 use manyhands_core::store::{Store as _, StoreError};
 use manyhands_net::link::Proof;
 use manyhands_proto::identity::PublicKey;
@@ -204,9 +205,7 @@ impl Visit {
     /// A name or a title: one line, without the marks that would turn the text around it.
     pub(super) fn line(&self, name: &str) -> Result<String, Status> {
         let mut line = self.field(name).split_whitespace().collect::<Vec<_>>().join(" ");
-        line.retain(|it| {
-            !it.is_control() && !matches!(it, '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}')
-        });
+        line.retain(|it| !is_control(it));
         if line.chars().count() > LINE_CHARS_MAX {
             return Err(Status::invalid_argument(self.fill(
                 "Names and titles have at most {} letters.",

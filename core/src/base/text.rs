@@ -1,4 +1,4 @@
-//! Decodes text files in the encodings that editors write.
+//! Decodes text files in the encodings that editors write, and finds control codes.
 
 /// Quotation marks of word processors, which no settings file knows.
 const WORD_QUOTES: [char; 8] = ['“', '”', '„', '«', '»', '‘', '’', '‚'];
@@ -39,6 +39,13 @@ pub fn decode(bytes: Vec<u8>) -> Result<String, NotText> {
     }?;
     // Old programs for the Mac end lines with this alone.
     Ok(if text.contains('\n') { text } else { text.replace('\r', "\n") })
+}
+
+/// Whether a character controls a terminal, or reverses the direction of the text after it.
+#[doc(hidden)]
+#[must_use]
+pub fn is_control(character: char) -> bool {
+    character.is_control() || matches!(character, '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}')
 }
 
 fn utf8(text: Vec<u8>, mark: usize) -> Result<String, NotText> {

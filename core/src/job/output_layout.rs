@@ -6,6 +6,7 @@
 //! so that any listing is in the order of units. Standard output counts as a file of its own only
 //! where a program printed something.
 
+use crate::base::text::is_control;
 use crate::job::manifest::kept::is_pattern;
 use crate::job::manifest::{Axis, Manifest};
 
@@ -66,7 +67,7 @@ pub fn titles(manifest: &Manifest) -> Vec<&str> {
 #[doc(hidden)]
 #[must_use]
 pub fn failed_outcome(reason: &str) -> String {
-    format!("failed: {}", reason.replace(|c: char| c.is_control() && c != '\n', "\u{fffd}"))
+    format!("failed: {}", reason.replace(|c| is_control(c) && c != '\n', "\u{fffd}"))
 }
 
 /// A cell in which a spreadsheet finds no formula: it gets an apostrophe where one would begin.

@@ -75,7 +75,9 @@ fn a_backup_under_load_restores_wherever_it_is_killed() {
     let (mut random, mut took) = (Random(1), Duration::ZERO);
     for round in 0..=env::var("BACKUP_KILLS").map_or(3, |text| text.parse().unwrap()) {
         let before = grid.paid(load);
-        grid.ok(&["release", &load.0.to_string()]);
+        if round > 0 {
+            grid.ok(&["release", &load.0.to_string()]);
+        }
         grid.wait_until(|grid| grid.paid(load) > before);
         if round % 4 == 0 {
             let began_at = Instant::now();

@@ -98,10 +98,7 @@ pub(super) async fn explain(shared: &Shared, subject: Subject) -> Result<Answer,
     let now = clock::engine::now();
     let read =
         shared.reader.read(move |store| query::explain(store, subject, roster.as_ref(), now));
-    match read.await.map_err(status::engine)? {
-        Answer::Refused(refusal) => Err(status::refused(&refusal)),
-        answer => Ok(answer),
-    }
+    status::answer(read.await)
 }
 
 /// What disputes came to. Only units of a job with a confidence are disputed.

@@ -97,19 +97,13 @@ pub(in crate::site) async fn take(v: &Visit) -> Shown {
 /// Submits the job, or all stages of the workflow.
 async fn submit(v: &Visit, job: &UploadedJob) -> Result<v1::SubmitReply, Status> {
     let (shared, key) = (&v.ground.shared, v.key()?);
-    let allows_browsers = |manifest| !job.without_browsers.contains(&manifest);
-    let one = async |manifest, secret| match submit_for(
-        shared,
-        key,
-        manifest,
-        secret,
-        allows_browsers(manifest),
-    )
-    .await?
-    {
-        reply if reply.missing.is_empty() => Ok(reply),
-        _ => {
-            Err(Status::unavailable(v.t("Some files were lost on their way. Please submit again.")))
+    let one = async |manifest, secret| {
+        let allows_browsers = !job.without_browsers.contains(&manifest);
+        match submit_for(shared, key, manifest, secret, allows_browsers).await? {
+            reply if reply.missing.is_empty() => Ok(reply),
+            _ => Err(Status::unavailable(
+                v.t("Some files were lost on their way. Please submit again."),
+            )),
         }
     };
     if job.stages.is_empty() {

@@ -6,6 +6,7 @@ use crate::account::Account;
 use crate::api::command::Extend;
 use crate::api::refusal::Refusal;
 use crate::api::reply::Reply;
+use crate::base::id::JobId;
 use crate::engine::ground::context::{Context, Decision};
 use crate::job::{Job, JobState, ReuseCursor};
 use crate::store::{Store, StoreError, Write};
@@ -33,19 +34,31 @@ pub(in crate::engine) fn decide(
         return Decision::refuse(refusal);
     }
     let mut decision = submit::decide(&loaded.submit, &extend.submit, cx);
-    if let (Reply::Submitted { .. }, Some(job)) = (&decision.reply, &loaded.submit.existing) {
-        if job.state != JobState::Open || job.counts.waiting == 0 || job.id == extend.source {
-            return decision;
+    let id = match (&decision.reply, &loaded.submit.existing) {
+        (Reply::Submitted { job, .. }, None) => *job,
+        (Reply::Submitted { .. }, Some(job))
+            if job.state == JobState::Open && job.counts.waiting > 0 && job.id != extend.source =>
+        {
+            cx.effects.changed(job.id);
+            if written(&mut decision, job.id).is_none() {
+                decision.writes.push(Write::PutJob(Box::new(job.clone())));
+            }
+            job.id
         }
-        cx.effects.changed(job.id);
-        if decision.writes.is_empty() {
-            decision.writes.push(Write::PutJob(Box::new(job.clone())));
-        }
-    }
-    if let Some(Write::PutJob(job)) = decision.writes.first_mut() {
+        _ => return decision,
+    };
+    if let Some(job) = written(&mut decision, id) {
         job.reusing.get_or_insert(ReuseCursor { source: extend.source, next: 0 });
     }
     decision
+}
+
+/// The job as the decision stores it, if it does.
+fn written(decision: &mut Decision, id: JobId) -> Option<&mut Job> {
+    decision.writes.iter_mut().find_map(|write| {
+        let Write::PutJob(job) = write else { return None };
+        (job.id == id).then_some(&mut **job)
+    })
 }
 
 fn may_extend(loaded: &Loaded, extend: &Extend) -> Result<(), Refusal> {

@@ -15,7 +15,7 @@ use tonic::Status;
 
 use super::readable::Readable;
 use crate::rpc::blobs::reading;
-use crate::rpc::uploads::Upload;
+use crate::rpc::uploads::{Sender, Upload};
 use crate::rpc::work::{forgetting, inputs};
 use crate::rpc::{Shared, engine_key, status};
 
@@ -58,7 +58,8 @@ impl Calls {
         let upload = match known.and_then(|at| self.uploads.remove(at)) {
             Some((_, upload)) => upload,
             None if part.offset == 0 => {
-                Upload::begin(&self.shared, (self.key, self.from, true), digest, size_bytes).await?
+                let sender = Sender { key: self.key, from: self.from, is_tab: true };
+                Upload::begin(&self.shared, sender, digest, size_bytes).await?
             }
             None => return Err(Status::aborted("offset: no upload has reached it")),
         };
