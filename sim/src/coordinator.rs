@@ -1,5 +1,6 @@
 //! The coordinator's shell, in virtual time: hands messages to the real engine, and does its effects.
 
+mod compat;
 mod offer;
 mod receive;
 
@@ -23,6 +24,8 @@ use manyhands_core::store::memory::MemoryStore;
 use manyhands_core::worker::protocol::Inbound;
 use rand_core::Rng as _;
 
+#[expect(deprecated, reason = "released paths")]
+pub use self::compat::{Line, Looks};
 use crate::chance::Chance;
 use crate::message::{Downlink, Ending};
 use crate::workload::SCIENTIST;
