@@ -67,27 +67,31 @@ fn a_backup_under_load_restores_wherever_it_is_killed() {
     ["ada", "grace"].iter().for_each(|name| grid.add_worker(name, name, ""));
     let private = submit_copies(&grid, "private");
     let results = grid.finish(private);
-    let load = grid.submit(&grid.dice(1_000_000, ""));
-    grid.wait_until(|grid| grid.job(load)["units"]["done"].as_u64() >= Some(20));
+    let mut load = private;
     let (backup, config) = (grid.text("backup"), grid.text("coordinator.toml"));
     let data = grid.text("coordinator");
     let args = ["coordinator", "backup", &backup, "--config", &config, "--data", &data];
     let (mut random, mut took) = (Random(1), Duration::ZERO);
     for round in 0..=env::var("BACKUP_KILLS").map_or(3, |text| text.parse().unwrap()) {
-        let before = grid.paid(load);
-        if round > 0 {
-            grid.ok(&["release", &load.0.to_string()]);
-        }
-        grid.wait_until(|grid| grid.paid(load) > before);
         if round % 4 == 0 {
+            // The load is replaced and paused, or each round would make the next one longer.
+            if round > 0 {
+                grid.ok(&["cancel", &load.0.to_string()]);
+                grid.ok(&["delete", &load.0.to_string(), "--yes"]);
+            }
+            load = grid.submit(&grid.dice(1_000_000 + round, ""));
+            grid.wait_until(|grid| grid.job(load)["units"]["done"].as_u64() >= Some(20));
             let began_at = Instant::now();
             grid.ok(&args);
             took = began_at.elapsed();
+        } else {
+            let before = grid.paid(load);
+            grid.ok(&["release", &load.0.to_string()]);
+            grid.wait_until(|grid| grid.paid(load) > before);
         }
         let killed = Process::start(&args);
         thread::sleep(took * u32::try_from(random.below(1_100)).unwrap() / 1_000);
         killed.kill();
-        // Otherwise each round would make the next one longer.
         grid.ok(&["hold", &load.0.to_string()]);
 
         // Into a folder, and every other time into PostgreSQL and S3, with an interruption.
