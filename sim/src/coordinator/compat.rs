@@ -1,5 +1,4 @@
 //! Released types that the simulator no longer uses. They had no public methods.
-#![expect(deprecated, reason = "their derived traits")]
 
 #[doc(hidden)]
 #[deprecated(note = "the simulator uses the coordinator's own queue")]
