@@ -77,7 +77,7 @@ fn a_backup_under_load_restores_wherever_it_is_killed() {
             // The load is replaced and paused, or each round would make the next one longer.
             if round > 0 {
                 grid.ok(&["cancel", &load.0.to_string()]);
-                grid.ok(&["delete", &load.0.to_string(), "--yes"]);
+                grid.eventually(&["delete", &load.0.to_string(), "--yes"]);
             }
             load = grid.submit(&grid.dice(1_000_000 + round, ""));
             grid.wait_until(|grid| grid.job(load)["units"]["done"].as_u64() >= Some(20));
