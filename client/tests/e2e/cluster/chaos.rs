@@ -20,7 +20,7 @@ use serde_json::Value;
 use self::servers::Servers;
 use self::workload::Workload;
 use super::nodes::{Cluster, NODES};
-use super::relay::Valve;
+use super::relay::{Valve, endpoint, s3_server};
 use crate::grid::{Grid, JobNumber};
 use crate::process::{stderr, stdout};
 use crate::random::Random;
@@ -112,10 +112,9 @@ fn jobs_end_after_server_faults() {
 
 impl Chaos {
     fn start(seed: u64) -> Self {
-        let (servers, bucket) = (Servers::start(), Valve::to_bucket());
-        let endpoint =
-            vec![("AWS_ENDPOINT_URL", format!("http://127.0.0.1:{}", bucket.port).into())];
-        let mut cluster = Cluster::start_with(&servers.url(), endpoint, "blobs.sweep = '5 s'");
+        let (servers, bucket) = (Servers::start(), Valve::new(s3_server()));
+        let mut cluster =
+            Cluster::start_with(&servers.url(), endpoint(bucket.port), "blobs.sweep = '5 s'");
         for name in WORKERS {
             cluster.grid.add_worker(name, name, "checkpoint_interval = '1 s'");
         }

@@ -16,18 +16,14 @@ use manyhands_proto::identity::Identity;
 use manyhands_proto::v1;
 use manyhands_proto::v1::blobs_client::BlobsClient;
 use manyhands_test_support::job::digest_bytes;
-use manyhands_test_support::servers::{new_bucket, new_database, psql, variable};
+use manyhands_test_support::servers::{new_bucket, new_database, psql};
 
 use super::chaos::servers::Servers;
 use super::nodes::Cluster;
-use super::relay::{Valve, pass, relay};
+use super::relay::{Valve, endpoint, pass, relay, s3_server};
 use super::s3::read_head;
 use crate::grid::Grid;
 use crate::process::{Environment, stderr};
-
-fn endpoint(port: u16) -> Environment {
-    vec![("AWS_ENDPOINT_URL", format!("http://127.0.0.1:{port}").into())]
-}
 
 fn start(settings: &str, mut environment: Environment) -> Grid {
     let mut grid = Grid::stopped(settings);
@@ -44,14 +40,10 @@ fn wait_for_log(grid: &Grid, words: &str) {
     });
 }
 
-fn s3_server() -> String {
-    variable("AWS_ENDPOINT_URL").replace("http://", "")
-}
-
 #[test]
 #[ignore = "needs servers: run deploy/cluster/check.sh"]
 fn uploads_to_a_silent_bucket_do_not_cost_the_lease() {
-    let bucket = Valve::to_bucket();
+    let bucket = Valve::new(s3_server());
     let cluster = Cluster::start_with(&new_database(), endpoint(bucket.port), "");
     let leader = cluster.leader();
     let operator = Identity::load(&cluster.grid.path("coordinator/coordinator.key")).unwrap();

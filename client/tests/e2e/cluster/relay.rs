@@ -8,6 +8,18 @@ use std::time::Duration;
 
 use manyhands_test_support::servers::variable;
 
+use crate::process::Environment;
+
+/// The S3 server's address.
+pub(super) fn s3_server() -> String {
+    variable("AWS_ENDPOINT_URL").replace("http://", "")
+}
+
+/// Makes a process reach S3 through the relay at `port`.
+pub(super) fn endpoint(port: u16) -> Environment {
+    vec![("AWS_ENDPOINT_URL", format!("http://127.0.0.1:{port}").into())]
+}
+
 /// Calls `serve` with each connection and a new one to `server`, and returns the relay's port. It
 /// runs until the tests end.
 pub(super) fn relay(
@@ -65,10 +77,6 @@ impl Valve {
             true
         };
         Self { port: relay(server, move |client, server| pass(client, server, |_| hold())), delay }
-    }
-
-    pub(super) fn to_bucket() -> Self {
-        Self::new(variable("AWS_ENDPOINT_URL").replace("http://", ""))
     }
 
     pub(super) fn open(&self) {

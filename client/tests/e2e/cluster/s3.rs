@@ -6,9 +6,9 @@ use std::io::{self, Read as _, Write as _};
 use std::net::{Shutdown, TcpStream};
 use std::sync::{Arc, Mutex};
 
-use manyhands_test_support::servers::{new_bucket, variable};
+use manyhands_test_support::servers::new_bucket;
 
-use super::relay::{pass, relay};
+use super::relay::{endpoint, pass, relay, s3_server};
 use crate::grid::{Grid, JobNumber};
 use crate::random::Random;
 
@@ -22,8 +22,7 @@ type Requests = Arc<Mutex<Vec<String>>>;
 fn start(settings: &str, fails_every: usize) -> (Grid, Requests) {
     let (requests, damaged) = (Requests::default(), Mutex::new(BTreeSet::new()));
     let log = Arc::clone(&requests);
-    let server = variable("AWS_ENDPOINT_URL").replace("http://", "");
-    let port = relay(server, move |mut client, mut server| {
+    let port = relay(s3_server(), move |mut client, mut server| {
         let Some(head) = read_head(client) else { return };
         let line = head.lines().next().unwrap().to_owned();
         let number = {
@@ -58,8 +57,7 @@ fn start(settings: &str, fails_every: usize) -> (Grid, Requests) {
         });
     });
     let mut grid = Grid::stopped(&format!("[blobs]\nbucket = '{}'\n{settings}", new_bucket()));
-    let endpoint = format!("http://127.0.0.1:{port}");
-    grid.set_environment("coordinator", vec![("AWS_ENDPOINT_URL", endpoint.into())]);
+    grid.set_environment("coordinator", endpoint(port));
     grid.start_coordinator();
     grid.join_as_scientist();
     grid.add_worker("ada", "ada", "");

@@ -5,7 +5,7 @@ use std::fs;
 use std::path::Path;
 use std::process::Command;
 
-use manyhands_test_support::servers::{new_bucket, new_database, variable};
+use manyhands_test_support::servers::{new_bucket, new_database, s3};
 
 use super::start;
 use crate::grid::{Grid, files, write_files};
@@ -22,9 +22,8 @@ pub(super) fn open(fixture: &Path) -> Grid {
     let stored = fixture.join("cluster");
     write_files(dir.path(), &files(fixture));
     write_files(&dir.path().join("coordinator"), &files(&stored.join("coordinator")));
-    for name in files(&stored.join("bucket")).keys() {
-        let file = stored.join("bucket").join(name);
-        s3(&format!("{bucket}/{name}"), &["--upload-file", file.to_str().unwrap()]);
+    for (name, bytes) in files(&stored.join("bucket")) {
+        s3("PUT", &bucket, &name, &bytes);
     }
     let dump = dir.path().join("cluster/postgres.sql");
     replace(&dump, BUCKET, &bucket);
@@ -68,12 +67,12 @@ pub(super) fn write(fixture: &Path) {
     fs::write(stored.join("postgres.sql"), dump).unwrap();
 
     let (root, prefix) = bucket.rsplit_once('/').unwrap();
-    let listing = s3(&format!("{root}?list-type=2&prefix={prefix}%2F"), &[]);
+    let listing = s3("GET", root, &format!("?list-type=2&prefix={prefix}%2F"), b"");
+    let listing = String::from_utf8(listing).unwrap();
     assert!(listing.contains("<IsTruncated>false"), "{listing}");
-    for key in listing.split("<Key>").skip(1).map(|it| it.split_once('<').unwrap().0) {
-        let file = stored.join("bucket").join(&key[prefix.len() + 1..]);
-        s3(&format!("{root}/{key}"), &["--create-dirs", "--output", file.to_str().unwrap()]);
-    }
+    let keys = listing.split("<Key>").skip(1).map(|it| it.split_once('<').unwrap().0);
+    let objects = keys.map(|key| (key[prefix.len() + 1..].to_owned(), s3("GET", root, key, b"")));
+    write_files(&stored.join("bucket"), &objects.collect());
 }
 
 /// The URL as `storage.json` has it.
@@ -86,15 +85,6 @@ fn replace(path: &Path, old: &str, new: &str) {
     let text = fs::read_to_string(path).unwrap();
     assert!(text.contains(old), "{} lacks {old}", path.display());
     fs::write(path, text.replace(old, new)).unwrap();
-}
-
-/// Sends a signed request for an `s3://` URL with curl.
-fn s3(url: &str, options: &[&str]) -> String {
-    let url = url.replace("s3:/", &variable("AWS_ENDPOINT_URL"));
-    let user = format!("{}:{}", variable("AWS_ACCESS_KEY_ID"), variable("AWS_SECRET_ACCESS_KEY"));
-    let mut curl = Command::new("curl");
-    curl.args(["-fsS", "--noproxy", "*", "--user", &user, "--aws-sigv4", "aws:amz:us-east-1:s3"]);
-    succeed(curl.args(["-H", "x-amz-content-sha256: UNSIGNED-PAYLOAD"]).args(options).arg(url))
 }
 
 fn succeed(command: &mut Command) -> String {
