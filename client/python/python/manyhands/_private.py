@@ -262,6 +262,9 @@ def main() -> None:
         except (OSError, RuntimeError, subprocess.TimeoutExpired) as error:
             print(json.dumps({"error": str(error)}), flush=True)
         finally:
+            # `Private.is_closed` checks for the profile, so it must disappear in one step.
+            with contextlib.suppress(OSError):
+                os.rename(os.path.join(place, "scientist"), os.path.join(place, "ended"))
             # The worker first, so that it can say goodbye.
             for child in reversed(children):
                 child.stop()
