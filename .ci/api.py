@@ -4,6 +4,7 @@ cargo-semver-checks finds most breaks. It neither compares types nor looks at hi
 signatures.py does both.
 """
 
+import json
 import os
 import re
 import shutil
@@ -12,6 +13,7 @@ import sys
 import tempfile
 from pathlib import Path
 
+from inlining import inline_reexports
 from signatures import Api
 
 ROOT = Path(__file__).resolve().parents[1]
@@ -67,10 +69,10 @@ def semver_findings(released: Path, current: Path) -> list[str]:
     """The reports of cargo-semver-checks that count for this crate."""
     files = [f"--baseline-rustdoc={released}", f"--current-rustdoc={current}"]
     command = ["cargo", "semver-checks", "--release-type=minor", "--color=never", *files]
-    ran = subprocess.run(command, cwd=ROOT, capture_output=True, text=True)
-    findings = re.findall(r"(?ms)^--- (?:failure|warning) (\w+):(.*?)(?=^--- |\Z)", ran.stdout)
-    if ran.returncode != 0 and not findings:
-        sys.exit(f"cargo-semver-checks failed for {released.stem}:\n{ran.stderr}")
+    process = subprocess.run(command, cwd=ROOT, capture_output=True, text=True)
+    findings = re.findall(r"(?ms)^--- (?:failure|warning) (\w+):(.*?)(?=^--- |\Z)", process.stdout)
+    if process.returncode != 0 and not findings:
+        sys.exit(f"cargo-semver-checks failed for {released.stem}:\n{process.stderr}")
     allowed = set() if released.stem in STRICT else ADDITIONS
     return [f"{lint}:{text}" for lint, text in findings if lint not in allowed]
 
@@ -84,7 +86,11 @@ def main(revision: str) -> int:
     for crate in sorted(before.crates.keys() - FOR_TESTS):
         breaks = now.changes_since(before, crate)
         if crate in now.crates:
-            breaks += semver_findings(released / f"{crate}.json", current / f"{crate}.json")
+            text = json.dumps(inline_reexports(now, crate))
+            if crate not in STRICT:  # they may keep a released name as a hidden alias
+                text = text.replace("#[doc(hidden)]", "#[doc(inline)]")
+            (current / crate).write_text(text)
+            breaks += semver_findings(released / f"{crate}.json", current / crate)
         print(f"{crate}: {len(before.items(crate))} released items, {len(breaks)} breaks")
         print(*(f"  {it}\n" for it in breaks), sep="", end="", flush=True)
         status |= bool(breaks)

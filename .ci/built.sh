@@ -41,7 +41,7 @@ stamp() {
         outputs=$(sha256sum worker/browser/web/{runtime.wasm.gz,licences.txt})
         ;;
     tasks)
-        inputs=$(digests tasks | grep -vE '  tasks/(posix|wasm)/')
+        inputs=$(digests tasks | grep -vE '  tasks/wasm/')
         outputs=$(digests tasks/wasm)
         ;;
     esac

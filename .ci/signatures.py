@@ -71,27 +71,27 @@ class Api:
         entry = document["index"].get(key)
         if entry is None or entry["crate_id"] != 0:
             path = document["paths"].get(key)
-            found = path and self.definitions.get((*path["path"], path["kind"]))
-            return self.item(*found) if found and found[0] != crate else None
+            matches = path and self.definitions.get((*path["path"], path["kind"]))
+            return self.item(*matches) if matches and matches[0] != crate else None
         ((kind, body),) = entry["inner"].items()
         return Item(crate, kind, entry["name"], body, entry["visibility"] == "public")
 
     def exports(self, module: Item, globbed: tuple[Item, ...] = ()) -> dict[str, list[Item | None]]:
         """The items that a module exports under each name. None is an item of a dependency."""
-        own: defaultdict[str, list[Item | None]] = defaultdict(list)
+        declared: defaultdict[str, list[Item | None]] = defaultdict(list)
         imported: dict[str, list[Item | None]] = {}
         for item in (self.item(module.crate, number) for number in module.body["items"]):
             if item is None or not item.is_public:
                 continue
             if item.kind != "use":
-                own[item.name].append(item)
+                declared[item.name].append(item)
                 continue
             target = self.item(module.crate, item.body["id"])
             if not item.body["is_glob"]:
-                own[item.body["name"]].append(target)
+                declared[item.body["name"]].append(target)
             elif target is not None and target.kind == "module" and target not in globbed:
                 imported.update(self.exports(target, (*globbed, module)))
-        return {**imported, **own}
+        return {**imported, **declared}
 
     def walk(
         self, item: Item | None, path: str, parents: tuple[Item, ...]
@@ -117,8 +117,8 @@ class Api:
         """The public fields, variants and associated items of a type or trait."""
 
         def items(numbers: list[Any]) -> list[Item]:
-            found = (self.item(item.crate, number) for number in numbers if number is not None)
-            return [it for it in found if it is not None]
+            matches = (self.item(item.crate, number) for number in numbers if number is not None)
+            return [it for it in matches if it is not None]
 
         if item.kind in ("struct", "variant") and isinstance(item.body["kind"], dict):
             (shape,) = item.body["kind"].values()
@@ -151,8 +151,8 @@ class Api:
         if not isinstance(node, dict):
             return node
         if "id" in node and "path" in node:
-            known = self.crates[crate]["paths"].get(str(node["id"]))
-            name = known["path"][-1] if known else node["path"].rpartition("::")[2]
+            entry = self.crates[crate]["paths"].get(str(node["id"]))
+            name = entry["path"][-1] if entry else node["path"].rpartition("::")[2]
             return Named(name, self.normalised(crate, node["args"]))
         parts = [[key, part] for key, part in sorted(node.items()) if key != "lifetime"]
         return self.normalised(crate, parts)

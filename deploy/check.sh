@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Checks the service files with systemd's own checker, and runs the pilots' scripts with a stand-in
-# for the worker. Needs a debug build, and Python's yaml.
+# Verifies the service files with systemd-analyze, and runs the pilot scripts (workers as batch
+# jobs) with a stub worker. Needs a debug build and PyYAML.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 manyhands=$(realpath -e "${CARGO_TARGET_DIR:-target}/debug/manyhands")
@@ -21,51 +21,51 @@ for unit in *.service; do
     echo "$unit: ok"
 done
 
-# A user's own, as `manyhands worker install` writes it.
+# The user unit that `manyhands worker install` writes.
 HOME=$work XDG_CONFIG_HOME=$work/config "$manyhands" worker install --no-start --yes \
     --join manyhands+plain://127.0.0.1:9/ >/dev/null
 XDG_RUNTIME_DIR=$work check --user "$work/config/systemd/user/manyhands-worker.service"
 echo "manyhands-worker.service of a user: ok"
 
-# What schedulers run, here with a worker that only says with which words it was started, and waits for SIGTERM.
+# The pilot scripts. The stub worker records its arguments, and can wait for SIGTERM.
 cd ../pilots
 pilot=$work/pilot
 mkdir -p "$pilot/scratch"
 cat > "$pilot/manyhands" <<'SH'
 #!/bin/sh
-trap 'kill $!; echo drained >> "$PILOT/said"; exit 0' TERM
+trap 'kill $!; echo drained >> "$PILOT/log"; exit 0' TERM
 : "${MANYHANDS_INVITE:?}"
-echo "$*" > "$PILOT/said"
+echo "$*" > "$PILOT/log"
 if [ -n "${PILOT_STAYS:-}" ]; then sleep 60 & wait; fi
 SH
 chmod 755 "$pilot/manyhands"
 export PILOT=$pilot PATH=$pilot:$PATH MANYHANDS_INVITE=manyhands+plain://127.0.0.1:9/
 
-# Ends well when there is no work, and removes its folder.
+# The script succeeds when there is no work, and removes its folder.
 TMPDIR=$pilot/scratch ./slurm.sh
 [[ -z $(ls "$pilot/scratch") ]]
-rm "$pilot/said"
-# Hands the signal on, and waits until the worker has drained.
+rm "$pilot/log"
+# The script forwards SIGTERM, and waits until the worker has drained.
 PILOT_STAYS=1 TMPDIR=$pilot/scratch ./slurm.sh &
 script=$!
-until [[ -n $(ls "$pilot/scratch") && -s $pilot/said ]]; do sleep 0.05; done
+until [[ -n $(ls "$pilot/scratch") && -s $pilot/log ]]; do sleep 0.05; done
 kill -TERM "$script"
 wait "$script"
-grep -q drained "$pilot/said"
-cp "$pilot/said" "$work/words"
+grep -q drained "$pilot/log"
+cp "$pilot/log" "$work/arguments"
 echo "slurm.sh: ok"
 
 echo "$MANYHANDS_INVITE" > "$pilot/manyhands.invite"
 (cd "$pilot" && _CONDOR_SCRATCH_DIR=$pilot/scratch sh "$OLDPWD/htcondor.sh")
-cat "$pilot/said" >> "$work/words"
+cat "$pilot/log" >> "$work/arguments"
 if command -v condor_submit >/dev/null; then
     condor_submit -dry-run /dev/null htcondor.sub >/dev/null
     echo "htcondor.sub: ok"
 else
-    echo "htcondor.sh: ok; htcondor.sub was not checked, for want of condor_submit"
+    echo "htcondor.sh: ok; htcondor.sub was not checked, because condor_submit is missing"
 fi
 
-python3 - kubernetes.yaml >> "$work/words" <<'PY'
+python3 - kubernetes.yaml >> "$work/arguments" <<'PY'
 import sys, yaml
 job = yaml.safe_load(open(sys.argv[1]))
 assert (job["apiVersion"], job["kind"]) == ("batch/v1", "Job")
@@ -81,9 +81,9 @@ print(*args)
 PY
 echo "kubernetes.yaml: ok"
 
-# Each option that they name is one of the worker's.
+# Every option that the pilots use must exist.
 "$manyhands" worker --help > "$work/help"
-grep -oE -- '--[a-z][a-z-]*' "$work/words" | sort -u | while read -r option; do
+grep -oE -- '--[a-z][a-z-]*' "$work/arguments" | sort -u | while read -r option; do
     grep -qE -- "$option( |$)" "$work/help" || { echo "the worker has no $option"; exit 1; }
 done
 echo "options of the pilots: ok"

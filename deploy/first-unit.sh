@@ -1,19 +1,20 @@
 #!/usr/bin/env bash
-# Measures how long a machine with nothing on it takes from the package to its first accepted unit: installed, joined, computed.
-# Prints `figure install_to_first_unit_s SECONDS`. The download is not in it.
+# Measures the time from installing the package on a clean system to its first accepted unit,
+# excluding the download. Prints `figure install_to_first_unit_s SECONDS`.
 #
 #   debootstrap --variant=minbase bookworm SYSTEM
 #   deploy/first-unit.sh PACKAGE.deb SYSTEM [OPTION...]
 #
-# It needs root. SYSTEM stays as it is, and nothing leaves the machine: all happens in namespaces that end with the script.
-# The options are the worker's, `--always` if there are none: it then computes when nothing else does, so the machine has to be
-# quiet. On a busy one, `--until-idle 5min` gives programs the usual priority.
+# Needs root. It runs in temporary namespaces, so SYSTEM is not modified and there is no network
+# access. OPTIONs go to the worker. The default, `--always`, computes at idle priority and needs a
+# quiet machine. On a busy one, use `--until-idle 5min`, which computes at normal priority.
 set -euo pipefail
 package=$(realpath -e -- "$1") system=$(realpath -e -- "$2")
 shift 2
 cd "$(dirname "$0")/.."
-if [ -z "${MANYHANDS_APART:-}" ]; then
-    MANYHANDS_APART=1 exec unshare --mount --net --pid --fork --kill-child --mount-proc "deploy/$(basename "$0")" "$package" "$system" "$@"
+if [ -z "${MANYHANDS_UNSHARED:-}" ]; then
+    MANYHANDS_UNSHARED=1 exec unshare --mount --net --pid --fork --kill-child --mount-proc \
+        "deploy/$(basename "$0")" "$package" "$system" "$@"
 fi
 [ $# -gt 0 ] || set -- --always
 
@@ -22,7 +23,7 @@ trap 'umount -l "$work"; rmdir "$work"' EXIT
 mount -t tmpfs tmpfs "$work"
 ip link set lo up
 
-# The coordinator's machine, with a job of one unit that one answer is enough for.
+# The server side: a coordinator with a one-unit job and a quorum of one.
 dpkg-deb -x "$package" "$work/server"
 export PATH=$work/server/usr/bin:$PATH MANYHANDS_PROFILE=$work/scientist
 manyhands coordinator --data "$work/grid" --listen 127.0.0.1:7654 > "$work/ready" &
@@ -39,26 +40,28 @@ TOML
 timeout 600 manyhands submit "$work/job.toml" --watch > "$work/watched" &
 job=$!
 
-# The volunteer's.
-mkdir "$work/changes" "$work/scratch" "$work/root"
-mount -t overlay overlay -o "lowerdir=$system,upperdir=$work/changes,workdir=$work/scratch" "$work/root"
+# The volunteer's machine.
+mkdir "$work/changes" "$work/scratch" \
+    "$work/root"
+mount -t overlay overlay -o "lowerdir=$system,upperdir=$work/changes,workdir=$work/scratch" \
+    "$work/root"
 mount -t proc proc "$work/root/proc"
 mount --rbind /dev "$work/root/dev"
 cp "$package" "$work/root/manyhands.deb"
-there=(chroot "$work/root" env -i HOME=/root PATH=/usr/sbin:/usr/bin:/sbin:/bin)
+in_root=(chroot "$work/root" env -i HOME=/root PATH=/usr/sbin:/usr/bin:/sbin:/bin)
 
-began=$(date +%s%N)
-"${there[@]}" apt-get install -qq -o APT::Sandbox::User=root /manyhands.deb > "$work/installed"
+started=$(date +%s%N)
+"${in_root[@]}" apt-get install -qq -o APT::Sandbox::User=root /manyhands.deb > "$work/installed"
 installed=$(date +%s%N)
-# Nobody can be asked here.
-"${there[@]}" manyhands worker --yes "$@" --join "$invite" &
+# There is no terminal for the consent prompt, hence --yes.
+"${in_root[@]}" manyhands worker --yes "$@" --join "$invite" &
 worker=$!
 wait "$job"
 accepted=$(date +%s%N)
 kill -TERM "$worker"
 wait "$worker"
 
-awk -v began="$began" -v installed="$installed" -v accepted="$accepted" 'BEGIN {
-    printf "installing took %.1f s\n", (installed - began) / 1e9
-    printf "figure install_to_first_unit_s %.1f\n", (accepted - began) / 1e9
+awk -v started="$started" -v installed="$installed" -v accepted="$accepted" 'BEGIN {
+    printf "installing took %.1f s\n", (installed - started) / 1e9
+    printf "figure install_to_first_unit_s %.1f\n", (accepted - started) / 1e9
 }'

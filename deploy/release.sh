@@ -1,25 +1,25 @@
 #!/usr/bin/env bash
-# Builds the program and packs it. For each Linux processor: an archive, a .deb and an .rpm. For
-# Windows: a ZIP, an installer and an MSI. For each of them, the program alone for `manyhands update`
-# and the Python client's wheel. Then the sandbox's Python runtimes, checksums, and their signature.
+# Builds and packages a release. Linux, per processor: an archive, a .deb and an .rpm. Windows: a
+# ZIP, an installer and an MSI. Each platform also gets the bare binary for `manyhands update` and
+# the Python client's wheel. Finally: the sandbox's Python runtimes, and signed checksums.
 #
 #   deploy/release.sh [OPTION...] [x86_64] [aarch64] [windows]
 #
 #   --key FILE       minisign's secret key; without one nothing is signed
 #   --sign COMMAND   signs a Windows program in place, such as deploy/windows/sign.sh
 #   --out FOLDER     where the files go, instead of target/packages; it must be empty or new
-#   --revision N     for packages that are made anew of the same version: 2, 3 …
-#   --binary FILE    pack this program, stripped already, instead of building one; then nothing is
-#                    built, and there are only the wheels that the next two options supply
+#   --revision N     the package revision, when repackaging the same version: 2, 3 …
+#   --binary FILE    package this stripped binary and build nothing; wheels are then included only
+#                    if the next two options supply them
 #   --extension FILE the Python extension module that goes with --binary
 #   --runtimes DIR   take the runtime wheels from this folder instead of building them
 #
-# To build, it needs cargo-zigbuild and ziglang (`pip install cargo-zigbuild ziglang`): with them, the program runs wherever there
-# is a glibc from 2012 on. To pack, it needs Debian's binutils, help2man, rpm, xz-utils, zstd and, for a signature, minisign; for a
-# processor that this machine does not have, also qemu-user-static and the C library, such as libc6-arm64-cross.
-# For Windows it needs `rustup target add x86_64-pc-windows-gnu`, and Debian's
-# gcc-mingw-w64-x86-64-win32, nsis, wixl, msitools, librsvg2-bin, icoutils and zip.
-# The client's wheel needs Python 3.11. client/python/runtime/README.md lists what runtimes need.
+# Building needs `pip install cargo-zigbuild ziglang`, so that the binary runs on glibc 2.17 (2012).
+# Packaging needs Debian's binutils, help2man, rpm, xz-utils and zstd, and minisign for signing. A
+# foreign processor also needs qemu-user-static and its C library, such as libc6-arm64-cross.
+# Windows needs `rustup target add x86_64-pc-windows-gnu`, and Debian's gcc-mingw-w64-x86-64-win32,
+# nsis, wixl, msitools, librsvg2-bin, icoutils and zip. The client's wheel needs Python 3.11.
+# python/runtime/README.md lists what the runtimes need.
 set -euo pipefail
 shopt -s inherit_errexit
 
@@ -35,14 +35,14 @@ while [ $# -gt 0 ]; do
     --extension) extension=$(realpath -e -- "$2"); shift 2 ;;
     --runtimes) runtimes=$(realpath -e -- "$2"); shift 2 ;;
     x86_64 | aarch64 | windows) processors+=("$1"); shift ;;
-    *) echo "$0: unknown word: $1" >&2; exit 2 ;;
+    *) echo "$0: unknown argument: $1" >&2; exit 2 ;;
     esac
 done
 cd "$(dirname "$0")/.."
 out=${out:-$PWD/target/packages}
 [ ${#processors[@]} -gt 0 ] || processors=(x86_64)
 if [ -n "$binary" ] && [ ${#processors[@]} -gt 1 ]; then
-    echo "$0: --binary is a program for one processor: name one" >&2
+    echo "$0: --binary needs exactly one processor" >&2
     exit 2
 fi
 if [ -n "$extension" ] && [ -z "$binary" ]; then
@@ -68,14 +68,14 @@ if [ ${#missing[@]} -gt 0 ]; then
     exit 2
 fi
 if [ -n "$(ls -A "$out" 2>/dev/null)" ]; then
-    echo "$0: $out has files in it: remove them, or name another folder with --out" >&2
+    echo "$0: $out is not empty: empty it, or name another folder with --out" >&2
     exit 2
 fi
 mkdir -p "$out"
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 
-# The same commit makes the same files.
+# Make the packages reproducible.
 SOURCE_DATE_EPOCH=$(git log -1 --format=%ct)
 export SOURCE_DATE_EPOCH
 
@@ -89,7 +89,7 @@ build() {
     echo "${CARGO_TARGET_DIR:-target}/$1-unknown-linux-gnu/release"
 }
 
-# The newest version of glibc that the files ask for.
+# Prints the newest glibc version that the files require.
 glibc_of() {
     readelf -W --dyn-syms "$@" | grep -o 'GLIBC_[0-9.]*' | sort -uV | tail -n 1 | cut -d _ -f 2
 }
@@ -104,7 +104,8 @@ pack_wheel() {
 
 pack() {
     local processor=$1 program=$2 runner=() architecture filter=() glibc version name
-    [ "$processor" = "$(uname -m)" ] || runner=("qemu-$processor-static" -L "/usr/$processor-linux-gnu")
+    [ "$processor" = "$(uname -m)" ] ||
+        runner=("qemu-$processor-static" -L "/usr/$processor-linux-gnu")
     case $processor in
     x86_64) architecture=amd64 filter=(--x86) ;;
     aarch64) architecture=arm64 ;;
@@ -113,21 +114,24 @@ pack() {
     version=${version##* }
     glibc=$(glibc_of "$program")
 
-    deploy/packages/words.sh "$work/words" "$work/licences.txt" "${runner[@]}" "$program"
+    deploy/packages/docs.sh "$work/docs" "$work/licences.txt" "${runner[@]}" "$program"
     name=manyhands-$version-$processor-linux
-    deploy/packages/stage.sh "$work/$name" /usr/local "$work/words" "$program"
-    tar -C "$work" --sort=name --owner=0 --group=0 --numeric-owner --mtime="@$SOURCE_DATE_EPOCH" -c "$name" \
+    deploy/packages/stage.sh "$work/$name" /usr/local "$work/docs" "$program"
+    tar -C "$work" --sort=name --owner=0 --group=0 --numeric-owner \
+        --mtime="@$SOURCE_DATE_EPOCH" -c "$name" \
         | xz -T1 "${filter[@]}" --lzma2="preset=${LEVEL:-9e}" > "$out/$name.tar.xz"
 
     # The program alone, for `manyhands update`.
     zstd -q "-${PACKING:-19}" "$program" -o "$out/$name.zst"
     cp "$work/licences.txt" "$out/$name-licences.txt"
 
-    deploy/packages/stage.sh "$work/root/usr" /usr "$work/words" "$program"
+    deploy/packages/stage.sh "$work/root/usr" /usr "$work/docs" "$program"
     install -D -m 644 deploy/coordinator.toml "$work/root/etc/manyhands/coordinator.toml"
-    deploy/packages/deb.sh "$work/root" "$out/manyhands_$version-${revision}_$architecture.deb" "$version-$revision" "$architecture" "$glibc"
-    deploy/packages/rpm.sh "$work/root" "$out/manyhands-$version-$revision.$processor.rpm" "$version" "$revision" "$processor"
-    rm -rf "$work/words" "${work:?}/$name" "$work/root"
+    deploy/packages/deb.sh "$work/root" "$out/manyhands_$version-${revision}_$architecture.deb" \
+        "$version-$revision" "$architecture" "$glibc"
+    deploy/packages/rpm.sh "$work/root" "$out/manyhands-$version-$revision.$processor.rpm" \
+        "$version" "$revision" "$processor"
+    rm -rf "$work/docs" "${work:?}/$name" "$work/root"
     echo "$processor: manyhands $version, for glibc $glibc or newer"
 }
 
@@ -143,14 +147,14 @@ release_windows() {
     fi
     version=$(cargo pkgid -p manyhands)
     deploy/windows/pack.sh "$out" "${version##*@}" "${binary:-$work/manyhands.exe}" "$extension"
-    [ -n "${SIGN:-}" ] || echo "the Windows programs were not signed, for want of --sign" >&2
+    [ -n "${SIGN:-}" ] || echo "the Windows programs were not signed, because --sign is missing" >&2
     echo "windows: manyhands ${version##*@}"
 }
 
 # First, because this build checks its own requirements.
 if [ -z "$runtimes" ] && [ -z "$binary" ]; then
     runtimes=$work/runtimes
-    client/python/runtime/build.sh --out "$runtimes"
+    python/runtime/build.sh --out "$runtimes"
 fi
 [ -z "$runtimes" ] || cp "$runtimes"/manyhands_runtime{,_numpy}-*.whl "$out"
 
@@ -174,6 +178,6 @@ sha256sum -- * > SHA256SUMS
 if [ -n "$key" ]; then
     minisign -S -s "$key" -m SHA256SUMS -t "manyhands, $(date -u -d "@$SOURCE_DATE_EPOCH" +%F)"
 else
-    echo "nothing was signed, for want of --key" >&2
+    echo "nothing was signed, because --key is missing" >&2
 fi
 ls -sh --block-size=1K

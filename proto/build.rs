@@ -13,7 +13,7 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
     println!("cargo:rerun-if-changed=proto");
 
     let descriptors = protox::compile(&schemas, [root])?;
-    // gRPC reflection serves these.
+    // The descriptors are served by gRPC reflection.
     let out = PathBuf::from(env::var("OUT_DIR")?).join("descriptors.bin");
     fs::write(out, descriptors.encode_to_vec())?;
     let grpc = env::var_os("CARGO_FEATURE_GRPC").is_some();
@@ -22,7 +22,7 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
         .build_server(grpc)
         .codec_path("crate::codec::SmallBuffers")
         .bytes(".")
-        // Ten times the size of the other orders.
+        // `Run` is ten times the size of the other `Order` variants.
         .boxed(".manyhands.slot.v1.Order.order.run")
         .compile_fds(descriptors)?;
     Ok(())

@@ -4,12 +4,12 @@
 #   tasks/build.sh            build, and fail if a module differs from wasm/DIGESTS
 #   tasks/build.sh --update   build, and write wasm/DIGESTS, SHA256SUMS and licences.txt
 #
-# Two tool chains are known, and README.md tells which one made the committed modules:
+# Two toolchains are supported; README.md says which one built the committed modules:
 #   rustup   `rustup target add wasm32-wasip1` was run;
 #   debian   Debian's rustc-web cargo-web rust-web-src clang-22 lld-22 wasi-libc
 #            libclang-rt-22-dev-wasm32, with the standard library built from source.
-# MANYHANDS_TOOLCHAIN=rustup or debian chooses; else the one that is there. C programs need a clang
-# with wasi-libc either way; without one they are left as they are.
+# MANYHANDS_TOOLCHAIN=rustup or debian selects one; by default it is detected. C programs need
+# clang with wasi-libc in both cases, and are not rebuilt without it.
 set -eu
 
 tasks=$(CDPATH='' cd -- "$(dirname -- "$0")" && pwd)
@@ -32,14 +32,15 @@ choose_toolchain() {
     if [ -n "${MANYHANDS_TOOLCHAIN:-}" ]; then say "$MANYHANDS_TOOLCHAIN"
     elif is_debian; then say debian
     elif has_rustup_target; then say rustup
-    else die 'no WASI target: run `rustup target add wasm32-wasip1`, or install the Debian packages named in this script'
+    else die 'no WASI target: run `rustup target add wasm32-wasip1`,' \
+        'or install the Debian packages named in this script'
     fi
 }
 
-# No path of this machine may reach a module.
+# Keeps paths of the build machine out of the modules.
 common_flags() {
     printf '%s ' "-C target-feature=+simd128" "--remap-path-prefix=$tasks=/tasks"
-    # One folder for each registry or mirror; which of them it was must not show either.
+    # Each registry or mirror has its own folder, whose name must not affect the modules.
     for crates in "${CARGO_HOME:-$HOME/.cargo}"/registry/src/*; do
         printf '%s ' "--remap-path-prefix=$crates=/crates"
     done
@@ -73,7 +74,7 @@ build_rust() {
 build_c() {
     clang=${WASI_CLANG:-clang-22}
     if ! command -v "$clang" >/dev/null; then
-        say "no $clang: the C example is left as it is (WASI_CLANG names another)"
+        say "$clang not found: skipping the C example (set WASI_CLANG to use another compiler)"
         return
     fi
     say "building the C example"
@@ -82,7 +83,7 @@ build_c() {
     chmod 644 wasm/c-example.wasm
 }
 
-# BLAKE3 in the form of b3sum: digest, two spaces, name.
+# Prints BLAKE3 digests in the format of b3sum: digest, two spaces, name.
 digests() {
     (cd wasm && b3sum -- *.wasm) || die 'b3sum is needed: `cargo install b3sum`'
 }
@@ -95,11 +96,11 @@ check_digests() {
         cat wasm/DIGESTS
     elif cmp -s wasm/DIGESTS.new wasm/DIGESTS; then
         rm wasm/DIGESTS.new
-        say "all modules are as in wasm/DIGESTS"
+        say "all modules match wasm/DIGESTS"
     else
         diff wasm/DIGESTS wasm/DIGESTS.new || true
         rm wasm/DIGESTS.new
-        die 'modules differ from wasm/DIGESTS: another tool chain, or run with --update'
+        die 'modules differ from wasm/DIGESTS: check the toolchain, or run with --update'
     fi
 }
 

@@ -1,7 +1,7 @@
 #!/bin/sh
-# The linker that cargo calls when the compiler is a distribution's and brings no WASI of its own:
-# clang with the distribution's wasi-libc. A library crate is linked as a reactor, the form of a
-# step program; rustc asks for that with a flag that clang knows only for dynamic libraries.
+# Linker wrapper for a distribution's rustc, which has no bundled WASI libraries: runs clang with
+# the distribution's wasi-libc. A library crate (a step program) must be linked as a WASI reactor.
+# rustc requests that with -shared, which clang accepts only for dynamic libraries.
 for argument do
     shift
     [ "$argument" = -shared ] && argument=-mexec-model=reactor

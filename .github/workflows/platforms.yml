@@ -40,7 +40,7 @@ jobs:
       - name: Unit tests of the crates whose tests are portable
         run: >-
           cargo test --locked --lib -p manyhands-core -p manyhands-identity -p manyhands-os
-          -p manyhands-prepare -p manyhands-sandbox
+          -p manyhands-wasm -p manyhands-passes -p manyhands-prepare -p manyhands-sandbox
       - name: A coordinator and three workers finish a job
         run: target/release/manyhands demo
       - name: Slots are isolated
@@ -71,7 +71,7 @@ jobs:
           else
               tar -czf "packages/$name.tar.gz" "$name"
           fi
-          python -m pip wheel --no-deps --wheel-dir packages ./client/python
+          python -m pip wheel --no-deps --wheel-dir packages ./python
       - name: The wheel runs a Python function on a private grid
         run: |
           python -m pip install packages/*.whl

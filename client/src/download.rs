@@ -1,8 +1,8 @@
-//! Gets blobs into files: verified by digest, continued where an earlier try stopped, and visible
-//! under their name only when they are whole.
+//! Downloads blobs into files. A download resumes where an earlier attempt stopped, and the file
+//! gets its final name only after its digest is verified.
 //!
-//! Nothing is synced to disk: a file that a power cut spoils has the wrong digest, and the next
-//! fetch gets it again.
+//! Files are not synced to disk. A file corrupted by a power failure has the wrong digest, so the
+//! next fetch downloads it again.
 
 use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
@@ -18,64 +18,67 @@ use tokio::fs::{self, File};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tonic::{Code, Response, Status, Streaming};
 
+use crate::backoff::Backoff;
 use crate::direct::{self, Transfers};
-use crate::overwrite::set_aside;
-use crate::patience::Patience;
+use crate::overwrite::rename_to_backup;
 
-/// Bytes read at once while a file is hashed.
+/// Buffer size for hashing a file.
 const READ_BYTES: usize = 256 * 1024;
 
-/// A blob that is wanted as a file.
+/// A blob to download.
 #[derive(Clone, Debug)]
-pub struct Wanted {
-    /// BLAKE3 that its bytes must have.
+pub struct ExpectedBlob {
+    /// The expected BLAKE3 digest.
     pub digest: Digest,
-    /// How many bytes it must have.
+    /// The expected size.
     pub size_bytes: u64,
-    /// The bytes, if they came along already.
+    /// The content, if the coordinator has already sent it inline.
     pub inline: Option<Bytes>,
 }
 
-/// What became of a wanted file.
+/// The effect of a download on its destination file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Got {
-    /// It was there already, whole.
+pub enum FileOutcome {
+    /// The file already existed with the right content.
     Present,
-    /// It was written.
+    /// The file was created.
     Written,
-    /// Another file of that name was there, and was [set aside](set_aside).
+    /// A file with different content was [renamed](rename_to_backup) and replaced.
     Changed,
 }
 
-/// Why a blob did not become a file.
+/// The former names of [`ExpectedBlob`] and [`FileOutcome`].
+pub use self::{ExpectedBlob as Wanted, FileOutcome as Got};
+
+/// An error while downloading a blob.
 #[derive(Debug, Error)]
 pub enum DownloadError {
-    /// The file system refused.
+    /// A file operation failed.
     #[error("{}: {}", path.display(), advice::file(error))]
     Io {
         /// The file or folder.
         path: PathBuf,
-        /// Why.
+        /// The underlying error.
         error: io::Error,
     },
-    /// What arrived is not what the digest names.
-    #[error("the coordinator sent other bytes than {digest} names: nothing was written")]
+    /// The received data is corrupt: it does not match the digest.
+    #[error("the downloaded file does not have the expected checksum {digest}; it was not saved")]
     Spoilt {
-        /// What was asked for.
+        /// The expected digest.
         digest: Digest,
     },
-    /// The coordinator refused.
+    /// The request to the coordinator failed.
     #[error("{}", .0.message())]
     Refused(#[from] Status),
 }
 
 impl DownloadError {
-    /// Whether the coordinator does not have this one blob intact. Others may still be fetched.
+    /// Whether only this blob is missing or damaged, so that others can still be fetched.
     #[must_use]
     pub fn is_lost_blob(&self) -> bool {
         match self {
             Self::Io { .. } => false,
-            Self::Spoilt { .. } => true,
+            Self::Spoilt { .. } => true, // corrupt data
             Self::Refused(status) => {
                 matches!(status.code(), Code::NotFound | Code::DataLoss | Code::OutOfRange)
             }
@@ -83,72 +86,72 @@ impl DownloadError {
     }
 }
 
-/// Makes `path` the file with these bytes, creating its folder.
+/// Downloads a blob to `path`, creating the parent folder if necessary.
 ///
 /// # Errors
-/// When the file system or the coordinator refuses, or what arrives does not match the digest.
+/// If a file operation or the request fails, or the data does not match the digest.
 pub async fn get_file(
     blobs: &mut BlobsClient<link::Channel>,
-    wanted: &Wanted,
+    blob: &ExpectedBlob,
     path: &Path,
-) -> Result<Got, DownloadError> {
-    get_file_by(blobs, None, wanted, path).await
+) -> Result<FileOutcome, DownloadError> {
+    get_file_via(blobs, None, blob, path).await
 }
 
-/// As [`get_file`]. With `transfers`, a large blob may come directly from the bucket.
-pub(crate) async fn get_file_by(
+/// Like [`get_file`]. With `transfers`, a large blob may come directly from the bucket.
+pub(crate) async fn get_file_via(
     blobs: &mut BlobsClient<link::Channel>,
     transfers: Option<Transfers>,
-    wanted: &Wanted,
+    blob: &ExpectedBlob,
     path: &Path,
-) -> Result<Got, DownloadError> {
-    if is_whole(path, wanted).await? {
-        return Ok(Got::Present);
+) -> Result<FileOutcome, DownloadError> {
+    if is_intact(path, blob).await? {
+        return Ok(FileOutcome::Present);
     }
     let dir = path.parent().unwrap_or_else(|| Path::new("."));
-    fs::create_dir_all(dir).await.map_err(at(dir))?;
-    let part = dir.join(format!(".{}.part", wanted.digest));
-    match &wanted.inline {
-        Some(bytes) => write_inline(bytes, wanted, &part).await?,
+    fs::create_dir_all(dir).await.map_err(io_error(dir))?;
+    let partial = dir.join(format!(".{}.part", blob.digest));
+    match &blob.inline {
+        Some(bytes) => write_inline(bytes, blob, &partial).await?,
         None => {
-            let is_resumed = fs::try_exists(&part).await.map_err(at(&part))?;
-            let is_direct = match transfers.filter(|_| wanted.size_bytes >= direct::BYTES_MIN) {
-                Some(transfers) => Box::pin(receive_directly(transfers, wanted, &part)).await?,
+            let is_resumed = fs::try_exists(&partial).await.map_err(io_error(&partial))?;
+            let is_direct = match transfers.filter(|_| blob.size_bytes >= direct::BYTES_MIN) {
+                Some(transfers) => Box::pin(receive_directly(transfers, blob, &partial)).await?,
                 None => false,
             };
-            let mut received = receive(blobs, wanted, &part).await;
-            // What an earlier try left, or what the bucket sent, may be the damaged part.
-            if (is_resumed || is_direct) && discard_if_lost(&received, &part).await {
-                received = receive(blobs, wanted, &part).await;
+            let mut result = receive(blobs, blob, &partial).await;
+            // The corrupt bytes may come from an earlier attempt or from the bucket, so retry.
+            if (is_resumed || is_direct) && discard_if_lost(&result, &partial).await {
+                result = receive(blobs, blob, &partial).await;
             }
-            discard_if_lost(&received, &part).await;
-            received?;
+            discard_if_lost(&result, &partial).await;
+            result?;
         }
     }
-    let is_change = set_aside(path).map_err(at(path))?.is_some();
-    disk::rename(&part, path).map_err(at(path))?;
-    Ok(if is_change { Got::Changed } else { Got::Written })
+    let was_replaced = rename_to_backup(path).map_err(io_error(path))?.is_some();
+    disk::rename(&partial, path).map_err(io_error(path))?;
+    Ok(if was_replaced { FileOutcome::Changed } else { FileOutcome::Written })
 }
 
-/// Removes the partial file of a blob that did not arrive intact, and says whether it was so.
-async fn discard_if_lost(received: &Result<(), DownloadError>, part: &Path) -> bool {
-    let is_lost = received.as_ref().is_err_and(DownloadError::is_lost_blob);
+/// Removes the partial file if the blob is missing or damaged, and returns `true` in that case.
+async fn discard_if_lost(result: &Result<(), DownloadError>, partial: &Path) -> bool {
+    let is_lost = result.as_ref().is_err_and(DownloadError::is_lost_blob);
     if is_lost {
-        drop(fs::remove_file(part).await);
+        drop(fs::remove_file(partial).await);
     }
     is_lost
 }
 
-/// A blob of at most `size_bytes_max` bytes, in memory.
+/// Downloads a blob of up to `size_bytes_max` bytes into memory.
 ///
 /// # Errors
-/// When the coordinator refuses, sends too much, or what arrives does not match the digest.
+/// If the request fails, or the data is too long or does not match the digest.
 pub async fn get_bytes(
     blobs: &mut BlobsClient<link::Channel>,
     digest: Digest,
     size_bytes_max: usize,
 ) -> Result<Vec<u8>, DownloadError> {
-    let mut chunks = ask(blobs, digest, 0).await?;
+    let mut chunks = open_stream(blobs, digest, 0).await?;
     let mut bytes = Vec::new();
     while let Some(chunk) = chunks.message().await? {
         if bytes.len() + chunk.data.len() > size_bytes_max {
@@ -159,110 +162,111 @@ pub async fn get_bytes(
     if Digest::of(&bytes) == digest { Ok(bytes) } else { Err(DownloadError::Spoilt { digest }) }
 }
 
-async fn write_inline(bytes: &Bytes, wanted: &Wanted, part: &Path) -> Result<(), DownloadError> {
-    if Digest::of(bytes) != wanted.digest {
-        return Err(DownloadError::Spoilt { digest: wanted.digest });
+async fn write_inline(
+    bytes: &Bytes,
+    blob: &ExpectedBlob,
+    partial: &Path,
+) -> Result<(), DownloadError> {
+    if Digest::of(bytes) != blob.digest {
+        return Err(DownloadError::Spoilt { digest: blob.digest });
     }
-    fs::write(part, bytes).await.map_err(at(part))
+    fs::write(partial, bytes).await.map_err(io_error(partial))
 }
 
-/// Appends to `part` as much as the bucket sends of what it lacks. Says whether it was asked.
+/// Appends the missing bytes to `partial` from the bucket, as far as possible. Returns whether the
+/// bucket accepted the request.
 async fn receive_directly(
     transfers: Transfers,
-    wanted: &Wanted,
-    part: &Path,
+    blob: &ExpectedBlob,
+    partial: &Path,
 ) -> Result<bool, DownloadError> {
-    let mut have = fs::metadata(part).await.map_or(0, |found| found.len());
-    let Some(mut response) = direct::get(transfers, wanted.digest, have).await else {
+    let mut size = fs::metadata(partial).await.map_or(0, |metadata| metadata.len());
+    let Some(mut response) = direct::get(transfers, blob.digest, size).await else {
         return Ok(false);
     };
-    let open = File::options().create(true).append(true).open(part).await;
-    let mut file = open.map_err(at(part))?;
-    while have < wanted.size_bytes
+    let open = File::options().create(true).append(true).open(partial).await;
+    let mut file = open.map_err(io_error(partial))?;
+    while size < blob.size_bytes
         && let Ok(Some(chunk)) = response.chunk().await
     {
-        have += chunk.len() as u64;
-        file.write_all(&chunk).await.map_err(at(part))?;
+        size += chunk.len() as u64;
+        file.write_all(&chunk).await.map_err(io_error(partial))?;
     }
-    file.flush().await.map_err(at(part))?;
+    file.flush().await.map_err(io_error(partial))?;
     Ok(true)
 }
 
-/// Appends to `part` what it lacks.
+/// Appends the missing bytes to `partial` from the coordinator, and verifies the complete file.
 async fn receive(
     blobs: &mut BlobsClient<link::Channel>,
-    wanted: &Wanted,
-    part: &Path,
+    blob: &ExpectedBlob,
+    partial: &Path,
 ) -> Result<(), DownloadError> {
-    let (mut hasher, mut have) = hash_file(part).await?.unwrap_or_default();
-    if have > wanted.size_bytes {
-        fs::remove_file(part).await.map_err(at(part))?;
-        (hasher, have) = <(blake3::Hasher, u64)>::default();
+    let (mut hasher, mut size) = hash_file(partial).await?.unwrap_or_default();
+    if size > blob.size_bytes {
+        fs::remove_file(partial).await.map_err(io_error(partial))?;
+        (hasher, size) = <(blake3::Hasher, u64)>::default();
     }
-    let open = File::options().create(true).append(true).open(part).await;
-    let mut file = open.map_err(at(part))?;
-    if have < wanted.size_bytes {
-        let mut chunks = ask(blobs, wanted.digest, have).await?;
+    let open = File::options().create(true).append(true).open(partial).await;
+    let mut file = open.map_err(io_error(partial))?;
+    if size < blob.size_bytes {
+        let mut chunks = open_stream(blobs, blob.digest, size).await?;
         while let Some(chunk) = chunks.message().await? {
-            have += chunk.data.len() as u64;
-            if have > wanted.size_bytes {
+            size += chunk.data.len() as u64;
+            if size > blob.size_bytes {
                 break;
             }
             hasher.update(&chunk.data);
-            file.write_all(&chunk.data).await.map_err(at(part))?;
+            file.write_all(&chunk.data).await.map_err(io_error(partial))?;
         }
     }
-    file.flush().await.map_err(at(part))?;
-    if have != wanted.size_bytes || Digest(hasher.finalize().into()) != wanted.digest {
-        return Err(DownloadError::Spoilt { digest: wanted.digest });
+    file.flush().await.map_err(io_error(partial))?;
+    if size != blob.size_bytes || Digest(hasher.finalize().into()) != blob.digest {
+        return Err(DownloadError::Spoilt { digest: blob.digest });
     }
     Ok(())
 }
 
-/// The bytes of a blob from an offset on, as they come.
-async fn ask(
+/// Requests a blob from `offset` on, and retries if the request is rate-limited.
+async fn open_stream(
     blobs: &mut BlobsClient<link::Channel>,
     digest: Digest,
     offset: u64,
 ) -> Result<Streaming<v1::GetChunk>, Status> {
-    let mut patience = Patience::new();
+    let digest = Bytes::copy_from_slice(digest.as_bytes());
+    let mut backoff = Backoff::new();
     loop {
-        match blobs.get(request(digest, offset)).await {
-            Err(refused) if patience.bears(&refused).await => {}
-            answered => return answered.map(Response::into_inner),
+        match blobs.get(v1::GetRequest { digest: digest.clone(), offset, length: 0 }).await {
+            Err(status) if backoff.wait_if_rate_limited(&status).await => {}
+            response => return response.map(Response::into_inner),
         }
     }
 }
 
-fn request(digest: Digest, offset: u64) -> v1::GetRequest {
-    let digest = Bytes::copy_from_slice(digest.as_bytes());
-    v1::GetRequest { digest, offset, length: 0 }
-}
-
-/// Whether the file is there with the right bytes.
-async fn is_whole(path: &Path, wanted: &Wanted) -> Result<bool, DownloadError> {
+/// Whether the file exists and has the blob's content.
+async fn is_intact(path: &Path, blob: &ExpectedBlob) -> Result<bool, DownloadError> {
     match fs::metadata(path).await {
-        Ok(found) if found.len() != wanted.size_bytes => return Ok(false),
+        Ok(metadata) if metadata.len() != blob.size_bytes => return Ok(false),
         Ok(_) => {}
         Err(error) if error.kind() == ErrorKind::NotFound => return Ok(false),
-        Err(error) => return Err(at(path)(error)),
+        Err(error) => return Err(io_error(path)(error)),
     }
-    let found = hash_file(path).await?;
-    Ok(found.is_some_and(|(hasher, _)| Digest(hasher.finalize().into()) == wanted.digest))
+    let state = hash_file(path).await?;
+    Ok(state.is_some_and(|(hasher, _)| Digest(hasher.finalize().into()) == blob.digest))
 }
 
-/// The hash so far and the size of a file; `None` if there is none.
+/// Returns the unfinished hash and the size of a file, or `None` if it does not exist.
 async fn hash_file(path: &Path) -> Result<Option<(blake3::Hasher, u64)>, DownloadError> {
     let mut file = match File::open(path).await {
         Ok(file) => file,
         Err(error) if error.kind() == ErrorKind::NotFound => return Ok(None),
-        Err(error) => return Err(at(path)(error)),
+        Err(error) => return Err(io_error(path)(error)),
     };
     let mut hasher = blake3::Hasher::new();
     let mut buffer = vec![0; READ_BYTES];
     let mut size = 0;
     loop {
-        let read = file.read(&mut buffer).await.map_err(at(path))?;
+        let read = file.read(&mut buffer).await.map_err(io_error(path))?;
         if read == 0 {
             return Ok(Some((hasher, size)));
         }
@@ -271,6 +275,6 @@ async fn hash_file(path: &Path) -> Result<Option<(blake3::Hasher, u64)>, Downloa
     }
 }
 
-fn at(path: &Path) -> impl FnOnce(io::Error) -> DownloadError + '_ {
+fn io_error(path: &Path) -> impl FnOnce(io::Error) -> DownloadError + '_ {
     move |error| DownloadError::Io { path: path.to_owned(), error }
 }

@@ -1,8 +1,8 @@
-//! Gets a job's outputs as files, with a table of all units beside them.
+//! Downloads a job's outputs into a folder, and writes `results.csv`, which lists all units.
 
 mod index;
+mod marker;
 mod outcome;
-mod owner;
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -16,27 +16,27 @@ use manyhands_proto::v1::{self, unit_outputs};
 
 use self::index::Index;
 pub use self::outcome::{CHANGES_NAMED_MAX, FetchError, Fetched, REASONS_MAX, Reason};
-use crate::download::{self, Got, Wanted};
+use crate::download::{self, ExpectedBlob, FileOutcome};
 use crate::layout::{INDEX_FILE, LOST, Layout, TEMPORARY};
 use crate::local_names::LocalNames;
 use crate::session::Session;
 
 const DONE: &str = "done";
 
-/// The description of a job, checked against its digest.
+/// Downloads a job's manifest and verifies its digest.
 ///
 /// # Errors
-/// When it cannot be had or is not what the digest names.
+/// If the download fails or the manifest is invalid.
 pub async fn manifest(session: &Session, job: &v1::Job) -> Result<Manifest, FetchError> {
     let digest = digest("manifest", &job.manifest)?;
     let bytes = download::get_bytes(&mut session.blobs(), digest, MANIFEST_BYTES_MAX).await?;
     Ok(decode_manifest(&bytes)?)
 }
 
-/// Fetches the outputs of all units that have any into `dir`; `on_unit` hears of each unit.
+/// Downloads the outputs of all finished units into `dir`, and calls `on_unit` after each unit.
 ///
 /// # Errors
-/// [`FetchError`]; what was fetched until then stays.
+/// See [`FetchError`]. Files that were already downloaded remain.
 pub async fn outputs(
     session: &Session,
     job: u64,
@@ -47,7 +47,7 @@ pub async fn outputs(
     outputs_with(session, job, manifest, (dir, false), on_unit).await
 }
 
-/// As [`outputs`], which leaves temporary outputs out; this gets them if `wants_temporary`.
+/// Like [`outputs`]. `destination` is the folder, and whether to include temporary outputs.
 ///
 /// # Errors
 /// As [`outputs`].
@@ -55,11 +55,12 @@ pub async fn outputs_with(
     session: &Session,
     job: u64,
     manifest: &Manifest,
-    (dir, wants_temporary): (&Path, bool),
+    destination: (&Path, bool),
     mut on_unit: impl FnMut(u32),
 ) -> Result<Fetched, FetchError> {
+    let (dir, include_temporary) = destination;
     let layout = Layout::of(manifest);
-    owner::claim(dir, manifest)?;
+    marker::claim(dir, manifest)?;
     let mut index = Index::create(dir, manifest)?;
     let units_total = manifest.units_total();
     let mut fetched = Fetched { units_total, ..Fetched::default() };
@@ -71,7 +72,7 @@ pub async fn outputs_with(
     while let Some(unit) = units.message().await? {
         let number = unit.unit;
         if number < next || number >= units_total {
-            return Err(FetchError::Order(number));
+            return Err(FetchError::Order(number)); // duplicate or out of order
         }
         next = number + 1;
         match unit.end {
@@ -80,34 +81,26 @@ pub async fn outputs_with(
                 let mut outputs = canonical_outputs(canonical)?;
                 outputs.retain(is_kept);
                 if outputs.is_empty() {
-                    index.silent(number)?;
+                    index.add_unit_without_outputs(number)?;
                 }
                 let mut names = LocalNames::default();
                 for output in outputs {
-                    unwritten.retain(|written| !manifest.stands_for(written, &output.name));
+                    unwritten.retain(|pattern| !manifest.pattern_matches(pattern, &output.name));
                     let path = names.get(&layout.path(number, &output.name));
                     let outcome = match temporary.contains(&output.name) {
-                        true => {
-                            temporary_file(
-                                session,
-                                (dir, wants_temporary),
-                                &path,
-                                &output,
-                                &mut fetched,
-                            )
-                            .await?
-                        }
-                        false if file(session, dir, &path, &output, &mut fetched).await? => DONE,
-                        false => LOST,
+                        true if !include_temporary && !dir.join(&path).is_file() => TEMPORARY,
+                        true => fetch_temporary(session, dir, &path, &output, &mut fetched).await?,
+                        false => fetch_file(session, dir, &path, &output, &mut fetched).await?,
                     };
-                    index.output(number, &output, &path, outcome)?;
+                    fetched.files_temporary += u64::from(outcome == TEMPORARY);
+                    index.add_output(number, &output, &path, outcome)?;
                 }
                 fetched.units_done += 1;
             }
             Some(unit_outputs::End::Failed(reason)) => {
-                index.failed(number, &reason)?;
+                index.add_failure(number, &reason)?;
                 fetched.units_failed += 1;
-                fetched.note(number, reason);
+                fetched.record_failure(number, reason);
             }
             None => {}
         }
@@ -125,18 +118,19 @@ pub async fn outputs_with(
     Ok(fetched)
 }
 
-/// Tells a coordinator with retention that all results of `job`, as it was before they were
-/// fetched, are in `dir`. It may then delete them without a grace period, so they are flushed first.
+/// Reports to a coordinator with a retention policy that all results of `job` are in `dir`. `job`
+/// must be the state from before the fetch. The coordinator may then delete the results without a
+/// grace period, so they are synced to disk first.
 ///
 /// # Errors
-/// When they cannot be flushed, or the coordinator refuses.
+/// If syncing or the request fails.
 pub async fn confirm(session: &Session, job: &v1::Job, dir: &Path) -> Result<(), FetchError> {
     let Some(ended_at_ms) = job.ended_at_ms.filter(|_| job.awaits_fetch) else { return Ok(()) };
     #[cfg(target_os = "linux")]
     std::fs::File::open(dir)
         .and_then(|dir| Ok(nix::unistd::syncfs(&dir)?))
         .map_err(|error| FetchError::Index { path: dir.to_owned(), error })?;
-    // Elsewhere they cannot be flushed in one call, and keep their grace period.
+    // Other systems have no `syncfs`, so the fetch is not confirmed and the grace period applies.
     if cfg!(target_os = "linux") && dir.is_dir() {
         session.jobs().confirm_fetch(v1::ConfirmFetchRequest { job: job.id, ended_at_ms }).await?;
     }
@@ -144,70 +138,62 @@ pub async fn confirm(session: &Session, job: &v1::Job, dir: &Path) -> Result<(),
 }
 
 impl Fetched {
-    /// Takes up why a unit failed.
-    fn note(&mut self, unit: u32, words: String) {
-        if let Some(known) = self.reasons.iter_mut().find(|reason| reason.words == words) {
-            known.units += 1;
+    fn record_failure(&mut self, unit: u32, message: String) {
+        if let Some(reason) = self.reasons.iter_mut().find(|reason| reason.words == message) {
+            reason.units += 1;
         } else if self.reasons.len() < REASONS_MAX {
-            self.reasons.push(Reason { words, first: unit, units: 1 });
+            self.reasons.push(Reason { words: message, first: unit, units: 1 });
         }
     }
 }
 
-/// Fetches a temporary output if it is wanted and not discarded. Returns its outcome.
-async fn temporary_file(
-    session: &Session,
-    (dir, is_wanted): (&Path, bool),
-    path: &str,
-    output: &Output,
-    fetched: &mut Fetched,
-) -> Result<&'static str, FetchError> {
-    let lost = (fetched.files_lost, fetched.lost.len());
-    if (is_wanted || dir.join(path).is_file()) && file(session, dir, path, output, fetched).await? {
-        return Ok(DONE);
-    }
-    fetched.files_lost = lost.0;
-    fetched.lost.truncate(lost.1);
-    fetched.files_temporary += 1;
-    Ok(TEMPORARY)
-}
-
-/// Fetches one output; `false` if the coordinator has lost it.
-async fn file(
+/// Like [`fetch_file`], but a discarded temporary output does not count as lost.
+async fn fetch_temporary(
     session: &Session,
     dir: &Path,
     path: &str,
     output: &Output,
     fetched: &mut Fetched,
-) -> Result<bool, FetchError> {
+) -> Result<&'static str, FetchError> {
+    let (files_lost, names_lost) = (fetched.files_lost, fetched.lost.len());
+    if fetch_file(session, dir, path, output, fetched).await? == DONE {
+        return Ok(DONE);
+    }
+    fetched.files_lost = files_lost;
+    fetched.lost.truncate(names_lost);
+    Ok(TEMPORARY)
+}
+
+/// Downloads one output, and returns its `outcome` for `results.csv`.
+async fn fetch_file(
+    session: &Session,
+    dir: &Path,
+    path: &str,
+    output: &Output,
+    fetched: &mut Fetched,
+) -> Result<&'static str, FetchError> {
     let inline = output.inline.as_deref().map(Bytes::copy_from_slice);
-    let wanted = Wanted { digest: output.digest, size_bytes: output.bytes, inline };
-    let name = |names: &mut Vec<String>| {
+    let blob = ExpectedBlob { digest: output.digest, size_bytes: output.bytes, inline };
+    let add_name = |names: &mut Vec<String>| {
         if names.len() < CHANGES_NAMED_MAX {
             names.push(path.to_owned());
         }
     };
-    match download::get_file_by(
-        &mut session.blobs(),
-        Some(session.transfers()),
-        &wanted,
-        &dir.join(path),
-    )
-    .await
-    {
-        Ok(Got::Present) => fetched.files_present += 1,
-        Ok(Got::Written) => fetched.files_written += 1,
-        Ok(Got::Changed) => {
+    let transfers = Some(session.transfers());
+    match download::get_file_via(&mut session.blobs(), transfers, &blob, &dir.join(path)).await {
+        Ok(FileOutcome::Present) => fetched.files_present += 1,
+        Ok(FileOutcome::Written) => fetched.files_written += 1,
+        Ok(FileOutcome::Changed) => {
             fetched.files_changed += 1;
-            name(&mut fetched.changes);
+            add_name(&mut fetched.changes);
         }
         Err(error) if error.is_lost_blob() => {
             fetched.files_lost += 1;
-            name(&mut fetched.lost);
-            return Ok(false);
+            add_name(&mut fetched.lost);
+            return Ok(LOST);
         }
         Err(error) => return Err(error.into()),
     }
     fetched.size_bytes += output.bytes;
-    Ok(true)
+    Ok(DONE)
 }

@@ -1,5 +1,5 @@
-//! A folder of fetched outputs, checked without a coordinator: every file against the table beside
-//! them, and the table as a whole by one digest.
+//! Verifies a folder of fetched outputs offline. Each file is checked against `results.csv`, which
+//! is in turn reduced to one digest for comparison with a receipt.
 
 mod error;
 mod table;
@@ -17,19 +17,17 @@ pub use self::error::FetchedError;
 use self::table::{Cells, Table};
 use crate::layout::{INDEX_FILE, TEMPORARY};
 
-/// Bytes read at once while a file is hashed.
-const READ_BYTES: usize = 256 * 1024;
-
-/// Hashes all files that the table in `dir` names; what is beside them is not looked at. Blocks.
+/// Verifies the files that `results.csv` in `dir` lists, and returns their combined digest. Other
+/// files are ignored. This function blocks.
 ///
 /// # Errors
-/// The first file or line that is not as it should be.
+/// The first invalid row or mismatching file.
 pub fn digest(dir: &Path) -> Result<ResultsDigest, FetchedError> {
     digest_without(dir, &[]).map(|(digest, _)| digest)
 }
 
-/// As [`digest`], but outputs of these names may be listed as temporary, without a file. Also
-/// returns how many are.
+/// Like [`digest`], but outputs listed in `intermediate` may be marked as temporary and have no
+/// file. Also returns the number of these absent outputs.
 ///
 /// # Errors
 /// As [`digest`].
@@ -42,34 +40,36 @@ pub fn digest_without(
     let mut results = Results::default();
     let mut last: Option<(u32, String, usize)> = None;
     while let Some(cells) = table.next()? {
-        let Some(file) = output(&cells).map_err(|what| table.blame(what))? else { continue };
-        let place = match &last {
+        let Some(file) = parse_output(&cells).map_err(|text| table.error(text))? else {
+            continue;
+        };
+        let position = match &last {
             Some((unit, _, _)) if *unit < file.unit => 1,
-            Some((unit, name, place)) if *unit == file.unit && name < &file.name => place + 1,
+            Some((unit, name, position)) if *unit == file.unit && name < &file.name => position + 1,
             Some(_) => {
-                return Err(table.blame("this line is out of order, or there twice".to_owned()));
+                return Err(table.error("this row is a duplicate or out of order".to_owned()));
             }
             None => 1,
         };
-        if place > OUTPUTS_MAX {
-            return Err(table.blame(format!("a unit has more than {OUTPUTS_MAX} outputs")));
+        if position > OUTPUTS_MAX {
+            return Err(table.error(format!("a unit has more than {OUTPUTS_MAX} outputs")));
         }
         if cells.outcome != TEMPORARY {
-            check(&dir.join(&file.path), &file)?;
+            verify_file(&dir.join(&file.path), &file)?;
         } else if intermediate.contains(&file.name) {
             absent += 1;
         } else {
-            let name = &file.name;
-            return Err(table
-                .blame(format!("`{name}` was not fetched, and no unit in this receipt reads it")));
+            let message =
+                format!("`{}` was not fetched, but is needed to verify this receipt", file.name);
+            return Err(table.error(message));
         }
         results.add(file.unit, &file.name, &file.digest, file.bytes);
-        last = Some((file.unit, file.name, place));
+        last = Some((file.unit, file.name, position));
     }
     Ok((results.digest(), absent))
 }
 
-/// One output of one unit, as the table has it.
+/// An output as `results.csv` lists it.
 struct Output {
     unit: u32,
     name: String,
@@ -78,14 +78,14 @@ struct Output {
     digest: Digest,
 }
 
-/// The output in a record; none in that of a unit that failed or left nothing.
-fn output(cells: &Cells) -> Result<Option<Output>, String> {
+/// Returns `None` for the row of a unit that failed or has no outputs.
+fn parse_output(cells: &Cells) -> Result<Option<Output>, String> {
     if cells.outcome == crate::layout::LOST {
-        return Err(format!("`{}` was lost at the coordinator: fetch again", cells.file));
+        return Err(format!("`{}` was missing on the coordinator; fetch again", cells.file));
     }
     if cells.outcome != "done" && cells.outcome != TEMPORARY {
         let is_failure = cells.outcome.starts_with("failed: ");
-        return if is_failure { Ok(None) } else { Err("unknown outcome".to_owned()) };
+        return if is_failure { Ok(None) } else { Err("invalid `outcome`".to_owned()) };
     }
     if [&cells.output, &cells.file, &cells.size_bytes, &cells.blake3].iter().all(|it| it.is_empty())
     {
@@ -94,33 +94,26 @@ fn output(cells: &Cells) -> Result<Option<Output>, String> {
     for name in [&cells.output, &cells.file] {
         path::check(name).map_err(|error| error.to_string())?;
     }
-    let no_number = |what: &str| format!("`{what}` is not a number");
+    let not_a_number = |column: &str| format!("`{column}` is not a number");
     Ok(Some(Output {
-        unit: cells.unit.parse().map_err(|_no_number| no_number("unit"))?,
+        unit: cells.unit.parse().map_err(|_error| not_a_number("unit"))?,
         name: cells.output.clone(),
         path: cells.file.clone(),
-        bytes: cells.size_bytes.parse().map_err(|_no_number| no_number("size_bytes"))?,
+        bytes: cells.size_bytes.parse().map_err(|_error| not_a_number("size_bytes"))?,
         digest: cells.blake3.parse().map_err(|error| format!("`blake3`: {error}"))?,
     }))
 }
 
-/// Whether the file has the size and content that it should have; no more is read of it.
-fn check(path: &Path, expected: &Output) -> Result<(), FetchedError> {
-    let failed = |error| FetchedError::Io { path: path.to_owned(), error };
-    let found = std::fs::metadata(path).map_err(failed)?;
-    if !found.is_file() || found.len() != expected.bytes {
+/// Checks the file's size and digest. Reads no more than one byte beyond the expected size.
+fn verify_file(path: &Path, expected: &Output) -> Result<(), FetchedError> {
+    let io_error = |error| FetchedError::Io { path: path.to_owned(), error };
+    let metadata = std::fs::metadata(path).map_err(io_error)?;
+    if !metadata.is_file() || metadata.len() != expected.bytes {
         return Err(FetchedError::Changed(path.to_owned()));
     }
-    let mut file = File::open(path).map_err(failed)?.take(expected.bytes.saturating_add(1));
+    let file = File::open(path).map_err(io_error)?.take(expected.bytes.saturating_add(1));
     let mut hasher = blake3::Hasher::new();
-    let mut buffer = vec![0; READ_BYTES];
-    loop {
-        let read = file.read(&mut buffer).map_err(failed)?;
-        if read == 0 {
-            break;
-        }
-        hasher.update(&buffer[..read]);
-    }
+    hasher.update_reader(file).map_err(io_error)?;
     let is_same = Digest(hasher.finalize().into()) == expected.digest;
     if is_same { Ok(()) } else { Err(FetchedError::Changed(path.to_owned())) }
 }

@@ -1,93 +1,97 @@
-//! Finding the coordinator that was joined, also when it has moved: with the newest record that its project's key has signed,
-//! which the profile keeps, and on the local network if it was there.
+//! Connects to the profile's coordinator, even if it has moved. A *record* is a list of the
+//! coordinators' addresses and keys, signed with the project's key. The profile stores the newest.
 
 use std::net::SocketAddr;
 use std::time::Duration;
 
 use manyhands_core::base::key::Key;
 use manyhands_core::base::time::Timestamp;
-use manyhands_core::peer::{DialTarget, Reach, Whereabouts};
-use manyhands_net::link::{self, Endpoint, LinkError, Linked};
-use manyhands_net::mdns::{Found as Announced, Search};
+use manyhands_core::peer::{CoordinatorLocator, DialTarget, Reach};
+use manyhands_net::link::{self, Endpoint, Link, LinkError};
+use manyhands_net::mdns::{Found as Announcement, Search};
 use manyhands_proto::identity::{Identity, PublicKey};
 use manyhands_proto::invite::Invite;
-use manyhands_proto::peer;
-use manyhands_proto::v1;
+use manyhands_proto::{peer, v1};
 use thiserror::Error;
 use tokio::time::timeout;
 
 use crate::profile::{Profile, ProfileError};
 use crate::session::Session;
 
-/// How long to look on the local network for a coordinator that is nowhere else.
-const SEARCH_MAX: Duration = Duration::from_secs(3);
+/// How long to search the local network after all known addresses have failed.
+const MDNS_TIMEOUT: Duration = Duration::from_secs(3);
 
-/// Longest wait for the coordinator's word on where it may be found later.
-const ANSWER_MAX: Duration = Duration::from_secs(2);
+/// How long to wait for the coordinator's record.
+const RECORD_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// A link to the coordinator.
+/// A connection to the coordinator.
 #[derive(Debug)]
-pub struct Found {
-    /// The link.
+pub struct Connection {
+    /// The authenticated session.
     pub session: Session,
-    /// Where it is, if that is not where it was the last time.
+    /// The coordinator's new address, if it has changed since the last connection.
     pub moved_to: Option<String>,
 }
 
-/// Why there is no link.
+/// The former name of [`Connection`].
+pub use self::Connection as Found;
+
+/// An error while connecting to the coordinator.
 #[derive(Debug, Error)]
 pub enum FollowError {
-    /// The profile cannot be used.
+    /// The profile cannot be read or written.
     #[error(transparent)]
     Profile(#[from] ProfileError),
-    /// The coordinator answers nowhere.
+    /// The coordinator is unreachable at every known address.
     #[error(transparent)]
     Link(#[from] LinkError),
 }
 
-/// Dials the coordinator that was joined: where it was, then where the newest record says, then whoever announces one of its keys,
-/// if it was on the local network. Each must prove its key. The profile remembers where it was found, and its newest
-/// record.
+/// Connects to the profile's coordinator. Tries its last address, then the addresses in the newest
+/// record, then mDNS if it was on the local network. The handshake checks the key in every case.
+/// Saves the address that worked, and the newest record, in the profile.
 ///
 /// # Errors
-/// [`FollowError`]: what is wrong with the profile, or where the coordinator was.
+/// If the profile is unusable, or no address works.
 pub async fn open(
     profile: &Profile,
     identity: &Identity,
     now: Timestamp,
-) -> Result<Found, FollowError> {
+) -> Result<Connection, FollowError> {
     let invite = profile.coordinator()?;
-    let Some(mut whereabouts) = whereabouts(&invite) else {
+    let Some(mut locator) = locator_for(&invite) else {
         let session = Session::open(invite.endpoint(), identity).await?;
-        return Ok(Found { session, moved_to: None });
+        return Ok(Connection { session, moved_to: None });
     };
-    if let Some(kept) = profile.record() {
-        whereabouts.restore(kept);
+    if let Some(record) = profile.record() {
+        locator.restore(record);
     }
-    let mut found = link::connect_first(whereabouts.places(), identity).await;
-    if !matches!(found, Some(Ok(_))) && is_near(invite.endpoint()) {
-        let announced = search(&whereabouts).await;
-        found = link::connect_first(announced, identity).await.filter(Result::is_ok).or(found);
+    let mut link = link::connect_first(locator.dial_targets(), identity).await;
+    if !matches!(link, Some(Ok(_))) && is_local(invite.endpoint()) {
+        let announced = search_lan(&locator).await;
+        link = link::connect_first(announced, identity).await.filter(Result::is_ok).or(link);
     }
-    let Linked { channel, place, endpoint } = found.unwrap_or(Err(LinkError::Unannounced))?;
+    // `Unannounced`: no coordinator was discovered in time.
+    let Link { channel, place: target, endpoint } = link.unwrap_or(Err(LinkError::Unannounced))?;
     let session = Session::over(channel);
-    learn(profile, &session, &mut whereabouts, &place.key, now).await?;
+    refresh_record(profile, &session, &mut locator, &target.key, now).await?;
     let mut moved_to = None;
     if let (Endpoint::Pinned { .. }, Endpoint::Pinned { address, key }) =
         (invite.endpoint(), &endpoint)
         && *invite.endpoint() != endpoint
     {
         profile.save_coordinator(&Invite::new(address.clone(), *key, None))?;
-        moved_to = Some(place.address);
+        moved_to = Some(target.address);
     }
-    Ok(Found { session, moved_to })
+    Ok(Connection { session, moved_to })
 }
 
-/// Begins to follow the coordinator of an invite, to which there is a link. What was known of another one is forgotten.
+/// Saves the invite's coordinator in the profile, and replaces any earlier coordinator's record.
+/// `session` must be connected to the new coordinator.
 ///
 /// # Errors
-/// When the profile cannot be written.
-pub async fn begin(
+/// If the profile cannot be written.
+pub async fn join(
     profile: &Profile,
     session: &Session,
     invite: &Invite,
@@ -96,24 +100,27 @@ pub async fn begin(
     profile.save_coordinator(invite)?;
     profile.forget_record()?;
     let Some(key) = invite.endpoint().key() else { return Ok(()) };
-    let Some(mut whereabouts) = whereabouts(invite) else { return Ok(()) };
-    learn(profile, session, &mut whereabouts, &Key(*key.as_bytes()), now).await
+    let Some(mut locator) = locator_for(invite) else { return Ok(()) };
+    refresh_record(profile, session, &mut locator, &Key(*key.as_bytes()), now).await
 }
 
-/// What an invite says; nothing of a coordinator without a key, which does not move.
-fn whereabouts(invite: &Invite) -> Option<Whereabouts> {
+/// The name in earlier releases.
+pub use self::join as begin;
+
+/// The address and key in an invite. `None` for a coordinator without a key, which cannot move.
+fn locator_for(invite: &Invite) -> Option<CoordinatorLocator> {
     match invite.endpoint() {
         Endpoint::Pinned { address, key } => {
-            let place = DialTarget { key: Key(*key.as_bytes()), address: address.to_string() };
-            Some(Whereabouts::new(place))
+            let target = DialTarget { key: Key(*key.as_bytes()), address: address.to_string() };
+            Some(CoordinatorLocator::new(target))
         }
-        Endpoint::Nearby(key) => Some(Whereabouts::of(Key(*key.as_bytes()))),
+        Endpoint::Nearby(key) => Some(CoordinatorLocator::of(Key(*key.as_bytes()))), // on the LAN
         Endpoint::Plain(_) => None,
     }
 }
 
-/// Whether a coordinator is, or was, on the local network or this machine, which may be part of one.
-fn is_near(endpoint: &Endpoint) -> bool {
+/// Whether the address is on the local network. Loopback counts too.
+fn is_local(endpoint: &Endpoint) -> bool {
     match endpoint {
         Endpoint::Pinned { address, .. } => {
             address.socket_addr().is_some_and(|at| Reach::of_link(at.ip()) <= Reach::Site)
@@ -123,39 +130,40 @@ fn is_near(endpoint: &Endpoint) -> bool {
     }
 }
 
-/// Where the first of the coordinators is that announces itself on the local network.
-async fn search(whereabouts: &Whereabouts) -> Vec<DialTarget> {
-    let keys = whereabouts.keys();
-    let sought = keys.iter().filter_map(|key| PublicKey::from_bytes(key.as_bytes()).ok());
+/// Returns the addresses of the first known coordinator that announces itself by mDNS.
+async fn search_lan(locator: &CoordinatorLocator) -> Vec<DialTarget> {
+    let keys = locator.keys();
+    let public_keys = keys.iter().filter_map(|key| PublicKey::from_bytes(key.as_bytes()).ok());
     let Ok(search) = Search::new() else { return Vec::new() };
-    let found = search.coordinator(sought.collect(), SEARCH_MAX).await;
-    let place = |key: PublicKey, at: SocketAddr| DialTarget {
+    let announcement = search.coordinator(public_keys.collect(), MDNS_TIMEOUT).await;
+    let target = |key: PublicKey, address: SocketAddr| DialTarget {
         key: Key(*key.as_bytes()),
-        address: at.to_string(),
+        address: address.to_string(),
     };
-    found.map_or_else(Vec::new, |Announced { key, addresses, .. }| {
-        addresses.into_iter().map(|at| place(key, at)).collect()
+    announcement.map_or_else(Vec::new, |Announcement { key, addresses, .. }| {
+        addresses.into_iter().map(|address| target(key, address)).collect()
     })
 }
 
-/// Asks the coordinator, which has proved the key `from`, where it may be found later, and keeps what is new and believed. Without an
-/// answer everything else works.
-async fn learn(
+/// Requests the record from the coordinator, which has authenticated as `sender`, and saves it if
+/// it is valid and newer. A missing response is not an error.
+async fn refresh_record(
     profile: &Profile,
     session: &Session,
-    whereabouts: &mut Whereabouts,
-    from: &Key,
+    locator: &mut CoordinatorLocator,
+    sender: &Key,
     now: Timestamp,
 ) -> Result<(), ProfileError> {
-    let asked = v1::CoordinatorsRequest { project: Vec::new().into(), seq: 0 };
-    let answer = timeout(ANSWER_MAX, session.whereabouts().coordinators(asked)).await;
-    let record = match answer {
-        Ok(Ok(answer)) => answer.into_inner().record,
+    let request = v1::CoordinatorsRequest { project: Vec::new().into(), seq: 0 };
+    // The `Whereabouts` service returns the signed list of coordinator addresses.
+    let response = timeout(RECORD_TIMEOUT, session.whereabouts().coordinators(request)).await;
+    let record = match response {
+        Ok(Ok(response)) => response.into_inner().record,
         Ok(Err(_)) | Err(_) => None,
     };
-    let opened = record.and_then(|record| peer::open_coordinators(record).ok());
-    let Some(record) = opened else { return Ok(()) };
-    match whereabouts.hear(record.clone(), from, now) {
+    let verified = record.and_then(|record| peer::open_coordinators(record).ok());
+    let Some(record) = verified else { return Ok(()) };
+    match locator.insert_record(record.clone(), sender, now) {
         Ok(true) => profile.save_record(&record),
         Ok(false) | Err(_) => Ok(()),
     }

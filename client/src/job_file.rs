@@ -1,4 +1,4 @@
-//! Job files: a job as a scientist writes it, in TOML.
+//! Reads job files, the TOML files in which scientists describe jobs.
 //!
 //! ```toml
 //! name = "mersenne"
@@ -15,35 +15,34 @@
 //! values = [3, 5, 7, 11]
 //! ```
 //!
-//! Instead of `[quorum]`, `confidence = "1e-3 against 20 % colluding"` asks for an error and leaves
-//! it to the grid how it is kept.
+//! Instead of `[quorum]`, `confidence = "1e-3 against 20 % colluding"` sets a bound on the share of
+//! wrong results, and lets the grid decide how to meet it.
 //!
-//! Reading goes in two steps: [`written`] is the file as it was written, and the rest turns that
-//! into what is meant, a [`Manifest`] and the blobs that it names. Every error says the line and
-//! the key. Two readings of the same files give the same bytes: globs are sorted, and neither
-//! folders nor times go into a manifest.
+//! The text is first parsed into the types of `raw`, and then resolved into a manifest and the
+//! blobs that it references. Errors name the line and the key. The manifest is reproducible: glob
+//! matches are sorted, and it contains no local folders or timestamps.
 
 mod axes;
-mod blame;
 mod cache;
 mod confidence;
 mod dependencies;
 mod error;
+mod error_span;
 mod files;
 mod inputs;
 mod job;
-mod known;
-mod meaning;
 mod module;
-mod need;
+mod path_scope;
 mod policy;
-mod reach;
+mod program_cache;
+mod raw;
+mod resolve;
+mod sandbox_profile;
 mod source;
 mod table;
 mod text;
 mod workflow;
 mod workflow_error;
-mod written;
 
 #[cfg(test)]
 mod tests;

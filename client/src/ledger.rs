@@ -1,4 +1,4 @@
-//! The ledger as a file: exported from a coordinator, verified without one.
+//! Exports the credit ledger to a file, and verifies such a file offline.
 
 mod export;
 mod verify;

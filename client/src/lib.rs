@@ -1,19 +1,18 @@
-//! The scientist's library: describe a job, submit it, fetch what it found.
+//! The Manyhands client library: read a job file, submit the job, and fetch its results.
 //!
-//! - [`job_file`] turns a TOML file into a manifest and the blobs that it names;
-//! - [`profile`] is who you are and which coordinator you joined, [`session`] the link to it, and [`following`] finds it
-//!   where it is now;
-//! - [`submission`] makes a job of a job file;
-//! - [`upload`] and [`download`] move blobs, each verified by its digest;
-//! - [`mod@fetch`] gets outputs as files, [`layout`] says which output becomes which file;
-//! - [`cc`] compiles C and C++ programs for the grid, and [`interpreter`] makes Python one;
-//! - [`receipt`] and [`ledger`] get what the coordinator signs, and [`fetched`] and [`ledger`] check it
-//!   without a coordinator.
+//! - [`job_file`] turns a TOML file into a manifest and the blobs that it references.
+//! - [`profile`] stores the user's key and coordinator, [`following`] connects to that
+//!   coordinator, and [`session`] is the connection.
+//! - [`submission`] submits a job.
+//! - [`upload`] and [`download`] transfer blobs and verify their digests.
+//! - [`mod@fetch`] downloads a job's outputs, under the file names that [`layout`] defines.
+//! - [`cc`] compiles C and C++ for the grid, and [`interpreter`] adapts builds of Python.
+//! - [`receipt`] and [`ledger`] download signed documents. [`fetched`] and [`ledger`] verify
+//!   results and credit offline.
 //!
-//! The `manyhands` program is a thin shell around this, the coordinator and the worker.
+//! The `manyhands` binary combines this library with the coordinator and the worker.
 
-mod cached;
-pub mod cc;
+mod backoff;
 mod direct;
 pub mod download;
 pub mod fetch;
@@ -23,17 +22,20 @@ pub mod interpreter;
 pub mod job_file;
 pub mod ledger;
 pub mod local_names;
+#[cfg(feature = "program")]
+pub mod local_run;
 pub mod overwrite;
-mod patience;
 pub mod profile;
 pub mod provenance;
 pub mod quantity;
 pub mod receipt;
-#[cfg(feature = "program")]
-pub mod rehearsal;
 pub mod session;
 pub mod submission;
 pub mod upload;
 pub mod workflow;
 
+/// The former name of [`local_run`].
+#[cfg(feature = "program")]
+pub use local_run as rehearsal;
 pub use manyhands_core::job::output_layout as layout;
+pub use manyhands_toolchain as cc;

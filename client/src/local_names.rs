@@ -1,20 +1,20 @@
-//! Maps the names of a unit's outputs to names that this system's file system tells apart.
+//! Maps output names to file names that are valid and distinct on this operating system.
 
 use std::env::consts::OS;
 
 use manyhands_core::base::windows_names::WindowsNames;
 
-/// The names given out below one folder.
+/// The local names assigned so far within one folder.
 #[derive(Debug, Default)]
 pub struct LocalNames(WindowsNames);
 
 impl LocalNames {
-    /// The local path for a relative path with `/`.
+    /// Returns the local path for a relative, `/`-separated path.
     pub fn get(&mut self, path: &str) -> String {
-        self.on(OS, path)
+        self.get_for_os(OS, path)
     }
 
-    fn on(&mut self, system: &str, path: &str) -> String {
+    fn get_for_os(&mut self, system: &str, path: &str) -> String {
         match system {
             "windows" => self.0.get(path),
             // macOS allows every name, but ignores case: only a colliding name changes.
@@ -41,7 +41,7 @@ mod tests {
             ("windows", ["A.txt", "a~2.txt", "%61ux.csv", "D/x", "d~2/x"]),
         ] {
             let mut names = LocalNames::default();
-            assert_eq!(paths.map(|path| names.on(system, path)), expected, "{system}");
+            assert_eq!(paths.map(|path| names.get_for_os(system, path)), expected, "{system}");
         }
     }
 }

@@ -1,22 +1,22 @@
-//! Keeps a file that a command is about to replace.
+//! Preserves a file that a command is about to replace.
 
 use std::ffi::OsString;
 use std::fs::{self, File};
 use std::io::{self, BufRead as _, BufReader};
 use std::path::{Path, PathBuf};
 
-/// Earlier versions of one file that are kept.
+/// Maximum number of backups of one file.
 const VERSIONS_MAX: u32 = 10_000;
 
-/// Renames the file or link at `path` to `.NAME.~N~` beside it, and returns that name. It is
-/// hidden, so that patterns such as `*.csv` do not take it for a result.
+/// Renames the file or link at `path` to `.NAME.~N~` in the same folder, and returns the new path,
+/// or `None` if `path` does not exist. The name is hidden, so patterns such as `*.csv` skip it.
 ///
 /// # Errors
-/// If it is a folder or a device, or cannot be renamed.
-pub fn set_aside(path: &Path) -> io::Result<Option<PathBuf>> {
+/// If `path` is a folder or a device, or cannot be renamed.
+pub fn rename_to_backup(path: &Path) -> io::Result<Option<PathBuf>> {
     match path.symlink_metadata() {
-        Ok(found) if found.is_file() || found.is_symlink() => {}
-        Ok(_) => return Err(io::Error::other("a folder or a device has this name")),
+        Ok(metadata) if metadata.is_file() || metadata.is_symlink() => {}
+        Ok(_) => return Err(io::Error::other("the path is a folder or a device")),
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
         Err(error) => return Err(error),
     }
@@ -26,11 +26,15 @@ pub fn set_aside(path: &Path) -> io::Result<Option<PathBuf>> {
         name.push(format!(".~{number}~"));
         path.with_file_name(name)
     };
-    let free = (1..=VERSIONS_MAX).map(numbered).find(|aside| aside.symlink_metadata().is_err());
-    let aside = free.ok_or_else(|| io::Error::other("too many earlier versions are kept"))?;
-    fs::rename(path, &aside)?;
-    Ok(Some(aside))
+    let unused = (1..=VERSIONS_MAX).map(numbered).find(|backup| backup.symlink_metadata().is_err());
+    let backup = unused
+        .ok_or_else(|| io::Error::other("too many hidden backups (.NAME.~N~); delete some"))?;
+    fs::rename(path, &backup)?;
+    Ok(Some(backup))
 }
+
+/// The name in earlier releases.
+pub use self::rename_to_backup as set_aside;
 
 /// Whether every line of `old` that `is_data` accepts is also in `new`, in the same order.
 /// Replacing `old` then loses nothing.

@@ -1,13 +1,11 @@
-//! Who a scientist is and which coordinator they joined: one folder of the user's.
+//! The profile: a folder with the user's key and the address of their coordinator.
 
-use std::fs;
-use std::io;
 use std::path::{Path, PathBuf};
+use std::{fs, io};
 
 use manyhands_core::peer::SignedCoordinators;
 use manyhands_net::link::Endpoint;
-use manyhands_os::advice;
-use manyhands_os::disk;
+use manyhands_os::{advice, disk};
 use manyhands_proto::document::coordinators::{read_file, write_file};
 use manyhands_proto::identity::{Identity, KeyFileError};
 use manyhands_proto::invite::{Invite, InviteError};
@@ -17,7 +15,7 @@ use thiserror::Error;
 const KEY_FILE: &str = "identity.key";
 /// The file with the invite, without its token.
 const COORDINATOR_FILE: &str = "coordinator";
-/// The file with the newest record of where the project's coordinators are.
+/// The file with the newest signed record of the project's coordinators.
 const RECORD_FILE: &str = "coordinators";
 
 /// A folder with a key and a coordinator's address.
@@ -26,65 +24,65 @@ pub struct Profile {
     dir: PathBuf,
 }
 
-/// Why a profile is of no use.
+/// An error while using a profile.
 #[derive(Debug, Error)]
 pub enum ProfileError {
-    /// Neither the flag nor the environment says where the folder is.
-    #[error("no folder for your key is known: set HOME, or name a folder with --profile DIR")]
+    /// No folder was specified, and the environment defines no home folder.
+    #[error("cannot locate your profile folder: set HOME, or pass --profile DIR")]
     NoHome,
-    /// No coordinator was joined.
-    #[error("you have not joined a coordinator: run `manyhands join` with the invite you got")]
+    /// The user has not joined a coordinator.
+    #[error("you have not joined a coordinator: run `manyhands join INVITE`")]
     NotJoined,
-    /// The folder or a file in it cannot be used.
+    /// A file operation failed.
     #[error("{}: {}", path.display(), advice::file(error))]
     Io {
         /// The file or folder.
         path: PathBuf,
-        /// Why.
+        /// The underlying error.
         error: io::Error,
     },
-    /// The key file cannot be used.
+    /// The key file cannot be read or created.
     #[error(transparent)]
     Key(#[from] KeyFileError),
-    /// The saved address is wrong.
+    /// The saved address is malformed.
     #[error("{}: {error}; run `manyhands join` again", path.display())]
     Invite {
         /// The file.
         path: PathBuf,
-        /// Why.
+        /// The parse error.
         error: InviteError,
     },
 }
 
 impl Profile {
-    /// The profile in `dir`, or else in the user's config folder. Nothing is created.
+    /// Returns the profile in `dir`, or else in the user's config folder. Nothing is created.
     ///
     /// # Errors
-    /// [`ProfileError::NoHome`] when no folder was named and the user has none.
+    /// [`ProfileError::NoHome`] if `dir` is `None` and the user has no config folder.
     pub fn locate(dir: Option<PathBuf>) -> Result<Self, ProfileError> {
         let dir = dir.or_else(config_dir).ok_or(ProfileError::NoHome)?;
         Ok(Self { dir })
     }
 
-    /// The folder.
+    /// The profile's folder.
     #[must_use]
     pub fn dir(&self) -> &Path {
         &self.dir
     }
 
-    /// The scientist's key, created at first use.
+    /// Loads the user's key, creating it on first use.
     ///
     /// # Errors
-    /// When the folder cannot be created, or the key file cannot be read or made.
+    /// If the folder or the key file cannot be read or created.
     pub fn identity(&self) -> Result<Identity, ProfileError> {
         self.create_dir()?;
         Ok(Identity::load_or_create(&self.dir.join(KEY_FILE))?)
     }
 
-    /// The coordinator that was joined.
+    /// The address and key of the joined coordinator.
     ///
     /// # Errors
-    /// [`ProfileError::NotJoined`] when none was, or the file cannot be read.
+    /// [`ProfileError::NotJoined`] if there is none, or an error if the file cannot be read.
     pub fn coordinator(&self) -> Result<Invite, ProfileError> {
         let path = self.dir.join(COORDINATOR_FILE);
         match fs::read_to_string(&path) {
@@ -94,10 +92,10 @@ impl Profile {
         }
     }
 
-    /// Remembers where the coordinator is and which key it has; the invite's token is not kept.
+    /// Saves the coordinator's address and key, without the invite's token.
     ///
     /// # Errors
-    /// When the file cannot be written.
+    /// If the file cannot be written.
     pub fn save_coordinator(&self, invite: &Invite) -> Result<(), ProfileError> {
         self.create_dir()?;
         let path = self.dir.join(COORDINATOR_FILE);
@@ -105,26 +103,27 @@ impl Profile {
         disk::replace(&path, text.as_bytes()).map_err(|error| ProfileError::Io { path, error })
     }
 
-    /// The newest record of where the project's coordinators are, if one is kept and can be read: it is told again.
+    /// The saved record of the project's coordinators. An unreadable record counts as none, because
+    /// the coordinator sends it again.
     #[must_use]
     pub fn record(&self) -> Option<SignedCoordinators> {
         read_file(&self.dir.join(RECORD_FILE)).ok()
     }
 
-    /// Keeps a record, whose signature was checked.
+    /// Saves a record whose signature has been verified.
     ///
     /// # Errors
-    /// When the file cannot be written.
+    /// If the file cannot be written.
     pub fn save_record(&self, record: &SignedCoordinators) -> Result<(), ProfileError> {
         self.create_dir()?;
         let path = self.dir.join(RECORD_FILE);
         write_file(&path, record).map_err(|error| ProfileError::Io { path, error })
     }
 
-    /// Keeps no record any more.
+    /// Deletes the saved record, if there is one.
     ///
     /// # Errors
-    /// When the file cannot be removed.
+    /// If the file cannot be removed.
     pub fn forget_record(&self) -> Result<(), ProfileError> {
         let path = self.dir.join(RECORD_FILE);
         match fs::remove_file(&path) {
@@ -144,24 +143,24 @@ impl Profile {
 fn without_token(invite: &Invite) -> Invite {
     match invite.endpoint() {
         Endpoint::Pinned { address, key } => Invite::new(address.clone(), *key, None),
-        Endpoint::Nearby(key) => Invite::nearby(*key, None),
+        Endpoint::Nearby(key) => Invite::nearby(*key, None), // found on the LAN
         Endpoint::Plain(address) => Invite::plain(*address),
     }
 }
 
-/// Where this system keeps a user's settings.
+/// The platform's default profile folder.
 fn config_dir() -> Option<PathBuf> {
     let folder = |name: &str| std::env::var_os(name).filter(|dir| !dir.is_empty());
-    let ours = |name: &str| folder(name).map(|base| PathBuf::from(base).join("manyhands"));
+    let app_dir = |name: &str| folder(name).map(|base| PathBuf::from(base).join("manyhands"));
     if cfg!(windows) {
-        return local_or_roaming(ours("LOCALAPPDATA"), ours("APPDATA"));
+        return local_or_roaming(app_dir("LOCALAPPDATA"), app_dir("APPDATA"));
     }
     let home = || folder("HOME").map(|home| PathBuf::from(home).join(".config/manyhands"));
-    ours("XDG_CONFIG_HOME").or_else(home)
+    app_dir("XDG_CONFIG_HOME").or_else(home)
 }
 
-/// Keys and caches belong to one machine, so they do not roam. Earlier releases used the roaming
-/// folder, which stays in use where it has their data.
+/// Prefers Windows's local folder, because keys and caches belong to one machine. Earlier releases
+/// used the roaming folder, which stays in use if only it contains data.
 fn local_or_roaming(local: Option<PathBuf>, roaming: Option<PathBuf>) -> Option<PathBuf> {
     let has_data = |dir: &PathBuf| [KEY_FILE, "worker"].iter().any(|name| dir.join(name).exists());
     roaming.filter(|dir| has_data(dir) && !local.as_ref().is_some_and(has_data)).or(local)
@@ -172,7 +171,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_fresh_folder_has_joined_nothing_and_keeps_its_key() {
+    fn new_profile_has_no_coordinator_and_a_stable_key() {
         let dir = tempfile::tempdir().unwrap();
         let profile = Profile::locate(Some(dir.path().join("me"))).unwrap();
         assert!(matches!(profile.coordinator(), Err(ProfileError::NotJoined)));
@@ -181,15 +180,15 @@ mod tests {
     }
 
     #[test]
-    fn the_coordinator_is_remembered_without_the_token() {
+    fn coordinator_is_saved_without_the_token() {
         let dir = tempfile::tempdir().unwrap();
         let profile = Profile::locate(Some(dir.path().to_owned())).unwrap();
         let key = Identity::generate().unwrap().public_key();
         let invite: Invite = format!("manyhands://grid.example:7/#{key}.secret").parse().unwrap();
         profile.save_coordinator(&invite).unwrap();
-        let kept = profile.coordinator().unwrap();
-        assert_eq!(kept.endpoint(), invite.endpoint());
-        assert!(kept.token().is_none());
+        let saved = profile.coordinator().unwrap();
+        assert_eq!(saved.endpoint(), invite.endpoint());
+        assert!(saved.token().is_none());
     }
 
     #[test]
@@ -202,11 +201,11 @@ mod tests {
         fs::create_dir_all(local.join("compiled")).unwrap();
         assert_eq!(chosen(), roaming);
         fs::create_dir_all(local.join("worker")).unwrap();
-        assert_eq!(chosen(), local, "another machine's folder has roamed here");
+        assert_eq!(chosen(), local, "the roaming folder was synced from another machine");
     }
 
     #[test]
-    fn a_spoilt_file_is_named() {
+    fn corrupt_coordinator_file_is_named_in_the_error() {
         let dir = tempfile::tempdir().unwrap();
         let profile = Profile::locate(Some(dir.path().to_owned())).unwrap();
         fs::write(dir.path().join(COORDINATOR_FILE), "https://example.org").unwrap();

@@ -22,19 +22,19 @@ use crate::receipt::{self, ReceiptError};
 use crate::session::Session;
 use crate::workflow;
 
-/// The name of this layout.
+/// The name and version of the document format.
 pub const DOCUMENT: &str = "manyhands workflow receipt 1";
 
-/// Largest receipt: about 100 bytes for each output.
+/// Maximum size of a receipt. Each output takes about 100 bytes.
 pub const BYTES_MAX: u64 = 2 << 30;
 
 /// The receipt of a workflow, not yet verified.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Provenance {
-    /// [`DOCUMENT`].
+    /// The format name, which must be [`DOCUMENT`].
     pub document: String,
-    /// The workflow's stages and all jobs that they read, each after those that it reads.
+    /// The workflow's stages and all jobs that they read, in dependency order.
     pub stages: Vec<StageRecord>,
 }
 
@@ -42,52 +42,59 @@ pub struct Provenance {
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct StageRecord {
-    /// Where `fetch` puts its results, below the workflow's folder. Other jobs are not fetched.
+    /// The job's results folder, relative to the workflow's folder. `None` for a job that is only
+    /// read, which `fetch` does not download.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub folder: Option<String>,
-    /// Its receipt, as the coordinator signed it.
+    /// The job's receipt, as the coordinator signed it.
     pub receipt: Value,
-    /// Its manifest, in Base64.
+    /// The job's manifest, in Base64.
     pub manifest: String,
-    /// Its units that have a result, in ascending order.
+    /// The units that have a result, in ascending order.
     pub units: Vec<UnitRecord>,
 }
 
 /// A unit's index, and the name, BLAKE3 digest and size of each of its outputs.
 pub type UnitRecord = (u32, Vec<(String, String, u64)>);
 
-/// Why there is no receipt of a workflow.
+/// An error while collecting a workflow's receipt.
 #[derive(Debug, Error)]
 pub enum CollectError {
     /// A stage is still being computed.
     #[error("job {0} has not ended, so the workflow has no receipt yet")]
     Open(u64),
-    /// A stage's receipt cannot be had.
+    /// A stage's receipt cannot be downloaded.
     #[error(transparent)]
     Receipt(#[from] ReceiptError),
-    /// A stage's manifest or outputs cannot be had.
+    /// A stage's manifest or list of outputs cannot be downloaded.
     #[error(transparent)]
     Fetch(#[from] FetchError),
 }
 
 impl Provenance {
-    /// Whether a document says that it is such a receipt, of this layout or a later one.
+    /// Whether a document's header identifies it as a workflow receipt of any version.
     #[must_use]
-    pub fn is_claimed_by(bytes: &[u8]) -> bool {
+    pub fn has_header(bytes: &[u8]) -> bool {
         let start = &bytes[..bytes.len().min(128)];
         memchr::memmem::find(start, b"\"manyhands workflow receipt ").is_some()
+    }
+
+    /// The name of [`Self::has_header`] in earlier releases.
+    #[must_use]
+    pub fn is_claimed_by(bytes: &[u8]) -> bool {
+        Self::has_header(bytes)
     }
 
     /// Collects the receipt of a job that has ended, with its stages and everything that they read.
     ///
     /// # Errors
-    /// [`CollectError`].
+    /// If a stage has not ended, or a download fails.
     pub async fn collect(session: &Session, job: &v1::Job) -> Result<Self, CollectError> {
         let stages = workflow::stages(job).cloned().zip(workflow::folders(job));
         let mut pending: BTreeMap<u64, _> =
             stages.map(|(it, folder)| (it.id, (it, Some(folder)))).collect();
         let mut records = Vec::new();
-        // A job reads only older ones.
+        // A job reads only older jobs, so descending order visits each job once.
         while let Some((id, (stage, folder))) = pending.pop_last() {
             for job in stage.sources.iter().copied().filter(|source| *source < id) {
                 if let Entry::Vacant(entry) = pending.entry(job) {
@@ -115,10 +122,8 @@ async fn units(session: &Session, job: u64) -> Result<Vec<UnitRecord>, FetchErro
     while let Some(unit) = stream.message().await? {
         if let Some(unit_outputs::End::Canonical(canonical)) = unit.end {
             let outputs = canonical_outputs(canonical)?.into_iter().filter(is_kept);
-            units.push((
-                unit.unit,
-                outputs.map(|it| (it.name, it.digest.to_string(), it.bytes)).collect(),
-            ));
+            let outputs = outputs.map(|it| (it.name, it.digest.to_string(), it.bytes));
+            units.push((unit.unit, outputs.collect()));
         }
     }
     Ok(units)

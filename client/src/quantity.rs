@@ -1,16 +1,15 @@
-//! Sizes and spans of time as people write them: "64 MiB", "1 day".
+//! Parses sizes and durations with units, such as "64 MiB" and "1 day".
 
 use std::fmt;
 use std::str::FromStr;
 
 use manyhands_core::base::quantity;
-
 pub use manyhands_core::base::quantity::{QuantityError, span};
 
 /// A number of bytes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Size {
-    /// Bytes.
+    /// The size in bytes.
     pub bytes: u64,
 }
 

@@ -1,4 +1,4 @@
-//! A job's receipt, as the coordinator signed it.
+//! Downloads a job's signed receipt.
 
 use manyhands_proto::document::receipt::Receipt;
 use manyhands_proto::document::{DOCUMENT_BYTES_MAX, DocumentError, Signed};
@@ -8,34 +8,37 @@ use tonic::Status;
 
 use crate::session::Session;
 
-/// A receipt with the bytes that were signed.
+/// A verified receipt, with its original encoding.
 #[derive(Clone, Debug)]
-pub struct Got {
-    /// The document.
+pub struct SignedReceipt {
+    /// The document's exact bytes.
     pub document: Vec<u8>,
-    /// What it says, checked.
+    /// The decoded content and its signer.
     pub signed: Signed<Receipt>,
 }
 
-/// Why there is no receipt.
+/// The former name of [`SignedReceipt`].
+pub use self::SignedReceipt as Got;
+
+/// An error while downloading a receipt.
 #[derive(Debug, Error)]
 pub enum ReceiptError {
-    /// More than a receipt may have.
+    /// The receipt exceeds the size limit.
     #[error("the coordinator sent a receipt of more than {DOCUMENT_BYTES_MAX} bytes")]
     TooLong,
-    /// What came is no receipt.
-    #[error("the coordinator's receipt cannot be used: {0}")]
+    /// The document is malformed, or its signature is invalid.
+    #[error("invalid receipt from the coordinator: {0}")]
     Document(#[from] DocumentError),
-    /// The coordinator refused.
+    /// The request to the coordinator failed.
     #[error("{}", .0.message())]
     Refused(#[from] Status),
 }
 
-/// The receipt of a job.
+/// Downloads a job's receipt and verifies its signature.
 ///
 /// # Errors
-/// When the coordinator refuses, or what it sends is no signed receipt.
-pub async fn get(session: &Session, job: u64) -> Result<Got, ReceiptError> {
+/// If the request fails or the receipt is invalid.
+pub async fn get(session: &Session, job: u64) -> Result<SignedReceipt, ReceiptError> {
     let mut chunks = session.jobs().receipt(v1::GetJobRequest { job }).await?.into_inner();
     let mut document = Vec::new();
     while let Some(chunk) = chunks.message().await? {
@@ -45,5 +48,5 @@ pub async fn get(session: &Session, job: u64) -> Result<Got, ReceiptError> {
         document.extend_from_slice(&chunk.data);
     }
     let signed = Receipt::open(&document)?;
-    Ok(Got { document, signed })
+    Ok(SignedReceipt { document, signed })
 }

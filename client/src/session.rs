@@ -1,6 +1,5 @@
-//! A link to the coordinator, with a client for each of its services.
+//! A connection to the coordinator, with a gRPC client for each of its services.
 
-use crate::direct::Transfers;
 use manyhands_net::link::{self, Endpoint, LinkError};
 use manyhands_proto::document::coordinators::COORDINATORS_BYTES_MAX;
 use manyhands_proto::identity::Identity;
@@ -10,69 +9,71 @@ use manyhands_proto::v1::jobs_client::JobsClient;
 use manyhands_proto::v1::ledger_client::LedgerClient;
 use manyhands_proto::v1::whereabouts_client::WhereaboutsClient;
 
-/// Largest message that is taken from a coordinator: a page of 1,000 jobs or hosts is far smaller.
+use crate::direct::Transfers;
+
+/// Maximum size of a message from the coordinator. A page of 1,000 jobs or hosts is far smaller.
 const MESSAGE_BYTES_MAX: usize = 8 * 1024 * 1024;
 
-/// One connection, on which every call speaks for one key.
+/// A connection that is authenticated with one key.
 #[derive(Clone, Debug)]
 pub struct Session {
     channel: link::Channel,
 }
 
 impl Session {
-    /// Dials the coordinator.
+    /// Connects to the coordinator.
     ///
     /// # Errors
-    /// When nobody answers there, or another key than the pinned one does.
+    /// If the coordinator is unreachable, or its key is not the pinned one.
     pub async fn open(endpoint: &Endpoint, identity: &Identity) -> Result<Self, LinkError> {
         Ok(Self { channel: link::connect(endpoint, identity).await? })
     }
 
-    /// Over a link that is there.
+    /// Wraps an existing connection.
     #[must_use]
     pub fn over(channel: link::Channel) -> Self {
         Self { channel }
     }
 
-    /// Submitting, watching and fetching jobs.
+    /// The service for submitting, watching and fetching jobs.
     #[must_use]
     pub fn jobs(&self) -> JobsClient<link::Channel> {
         JobsClient::new(self.channel.clone()).max_decoding_message_size(MESSAGE_BYTES_MAX)
     }
 
-    /// A link that signs a browser in at the project's site.
+    /// Requests a URL that signs a browser in to the project's website.
     ///
     /// # Errors
-    /// When there is no site.
+    /// If the coordinator has no website.
     pub async fn login(&self) -> Result<String, tonic::Status> {
         manyhands_proto::site::login(self.channel.clone()).await
     }
 
-    /// Bytes by their digest.
+    /// The service for uploading and downloading blobs.
     #[must_use]
     pub fn blobs(&self) -> BlobsClient<link::Channel> {
         BlobsClient::new(self.channel.clone()).max_decoding_message_size(MESSAGE_BYTES_MAX)
     }
 
-    /// Presigned URLs of the bucket.
+    /// The service that presigns URLs for the bucket.
     pub(crate) fn transfers(&self) -> Transfers {
         Transfers::new(self.channel.clone())
     }
 
-    /// The ledger of credit.
+    /// The service for reading the credit ledger.
     #[must_use]
     pub fn ledger(&self) -> LedgerClient<link::Channel> {
         LedgerClient::new(self.channel.clone()).max_decoding_message_size(MESSAGE_BYTES_MAX)
     }
 
-    /// Where the project's coordinators are.
+    /// The `Whereabouts` service, which returns the signed list of the coordinators' addresses.
     #[must_use]
     pub fn whereabouts(&self) -> WhereaboutsClient<link::Channel> {
         WhereaboutsClient::new(self.channel.clone())
             .max_decoding_message_size(COORDINATORS_BYTES_MAX)
     }
 
-    /// The operator's service; answers only to the coordinator's own key.
+    /// The administration service. It requires the coordinator's own key or an administrative role.
     #[must_use]
     pub fn admin(&self) -> AdminClient<link::Channel> {
         AdminClient::new(self.channel.clone()).max_decoding_message_size(MESSAGE_BYTES_MAX)

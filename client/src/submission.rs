@@ -1,4 +1,4 @@
-//! From a job file to a job of the coordinator's.
+//! Uploads a job's blobs and submits its manifest.
 
 use bytes::Bytes;
 use manyhands_proto::convert::{Fault, MANIFEST_SIGNATURE};
@@ -11,24 +11,24 @@ use crate::job_file::JobFile;
 use crate::session::Session;
 use crate::upload::{self, UploadError, Uploaded};
 
-/// Why there is no job.
+/// An error while submitting a job.
 #[derive(Debug, Error)]
 pub enum SubmitError {
-    /// A file could not be brought to the coordinator.
+    /// An upload failed.
     #[error(transparent)]
     Upload(#[from] UploadError),
     /// Files went missing between upload and submission.
-    #[error("the coordinator has lost {0} of the uploaded files: submit again")]
+    #[error("the coordinator has lost {0} of the uploaded files; submit the job again")]
     Lost(usize),
-    /// The coordinator refused.
+    /// A request to the coordinator failed.
     #[error("{}", .0.message())]
     Refused(#[from] Status),
 }
 
-/// Puts what the coordinator lacks, then submits; also says what that was.
+/// Uploads the blobs that the coordinator lacks, and submits the job.
 ///
 /// # Errors
-/// [`SubmitError`]; then there is no job, and what was uploaded need not be again.
+/// See [`SubmitError`]. No job is created, but uploaded blobs need not be uploaded again.
 pub async fn submit(
     session: &Session,
     identity: &Identity,
@@ -37,7 +37,7 @@ pub async fn submit(
     submit_reusing(session, identity, job_file, None).await
 }
 
-/// As [`submit`], and reuses the results of equal units of the job `source`, if one is given.
+/// Like [`submit`], but reuses the results of identical units of the job `source`, if any.
 ///
 /// # Errors
 /// As [`submit`].
@@ -55,7 +55,7 @@ pub async fn submit_reusing(
     ];
     let new_feature = features.into_iter().find_map(|(is_used, name)| is_used.then_some(name));
     let uploaded =
-        upload::put_missing_by(&session.blobs(), Some(session.transfers()), job_file.blobs).await?;
+        upload::upload_via(&session.blobs(), Some(session.transfers()), job_file.blobs).await?;
     let digest = job_file.digest;
     let signature = identity.sign(MANIFEST_SIGNATURE, digest.as_bytes());
     let request = v1::SubmitRequest {
@@ -73,21 +73,22 @@ pub async fn submit_reusing(
         }
         None => session.jobs().submit(request).await,
     };
-    let reply = reply.map_err(|status| explain(status, new_feature))?.into_inner();
+    let reply = reply.map_err(|status| explain_unsupported(status, new_feature))?.into_inner();
     match reply.missing.len() {
         0 => Ok((reply, uploaded)),
         lost => Err(SubmitError::Lost(lost)),
     }
 }
 
-/// A coordinator that predates a feature refuses its field as a non-canonical encoding, or lacks
-/// its method.
-fn explain(status: Status, feature: Option<&str>) -> Status {
+/// Rewords the error of a coordinator that predates `feature`. Such a coordinator rejects the new
+/// field as a non-canonical encoding, or lacks the RPC.
+fn explain_unsupported(status: Status, feature: Option<&str>) -> Status {
     let is_unknown = status.code() == Code::Unimplemented
         || status.message().ends_with(&Fault::NotCanonical.to_string());
     match feature.filter(|_| is_unknown) {
         Some(feature) => Status::failed_precondition(format!(
-            "the coordinator is too old for {feature}: ask its operator to update it, or remove the key"
+            "the coordinator is too old for {feature}; ask its operator to update it, or remove \
+             that setting from the job file"
         )),
         None => status,
     }

@@ -1,4 +1,4 @@
-//! Puts blobs that the coordinator does not hold yet.
+//! Uploads the blobs that the coordinator does not have yet.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -19,142 +19,142 @@ use tokio::fs::File;
 use tokio::io::AsyncReadExt as _;
 use tonic::Status;
 
+use crate::backoff::Backoff;
 use crate::direct::{self, Transfers};
-use crate::patience::Patience;
 
-/// Bytes in one message.
 const CHUNK_BYTES: usize = 256 * 1024;
-/// Digests in one question.
-const ASK_MAX: usize = 10_000;
-/// Blobs on their way at once.
-const AT_ONCE: usize = 8;
+const DIGESTS_PER_REQUEST: usize = 10_000;
+const CONCURRENT_UPLOADS: usize = 8;
 
 /// A blob on this machine.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LocalBlob {
-    /// BLAKE3 of its bytes.
+    /// The BLAKE3 digest of the bytes to upload.
     pub digest: Digest,
-    /// How many bytes it has.
+    /// The size of the blob.
     pub size_bytes: u64,
-    /// Where they are.
+    /// Where to read the bytes from.
     pub content: Content,
 }
 
-/// Where a local blob's bytes are.
+/// The source of a local blob's bytes.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Content {
-    /// In a file, read again while it is sent, and encrypted if there is a key.
+    /// A file, which is read again during the upload, and encrypted if there is a key.
     File(PathBuf, Option<InputKey>),
-    /// In memory.
+    /// A buffer.
     Memory(Bytes),
 }
 
-/// What an upload did.
+/// The summary of an upload.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Uploaded {
-    /// Blobs that the coordinator did not hold.
+    /// The number of uploaded blobs.
     pub blobs: usize,
-    /// Their bytes.
+    /// The total size of the uploaded blobs.
     pub size_bytes: u64,
-    /// Blobs that it held already.
+    /// The number of blobs that the coordinator already had.
     pub present: usize,
 }
 
-/// Why an upload failed.
+/// An error while uploading blobs.
 #[derive(Debug, Error)]
 pub enum UploadError {
-    /// A file cannot be read any more.
+    /// A file is no longer readable.
     #[error("{}: {}", path.display(), advice::file(error))]
     Read {
         /// The file.
         path: PathBuf,
-        /// Why.
+        /// The underlying error.
         error: io::Error,
     },
-    /// A file is no longer what it was when it was hashed.
-    #[error("{} changed while it was being submitted: submit again", path.display())]
+    /// A file has changed since it was hashed.
+    #[error("{} changed during the upload; submit the job again", path.display())]
     Changed {
         /// The file.
         path: PathBuf,
     },
-    /// The coordinator refused.
+    /// A request to the coordinator failed.
     #[error("{}", .0.message())]
     Refused(#[from] Status),
 }
 
-/// Puts every blob that the coordinator does not hold; equal blobs are put once.
+/// Uploads every distinct blob that the coordinator does not have.
 ///
 /// # Errors
-/// When a file cannot be read, changed since it was hashed, or the coordinator refuses.
-pub async fn put_missing(
+/// If a file is unreadable or has changed since it was hashed, or a request fails.
+pub async fn upload_missing(
     blobs: &BlobsClient<link::Channel>,
     local: impl IntoIterator<Item = LocalBlob>,
 ) -> Result<Uploaded, UploadError> {
-    put_missing_by(blobs, None, local).await
+    upload_via(blobs, None, local).await
 }
 
-/// As [`put_missing`]. With `transfers`, large blobs may go directly to the bucket.
-pub(crate) async fn put_missing_by(
+/// The name in earlier releases.
+pub use self::upload_missing as put_missing;
+
+/// Like [`upload_missing`]. With `transfers`, large blobs may go directly to the bucket.
+pub(crate) async fn upload_via(
     blobs: &BlobsClient<link::Channel>,
     transfers: Option<Transfers>,
     local: impl IntoIterator<Item = LocalBlob>,
 ) -> Result<Uploaded, UploadError> {
     let local: BTreeMap<Digest, LocalBlob> = local.into_iter().map(|b| (b.digest, b)).collect();
-    let missing = missing(blobs.clone(), &local).await?;
-    let done = Uploaded {
+    let missing = find_missing(blobs.clone(), &local).await?;
+    let summary = Uploaded {
         blobs: missing.len(),
         size_bytes: missing.iter().map(|blob| blob.size_bytes).sum(),
         present: local.len() - missing.len(),
     };
-    let puts = missing.into_iter().map(|blob| put(blobs.clone(), transfers.clone(), blob.clone()));
-    stream::iter(puts).buffer_unordered(AT_ONCE).try_collect::<()>().await?;
-    Ok(done)
+    let tasks = missing.into_iter().map(|it| upload(blobs.clone(), transfers.clone(), it.clone()));
+    stream::iter(tasks).buffer_unordered(CONCURRENT_UPLOADS).try_collect::<()>().await?;
+    Ok(summary)
 }
 
-async fn missing(
+async fn find_missing(
     mut blobs: BlobsClient<link::Channel>,
     local: &BTreeMap<Digest, LocalBlob>,
 ) -> Result<Vec<&LocalBlob>, UploadError> {
     let digests: Vec<Bytes> =
         local.keys().map(|digest| Bytes::copy_from_slice(digest.as_bytes())).collect();
     let mut missing = Vec::new();
-    for digests in digests.chunks(ASK_MAX) {
-        let mut patience = Patience::new();
+    for digests in digests.chunks(DIGESTS_PER_REQUEST) {
+        let mut backoff = Backoff::new();
         let reply = loop {
             let request = v1::MissingRequest { digests: digests.to_vec() };
             match blobs.missing(request).await {
-                Err(refused) if patience.bears(&refused).await => {}
-                answered => break answered?.into_inner(),
+                Err(status) if backoff.wait_if_rate_limited(&status).await => {}
+                response => break response?.into_inner(),
             }
         };
-        // Only what was asked for counts, whatever the answer names.
-        let asked = reply.digests.iter().filter_map(|bytes| bytes.as_ref().try_into().ok());
-        missing.extend(asked.filter_map(|bytes: [u8; 32]| local.get(&Digest(bytes))));
+        // Ignore digests in the response that were not in the request.
+        let digests = reply.digests.iter().filter_map(|bytes| bytes.as_ref().try_into().ok());
+        missing.extend(digests.filter_map(|bytes: [u8; 32]| local.get(&Digest(bytes))));
     }
     Ok(missing)
 }
 
-async fn put(
+async fn upload(
     blobs: BlobsClient<link::Channel>,
     transfers: Option<Transfers>,
     blob: LocalBlob,
 ) -> Result<(), UploadError> {
     if let Some(transfers) = transfers.filter(|_| blob.size_bytes >= direct::BYTES_MIN)
-        && Box::pin(put_directly(transfers, &blob)).await.is_some()
+        && Box::pin(upload_directly(transfers, &blob)).await.is_some()
     {
         return Ok(());
     }
-    let mut patience = Patience::new();
+    let mut backoff = Backoff::new();
     loop {
-        match try_put(blobs.clone(), blob.clone()).await {
-            Err(UploadError::Refused(refused)) if patience.bears(&refused).await => {}
-            ended => return ended,
+        match try_upload(blobs.clone(), blob.clone()).await {
+            Err(UploadError::Refused(status)) if backoff.wait_if_rate_limited(&status).await => {}
+            result => return result,
         }
     }
 }
 
-/// After any failure, the upload through the coordinator finds and names the cause.
-async fn put_directly(transfers: Transfers, blob: &LocalBlob) -> Option<()> {
+/// Errors are ignored: the fallback through the coordinator reports the cause.
+async fn upload_directly(transfers: Transfers, blob: &LocalBlob) -> Option<()> {
     let chunks = match &blob.content {
         Content::Memory(bytes) => memory_chunks(blob, bytes.clone()).boxed(),
         Content::File(path, key) => {
@@ -162,39 +162,40 @@ async fn put_directly(transfers: Transfers, blob: &LocalBlob) -> Option<()> {
             file_chunks(blob, file, cipher, Arc::default()).boxed()
         }
     };
-    direct::put(transfers, head(blob).head?, chunks).await
+    direct::upload(transfers, header_chunk(blob).head?, chunks).await
 }
 
-async fn try_put(
+async fn try_upload(
     mut blobs: BlobsClient<link::Channel>,
     blob: LocalBlob,
 ) -> Result<(), UploadError> {
-    let failed = Arc::new(Mutex::new(None));
-    let sent = match &blob.content {
+    let read_error = Arc::new(Mutex::new(None));
+    let result = match &blob.content {
         Content::Memory(bytes) => blobs.put(memory_chunks(&blob, bytes.clone())).await,
         Content::File(path, key) => {
             let read = |error| UploadError::Read { path: path.clone(), error };
             let file = File::open(path).await.map_err(read)?;
             let cipher = key.as_ref().map(Cipher::new);
-            blobs.put(file_chunks(&blob, file, cipher, Arc::clone(&failed))).await
+            blobs.put(file_chunks(&blob, file, cipher, Arc::clone(&read_error))).await
         }
     };
-    let Err(status) = sent else { return Ok(()) };
+    let Err(status) = result else { return Ok(()) };
     let Content::File(path, _) = blob.content else { return Err(status.into()) };
-    match failed.lock().unwrap_or_else(PoisonError::into_inner).take() {
+    match read_error.lock().unwrap_or_else(PoisonError::into_inner).take() {
         Some(error) => Err(UploadError::Read { path, error }),
-        // Coordinators use one code for a file that is too large and for one that changed.
+        // Coordinators return the same status code for an oversized blob and for a mismatch, so
+        // only the message distinguishes them.
         None if status.message().contains("above the limit") => {
             Err(Status::invalid_argument(format!("{}: {}", path.display(), status.message()))
                 .into())
         }
-        // Size and digest were taken from the same file a moment ago.
+        // The size and digest came from this file a moment ago, so it must have changed.
         None if status.code() == tonic::Code::InvalidArgument => Err(UploadError::Changed { path }),
         None => Err(status.into()),
     }
 }
 
-fn head(blob: &LocalBlob) -> v1::PutChunk {
+fn header_chunk(blob: &LocalBlob) -> v1::PutChunk {
     let digest = Bytes::copy_from_slice(blob.digest.as_bytes());
     let head = v1::PutHead { digest, size_bytes: blob.size_bytes };
     v1::PutChunk { head: Some(head), data: Bytes::new() }
@@ -208,19 +209,19 @@ fn memory_chunks(
         let data = bytes.split_to(bytes.len().min(CHUNK_BYTES));
         (!data.is_empty()).then_some(v1::PutChunk { head: None, data })
     });
-    stream::iter(std::iter::once(head(blob)).chain(chunks))
+    stream::iter(std::iter::once(header_chunk(blob)).chain(chunks))
 }
 
-/// The file's bytes, encrypted if there is a cipher. A stream of messages cannot end in an error of ours, so one is left in
-/// `failed`, and the coordinator refuses what then ends too early.
+/// Streams a file, encrypted if there is a cipher. A gRPC request stream cannot carry an error, so
+/// a read error is stored in `read_error`, and the coordinator rejects the truncated blob.
 fn file_chunks(
     blob: &LocalBlob,
     file: File,
     cipher: Option<Cipher>,
-    failed: Arc<Mutex<Option<io::Error>>>,
+    read_error: Arc<Mutex<Option<io::Error>>>,
 ) -> impl Stream<Item = v1::PutChunk> + Send + 'static {
-    let state = (file, cipher, failed);
-    let chunks = stream::unfold(state, |(mut file, mut cipher, failed)| async move {
+    let state = (file, cipher, read_error);
+    let chunks = stream::unfold(state, |(mut file, mut cipher, read_error)| async move {
         let mut data = bytes::BytesMut::with_capacity(CHUNK_BYTES);
         match file.read_buf(&mut data).await {
             Ok(0) => None,
@@ -229,13 +230,13 @@ fn file_chunks(
                     cipher.apply(&mut data);
                 }
                 let chunk = v1::PutChunk { head: None, data: data.freeze() };
-                Some((chunk, (file, cipher, failed)))
+                Some((chunk, (file, cipher, read_error)))
             }
             Err(error) => {
-                *failed.lock().unwrap_or_else(PoisonError::into_inner) = Some(error);
+                *read_error.lock().unwrap_or_else(PoisonError::into_inner) = Some(error);
                 None
             }
         }
     });
-    stream::iter([head(blob)]).chain(chunks)
+    stream::iter([header_chunk(blob)]).chain(chunks)
 }

@@ -1,4 +1,4 @@
-//! A workflow at the coordinator: the jobs that a job file reads, and its stages as one job.
+//! Helpers for submitted workflows: their source jobs, stages, result folders and totals.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -11,10 +11,10 @@ use crate::job_file::SourceJob;
 use crate::local_names::LocalNames;
 use crate::session::Session;
 
-/// The submitted jobs that a job file reads, with their manifests.
+/// Downloads the manifests of the submitted jobs that a job file reads.
 ///
 /// # Errors
-/// If one does not exist or was deleted, or its manifest cannot be had.
+/// If a job does not exist, or its manifest cannot be downloaded.
 pub async fn sources(
     session: &Session,
     numbers: BTreeSet<u64>,
@@ -28,7 +28,7 @@ pub async fn sources(
     Ok(jobs)
 }
 
-/// All stages of a workflow, each after those that it reads; of any other job, the job itself.
+/// Returns a workflow's stages in dependency order. A plain job counts as a single stage.
 pub fn stages(job: &v1::Job) -> impl Iterator<Item = &v1::Job> + Clone {
     job.stages.iter().chain([job])
 }
@@ -39,8 +39,8 @@ pub fn stage_name(stage: &v1::Job) -> &str {
     stage.name.rsplit('/').next().unwrap_or_default()
 }
 
-/// For each of the [`stages`], the folder of its results below the job's. A job without stages has
-/// its results in that folder itself.
+/// Returns the results folder of each of the [`stages`], relative to the job's folder. It is empty
+/// for a plain job.
 #[must_use]
 pub fn folders(job: &v1::Job) -> Vec<String> {
     let is_unique = |name: &str| {
@@ -48,7 +48,7 @@ pub fn folders(job: &v1::Job) -> Vec<String> {
     };
     let folder = |stage: &v1::Job| match stage_name(stage) {
         _ if job.stages.is_empty() => String::new(),
-        // No name in a job file has a dot.
+        // This cannot collide, because stage names in a job file contain no dots.
         name if path::check(name).is_err() || name.contains('.') || !is_unique(name) => {
             format!("job.{}", stage.id)
         }
@@ -57,7 +57,7 @@ pub fn folders(job: &v1::Job) -> Vec<String> {
     stages(job).map(folder).collect()
 }
 
-/// A workflow as one job with the units of all its stages. It keeps its stages, itself among them.
+/// Sums a workflow's stages into one job. The result's `stages` include the final stage.
 #[must_use]
 pub fn total(job: &v1::Job) -> v1::Job {
     if job.stages.is_empty() {
@@ -77,16 +77,13 @@ pub fn total(job: &v1::Job) -> v1::Job {
     };
     let open = || stages(job).filter(|it| it.ended_at_ms.is_none());
     let cancelled = stages(job).find(|it| it.state() == v1::JobState::Cancelled);
-    // Later stages wait for the first open one, so that one says what all wait for.
+    // Later stages wait for the first open one, so its state represents the workflow.
     let first = open().next().or(cancelled).unwrap_or(job);
+    let last_end_ms = stages(job).map(|it| it.ended_at_ms).max().flatten();
     v1::Job {
         state: first.state,
         units: Some(units),
-        ended_at_ms: stages(job)
-            .map(|it| it.ended_at_ms)
-            .max()
-            .flatten()
-            .filter(|_| open().next().is_none()),
+        ended_at_ms: last_end_ms.filter(|_| open().next().is_none()),
         replicas_leased: stages(job).map(|it| it.replicas_leased).sum(),
         left_ms: first.left_ms.filter(|_| open().count() == 1),
         waits_for: first.waits_for.clone(),

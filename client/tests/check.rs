@@ -1,7 +1,7 @@
 //! `manyhands check`: the comparison with a native build, and the diagnostics. Modules are written
 //! in WAT and shell scripts stand in for native programs, so that no test needs a compiler.
 #![cfg(unix)]
-#![expect(clippy::unwrap_used, reason = "all of this is a test, its helpers included")]
+#![expect(clippy::unwrap_used, reason = "test helpers may panic")]
 
 use std::fs;
 use std::io::Read as _;
@@ -54,19 +54,19 @@ impl Project {
         project
     }
 
-    /// A project whose module writes each text to a descriptor or to a new file, and then runs `end`.
+    /// A project whose module writes each text to a descriptor or new file, then runs `end`.
     fn writing(job: &str, writes: &[(&str, &str)], end: &str, script: &str) -> Self {
         let (mut body, mut data) = (String::new(), String::new());
-        let mut place = |text: &str| {
+        let mut add_data = |text: &str| {
             data.push_str(text);
             format!("(i32.const {}) (i32.const {})", 1024 + data.len() - text.len(), text.len())
         };
         for (target, text) in writes {
             let fd = match target.parse::<u32>() {
                 Ok(fd) => format!("(i32.const {fd})"),
-                Err(_) => format!("(call $create {})", place(target)),
+                Err(_) => format!("(call $create {})", add_data(target)),
             };
-            body.push_str(&format!("(call $write {fd} {})", place(text)));
+            body.push_str(&format!("(call $write {fd} {})", add_data(text)));
         }
         Self::new(job, &format!("{body} {end}"), &data, script)
     }
@@ -94,7 +94,7 @@ impl Project {
         command
     }
 
-    /// Runs `manyhands`, asserts its exit code and parts of its output, and returns all of that.
+    /// Runs `manyhands`, asserts its exit code and parts of its output, and returns the output.
     #[track_caller]
     fn expect(&self, line: &str, code: i32, parts: &[&str]) -> String {
         let output = self.command(line).output().unwrap();
@@ -119,7 +119,8 @@ fn native_program_gets_the_unit_and_only_copies_of_its_inputs() {
         stdin = { file = "a.txt" }
         input = [{ file = "a.txt", path = "data/a.txt" }]
         outputs = ["**/*.txt"]"#;
-    let script = r#"cat - "$1" data/a.txt; echo " $1 $MODE $OMP_NUM_THREADS $HOME $TMPDIR $NOT_INHERITED"
+    let script = r#"cat - "$1" data/a.txt
+        echo " $1 $MODE $OMP_NUM_THREADS $HOME $TMPDIR $NOT_INHERITED"
         echo damage >"$1"; echo b >"${2#--to=}"; echo c >c.txt; echo unnamed >d.log"#;
     let printed = "AAA /in/data/a.txt fast 1 /home /tmp \n";
     let writes = [("1", printed), ("out/b.txt", "b\n"), ("c.txt", "c\n")];
@@ -205,7 +206,7 @@ fn one_sided_and_binary_files_differ() {
 #[test]
 fn native_program_that_differs_from_itself_is_recognised() {
     let project = Project::printing("", "at 0\n42\n", "date '+at %s'; echo 42");
-    project.expect(NATIVE, 1, &["differs from itself", "threads race", "--mask", "one thread"]);
+    project.expect(NATIVE, 1, &["varies between runs", "racing threads", "--mask", "one thread"]);
     project.expect(&format!("{NATIVE} --ignore at"), 0, &["apart from ignored text"]);
 }
 
@@ -219,7 +220,7 @@ fn every_unit_and_output_that_differs_is_compared_with_a_second_native_run() {
         row["native"]["samples"][unit]["outputs"][output]["native_is_repeatable"].as_bool().unwrap()
     };
     assert_eq!([repeatable(0, 1), repeatable(1, 0), repeatable(1, 1)], [true, true, false]);
-    let parts = ["run agrees", "run also differs", "differs from itself", "--sanitize"];
+    let parts = ["run agrees", "run also differs", "varies between runs", "--sanitize"];
     project.expect(&format!("{NATIVE} --unit 1"), 1, &parts);
 }
 
@@ -229,7 +230,7 @@ fn difference_after_a_banner_is_shown() {
     project.expect(
         NATIVE,
         1,
-        &["2 lines differ", "native   banner", "next at line 3", "native   x"],
+        &["2 lines differ", "native   banner", "next difference at line 3", "native   x"],
     );
 }
 
@@ -248,7 +249,7 @@ fn outputs_can_be_masked_or_skipped_but_not_all() {
 fn difference_after_a_stubbed_call_points_to_the_stub() {
     let writes = [("2", "manyhands: stub: fork: fails\n"), ("1", "1\n")];
     let text = Project::writing("", &writes, "", "echo 2").expect(NATIVE, 1, &[]);
-    assert!(text.lines().next_back().unwrap().contains("stubbed calls"), "{text}");
+    assert!(text.lines().next_back().unwrap().contains("unsupported calls"), "{text}");
     assert!(!text.contains("--sanitize"), "{text}");
 }
 
@@ -272,7 +273,7 @@ fn access_out_of_bounds_suggests_a_stack_overflow() {
 fn output_with_the_name_of_a_sandbox_folder_is_explained() {
     for (name, end) in [("out", "(call $exit (i32.const 1))"), ("tmp", ""), ("dev", "")] {
         let project = Project::new(&format!("outputs = ['{name}']"), end, "", "");
-        project.expect("check job.toml", 1, &[&format!("already has a folder `{name}`")]);
+        project.expect("check job.toml", 1, &[&format!("lists `{name}`"), "has a subfolder"]);
     }
 }
 
@@ -325,7 +326,7 @@ fn interrupt_kills_the_native_processes_and_removes_their_folder() {
         format!("#!/bin/sh\n(sleep 60; echo survived) >'{}'", project.path("fifo").display());
     project.write("native", script);
     let mut check = project.command(NATIVE).spawn().unwrap();
-    // Opening waits for the script's child; reading waits for its end.
+    // Opening blocks until the script's child starts; reading blocks until it exits.
     let mut fifo = fs::File::open(project.path("fifo")).unwrap();
     kill(Pid::from_raw(check.id().cast_signed()), Signal::SIGINT).unwrap();
     assert_eq!(check.wait().unwrap().code(), Some(130));
@@ -343,9 +344,9 @@ fn unusable_programs_and_options_are_refused() {
         ("--native job.toml", "not executable"),
         ("--native program.wasm", "WebAssembly"),
         ("--native native --samples 0", "from 1 to"),
-        ("--native native --tolerance nan", "from 0 to"),
-        ("--native native --ignore=", "part of one line"),
-        ("--native native --unit 1", "no unit 1"),
+        ("--native native --tolerance nan", "at least 0 and less than 1"),
+        ("--native native --ignore=", "text without line breaks"),
+        ("--native native --unit 1", "unit 1 does not exist"),
         ("--ignore x", "--native"),
     ] {
         project.expect(&format!("check job.toml {arguments}"), 2, &[message]);
@@ -382,7 +383,7 @@ fn sanitizer_finding_fails_the_check() {
 #[test]
 fn refused_allocation_is_reported_after_success() {
     let grow = |pages| format!("(drop (memory.grow (i32.const {pages})))");
-    let parts = ["refused at the limit of 16", "raise `memory`", "see the warning"];
+    let parts = ["failed at the memory limit of 16", "raise `memory`", "see the warning"];
     Project::new("memory = \"16 MiB\"", &grow(256), "", "").expect("check job.toml", 0, &parts);
     Project::new("memory = \"16 MiB\"", &grow(255), "", "").expect("check job.toml", 0, &["✓"]);
 }

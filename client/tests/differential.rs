@@ -1,13 +1,13 @@
-//! Builds each program of `tasks/posix/tests/{native,loud}` and runs it in the sandbox.
+//! Builds each program of `toolchain/libc/tests/{native,loud}` and runs it in the sandbox.
 //!
 //! A program in `native` must print and exit like its build by GCC with glibc, and report no stub.
-//! A program in `loud` does what the grid cannot do, and its log must say so. Comment lines in a
+//! A program in `loud` makes an unsupported call, which its log must report. Comment lines in a
 //! program configure its test:
 //!
 //! - `// flags: -fopenmp -std=c++17` for both compilers, and `// args: -v x` for both runs;
 //! - `// log: TEXT`, once for each text that the sandbox's log must contain;
 //! - `// fails`, if a `loud` program must end with an error.
-#![expect(clippy::unwrap_used, reason = "in a test, what is not there is a failure")]
+#![expect(clippy::unwrap_used, reason = "test helpers may panic")]
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -19,11 +19,11 @@ use manyhands_test_support::trial::needs_libcxx;
 
 const MANYHANDS: &str = env!("CARGO_BIN_EXE_manyhands");
 
-/// Ends well, or says what this machine lacks.
+/// A test, which returns an error if this machine lacks a tool that it needs.
 type Test = fn(&Program) -> Result<(), String>;
 
 fn main() -> ExitCode {
-    let tests = Path::new(env!("CARGO_MANIFEST_DIR")).join("../tasks/posix/tests");
+    let tests = Path::new(env!("CARGO_MANIFEST_DIR")).join("../toolchain/libc/tests");
     let mut trials = Vec::new();
     for (kind, test) in [("native", matches_native as Test), ("loud", reports_its_limit)] {
         for entry in fs::read_dir(tests.join(kind)).unwrap() {
@@ -55,11 +55,11 @@ fn matches_native(program: &Program) -> Result<(), String> {
     }
     assert!(grid.stdout == native.stdout, "printed:\n{printed}\nexpected:\n{expected}\n{log}");
     assert_eq!(grid.status.code(), native.status.code(), "{log}");
-    assert!(!log.contains("manyhands: "), "a faithful call is reported:\n{log}");
+    assert!(!log.contains("manyhands: "), "a supported call was reported as a stub:\n{log}");
     Ok(())
 }
 
-#[expect(clippy::unnecessary_wraps, reason = "it is a `Test`")]
+#[expect(clippy::unnecessary_wraps, reason = "must match the signature of `Test`")]
 fn reports_its_limit(program: &Program) -> Result<(), String> {
     let grid = program.run_on_grid();
     let log = String::from_utf8_lossy(&grid.stderr);

@@ -1,8 +1,9 @@
-//! Memory for a process that may become a coordinator.
+//! A global allocator that switches to mimalloc when the process starts a coordinator.
 //!
-//! Its threads hand each other small rows all the time, which the system's allocator is slow at: with mimalloc it completes a third
-//! more units. Workers and slots are the same program, and stay with the system's. They must be small while they wait, and
-//! what mimalloc reserves ahead would count against a slot's limit.
+//! A coordinator's threads constantly pass small rows to each other, which is slow with the system
+//! allocator: with mimalloc it completes a third more units. Workers and slots are the same binary,
+//! and keep the system allocator. They must stay small while idle, and the memory that mimalloc
+//! reserves would count against a slot's limit.
 
 use std::alloc::{GlobalAlloc, Layout, System};
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -16,36 +17,33 @@ static IS_COORDINATOR: AtomicBool = AtomicBool::new(false);
 #[derive(Debug)]
 pub struct Allocator;
 
-/// A coordinator starts.
-pub(crate) fn change_over() {
+pub(crate) fn switch_to_mimalloc() {
     IS_COORDINATOR.store(true, Ordering::Relaxed);
 }
 
-/// Whoever was handed a block of mimalloc sees that this is so: its thread saw it before.
-fn has_changed() -> bool {
+/// A relaxed load is enough: a thread can only receive a mimalloc block from a thread that already
+/// saw the flag.
+fn has_switched() -> bool {
     IS_COORDINATOR.load(Ordering::Relaxed)
 }
 
-// SAFETY: every call goes unchanged to one of two allocators, and a block always to the one that made it: mimalloc knows its own by
-// their addresses, and may be asked about any.
-#[expect(
-    unsafe_code,
-    reason = "a program has one allocator, and this one has two kinds of processes"
-)]
+// SAFETY: every call is forwarded unchanged to one of the two allocators, and a block always
+// returns to the allocator that created it. `mi_is_in_heap_region` accepts any pointer.
+#[expect(unsafe_code, reason = "`GlobalAlloc` is an unsafe trait")]
 unsafe impl GlobalAlloc for Allocator {
     unsafe fn alloc(&self, layout: Layout) -> *mut u8 {
-        unsafe { if has_changed() { MiMalloc.alloc(layout) } else { System.alloc(layout) } }
+        unsafe { if has_switched() { MiMalloc.alloc(layout) } else { System.alloc(layout) } }
     }
 
     unsafe fn alloc_zeroed(&self, layout: Layout) -> *mut u8 {
         unsafe {
-            if has_changed() { MiMalloc.alloc_zeroed(layout) } else { System.alloc_zeroed(layout) }
+            if has_switched() { MiMalloc.alloc_zeroed(layout) } else { System.alloc_zeroed(layout) }
         }
     }
 
     unsafe fn dealloc(&self, block: *mut u8, layout: Layout) {
         unsafe {
-            if has_changed() && mi_is_in_heap_region(block.cast()) {
+            if has_switched() && mi_is_in_heap_region(block.cast()) {
                 MiMalloc.dealloc(block, layout);
             } else {
                 System.dealloc(block, layout);
@@ -55,7 +53,7 @@ unsafe impl GlobalAlloc for Allocator {
 
     unsafe fn realloc(&self, block: *mut u8, layout: Layout, bytes: usize) -> *mut u8 {
         unsafe {
-            if has_changed() && mi_is_in_heap_region(block.cast()) {
+            if has_switched() && mi_is_in_heap_region(block.cast()) {
                 MiMalloc.realloc(block, layout, bytes)
             } else {
                 System.realloc(block, layout, bytes)

@@ -1,4 +1,4 @@
-//! The only place of this crate that reads the clock or asks the system for randomness.
+//! The system clock and the system's random number generator.
 
 pub(crate) mod engine;
 
@@ -6,9 +6,9 @@ use std::time::{SystemTime, UNIX_EPOCH};
 
 use manyhands_core::base::time::Timestamp;
 
-/// Now, for stamps on files.
+/// The current time, for file timestamps.
 pub(crate) fn file_time() -> SystemTime {
-    #[expect(clippy::disallowed_methods, reason = "this is the clock")]
+    #[expect(clippy::disallowed_methods, reason = "this module wraps the system clock")]
     SystemTime::now()
 }
 
@@ -22,20 +22,14 @@ pub(crate) fn timestamp(time: SystemTime) -> Timestamp {
     Timestamp(u64::try_from(since_epoch.as_millis()).unwrap_or(u64::MAX))
 }
 
-/// A seed for the engine's generator, drawn once at each start.
-///
-/// # Errors
-/// When the operating system has no randomness to give.
+/// A random seed for the engine's generator.
 pub(crate) fn entropy_seed() -> Result<[u8; 32], getrandom::Error> {
     let mut seed = [0; 32];
     getrandom::fill(&mut seed)?;
     Ok(seed)
 }
 
-/// A secret for an invite: 128 bits as hexadecimal digits.
-///
-/// # Errors
-/// When the operating system has no randomness to give.
+/// 128 random bits as hexadecimal digits.
 pub(crate) fn fresh_token() -> Result<String, getrandom::Error> {
     let mut secret = [0; 16];
     getrandom::fill(&mut secret)?;

@@ -7,62 +7,32 @@
 //! ```
 //!
 //! - `election` watches the lease, and runs a `term` while this coordinator holds it.
-//! - `forward` sends this coordinator's commands to the leader, also if that is this coordinator.
+//! - `forward` sends this coordinator's commands to the leader, even if it is the leader itself.
 //! - `link` is the connection between the two: a channel or a gRPC stream.
 
 mod election;
 mod forward;
 mod link;
+mod node;
 mod term;
 
 use std::sync::Arc;
-use std::sync::atomic::AtomicBool;
 
-use manyhands_core::api::settings::Settings;
-use manyhands_proto::identity::Identity;
-use manyhands_store::postgres::{DatabaseUrl, Outage};
+use futures_util::StreamExt as _;
+use manyhands_proto::v1::ClusterFrame;
+use manyhands_site::StatusStream;
+use manyhands_store::postgres::Outage;
 use tokio::sync::watch;
 use tokio::task::JoinSet;
+use tokio_stream::wrappers::ReceiverStream;
 use tokio_util::sync::CancellationToken;
+use tonic::{Status, Streaming};
 
-pub(crate) use self::link::{FRAME_BYTES_MAX, accept};
+pub(crate) use self::link::FRAME_BYTES_MAX;
+use self::link::Route;
+pub(crate) use self::node::Node;
 use self::term::Term;
-use crate::engine::{EngineHandle, Reader};
-use crate::hub::Hub;
-use crate::metrics::SharedMetrics;
-use crate::rpc::Callers;
-
-/// What the tasks of a cluster need of this coordinator.
-#[derive(Debug)]
-pub(crate) struct Node {
-    pub(crate) database: DatabaseUrl,
-    /// Where other coordinators reach this one, as `HOST:PORT`.
-    pub(crate) address: String,
-    pub(crate) is_plain: bool,
-    pub(crate) identity: Identity,
-    pub(crate) settings: Settings,
-    pub(crate) hub: Arc<Hub>,
-    pub(crate) reader: Reader,
-    pub(crate) callers: Arc<Callers>,
-    pub(crate) metrics: SharedMetrics,
-    pub(crate) is_paused: Arc<AtomicBool>,
-    /// Cancelled when this coordinator is about to stop.
-    pub(crate) draining: CancellationToken,
-    /// How long it may then wait for its hosts to leave.
-    pub(crate) drain: std::time::Duration,
-}
-
-/// Where commands go.
-#[derive(Clone, Debug, Default)]
-enum Route {
-    #[default]
-    Unknown,
-    Local(Arc<Term>),
-    Remote {
-        epoch: u64,
-        address: String,
-    },
-}
+use crate::engine::EngineHandle;
 
 /// This coordinator's view of the cluster.
 #[derive(Debug)]
@@ -84,21 +54,33 @@ impl Cluster {
     pub(crate) fn join(node: Node) -> (Self, EngineHandle, Tasks) {
         let (node, (route, routes)) = (Arc::new(node), watch::channel(Route::Unknown));
         let (outage, outages) = watch::channel(None);
-        let (engine, asks) = EngineHandle::forwarding();
+        let (engine, inbox) = EngineHandle::forwarding();
         let mut tasks = Tasks { set: JoinSet::new(), resigned: CancellationToken::new() };
-        tasks.set.spawn(election::run(Arc::clone(&node), (route, outage), tasks.resigned.clone()));
-        tasks.set.spawn(forward::run(node, asks, (routes.clone(), outages.clone())));
+        tasks.set.spawn(election::run(Arc::clone(&node), route, outage, tasks.resigned.clone()));
+        tasks.set.spawn(forward::run(node, inbox, routes.clone(), outages.clone()));
         (Self { route: routes, outage: outages }, engine, tasks)
     }
 
-    /// Whether this coordinator believes that it is the leader. It may be wrong after a pause.
+    /// Whether this coordinator is the leader. The result may be stale if the process was
+    /// suspended.
     pub(crate) fn is_leader(&self) -> bool {
         self.term().is_some()
     }
 
-    /// Why the election cannot use the database, if that is so.
+    /// The database outage that the election currently sees, if any.
     pub(crate) fn outage(&self) -> Option<Outage> {
         *self.outage.borrow()
+    }
+
+    /// Serves the leader's end of a link from another coordinator.
+    pub(crate) async fn accept(
+        &self,
+        inbound: Streaming<ClusterFrame>,
+    ) -> Result<StatusStream<ClusterFrame>, Status> {
+        let commands = link::decode(inbound).await?;
+        let not_leader = || Status::unavailable("this coordinator is not the cluster's leader");
+        let replies = self.term().ok_or_else(not_leader)?.link(commands);
+        Ok(Box::pin(link::encode(ReceiverStream::new(replies)).map(Ok)))
     }
 
     fn term(&self) -> Option<Arc<Term>> {

@@ -1,15 +1,14 @@
-//! The configuration as meant: read from TOML, checked once, then only passed along.
+//! The coordinator's settings: parsed from TOML, completed with defaults, and validated.
 
+pub(crate) mod bucket_url;
 mod network;
 mod quantity;
-mod site;
-mod written;
+mod raw;
 
-use std::fs;
-use std::io;
 use std::net::{IpAddr, SocketAddr};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
+use std::{fs, io};
 
 use manyhands_core::base::address_block::AddressBlock;
 use manyhands_core::base::path::at_home;
@@ -19,21 +18,21 @@ use manyhands_core::job::retention::Retention;
 use manyhands_core::uploads::DailyBytes;
 use manyhands_net::balancer::LoadBalancers;
 use manyhands_os::advice;
+pub use manyhands_site::{Browsers, Downloads, SiteConfig};
+use manyhands_store::postgres::DatabaseUrl;
 pub use network::{Network, NetworkError};
-pub use site::{Browsers, Downloads, SiteConfig};
-use written::Written;
 
-use crate::blobs::BucketUrl;
-use crate::store::sqlite::postgres::DatabaseUrl;
+pub(crate) use self::bucket_url::BucketUrl;
+use self::raw::RawConfig;
 
-/// How a coordinator runs. `deploy/coordinator.toml` explains every key.
+/// A coordinator's settings. `deploy/coordinator.toml` documents every key.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Config {
-    /// Address to listen on; port 0 takes a free one.
+    /// The address to listen on. Port 0 picks a free port.
     pub listen: SocketAddr,
-    /// `host` or `host:port` that invites name instead of the bound address.
+    /// The `host` or `host:port` to put in invites instead of the bound address.
     pub public: Option<String>,
-    /// Folder of the key, the database and the blobs; made when missing.
+    /// The folder for the key, the database and the blobs. It is created if missing.
     pub data_dir: PathBuf,
     /// A PostgreSQL database that replaces the folder's SQLite files.
     pub database: Option<DatabaseUrl>,
@@ -41,79 +40,80 @@ pub struct Config {
     pub advertise: Option<String>,
     /// Networks whose connections start with a PROXY protocol header.
     pub load_balancers: Vec<Network>,
-    /// Without TLS; `listen` is then a loopback address.
+    /// Whether to serve without TLS. `listen` must then be a loopback address.
     pub plain: bool,
     /// Whether to announce key and port on the local network.
     pub lan: bool,
-    /// Where a monitoring system reads numbers, by plain HTTP.
+    /// The address for metrics and health checks over plain HTTP.
     pub monitor: Option<SocketAddr>,
-    /// A file with the project's record of its coordinators, to be taken up at the start.
+    /// A file with the project's signed list of coordinators, imported at startup.
     pub record: Option<PathBuf>,
     /// Whether any key may enrol as a host without an invite.
     pub open_enrolment: bool,
-    /// Networks whose hosts count for themselves, also if their addresses are public.
+    /// Networks whose hosts vote independently, even if they share a public address block.
     pub own_networks: Vec<Network>,
     /// How often workers renew their leases.
     pub heartbeat: Duration,
-    /// How long calls in flight may take to end at a stop.
+    /// How long in-flight calls may take to finish at shutdown.
     pub drain: Duration,
-    /// When hosts with wrong answers get no work, and for how long.
+    /// When and for how long hosts are suspended for wrong results.
     pub suspension: Suspension,
-    /// The project's pages for browsers, if there are any.
+    /// The website, if it is enabled.
     pub site: Option<SiteConfig>,
-    /// How long jobs stay that have ended.
+    /// How long ended jobs are retained.
     pub keep: Retention,
-    /// How long results that were not fetched stay after the warning of their deletion.
+    /// How long unfetched results are retained after the deletion warning.
     pub keep_grace: Span,
-    /// What is kept on disk by digest.
+    /// The blob store's settings.
     pub blobs: BlobPolicy,
-    /// What strangers may upload.
+    /// Upload budgets for untrusted hosts.
     pub uploads: UploadPolicy,
-    /// How large blobs come to workers.
+    /// Peer-to-peer distribution of large blobs.
     pub peers: Sharing,
-    /// Bounds that protect the coordinator.
+    /// Resource limits.
     pub limits: Limits,
 }
 
-/// What strangers may upload.
+/// Upload budgets for untrusted hosts.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct UploadPolicy {
     /// The daily budgets.
     pub daily: DailyBytes,
-    /// Whether workers count as strangers. By default they do if anybody can join the grid.
+    /// Whether the budgets apply to workers as well as to browser tabs. By default they do if
+    /// anybody can join the grid.
     pub workers: Option<bool>,
 }
 
-/// How large blobs come to workers.
+/// Peer-to-peer distribution of large blobs.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Sharing {
-    /// Whether they come in pieces, which workers pass on to each other. Never without TLS, which proves who is who.
+    /// Whether workers exchange pieces of blobs. Requires TLS, which authenticates peers.
     pub share: bool,
-    /// How much of a blob the coordinator sends, in percent of its size. More gets only a worker for whom nobody else has
-    /// anything.
+    /// How much of a blob the coordinator uploads, in percent of its size. Beyond that, it serves
+    /// only workers that no peer can supply.
     pub budget_percent: u32,
 }
 
-/// When hosts with wrong answers get no work, and for how long.
+/// When and for how long hosts are suspended for wrong results.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Suspension {
-    /// Wrong answers by a quorum after which a host is suspended; in a job with a confidence, the
-    /// first one does it.
+    /// The number of outvoted results after which a host is suspended. In a job with a confidence,
+    /// one is enough.
     pub answers: u32,
-    /// How long a host that seems to be faulty is suspended the first time; doubled each time.
+    /// The length of a faulty host's first suspension. Later suspensions are longer.
     pub rest: Duration,
-    /// The longest such time.
+    /// The maximum length of a suspension.
     pub rest_max: Duration,
 }
 
-/// What the blob store accepts and when it forgets.
+/// The blob store's limits and garbage collection.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct BlobPolicy {
-    /// How often blobs that nothing refers to are removed.
+    /// How often unreferenced blobs are removed.
     pub sweep: Duration,
     /// How long the background scrub takes to verify everything once.
     pub scrub: Duration,
-    /// How long such a blob is kept after it was last put or asked about.
+    /// How long an unreferenced blob is retained after its last upload or lookup.
     pub grace: Duration,
     /// Largest blob accepted.
     pub size_bytes_max: u64,
@@ -121,34 +121,34 @@ pub struct BlobPolicy {
     pub reserve_bytes: Option<u64>,
     /// A bucket that replaces the folder's blobs.
     pub bucket: Option<BucketUrl>,
-    /// How much of it is cached in the folder.
+    /// The size of the bucket's cache in the data folder.
     pub cache_bytes_max: u64,
-    /// Whether scientists transfer large files directly to and from it.
+    /// Whether scientists transfer large files directly to and from the bucket.
     pub presign: bool,
 }
 
-/// Bounds of calls and streams.
+/// Limits on calls and streams.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Limits {
-    /// Largest message of a call.
+    /// The maximum size of a gRPC message.
     pub message_bytes_max: usize,
-    /// Largest output that travels inside a report.
+    /// The maximum size of an output that is sent inside a report.
     pub inline_bytes_max: u64,
-    /// Reports, renewals or leases in one message.
+    /// The maximum number of reports, renewals or leases in one message.
     pub batch_max: u32,
-    /// Hosts connected at a time.
+    /// The maximum number of connected hosts.
     pub hosts_max: u32,
-    /// Calls in progress at a time.
+    /// The maximum number of concurrent calls.
     pub requests_max: u32,
-    /// Calls of one key each second, in the long run.
+    /// The sustained rate limit per key, in calls per second.
     pub requests_per_s: u32,
-    /// Calls of one key at once, after a quiet time.
+    /// The burst size of that rate limit.
     pub requests_burst: u32,
-    /// How long a call may take that is not a stream.
+    /// The timeout for calls other than streams.
     pub request_time: Duration,
 }
 
-/// The longest rest of a suspended host.
+/// The upper limit of `suspension.rest_max`.
 const YEAR: Duration = Duration::from_secs(365 * 86_400);
 
 /// Why a configuration cannot be used.
@@ -159,27 +159,27 @@ pub enum ConfigError {
     Read {
         /// The file.
         path: PathBuf,
-        /// What the system said.
+        /// The I/O error.
         source: io::Error,
     },
-    /// A line is not TOML, names an unknown key, or has a value of the wrong form.
+    /// A line is not TOML, has an unknown key, or has a value of the wrong form.
     #[error("{file}, line {line}: {message}")]
     Line {
         /// The file.
         file: String,
-        /// Counted from 1.
+        /// The line number, starting at 1.
         line: usize,
         /// The key and what is wrong with it.
         message: String,
     },
-    /// A value is understood but cannot be used.
+    /// A value is out of range, or conflicts with another key.
     #[error("{file}, key `{key}`: {reason}")]
     Value {
         /// The file.
         file: String,
         /// The key with its table, such as `limits.batch`.
         key: &'static str,
-        /// What would do.
+        /// The requirement that the value violates.
         reason: &'static str,
     },
 }
@@ -188,22 +188,22 @@ impl Config {
     /// Reads a configuration file.
     ///
     /// # Errors
-    /// Names the file, the line or key, and what is wrong.
+    /// If the file is unreadable or invalid. The error gives the file and the line or key.
     pub fn load(path: &Path) -> Result<Self, ConfigError> {
-        let failed = |source| ConfigError::Read { path: path.to_owned(), source };
-        let not_text = |error| failed(io::Error::new(io::ErrorKind::InvalidData, error));
-        let text = decode(fs::read(path).map_err(failed)?).map_err(not_text)?;
+        let read_error = |source| ConfigError::Read { path: path.to_owned(), source };
+        let not_text = |error| read_error(io::Error::new(io::ErrorKind::InvalidData, error));
+        let text = decode(fs::read(path).map_err(read_error)?).map_err(not_text)?;
         let config = Self::parse(&text, &path.display().to_string())?;
         Ok(Self { data_dir: at_home(config.data_dir, std::env::home_dir()), ..config })
     }
 
-    /// Reads the text of a configuration; `file` is how errors call it.
+    /// Parses a configuration. `file` is its name in error messages.
     ///
     /// # Errors
     /// As [`Config::load`].
     pub fn parse(text: &str, file: &str) -> Result<Self, ConfigError> {
-        let written = toml::from_str(text).map_err(|error| line_error(&error, text, file))?;
-        let config = mean(written);
+        let raw = toml::from_str(text).map_err(|error| line_error(&error, text, file))?;
+        let config = apply_defaults(raw);
         match config.flaw() {
             None => Ok(config),
             Some((key, reason)) => Err(ConfigError::Value { file: file.to_owned(), key, reason }),
@@ -213,20 +213,21 @@ impl Config {
     /// The defaults, with the given data folder.
     #[must_use]
     pub fn in_folder(data_dir: PathBuf) -> Self {
-        Self { data_dir, ..mean(Written::default()) }
+        Self { data_dir, ..apply_defaults(RawConfig::default()) }
     }
 
-    /// The public block of a remote address; none if it is on a network of the operator's own. All
-    /// hosts of one block count as one volunteer.
+    /// The public address block of a remote address, or `None` if it is private or in
+    /// `own_networks`. All hosts of one block count as one volunteer.
     #[must_use]
     pub fn block(&self, address: IpAddr) -> Option<AddressBlock> {
         network::block(&self.own_networks, address)
     }
 
-    /// Whether a worker at this address has an upload budget, unless its invite named a volunteer.
+    /// Whether a worker at this address has an upload budget, unless its invite specified a
+    /// volunteer.
     pub(crate) fn budgets_worker(&self, address: IpAddr) -> bool {
         let has_public_invite = self.site.as_ref().is_some_and(|site| site.invite.is_some());
-        let is_own = self.own_networks.iter().any(|it| it.0.contains(&address.to_canonical()));
+        let is_own = self.own_networks.iter().any(|net| net.0.contains(&address.to_canonical()));
         self.uploads.workers.unwrap_or(self.open_enrolment || has_public_invite) && !is_own
     }
 
@@ -235,68 +236,47 @@ impl Config {
         self.load_balancers.iter().map(|network| network.0).collect()
     }
 
-    /// The first key whose value cannot be used, and what would do.
+    /// The first invalid key, and the requirement that it violates.
     #[must_use]
     pub fn flaw(&self) -> Option<(&'static str, &'static str)> {
-        let limits = &self.limits;
+        let Self { suspension, blobs, limits, keep, uploads: UploadPolicy { daily, .. }, .. } =
+            self;
+        let (second, minute) = (Duration::from_secs(1), Duration::from_secs(60));
+        let (too_short, zero) = ("must be 1 s or more", "must be greater than zero");
+        let site = self.site.as_ref().and_then(SiteConfig::conflict);
+        let (site_key, site_reason) = site.unwrap_or_default();
+        let is_exposed = self.plain && !self.listen.ip().is_loopback();
+        let (answers, budget) = (suspension.answers, self.peers.budget_percent);
+        let is_max_valid = (suspension.rest..=YEAR).contains(&suspension.rest_max);
+        let is_message_valid = (64 << 10..=64 << 20).contains(&limits.message_bytes_max);
+        let is_retention_short = keep.span.is_some_and(|span| span < Span::minutes(1));
         let checks = [
-            (
-                self.plain && !self.listen.ip().is_loopback(),
-                "plain",
-                "only a loopback `listen` address may be served without TLS",
-            ),
-            (self.heartbeat < Duration::from_secs(1), "heartbeat", "must be 1 s or more"),
-            (
-                !(1..=1_000).contains(&self.suspension.answers),
-                "suspension.answers",
-                "must be from 1 to 1000",
-            ),
-            (
-                self.suspension.rest < Duration::from_secs(1),
-                "suspension.rest",
-                "must be 1 s or more",
-            ),
-            (
-                !(self.suspension.rest..=YEAR).contains(&self.suspension.rest_max),
-                "suspension.rest_max",
-                "must be from `suspension.rest` to 365 d",
-            ),
-            self.site
-                .as_ref()
-                .and_then(SiteConfig::flaw)
-                .map_or((false, "", ""), |(key, why)| (true, key, why)),
-            (
-                self.keep.span.is_some_and(|span| span < Span::minutes(1)),
-                "keep.jobs",
-                "must be 1 min or more",
-            ),
+            (is_exposed, "plain", "only a loopback `listen` address may be served without TLS"),
+            (self.heartbeat < second, "heartbeat", too_short),
+            (!(1..=1_000).contains(&answers), "suspension.answers", "must be from 1 to 1000"),
+            (suspension.rest < second, "suspension.rest", too_short),
+            (!is_max_valid, "suspension.rest_max", "must be from `suspension.rest` to 365 d"),
+            (site.is_some(), site_key, site_reason),
+            (is_retention_short, "keep.jobs", "must be 1 min or more"),
             (self.keep_grace < Span::minutes(1), "keep.grace", "must be 1 min or more"),
-            (self.blobs.scrub < Duration::from_secs(1), "blobs.scrub", "must be 1 s or more"),
-            (self.blobs.sweep < Duration::from_secs(1), "blobs.sweep", "must be 1 s or more"),
-            (self.blobs.grace < Duration::from_secs(60), "blobs.grace", "must be 1 min or more"),
+            (blobs.scrub < second, "blobs.scrub", too_short),
+            (blobs.sweep < second, "blobs.sweep", too_short),
+            (blobs.grace < minute, "blobs.grace", "must be 1 min or more"),
+            (!is_message_valid, "limits.message", "must be from 64 KiB to 64 MiB"),
             (
-                !(64 << 10..=64 << 20).contains(&limits.message_bytes_max),
-                "limits.message",
-                "must be from 64 KiB to 64 MiB",
-            ),
-            (
-                !(100..=10_000).contains(&self.peers.budget_percent),
+                !(100..=10_000).contains(&budget),
                 "peers.budget_percent",
                 "must be from 100 to 10000",
             ),
             (limits.inline_bytes_max > 64 << 10, "limits.inline", "must be at most 64 KiB"),
             (!(1..=10_000).contains(&limits.batch_max), "limits.batch", "must be from 1 to 10000"),
-            (
-                self.uploads.daily.per_address == 0,
-                "uploads.per_address",
-                "must be greater than zero",
-            ),
-            (self.uploads.daily.total == 0, "uploads.total", "must be greater than zero"),
-            (limits.hosts_max == 0, "limits.hosts", "must be 1 or more"),
-            (limits.requests_max == 0, "limits.requests", "must be 1 or more"),
-            (limits.requests_per_s == 0, "limits.requests_per_s", "must be 1 or more"),
-            (limits.requests_burst == 0, "limits.requests_burst", "must be 1 or more"),
-            (limits.request_time.is_zero(), "limits.request_time", "must be longer than nothing"),
+            (daily.per_address == 0, "uploads.per_address", zero),
+            (daily.total == 0, "uploads.total", zero),
+            (limits.hosts_max == 0, "limits.hosts", zero),
+            (limits.requests_max == 0, "limits.requests", zero),
+            (limits.requests_per_s == 0, "limits.requests_per_s", zero),
+            (limits.requests_burst == 0, "limits.requests_burst", zero),
+            (limits.request_time.is_zero(), "limits.request_time", zero),
         ];
         checks.into_iter().find(|check| check.0).map(|(_, key, reason)| (key, reason))
     }
@@ -304,39 +284,38 @@ impl Config {
 
 const WEEK_S: u64 = 7 * 86_400;
 
-/// Fills in the defaults.
-fn mean(written: Written) -> Config {
-    let Written { site, suspension, keep, blobs, uploads, peers, limits, .. } = written;
-    let span = |given: Option<quantity::Span>, seconds| {
-        given.map_or_else(|| Duration::from_secs(seconds), |span| span.0)
+fn apply_defaults(raw: RawConfig) -> Config {
+    let RawConfig { site, suspension, keep, blobs, uploads, peers, limits, .. } = raw;
+    let span = |value: Option<quantity::Span>, seconds| {
+        value.map_or_else(|| Duration::from_secs(seconds), |span| span.0)
     };
     let message = limits.message.map_or(4 << 20, |size| size.0);
     Config {
-        listen: written.listen.unwrap_or_else(|| SocketAddr::from(([0, 0, 0, 0], 7654))),
-        public: written.public,
-        data_dir: written.data_dir.unwrap_or_else(|| PathBuf::from("manyhands-data")),
-        database: written.database.map(|url| url.0),
-        advertise: written.advertise,
-        load_balancers: written.load_balancers,
-        plain: written.plain.unwrap_or(false),
-        lan: written.lan.unwrap_or(true),
-        monitor: written.monitor,
-        record: written.record,
-        open_enrolment: written.open_enrolment.unwrap_or(false),
-        own_networks: written.own_networks,
-        heartbeat: span(written.heartbeat, 30),
-        drain: span(written.drain, 10),
+        listen: raw.listen.unwrap_or_else(|| SocketAddr::from(([0, 0, 0, 0], 7654))),
+        public: raw.public,
+        data_dir: raw.data_dir.unwrap_or_else(|| PathBuf::from("manyhands-data")),
+        database: raw.database.map(|url| url.0),
+        advertise: raw.advertise,
+        load_balancers: raw.load_balancers,
+        plain: raw.plain.unwrap_or(false),
+        lan: raw.lan.unwrap_or(true),
+        monitor: raw.monitor,
+        record: raw.record,
+        open_enrolment: raw.open_enrolment.unwrap_or(false),
+        own_networks: raw.own_networks,
+        heartbeat: span(raw.heartbeat, 30),
+        drain: span(raw.drain, 10),
         suspension: Suspension {
             answers: suspension.answers.unwrap_or(3),
             rest: span(suspension.rest, 86_400),
             rest_max: span(suspension.rest_max, 365 * 86_400),
         },
-        site: site.meant(),
+        site: site.resolve(),
         keep: Retention {
-            span: keep.jobs.map(|span| lasting(span.0)),
+            span: keep.jobs.map(|span| to_span(span.0)),
             bytes_max: keep.size.map(|size| size.0),
         },
-        keep_grace: lasting(span(keep.grace, WEEK_S)),
+        keep_grace: to_span(span(keep.grace, WEEK_S)),
         blobs: BlobPolicy {
             scrub: span(blobs.scrub, WEEK_S),
             sweep: span(blobs.sweep, 3_600),
@@ -371,20 +350,20 @@ fn mean(written: Written) -> Config {
     }
 }
 
-fn lasting(time: Duration) -> Span {
+pub(crate) fn to_span(time: Duration) -> Span {
     Span(u64::try_from(time.as_millis()).unwrap_or(u64::MAX))
 }
 
-/// Puts file, line and key in front of what the TOML reader said.
+/// Adds the file, line and key to the TOML parser's error.
 fn line_error(error: &toml::de::Error, text: &str, file: &str) -> ConfigError {
     let at = error.span().map_or(0, |span| span.start.min(text.len()));
     let before = text.get(..at).unwrap_or_default();
     let line = before.matches('\n').count() + 1;
     let key = text.lines().nth(line - 1).and_then(|l| l.split_once('=')).map(|(key, _)| key.trim());
-    let said = advice::value(&explained(error.message(), text, at));
+    let detail = advice::value(&explained(error.message(), text, at));
     let message = match key {
-        Some(key) if !said.contains(key) => format!("{key}: {said}"),
-        Some(_) | None => said,
+        Some(key) if !detail.contains(key) => format!("{key}: {detail}"),
+        Some(_) | None => detail,
     };
     ConfigError::Line { file: file.to_owned(), line, message }
 }

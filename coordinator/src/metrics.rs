@@ -1,8 +1,5 @@
-//! Numbers for a monitoring system: what happened since the start, and how things stand.
-//!
-//! What happens is counted where it happens; how things stand is looked up when somebody asks.
+//! Prometheus metrics. Counters are updated as events happen; most gauges are read at scrape time.
 
-use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -18,10 +15,12 @@ use prometheus_client::metrics::histogram::{Histogram, exponential_buckets};
 use prometheus_client::metrics::info::Info;
 use prometheus_client::registry::Registry;
 
-/// From a tenth of a millisecond to about half a minute.
-const BUCKETS: (f64, f64, u16) = (1e-4, 4.0, 10);
+/// Histogram buckets from 0.1 ms to about 30 s.
+fn seconds() -> Histogram {
+    Histogram::new(exponential_buckets(1e-4, 4.0, 10))
+}
 
-/// Everything that is counted, and the last look at how things stand.
+#[derive(Debug)]
 pub(crate) struct Metrics {
     registry: Registry,
     calls: Family<Call, Counter>,
@@ -41,7 +40,7 @@ pub(crate) struct Metrics {
     disk_free_bytes: Gauge,
     damaged_files: Gauge,
     scrub_problems: Gauge,
-    certificate_expiry: Gauge,
+    certificate_expiry_timestamp_seconds: Gauge,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash, EncodeLabelSet)]
@@ -65,9 +64,9 @@ struct State {
     state: &'static str,
 }
 
-/// How things stand now.
+/// The values that are read at scrape time.
 #[derive(Debug)]
-pub(crate) struct Standing {
+pub(crate) struct Snapshot {
     pub(crate) hosts_connected: usize,
     pub(crate) is_leader: bool,
     pub(crate) are_blobs_writable: bool,
@@ -76,102 +75,65 @@ pub(crate) struct Standing {
     pub(crate) damaged_files: usize,
 }
 
-fn seconds() -> Histogram {
-    let (first, factor, buckets) = BUCKETS;
-    Histogram::new(exponential_buckets(first, factor, buckets))
-}
-
 impl Default for Metrics {
     fn default() -> Self {
-        let mut metrics = Self {
-            registry: Registry::with_prefix("manyhands"),
-            calls: Family::default(),
-            call_seconds: Family::new_with_constructor(seconds),
-            commit_seconds: seconds(),
-            commits_failed: Counter::default(),
-            leases: Counter::default(),
-            reports: Family::default(),
-            units_done: Counter::default(),
-            suspensions: Counter::default(),
-            hosts_connected: Gauge::default(),
-            leader: Gauge::default(),
-            blobs_writable: Gauge::default(),
-            jobs_open: Gauge::default(),
-            units: Family::default(),
-            blob_bytes: Gauge::default(),
-            disk_free_bytes: Gauge::default(),
-            damaged_files: Gauge::default(),
-            scrub_problems: Gauge::default(),
-            certificate_expiry: Gauge::default(),
-        };
-        metrics.register();
-        metrics
-    }
-}
-
-impl fmt::Debug for Metrics {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Metrics").finish_non_exhaustive()
+        let mut registry = Registry::with_prefix("manyhands");
+        let version = Info::new(vec![("version", env!("CARGO_PKG_VERSION"))]);
+        registry.register("build", "Version of the coordinator", version);
+        // Registers each metric under the name of its field.
+        macro_rules! metrics {
+            ($($name:ident = $metric:expr, $help:literal;)*) => {{
+                $(let $name = $metric; registry.register(stringify!($name), $help, $name.clone());)*
+                Self { registry, $($name),* }
+            }};
+        }
+        let gauge = Gauge::<i64>::default;
+        let counter = Counter::<u64>::default;
+        metrics! {
+            calls = Family::<Call, Counter>::default(), "RPCs by method and status code";
+            call_seconds = Family::<Method, Histogram>::new_with_constructor(seconds),
+                "Time from receiving an RPC to sending its response headers";
+            commit_seconds = seconds(), "Time to execute and durably commit a batch of commands";
+            commits_failed = counter(), "Batches of commands that failed to commit";
+            leases = counter(), "Assignments of units to hosts";
+            reports = Family::<Outcome, Counter>::default(), "Reports from hosts by outcome";
+            units_done = counter(), "Units whose results were accepted";
+            suspensions = counter(), "Host suspensions for wrong results";
+            hosts_connected = gauge(), "Hosts connected to this coordinator";
+            leader = gauge(), "1 if this coordinator is the leader or runs alone";
+            blobs_writable = gauge(),
+                "0 if the disk is nearly full, or the bucket is down or owned by another database";
+            jobs_open = gauge(), "Open jobs";
+            units = Family::<State, Gauge>::default(), "Units of open jobs by state";
+            blob_bytes = gauge(), "Bytes of job files in storage at the last cleanup";
+            disk_free_bytes = gauge(), "Free bytes on the data folder's disk";
+            damaged_files = gauge(), "Job files that are damaged or missing, and not yet repaired";
+            scrub_problems = gauge(), "Database and key problems found by the last scrub";
+            certificate_expiry_timestamp_seconds = gauge(),
+                "Unix time when the site's certificate expires; 0 without TLS, 1 if not issued yet";
+        }
     }
 }
 
 impl Metrics {
-    /// Says what each number means.
-    fn register(&mut self) {
-        let all = &mut self.registry;
-        let version = Info::new(vec![("version", env!("CARGO_PKG_VERSION"))]);
-        all.register("build", "The program's version", version);
-        all.register("calls", "Calls that were answered", self.calls.clone());
-        let help = "Time until the answer to a call began";
-        all.register("call_seconds", help, self.call_seconds.clone());
-        let help = "Time to decide a group of commands and write it to disk";
-        all.register("commit_seconds", help, self.commit_seconds.clone());
-        let help = "Groups of commands that were not written to disk";
-        all.register("commits_failed", help, self.commits_failed.clone());
-        all.register("leases", "Copies of units given to hosts", self.leases.clone());
-        all.register("reports", "Copies of units reported by hosts", self.reports.clone());
-        all.register("units_done", "Units whose results were accepted", self.units_done.clone());
-        let help = "Times that a host was suspended for wrong answers";
-        all.register("suspensions", help, self.suspensions.clone());
-        all.register("hosts_connected", "Hosts that are connected", self.hosts_connected.clone());
-        all.register("leader", "1 if this coordinator runs the engine", self.leader.clone());
-        let help = "0 while the disk is nearly full, or the bucket is unavailable or another's";
-        all.register("blobs_writable", help, self.blobs_writable.clone());
-        all.register("jobs_open", "Jobs that are open", self.jobs_open.clone());
-        all.register("units", "Units of open jobs by their state", self.units.clone());
-        let help = "Bytes of programs, inputs and results on disk, at the last sweep";
-        all.register("blob_bytes", help, self.blob_bytes.clone());
-        let help = "Free bytes on the disk of the data folder";
-        all.register("disk_free_bytes", help, self.disk_free_bytes.clone());
-        let help = "Files of jobs that are damaged or missing, and not yet repaired";
-        all.register("damaged_files", help, self.damaged_files.clone());
-        let help = "Problems with the databases and the key that the last background scrub found";
-        all.register("scrub_problems", help, self.scrub_problems.clone());
-        let help = "When the site's certificate expires; 0 without TLS, 1 until there is one";
-        all.register("certificate_expiry_timestamp_seconds", help, self.certificate_expiry.clone());
-    }
-
-    /// A call was answered. Methods that do not exist are counted as one, since anybody can make names up.
-    pub(crate) fn answered(&self, method: &str, code: tonic::Code, took: Duration) {
+    /// Unknown methods share one label, since callers can invent any number of names.
+    pub(crate) fn record_call(&self, method: &str, code: tonic::Code, elapsed: Duration) {
         let is_known = code != tonic::Code::Unimplemented;
         let method = if is_known { method.trim_start_matches('/') } else { "unknown" }.to_owned();
         self.call_seconds
             .get_or_create(&Method { method: method.clone() })
-            .observe(took.as_secs_f64());
+            .observe(elapsed.as_secs_f64());
         self.calls.get_or_create(&Call { method, code: format!("{code:?}") }).inc();
     }
 
-    /// A group of commands was decided and is on disk.
-    pub(crate) fn committed(&self, replies: &[Reply], effects: &[Effect], took: Duration) {
-        self.commit_seconds.observe(took.as_secs_f64());
+    pub(crate) fn record_commit(&self, replies: &[Reply], effects: &[Effect], elapsed: Duration) {
+        self.commit_seconds.observe(elapsed.as_secs_f64());
         let suspended = effects.iter().filter(|effect| matches!(effect, Effect::Suspended { .. }));
         self.suspensions.inc_by(suspended.count() as u64);
         for reply in replies {
             match reply {
-                Reply::Leased(leased) => {
-                    self.leases.inc_by(leased.leases.len() as u64);
-                }
-                Reply::Reported(reports) => self.reported(reports),
+                Reply::Leased(leased) => _ = self.leases.inc_by(leased.leases.len() as u64),
+                Reply::Reported(reports) => self.record_reports(reports),
                 Reply::Assimilated(units) => {
                     let done = units.iter().filter(|unit| **unit == Assimilated::Done);
                     self.units_done.inc_by(done.count() as u64);
@@ -181,48 +143,45 @@ impl Metrics {
         }
     }
 
-    /// Finding a counter takes a lock and a hash, so that is done once for reports in a row that fared alike.
-    fn reported(&self, reports: &[Reported]) {
+    /// Looking up a counter takes a lock and a hash, so consecutive equal outcomes share a lookup.
+    fn record_reports(&self, reports: &[Reported]) {
         let outcome = |report: &Reported| match report {
             Reported::Accepted => Outcome { outcome: "accepted" },
             Reported::Duplicate => Outcome { outcome: "duplicate" },
             Reported::Refused(_) => Outcome { outcome: "refused" },
         };
-        for alike in reports.chunk_by(|one, next| outcome(one) == outcome(next)) {
-            self.reports.get_or_create(&outcome(&alike[0])).inc_by(alike.len() as u64);
+        for run in reports.chunk_by(|a, b| outcome(a) == outcome(b)) {
+            self.reports.get_or_create(&outcome(&run[0])).inc_by(run.len() as u64);
         }
     }
 
-    /// A group of commands is not on disk.
-    pub(crate) fn failed(&self) {
+    pub(crate) fn record_failed_commit(&self) {
         self.commits_failed.inc();
     }
 
-    /// So many bytes of blobs are held.
-    pub(crate) fn holds(&self, blob_bytes: u64) {
+    pub(crate) fn set_blob_bytes(&self, blob_bytes: u64) {
         self.blob_bytes.set(signed(blob_bytes));
     }
 
-    /// The background scrub has checked the databases and the key.
-    pub(crate) fn scrubbed(&self, problems: usize) {
+    pub(crate) fn set_scrub_problems(&self, problems: usize) {
         self.scrub_problems.set(signed(problems as u64));
     }
 
-    /// The site's certificate expires so many seconds after 1970. A missing one has expired.
-    pub(crate) fn certificate_expires(&self, at_s: Option<i64>) {
-        self.certificate_expiry.set(at_s.unwrap_or(1));
+    /// Takes Unix seconds. A missing certificate counts as long expired.
+    pub(crate) fn set_certificate_expiry(&self, at_s: Option<i64>) {
+        self.certificate_expiry_timestamp_seconds.set(at_s.unwrap_or(1));
     }
 
-    /// All numbers, in Prometheus' own text format: `promtool` does not read OpenMetrics.
-    pub(crate) fn page(&self, now: &Standing) -> String {
-        self.leader.set(now.is_leader.into());
-        self.blobs_writable.set(now.are_blobs_writable.into());
-        self.hosts_connected.set(signed(now.hosts_connected as u64));
-        self.jobs_open.set(signed(now.jobs.len() as u64));
-        self.damaged_files.set(signed(now.damaged_files as u64));
-        self.disk_free_bytes.set(signed(now.disk_free_bytes));
-        let sum =
-            |of: fn(&Counts) -> u32| now.jobs.iter().map(|job| u64::from(of(&job.counts))).sum();
+    /// Renders the Prometheus text format, because `promtool` does not read OpenMetrics.
+    pub(crate) fn render(&self, snapshot: &Snapshot) -> String {
+        self.leader.set(snapshot.is_leader.into());
+        self.blobs_writable.set(snapshot.are_blobs_writable.into());
+        self.hosts_connected.set(signed(snapshot.hosts_connected as u64));
+        self.jobs_open.set(signed(snapshot.jobs.len() as u64));
+        self.damaged_files.set(signed(snapshot.damaged_files as u64));
+        self.disk_free_bytes.set(signed(snapshot.disk_free_bytes));
+        let counts = || snapshot.jobs.iter().map(|job| &job.counts);
+        let sum = |field: fn(&Counts) -> u32| counts().map(field).map(u64::from).sum();
         let units: [(_, u64); 4] = [
             ("waiting", sum(|counts| counts.waiting)),
             ("begun", sum(|counts| counts.open)),
@@ -243,5 +202,4 @@ fn signed(number: u64) -> i64 {
     i64::try_from(number).unwrap_or(i64::MAX)
 }
 
-/// Shared by whoever counts.
 pub(crate) type SharedMetrics = Arc<Metrics>;

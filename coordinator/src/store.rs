@@ -1,3 +1,3 @@
-//! Where rows are kept: implementations of the core's `Store`.
+//! Implementations of the core's `Store` trait.
 
 pub use manyhands_store as sqlite;

@@ -1,4 +1,4 @@
-//! The change of allocators, in a process of its own: it happens once.
+//! Tests the switch of allocators. It happens once per process, so it needs its own binary.
 
 use manyhands_coordinator::{Allocator, Config, Coordinator};
 
@@ -6,7 +6,7 @@ use manyhands_coordinator::{Allocator, Config, Coordinator};
 static ALLOCATOR: Allocator = Allocator;
 
 #[tokio::test]
-async fn blocks_from_before_and_after_the_start_grow_and_go() {
+async fn blocks_allocated_before_and_after_start_can_be_resized_and_freed() {
     let blocks = || [1, 1 << 10, 1 << 17, 1 << 26].map(|bytes| vec![7_u8; bytes]);
     let before = blocks();
     let folder = tempfile::tempdir().unwrap();

@@ -13,44 +13,45 @@ use crate::base::time::Timestamp;
 /// A scientist who may submit jobs.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Account {
-    /// Their identity.
+    /// The scientist's public key.
     pub key: Key,
-    /// What they call themselves.
+    /// The scientist's chosen name.
     pub name: String,
-    /// When they were admitted.
+    /// When the scientist was admitted.
     pub admitted_at: Timestamp,
-    /// What the operator lets them have.
+    /// The quota that the operator granted.
     pub terms: Quota,
-    /// What they may do if they help to run the grid.
+    /// The administrative role, if any.
     pub rank: Option<Rank>,
-    /// Since when they may submit nothing any more.
+    /// When the right to submit jobs was revoked.
     pub revoked_at: Option<Timestamp>,
 }
 
 impl Account {
-    /// A scientist who joins now.
+    /// Creates an account with the default quota.
     #[must_use]
     pub fn new(key: Key, name: String, now: Timestamp) -> Self {
-        let terms = Quota::default();
-        Self { key, name, admitted_at: now, terms, rank: None, revoked_at: None }
+        let quota = Quota::default();
+        Self { key, name, admitted_at: now, terms: quota, rank: None, revoked_at: None }
     }
 
-    /// Whether they may submit nothing any more.
+    /// Whether the right to submit jobs was revoked.
     #[must_use]
     pub fn is_revoked(&self) -> bool {
         self.revoked_at.is_some()
     }
 
-    /// What somebody must be to take their rights back: only an owner may do it to those who help to run the grid.
+    /// The role that is needed to revoke this account. Only an owner may revoke an administrator.
     #[must_use]
     pub fn revoked_by(&self) -> Rank {
         if self.rank.is_some() { Rank::Own } else { Rank::Operate }
     }
 
-    /// Whether another job is taken, which would hold so many bytes, where so many are open and hold so many.
+    /// Checks that a job of `needed` bytes fits the quota, given `open` jobs and `held` stored
+    /// bytes.
     ///
     /// # Errors
-    /// The bound that says no.
+    /// The job would exceed the quota.
     pub fn may_submit(&self, open: u64, held: u64, needed: u64) -> Result<(), Reached> {
         let name = || self.name.clone();
         match (self.terms.jobs_max, self.terms.stored_bytes_max) {

@@ -1,8 +1,8 @@
 //! The engine's interface, as plain values.
 //!
-//! A [`command`] goes in. A [`reply`], which may be a [`refusal`], goes to the caller, and
-//! [`effect`]s go to the shell after the commit. [`settings`] configure the engine, and the
-//! [`audit_log`] records administrative commands.
+//! The engine takes a [`command`] and returns a [`reply`], which may be a [`refusal`]. It also
+//! returns [`effect`]s, which its driver performs after the commit. [`settings`] configure the
+//! engine, and the [`audit_log`] records administrative commands.
 
 pub mod audit_log;
 pub mod command;

@@ -1,4 +1,7 @@
-//! Module paths and type names of earlier releases. New code does not use them.
+//! This file only maps the public names of earlier releases to the current ones. New code does not
+//! use the old names.
+
+mod methods;
 
 pub use crate::account::{invite, rank};
 pub use crate::api::{command, effect, refusal, reply, settings};

@@ -5,22 +5,21 @@ pub mod ledger;
 
 use std::fmt;
 
-/// Work that makes one micro-credit; one credit is 10^12 of work. Measured on seven kernels, a core of an
-/// ordinary machine does 4 to 11 times this in a millisecond, so one credit is a few minutes of it.
+/// The work count per micro-credit; one credit is 10^12. In seven measured kernels, an ordinary
+/// core does 4 to 11 times this much per millisecond, so one credit takes a few minutes.
 pub const WORK_PER_MICRO_CREDIT: u64 = 1_000_000;
 
-/// Micro-credits that no core earns more of in a millisecond. It bounds what a unit without a quorum can
-/// claim by the CPU time that its job allows.
+/// More micro-credits than any core earns per millisecond. With the job's CPU time limit, this caps
+/// the claim of a result that no quorum checks.
 pub const MICRO_CREDITS_PER_MS_MAX: u64 = 50;
 
-/// Credit in millionths. It is granted for work that was counted and agreed upon, whatever time the host
-/// took for it: see [`WORK_PER_MICRO_CREDIT`].
+/// Credit in millionths. It is granted for the verified work count, regardless of run time: see
+/// [`WORK_PER_MICRO_CREDIT`].
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct MicroCredits(pub u64);
 
-/// What a replica claims that counted `work` and was allowed `cpu_ms_max` of CPU time. A part of a
-/// micro-credit is rounded up, so that no work is for nothing. Replicas that agree counted the same
-/// work, so their claims are one, and each is granted it.
+/// The credit for a replica with this work count and CPU time limit, rounded up so that all work
+/// earns something. Agreeing replicas have the same work count, so each gets the same credit.
 #[must_use]
 pub fn claim(work: u64, cpu_ms_max: u64) -> MicroCredits {
     let credit_max = cpu_ms_max.saturating_mul(MICRO_CREDITS_PER_MS_MAX);
@@ -28,13 +27,13 @@ pub fn claim(work: u64, cpu_ms_max: u64) -> MicroCredits {
 }
 
 impl MicroCredits {
-    /// The sum; the largest amount there is, if that is past it.
+    /// Adds `other`, saturating on overflow.
     #[must_use]
     pub fn plus(self, other: Self) -> Self {
         Self(self.0.saturating_add(other.0))
     }
 
-    /// The difference; nothing, if `other` is more.
+    /// Subtracts `other`, saturating at zero.
     #[must_use]
     pub fn minus(self, other: Self) -> Self {
         Self(self.0.saturating_sub(other.0))

@@ -1,15 +1,16 @@
-//! The only writer: a command goes in, a reply and effects come out.
+//! The coordinator's state machine, and the only writer of the store. It takes a command, and
+//! returns a reply and effects.
 //!
-//! Each command is one file with the same shape: `load` reads from the store, `decide` has no access
-//! to it, and only [`Engine::handle`] writes. Both may update the in-memory scheduling state.
+//! Each command has one file, with two functions: `load` reads from the store, and `decide` has no
+//! access to it. Both may update the in-memory scheduling state. Only [`Engine::handle`] writes.
 //!
 //! There are six layers, each using only those after it: `commands`, `workflow`, `trust`, `work`,
-//! `unit` and `ground`.
+//! `unit` and `state`.
 //!
-//! `engine/QUORUM.md` states what must hold of a unit, and why it does.
+//! `engine/ENGINE.md` describes the design and its terms, and `engine/QUORUM.md` the invariants.
 
 mod commands;
-mod ground;
+mod state;
 mod trust;
 mod unit;
 mod work;
@@ -22,11 +23,11 @@ use rand_core::SeedableRng;
 
 use self::commands::{
     adjust, administer, admit, allot, appoint, assimilate, cancel, claim, copy, define, delete,
-    discard, enrol, expire, expiry, extend, foresee, forget, invite, leave, pardon, pause, recover,
-    renew, repair, report, request, retry, revoke, submit,
+    discard, disconnect, enrol, expire, expiry, extend, forecast, forget, invite, pardon, pause,
+    recover, renew, repair, report, request, retry, revoke, submit,
 };
-use self::ground::context::{Context, Decision};
-use self::ground::effects::Effects;
+use self::state::context::{Context, Decision};
+use self::state::effects::Effects;
 use crate::api::command::Command;
 use crate::api::effect::Effect;
 use crate::api::reply::{Reply, Roster};
@@ -39,35 +40,31 @@ use crate::schedule::host_tracker::HostTracker;
 use crate::schedule::locality::Locality;
 use crate::store::{Store, StoreError, Write};
 
-/// Decides. It remembers nothing that matters: the store does, and a new engine over the same store
-/// goes on where the old one was.
+/// The coordinator's state machine. All essential state is in the store, so a new engine on the
+/// same store continues where the old one stopped.
 #[derive(Debug)]
 pub struct Engine {
     settings: Settings,
     rng: ChaCha8Rng,
-    /// Whose jobs are served next, as far as this engine has served them.
     schedule: Schedule,
-    /// How long units take, as far as hosts have said since this engine began.
     estimates: Estimates,
-    /// Who is here, and what each is at.
-    crowd: HostTracker,
-    /// Which hosts were leased units of which files since this engine began.
+    tracker: HostTracker,
     locality: Locality,
-    /// Done units that wait for a host to recompute their lost outputs.
+    /// Done units that are waiting for a host to recompute their lost outputs.
     repairs: BTreeSet<UnitId>,
-    /// For blocked units with many predecessors: how many of those were found to have ended.
+    /// For blocked units with many predecessors: the number of those known to have ended.
     frontiers: BTreeMap<UnitId, u32>,
-    /// Whether no work is given out, as the operator wishes.
+    /// Whether the operator has paused the grid.
     is_paused: bool,
-    /// The earliest `Expire` that was asked for and has not come.
+    /// The time of the earliest pending `Expire`.
     timer_at: Option<Timestamp>,
-    /// Hosts were told of every unit with `ready_at` up to here.
+    /// Every unit with a `ready_at` up to this time has been announced to hosts.
     announced_until: Timestamp,
 }
 
 impl Engine {
-    /// An engine whose every choice by chance follows from `seed`. Before its first command,
-    /// [`recover`](Self::recover).
+    /// Creates an engine whose random choices all derive from `seed`. Call
+    /// [`recover`](Self::recover) before the first command.
     #[must_use]
     pub fn new(settings: Settings, seed: [u8; 32]) -> Self {
         Self {
@@ -75,7 +72,7 @@ impl Engine {
             rng: ChaCha8Rng::from_seed(seed),
             schedule: Schedule::default(),
             estimates: Estimates::default(),
-            crowd: HostTracker::default(),
+            tracker: HostTracker::default(),
             locality: Locality::default(),
             repairs: BTreeSet::new(),
             frontiers: BTreeMap::new(),
@@ -85,12 +82,12 @@ impl Engine {
         }
     }
 
-    /// Decides a command: reads from the store, decides, writes to the store. The effects are to be
-    /// done after the transaction is committed.
+    /// Runs a command and writes its changes to the store. The caller must perform the effects only
+    /// after committing the transaction.
     ///
     /// # Errors
-    /// If the store fails. Then the transaction is to be given up, and so is this engine: it may
-    /// have asked for a timer that nobody heard of. A new one [recovers](Self::recover).
+    /// If the store fails. The caller must then discard both the transaction and this engine, whose
+    /// timer state may be wrong, and [recover](Self::recover) with a new engine.
     pub fn handle(
         &mut self,
         store: &mut dyn Store,
@@ -104,7 +101,7 @@ impl Engine {
             rng: &mut self.rng,
             schedule: &mut self.schedule,
             estimates: &mut self.estimates,
-            crowd: &mut self.crowd,
+            tracker: &mut self.tracker,
             locality: &mut self.locality,
             repairs: &mut self.repairs,
             frontiers: &mut self.frontiers,
@@ -115,17 +112,15 @@ impl Engine {
         };
         let Decision { reply, writes } = decide(store, command, &mut cx)?;
         apply(store, writes, &mut cx)?;
-        // Dependent units follow in the same transaction, as far as one command's budget goes.
+        // Update dependent units in the same transaction, within one command's read budget.
         let writes = workflow::propagate(store, is_expire, &mut cx)?;
         apply(store, writes, &mut cx)?;
         let effects = cx.effects;
         let due_at = if is_expire {
             self.timer_at = None;
             let stored = expire::next_at(store, now)?;
-            [stored, self.crowd.looks_at(), self.crowd.wakeups.next_at()]
-                .into_iter()
-                .flatten()
-                .min()
+            let times = [stored, self.tracker.rebalance_at(), self.tracker.wakeups.next_at()];
+            times.into_iter().flatten().min()
         } else {
             effects.due_at()
         };
@@ -134,7 +129,7 @@ impl Engine {
         Ok((reply, effects))
     }
 
-    /// What is to be done after a start: the effects that a crash may have swallowed.
+    /// Rebuilds the in-memory state after a start, and returns effects that a crash may have lost.
     ///
     /// # Errors
     /// If the store fails.
@@ -144,14 +139,14 @@ impl Engine {
         now: Timestamp,
     ) -> Result<Vec<Effect>, StoreError> {
         let mut effects = recover::lost_effects(store)?;
-        self.crowd = recover::crowd(store, now)?;
+        self.tracker = recover::host_tracker(store, now)?;
         self.announced_until = now;
         self.timer_at = None;
         effects.extend(self.set_timer(expire::next_at(store, now)?));
         Ok(effects)
     }
 
-    /// Asks for an `Expire`, unless one was asked for that comes early enough.
+    /// Returns the effect that schedules an `Expire`, unless an early enough one is pending.
     fn set_timer(&mut self, due_at: Option<Timestamp>) -> Option<Effect> {
         let due_at = due_at?;
         if self.timer_at.is_some_and(|earlier| earlier <= due_at) {
@@ -169,7 +164,7 @@ fn apply(
 ) -> Result<(), StoreError> {
     for write in &writes {
         if let Write::PutHost(host) = write
-            && cx.crowd.keep(host, cx.now)
+            && cx.tracker.sync_leases(host, cx.now)
         {
             cx.effects.refill(host.id);
         }
@@ -197,15 +192,17 @@ fn decide(
         Command::Request(request) => {
             request::decide(request::load(store, &request, cx)?, request, cx)
         }
+        // `Come` means that the host connects.
         Command::Come(presence) => {
-            cx.crowd.comes(presence, cx.now);
-            Decision { reply: Reply::Noted, writes: Vec::new() }
+            cx.tracker.connect(presence, cx.now);
+            Decision::reply_only(Reply::Noted) // `Noted`: plain acknowledgement
         }
-        Command::Go(host) => leave::decide(store.host(host)?, host, cx),
-        Command::Foresee(job) => foresee::foresee(store, job, cx)?,
+        Command::Go(host) => disconnect::decide(store.host(host)?, host, cx), // `Go`: disconnect
+        Command::Foresee(job) => forecast::decide(store, job, cx)?,           // requests a forecast
         Command::Roster => {
-            let (connected, absent) = (cx.crowd.connected().collect(), cx.crowd.absent().collect());
-            Decision { reply: Reply::Roster(Roster { connected, absent }), writes: Vec::new() }
+            let connected = cx.tracker.connected().collect();
+            let absent = cx.tracker.absent().collect();
+            Decision::reply_only(Reply::Roster(Roster { connected, absent }))
         }
         Command::Claim(claim) => claim::decide(claim::load(store, &claim, cx)?, &claim, cx),
         Command::Renew(renew) => renew::decide(renew::load(store, &renew)?, &renew, cx),
@@ -214,7 +211,7 @@ fn decide(
         Command::Assimilate(units) => {
             assimilate::decide(assimilate::load(store, &units)?, &units, cx)
         }
-        Command::Cancel(cancel) => cancel::decide(cancel::load(store, &cancel)?, cancel, cx),
+        Command::Cancel(cancel) => cancel::decide(store.job(cancel.job)?, cancel, cx),
         Command::Retry(retry) => retry::decide(retry::load(store, &retry)?, retry, cx),
         Command::Delete(delete) => delete::decide(delete::load(store, &delete)?, delete, cx),
         Command::MarkExpiry(job, mark) => expiry::decide(store.job(job)?, job, mark),
@@ -222,12 +219,12 @@ fn decide(
         Command::Pardon(pardon) => pardon::decide(pardon::load(store, &pardon)?, pardon, cx),
         Command::Forget(forget) => forget::decide(forget::load(store, forget)?, forget, cx),
         Command::Allot(allot) => allot::decide(allot::load(store, &allot)?, &allot, cx),
-        Command::Appoint(appoint) => appoint::decide(appoint::load(store, appoint)?, appoint),
-        Command::Pause(is_paused) => pause::pause(store, is_paused, cx)?,
+        Command::Appoint(appoint) => appoint::decide(store.account(&appoint.scientist)?, appoint),
+        Command::Pause(is_paused) => pause::decide(store, is_paused, cx)?,
         Command::Revoke(revoke) => revoke::decide(revoke::load(store, &revoke)?, revoke, cx),
-        Command::Administer(order) => {
-            let act = administer::act(&order, store.last_ids()?, cx);
-            administer::record(decide(store, order.command, cx)?, act)
+        Command::Administer(action) => {
+            let entry = administer::log_entry(&action, store.last_ids()?, cx);
+            administer::record(decide(store, action.command, cx)?, entry)
         }
     })
 }

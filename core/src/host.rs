@@ -18,53 +18,53 @@ use crate::host::errors::{Backoff, HostErrors};
 use crate::host::lease::Lease;
 use crate::job::requirement::Capabilities;
 
-/// Of whom nothing was heard for so long, or for two leases, is not called.
+/// A host is considered offline after this long without contact, or after two lease periods if
+/// longer.
 const SILENCE_MAX: Span = Span::hours(1);
 
-/// What is shown in the place of a name that is forgotten.
+/// The name that is displayed for a forgotten host or volunteer.
 pub const FORGOTTEN: &str = "forgotten";
 
 /// A machine that a volunteer lends, with the leases that it holds.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Host {
-    /// Its number.
+    /// The id.
     pub id: HostId,
-    /// Its identity.
+    /// The host's public key.
     pub key: Key,
-    /// Who lends it.
+    /// The host's owner.
     pub volunteer: VolunteerId,
-    /// From which public block it was last heard; none on the operator's own networks.
+    /// The public address block of the last contact; `None` on private networks.
     pub block: Option<AddressBlock>,
-    /// What it calls itself; the only thing about it that others see.
+    /// The host's chosen name, which is its only public attribute.
     pub nickname: String,
-    /// What it has to offer. Thousands of machines have the same: a store may share it among them.
+    /// The host's capabilities. Thousands of hosts have equal ones, so a store may share them.
     pub capabilities: Arc<Capabilities>,
-    /// Whether it gets work.
+    /// Whether the host is active or suspended.
     pub state: HostState,
-    /// What its word is worth.
+    /// The host's trust record.
     pub standing: Standing,
-    /// Where those units are that rested on the word of its earlier lives, and that are still to be
-    /// looked at again.
+    /// Progress of rechecking the units that the host voted on in earlier epochs.
     pub reopening: Option<Box<Reopening>>,
-    /// What became of its replicas.
+    /// Its replicas, counted by outcome.
     pub counters: Counters,
-    /// Host errors that it has not recovered from.
+    /// Errors from which the host has not recovered.
     pub errors: Option<Box<HostErrors>>,
-    /// Sum of all its grants that were not taken back.
+    /// The sum of its unrevoked grants.
     pub credit: MicroCredits,
-    /// That the operator pardoned it, the last time.
+    /// The operator's most recent pardon.
     pub pardoned: Option<Box<Decided>>,
-    /// That the operator gives it no more work. What it answered counts as it did.
+    /// Set if the operator revoked the host. It gets no more work, but its results still count.
     pub revoked: Option<Box<Decided>>,
-    /// What it computes now, at most [`LEASES_PER_HOST_MAX`](crate::base::limits::LEASES_PER_HOST_MAX),
-    /// sorted by replica.
+    /// Its leases, sorted by replica; at most
+    /// [`LEASES_PER_HOST_MAX`](crate::base::limits::LEASES_PER_HOST_MAX).
     pub leases: Vec<Lease>,
     /// When it enrolled.
     pub enrolled_at: Timestamp,
     /// When it last asked for work, renewed or reported.
     pub seen_at: Timestamp,
-    /// Since when it is forgotten, as its owner asked: it gets no more work, and nothing is left here that describes
-    /// it. `engine/FORGET.md` says what stays.
+    /// When its personal data was erased at its owner's request. A forgotten host gets no more
+    /// work. `engine/FORGET.md` lists what is retained.
     pub forgotten_at: Option<Timestamp>,
 }
 
@@ -73,56 +73,56 @@ pub struct Host {
 pub enum HostState {
     /// It gets work.
     Active,
-    /// It gets none, because of what it answered.
+    /// It gets no work, because it reported a wrong result.
     Suspended {
-        /// Since when.
+        /// When the suspension began.
         suspended_at: Timestamp,
-        /// Until when: it seems to be faulty, and may try again then. `None` is for good: it agreed
-        /// with another one on a wrong answer, as faults do not.
+        /// When the suspension of a possibly faulty host ends. `None` is a permanent ban: the host
+        /// shared a wrong result with another, which independent faults do not cause.
         until: Option<Timestamp>,
-        /// The unit to which it gave the last wrong answer. Should that answer turn out to be right,
-        /// it gets work again.
+        /// The unit of its last wrong result. If that result proves correct, the host is
+        /// reinstated.
         unit: Option<UnitId>,
     },
 }
 
-/// What the word of a host is worth. `trust/TRUST.md` says why.
+/// A host's trust record, which decides whether it is trusted. See `trust/TRUST.md`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Standing {
-    /// How often it was caught. An answer counts only in the life in which it was leased.
+    /// The epoch: how often the host was caught with a wrong result. A result counts only in the
+    /// epoch of its lease.
     pub life: u32,
-    /// Answers of this life that were compared with what was sure, and agreed: what probation
-    /// counts.
+    /// Results in this epoch that matched a verified result. They count toward probation.
     pub compared: u32,
-    /// Answers of this life that differed from a quorum.
+    /// Results in this epoch that differed from a quorum.
     pub strikes: u32,
-    /// Lives before this one were pardoned: what they answered has no voice, but is paid where others
-    /// say the same, and is not held against the host any more.
+    /// Epochs before this one were pardoned. Their results have no vote and no longer count against
+    /// the host, but earn credit if other hosts confirm them.
     pub pardoned: u32,
 }
 
-/// The operator decided something about a host.
+/// An operator's decision about a host.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Decided {
-    /// When.
+    /// The time of the decision.
     pub at: Timestamp,
-    /// Why, in the operator's words.
+    /// The operator's reason.
     pub reason: String,
 }
 
-/// A host was caught, and the units that it vouched for are looked at again.
+/// Progress of rechecking the units that a caught host voted on.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Reopening {
-    /// Since when.
+    /// When the recheck began.
     pub since: Timestamp,
-    /// The first unit that was not looked at yet.
+    /// The next unit to recheck.
     pub from: UnitId,
 }
 
-/// What became of a host's replicas.
+/// A host's replicas, counted by outcome.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Counters {
-    /// Agreed with a quorum. What is taken back when a unit is opened again is not counted.
+    /// Agreed with a quorum. Verdicts that were withdrawn by reopening a unit are excluded.
     pub valid: u32,
     /// Differed from a quorum.
     pub invalid: u32,
@@ -133,8 +133,8 @@ pub struct Counters {
 }
 
 impl Host {
-    /// All units that it vouched for are to be looked at again, from the first one on.
-    pub(crate) fn look_again(&mut self, now: Timestamp) {
+    /// Schedules a recheck of all units that the host voted on.
+    pub(crate) fn schedule_recheck(&mut self, now: Timestamp) {
         self.reopening = Some(Box::new(Reopening { since: now, from: JobId(0).unit(0) }));
     }
 
@@ -144,19 +144,19 @@ impl Host {
         !self.is_suspended() && self.revoked.is_none() && !self.is_forgotten()
     }
 
-    /// Whether it was heard of so lately that it is likely to come when it is called.
-    pub(crate) fn was_seen_lately(&self, lease: Span, now: Timestamp) -> bool {
+    /// Whether the host was seen recently enough that it is likely to respond to an assignment.
+    pub(crate) fn was_seen_recently(&self, lease: Span, now: Timestamp) -> bool {
         let silence_max = SILENCE_MAX.max(Span(lease.0.saturating_mul(2)));
         now.since(self.seen_at) <= silence_max
     }
 
-    /// Its backoff in a job, if it has not answered there since a host error.
+    /// The host's backoff in a job, if it has reported no result for the job since a host error.
     #[must_use]
     pub fn backoff(&self, job: JobId) -> Option<Backoff> {
         self.errors.as_ref()?.jobs.get(&job).copied()
     }
 
-    /// Until when it gets no units of a job because of its errors, if that is after `now`.
+    /// The end of its error backoff in a job, if that is after `now`.
     #[must_use]
     pub fn paused_until(&self, job: JobId, now: Timestamp) -> Option<Timestamp> {
         self.backoff(job).map(|backoff| backoff.retry_at).filter(|at| *at > now)
@@ -168,7 +168,7 @@ impl Host {
         self.backoff(job).is_some_and(|backoff| backoff.attempts > 1)
     }
 
-    /// Whether it was caught, so that nothing rests on its word.
+    /// Whether it was suspended for a wrong result, so that its votes do not count.
     #[must_use]
     pub fn is_suspended(&self) -> bool {
         match self.state {
@@ -177,20 +177,20 @@ impl Host {
         }
     }
 
-    /// Whether it is forgotten. What it answered before counts as it did.
+    /// Whether its personal data was erased. Its earlier results still count.
     #[must_use]
     pub fn is_forgotten(&self) -> bool {
         self.forgotten_at.is_some()
     }
 
-    /// What others see in the place of its name.
+    /// The name to display publicly.
     #[must_use]
     pub fn shown_name(&self) -> &str {
         if self.is_forgotten() { FORGOTTEN } else { &self.nickname }
     }
 
-    /// Takes everything away that describes the machine and its owner. What its answers were computed with stays, since
-    /// receipts tell it; and its leases are due, so that `Expire` takes them back.
+    /// Erases all data that describes the machine or its owner. The instruction set and worker
+    /// version stay, because receipts list them. Its leases become due, so that `Expire` ends them.
     pub(crate) fn forget(&mut self, now: Timestamp) {
         let Capabilities { isa, version, .. } = &*self.capabilities;
         self.capabilities = Arc::new(Capabilities::forgotten(isa.clone(), version.clone()));
@@ -209,7 +209,7 @@ impl Host {
         self.position(replica).ok().map(|at| &self.leases[at])
     }
 
-    /// The lease on `replica`, to be renewed.
+    /// The lease on `replica`, mutably.
     pub fn lease_mut(&mut self, replica: ReplicaId) -> Option<&mut Lease> {
         self.position(replica).ok().map(|at| &mut self.leases[at])
     }
@@ -222,13 +222,13 @@ impl Host {
         }
     }
 
-    /// Takes the lease on `replica` out, if it is there.
+    /// Removes and returns the lease on `replica`.
     pub fn release(&mut self, replica: ReplicaId) -> Option<Lease> {
         self.position(replica).ok().map(|at| self.leases.remove(at))
     }
 
-    /// When `Expire` has something to do about it: the first of its leases ends, units that it
-    /// vouched for are to be opened again, or it may work again.
+    /// When `Expire` must next process the host: for a lease deadline, a recheck of its units, or
+    /// the end of its suspension.
     #[must_use]
     pub fn next_deadline_at(&self) -> Option<Timestamp> {
         let leases = self.leases.iter().map(|lease| lease.deadline_at);
@@ -240,9 +240,9 @@ impl Host {
         leases.chain(reopening).chain(until).min()
     }
 
-    /// Whether what it answered in this life was compared so often that it is believed.
+    /// Whether the host has completed probation in this epoch.
     #[must_use]
-    pub fn has_standing(&self, probation: u32) -> bool {
+    pub fn is_trusted(&self, probation: u32) -> bool {
         self.standing.compared >= probation
     }
 

@@ -31,70 +31,71 @@ use crate::job::requirement::{Kind, Requirement};
 use crate::job::shape::Shape;
 use crate::job::workflow::WorkflowState;
 
-/// What the engine needs to know of a manifest, and how far the job has come.
+/// A job's stored row: the parts of the manifest that the engine needs, and the job's progress.
 ///
-/// The manifest itself is a blob that workers fetch by its digest. Units that no host was ever
-/// given have no rows and are only counted; the next one is [`Job::fresh_next`].
+/// The manifest itself is a blob that workers fetch by digest. Units that were never leased have no
+/// rows and are only counted; the next one is [`Job::fresh_next`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Job {
-    /// Its number.
+    /// The id.
     pub id: JobId,
-    /// The manifest's name for good: submitting the same one again finds this job.
+    /// The manifest's digest. Submitting the same manifest again returns this job.
     pub manifest: Digest,
-    /// Who submitted it, and may cancel it.
+    /// The key of the submitter, who may cancel the job.
     pub submitter: Key,
     /// The submitter's signature of the manifest.
     pub signature: Signature,
-    /// The manifest's name for people.
+    /// The job's display name.
     pub name: String,
-    /// How many units it has, 1 to [`UNITS_MAX`](crate::base::limits::UNITS_MAX).
+    /// The number of units, 1 to [`UNITS_MAX`](crate::base::limits::UNITS_MAX).
     pub units_total: u32,
-    /// What its units need of a host.
+    /// The requirements that a host must meet.
     pub requirement: Requirement,
-    /// How its units are replicated and bounded.
+    /// The verification settings and per-unit limits.
     pub policy: Policy,
-    /// How long the axes of its grid are.
+    /// The lengths of its grid's axes.
     pub shape: Shape,
-    /// In which order its units are begun.
+    /// The order in which its units start.
     pub order: Order,
-    /// Which of its units read the same file, if they read files of their own and share them.
+    /// The axis of input files that several units share, if any.
     pub file_axis: Option<FileAxis>,
-    /// Units that were given before the order came to them, and to which it has not come yet: those that hosts had
-    /// chosen themselves, and those that went to a host for their file.
+    /// The number of started units that `order` has not reached yet: self-assigned units, and units
+    /// that went to a host that had their file.
     pub begun_ahead: u32,
-    /// On the word of how many hosts its answers rest: so many [parts](crate::trust::job_stats::HostJobStats) are not empty.
+    /// The number of hosts with non-empty [`HostJobStats`](crate::trust::job_stats::HostJobStats).
     pub parts: u32,
-    /// Where it is in its life.
+    /// The lifecycle state.
     pub state: JobState,
     /// Units by state; they add up to `units_total`.
     pub counts: Counts,
-    /// Replicas by what became of them.
+    /// Replicas by outcome.
     pub tally: Tally,
-    /// What it holds at the coordinator: its manifest, the blobs that this names, and everything that hosts wrote for it, each
-    /// unit's blobs counted once. Of a job from before this was counted, only what came since.
+    /// Storage used on the coordinator: the manifest, its blobs and all outputs, with each unit's
+    /// blobs counted once. For jobs that predate this counter, only later additions are included.
     pub stored_bytes: u64,
     /// When it was submitted.
     pub submitted_at: Timestamp,
     /// When its last unit ended.
     pub ended_at: Option<Timestamp>,
-    /// When it was deleted: nobody finds it since, nothing of it is computed again, and its files are no more. The rows of
-    /// its units stay, because credit and standing rest on them.
+    /// When it was deleted. A deleted job is not listed or recomputed, and its files are removed.
+    /// Its unit rows remain, because credit and trust depend on them.
     pub deleted_at: Option<Timestamp>,
-    /// Since when it is on hold. A hold ends with the job.
+    /// When the job was put on hold. A hold ends with the job.
     pub held_at: Option<Timestamp>,
     /// Set while results are being copied from another job.
     pub reusing: Option<ReuseCursor>,
     /// How many of its done units have a result that was copied from another job.
     pub reused: u32,
-    /// What retention knows about it.
+    /// The state that the retention policy tracks.
     pub expiry: Expiry,
-    /// Whether its files are public and small enough for a browser. Not of a job of an earlier release.
+    /// Whether its files are public and small enough for a browser. False for jobs of earlier
+    /// releases.
     pub suits_browsers: bool,
     /// How it is connected to other jobs.
     pub workflow: WorkflowState,
 }
 
-/// What [`retention`] records about an ended job.
+/// The state of an ended job that [`retention`] tracks.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Expiry {
     /// The job's `ended_at` when all its results were last fetched. A job that is reopened ends at
@@ -113,21 +114,21 @@ pub struct ReuseCursor {
     pub next: u32,
 }
 
-/// Where a job is in its life.
+/// A job's lifecycle state.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum JobState {
-    /// Its units are handed out.
+    /// The job's units are being leased.
     Open,
-    /// Every unit has an answer; audits that are owed are drawn, some at a time.
+    /// Every unit has a result, and the outstanding audits are being drawn in batches.
     Settling(Settling),
-    /// Nothing more is handed out; the units in flight are being taken back, some at a time.
+    /// No more replicas are leased, and running units are being cancelled in batches.
     Cancelling {
-        /// The first index that was not looked at yet.
+        /// The next unit index to process.
         next: u32,
     },
-    /// Nothing new is handed out; the units that failed or were cancelled are being opened again, some at a time.
+    /// No new units start, and failed or cancelled units are being reopened in batches.
     Retrying {
-        /// The first index that was not looked at yet.
+        /// The next unit index to process.
         next: u32,
         /// Higher limits for the failed units.
         raised: RaisedLimits,
@@ -138,70 +139,70 @@ pub enum JobState {
     Finished,
 }
 
-/// How far the audits that are owed at the end of a job were drawn. Each host's untested answers are
-/// gone through once, and each is chosen with probability `owed / unseen` (Knuth, *The Art of
-/// Computer Programming*, volume 2, algorithm S).
+/// Progress of drawing a job's final audits. One pass over each host's unchecked results selects
+/// each with probability `owed / unseen` (Knuth, *The Art of Computer Programming*, volume 2,
+/// algorithm S).
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Settling {
-    /// Whose answers are gone through; before the first host's, 0.
+    /// The host whose results are being scanned; 0 before the first host.
     pub host: HostId,
-    /// The first index that was not looked at yet.
+    /// The next unit index to process.
     pub next: u32,
-    /// How many audits are still to be drawn of this host.
+    /// The number of audits still to draw for this host.
     pub owed: u32,
-    /// From how many answers.
+    /// The number of its results still to scan.
     pub unseen: u32,
 }
 
 /// Units of a job by state.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Counts {
-    /// Not given to a host yet. They have no row, unless they are blocked or released.
+    /// Not leased yet. They have no row, unless they are blocked or released.
     pub waiting: u32,
-    /// Given to at least one host, without a canonical replica yet.
+    /// Leased at least once, but without a canonical result yet.
     pub open: u32,
-    /// With a canonical replica, whose outputs the job does not have yet.
+    /// With a canonical result, whose outputs are not yet stored with the job.
     pub validated: u32,
-    /// With outputs.
+    /// Finished, with stored outputs.
     pub done: u32,
-    /// Without outputs, and no more tries.
+    /// Ended without outputs.
     pub failed: u32,
-    /// Taken back before they had an answer.
+    /// Cancelled before they had a result.
     pub cancelled: u32,
 }
 
-/// Replicas of a job by what became of them.
+/// A job's replicas, counted by outcome.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Tally {
-    /// Leased, ever.
+    /// All replicas that were ever leased.
     pub leased: u32,
-    /// Of those, leased to newcomers, to be compared.
+    /// Replicas leased to hosts on probation, for comparison only.
     pub compared: u32,
     /// Found valid.
     pub valid: u32,
     /// Found invalid.
     pub invalid: u32,
-    /// Units whose answer was taken back, as often as that was.
+    /// How often a unit's result was withdrawn.
     pub reopened: u32,
 }
 
 impl Job {
-    /// Whether a browser tab may compute its units. No tab is believed alone under a confidence,
-    /// and no anonymous tab under a quorum of one.
+    /// Whether a browser tab may compute its units. Jobs with a confidence exclude all tabs, and
+    /// jobs with a quorum of one exclude anonymous tabs, because a single result may be accepted.
     #[must_use]
     pub fn admits_browser(&self, is_anonymous: bool) -> bool {
         let is_checked = self.policy.quorum > 1 || !is_anonymous;
         self.suits_browsers && self.policy.confidence.is_none() && is_checked
     }
 
-    /// Whether no replica is handed out for now: it is on hold, or results are being copied.
+    /// Whether leasing is paused, because the job is on hold or results are being copied.
     #[must_use]
     pub fn is_paused(&self) -> bool {
         self.held_at.is_some() || self.reusing.is_some()
     }
 
-    /// The index of the unit to which the order has come, if there is one that no host was ever given. It may be one
-    /// that was begun ahead of the order, which is then passed over.
+    /// The index of the next unit in `order`, if any unit was never leased. The caller skips that
+    /// unit if it started ahead of the order.
     #[must_use]
     pub fn fresh_next(&self) -> Option<u32> {
         let nth = self.order_at();
@@ -215,14 +216,14 @@ impl Job {
         units.saturating_mul(self.policy.quorum.into())
     }
 
-    /// So many units of the order were begun or passed over.
+    /// The position in `order`: the number of units that were started or skipped.
     #[must_use]
     pub fn order_at(&self) -> u32 {
-        let begun = counter::minus(self.units_total, self.counts.waiting);
-        counter::minus(begun, self.begun_ahead)
+        let started = counter::minus(self.units_total, self.counts.waiting);
+        counter::minus(started, self.begun_ahead)
     }
 
-    /// Few units from this index on were begun, or none.
+    /// An upper bound on the indices of nearly all started units.
     #[must_use]
     pub fn begun_until(&self) -> u32 {
         match (self.order, self.order_at()) {
@@ -232,7 +233,7 @@ impl Job {
         }
     }
 
-    /// While all its units are gone through: the first index whose unit was not looked at yet, if any.
+    /// The next unit index to process while the job is being cancelled or retried.
     #[must_use]
     pub fn sweep_next(&self) -> Option<u32> {
         match self.state {
@@ -245,20 +246,16 @@ impl Job {
         }
     }
 
-    /// Whether it may have disputes: its program has steps, and an answer that is denied must lead.
-    /// Where a quorum counts, an answer that differs costs one copy, and a dispute more than that.
+    /// Whether bisection applies: the program has steps, and the job has a confidence. Under a
+    /// quorum, a differing result costs one more replica, which is cheaper than a dispute.
     #[must_use]
     pub fn may_have_disputes(&self) -> bool {
-        let has_steps = match self.requirement.kind {
-            Kind::Step => true,
-            Kind::Command => false,
-        };
-        has_steps && self.policy.confidence.is_some()
+        self.requirement.kind == Kind::Step && self.policy.confidence.is_some()
     }
 
-    /// Whether its scientist took it back: its answers are left as they are.
+    /// Whether the job was cancelled or is being cancelled. Its results are no longer rechecked.
     #[must_use]
-    pub fn is_taken_back(&self) -> bool {
+    pub fn is_cancelled(&self) -> bool {
         match self.state {
             JobState::Cancelling { .. } | JobState::Cancelled => true,
             JobState::Open
@@ -268,7 +265,7 @@ impl Job {
         }
     }
 
-    /// Whether every unit has ended. One may still be opened again, and then the job is, too.
+    /// Whether every unit has ended. Reopening a unit reopens the job.
     #[must_use]
     pub fn is_ended(&self) -> bool {
         match self.state {
@@ -278,6 +275,38 @@ impl Job {
             | JobState::Retrying { .. } => false,
             JobState::Cancelled | JobState::Finished => true,
         }
+    }
+
+    /// Whether other units may read its units.
+    #[must_use]
+    pub fn has_dependents(&self) -> bool {
+        self.workflow.generation_units.is_some() || !self.workflow.readers.is_empty()
+    }
+
+    /// A job that prevents this job's deletion, because it reads this job or has it as a stage.
+    #[must_use]
+    pub fn needed_by(&self) -> Option<JobId> {
+        self.workflow.member_of.iter().chain(&self.workflow.readers).next().copied()
+    }
+
+    /// Whether an output of a unit is temporary.
+    #[must_use]
+    pub fn is_temporary(&self, index: u32, output: &str) -> bool {
+        let WorkflowState { temporary, temporary_until, .. } = &self.workflow;
+        index < *temporary_until
+            && temporary.iter().any(|it| manifest::output_pattern::matches(it, output))
+    }
+
+    /// Whether its dependent units may be released or failed: it is not cancelled or being retried.
+    #[must_use]
+    pub fn may_release(&self) -> bool {
+        matches!(self.state, JobState::Open | JobState::Finished)
+    }
+
+    /// Whether it has finished, with outputs for all units.
+    #[must_use]
+    pub fn is_complete(&self) -> bool {
+        self.state == JobState::Finished && self.counts.done == self.units_total
     }
 }
 
@@ -293,39 +322,5 @@ impl Counts {
     pub fn total(&self) -> u32 {
         let live = self.waiting.saturating_add(self.open).saturating_add(self.validated);
         live.saturating_add(self.ended())
-    }
-}
-
-impl Job {
-    /// Whether other units may read its units.
-    #[must_use]
-    pub fn has_dependents(&self) -> bool {
-        self.workflow.generation_units.is_some() || !self.workflow.readers.is_empty()
-    }
-
-    /// A job that reads this one or has it as a stage, so that it must not be deleted.
-    #[must_use]
-    pub fn needed_by(&self) -> Option<JobId> {
-        self.workflow.member_of.iter().chain(&self.workflow.readers).next().copied()
-    }
-
-    /// Whether an output of a unit is temporary.
-    #[must_use]
-    pub fn is_temporary(&self, index: u32, output: &str) -> bool {
-        let WorkflowState { temporary, temporary_until, .. } = &self.workflow;
-        index < *temporary_until
-            && temporary.iter().any(|it| manifest::kept::stands_for(it, output))
-    }
-
-    /// Whether its dependent units may be released or failed: it is not cancelled or being retried.
-    #[must_use]
-    pub fn may_release(&self) -> bool {
-        matches!(self.state, JobState::Open | JobState::Finished)
-    }
-
-    /// Whether it has finished, with outputs for all units.
-    #[must_use]
-    pub fn is_complete(&self) -> bool {
-        self.state == JobState::Finished && self.counts.done == self.units_total
     }
 }

@@ -1,12 +1,11 @@
-//! What Manyhands decides, and nothing else.
+//! The domain types and decision logic of Manyhands, without I/O.
 //!
-//! A volunteer grid is run by a handful of decisions: who computes what, which of several equal
-//! answers stands, what to do when a machine goes away, what a host has earned. They all live
-//! here, as plain functions over plain values:
+//! Scheduling, result validation, lease expiry and credit are deterministic functions of plain
+//! values:
 //!
 //! ```text
-//! Command ──► Engine::handle(store, command, now) ──► Reply    to the one who asked
-//!                                                └──► Effect   to the world, after the commit
+//! Command ──► Engine::handle(store, command, now) ──► Reply    to the caller
+//!                                                └──► Effect   applied after the commit
 //! Query   ──► query::ask(store, query, now)       ──► Answer
 //! ```
 //!
@@ -19,11 +18,11 @@
 //! - [`account`]: scientists, quotas and invites.
 //! - [`api`]: commands, replies and effects.
 //! - [`store`]: the storage trait, an in-memory store, and the invariants of a store.
-//! - [`query`]: read-only questions about a store.
+//! - [`query`]: read-only queries on a store.
 //! - [`engine`]: the only writer, with one file for each [`Command`](api::command::Command).
 //! - [`peer`] and [`swarm`]: peer discovery, and blob exchange between hosts.
 //! - [`worker`]: the decisions of a worker.
-//! - [`uploads`]: the budgets of what strangers may upload.
+//! - [`uploads`]: upload budgets for untrusted hosts.
 //!
 //! ```
 //! use manyhands_core::api::command::{Command, Request};
@@ -38,7 +37,7 @@
 //!
 //! let mut store = MemoryStore::new();
 //! let mut engine = Engine::new(Settings::default(), [0; 32]);
-//! let outlook = AvailabilityForecast::ALWAYS;
+//! let outlook = AvailabilityForecast::ALWAYS; // The host is always online.
 //! let request = Command::Request(Request { host: HostId(1), count: 4, block: None, outlook });
 //!
 //! let (reply, effects) = engine.handle(&mut store, request, Timestamp(0))?;
@@ -47,14 +46,14 @@
 //! # Ok::<(), manyhands_core::store::StoreError>(())
 //! ```
 //!
-//! # What must be absent
+//! # Excluded by design
 //!
 //! - **I/O**: no clock, thread, file, socket or environment is touched. The time is an argument.
-//! - **Chance**: the same seed, store, commands and times give the same replies, effects and rows.
-//!   Only ordered maps are used; nothing that is stored is a float.
-//! - **The wire**: a value that exists here is already valid, and knows no encoding of itself.
-//! - **Exceptions as answers**: a refused command is a value of its reply. An error means that the
-//!   store failed, and then nothing was decided.
+//! - **Nondeterminism**: the same seed, store, commands and times give the same replies, effects
+//!   and rows. All maps are ordered, and no stored value is a float.
+//! - **Wire formats**: values here are already validated, and have no serialisation.
+//! - **Refusals as errors**: a refused command is a reply. An error means that the store failed,
+//!   and that the command had no effect.
 #![forbid(unsafe_code)]
 #![deny(clippy::wildcard_enum_match_arm)]
 

@@ -1,60 +1,60 @@
-//! How hosts of a project find each other, and the coordinator when it has moved, without trusting
-//! whoever tells them.
+//! Peer discovery: hosts find each other, and a coordinator that has moved, without trusting the
+//! source of an address.
 //!
-//! Like the rest of the core this does no I/O: a host's [`Table`] is told what was heard, from whom and
-//! when, and says whom to dial. `PEERS.md` states what it promises and why it is built so.
+//! This module does no I/O. The driver feeds records into a host's [`Table`], which decides which
+//! peer to dial. A *record* is a peer's signed list of addresses; a *witness* is another host's
+//! signature that it reached the peer at one of them. See `PEERS.md` for the invariants.
 //!
 //! ```text
-//! record, source ──► Table::hear          keeps it, within what one source and one subnet may fill
-//!            now ──► Table::next_dial ──► an address that somebody believable was answered from
-//!   blob, asker  ──► Table::share     ──► at most eight records, of its holders only
+//! record, source ──► Table::insert_record (within per-source and per-subnet limits)
+//!            now ──► Table::next_dial ──► an address that a trusted witness has reached
+//!   blob, peer   ──► Table::share     ──► up to eight records of the blob's holders
 //! ```
 //!
-//! Signatures are checked by the shell, as everywhere: a [`SignedRecord`] that comes here is its key's,
-//! and its witnesses are theirs.
+//! The driver verifies all signatures of a [`SignedRecord`] before passing it in.
 
 pub mod address;
-mod answer;
 pub mod candidates;
+mod compat;
 pub mod coordinators;
-// The test harness would warn of its own tests.
+// Not deprecated in tests, where the harness would warn about the module's own tests.
 #[cfg_attr(not(test), deprecated(note = "no worker uses it; see `worker::protocol`"))]
 #[doc(hidden)]
 pub mod gossip;
 pub mod holders;
-pub mod naming;
+pub mod locator;
+pub mod peer_exchange;
 pub mod record;
+mod sample;
 pub mod table;
 pub mod tracker;
-pub mod whereabouts;
 
 pub use self::address::{AddressError, PORT_MIN, PeerAddress, Reach, Subnet};
 pub use self::candidates::Candidates;
+#[doc(hidden)]
+pub use self::compat::*;
 pub use self::coordinators::{
     CoordinatorAt, CoordinatorRecord, Coordinators, CoordinatorsError, SignedCoordinators,
 };
 pub use self::holders::Holders;
-pub use self::naming::Naming;
+pub use self::locator::{CoordinatorLocator, DialTarget};
+pub use self::peer_exchange::PeerExchange;
 pub use self::record::{Record, RecordError, SignedRecord, Visit, Witness};
-pub use self::table::{Asker, Dial, Name, Source, Table, Unheard};
+pub use self::table::{Asker, Dial, Name, Rejection, Source, Table};
 pub use self::tracker::{Tracker, Unregistered};
-#[doc(hidden)]
-pub use self::whereabouts::Place;
-pub use self::whereabouts::{DialTarget, Whereabouts};
-
 use crate::base::time::Span;
 
-/// Most addresses of a record.
+/// Maximum addresses in a record.
 pub const ADDRESSES_MAX: usize = 4;
-/// Most counter-signatures that travel with a record.
+/// Maximum witnesses attached to a record.
 pub const WITNESSES_MAX: usize = 8;
-/// Longest time from signing a record to its end: one that has gone away is forgotten in a day.
+/// Maximum lifetime of a record, so that a departed peer is forgotten within a day.
 pub const RECORD_LIFE_MAX: Span = Span::hours(24);
-/// How old a counter-signature may be and still count.
+/// Maximum age of a valid witness's signature.
 pub const VISIT_LIFE_MAX: Span = Span::hours(24);
-/// How far two clocks of one grid may be apart before a record is refused for it.
+/// Tolerated clock skew between hosts.
 pub const SKEW_MAX: Span = Span::minutes(10);
-/// Most records of one answer.
+/// Maximum records in one response.
 pub const ANSWER_MAX: usize = 8;
-/// Most peers that a host asks for a newer coordinator record in one round.
+/// Maximum peers that a host queries per round for a newer coordinator record.
 pub const ASKED_MAX: usize = 3;

@@ -1,4 +1,4 @@
-//! Reading, without changing anything: what can be asked of a store, and the answers.
+//! Read-only queries on a store.
 
 use crate::account::invite::Invite;
 use crate::api::audit_log::AuditLogEntry;
@@ -19,10 +19,10 @@ use crate::unit::replica::Output;
 
 mod assurance;
 mod candidates;
-mod disputed;
+mod dispute_text;
 mod disputes;
 mod export;
-mod listed;
+mod jobs;
 mod receipt;
 mod scientist;
 mod survey;
@@ -32,30 +32,34 @@ mod workflow;
 pub use assurance::Assurance;
 pub use disputes::{BrokenEngine, Disputes};
 pub use export::DataExport;
-#[doc(hidden)]
-pub use export::DataExport as Kept;
-use listed::job;
-pub use listed::jobs_reusing;
+pub use jobs::jobs_reusing;
+use jobs::load_job;
 pub use receipt::Receipt;
-pub use scientist::{Scientist, begun, bounded, overfull};
-pub use survey::{Reused, Survey, Voice};
+pub use scientist::{Scientist, quota_wait, storage_wait, units_in_progress};
+pub use survey::{HostVerdicts, Reused, Survey};
 pub use why::Subject;
 pub use workflow::{
     InputsPage, awaited_source, has_unstarted, inputs, own_stages, stages, temporary_since,
 };
 
-/// Something to read. Pages have at most [`PAGE_MAX`] rows.
+#[doc(hidden)]
+pub use self::{
+    DataExport as Kept, HostVerdicts as Voice, quota_wait as bounded, storage_wait as overfull,
+    units_in_progress as begun,
+};
+
+/// A read-only query. A page has at most [`PAGE_MAX`] rows.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Query {
     /// One job.
     Job(JobId),
-    /// Jobs, the newest first.
+    /// A page of jobs, newest first.
     Jobs {
-        /// Only those of this submitter.
+        /// Lists only this submitter's jobs.
         submitter: Option<Key>,
-        /// Only those older than this one.
+        /// Lists only jobs older than this one.
         before: Option<JobId>,
-        /// At most so many.
+        /// The maximum number of rows.
         limit: usize,
     },
     /// One unit.
@@ -64,122 +68,122 @@ pub enum Query {
     Outputs {
         /// The job.
         job: JobId,
-        /// The first index to look at.
+        /// The first unit index to read.
         from: u32,
-        /// At most so many rows are looked at.
+        /// The maximum number of units to read.
         limit: usize,
     },
-    /// How sure a job's results are.
+    /// A summary of how a job's results were verified.
     Receipt(JobId),
     /// One host.
     Host(HostId),
-    /// What is kept of the host with this key.
+    /// An export of the data stored about the host with this key.
     Kept(Key),
-    /// Hosts, the oldest first.
+    /// A page of hosts, oldest first.
     Hosts {
-        /// Only those newer than this one.
+        /// Lists only hosts newer than this one.
         after: Option<HostId>,
-        /// At most so many.
+        /// The maximum number of rows.
         limit: usize,
     },
-    /// Scientists, by their keys.
+    /// A page of scientists, ordered by key.
     Scientists {
-        /// Only those after this one.
+        /// Lists only keys after this one.
         after: Option<Key>,
-        /// At most so many.
+        /// The maximum number of rows.
         limit: usize,
     },
-    /// Invites, by the digests of their secrets.
+    /// A page of invites, ordered by the digest of their secret.
     Invites {
-        /// Only those after this one.
+        /// Lists only digests after this one.
         after: Option<Digest>,
-        /// At most so many.
+        /// The maximum number of rows.
         limit: usize,
     },
-    /// What those decided who run the grid, the newest first.
+    /// A page of the audit log, newest first.
     Acts {
-        /// Only those before this one.
+        /// Lists only entries with a lower number.
         before: Option<u64>,
-        /// At most so many.
+        /// The maximum number of rows.
         limit: usize,
     },
-    /// Rows of the ledger, the oldest first.
+    /// A page of the ledger, oldest first.
     Ledger {
-        /// All but the first so many.
+        /// The number of rows to skip.
         skip: u64,
-        /// At most so many.
+        /// The maximum number of rows.
         limit: usize,
     },
     /// The proof that a host contradicted itself.
     Evidence(HostId),
-    /// One sentence on why something does not move.
+    /// An explanation of why a job, unit or host is not making progress.
     Why(Subject),
 }
 
-/// What was found.
+/// The response to a [`Query`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Answer {
-    /// There is no such thing, or a limit is too large.
+    /// The subject does not exist, or the page limit is out of range.
     Refused(Refusal),
-    /// To `Job`.
+    /// Response to `Job`.
     Job(Box<Job>),
-    /// To `Jobs`.
+    /// Response to `Jobs`.
     Jobs(Vec<Job>),
-    /// To `Unit`; `None` for a unit of the job that was never given to a host.
+    /// Response to `Unit`; `None` if the unit exists but was never leased.
     Unit(Option<Box<WorkUnit>>),
-    /// To `Outputs`.
+    /// Response to `Outputs`.
     Outputs(OutputsPage),
-    /// To `Receipt`.
+    /// Response to `Receipt`.
     Receipt(Box<Receipt>),
-    /// To `Host`.
+    /// Response to `Host`.
     Host(Box<Host>),
-    /// To `Kept`.
+    /// Response to `Kept`: the host's data export.
     Kept(Box<DataExport>),
-    /// To `Hosts`.
+    /// Response to `Hosts`.
     Hosts(Vec<Host>),
-    /// To `Scientists`.
+    /// Response to `Scientists`.
     Scientists(Vec<Scientist>),
-    /// To `Invites`.
+    /// Response to `Invites`.
     Invites(Vec<Invite>),
-    /// To `Acts`.
+    /// Response to `Acts`: audit log entries.
     Acts(Vec<AuditLogEntry>),
-    /// To `Ledger`.
+    /// Response to `Ledger`.
     Ledger(Vec<LedgerRow>),
-    /// To `Evidence`; `None` of a host that never contradicted itself.
+    /// Response to `Evidence`; `None` if the host never contradicted itself.
     Evidence(Option<Box<Equivocation>>),
-    /// To `Why`.
+    /// Response to `Why`.
     Why(String),
 }
 
-/// Some of a job's outputs.
+/// A page of a job's outputs.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct OutputsPage {
-    /// Units that have a canonical replica, each with what that wrote.
+    /// The units that have a canonical result, each with its outputs.
     pub units: Vec<(UnitId, Vec<Output>)>,
-    /// Where the next page begins; `None` if this is the last.
+    /// The first index of the next page, or `None` on the last page.
     pub next: Option<u32>,
 }
 
-/// Reads what is asked for.
+/// Runs a query.
 ///
 /// # Errors
 /// If the store fails.
 pub fn ask(store: &dyn Store, query: &Query, now: Timestamp) -> Result<Answer, StoreError> {
-    if let Some(refusal) = too_long(query) {
+    if let Some(refusal) = check_page_limit(query) {
         return Ok(Answer::Refused(refusal));
     }
     Ok(match query {
-        Query::Job(id) => job(store, *id)?.map_or_else(Answer::Refused, Answer::Job),
+        Query::Job(id) => load_job(store, *id)?.map_or_else(Answer::Refused, Answer::Job),
         Query::Jobs { submitter, before, limit } => {
             Answer::Jobs(store.jobs(submitter.as_ref(), *before, *limit)?)
         }
         Query::Unit(id) => unit(store, *id)?,
-        Query::Outputs { job: id, from, limit } => match job(store, *id)? {
-            Ok(_) => Answer::Outputs(outputs(store, *id, *from, *limit)?),
+        Query::Outputs { job, from, limit } => match load_job(store, *job)? {
+            Ok(_) => Answer::Outputs(outputs(store, *job, *from, *limit)?),
             Err(refusal) => Answer::Refused(refusal),
         },
-        Query::Receipt(id) => match job(store, *id)? {
-            Ok(job) => Answer::Receipt(Box::new(receipt::write(store, *job)?)),
+        Query::Receipt(id) => match load_job(store, *id)? {
+            Ok(job) => Answer::Receipt(Box::new(receipt::build(store, *job)?)),
             Err(refusal) => Answer::Refused(refusal),
         },
         Query::Host(id) => {
@@ -187,14 +191,15 @@ pub fn ask(store: &dyn Store, query: &Query, now: Timestamp) -> Result<Answer, S
             host.map_or(Answer::Refused(Refusal::UnknownHost(*id)), Answer::Host)
         }
         Query::Kept(key) => {
-            let kept = export::read(store, key)?.map(Box::new);
-            kept.map_or(Answer::Refused(Refusal::NeverEnrolled(*key)), Answer::Kept)
+            let data = export::read(store, key)?.map(Box::new);
+            data.map_or(Answer::Refused(Refusal::NeverEnrolled(*key)), Answer::Kept)
         }
         Query::Hosts { after, limit } => Answer::Hosts(store.hosts(*after, *limit)?),
         Query::Scientists { after, limit } => {
             Answer::Scientists(scientist::page(store, after.as_ref(), *limit)?)
         }
         Query::Invites { after, limit } => Answer::Invites(store.invites(after.as_ref(), *limit)?),
+        // "Acts" are audit log entries.
         Query::Acts { before, limit } => Answer::Acts(store.acts(*before, *limit)?),
         Query::Ledger { skip, limit } => Answer::Ledger(store.ledger(*skip, *limit)?),
         Query::Evidence(id) => match store.host(*id)? {
@@ -205,7 +210,7 @@ pub fn ask(store: &dyn Store, query: &Query, now: Timestamp) -> Result<Answer, S
     })
 }
 
-/// Answers [`Query::Why`]. With the engine's roster, hosts that have left for good do not count.
+/// Runs [`Query::Why`]. Given the engine's roster, it ignores hosts that are unlikely to return.
 #[doc(hidden)]
 pub fn explain(
     store: &dyn Store,
@@ -217,7 +222,7 @@ pub fn explain(
 }
 
 fn unit(store: &dyn Store, id: UnitId) -> Result<Answer, StoreError> {
-    let job = match job(store, id.job)? {
+    let job = match load_job(store, id.job)? {
         Ok(job) => job,
         Err(refusal) => return Ok(Answer::Refused(refusal)),
     };
@@ -241,7 +246,7 @@ fn outputs(
     Ok(OutputsPage { units: rows.iter().filter_map(canonical).collect(), next })
 }
 
-fn too_long(query: &Query) -> Option<Refusal> {
+fn check_page_limit(query: &Query) -> Option<Refusal> {
     let limit = match query {
         Query::Jobs { limit, .. }
         | Query::Outputs { limit, .. }
@@ -256,11 +261,9 @@ fn too_long(query: &Query) -> Option<Refusal> {
         | Query::Host(_)
         | Query::Kept(_)
         | Query::Evidence(_)
-        | Query::Why(_) => {
-            return None;
-        }
+        | Query::Why(_) => return None,
     };
     let (value, max) = (limit as u64, PAGE_MAX as u64);
-    let is_within = (1..=PAGE_MAX).contains(&limit);
-    (!is_within).then_some(Refusal::OutOfBounds { field: "limit", value, min: 1, max })
+    let is_in_range = (1..=PAGE_MAX).contains(&limit);
+    (!is_in_range).then_some(Refusal::OutOfBounds { field: "limit", value, min: 1, max })
 }

@@ -1,16 +1,15 @@
-//! Scheduling state, all of it in memory: a restart begins with equal shares and no estimates.
+//! In-memory scheduling state. A restart resets it to equal usage and no estimates.
 //!
-//! [`Schedule`] chooses the job that is served next. [`host_tracker`], [`estimate`] and
-//! [`locality`] help to choose the host and the units. [`forecast`] describes a job's expected
-//! progress.
+//! [`Schedule`] chooses the job to serve next. [`host_tracker`], [`estimate`] and [`locality`] help
+//! to choose the host and the units. [`forecast`] describes a job's expected progress.
 //!
 //! Scientists share processor time by weight, through stride scheduling ([`Shares`]). Priority
-//! orders only the jobs of one scientist, and equal priorities take turns, so neither high
-//! priorities nor many jobs gain a larger share.
+//! orders only the jobs of one scientist, and equal priorities are served round-robin, so neither
+//! high priorities nor many jobs gain a larger share.
 //!
-//! - A lease is charged its job's usual run time, and the report corrects the charge.
-//! - A scientist earns no credit while they have no work, or none that any host can take. They
-//!   resume level with the others.
+//! - A lease is charged its estimated run time, and the report corrects the charge.
+//! - A scientist accumulates no claim while they have no work that a host can take. They resume
+//!   level with the others.
 
 pub mod estimate;
 pub mod forecast;
@@ -31,30 +30,30 @@ use crate::base::time::Span;
 use crate::job::Job;
 use crate::schedule::share::{Charge, Shares};
 
-/// Whoever is in line and was served in none of so many rounds could not be served. A round is as many requests as there are
-/// scientists in line.
-const ROUNDS: u64 = 16;
+/// A scientist who was not served for this many rounds is assumed to have no runnable work. A round
+/// is one request per scientist with open jobs.
+const IDLE_ROUNDS_MAX: u64 = 16;
 
-/// Jobs whose charges are remembered, at most, before those that are not in line are dropped.
+/// Once charges are tracked for more jobs than this, those of jobs that are not open are dropped.
 const RUNNING_MAX: usize = 2 * JOBS_OPEN_MAX;
 
-/// Whose turn it is, as far as this engine has served them.
+/// The fair-share state that decides which job is served next.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Schedule {
-    /// What each scientist got who ever had a job here, in proportion to their share.
+    /// The weighted usage of every scientist seen since the engine started.
     shares: Shares<Key>,
-    /// Those with open jobs, each with the request at which they came or were served last.
-    line: BTreeMap<Key, u64>,
-    /// The job of each scientist that was served last.
+    /// For each scientist with open jobs, the value of `requests` when they arrived or were served.
+    last_active: BTreeMap<Key, u64>,
+    /// Each scientist's most recently served job.
     served_last: BTreeMap<Key, JobId>,
-    /// How many requests got something.
+    /// The number of requests that were granted a lease.
     requests: u64,
-    /// Whether the one that is under way did.
+    /// Whether the current request was granted a lease.
     is_served: bool,
     running: BTreeMap<JobId, Running>,
 }
 
-/// Units of a job that were begun and not told of since, and what they were charged for together.
+/// The number of a job's leased units that are not reported yet, and their total charge.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 struct Running {
     units: u64,
@@ -62,7 +61,8 @@ struct Running {
 }
 
 impl Running {
-    /// What one of them was charged for, which ends: units of a job are alike, so the mean will do, and the sum stays right.
+    /// Removes one unit and returns the mean charge. A job's units are similar enough for that, and
+    /// the total stays exact.
     fn take(&mut self) -> Charge {
         let mean = Span(self.charged.0 / self.units.max(1));
         self.units = self.units.saturating_sub(1);
@@ -72,67 +72,71 @@ impl Running {
 }
 
 impl Schedule {
-    /// Jobs in the order in which one request is to be served. Only those that may be served now are in line; `shares` has the
-    /// weight of each of their scientists.
+    /// Sorts `jobs` into the order in which one request should try them. `jobs` must contain only
+    /// jobs that may be served now, and `shares` the weight of each of their scientists.
     pub fn order(&mut self, mut jobs: Vec<Job>, shares: &BTreeMap<Key, u32>) -> Vec<Job> {
         self.requests += u64::from(mem::take(&mut self.is_served));
         for (key, share) in shares {
-            self.shares.weigh(key, *share);
+            self.shares.set_share(key, *share);
         }
-        let came_at = |key: &Key| self.line.get(key).copied().unwrap_or(self.requests);
-        self.line = shares.keys().map(|key| (*key, came_at(key))).collect();
-        self.shares.look(&self.able());
+        let active_at = |key: &Key| self.last_active.get(key).copied().unwrap_or(self.requests);
+        self.last_active = shares.keys().map(|key| (*key, active_at(key))).collect();
+        self.shares.set_active(&self.runnable());
         if self.running.len() > RUNNING_MAX {
             let open: BTreeSet<JobId> = jobs.iter().map(|job| job.id).collect();
             self.running.retain(|id, _| open.contains(id));
         }
         jobs.sort_by_cached_key(|job| {
             let served_last = self.served_last.get(&job.submitter);
-            let had_its_turn = served_last.is_some_and(|last| job.id <= *last);
-            let own = (u8::MAX - job.policy.priority, had_its_turn, job.id);
-            (self.shares.place(&job.submitter), job.submitter, own)
+            let was_served = served_last.is_some_and(|last| job.id <= *last);
+            let job_rank = (u8::MAX - job.policy.priority, was_served, job.id);
+            (self.shares.position(&job.submitter), job.submitter, job_rank)
         });
         jobs
     }
 
-    /// So many units of a job are leased, which are expected to take so much CPU time together.
-    pub fn begin(&mut self, job: &Job, units: u64, all: Span) {
+    /// Charges a job's scientist for `units` new leases, with a total estimated CPU time.
+    pub fn begin(&mut self, job: &Job, units: u64, estimate: Span) {
         self.is_served = true;
         let scientist = job.submitter;
-        let came_at = self.line.insert(scientist, self.requests);
-        if came_at.is_none_or(|at| !self.is_able(at)) {
-            self.shares.look(&self.able());
+        let active_at = self.last_active.insert(scientist, self.requests);
+        if active_at.is_none_or(|at| !self.is_runnable(at)) {
+            self.shares.set_active(&self.runnable());
         }
         self.served_last.insert(scientist, job.id);
-        let charge = self.shares.begin(&scientist, all);
+        let charge = self.shares.begin(&scientist, estimate);
         let running = self.running.entry(job.id).or_default();
         running.units += units;
         running.charged = running.charged.plus(charge.0);
     }
 
-    /// A unit of a job has ended, or was given back, and took so much CPU time in truth.
+    /// Corrects the charge for a unit that has ended or was returned, given its actual CPU time.
     pub fn end(&mut self, job: &Job, used: Span) {
         let charge = self.running.get_mut(&job.id).map(Running::take).unwrap_or_default();
         self.shares.end(&job.submitter, charge, used);
     }
 
-    /// Those in line who can be served, as far as is known.
-    fn able(&self) -> BTreeSet<Key> {
-        self.line.iter().filter(|(_, at)| self.is_able(**at)).map(|(key, _)| *key).collect()
+    /// The scientists that appear to have runnable work.
+    fn runnable(&self) -> BTreeSet<Key> {
+        let runnable = self.last_active.iter().filter(|(_, at)| self.is_runnable(**at));
+        runnable.map(|(key, _)| *key).collect()
     }
 
-    /// Whether somebody can be served who came or was served at this request.
-    fn is_able(&self, at: u64) -> bool {
-        self.requests.saturating_sub(at) <= ROUNDS * self.line.len() as u64
+    /// Whether a scientist who arrived or was served at request number `at` counts as runnable.
+    fn is_runnable(&self, at: u64) -> bool {
+        self.requests.saturating_sub(at) <= IDLE_ROUNDS_MAX * self.last_active.len() as u64
     }
 }
 
-/// Where to look again when the first rows of a job were of no use: by chance somewhere between
-/// `from` and `to`, so that rows that one volunteer cannot take do not hide the rest for good.
-pub fn somewhere(from: u32, to: u32, rng: &mut impl Rng) -> u32 {
+/// A random unit index in `from..to`. A search continues there when a job's first rows are
+/// unusable, so that units which one volunteer cannot take do not hide the others forever.
+pub fn random_index(from: u32, to: u32, rng: &mut impl Rng) -> u32 {
     let offset = below(u64::from(to.saturating_sub(from)), rng);
     from.saturating_add(u32::try_from(offset).unwrap_or(0))
 }
+
+#[doc(hidden)]
+pub use random_index as somewhere;
 
 #[cfg(test)]
 mod tests;

@@ -1,9 +1,8 @@
-//! The port to what is remembered.
+//! The storage trait through which the engine reads and writes rows.
 //!
-//! A store keeps rows and finds them again; it decides nothing. It is synchronous, because the
-//! databases behind it are, and because a decision that waits is a decision that interleaves.
-//! Several calls of [`Engine::handle`](crate::engine::Engine::handle) may share one transaction:
-//! where it begins and ends is the business of whoever owns the store.
+//! A store makes no decisions. It is synchronous, like the databases behind it, so that commands
+//! never interleave. Several calls of [`Engine::handle`](crate::engine::Engine::handle) may share
+//! one transaction, which the store's owner begins and ends.
 
 #[cfg(any(test, feature = "conformance"))]
 pub mod conformance;
@@ -34,54 +33,54 @@ use crate::unit::dispute::Dispute;
 /// One row to be written. A `Put` replaces the row with the same id, or adds it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Write {
-    /// A job, by its id.
+    /// Stores a job.
     PutJob(Box<Job>),
-    /// The edges of a new dependent job.
+    /// Stores the dependencies of a new job.
     PutLinks(JobId, Arc<Links>),
     /// Appends to the queue of updates.
     PushUpdate(Update),
-    /// Removes so many updates from the front of the queue.
+    /// Removes this many updates from the front of the queue.
     PopUpdates(usize),
-    /// A unit with its replicas, by its id.
+    /// Stores a unit with its replicas.
     PutUnit(WorkUnit),
-    /// A host with its leases, by its id.
+    /// Stores a host with its leases.
     PutHost(Box<Host>),
-    /// A volunteer, by their id.
+    /// Stores a volunteer.
     PutVolunteer(Volunteer),
-    /// An invite, by its token.
+    /// Stores an invite, keyed by its token's digest.
     PutInvite(Invite),
-    /// A scientist, by their key.
+    /// Stores a scientist's account, keyed by their public key.
     PutAccount(Account),
-    /// What a host answered of a job, by both.
+    /// Stores a host's audit counts in a job, keyed by job and host.
     PutPart(HostJobStats),
-    /// The disputes about a unit, by its id.
+    /// Stores a unit's disputes, keyed by the unit's id.
     PutDispute(Box<Dispute>),
-    /// A row of the ledger: the next one after its head.
+    /// Appends the next row to the ledger.
     AppendLedger(LedgerRow),
-    /// That the answer to a unit rested on the word of a host, among others; again is no more.
+    /// Records that a host voted for a unit's accepted result. Repeating this has no effect.
     Vouch {
         /// The host.
         host: HostId,
         /// The unit.
         unit: UnitId,
     },
-    /// Invites for hosts of the volunteer with this name are no more.
+    /// Deletes the host invites of a volunteer.
     DropInvites {
-        /// The name.
+        /// The volunteer's name.
         volunteer: String,
     },
-    /// What was decided by somebody who runs the grid: the next one after the last.
+    /// Appends the next entry to the audit log.
     KeepAct(AuditLogEntry),
-    /// The proof that a host contradicted itself; the first one of each host stays.
+    /// Stores proof that a host contradicted itself. Only each host's first proof is retained.
     KeepEvidence {
         /// The host.
         host: HostId,
-        /// What it said.
+        /// The contradicting statements.
         of: Box<Equivocation>,
     },
 }
 
-/// The largest ids in use, 0 where there is none: new rows get the next ones.
+/// The largest id in each table, or 0 if the table is empty. A new row gets the next id.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct LastIds {
     /// The last job.
@@ -90,61 +89,64 @@ pub struct LastIds {
     pub host: u64,
     /// The last volunteer.
     pub volunteer: u64,
-    /// The last act.
+    /// The last audit log entry.
     pub act: u64,
 }
 
-/// How much one host contributed to a job.
+/// One host's contribution to a job.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Voucher {
     /// The host.
     pub host: HostId,
-    /// Who lends it.
+    /// The host's owner.
     pub volunteer: VolunteerId,
-    /// For how many of its replicas a grant stands: they were found valid, and nothing was taken back.
+    /// The number of its replicas with an unrevoked grant of credit.
     pub replicas: u32,
 }
 
-/// What is remembered. Reads see every write that was applied before. All lists are ordered and
-/// have at most `limit` entries; a page begins after the id that is given, or with the first.
+/// The engine's persistent state. Reads see all earlier writes.
+///
+/// Lists have at most `limit` entries, and are ordered by id unless stated otherwise. A page starts
+/// after the id `after`, at the id `from`, or else at the beginning. Methods marked *indexed* must
+/// not scan rows that they do not return.
 pub trait Store {
     /// Writes all rows or none.
     ///
     /// # Errors
-    /// If the rows cannot be written; the enclosing transaction is to be given up.
+    /// The rows cannot be written. The caller must roll back the enclosing transaction.
     fn apply(&mut self, writes: Vec<Write>) -> Result<(), StoreError>;
 
-    /// The largest ids in use.
+    /// Returns the largest ids in use.
     fn last_ids(&self) -> Result<LastIds, StoreError>;
 
-    /// A job, deleted or not.
+    /// Returns a job, even if it was deleted.
     fn job(&self, id: JobId) -> Result<Option<Job>, StoreError>;
-    /// The job that a manifest became, unless it was deleted.
+    /// Returns the job with this manifest, unless it was deleted.
     fn job_by_manifest(&self, manifest: &Digest) -> Result<Option<Job>, StoreError>;
-    /// Jobs that were not deleted by id, the newest first, below `before` if given; only those of one submitter if given.
+    /// Lists undeleted jobs, newest first, optionally filtered by `submitter` and `id < before`.
     fn jobs(
         &self,
         submitter: Option<&Key>,
         before: Option<JobId>,
         limit: usize,
     ) -> Result<Vec<Job>, StoreError>;
-    /// Open jobs, the oldest first. Must not cost more for jobs in other states.
+    /// Lists open jobs. Indexed.
     fn jobs_open(&self, limit: usize) -> Result<Vec<Job>, StoreError>;
-    /// Jobs whose audits are drawn, the oldest first. Must not cost more for other jobs.
+    /// Lists the jobs whose final audits are being drawn. Indexed.
     fn jobs_settling(&self, limit: usize) -> Result<Vec<Job>, StoreError>;
-    /// Jobs whose units are gone through, to be taken back, opened again or emptied, the oldest first. Must not cost more for other jobs.
+    /// Lists the jobs that are being cancelled, retried or deleted in batches. Indexed.
     fn jobs_swept(&self, limit: usize) -> Result<Vec<Job>, StoreError>;
 
-    /// The edges of a dependent job. Asking again must be cheap.
+    /// Returns a job's dependencies. Repeated calls must be cheap.
     fn links(&self, job: JobId) -> Result<Option<Arc<Links>>, StoreError>;
-    /// The front of the queue of updates.
+    /// Lists the queued updates of dependent units, oldest first.
     fn updates(&self, limit: usize) -> Result<Vec<Update>, StoreError>;
 
-    /// A unit, if it has a row.
+    /// Returns a unit, if it has a row.
     fn unit(&self, id: UnitId) -> Result<Option<WorkUnit>, StoreError>;
-    /// Units of a job by index, from `from` on.
+    /// Lists a job's units.
     fn units(&self, job: JobId, from: u32, limit: usize) -> Result<Vec<WorkUnit>, StoreError>;
-    /// Units of a job with `ready_at <= now` by index, from `from` on.
+    /// Lists a job's units that need a replica now (`ready_at <= now`).
     fn units_ready(
         &self,
         job: JobId,
@@ -152,34 +154,33 @@ pub trait Store {
         from: u32,
         limit: usize,
     ) -> Result<Vec<WorkUnit>, StoreError>;
-    /// Released units of a job by index. Must not cost more for units in other states.
+    /// Lists a job's dependent units that are waiting for their first lease. Indexed.
     fn units_released(&self, job: JobId, limit: usize) -> Result<Vec<WorkUnit>, StoreError>;
-    /// Validated units by id, after `after`. Must not cost more for units in other states.
+    /// Lists the validated units of all jobs. Indexed.
     fn units_validated(
         &self,
         after: Option<UnitId>,
         limit: usize,
     ) -> Result<Vec<UnitId>, StoreError>;
-    /// How many units of each job have `after < ready_at <= until`, by job.
+    /// Counts each job's units that become ready in a time range (`after < ready_at <= until`).
     fn units_waking(
         &self,
         after: Timestamp,
         until: Timestamp,
     ) -> Result<Vec<(JobId, u32)>, StoreError>;
-    /// The earliest `ready_at` after `after`.
+    /// Returns the earliest `ready_at` that is later than `after`.
     fn next_ready_at(&self, after: Timestamp) -> Result<Option<Timestamp>, StoreError>;
 
-    /// Units whose next replica is for this host, by id.
+    /// Lists the units that this host is assigned to audit (their [`turn`](WorkUnit::turn)).
     fn units_of_turn(&self, host: HostId, limit: usize) -> Result<Vec<WorkUnit>, StoreError>;
-    /// How many of those there are, counted up to `limit`.
+    /// Counts the units that this host is assigned to audit, up to `limit`.
     fn turns_of(&self, host: HostId, limit: usize) -> Result<usize, StoreError>;
-    /// Units for which a host is to be drawn, [`draw_at`](crate::unit::AuditAssignment::draw_at)` <= now`,
-    /// the earliest first.
+    /// Lists the units that need an auditor to be drawn (`draw_at <= now`), earliest first.
     fn units_to_draw(&self, now: Timestamp, limit: usize) -> Result<Vec<UnitId>, StoreError>;
-    /// The earliest [`draw_at`](crate::unit::AuditAssignment::draw_at) of all units.
+    /// Returns the earliest [`draw_at`](crate::unit::AuditAssignment::draw_at) of all units.
     fn next_draw_at(&self) -> Result<Option<Timestamp>, StoreError>;
 
-    /// Units that a host ever vouched for by id, from `from` on.
+    /// Lists the units that a host has ever [voted for](Write::Vouch).
     fn units_vouched(
         &self,
         host: HostId,
@@ -187,36 +188,36 @@ pub trait Store {
         limit: usize,
     ) -> Result<Vec<UnitId>, StoreError>;
 
-    /// The disputes about a unit, if there ever was one.
+    /// Returns a unit's disputes, if it has had any.
     fn dispute(&self, unit: UnitId) -> Result<Option<Dispute>, StoreError>;
-    /// Units with their disputes by id, after `after`.
+    /// Lists the disputes of all units, ordered by unit.
     fn disputes(&self, after: Option<UnitId>, limit: usize) -> Result<Vec<Dispute>, StoreError>;
-    /// Units about which this host is [called](Dispute::called), by id.
+    /// Lists the units whose dispute has a [pending question](Dispute::called) for this host.
     fn disputes_calling(&self, host: HostId, limit: usize) -> Result<Vec<UnitId>, StoreError>;
-    /// Units with disputes of [`due_at`](Dispute::due_at)` <= now`, the earliest first.
+    /// Lists the units whose dispute is [due](Dispute::due_at) at `now`, earliest first.
     fn disputes_due(&self, now: Timestamp, limit: usize) -> Result<Vec<UnitId>, StoreError>;
-    /// The earliest [`due_at`](Dispute::due_at) of all disputes.
+    /// Returns the earliest [`due_at`](Dispute::due_at) of all disputes.
     fn next_dispute_at(&self) -> Result<Option<Timestamp>, StoreError>;
 
-    /// The proof that a host contradicted itself, if it did.
+    /// Returns the proof that a host signed conflicting results, if any.
     fn evidence(&self, host: HostId) -> Result<Option<Equivocation>, StoreError>;
 
-    /// A host.
+    /// Returns a host.
     fn host(&self, id: HostId) -> Result<Option<Host>, StoreError>;
-    /// The host with this key.
+    /// Returns the host with this key.
     fn host_by_key(&self, key: &Key) -> Result<Option<Host>, StoreError>;
-    /// Hosts by id, after `after`.
+    /// Lists all hosts.
     fn hosts(&self, after: Option<HostId>, limit: usize) -> Result<Vec<Host>, StoreError>;
-    /// Hosts of a volunteer by id, but for those that are [forgotten](Host::forgotten_at).
+    /// Lists a volunteer's hosts, except [forgotten](Host::forgotten_at) ones.
     fn hosts_of(&self, volunteer: VolunteerId, limit: usize) -> Result<Vec<HostId>, StoreError>;
-    /// Hosts with [`next_deadline_at`](Host::next_deadline_at)` <= now`, the earliest first.
+    /// Lists the hosts whose [next deadline](Host::next_deadline_at) has passed, earliest first.
     fn hosts_due(&self, now: Timestamp, limit: usize) -> Result<Vec<Host>, StoreError>;
-    /// The earliest [`next_deadline_at`](Host::next_deadline_at) of all hosts.
+    /// Returns the earliest [`next_deadline_at`](Host::next_deadline_at) of all hosts.
     fn next_deadline_at(&self) -> Result<Option<Timestamp>, StoreError>;
 
-    /// How many [parties](crate::unit::party::Parties) there are of hosts with
-    /// [`compared`](crate::host::Standing::compared)` >= compared_min`, seen since `seen_since`; at
-    /// most `limit` are counted.
+    /// Counts the [independent voters](crate::unit::party::Parties) among trusted hosts, up to
+    /// `limit`. A host is included if it was seen since `seen_since` and has at least
+    /// `compared_min` [verified results](crate::host::Standing::compared).
     fn parties_of_standing(
         &self,
         compared_min: u32,
@@ -224,9 +225,9 @@ pub trait Store {
         limit: usize,
     ) -> Result<usize, StoreError>;
 
-    /// What a host answered of a job.
+    /// Returns a host's audit counts in a job.
     fn part(&self, job: JobId, host: HostId) -> Result<Option<HostJobStats>, StoreError>;
-    /// Parts of a job by host, after `after`.
+    /// Lists the audit counts of a job's hosts, ordered by host.
     fn parts(
         &self,
         job: JobId,
@@ -234,49 +235,49 @@ pub trait Store {
         limit: usize,
     ) -> Result<Vec<HostJobStats>, StoreError>;
 
-    /// A volunteer.
+    /// Returns a volunteer.
     fn volunteer(&self, id: VolunteerId) -> Result<Option<Volunteer>, StoreError>;
-    /// The volunteer with this name.
+    /// Returns the volunteer with this name.
     fn volunteer_by_name(&self, name: &str) -> Result<Option<Volunteer>, StoreError>;
-    /// An invite, by the digest of its secret.
+    /// Returns the invite whose secret has this digest.
     fn invite(&self, token: &Digest) -> Result<Option<Invite>, StoreError>;
-    /// Invites by the digests of their secrets, after `after`, also those that admit nobody any more.
+    /// Lists invites, ordered by token digest, including expired and exhausted ones.
     fn invites(&self, after: Option<&Digest>, limit: usize) -> Result<Vec<Invite>, StoreError>;
-    /// What those decided who run the grid, the newest first, below `before` if given.
+    /// Lists audit log entries, newest first, optionally only those numbered below `before`.
     fn acts(&self, before: Option<u64>, limit: usize) -> Result<Vec<AuditLogEntry>, StoreError>;
-    /// A scientist.
+    /// Returns a scientist's account.
     fn account(&self, key: &Key) -> Result<Option<Account>, StoreError>;
-    /// Scientists by their keys, after `after`.
+    /// Lists scientists' accounts, ordered by key.
     fn accounts(&self, after: Option<&Key>, limit: usize) -> Result<Vec<Account>, StoreError>;
-    /// The [`stored_bytes`](Job::stored_bytes) of all jobs of a submitter together.
+    /// Sums the [`stored_bytes`](Job::stored_bytes) of a submitter's jobs.
     fn stored_bytes(&self, submitter: &Key) -> Result<u64, StoreError>;
 
-    /// Where the ledger ends.
+    /// Returns the ledger's row count and last hash.
     fn ledger_head(&self) -> Result<Head, StoreError>;
-    /// Rows of the ledger in the order in which they were appended, after the first `skip`.
+    /// Lists ledger rows, oldest first, skipping the first `skip`.
     fn ledger(&self, skip: u64, limit: usize) -> Result<Vec<LedgerRow>, StoreError>;
-    /// Who has credit for replicas of a job, by host: nobody from whom all of it was taken back.
+    /// Lists a job's contributors: the hosts that have unrevoked credit for it.
     fn vouchers(&self, job: JobId, limit: usize) -> Result<Vec<Voucher>, StoreError>;
 }
 
-/// The store failed. Nothing was decided; the enclosing transaction is to be given up.
+/// The store failed. The command had no effect, and the transaction must be rolled back.
 #[derive(Debug, thiserror::Error)]
 pub enum StoreError {
-    /// The database behind it failed.
+    /// The underlying database failed.
     #[error("the store failed: {0}")]
     Backend(#[source] Box<dyn std::error::Error + Send + Sync>),
-    /// A row cannot be read as what it should be.
-    #[error("a stored {what} cannot be read: {reason}")]
+    /// A row cannot be decoded.
+    #[error("a stored {what} cannot be read: {reason}; the database may be corrupt")]
     Corrupt {
         /// The kind of row.
         what: &'static str,
-        /// What is wrong with it.
+        /// The decoding error.
         reason: String,
     },
-    /// A row that other rows refer to is not there.
-    #[error("{what} is missing from the store")]
+    /// A row that other rows refer to does not exist.
+    #[error("{what} is missing from the database, which may be corrupt")]
     Missing {
-        /// Which one.
+        /// The missing row.
         what: String,
     },
 }

@@ -1,24 +1,23 @@
-//! Hosts pass a blob's pieces to each other, so that its origin sends little more than one copy.
+//! Peer-to-peer blob distribution. Hosts exchange pieces, so that the *origin* (the coordinator)
+//! sends little more than one copy.
 //!
-//! Like the rest of the core this does no I/O: [`Exchange`] is one host's part in one blob's swarm.
-//! It is told what happened and when, and says what to do. `SWARM.md` states what it promises and
-//! why it is built so.
+//! [`Exchange`] is one host's sans-IO state machine for one blob. A *neighbour* is a connected
+//! member of the swarm, and a *part* is a fragment of a piece that fits into one message.
+//! `SWARM.md` has the invariants.
 //!
 //! ```text
-//! Event ──► Exchange::handle(event, now, rng) ──► [Effect]      the shell moves the bytes
+//! Event ──► Exchange::handle(event, now, rng) ──► [Effect]      the driver transfers the bytes
 //! ```
 
-mod allowance;
-mod deal;
 mod event;
 mod exchange;
 mod geometry;
 mod message;
 mod neighbour;
 mod pieces;
+mod super_seed;
+mod token_bucket;
 mod uplink;
-
-use crate::base::time::Span;
 
 pub use self::event::{Effect, Event, Fault, PeerId, Role};
 pub use self::exchange::{Exchange, Load};
@@ -29,47 +28,50 @@ pub use self::geometry::{
 pub use self::message::Message;
 pub use self::pieces::{Pieces, PiecesError};
 pub use self::uplink::{PathId, Uplink, UploadLimit};
+#[doc(hidden)]
+pub use self::{
+    BACKOFF as REST, BACKOFF_MAX as REST_MAX, FALLBACK_AFTER as PATIENCE, PUSHES_MAX as DEALS_MAX,
+};
+use crate::base::time::Span;
 
-/// A blob of up to so many bytes comes whole: pieces would be more talk than they save.
+/// Blobs up to this size are downloaded directly, since pieces would cost more than they save.
 pub const WHOLE_BYTES_MAX: u64 = 64 * 1_024;
-/// Most neighbours of one blob.
+/// Maximum neighbours per blob.
 pub const NEIGHBOURS_MAX: usize = 64;
-/// With fewer than these a host looks for more.
+/// A host with fewer neighbours looks for more.
 pub const NEIGHBOURS_MIN: usize = 4;
-/// Most pieces asked of one neighbour and not yet here.
+/// Maximum outstanding requests to one neighbour.
 pub const WANTS_MAX: usize = 2;
-/// Most pieces on their way to others at once, from one host, unless its shell says otherwise.
+/// Default limit on a host's concurrent piece uploads.
 pub const UPLOADS_MAX: usize = 3;
-/// Of those, most to one neighbour: a place is always left for another.
+/// Maximum concurrent uploads to one neighbour, which leaves a slot for another.
 pub const UPLOADS_EACH_MAX: usize = 2;
-/// Most pieces that an origin deals to one peer at once.
-pub const DEALS_MAX: usize = 2;
-/// Most pieces that one [`Message::Have`] may name.
+/// Maximum pieces that an origin pushes to one peer concurrently.
+pub const PUSHES_MAX: usize = 2;
+/// Maximum pieces in one [`Message::Have`].
 pub const HAVE_MAX: usize = 1_024;
-/// Most bytes of a piece's encoding in one message.
+/// Maximum size of a part, in bytes.
 pub const PART_BYTES_MAX: u64 = 64 * 1_024;
-/// Least bytes of a part that is not the last one of its piece.
+/// Minimum size of a part in bytes, except for a piece's last part.
 pub const PART_BYTES_MIN: u64 = 4 * 1_024;
-/// So many neighbours may say of a peer that it sends bytes that do not match before an origin stops
-/// being its last resort.
+/// A peer with more accusations of corrupt data than this loses the origin as its fallback.
 pub const ACCUSERS_MAX: usize = 2;
-/// So many accusations of one neighbour are heard.
+/// Maximum accusations accepted from one neighbour.
 pub const ACCUSATIONS_MAX: usize = 2;
-/// Beyond the one copy that it deals, an origin gives one part in so many of a blob away to speed
-/// things up.
+/// An origin's budget is one copy plus `1 / SPARE_SHARE` of the blob, to speed up distribution.
 pub const SPARE_SHARE: u64 = 16;
 
-/// A transfer that moved no byte for so long has failed.
+/// A transfer without progress for this long has failed.
 pub const STALL_MAX: Span = Span::seconds(15);
-/// A piece that a neighbour has not begun to send by then is asked of another one.
+/// A requested piece that has not started after this time is requested from another neighbour.
 pub const QUEUE_MAX: Span = Span::seconds(20);
-/// A neighbour that refused or kept us waiting is left alone for so long, and longer each time.
-pub const REST: Span = Span::seconds(10);
-/// The longest such rest.
-pub const REST_MAX: Span = Span::minutes(5);
-/// A host for which nobody has had anything for so long asks the origin.
-pub const PATIENCE: Span = Span::seconds(3);
-/// How often, at most, a host looks for more neighbours.
+/// Initial backoff for a neighbour that refused a request or let it time out.
+pub const BACKOFF: Span = Span::seconds(10);
+/// Maximum backoff for a neighbour.
+pub const BACKOFF_MAX: Span = Span::minutes(5);
+/// A host with nothing in flight for this long falls back to downloading from the origin.
+pub const FALLBACK_AFTER: Span = Span::seconds(3);
+/// Minimum interval between searches for more neighbours.
 pub const SEEK_EVERY: Span = Span::seconds(10);
-/// How often the shell must send [`Event::Tick`] while there are neighbours.
+/// The interval at which the driver must send [`Event::Tick`] while there are neighbours.
 pub const TICK: Span = Span::seconds(1);

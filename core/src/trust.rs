@@ -1,9 +1,8 @@
 //! Result verification: how many audits a requested confidence needs, in integer arithmetic.
 //!
-//! A scientist asks for a [`Confidence`]; a [`Plan`] turns it into audits per host, counted in
-//! [`job_stats`]; a [`dispute`] settles answers that differ. `trust/TRUST.md` derives these and
-//! states the assumptions. [`bisect`] finds who is wrong about a step program by recomputing one
-//! step. A [`statement`] or a [`commitment`] binds a host to its answer.
+//! A [`Plan`] turns a [`Confidence`] into audits per host, which [`job_stats`] counts. [`dispute`]
+//! settles differing results by vote, and [`bisect`] by recomputing one step. A [`statement`] or
+//! [`commitment`] binds a host to its result. `trust/TRUST.md` has the derivation and assumptions.
 
 pub mod bisect;
 mod bound;

@@ -1,7 +1,7 @@
 //! Work units: the smallest pieces of a job that are replicated and validated.
 //!
-//! A [`WorkUnit`] owns its [`replica`]s. [`eligibility`] says which [`party`] may compute one,
-//! [`validate`] chooses the accepted answer, and [`transition`] moves the unit to its next state.
+//! A [`WorkUnit`] owns its [`replica`]s. [`eligibility`] decides which [`party`] may compute one,
+//! [`validate`] chooses the accepted result, and [`transition`] moves the unit to its next state.
 
 mod dataflow;
 pub mod dispute;
@@ -26,57 +26,55 @@ use crate::trust::job_stats::Test;
 use crate::unit::party::Party;
 use crate::unit::replica::{Failure, Replica, ReplicaState, Verdict};
 
-/// Lost replicas that a unit keeps of one host, and of all. Attempts are unlimited, so further ones
-/// reuse their numbers.
-const HOST_LOST_KEPT: usize = 4;
-const LOST_KEPT: usize = 128;
+/// The number of lost replicas that a unit retains per host, and in total. Attempts are unlimited,
+/// so further attempts reuse the numbers of lost replicas.
+const LOST_PER_HOST_MAX: usize = 4;
+const LOST_MAX: usize = 128;
 
 /// One unit and all its replicas, read and written as one row.
 ///
 /// The row exists from the unit's first lease on, or from its release if it is dependent.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct WorkUnit {
-    /// Its job and its position there.
+    /// The unit's job and index.
     pub id: UnitId,
     /// The unit of another job that computed this result. The replicas are then unpaid copies,
-    /// which are never compared with new answers.
+    /// which are never compared with new results.
     pub reused_from: Option<UnitId>,
-    /// Where it is in its life.
+    /// The lifecycle state.
     pub state: UnitState,
-    /// From when on it wants at least one more replica; `None` if it wants none now.
+    /// The time from which the unit needs another replica; `None` if it needs none.
     pub ready_at: Option<Timestamp>,
-    /// Whose turn it is, if the next replica is not for whoever asks first.
+    /// The audit assignment, if the next replica is reserved for a randomly drawn host.
     pub turn: Option<AuditAssignment>,
-    /// How its answer is tested, in a job with a [confidence](Policy::confidence).
+    /// The kind of check that the result gets, in a job with a [confidence](Policy::confidence).
     pub test: Test,
-    /// All replicas ever leased, in that order but for those that took the place of one that was given back; a
-    /// replica's number is its position.
+    /// All replicas, indexed by number. They are in lease order, except where a number was reused.
     pub replicas: Vec<Replica>,
-    /// How often its answer was taken back, because it had rested on the word of a host that was
-    /// suspended.
+    /// How often the result was withdrawn because it depended on a suspended host.
     pub reopened: u16,
-    /// The number of the first replica that counts. Those before it are from before its scientist had it computed
-    /// again: they keep their credit, have no voice, and their hosts may get the unit once more.
+    /// The number of the first current replica. Earlier ones predate a retry: they keep their
+    /// credit but have no vote, and their hosts may get the unit again.
     pub first: u16,
     /// Limits that `retry` raised for it. Boxed, because few units have any.
     pub raised: Option<Box<RaisedLimits>>,
-    /// Its inputs and its result, as far as workflows need them.
+    /// The inputs and result that workflows track.
     pub dataflow: Option<Box<Dataflow>>,
 }
 
-/// Reserves a unit's next replica for a randomly drawn host, so that nobody chooses whom they
+/// Reserves a unit's next replica for a randomly drawn host, so that hosts cannot choose whom they
 /// audit.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct AuditAssignment {
-    /// Whose turn it is; `None` until one is drawn.
+    /// The assigned host; `None` until one is drawn.
     pub host: Option<HostId>,
-    /// When a host is to be drawn, anew if one was that did not come.
+    /// When to draw a host, or to replace one that has not requested the unit.
     pub draw_at: Timestamp,
-    /// How many draws were in vain.
+    /// The number of unsuccessful draws.
     pub draws: u32,
 }
 
-/// Where a work unit is in its life. Ends are left only if the unit is opened again.
+/// A unit's lifecycle state. Final states change only if the unit is reopened.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum UnitState {
     /// A dependent unit that waits for its predecessors again. Before its first release it has no
@@ -86,19 +84,19 @@ pub enum UnitState {
     Released,
     /// No quorum yet.
     Open,
-    /// A quorum agrees; the outputs are not yet handed to the job.
+    /// A quorum agrees; the outputs are not yet stored with the job.
     Validated {
-        /// The replica that stands for the unit.
+        /// The number of the canonical replica.
         canonical: u16,
     },
     /// The job has the outputs.
     Done {
-        /// The replica that stands for the unit.
+        /// The number of the canonical replica.
         canonical: u16,
     },
     /// There will be no outputs.
     Failed {
-        /// Why.
+        /// The cause of the failure.
         reason: FailReason,
     },
     /// The job was cancelled before there was a quorum.
@@ -109,39 +107,61 @@ pub enum UnitState {
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum FailReason {
     /// A quorum agrees that the program itself fails on this unit.
-    #[error("the program failed: {message}")]
+    #[error("{}", without_repeated_subject(&self.stored_text()))]
     App {
-        /// What the program said.
+        /// The program's error message.
         message: String,
     },
     /// Too few hosts can finish it within a machine-dependent limit.
-    #[error("the program failed: {message}")]
+    #[error("{}", without_repeated_subject(&self.stored_text()))]
     Limit {
         /// Which limit, and on how many hosts.
         message: String,
     },
-    /// All tries were used up, and too few came back with an answer.
+    /// The replica limit was reached with too few results.
     #[error("no quorum after {replicas} replicas; the last host error: {message}")]
     TooManyTries {
         /// How many replicas were started.
         replicas: u16,
-        /// What the last host that failed said, or that none did.
+        /// The last host error, or `none`.
         message: String,
     },
     /// A predecessor failed, was cancelled, or did not write the output that it reads.
-    #[error("{message}")]
+    #[error("{}", without_repeated_subject(.message))]
     Input {
-        /// Which unit, and what became of it.
+        /// Names the predecessor and its outcome.
         message: String,
     },
-    /// All tries were used up, and the answers differ.
-    #[error("{replicas} replicas gave {answers} different answers and no quorum for any")]
+    /// The replica limit was reached, and the results differ.
+    #[error("no quorum: {replicas} replicas produced {answers} different results")]
     NoAgreement {
         /// How many replicas were started.
         replicas: u16,
-        /// How many different answers there were.
+        /// The number of different results.
         answers: u16,
     },
+}
+
+impl FailReason {
+    /// The text that is stored in dependent units. Unlike `Display`, it must not change.
+    pub(crate) fn stored_text(&self) -> String {
+        match self {
+            Self::App { message } | Self::Limit { message } => {
+                format!("the program failed: {message}")
+            }
+            Self::NoAgreement { replicas, answers } => format!(
+                "{replicas} replicas gave {answers} different answers and no quorum for any"
+            ),
+            Self::Input { message } => message.clone(),
+            Self::TooManyTries { .. } => self.to_string(),
+        }
+    }
+}
+
+/// Drops the prefix "the program failed" if the message itself starts with "the program". Such
+/// messages are hashed into votes, so they cannot be reworded.
+fn without_repeated_subject(text: &str) -> String {
+    text.replacen("the program failed: the program ", "the program ", 1)
 }
 
 impl WorkUnit {
@@ -164,7 +184,8 @@ impl WorkUnit {
     }
 
     /// Whether another replica may be started. The policy limits votes and [failures](Failure)
-    /// separately, anew each time the unit is reopened. With a confidence it limits only failures.
+    /// separately, and each reopening extends both limits. With a confidence it limits only
+    /// failures.
     #[must_use]
     pub fn may_have_more(&self, policy: &Policy) -> bool {
         if self.replicas.len() >= usize::from(QUESTIONS_FROM) {
@@ -173,17 +194,17 @@ impl WorkUnit {
         let times = usize::from(self.reopened) + 1;
         let tries_max = usize::from(policy.replicas_max) * times;
         let votes_max = policy.confidence.map_or(tries_max, |_| usize::from(REPLICAS_MAX) * times);
-        let failures = self.copies().filter(|replica| replica.failure.is_some()).count();
-        failures < tries_max && self.voices().filter(|it| !it.is_lost()).count() < votes_max
+        let failures = self.attempts().filter(|replica| replica.failure.is_some()).count();
+        failures < tries_max && self.voters().filter(|it| !it.is_lost()).count() < votes_max
     }
 
     /// The current replicas that failed in this way.
     pub fn failed_by(&self, failure: Failure) -> impl Iterator<Item = &Replica> {
-        self.copies().filter(move |replica| replica.failure == Some(failure))
+        self.attempts().filter(move |replica| replica.failure == Some(failure))
     }
 
-    /// How many hosts reached a machine-dependent limit. One host may have done so twice, under an
-    /// expired lease and under the next.
+    /// The number of distinct hosts that reached a machine-dependent limit. One host can reach it
+    /// twice: under an expired lease, and under its next lease.
     #[must_use]
     pub fn hosts_over_limit(&self) -> usize {
         self.failed_by(Failure::Limit).map(|it| it.host).collect::<BTreeSet<_>>().len()
@@ -195,38 +216,37 @@ impl WorkUnit {
         self.raised.as_deref().copied().unwrap_or_default()
     }
 
-    /// The replicas since the unit was begun, or begun anew.
+    /// The replicas since the unit's last retry.
     #[must_use]
     pub fn current(&self) -> &[Replica] {
         self.replicas.get(usize::from(self.first)..).unwrap_or_default()
     }
 
-    /// The same, to be changed.
     pub(crate) fn current_mut(&mut self) -> &mut [Replica] {
         self.replicas.get_mut(usize::from(self.first)..).unwrap_or_default()
     }
 
-    /// All current replicas but those that were given back before they were begun.
-    pub fn copies(&self) -> impl Iterator<Item = &Replica> {
+    /// The current replicas, except those that were returned unstarted.
+    pub fn attempts(&self) -> impl Iterator<Item = &Replica> {
         self.current().iter().filter(|replica| !replica.is_free())
     }
 
-    /// The replicas whose answers count, or would.
-    pub fn voices(&self) -> impl Iterator<Item = &Replica> {
-        self.current().iter().filter(|replica| replica.is_voice)
+    /// The current replicas that have a vote, or will have one when they report.
+    pub fn voters(&self) -> impl Iterator<Item = &Replica> {
+        self.current().iter().filter(|replica| replica.is_voice) // `is_voice`: counts as a vote
     }
 
-    /// The host on whose word the answer rests first of all, if there is an answer.
+    /// The host to which the accepted result is attributed: the first valid voter.
     #[must_use]
-    pub fn believed(&self) -> Option<HostId> {
+    pub fn attributed_host(&self) -> Option<HostId> {
         // A reused result was audited as part of its source job.
         self.first_valid().filter(|_| self.reused_from.is_none()).map(|replica| replica.host)
     }
 
-    /// The first voice for the answer that stands, if there is an answer.
+    /// The first replica that voted for the accepted result, if any.
     #[must_use]
     pub fn first_valid(&self) -> Option<&Replica> {
-        self.voices().find(|replica| replica.verdict() == Some(Verdict::Valid))
+        self.voters().find(|replica| replica.verdict() == Some(Verdict::Valid))
     }
 
     /// The id of replica `number`.
@@ -235,33 +255,34 @@ impl WorkUnit {
         self.id.replica(number)
     }
 
-    /// The number that a replica will have that begins anew: one that is free, or else the next one.
+    /// The number for a replica that starts a new chain: a free number, or else the next one.
     #[must_use]
     pub fn free_number(&self) -> u16 {
         let free = self.current().iter().find(|replica| replica.is_free());
         free.map_or_else(|| self.next_number(), |replica| replica.number)
     }
 
-    /// The number for a host's next attempt: a free one, or that of the least useful lost replica
-    /// once there are many.
+    /// The replica number for a host's next attempt. If too many replicas are lost, this reuses the
+    /// number of the least useful one.
     pub(crate) fn number_for(&self, host: HostId) -> u16 {
-        let oldest = |of: &dyn Fn(&Replica) -> bool, kept| {
+        let oldest = |filter: &dyn Fn(&Replica) -> bool, retained| {
             let disposable = || {
-                self.copies().filter(|it| {
+                self.attempts().filter(|it| {
+                    // `sealed` is the commitment hash of a self-assigned replica.
                     let is_plain =
                         it.failure.is_none() && it.sealed.is_none() && it.lineage.is_empty();
-                    of(it) && it.is_lost() && is_plain && self.continuation(it.number).is_none()
+                    filter(it) && it.is_lost() && is_plain && self.continuation(it.number).is_none()
                 })
             };
-            disposable().nth(kept - 1)?;
+            disposable().nth(retained - 1)?;
             disposable().min_by_key(|it| (it.checkpoint.as_ref().map(|at| at.step), it.leased_at))
         };
-        let reused =
-            oldest(&|it| it.host == host, HOST_LOST_KEPT).or_else(|| oldest(&|_| true, LOST_KEPT));
+        let reused = oldest(&|it| it.host == host, LOST_PER_HOST_MAX)
+            .or_else(|| oldest(&|_| true, LOST_MAX));
         reused.map_or_else(|| self.free_number(), |replica| replica.number)
     }
 
-    /// A number above all others, for a replica that goes on from a checkpoint.
+    /// The next unused number, as required for a replica that continues a chain.
     #[must_use]
     pub fn next_number(&self) -> u16 {
         u16::try_from(self.replicas.len()).unwrap_or(u16::MAX)
@@ -283,7 +304,7 @@ impl WorkUnit {
         }
     }
 
-    /// Takes in a new replica.
+    /// Adds a replica, replacing any with the same number.
     pub(crate) fn add(&mut self, replica: Replica) {
         match self.replicas.get_mut(usize::from(replica.number)) {
             Some(free) => *free = replica,
@@ -297,12 +318,11 @@ impl WorkUnit {
         self.replicas.get(usize::from(number))
     }
 
-    /// The replica `number`, to be changed.
     pub(crate) fn replica_mut(&mut self, number: u16) -> Option<&mut Replica> {
         self.replicas.get_mut(usize::from(number))
     }
 
-    /// The replica that stands for the unit, if one does.
+    /// The canonical replica, if any.
     #[must_use]
     pub fn canonical(&self) -> Option<&Replica> {
         match self.state {
@@ -320,12 +340,12 @@ impl WorkUnit {
     /// Whether this party has or had a replica of the unit.
     #[must_use]
     pub fn knows(&self, party: Party) -> bool {
-        self.copies().any(|replica| replica.party().is_one_with(party))
+        self.attempts().any(|replica| replica.party().is_same_party(party))
     }
 
-    /// The voices that hosts are computing now.
+    /// The voting replicas that are currently leased.
     pub fn leased(&self) -> impl Iterator<Item = &Replica> {
-        self.voices().filter(|replica| replica.state == ReplicaState::Leased)
+        self.voters().filter(|replica| replica.state == ReplicaState::Leased)
     }
 
     /// The replica that continued the work of `number`, if one did.
@@ -337,7 +357,7 @@ impl WorkUnit {
 
     /// The lost replicas that left a checkpoint.
     pub fn checkpointed(&self) -> impl Iterator<Item = &Replica> {
-        self.copies().filter(|replica| replica.is_lost() && replica.checkpoint.is_some())
+        self.attempts().filter(|replica| replica.is_lost() && replica.checkpoint.is_some())
     }
 
     /// The hosts of all replicas, in the order of leasing.
@@ -345,8 +365,8 @@ impl WorkUnit {
         self.replicas.iter().map(|replica| replica.host)
     }
 
-    /// Gives the canonical replica the bytes of small outputs back that were forgotten when another
-    /// one that said the same was canonical.
+    /// Restores the canonical replica's inline outputs from an equal replica that was canonical
+    /// earlier.
     pub(crate) fn keep_inline_outputs(&mut self, canonical: u16) {
         let Some(replica) = self.replica(canonical) else { return };
         let Some(class) = replica.class() else { return };
@@ -357,16 +377,16 @@ impl WorkUnit {
         let inline = |replica: &&Replica| {
             replica.outputs().iter().filter(|output| output.inline.is_some()).count()
         };
-        let kept = equal.max_by_key(inline).map(|replica| replica.outputs().to_vec());
-        if let Some(kept) = kept
+        let retained = equal.max_by_key(inline).map(|replica| replica.outputs().to_vec());
+        if let Some(retained) = retained
             && let Some(replica) = self.replica_mut(canonical)
             && let ReplicaState::Success { outputs, .. } = &mut replica.state
         {
-            *outputs = kept;
+            *outputs = retained;
         }
     }
 
-    /// Replaces damaged canonical outputs by those of a replica with the same answer.
+    /// Replaces damaged canonical outputs by those of a replica with the same result.
     pub(crate) fn restore_outputs(&mut self, from: &Replica) {
         // A small output may be a blob in one replica and inline in the other.
         let inline = |it: &Replica| it.outputs().iter().filter(|it| it.inline.is_some()).count();
@@ -381,18 +401,18 @@ impl WorkUnit {
         }
     }
 
-    /// Whether it has the bytes of any output.
+    /// Whether any replica stores an output inline.
     pub(crate) fn has_inline_outputs(&self) -> bool {
         let mut outputs = self.replicas.iter().flat_map(Replica::outputs);
         outputs.any(|output| output.inline.is_some())
     }
 
-    /// Forgets the bytes of all outputs. Their digests stay.
+    /// Drops all inline outputs, keeping their digests.
     pub(crate) fn forget_inline_outputs(&mut self) {
         self.drop_inline(None);
     }
 
-    /// Forgets the bytes of small outputs, except the canonical ones. Their digests stay.
+    /// Drops the inline outputs of all but the canonical replica, keeping their digests.
     pub(crate) fn drop_inline_outputs(&mut self) {
         self.drop_inline(self.canonical().map(|replica| replica.number));
     }

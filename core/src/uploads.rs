@@ -1,9 +1,8 @@
-//! Bounds what strangers upload: tabs, and the workers of a grid that anybody may join.
+//! Limits uploads from untrusted hosts: browser tabs, and the workers of an open grid.
 //!
-//! An upload must fit three budgets. That of the host's leases has what their jobs allow a replica
-//! to produce. Those of its address block and of all strangers are daily, and refill continuously.
-//! A daily budget admits any upload while it is not used up, so a large result waits but never
-//! starves.
+//! An upload must fit three budgets. The lease budget covers what the host's replicas may produce.
+//! The budgets per address block and for all untrusted hosts are daily, and refill continuously. A
+//! daily budget admits any upload until it is exhausted, so a large result waits but never starves.
 
 use std::collections::BTreeMap;
 
@@ -14,53 +13,53 @@ use crate::base::time::{Span, Timestamp};
 use crate::job::Job;
 use crate::job::requirement::Kind;
 use crate::unit::WorkUnit;
-use crate::unit::dispute::is_question;
+use crate::unit::dispute::is_question as is_dispute_question;
 use crate::worker::checkpoint::BYTES_PER_MS;
 
 const DAY: Span = Span::hours(24);
 
-/// What the smallest blob costs on a disk.
+/// The minimum charge for a blob, which is its cost on disk.
 const BLOB_BYTES_MIN: u64 = 4 << 10;
 
-/// A worker's daily budget beside its leases, for late results and for blobs that were lost.
+/// A worker's daily budget in addition to its leases, for late results and lost blobs.
 const SPARE_BYTES: u64 = 1 << 30;
 
 /// Daily budgets, in bytes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct DailyBytes {
-    /// Of one address block.
+    /// The budget of one address block.
     pub per_address: u64,
-    /// Of all strangers.
+    /// The budget of all untrusted hosts together.
     pub total: u64,
 }
 
-/// Who uploads.
+/// An untrusted host that uploads a blob.
 #[derive(Clone, Copy, Debug)]
-pub struct Stranger {
-    /// Its host.
+pub struct UntrustedHost {
+    /// The host's id.
     pub host: HostId,
-    /// The block of its address; none on a private network.
+    /// The host's address block; `None` on a private network.
     pub block: Option<AddressBlock>,
     /// Whether it is a browser tab.
     pub is_tab: bool,
 }
 
-/// What one lease may upload.
+/// The number of bytes that one lease may upload.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Allowance {
     bytes: u64,
-    /// Whether it refills, at the highest rate at which a worker uploads checkpoints.
+    /// Whether the allowance refills, at the highest rate at which a worker uploads checkpoints.
     has_checkpoints: bool,
 }
 
 impl Allowance {
-    /// Its outputs, and for a worker one saved state of a resumable program.
+    /// The allowance for a replica's outputs and, unless the host is a tab, one checkpoint.
     #[must_use]
     pub fn of(replica: ReplicaId, job: &Job, unit: Option<&WorkUnit>, is_tab: bool) -> Self {
         let has_checkpoints = job.requirement.kind == Kind::Step && !is_tab;
         let raised = unit.and_then(|unit| unit.raised_limits().memory_bytes);
         let memory = raised.unwrap_or(job.requirement.memory_bytes_max);
-        let state = match (is_question(replica), has_checkpoints) {
+        let state = match (is_dispute_question(replica), has_checkpoints) {
             // A host that cannot upload the state of a replay loses the dispute.
             (true, _) => CHECKPOINT_BYTES_MAX,
             (false, true) => memory + (CHECKPOINT_BYTES_MAX - MEMORY_BYTES_MAX),
@@ -71,43 +70,43 @@ impl Allowance {
     }
 }
 
-/// A host's leases.
+/// The allowance of each of a host's leases.
 pub type Allowances = BTreeMap<ReplicaId, Allowance>;
 
 /// Why an upload is refused.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum OverBudget {
-    /// The host has uploaded what its leases allow.
-    #[error("this host's leases do not allow an upload of this size")]
+    /// The allowance of the host's leases is exhausted.
+    #[error("the upload exceeds the size allowed for this host's assigned units")]
     Leases {
-        /// Whether they will allow more later.
+        /// Whether the allowance will refill.
         will_refill: bool,
     },
     /// Its address block has used its daily budget.
-    #[error("this network has used its daily upload budget (`uploads.per_address`); results wait")]
+    #[error("this network has used its daily upload budget (`uploads.per_address`); try later")]
     Address,
-    /// All strangers together have.
-    #[error("the public has used its daily upload budget (`uploads.total`); results wait")]
+    /// The total daily budget is exhausted.
+    #[error("the grid has used its daily upload budget (`uploads.total`); try later")]
     Total,
 }
 
-/// What an upload was charged.
+/// The charge for one upload, which can be refunded.
 #[derive(Clone, Copy, Debug)]
 pub struct Charge {
-    by: Stranger,
+    sender: UntrustedHost,
     bytes: u64,
     is_spare: bool,
 }
 
 impl Charge {
-    /// Whether the daily budgets apply. A worker on a private network is probably the operator's
-    /// own, so they do not hold back what its leases allow.
+    /// Whether the daily budgets apply. A worker on a private network probably belongs to the
+    /// operator, so uploads within its leases are exempt.
     fn is_daily(self) -> bool {
-        self.by.is_tab || self.by.block.is_some() || self.is_spare
+        self.sender.is_tab || self.sender.block.is_some() || self.is_spare
     }
 }
 
-/// Bytes that were uploaded lately. They drain at a daily budget's rate.
+/// A leaky bucket of recently uploaded bytes, which drains at a daily budget's rate.
 #[derive(Clone, Copy, Debug)]
 struct Meter {
     used: u64,
@@ -125,7 +124,7 @@ impl Meter {
         }
     }
 
-    fn has_room(&mut self, daily: u64, now: Timestamp) -> bool {
+    fn has_capacity(&mut self, daily: u64, now: Timestamp) -> bool {
         *self = self.drained(daily, now);
         self.used < daily
     }
@@ -134,7 +133,7 @@ impl Meter {
 #[derive(Debug)]
 struct Account {
     leases: Allowances,
-    /// What those may still upload.
+    /// The bytes that these leases may still upload.
     left: u64,
     at: Timestamp,
     spare: Meter,
@@ -144,20 +143,19 @@ impl Account {
     const NEW: Self =
         Self { leases: BTreeMap::new(), left: 0, at: Timestamp(0), spare: Meter::EMPTY };
 
-    /// Adds the allowance of new leases, and drops what ended leases have not used.
+    /// Adds the allowance of new leases, and drops the unused allowance of ended leases.
     fn update(&mut self, leases: Allowances, now: Timestamp) {
-        let (mut sum, mut gained) = (0, 0_u64);
+        let (mut sum, mut added) = (0, 0_u64);
         let refill = now.since(self.at).0.saturating_mul(BYTES_PER_MS);
         for (replica, lease) in &leases {
             sum += lease.bytes;
-            gained = gained.saturating_add(match self.leases.contains_key(replica) {
+            added = added.saturating_add(match self.leases.contains_key(replica) {
                 false => lease.bytes,
                 true if lease.has_checkpoints => refill,
                 true => 0,
             });
         }
-        (self.left, self.leases, self.at) =
-            (self.left.saturating_add(gained).min(sum), leases, now);
+        (self.left, self.leases, self.at) = (self.left.saturating_add(added).min(sum), leases, now);
     }
 }
 
@@ -172,7 +170,7 @@ pub struct Budgets {
 }
 
 impl Budgets {
-    /// Full budgets.
+    /// Creates unused budgets.
     #[must_use]
     pub fn new(daily: DailyBytes) -> Self {
         let (accounts, addresses) = Default::default();
@@ -185,38 +183,38 @@ impl Budgets {
         self.accounts.get(&host).map(|account| account.leases.clone()).unwrap_or_default()
     }
 
-    /// Whether all strangers together have used their budget.
+    /// Whether the total daily budget is exhausted.
     pub fn is_used_up(&mut self, now: Timestamp) -> bool {
-        !self.total.has_room(self.daily.total, now)
+        !self.total.has_capacity(self.daily.total, now)
     }
 
     /// Charges an upload of `bytes` by a host that now holds `leases`.
     ///
     /// # Errors
-    /// The first budget that has no room. Nothing is charged then.
+    /// A budget is exhausted. Nothing is charged.
     pub fn charge(
         &mut self,
-        by: Stranger,
+        sender: UntrustedHost,
         leases: Allowances,
         bytes: u64,
         now: Timestamp,
     ) -> Result<Charge, OverBudget> {
         self.prune(now);
         let bytes = bytes.max(BLOB_BYTES_MIN);
-        let account = self.accounts.entry(by.host).or_insert(Account::NEW);
+        let account = self.accounts.entry(sender.host).or_insert(Account::NEW);
         account.update(leases, now);
         let is_spare = bytes > account.left;
-        if is_spare && (by.is_tab || !account.spare.has_room(SPARE_BYTES, now)) {
+        if is_spare && (sender.is_tab || !account.spare.has_capacity(SPARE_BYTES, now)) {
             let will_refill = account.leases.values().any(|lease| lease.has_checkpoints);
             return Err(OverBudget::Leases { will_refill });
         }
-        let charge = Charge { by, bytes, is_spare };
+        let charge = Charge { sender, bytes, is_spare };
         if charge.is_daily() {
-            let address = self.addresses.entry(by.block).or_insert(Meter::EMPTY);
-            if !address.has_room(self.daily.per_address, now) {
+            let address = self.addresses.entry(sender.block).or_insert(Meter::EMPTY);
+            if !address.has_capacity(self.daily.per_address, now) {
                 return Err(OverBudget::Address);
             }
-            if !self.total.has_room(self.daily.total, now) {
+            if !self.total.has_capacity(self.daily.total, now) {
                 return Err(OverBudget::Total);
             }
             address.used += bytes;
@@ -229,17 +227,18 @@ impl Budgets {
         Ok(charge)
     }
 
-    /// Takes back the charge of an upload that stored nothing.
+    /// Refunds an upload that stored nothing.
     pub fn refund(&mut self, charge: Charge) {
-        let Charge { by, bytes, is_spare } = charge;
-        let lower = |meter: &mut Meter| meter.used = meter.used.saturating_sub(bytes);
-        match self.accounts.get_mut(&by.host) {
-            Some(account) if is_spare => lower(&mut account.spare),
+        let Charge { sender, bytes, is_spare } = charge;
+        let debit = |meter: &mut Meter| meter.used = meter.used.saturating_sub(bytes);
+        match self.accounts.get_mut(&sender.host) {
+            Some(account) if is_spare => debit(&mut account.spare),
             Some(account) => account.left += bytes,
             None => {}
         }
         if charge.is_daily() {
-            self.addresses.get_mut(&by.block).into_iter().chain([&mut self.total]).for_each(lower);
+            let address = self.addresses.get_mut(&sender.block);
+            address.into_iter().chain([&mut self.total]).for_each(debit);
         }
     }
 
@@ -265,9 +264,9 @@ mod tests {
         Budgets::new(DailyBytes { per_address, total })
     }
 
-    fn tab(host: u8) -> Stranger {
+    fn tab(host: u8) -> UntrustedHost {
         let block = Some(AddressBlock::V6([host; 6]));
-        Stranger { host: HostId(host.into()), block, is_tab: true }
+        UntrustedHost { host: HostId(host.into()), block, is_tab: true }
     }
 
     /// Leases of 10 MB each.
@@ -279,46 +278,49 @@ mod tests {
     #[test]
     fn each_lease_adds_its_allowance_once() {
         let mut budgets = budgets(u64::MAX, u64::MAX);
-        let mut put = |units: &[u32], mb| {
+        let mut send = |units: &[u32], mb| {
             budgets.charge(tab(1), leases(units, false), mb * MB, START).map(drop)
         };
         let refused = Err(OverBudget::Leases { will_refill: false });
-        assert_eq!([put(&[], 1), put(&[0], 11), put(&[0], 9)], [refused, refused, Ok(())]);
-        assert_eq!([put(&[0], 2), put(&[0, 1], 11), put(&[0, 1], 1)], [refused, Ok(()), refused]);
-        assert_eq!([put(&[2, 3], 1), put(&[4], 11)], [Ok(()), refused], "nothing is saved up");
+        assert_eq!([send(&[], 1), send(&[0], 11), send(&[0], 9)], [refused, refused, Ok(())]);
+        assert_eq!(
+            [send(&[0], 2), send(&[0, 1], 11), send(&[0, 1], 1)],
+            [refused, Ok(()), refused]
+        );
+        assert_eq!([send(&[2, 3], 1), send(&[4], 11)], [Ok(()), refused], "no carry-over");
     }
 
     #[test]
     fn empty_blobs_are_not_free() {
         let mut budgets = budgets(u64::MAX, u64::MAX);
-        let put = |_: &u64| budgets.charge(tab(1), leases(&[0], false), 0, START).is_ok();
-        assert_eq!((0..10_000).take_while(put).count() as u64, 10 * MB / BLOB_BYTES_MIN);
+        let send = |_: &u64| budgets.charge(tab(1), leases(&[0], false), 0, START).is_ok();
+        assert_eq!((0..10_000).take_while(send).count() as u64, 10 * MB / BLOB_BYTES_MIN);
     }
 
     #[test]
     fn worker_has_a_spare_budget_and_refills_for_checkpoints() {
         let (mut budgets, worker) =
-            (budgets(1, 1), Stranger { block: None, is_tab: false, ..tab(1) });
-        let mut put = |units: &[u32], bytes, seconds| {
+            (budgets(1, 1), UntrustedHost { block: None, is_tab: false, ..tab(1) });
+        let mut send = |units: &[u32], bytes, seconds| {
             let now = START.plus(Span::seconds(seconds));
             budgets.charge(worker, leases(units, true), bytes, now).map(drop)
         };
-        assert_eq!([put(&[], 2 * SPARE_BYTES, 0), put(&[0], 10 * MB, 0)], [Ok(()); 2]);
-        assert_eq!(put(&[0], 5 * MB, 4), Err(OverBudget::Leases { will_refill: true }));
-        assert_eq!(put(&[0], 5 * MB, 5), Ok(()));
+        assert_eq!([send(&[], 2 * SPARE_BYTES, 0), send(&[0], 10 * MB, 0)], [Ok(()); 2]);
+        assert_eq!(send(&[0], 5 * MB, 4), Err(OverBudget::Leases { will_refill: true }));
+        assert_eq!(send(&[0], 5 * MB, 5), Ok(()));
     }
 
     #[test]
-    fn daily_budgets_bound_addresses_and_everybody_and_refill() {
+    fn daily_budgets_limit_address_and_total_and_refill() {
         let (mut budgets, mut unit) = (budgets(5 * MB, 20 * MB), 0);
-        let mut put = |host, hours| {
+        let mut send = |host, hours| {
             unit += 1;
             let now = START.plus(Span::hours(hours));
             budgets.charge(tab(host), leases(&[unit], false), 10 * MB, now).map(drop)
         };
-        assert_eq!([put(1, 0), put(1, 0)], [Ok(()), Err(OverBudget::Address)]);
-        assert_eq!([put(2, 0), put(3, 0), put(3, 1)], [Ok(()), Err(OverBudget::Total), Ok(())]);
-        assert_eq!([put(1, 23), put(1, 25)], [Err(OverBudget::Address), Ok(())]);
+        assert_eq!([send(1, 0), send(1, 0)], [Ok(()), Err(OverBudget::Address)]);
+        assert_eq!([send(2, 0), send(3, 0), send(3, 1)], [Ok(()), Err(OverBudget::Total), Ok(())]);
+        assert_eq!([send(1, 23), send(1, 25)], [Err(OverBudget::Address), Ok(())]);
     }
 
     #[test]

@@ -1,17 +1,21 @@
-//! The pure half of a worker: when to compute, for whom, how much work to fetch, when to try again, when to
-//! save.
+//! A worker's decision logic: when to compute, how much work to fetch, when to retry and when to
+//! checkpoint.
 //!
-//! Like the engine it has no clock and no chance of its own; the worker's shell brings both.
+//! This module does no I/O. The driver supplies the time and the random generator.
 
 pub mod availability;
 pub mod checkpoint;
+mod compat;
 pub mod energy;
 pub mod fetch;
 pub mod governor;
-pub mod looking;
 pub mod pilot;
 pub mod protocol;
 pub mod retained;
 pub mod retry;
-pub mod selfchosen;
+pub mod search_schedule;
+pub mod self_assign;
 pub mod sessions;
+
+#[doc(hidden)]
+pub use self::compat::*;

@@ -1,11 +1,12 @@
-//! The house rules, as far as a machine can read them, for the whole repository.
-#![expect(clippy::unwrap_used, reason = "in a test, what is not there is a failure")]
+//! Checks the whole repository against the mechanical conventions of CONTRIBUTING.md.
+#![expect(clippy::unwrap_used, reason = "a panic fails the test")]
 #![expect(
     clippy::disallowed_methods,
     reason = "the core does no I/O, but this test reads the repository"
 )]
 
 use std::collections::BTreeSet;
+use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::{env, fs};
@@ -15,14 +16,14 @@ use self::uses::Modules;
 #[path = "tidy/uses.rs"]
 mod uses;
 
-/// Longest source file, in lines.
 const LINES_MAX: usize = 500;
+const COLUMNS_MAX: usize = 100;
+const TOP_LEVEL_FOLDERS_MAX: usize = 15;
 
-/// Words that say nothing about a file's duty.
-const EMPTY_NAMES: &[&str] =
+const VAGUE_NAMES: &[&str] =
     &["util", "utils", "common", "helper", "helpers", "misc", "manager", "imp"];
 
-/// All that the core may be built from: what it asks for, and what that pulls in.
+/// The allowed dependencies of the core, direct and transitive.
 const CORE_DEPENDENCIES: &[&str] = &[
     "arrayref",
     "arrayvec",
@@ -55,31 +56,31 @@ struct Source {
 }
 
 #[test]
-fn rust_files_are_short_and_say_their_duty() {
+fn rust_files_are_short_and_documented() {
     check(&sources(&["rs"]), |source| {
         let lines = source.text.lines().count();
         if lines > LINES_MAX {
-            return Some(format!("{lines} lines; the most is {LINES_MAX}"));
+            return Some(format!("{lines} lines; the limit is {LINES_MAX}"));
         }
         (!source.text.starts_with("//!"))
-            .then(|| "the first line must say its duty, after `//!`".to_owned())
+            .then(|| "the file must start with a `//!` comment".to_owned())
     });
 }
 
 #[test]
-fn file_names_say_something() {
+fn file_names_are_specific() {
     check(&sources(&["rs"]), |source| {
         let stem = source.path.file_stem()?.to_str()?;
         if stem == "mod" {
             return Some("write `name.rs` beside `name/`".to_owned());
         }
-        EMPTY_NAMES.contains(&stem).then(|| format!("`{stem}` says nothing about its duty"))
+        VAGUE_NAMES.contains(&stem).then(|| format!("`{stem}` is too vague"))
     });
 }
 
 #[test]
-fn nothing_is_left_for_later() {
-    // Put together here, so that this file does not find itself.
+fn there_are_no_unfinished_markers() {
+    // Concatenated, so that this file does not match.
     let marks = [concat!("TO", "DO"), concat!("FIX", "ME"), concat!("XX", "X")];
     check(&sources(&["rs", "proto", "toml", "py", "c", "h"]), |source| {
         let found = marks.iter().find(|mark| source.text.contains(**mark))?;
@@ -88,9 +89,9 @@ fn nothing_is_left_for_later() {
 }
 
 #[test]
-fn exceptions_to_lints_are_expected_with_a_reason() {
+fn lints_are_silenced_only_with_expect() {
     check(&sources(&["rs"]), |source| {
-        // Generated code brings lints that only some of it breaks.
+        // `expect` would fail for generated code that does not trigger the lint.
         let is_generated = source.path.ends_with("proto/src/lib.rs");
         let has_allow = source.text.lines().any(|line| {
             let line = line.trim_start();
@@ -102,15 +103,23 @@ fn exceptions_to_lints_are_expected_with_a_reason() {
 }
 
 #[test]
-fn lines_end_where_their_text_ends() {
+fn lines_have_no_trailing_whitespace() {
     check(&sources(&["rs", "proto", "toml"]), |source| {
         let at = source.text.lines().position(|line| line.ends_with([' ', '\t']))?;
-        Some(format!("line {} ends with a blank", at + 1))
+        Some(format!("line {} ends with whitespace", at + 1))
     });
 }
 
 #[test]
-fn the_core_is_built_from_little() {
+fn lines_fit_in_100_columns() {
+    check(&sources(&["rs", "proto", "py", "c", "h", "js"]), |source| {
+        let at = source.text.lines().position(|line| line.chars().count() > COLUMNS_MAX)?;
+        Some(format!("line {} has more than {COLUMNS_MAX} columns", at + 1))
+    });
+}
+
+#[test]
+fn core_has_only_allowed_dependencies() {
     let found = dependencies("manyhands-core");
     let is_foreign = |name: &&String| !CORE_DEPENDENCIES.contains(&name.as_str());
     let foreign: Vec<&String> = found.iter().filter(is_foreign).collect();
@@ -118,7 +127,7 @@ fn the_core_is_built_from_little() {
 }
 
 #[test]
-fn coordinator_and_worker_meet_only_in_the_core_and_on_the_wire() {
+fn coordinator_and_worker_do_not_depend_on_each_other() {
     for (one, other) in [("coordinator", "worker"), ("worker", "coordinator")] {
         let found = dependencies(&format!("manyhands-{one}"));
         let foreign = found.iter().find(|name| name.starts_with(&format!("manyhands-{other}")));
@@ -126,54 +135,56 @@ fn coordinator_and_worker_meet_only_in_the_core_and_on_the_wire() {
     }
 }
 
-/// The floors of the engine, from the top.
-const FLOORS: [&str; 6] = ["commands", "workflow", "trust", "work", "unit", "ground"];
+/// The layers of the engine, from the top.
+const LAYERS: [&str; 6] = ["commands", "workflow", "trust", "work", "unit", "state"];
 
 #[test]
-fn the_engine_uses_what_is_on_the_same_floor_or_below() {
-    let floor = |name: &str| FLOORS.iter().position(|floor| *floor == name);
-    let of_engine = |source: &Source| source.path.starts_with("core/src/engine");
-    let files: Vec<Source> = sources(&["rs"]).into_iter().filter(of_engine).collect();
+fn engine_layers_use_only_lower_layers() {
+    let layer = |name: &str| LAYERS.iter().position(|layer| *layer == name);
+    let is_in_engine = |source: &Source| source.path.starts_with("core/src/engine");
+    let files: Vec<Source> = sources(&["rs"]).into_iter().filter(is_in_engine).collect();
     check(&files, |source| {
         let inside = source.path.strip_prefix("core/src/engine").ok()?;
-        let own = floor(inside.iter().next()?.to_str()?)?;
+        let own = layer(inside.iter().next()?.to_str()?)?;
         let mut used = source.text.split("crate::engine::").skip(1);
-        used.find_map(|rest| floor(rest.split("::").next()?).filter(|used| *used < own))
-            .map(|above| format!("uses `{}`, which is above it", FLOORS[above]))
+        used.find_map(|rest| layer(rest.split("::").next()?).filter(|used| *used < own))
+            .map(|above| format!("uses `{}`, which is above it", LAYERS[above]))
     });
 }
 
-/// Nobody understands one of a circle of files without all others. So modules beside each other, each with all that is
-/// below it, use each other in no circle, and a file and its children neither.
-///
-/// That a file declares its children and hands on what they define is no use of them. That its own code names such a thing
-/// is one, and so is a call of a method that a child adds to its type: then the child must do without the file. Tests may use
-/// all.
+/// Sibling modules, each with its descendants, must not form a cycle; nor must a module and its
+/// children. Declaring or re-exporting a child is not a use of it, but naming its items or calling
+/// its methods is. Tests are exempt.
 #[test]
-fn no_files_of_the_core_use_each_other_in_a_circle() {
-    assert_no_import_cycles("core/src");
+fn no_crate_has_import_cycles() {
+    let files = sources(&["rs"]);
+    let is_root = |path: &&PathBuf| path.ends_with("lib.rs") || path.ends_with("main.rs");
+    let roots = files.iter().map(|source| &source.path).filter(is_root);
+    let mut cycles = Vec::new();
+    for folder in roots.filter_map(|root| root.parent()) {
+        let found = modules(&files, folder).cycles().into_iter();
+        cycles.extend(found.map(|(at, uses)| format!("{} [{at}] {uses:?}", folder.display())));
+    }
+    // Its two submodules use its error type. Moving that would change the released guest's digest.
+    cycles.retain(|cycle| !cycle.starts_with("tasks/dedoppler/src [filterbank]"));
+    assert!(cycles.is_empty(), "\n{}", cycles.join("\n").replace('"', ""));
 }
 
-#[test]
-fn the_client_has_no_import_cycles() {
-    assert_no_import_cycles("client/src");
-}
-
-fn assert_no_import_cycles(folder: &str) {
+/// The modules of the crate whose root is in `folder`, without its tests.
+fn modules(files: &[Source], folder: &Path) -> Modules {
     let mut modules = Modules::default();
-    for source in sources(&["rs"]) {
-        let Ok(inside) = source.path.strip_prefix(folder) else { continue };
-        let names = inside.with_extension("");
-        let names: Vec<&str> = names.iter().map(|name| name.to_str().unwrap()).collect();
-        let is_test = names.iter().any(|name| ["tests", "conformance"].contains(name));
-        if !is_test {
-            let is_root = names == ["lib"];
-            let module = if is_root { &[][..] } else { &names[..] };
-            modules.add(module.iter().map(|name| (*name).to_owned()).collect(), &source.text);
+    let is_test = |name: &OsStr| name == "tests" || name == "conformance";
+    for source in files {
+        let Ok(inside) = source.path.with_extension("").strip_prefix(folder).map(Path::to_owned)
+        else {
+            continue;
+        };
+        if !source.path.with_extension("").iter().any(is_test) {
+            let names = inside.iter().map(|name| name.to_str().unwrap().to_owned());
+            modules.add(names.filter(|name| name != "lib").collect(), &source.text);
         }
     }
-    let circles = modules.circles();
-    assert!(circles.is_empty(), "{circles:#?}");
+    modules
 }
 
 /// The paths in `compat.rs` are for other people's code. Inside the core they would also hide an
@@ -198,20 +209,22 @@ fn the_core_is_imported_by_its_current_paths() {
 }
 
 #[test]
-fn every_folder_is_on_the_map() {
-    let map = fs::read_to_string(root().join("ARCHITECTURE.md")).unwrap();
-    let folders = fs::read_dir(root()).unwrap().map(|entry| entry.unwrap());
-    for folder in folders.filter(|entry| entry.file_type().unwrap().is_dir()) {
-        let name = folder.file_name().into_string().unwrap();
-        let is_ours = !name.starts_with('.') && name != "target";
-        assert!(
-            !is_ours || map.contains(&format!("{name}/")),
-            "ARCHITECTURE.md does not name {name}/"
-        );
-    }
+fn architecture_table_lists_the_top_level_folders_and_crates() {
+    let page = fs::read_to_string(root().join("ARCHITECTURE.md")).unwrap();
+    let cells = page.lines().filter_map(|row| row.strip_prefix("| `")?.split_once("/` |"));
+    let listed: BTreeSet<&Path> = cells.map(|(folder, _)| Path::new(folder)).collect();
+    let files = sources(&["rs", "toml", "md"]);
+    let top_level = files.iter().filter_map(|it| it.path.parent()?.iter().next().map(Path::new));
+    assert!(top_level.clone().collect::<BTreeSet<_>>().len() <= TOP_LEVEL_FOLDERS_MAX);
+    let manifests = files.iter().filter(|it| it.path.ends_with("Cargo.toml"));
+    let crates = manifests.filter_map(|it| it.path.parent());
+    let crates = crates.filter(|it| *it != Path::new("") && !it.starts_with("tasks"));
+    let missing: BTreeSet<_> = top_level.chain(crates).filter(|it| !listed.contains(it)).collect();
+    let stale: Vec<_> = listed.iter().filter(|folder| !root().join(folder).is_dir()).collect();
+    assert!(missing.is_empty() && stale.is_empty(), "missing: {missing:?}, stale: {stale:?}");
 }
 
-/// Fails with every complaint that `complain` has.
+/// Fails with the problem that `complain` finds in each file, if any.
 fn check(sources: &[Source], complain: impl Fn(&Source) -> Option<String>) {
     assert!(!sources.is_empty(), "no sources were found");
     let complaint =
@@ -224,27 +237,28 @@ fn root() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap().to_path_buf()
 }
 
-/// Every file with one of these endings that belongs to the repository.
-fn sources(endings: &[&str]) -> Vec<Source> {
+/// Every file with one of these extensions that belongs to the repository.
+fn sources(extensions: &[&str]) -> Vec<Source> {
     let mut found = Vec::new();
-    collect(&root(), endings, &mut found);
+    collect(&root(), extensions, &mut found);
     found.sort_by(|a, b| a.path.cmp(&b.path));
     found
 }
 
-fn collect(folder: &Path, endings: &[&str], found: &mut Vec<Source>) {
+fn collect(folder: &Path, extensions: &[&str], found: &mut Vec<Source>) {
     for entry in fs::read_dir(folder).unwrap() {
         let path = entry.unwrap().path();
         let name = path.file_name().and_then(|name| name.to_str()).unwrap_or_default();
         if path.is_dir() {
             let is_foreign = name.starts_with('.') || name == "target";
             if !is_foreign {
-                collect(&path, endings, found);
+                collect(&path, extensions, found);
             }
             continue;
         }
-        let ending = path.extension().and_then(|ending| ending.to_str()).unwrap_or_default();
-        if endings.contains(&ending) {
+        let extension =
+            path.extension().and_then(|extension| extension.to_str()).unwrap_or_default();
+        if extensions.contains(&extension) {
             let text = fs::read_to_string(&path).unwrap();
             let path = path.strip_prefix(root()).unwrap().to_path_buf();
             found.push(Source { path, text });
@@ -252,7 +266,7 @@ fn collect(folder: &Path, endings: &[&str], found: &mut Vec<Source>) {
     }
 }
 
-/// The names of everything that a package is built from.
+/// The names of a package's transitive dependencies.
 fn dependencies(package: &str) -> BTreeSet<String> {
     let cargo = env::var("CARGO").unwrap_or_else(|_| "cargo".to_owned());
     let output = Command::new(cargo)

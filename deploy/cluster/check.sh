@@ -63,7 +63,7 @@ cd / && exec ${as_owner[*]} "$bin/pg_ctl" -D "$work/pg/data" -l "$work/pg/log" -
 SH
 chmod 755 "$work/pg_ctl"
 "$work/pg_ctl" start >/dev/null
-# The grid's own role is no superuser.
+# The grid's database role is not a superuser.
 PGPASSWORD=$password "$bin/psql" -q -h 127.0.0.1 -p "${ports[0]}" -U admin postgres \
     -c "create role grid login createdb password '$password'"
 export MANYHANDS_TEST_PG_BIN=$bin
@@ -112,7 +112,7 @@ elif (($# > 0)); then
     "$@"
     exit
 fi
-# One at a time: one of them restarts the database.
+# Run the tests serially, because one of them restarts the database.
 cargo test --workspace --test e2e -- --ignored --test-threads 1 --nocapture "${tests[@]}"
 # Last, because recovery after a crash takes time for each of its hundred databases.
 cargo test --workspace --test postgres

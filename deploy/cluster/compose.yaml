@@ -6,8 +6,8 @@
 #   docker compose up -d
 #   docker compose exec first manyhands invite --data /data --role scientist
 #
-# The key is the servers' own: do not use it as the project key. Commands with --data connect to
-# PUBLIC_HOST, so the containers must reach it.
+# This key is for the servers only: do not use it as the project key. Commands with --data
+# connect to PUBLIC_HOST, so the containers must reach it.
 name: manyhands
 
 x-coordinator: &coordinator

@@ -7,8 +7,8 @@
 #   kubectl exec deploy/manyhands -- manyhands invite --data /data/grid --role scientist
 #
 # storage.env has MANYHANDS_DATABASE, AWS_ENDPOINT_URL, AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.
-# The key is the servers' own: do not use it as the project key. Commands with --data connect to
-# `public`, so the pods must reach it.
+# This key is for the servers only: do not use it as the project key. Commands with --data
+# connect to `public`, so the pods must reach it.
 apiVersion: v1
 kind: ConfigMap
 metadata:

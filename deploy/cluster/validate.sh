@@ -24,9 +24,9 @@ compose = yaml.safe_load((work / "compose.yaml").read_text())
 config_map = next(yaml.safe_load_all(open("kubernetes.yaml")))
 (work / "kubernetes.toml").write_text(config_map["data"]["coordinator.toml"])
 PY
-# A migration reads the settings, and then finds no grid.
+# `migrate` parses the settings, and then fails because the data folder is missing.
 for settings in "$work"/*.toml; do
-    said=$("$manyhands" coordinator migrate --config "$settings" --data "$work/none" 2>&1 || true)
-    [[ $said == *"is not the data folder"* ]] || { echo "$said" >&2; exit 1; }
+    output=$("$manyhands" coordinator migrate --config "$settings" --data "$work/none" 2>&1 || true)
+    [[ $output == *"is not the data folder"* ]] || { echo "$output" >&2; exit 1; }
 done
 echo "haproxy.cfg, compose.yaml and kubernetes.yaml: ok"

@@ -1,4 +1,4 @@
-# For Prometheus: reads a coordinator with `monitor = "127.0.0.1:7656"` in its settings.
+# Scrapes a coordinator that has `monitor = "127.0.0.1:7656"` in its settings.
 rule_files: [alerts.yml]
 scrape_configs:
   - job_name: manyhands

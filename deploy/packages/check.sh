@@ -1,10 +1,10 @@
 #!/usr/bin/env bash
-# Packs a stand-in that passes on to PROGRAM what it is asked, and looks at what comes out.
+# Packages a small wrapper that executes PROGRAM, and checks the resulting release files.
 #
 #   deploy/packages/check.sh PROGRAM
 set -euo pipefail
-export MANYHANDS_STANDS_FOR
-MANYHANDS_STANDS_FOR=$(realpath -e -- "$1")
+export MANYHANDS_WRAPPED
+MANYHANDS_WRAPPED=$(realpath -e -- "$1")
 cd "$(dirname "$0")/../.."
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
@@ -12,19 +12,19 @@ trap 'rm -rf "$work"' EXIT
 cc -x c -o "$work/manyhands" - <<'C'
 #include <stdlib.h>
 #include <unistd.h>
-int main(int count, char **words) { (void)count; return execv(getenv("MANYHANDS_STANDS_FOR"), words); }
+int main(int argc, char **argv) { (void)argc; return execv(getenv("MANYHANDS_WRAPPED"), argv); }
 C
 minisign -GW -p "$work/public" -s "$work/secret" >/dev/null
 mkdir "$work/runtimes"
 touch "$work"/runtimes/manyhands_runtime{,_numpy}-0-py3-none-any.whl
 LEVEL=0 PACKING=1 deploy/release.sh --binary "$work/manyhands" --extension "$work/manyhands" \
     --runtimes "$work/runtimes" --out "$work/out" --key "$work/secret" "$(uname -m)" \
-    > "$work/said" 2>&1 || { cat "$work/said"; exit 1; }
+    > "$work/log" 2>&1 || { cat "$work/log"; exit 1; }
 
 cd "$work/out"
 sha256sum --check --quiet SHA256SUMS
 minisign -VQ -p "$work/public" -m SHA256SUMS >/dev/null
-# So does whoever updates from there.
+# `manyhands update` also accepts the signature.
 "$work/manyhands" update --check --from "$PWD" --key "$(tail -n 1 "$work/public")" |
     grep -q 'is the newest version$'
 
@@ -35,20 +35,24 @@ python3 -m pip install --quiet --no-index --no-compile --root-user-action ignore
 "$work/site/bin/manyhands" --version >/dev/null
 [ -f "$work/site/manyhands/_native.abi3.so" ]
 
-# Unpacked anywhere, it runs.
+# The archive works from any folder.
 mkdir "$work/anywhere"
 tar -xJf ./*.tar.xz -C "$work/anywhere" --strip-components 1
 "$work/anywhere/bin/manyhands" --version >/dev/null
 
-# Both packages have the same files, units that start what is in them, and a page for each command.
+# The .deb and .rpm have the same files, units with the right path, and a man page per command.
 dpkg-deb -x ./*.deb "$work/root"
 (cd "$work/root" && find . -type f | cut -c2- | sort) > "$work/deb"
-rpm -qp --queryformat '[%{FILEMODES:perms} %{FILENAMES}\n]' ./*.rpm | sed -n 's/^-[^ ]* //p' | sort | diff "$work/deb" -
-grep -q '^ExecStart=/usr/bin/manyhands worker ' "$work/root/usr/lib/systemd/system/manyhands-worker.service"
+rpm -qp --queryformat '[%{FILEMODES:perms} %{FILENAMES}\n]' ./*.rpm |
+    sed -n 's/^-[^ ]* //p' | sort | diff "$work/deb" -
+grep -q '^ExecStart=/usr/bin/manyhands worker ' \
+    "$work/root/usr/lib/systemd/system/manyhands-worker.service"
 [ "$(dpkg-deb --ctrl-tarfile ./*.deb | tar -xO ./conffiles)" = /etc/manyhands/coordinator.toml ]
-"$work/manyhands" --help | sed -n 's/^  \([a-z]\{1,\}\)  .*/\1/p' | grep -vx help | while read -r command; do
-    grep -qx "/usr/share/man/man1/manyhands-$command.1.gz" "$work/deb" || { echo "no page for manyhands $command"; exit 1; }
-done
+"$work/manyhands" --help | sed -n 's/^  \([a-z]\{1,\}\)  .*/\1/p' | grep -vx help |
+    while read -r command; do
+        grep -qx "/usr/share/man/man1/manyhands-$command.1.gz" "$work/deb" ||
+            { echo "no man page for manyhands $command"; exit 1; }
+    done
 
 # Every form of the program comes with the same third-party notices.
 notices=$(echo ./*-licences.txt)

@@ -1,4 +1,4 @@
-# Packs an installed tree, which `tree` names, for Fedora, openSUSE and what comes from them.
+# Packages the staged file tree `tree` for Fedora, openSUSE and their derivatives.
 Name: manyhands
 Version: %{version}
 Release: %{revision}
@@ -6,7 +6,7 @@ Summary: Volunteer computing grid
 License: MIT OR Apache-2.0
 Recommends: ca-certificates
 
-# The program is finished, and old versions of rpm know this compression.
+# The binary needs no post-processing, and old versions of rpm support this compression.
 %global __os_install_post %{nil}
 %global debug_package %{nil}
 %global _build_id_links none
@@ -16,12 +16,12 @@ Recommends: ca-certificates
 %global _buildhost localhost
 
 %description
-Scientists submit jobs, and the computers of volunteers and laboratories compute
-them while nobody uses them. Each program runs in a sandbox, and answers of
-several machines are compared.
+Scientists submit jobs, and the computers of volunteers and laboratories run
+them while idle. Each program runs in a sandbox, and the results of several
+machines are compared.
 
-This one program is for everybody: it lends a machine, submits jobs, and is the
-server of a grid. Nothing starts by itself after the installation.
+This package contains the worker, the client for submitting jobs, and the
+coordinator. No service is started by installing it.
 
 %install
 cp -a %{tree}/. %{buildroot}
@@ -37,11 +37,11 @@ cp -a %{tree}/. %{buildroot}
 %doc /usr/share/man/man1/manyhands*.1.gz
 %doc /usr/share/doc/manyhands
 
-# Scripts get the number of versions that are there when they have ended.
+# In these scripts, $1 is the number of versions that remain installed afterwards.
 %post
 if [ -d /run/systemd/system ]; then
     systemctl daemon-reload
-    # Only what runs: nobody agreed to anything by installing a package.
+    # Restart only running services: installing a package is not consent to compute.
     for unit in manyhands-coordinator.service manyhands-worker.service; do
         systemctl try-restart "$unit" || true
     done

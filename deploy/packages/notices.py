@@ -50,7 +50,7 @@ class Component(NamedTuple):
 
 
 def output(*command: str, folder: Path = ROOT) -> str:
-    """What a command prints."""
+    """Runs a command and returns its standard output."""
     return subprocess.run(command, cwd=folder, check=True, stdout=subprocess.PIPE).stdout.decode()
 
 
@@ -83,8 +83,8 @@ def crate_texts(package: dict[str, Any]) -> list[str]:
         return is_named and file.is_file() and file.suffix != ".rs" and "tests" not in parts
 
     authors = ", ".join(package["authors"]) or f"the authors of {package['name']}"
-    found = [read(file) for file in sorted(filter(is_notice, folder.rglob("*")))]
-    return found or [standard_text(package["name"], package["license"] or "", authors)]
+    texts = [read(file) for file in sorted(filter(is_notice, folder.rglob("*")))]
+    return texts or [standard_text(package["name"], package["license"] or "", authors)]
 
 
 def standard_text(name: str, licence: str, authors: str) -> str:
@@ -105,8 +105,8 @@ def standard_library() -> Component:
     # A distribution's compiler may lack the list.
     if listing.is_file():
         page = read(listing)
-        own = page.partition('id="in-tree-files"')[2].partition("<h2")[0]
-        holders = sorted(set(re.findall(r"<b>Copyright:</b>(.*?)</p>", own)))
+        in_tree = page.partition('id="in-tree-files"')[2].partition("<h2")[0]
+        holders = sorted(set(re.findall(r"<b>Copyright:</b>(.*?)</p>", in_tree)))
         texts.append("\n".join(f"Copyright{html.unescape(it)}" for it in holders))
         texts += [read(folder / f"licenses/{it}.txt") for it in ("BSD-2-Clause", "Unicode-3.0")]
         texts += [html.unescape(it).strip() for it in re.findall(r"(?s)<pre>(.*?)</pre>", page)]

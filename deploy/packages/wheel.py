@@ -3,7 +3,7 @@
     wheel.py OUT PLATFORM PROGRAM EXTENSION NOTICES
 
 NOTICES is the output of notices.py. The wheel has the same files as the one that pip builds from
-client/python. setuptools-rust is not used here because a release cross-compiles, and ships the same
+python. setuptools-rust is not used here because a release cross-compiles, and ships the same
 program in all of its packages.
 """
 
@@ -18,7 +18,7 @@ from pathlib import Path
 from typing import Any
 
 ROOT = Path(__file__).resolve().parent.parent.parent
-CLIENT = ROOT / "client/python"
+PACKAGE = ROOT / "python"
 LICENSES = ("LICENSE-APACHE", "LICENSE-MIT")
 NOTICES = "licences.txt"
 ZIP_EPOCH = 315532800
@@ -48,17 +48,18 @@ def record_line(name: str, content: bytes) -> str:
 
 def pack(out: Path, platform: str, program: Path, extension: Path, notices: Path) -> None:
     """Writes the wheel. The same inputs and SOURCE_DATE_EPOCH give the same bytes."""
-    settings = tomllib.loads((CLIENT / "pyproject.toml").read_text(encoding="utf-8"))
-    project, sources = settings["project"], CLIENT / "python"
+    settings = tomllib.loads((PACKAGE / "pyproject.toml").read_text(encoding="utf-8"))
+    project, sources = settings["project"], PACKAGE / "manyhands"
     stem = f"{project['name']}-{project['version']}"
     tag = f"{settings['tool']['distutils']['bdist_wheel']['py-limited-api']}-abi3-{platform}"
     patterns = ["*.py", *settings["tool"]["setuptools"]["package-data"]["manyhands"]]
     paths = sorted({path for pattern in patterns for path in sources.rglob(pattern)})
-    suffix, module = (".exe", "_native.pyd") if platform.startswith("win") else ("", "_native.abi3.so")
+    is_windows = platform.startswith("win")
+    suffix, module = (".exe", "_native.pyd") if is_windows else ("", "_native.abi3.so")
     info, script = f"{stem}.dist-info", f"{stem}.data/scripts/manyhands{suffix}"
     wheel = f"Wheel-Version: 1.0\nGenerator: manyhands\nRoot-Is-Purelib: false\nTag: {tag}\n"
     files = {
-        **{path.relative_to(sources).as_posix(): path.read_bytes() for path in paths},
+        **{path.relative_to(PACKAGE).as_posix(): path.read_bytes() for path in paths},
         f"manyhands/{module}": extension.read_bytes(),
         script: program.read_bytes(),
         **{f"{info}/licenses/{name}": (ROOT / name).read_bytes() for name in LICENSES},

@@ -1,8 +1,9 @@
 #!/bin/sh
-# What htcondor.sub starts: the worker in the place of this shell, so that it gets HTCondor's signals itself. Its
-# folder is in the job's scratch, which is gone afterwards.
-# The invite is no argument: those are seen by everybody on the machine.
+# The executable of htcondor.sub. It execs the worker, so that HTCondor's signals reach it directly.
+# The data folder is in the job's scratch space, which is removed afterwards. The invite is passed
+# in the environment, because other users can see command-line arguments.
 MANYHANDS_INVITE=$(cat manyhands.invite)
 export MANYHANDS_INVITE
 exec ./manyhands worker --yes \
-    --data "${_CONDOR_SCRATCH_DIR:?no job of HTCondor}/worker" --slots auto --until-idle 10m --grace 25s
+    --data "${_CONDOR_SCRATCH_DIR:?not an HTCondor job}/worker" \
+    --slots auto --until-idle 10m --grace 25s

@@ -1,12 +1,13 @@
-# Workers as a Job of Kubernetes: each computes within its pod's limits, and ends when there has been no work for ten
-# minutes, or when the pod is evicted; units that it has not finished go on elsewhere from their checkpoints.
+# Runs workers as a Kubernetes Job, within their pods' limits. Each exits after ten minutes without
+# work, or when it is evicted. Unfinished units resume on other hosts from their checkpoints.
 #
 #   (umask 077; manyhands invite --data grid --role worker --uses 1000 > invite)
 #   kubectl create secret generic manyhands-invite --from-file=invite
 #   kubectl apply -f kubernetes.yaml
 #
-# With `invite --volunteer NAME` all of them count as one volunteer, and confirm nothing to each other.
-# `--slots auto` takes as many whole cores as limits.cpu has. Whoever applies this lends them, hence --yes.
+# With `invite --volunteer NAME`, all these workers count as one volunteer, so they cannot confirm
+# each other's results. `--slots auto` uses the whole cores of limits.cpu. Applying this file is
+# your consent to compute, hence --yes.
 apiVersion: batch/v1
 kind: Job
 metadata:
@@ -15,7 +16,7 @@ metadata:
     app.kubernetes.io/name: manyhands
 spec:
   parallelism: 10
-  # Without `completions`: once one has ended for want of work, no more are started.
+  # Without `completions`, no new pods start once a worker has exited for lack of work.
   backoffLimit: 100
   ttlSecondsAfterFinished: 3600
   template:
@@ -24,9 +25,9 @@ spec:
         app.kubernetes.io/name: manyhands
     spec:
       restartPolicy: Never
-      # Not before anything else that wants the node; `kubectl create priorityclass` makes one.
+      # To yield to other pods, create a low class with `kubectl create priorityclass`.
       # priorityClassName: best-effort
-      # SIGTERM drains, within --grace; then the pod is killed.
+      # SIGTERM drains the worker within --grace; then the pod is killed.
       terminationGracePeriodSeconds: 30
       automountServiceAccountToken: false
       enableServiceLinks: false
@@ -78,7 +79,7 @@ spec:
             - name: tmp
               mountPath: /tmp
       volumes:
-        # Gone with the pod: what is not handed in by then is computed by others.
+        # Deleted with the pod. Other hosts recompute any results that were not reported.
         - name: data
           emptyDir: {}
         - name: tmp

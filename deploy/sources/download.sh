@@ -7,7 +7,7 @@
 #   download.sh pip:PLATFORM/NAME==VERSION  a wheel
 #   download.sh pip-source:NAME==VERSION    a source distribution
 #
-# MIRROR names a Debian mirror, if the system's is none.
+# Set MIRROR to a Debian mirror if the system does not have one.
 set -eu
 
 client=${1%%:*} package=${1#*:}

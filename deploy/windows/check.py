@@ -1,8 +1,8 @@
-"""Tries the Windows release under Wine, as a volunteer, a scientist and a lab admin. check.sh runs it.
+"""Tests the Windows release under Wine, as a volunteer, a scientist and a lab admin.
 
     check.py WORK PACKAGES LINUX-PROGRAM RUNTIMES SCREENSHOTS [STEP...]
 
-Named steps run alone, after `install` and `join`.
+check.sh runs it. Named steps run alone, after `install` and `join`.
 """
 
 import json
@@ -66,7 +66,7 @@ with Grid.local(slots=1) as grid:
 
 
 def work_of(status: dict[str, Any]) -> dict[str, Any]:
-    """What the only slot computes, if anything."""
+    """The work in the worker's only slot, if any."""
     return dict((status.get("slots") or [{}])[0].get("work") or {})
 
 
@@ -86,7 +86,9 @@ def is_connected(status: dict[str, Any]) -> bool:
 class Check:
     """The steps, in their order."""
 
-    def __init__(self, work: Path, packages: Path, linux: str, runtimes: Path, pictures: Path) -> None:
+    def __init__(
+        self, work: Path, packages: Path, linux: str, runtimes: Path, pictures: Path
+    ) -> None:
         os.environ.update(TZ=TIME_ZONE, MANYHANDS_LOG="warn,manyhands_worker=info")
         self.work, self.runtimes, self.pictures = work, runtimes, pictures
         # Wine sees only /tmp.
@@ -103,7 +105,8 @@ class Check:
     def choose(self, item: str, picture: str = "") -> None:
         """Clicks the tray icon and an item of its menu; in a submenu, the only item."""
         def menus() -> set[str]:
-            return set(run("xdotool", "search", "--onlyvisible", "--class", "^manyhands.exe$", check=False).split())
+            search = ["search", "--onlyvisible", "--class", "^manyhands.exe$"]
+            return set(run("xdotool", *search, check=False).split())
 
         # The menu follows the worker's state within this time.
         run("xdotool", "mousemove", 1012, 690, "sleep", 2, "click", 3)
@@ -117,27 +120,28 @@ class Check:
             run("xdotool", "mousemove", "--window", submenu, 40, 12, "sleep", 0.5, "click", 1)
 
     def submit(self, name: str, module: Path, values: list[Any], quorum: int) -> int:
-        """Submits from Windows: a job file as Notepad saves it, in a folder with a non-ASCII name."""
+        """Submits a job file as Notepad saves it, from a Windows folder with a non-ASCII name."""
         folder = self.windows.drive / "Zoë 数据"
         folder.mkdir(exist_ok=True)
         shutil.copy(module, folder / "program.wasm")
         outputs = ["result.txt"] if module == MERSENNE else []
         text = (
-            f"name = '{name}'\nmodule = '.\\program.wasm'\nargs = ['{{x}}']\noutputs = {outputs}\nmemory = '64 MiB'\n"
+            f"name = '{name}'\nmodule = '.\\program.wasm'\nargs = ['{{x}}']\n"
+            f"outputs = {outputs}\nmemory = '64 MiB'\n"
             f"[quorum]\nsize = {quorum}\n[[axis]]\nname = 'x'\nvalues = {values}\n"
         )
         (folder / "job.toml").write_text(text, encoding="utf-8-sig", newline="\r\n")
-        said = self.windows.manyhands("submit", r"C:\Zoë 数据\job.toml")
-        return int(re.findall(r"job (\d+)", said)[0])
+        output = self.windows.manyhands("submit", r"C:\Zoë 数据\job.toml")
+        return int(re.findall(r"job (\d+)", output)[0])
 
     def results(self, job: int, hosts: set[str]) -> list[str]:
-        """Waits for a job, checks who vouches for it, and fetches it on Windows."""
+        """Waits for a job, checks which hosts computed it, and fetches it on Windows."""
         self.linux.manyhands("watch", job)
-        self.assert_vouched(job, hosts)
+        self.assert_computed_by(job, hosts)
         self.windows.manyhands("fetch", job, "--to", rf"C:\Zoë 数据\{job}")
-        return [text_of(path) for path in sorted((self.windows.drive / f"Zoë 数据/{job}").glob("[0-9]*"))]
+        return list(map(text_of, sorted(self.windows.drive.glob(f"Zoë 数据/{job}/[0-9]*"))))
 
-    def assert_vouched(self, job: int, hosts: set[str]) -> None:
+    def assert_computed_by(self, job: int, hosts: set[str]) -> None:
         receipt = json.loads(self.linux.manyhands("receipt", job, "--json"))
         receipt = receipt.get("body", receipt)
         assert receipt["units"]["done"] == receipt["units"]["total"], receipt
@@ -145,17 +149,17 @@ class Check:
         assert {host["nickname"] for host in receipt["hosts"] if host["valid"]} == hosts, receipt
 
     def resumed_steps(self, log: Path) -> list[int]:
-        return [int(step) for step in re.findall(r"resumed from a checkpoint.*step=(\d+)", text_of(log))]
+        return list(map(int, re.findall(r"resumed from a checkpoint.*step=(\d+)", text_of(log))))
 
     def install(self) -> None:
         """The installer shows its first page, and installs silently."""
         setup = self.package("-setup.exe")
-        shown = start(self.work / "setup.log", WINE, "wine", setup)
+        installer = start(self.work / "setup.log", WINE, "wine", setup)
         wait_for("the installer", lambda: "manyhands-" in self.windows.wine("tasklist"))
         run("xdotool", "sleep", 3)
         self.screenshot("installer")
         self.windows.wine("taskkill", "/f", "/im", setup.name)
-        shown.wait()
+        installer.wait()
         self.windows.wine(setup, "/S")
         assert "manyhandsw.exe" in self.windows.value(rf"HKCU\{RUN}", "Manyhands")
         wait_for("the tray", lambda: self.windows.processes("tray"))
@@ -163,31 +167,33 @@ class Check:
         # Wine has no AppContainers, and the doctor must notice.
         findings = json.loads(self.windows.manyhands("worker", "doctor", "--json", check=False))
         is_ok = {finding["name"]: finding["ok"] for finding in findings}
-        assert (is_ok["slot"], is_ok["wall: files"], is_ok["wall: network"]) == (True, False, False), findings
+        assert is_ok["slot"] and not is_ok["wall: files"] and not is_ok["wall: network"], findings
 
     def join(self) -> None:
         """A link opens the consent page, and the worker starts only after consent."""
         self.data.mkdir()
         (self.data / "settings.toml").write_text(SETTINGS, encoding="utf-16")
-        # Wine's shell ignores a user's own URL handlers, so this runs the registered command itself.
+        # Wine's shell ignores a user's own URL handlers, so run the registered command directly.
         handler = self.windows.value(r"HKCU\Software\Classes\manyhands\shell\open\command", "")
         self.windows.run_line(handler.replace("%1", self.linux.invite("worker")))
         page = wait_for("the consent page", self.windows.opened)[0]
         run(
-            "chromium", "--headless", "--disable-gpu", "--disable-background-networking", "--no-first-run",
-            *(["--no-sandbox"] if os.geteuid() == 0 else []), f"--user-data-dir={self.work}/chromium",
-            "--virtual-time-budget=5000", "--window-size=900,900", f"--screenshot={self.pictures}/consent.png", page,
+            "chromium", "--headless", "--disable-gpu", "--disable-background-networking",
+            "--no-first-run", *(["--no-sandbox"] if os.geteuid() == 0 else []),
+            f"--user-data-dir={self.work}/chromium", "--virtual-time-budget=5000",
+            "--window-size=900,900", f"--screenshot={self.pictures}/consent.png", page,
         )
         assert self.windows.status() == {}
-        with urllib.request.urlopen(f"{page}action", b'{"action": "agree"}') as answer:
-            assert json.load(answer)["title"] == "Thank you"
+        with urllib.request.urlopen(f"{page}action", b'{"action": "agree"}') as response:
+            assert json.load(response)["title"] == "Thank you"
         wait_for("the worker connects", lambda: is_connected(self.windows.status()))
-        assert "lack OS-level isolation: files, network" in self.windows.manyhands("worker", "status")
+        status = self.windows.manyhands("worker", "status")
+        assert "missing OS-level isolation: files, network" in status
         assert not list(self.windows.local.parent.glob("Roaming/manyhands"))
         self.choose("Open")
         page = wait_for("the status page", lambda: self.windows.opened()[1:])[0]
-        with urllib.request.urlopen(f"{page}snapshot") as answer:
-            assert json.load(answer)["nickname"] == "windows"
+        with urllib.request.urlopen(f"{page}snapshot") as response:
+            assert json.load(response)["nickname"] == "windows"
         self.windows.manyhands("join", self.linux.invite("scientist"))
 
     def quorum(self) -> None:
@@ -200,10 +206,12 @@ class Check:
         self.linux.manyhands("c++", "-O2", "-o", self.work / "throws.wasm", self.work / "throws.cc")
         job = self.submit("exceptions", self.work / "throws.wasm", ["1", "2", "x"], quorum=2)
         results = self.results(job, {"windows", "linux"})
-        assert results == ["8\nunwound\n", "unwound\nout of range\n", "unwound\nno number\n"], results
+        expected = ["8\nunwound\n", "unwound\nout of range\n", "unwound\nno number\n"]
+        assert results == expected, results
         self.linux.stop_worker()
         receipt = self.windows.manyhands("receipt", job, "--json")
-        (self.windows.drive / "receipt.json").write_text(receipt + "\n", encoding="utf-16", newline="\r\n")
+        receipt_file = self.windows.drive / "receipt.json"
+        receipt_file.write_text(receipt + "\n", encoding="utf-16", newline="\r\n")
         self.windows.manyhands("verify", r"C:\receipt.json", "--outputs", rf"C:\Zoë 数据\{job}")
 
     def python(self) -> None:
@@ -213,14 +221,16 @@ class Check:
         for wheel in [self.package(".whl"), *self.runtimes.glob("manyhands_runtime-*.whl")]:
             copy = self.work / wheel.name
             shutil.copy(wheel, copy)
-            run(sys.executable, "-m", "pip", "install", "-q", "--no-index", "--no-compile", "--no-deps", "--platform",
-                "win_amd64", "--python-version", "3.12", "--target", python / "Lib/site-packages", "--upgrade", copy)
+            run(sys.executable, "-m", "pip", "install", "-q", "--no-index", "--no-compile",
+                "--no-deps", "--platform", "win_amd64", "--python-version", "3.12",
+                "--target", python / "Lib/site-packages", "--upgrade", copy)
         (python / "Scripts").mkdir(exist_ok=True)
         shutil.copy(python / "Lib/site-packages/bin/manyhands.exe", python / "Scripts")
         (self.work / "script.py").write_text(SCRIPT)
         self.windows.wine(python / "python.exe", self.work / "script.py")
         jobs = json.loads(self.linux.manyhands("jobs", "--json"))
-        self.assert_vouched(next(job["id"] for job in jobs if "digits" in job["name"]), {"windows", "linux"})
+        job_id = next(job["id"] for job in jobs if "digits" in job["name"])
+        self.assert_computed_by(job_id, {"windows", "linux"})
         self.linux.stop_worker()
 
     def interruptions(self) -> None:
@@ -244,10 +254,10 @@ class Check:
 
         windows.wine("wineboot", "--end-session", check=False)
         wait_for("everything ends at logoff", lambda: not windows.processes())
-        assert "stopping: saving what runs" in text_of(log)
+        assert "shutting down: saving running units" in text_of(log)
         self.linux.start_worker()
         (on_linux,) = wait_for("Linux resumes", lambda: self.resumed_steps(self.work / "linux.log"))
-        wait_for("progress on Linux", lambda: int(work_of(self.linux.status()).get("cpu_ms", 0)) > 0)
+        wait_for("progress on Linux", lambda: int(work_of(self.linux.status()).get("cpu_ms", 0)))
         self.linux.stop_worker()
 
         windows.shut_down()
@@ -260,7 +270,8 @@ class Check:
     def stopped_progress(self) -> int:
         """The progress of a stopped slot, once its process uses no CPU time; else 0."""
         def ticks() -> list[list[str]]:
-            return [text_of(Path(f"/proc/{id}/stat")).split()[13:15] for id in self.windows.processes("slot")]
+            pids = self.windows.processes("slot")
+            return [text_of(Path(f"/proc/{pid}/stat")).split()[13:15] for pid in pids]
         before = ticks()
         run("xdotool", "sleep", 2)
         return progress(self.windows.status()) if before and ticks() == before else 0
@@ -271,29 +282,34 @@ class Check:
         window = "-".join((now + timedelta(hours=hours)).strftime("%H:%M") for hours in (-1, 2))
         folder = "C:\\" + "\\".join(["Zoë 数据 " + "x" * 70] * 4)
         (self.windows.drive / "quiet.toml").write_text(
-            f"invite = '{self.linux.invite('worker')}'\ndata_dir = '{folder}'\nnickname = 'long'\nslots = 1\n"
-            f"always = true\n[rules]\nquiet = 'when {window} pause'\n[peers]\nmode = 'off'\n", encoding="utf-8"
+            f"invite = '{self.linux.invite('worker')}'\ndata_dir = '{folder}'\n"
+            "nickname = 'long'\nslots = 1\nalways = true\n"
+            f"[rules]\nquiet = 'when {window} pause'\n[peers]\nmode = 'off'\n", encoding="utf-8"
         )
-        where = ["--config", r"C:\quiet.toml"]
+        flags = ["--config", r"C:\quiet.toml"]
         for is_quiet in (True, False):
-            worker = start(self.work / "long.log", WINE, "wine", self.windows.program, "worker", "--yes", *where)
-            wait_for("the worker", lambda: self.windows.status(*where))
+            worker = start(self.work / "long.log", WINE, "wine", self.windows.program,
+                           "worker", "--yes", *flags)
+            wait_for("the worker", lambda: self.windows.status(*flags))
             if is_quiet:
-                wait_for("quiet hours", lambda: "quiet" in reason(self.windows.status(*where)))
+                wait_for("quiet hours", lambda: "quiet" in reason(self.windows.status(*flags)))
                 settings = self.windows.drive / "quiet.toml"
-                settings.write_text(text_of(settings).replace(f"when {window}", f"when not {window}"), encoding="utf-8")
+                inverted = text_of(settings).replace(f"when {window}", f"when not {window}")
+                settings.write_text(inverted, encoding="utf-8")
             else:
-                self.results(self.submit("long path", MERSENNE, [19937], quorum=2), {"windows", "long"})
-            self.windows.manyhands("worker", "finish", *where)
+                job = self.submit("long path", MERSENNE, [19937], quorum=2)
+                self.results(job, {"windows", "long"})
+            self.windows.manyhands("worker", "finish", *flags)
             assert worker.wait() == 0
 
     def coordinator(self) -> None:
         """A Windows coordinator keeps a job through a kill, a backup and a restore."""
         def serve(name: str) -> Any:
-            words = ["coordinator", "--data", rf"C:\{name}", "--listen", "127.0.0.1:0"]
-            process = start(self.work / f"{name}.log", WINE, "wine", self.windows.program, *words)
-            wait_for("the coordinator", lambda: "manyhands://" in text_of(self.work / f"{name}.log"))
-            invite = self.windows.manyhands("invite", "--data", rf"C:\{name}", "--role", "scientist")
+            data, log = rf"C:\{name}", self.work / f"{name}.log"
+            args = ["coordinator", "--data", data, "--listen", "127.0.0.1:0"]
+            process = start(log, WINE, "wine", self.windows.program, *args)
+            wait_for("the coordinator", lambda: "manyhands://" in text_of(log))
+            invite = self.windows.manyhands("invite", "--data", data, "--role", "scientist")
             self.windows.manyhands("--profile", r"C:\scientist", "join", invite)
             return process
 
@@ -302,7 +318,8 @@ class Check:
             process.wait()
 
         shutil.copy(MERSENNE, self.windows.drive)
-        (self.windows.drive / "kept.toml").write_text("name = 'kept'\nmodule = 'mersenne.wasm'\nargs = ['3']\n")
+        job_file = self.windows.drive / "kept.toml"
+        job_file.write_text("name = 'kept'\nmodule = 'mersenne.wasm'\nargs = ['3']\n")
         first = serve("first")
         self.windows.manyhands("--profile", r"C:\scientist", "submit", r"C:\kept.toml")
         self.windows.manyhands("coordinator", "backup", r"C:\backup", "--data", r"C:\first")
@@ -314,28 +331,31 @@ class Check:
         kill(second)
 
     def publish(self, version: str) -> str:
-        """Releases the program under another version of the same length. Returns the signer's key."""
+        """Publishes the program as another version of equal length. Returns the signing key."""
         folder, key = self.windows.drive / "releases", self.work / "minisign"
         folder.mkdir(exist_ok=True)
         with zipfile.ZipFile(self.package(".zip")) as archive:
-            program = archive.read(next(name for name in archive.namelist() if name.endswith("/manyhands.exe")))
-        own = self.package(".zip").name.split("-")[1]
-        assert len(own) == len(version)
-        (folder / "program").write_bytes(program.replace(own.encode(), version.encode()))
-        run("zstd", "-1", folder / "program", "-o", folder / f"manyhands-{version}-x86_64-windows.zst")
+            member = next(name for name in archive.namelist() if name.endswith("/manyhands.exe"))
+            program = archive.read(member)
+        current = self.package(".zip").name.split("-")[1]
+        assert len(current) == len(version)
+        (folder / "program").write_bytes(program.replace(current.encode(), version.encode()))
+        release = folder / f"manyhands-{version}-x86_64-windows.zst"
+        run("zstd", "-1", folder / "program", "-o", release)
         if not key.exists():
             run("minisign", "-GW", "-p", f"{key}.pub", "-s", key)
-        run("sh", "-c", 'cd "$0" && sha256sum *.zst > SHA256SUMS && minisign -S -s "$1" -m SHA256SUMS', folder, key)
+        sign = 'cd "$0" && sha256sum *.zst > SHA256SUMS && minisign -S -s "$1" -m SHA256SUMS'
+        run("sh", "-c", sign, folder, key)
         return text_of(Path(f"{key}.pub")).split()[-1]
 
     def update(self) -> None:
         """The program is replaced while it runs: by hand, undone, and automatically."""
         windows = self.windows
-        own = windows.manyhands("--version")
+        current = windows.manyhands("--version")
         for version in ("9.0.0", "9.1.0"):
             key = self.publish(version)
             windows.manyhands("update", "--from", r"C:\releases", "--key", key)
-            assert windows.manyhands("--version") == f"manyhands {version}" != own
+            assert windows.manyhands("--version") == f"manyhands {version}" != current
         windows.manyhands("update", "--undo")
         assert windows.manyhands("--version") == "manyhands 9.0.0"
 
@@ -345,7 +365,8 @@ class Check:
         self.choose("Quit")
         wait_for("the tray quits", lambda: not windows.processes())
         windows.run_line(windows.value(rf"HKCU\{RUN}", "Manyhands"))
-        wait_for("the update", lambda: "9.2.0 takes over" in text_of(self.data / "service.log"))
+        log = self.data / "service.log"
+        wait_for("the update", lambda: "updated to manyhands 9.2.0" in text_of(log))
         self.results(self.submit("updated", MERSENNE, [607], quorum=1), {"windows"})
 
     def uninstall(self) -> None:
@@ -357,12 +378,14 @@ class Check:
         windows.wine(windows.program.with_name("uninstall.exe"), "/S")
         wait_for("the program is gone", lambda: not windows.program.parent.exists())
         assert windows.processes() == [] and (self.data / "key").exists()
-        assert "anyhands" not in windows.wine("reg", "query", r"HKCU\Software", "/s").replace(self.work.name, "")
+        registry = windows.wine("reg", "query", r"HKCU\Software", "/s")
+        assert "anyhands" not in registry.replace(self.work.name, "")
         assert not list(windows.drive.glob("users/**/Manyhands.lnk"))
 
         windows.wine(self.package("-setup.exe"), "/S")
         windows.wine(windows.program.with_name("uninstall.exe"), "/S", "/ERASE")
-        wait_for("the data is gone", lambda: not windows.program.parent.exists() and not (self.data / "key").exists())
+        leftovers = [windows.program.parent, self.data / "key"]
+        wait_for("the data is gone", lambda: not any(path.exists() for path in leftovers))
 
     def lab(self) -> None:
         """The MSI installs a service that notices the logged-in user."""
@@ -370,11 +393,13 @@ class Check:
         windows.program = windows.drive / "Program Files/Manyhands/manyhands.exe"
         windows.wine("msiexec", "/i", msi, "/qn", check=False)
         assert not windows.program.exists(), "it needs an invite"
-        windows.wine("msiexec", "/i", msi, "/qn", f"INVITE={self.linux.invite('worker')}", "NICKNAME=lab")
+        invite = self.linux.invite("worker")
+        windows.wine("msiexec", "/i", msi, "/qn", f"INVITE={invite}", "NICKNAME=lab")
         service = r"HKLM\System\CurrentControlSet\Services\Manyhands"
         assert windows.value(service, "ObjectName") == r"NT AUTHORITY\LocalService"
-        settings, where = windows.drive / "ProgramData/Manyhands/worker.toml", ["--data", r"C:\ProgramData\Manyhands\worker"]
-        wait_for("the service connects", lambda: is_connected(windows.status(*where)))
+        settings = windows.drive / "ProgramData/Manyhands/worker.toml"
+        flags = ["--data", r"C:\ProgramData\Manyhands\worker"]
+        wait_for("the service connects", lambda: is_connected(windows.status(*flags)))
 
         # It starts at boot, with the admin's settings.
         settings.write_text(text_of(settings) + "[limits]\nidle_after = '10 s'\nyields = false\n")
@@ -383,22 +408,24 @@ class Check:
         windows.run_line(windows.value(rf"HKLM\{RUN}", "Manyhands activity"))
         self.results(self.submit("lab", MERSENNE, [1279], quorum=1), {"lab"})
         run("xdotool", "mousemove", 100, 100, "click", 1, "key", "x")
-        wait_for("the service notices the user", lambda: reason(windows.status(*where)) == "in-use")
+        wait_for("the service detects input", lambda: reason(windows.status(*flags)) == "in-use")
 
         # The same version under a new product code is an upgrade.
         upgrade = self.work / "upgrade.msi"
         shutil.copy(self.package(".msi"), upgrade)
         code = "{7C6A0E1B-3F52-4B8D-9A41-0D5E2B6C8F13}"
-        run("msibuild", upgrade, "-q", f"UPDATE Property SET Value = '{code}' WHERE Property = 'ProductCode'")
+        query = f"UPDATE Property SET Value = '{code}' WHERE Property = 'ProductCode'"
+        run("msibuild", upgrade, "-q", query)
         windows.wine("msiexec", "/i", "Z:" + str(upgrade).replace("/", "\\"), "/qn")
-        wait_for("the service runs again", lambda: is_connected(windows.status(*where)))
+        wait_for("the service runs again", lambda: is_connected(windows.status(*flags)))
         assert "idle_after" in text_of(settings)
 
         windows.run_line(windows.value(rf"HKLM\{RUN}", "Manyhands activity"))
         wait_for("the reporter", lambda: windows.processes("report-activity"))
         windows.wine("msiexec", "/x", code, "/qn")
         wait_for("all processes end", lambda: not windows.processes())
-        assert windows.value(service, "ObjectName") == windows.value(rf"HKLM\{RUN}", "Manyhands activity") == ""
+        assert windows.value(service, "ObjectName") == ""
+        assert windows.value(rf"HKLM\{RUN}", "Manyhands activity") == ""
         assert not windows.program.exists() and (settings.parent / "worker/key").exists()
 
 

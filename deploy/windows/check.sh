@@ -24,8 +24,8 @@ work=$(mktemp -d /tmp/manyhands-windows.XXXXXX)
 trap 'rm -rf "$work"' EXIT
 mkdir -p "$out"
 
-needed=(gcc-mingw-w64-x86-64-win32 nsis wixl msitools librsvg2-bin icoutils zip zstd minisign openssl
-    osslsigncode unzip iproute2 xvfb xauth xdotool imagemagick chromium
+needed=(gcc-mingw-w64-x86-64-win32 nsis wixl msitools librsvg2-bin icoutils zip zstd minisign
+    openssl osslsigncode unzip iproute2 xvfb xauth xdotool imagemagick chromium
     curl make ninja-build patch tcl wasi-libc {clang,lld,llvm}-22 libclang-rt-22-dev
     lib{clang-rt,c++,c++abi}-22-dev-wasm32)
 if ! dpkg -s "${needed[@]}" >/dev/null 2>&1; then
@@ -42,17 +42,19 @@ if [ -z "$linux" ]; then
 fi
 if [ -z "$runtimes" ]; then
     runtimes=$work/runtimes
-    client/python/runtime/build.sh --out "$runtimes"
+    python/runtime/build.sh --out "$runtimes"
 fi
 if [ -z "$packages" ]; then
     packages=$out/packages
     rm -rf "$packages"
     rustup target add x86_64-pc-windows-gnu
     # A throwaway certificate exercises the signing step.
-    openssl req -x509 -newkey rsa:2048 -nodes -days 1 -subj /CN=test -addext extendedKeyUsage=codeSigning \
+    openssl req -x509 -newkey rsa:2048 -nodes -days 1 -subj /CN=test \
+        -addext extendedKeyUsage=codeSigning \
         -keyout "$work/key.pem" -out "$work/certificate.pem" 2>/dev/null
     SIGN_CERTIFICATE=$work/certificate.pem SIGN_KEY=$work/key.pem SIGN_MODULE='' SIGN_TIMESTAMP='' \
-        deploy/release.sh --out "$packages" --runtimes "$runtimes" --sign deploy/windows/sign.sh windows
+        deploy/release.sh --out "$packages" --runtimes "$runtimes" \
+        --sign deploy/windows/sign.sh windows
     unzip -qj "$packages"/*.zip '*.exe' -d "$work/signed"
     for file in "$packages"/*.{exe,msi} "$work"/signed/*; do
         osslsigncode verify -CAfile "$work/certificate.pem" -in "$file" >/dev/null

@@ -16,36 +16,38 @@ TIMEOUT_SECONDS = float(os.environ.get("CHECK_TIMEOUT", 600))
 T = TypeVar("T")
 
 
-def wait_for(what: str, condition: Callable[[], Optional[T]]) -> T:
+def wait_for(description: str, condition: Callable[[], Optional[T]]) -> T:
     """Polls until the condition gives a true value, and returns that."""
     deadline = time.monotonic() + TIMEOUT_SECONDS
     while time.monotonic() < deadline:
-        found = condition()
-        if found:
-            return found
+        result = condition()
+        if result:
+            return result
         time.sleep(0.2)
-    raise TimeoutError(what)
+    raise TimeoutError(description)
 
 
-def run(*words: object, check: bool = True, env: Optional[dict[str, str]] = None) -> str:
+def run(*args: object, check: bool = True, env: Optional[dict[str, str]] = None) -> str:
     """Runs a command and returns its output. A pipe would stay open in processes that it leaves."""
     with tempfile.TemporaryFile() as out, tempfile.TemporaryFile() as errors:
         code = subprocess.run(
-            [str(word) for word in words], stdin=subprocess.DEVNULL, stdout=out, stderr=errors,
+            [str(arg) for arg in args], stdin=subprocess.DEVNULL, stdout=out, stderr=errors,
             timeout=TIMEOUT_SECONDS, env={**os.environ, **(env or {})},
         ).returncode
         out.seek(0)
         errors.seek(0)
         text = out.read().decode(errors="replace").replace("\r", "").strip()
         if check and code != 0:
-            raise RuntimeError(f"{words} failed with {code}: {text}\n{errors.read().decode(errors='replace')}")
+            stderr = errors.read().decode(errors="replace")
+            raise RuntimeError(f"{args} failed with {code}: {text}\n{stderr}")
         return text
 
 
-def start(log: Path, *words: object) -> subprocess.Popen[bytes]:
+def start(log: Path, *args: object) -> subprocess.Popen[bytes]:
     """Starts a command that appends its output to a log."""
     with log.open("ab") as out:
-        return subprocess.Popen([str(word) for word in words], stdin=subprocess.DEVNULL, stdout=out, stderr=out)
+        return subprocess.Popen(
+            [str(arg) for arg in args], stdin=subprocess.DEVNULL, stdout=out, stderr=out)
 
 
 def text_of(path: Path) -> str:
@@ -58,9 +60,8 @@ class Windows:
 
     def __init__(self, work: Path) -> None:
         self.work, self.drive = work, work / "prefix/drive_c"
-        os.environ.update(
-            WINEPREFIX=str(work / "prefix"), WINEDLLOVERRIDES="mscoree,mshtml,winemenubuilder.exe=", LANG="C.UTF-8"
-        )
+        os.environ.update(WINEPREFIX=str(work / "prefix"), LANG="C.UTF-8")
+        os.environ["WINEDLLOVERRIDES"] = "mscoree,mshtml,winemenubuilder.exe="
         self.wine("wineboot", "--init")
         self.set_value(r"HKCU\Software\Wine\Explorer", "Desktop", "shell")
         self.set_value(r"HKCU\Software\Wine\Explorer\Desktops", "shell", "1024x700")
@@ -78,7 +79,7 @@ class Windows:
         It is a failing stub in Wine 10, and the tray library ignores clicks if it fails.
         """
         library = self.drive / "windows/system32/shell32.dll"
-        listing = run("x86_64-w64-mingw32-objdump", "--private-headers", "--section-headers", library)
+        listing = run("x86_64-w64-mingw32-objdump", "-p", "-h", library)
         (index,) = re.findall(r"\[ *(\d+)\].* Shell_NotifyIconGetRect$", listing, re.MULTILINE)
         (address,) = re.findall(rf"\[ *{index}\] \+base\[ *\d+\] +(\w+) Export RVA", listing)
         (base,) = re.findall(r"ImageBase\s+(\w+)", listing)
@@ -100,23 +101,24 @@ class Windows:
         run(WINE, "wineserver", "--kill", check=False)
         run(WINE, "wineserver", "--wait")
 
-    def wine(self, *words: object, check: bool = True) -> str:
-        return run(WINE, "wine", *words, check=check)
+    def wine(self, *args: object, check: bool = True) -> str:
+        return run(WINE, "wine", *args, check=check)
 
-    def manyhands(self, *words: object, check: bool = True) -> str:
-        return self.wine(self.program, *words, check=check)
+    def manyhands(self, *args: object, check: bool = True) -> str:
+        return self.wine(self.program, *args, check=check)
 
-    def status(self, *where: object) -> dict[str, Any]:
+    def status(self, *flags: object) -> dict[str, Any]:
         """The worker's snapshot; empty if none runs."""
-        return dict(json.loads(self.manyhands("worker", "status", "--json", *where, check=False) or "{}"))
+        output = self.manyhands("worker", "status", "--json", *flags, check=False)
+        return dict(json.loads(output or "{}"))
 
     def set_value(self, key: str, name: str, value: str) -> None:
         self.wine("reg", "add", key, *(["/v", name] if name else ["/ve"]), "/d", value, "/f")
 
     def value(self, key: str, name: str) -> str:
         """A registry value; empty if there is none."""
-        answer = self.wine("reg", "query", key, *(["/v", name] if name else ["/ve"]), check=False)
-        return answer.partition("REG_SZ")[2].strip()
+        output = self.wine("reg", "query", key, *(["/v", name] if name else ["/ve"]), check=False)
+        return output.partition("REG_SZ")[2].strip()
 
     def run_line(self, line: str) -> None:
         """Runs a command line as Windows would run an autostart entry."""
@@ -127,18 +129,20 @@ class Windows:
         """The addresses that the browser was given."""
         return text_of(self.drive / "browser.txt").split()
 
-    def processes(self, *ending: str) -> list[int]:
-        """The Linux ids of this prefix's processes whose command line has all these words."""
-        found = []
+    def processes(self, *required_args: str) -> list[int]:
+        """The Linux ids of this prefix's `manyhands.exe` processes with all these arguments."""
+        result = []
         for folder in Path("/proc").glob("[0-9]*"):
             try:
-                words = (folder / "cmdline").read_text(errors="replace").split("\0")
-                is_ours = f"WINEPREFIX={self.work}/prefix\0" in (folder / "environ").read_text(errors="replace")
+                args = (folder / "cmdline").read_text(errors="replace").split("\0")
+                environment = (folder / "environ").read_text(errors="replace")
             except OSError:  # it has just ended
                 continue
-            if is_ours and words[0].strip().lower().endswith("manyhands.exe") and set(ending) <= set(words):
-                found.append(int(folder.name))
-        return found
+            is_ours = f"WINEPREFIX={self.work}/prefix\0" in environment
+            is_manyhands = args[0].strip().lower().endswith("manyhands.exe")
+            if is_ours and is_manyhands and set(required_args) <= set(args):
+                result.append(int(folder.name))
+        return result
 
 
 class Linux:
@@ -148,7 +152,8 @@ class Linux:
         self.work, self.program = work, program
         self.worker: Optional[subprocess.Popen[bytes]] = None
         data = work / "grid"
-        self.coordinator = start(work / "coordinator.log", program, "coordinator", "--data", data, "--listen", "127.0.0.1:0")
+        args = ["coordinator", "--data", data, "--listen", "127.0.0.1:0"]
+        self.coordinator = start(work / "coordinator.log", program, *args)
         wait_for("the coordinator", (data / "address").exists)
         self.manyhands("join", self.invite("scientist"))
         (work / "linux.toml").write_text(
@@ -156,14 +161,15 @@ class Linux:
             "slots = 1\nalways = true\n[peers]\nmode = 'off'\n"
         )
 
-    def manyhands(self, *words: object) -> str:
-        return run(self.program, *words, env={"MANYHANDS_PROFILE": str(self.work / "scientist")})
+    def manyhands(self, *args: object) -> str:
+        return run(self.program, *args, env={"MANYHANDS_PROFILE": str(self.work / "scientist")})
 
     def invite(self, role: str) -> str:
         return self.manyhands("invite", "--data", self.work / "grid", "--role", role)
 
     def start_worker(self) -> None:
-        self.worker = start(self.work / "linux.log", self.program, "worker", "--yes", "--config", self.work / "linux.toml")
+        args = ["worker", "--yes", "--config", self.work / "linux.toml"]
+        self.worker = start(self.work / "linux.log", self.program, *args)
 
     def stop_worker(self) -> None:
         if self.worker is not None:
@@ -173,8 +179,8 @@ class Linux:
 
     def status(self) -> dict[str, Any]:
         """The worker's snapshot; empty if none runs."""
-        words = [self.program, "worker", "status", "--json", "--data", self.work / "linux"]
-        return dict(json.loads(run(*words, check=False) or "{}"))
+        args = [self.program, "worker", "status", "--json", "--data", self.work / "linux"]
+        return dict(json.loads(run(*args, check=False) or "{}"))
 
     def close(self) -> None:
         for process in filter(None, [self.worker, self.coordinator]):

@@ -39,8 +39,8 @@ touch -d "@${SOURCE_DATE_EPOCH:-$(date +%s)}" "$files"/*
 zstd -q "-${PACKING:-19}" "$files/manyhands.exe" -o "$out/$name.zst"
 cp "$files/licences.txt" "$out/$name-licences.txt"
 
-makensis -V2 -WX -X"SetCompressor ${COMPRESSOR:-/SOLID lzma}" -DVERSION="$version" -DFILES="$files" \
-    -DOUT="$out/$name-setup.exe" ${SIGN:+-DSIGN="$SIGN"} "$here/setup.nsi"
+makensis -V2 -WX -X"SetCompressor ${COMPRESSOR:-/SOLID lzma}" -DVERSION="$version" \
+    -DFILES="$files" -DOUT="$out/$name-setup.exe" ${SIGN:+-DSIGN="$SIGN"} "$here/setup.nsi"
 
 msi=$out/$name-service.msi
 (cd "$work" && wixl --arch x64 -D Version="$version" -D Files="$name" -o "$msi" "$here/service.wxs")

@@ -16,7 +16,8 @@ if [ ! -d "$root" ] && [[ $(wine --version 2>/dev/null) =~ ^wine-[1-9][0-9] ]]; 
 elif [ "$1" != --install ]; then
     exec bwrap --bind "$root" / --bind /tmp /tmp --dev-bind /dev /dev --proc /proc "$@"
 elif [ ! -d "$root" ]; then
-    apt-get install -y -qq --no-install-recommends mmdebstrap debian-archive-keyring bubblewrap >/dev/null
+    apt-get install -y -qq --no-install-recommends \
+        mmdebstrap debian-archive-keyring bubblewrap >/dev/null
     mkdir -p "${root%/*}"
     mmdebstrap --quiet --variant=essential --include="$packages" trixie "$root.$$"
     mv "$root.$$" "$root"

@@ -1,6 +1,6 @@
-# What nauty's ./configure would answer for wasm32-wasi, filled into its three *-in.h templates.
-# (configure itself has to run the programs it compiles, so it cannot answer for another machine.)
-# A C99 library with 32-bit int, long and pointers, and no processes, signals or threads.
+# The values that nauty's ./configure would find for wasm32-wasi, for its three header templates.
+# configure runs test programs, so it cannot cross-compile. The target has a C99 library, 32-bit
+# int, long and pointers, and no processes, signals or threads.
 s/@PACKAGE_VERSION@/2.8.6/
 s/@configure_input@/Filled in by wasi-headers.sed/
 s/@edit_msg@/Generated: edit the template instead/

@@ -1,12 +1,12 @@
 #!/bin/sh
-# Builds programs that scientists use from Debian's sources, natively and for the grid, without a change,
-# and has `measure.py` compute the same with both: here, and as jobs of a grid on this machine.
+# Builds unmodified scientific programs from Debian's sources, natively and for the grid. Then
+# `measure.py` runs both builds and compares them, directly and on a local grid.
 #
-#   examples/programs/build.sh              all programs, one file each beside this one
+#   examples/programs/build.sh              all programs, one script each in this folder
 #   examples/programs/build.sh nauty phyml  some of them
 #
-# MANYHANDS names the program `manyhands`, WORK a folder for sources and builds. README.md lists
-# what it needs. Nothing of it gets into this repository.
+# MANYHANDS names the `manyhands` binary, and WORK a folder for sources and builds. README.md lists
+# the requirements. Nothing is written into this repository.
 # shellcheck disable=SC1007,SC1090,SC2046,SC2154
 set -eu
 
@@ -16,12 +16,12 @@ work=${WORK:-${XDG_CACHE_HOME:-$HOME/.cache}/manyhands/programs}
 
 die() { printf 'build.sh: %s\n' "$*" >&2; exit 1; }
 
-[ -x "$manyhands" ] || die "there is no $manyhands: build it, or name it in MANYHANDS"
+[ -x "$manyhands" ] || die "$manyhands not found: build it, or set MANYHANDS"
 
 fetch() { "$here/../../deploy/sources/fetch.sh" "$1"; }
 
-# Unpacks the authors' source into this folder. `patched` marks one that Debian took parts out of,
-# and that builds only with Debian's patches.
+# Unpacks the upstream source into the current folder. `patched` marks a source from which Debian
+# removed files, so that it builds only with Debian's patches.
 unpack() {
     tar -xf "$archive" --strip-components=1
     [ "$patched" ] || return 0
@@ -43,12 +43,12 @@ build_for_machine() {
 }
 
 # Builds a program or library twice, and writes the job file of a program.
-make_both() { # name
+build_both() { # name
     name=$1
     about= binary= needs= libraries= patched= job= differs=
     . "$here/$name.sh"
     for other in $needs; do
-        (make_both "$other") || return
+        (build_both "$other") || return
     done
     archive=$(fetch "$name") || return
     for machine in native grid; do
@@ -56,7 +56,8 @@ make_both() { # name
         cd "$work/$name/$machine"
         [ ! -f built ] || continue
         unpack >/dev/null
-        (build_for_machine) >build.log 2>&1 || { echo "$name: no $machine build, see $PWD/build.log" >&2; return 1; }
+        (build_for_machine) >build.log 2>&1 ||
+            { echo "$name: $machine build failed, see $PWD/build.log" >&2; return 1; }
         touch built
     done
     [ -z "$binary" ] || write_job
@@ -77,10 +78,10 @@ write_job() {
 }
 
 [ $# -gt 0 ] || set -- $(cd "$here" && grep -l '^binary=' *.sh | sed 's/\.sh$//')
-made=
+built=
 for program in "$@"; do
-    [ -f "$here/$program.sh" ] || die "there is no $here/$program.sh"
-    if (make_both "$program"); then made="$made $program"; fi
+    [ -f "$here/$program.sh" ] || die "$here/$program.sh not found"
+    if (build_both "$program"); then built="$built $program"; fi
 done
-[ "$made" ] || die 'nothing was built'
-exec python3 "$here/measure.py" "$manyhands" "$work" $made
+[ "$built" ] || die 'nothing was built'
+exec python3 "$here/measure.py" "$manyhands" "$work" $built

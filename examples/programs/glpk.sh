@@ -6,5 +6,5 @@ input() { cp "$1"/examples/numbrix.mod .; }
 job='
 args = ["--math", "numbrix.mod", "-o", "solution.txt"]
 outputs = ["solution.txt"]'
-# What begins with a plus sign says how far it is, every few seconds.
+# Lines that start with a plus sign are periodic progress reports.
 differs='^(\+|.*(Time|Memory) used).*\n'

@@ -1,10 +1,9 @@
-"""A grid on this machine, for as long as a `with` block lasts: one coordinator, two volunteers, one scientist."""
+"""A local grid as a context manager: one coordinator, two volunteers and one scientist."""
 
 import json
 import subprocess
 import time
 from pathlib import Path
-from types import TracebackType
 from typing import Any, Self
 
 VOLUNTEERS = ("ada", "grace")
@@ -13,7 +12,7 @@ STOP_S_MAX = 30
 
 
 class Grid:
-    """Its processes, files and logs are in `folder`, and it talks on loopback only."""
+    """Keeps its files and logs in `folder`, and uses only loopback."""
 
     def __init__(self, manyhands: Path, folder: Path) -> None:
         self.manyhands = manyhands
@@ -24,26 +23,29 @@ class Grid:
         self.folder.mkdir(parents=True)
         data = str(self.folder / "coordinator")
         try:
-            self.start("coordinator", ["coordinator", "--data", data, "--listen", "127.0.0.1:0"], "manyhands://")
-            self.ask("join", self.ask("invite", "--data", data, "--role", "scientist").strip())
+            args = ["coordinator", "--data", data, "--listen", "127.0.0.1:0"]
+            self.start("coordinator", args, "manyhands://")
+            self.run("join", self.run("invite", "--data", data, "--role", "scientist").strip())
             for name in VOLUNTEERS:
-                invite = self.ask("invite", "--data", data, "--role", "worker", "--volunteer", name).strip()
-                self.start(name, ["worker", "--yes", "--config", str(self.settings(name, invite))], "connected")
+                invite = self.run("invite", "--data", data, "--role", "worker", "--volunteer", name)
+                config = str(self.write_settings(name, invite.strip()))
+                self.start(name, ["worker", "--yes", "--config", config], "connected")
         except BaseException:
             self.stop()
             raise
         return self
 
-    def __exit__(self, kind: type[BaseException] | None, error: BaseException | None, trace: TracebackType | None) -> None:
+    def __exit__(self, *exception: object) -> None:
         self.stop()
 
-    def settings(self, name: str, invite: str) -> Path:
-        """A worker's settings: it computes whatever else this machine does, and looks for nobody."""
+    def write_settings(self, name: str, invite: str) -> Path:
+        """Writes the settings of a worker that always computes, without peer discovery."""
         settings = {"invite": invite, "data_dir": str(self.folder / name), "nickname": name}
         settings |= {"slot_memory": "1 GiB", "priority": "inherited"}
-        # What JSON makes of a text, TOML reads.
+        # A JSON string is also a valid TOML string.
         lines = [f"{key} = {json.dumps(value)}" for key, value in settings.items()]
-        lines += ["slots = 1", "always = true", "lan = false", "[peers]", 'mode = "off"', 'listen = "127.0.0.1:0"']
+        lines += ["slots = 1", "always = true", "lan = false"]
+        lines += ["[peers]", 'mode = "off"', 'listen = "127.0.0.1:0"']
         path = self.folder / f"{name}.toml"
         path.write_text("\n".join(lines) + "\n", encoding="utf-8")
         return path
@@ -52,16 +54,17 @@ class Grid:
         """Starts a process, and waits until it prints a line that begins with `ready`."""
         log = self.folder / f"{name}.log"
         with log.open("wb") as file:
-            process = subprocess.Popen([self.manyhands, *arguments], stdin=subprocess.DEVNULL, stdout=file, stderr=file)
+            process = subprocess.Popen(
+                [self.manyhands, *arguments], stdin=subprocess.DEVNULL, stdout=file, stderr=file)
         self.processes.append(process)
-        end = time.monotonic() + START_S_MAX
-        while not any(line.startswith(ready) for line in log.read_text(encoding="utf-8").splitlines()):
-            if process.poll() is not None or time.monotonic() > end:
-                raise RuntimeError(f"{name} does not start, see {log}")
+        deadline = time.monotonic() + START_S_MAX
+        while f"\n{ready}" not in "\n" + log.read_text(encoding="utf-8"):
+            if process.poll() is not None or time.monotonic() > deadline:
+                raise RuntimeError(f"{name} did not start, see {log}")
             time.sleep(0.05)
 
     def stop(self) -> None:
-        """Ends the workers first, so that they can say goodbye."""
+        """Stops the workers first, so that they can disconnect cleanly."""
         while self.processes:
             process = self.processes.pop()
             process.terminate()
@@ -71,15 +74,16 @@ class Grid:
                 process.kill()
                 process.wait()
 
-    def ask(self, *arguments: str, timeout_s: float = 60) -> str:
-        """What a command prints to the scientist. `CalledProcessError` has what it complains about."""
+    def run(self, *arguments: str, timeout_s: float = 60) -> str:
+        """Runs a command as the scientist and returns its standard output."""
         command = [str(self.manyhands), "--profile", str(self.folder / "profile"), *arguments]
-        return subprocess.run(command, check=True, capture_output=True, text=True, timeout=timeout_s).stdout
+        return subprocess.check_output(
+            command, stderr=subprocess.PIPE, text=True, timeout=timeout_s)
 
     def compute(self, job_file: Path, results: Path, timeout_s: float) -> dict[str, Any]:
-        """Has a job computed, writes its outputs to `results`, and gives what its receipt says."""
-        job = str(json.loads(self.ask("submit", str(job_file), "--json"))["job"])
-        self.ask("watch", job, timeout_s=timeout_s)
-        self.ask("fetch", job, "--to", str(results))
-        receipt: dict[str, Any] = json.loads(self.ask("receipt", job, "--json"))
+        """Runs a job, writes its outputs to `results`, and returns its receipt."""
+        job = str(json.loads(self.run("submit", str(job_file), "--json"))["job"])
+        self.run("watch", job, timeout_s=timeout_s)
+        self.run("fetch", job, "--to", str(results))
+        receipt: dict[str, Any] = json.loads(self.run("receipt", job, "--json"))
         return receipt

@@ -25,7 +25,7 @@ class Run:
     steps: int
     work: int
     cpu_ms: int
-    answer: str
+    result: str
 
 
 def segment(twin: list[str], folder: Path, state: str, *options: str) -> Run:
@@ -36,9 +36,9 @@ def segment(twin: list[str], folder: Path, state: str, *options: str) -> Run:
     command += [f"--stdin={folder / job['stdin']['file']}"] if "stdin" in job else []
     command += [f"--env={name}={value}" for name, value in job.get("env", {}).items()]
     command += [f"--output={pattern}" for pattern in job.get("outputs", [])]
-    printed = check_output([*command, "--", *job.get("args", [])], text=True)
-    steps, work, cpu_ms, answer = printed.strip().split("\t", 3)
-    return Run(int(steps), int(work), int(cpu_ms), answer)
+    output = check_output([*command, "--", *job.get("args", [])], text=True)
+    steps, work, cpu_ms, result = output.strip().split("\t", 3)
+    return Run(int(steps), int(work), int(cpu_ms), result)
 
 
 def overhead(twins: list[list[str]], folder: Path, rounds: int) -> float:
@@ -46,20 +46,20 @@ def overhead(twins: list[list[str]], folder: Path, rounds: int) -> float:
     with tempfile.TemporaryDirectory() as state:
         forms: list[list[str]] = [["--original"], []]
         runs = [[segment(twins[0], folder, state, *form) for form in forms] for _ in range(rounds)]
-        original, whole = runs[0]
+        original, full = runs[0]
         for number in range(1, INTERRUPTIONS + 1):
-            until = whole.steps * number // (INTERRUPTIONS + 1)
+            until = full.steps * number // (INTERRUPTIONS + 1)
             part = segment(twins[number % len(twins)], folder, state, f"--until={until}")
-            if (part.answer, part.steps) != ("halted", until):
+            if (part.result, part.steps) != ("halted", until):
                 sys.exit(f"{folder.name}: it did not stop at step {until}: {part}")
         size = (Path(state) / "checkpoint").stat().st_size
         last = segment(twins[0], folder, state)
-    is_same = original.answer == whole.answer == last.answer and whole.work == last.work
-    if not is_same or not last.answer.startswith("success"):
-        sys.exit(f"{folder.name}: the runs differ:\n{original}\n{whole}\n{last}")
+    is_same = original.result == full.result == last.result and full.work == last.work
+    if not is_same or not last.result.startswith("success"):
+        sys.exit(f"{folder.name}: the runs differ:\n{original}\n{full}\n{last}")
     before, after = (min(run.cpu_ms for run in form) for form in zip(*runs))
     print(f"figure {folder.name}_checkpoint_size {size / 1e6:.2f} MB")
-    print(f"figure {folder.name}_step {after / whole.steps:.0f} ms")
+    print(f"figure {folder.name}_step {after / full.steps:.0f} ms")
     print(f"figure {folder.name}_resumable_over_original {after / before:.2f} ratio", flush=True)
     return float(after / before)
 
@@ -71,9 +71,9 @@ def main() -> None:
     parser.add_argument("programs", nargs="+")
     parser.add_argument("--other")
     parser.add_argument("--rounds", type=int, default=3)
-    asked = parser.parse_args()
-    twins = [[asked.twin], *([shlex.split(asked.other)] if asked.other else [])]
-    ratios = [overhead(twins, asked.work / name, asked.rounds) for name in asked.programs]
+    args = parser.parse_args()
+    twins = [[args.twin], *([shlex.split(args.other)] if args.other else [])]
+    ratios = [overhead(twins, args.work / name, args.rounds) for name in args.programs]
     print(f"figure resumable_over_original {math.prod(ratios) ** (1 / len(ratios)):.2f} ratio")
 
 

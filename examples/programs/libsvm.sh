@@ -1,18 +1,18 @@
 # shellcheck shell=sh disable=SC2034,SC2154
-about='learns from examples to tell two kinds apart'
+about='support vector classification'
 binary=svm-train
 build() { make CFLAGS="$CFLAGS" svm-train; }
-# Examples of people with and without a heart disease, each sixty times with other errors of measurement.
+# The heart disease data set, with each sample repeated 60 times with random noise.
 input() {
     awk '
-        function dice() { state = 16807 * state % 2147483647; return state / 2147483647 }
+        function next_random() { state = 16807 * state % 2147483647; return state / 2147483647 }
         BEGIN { state = 1 }
         {
             for (copy = 0; copy < 60; copy++) {
                 printf "%s", $1
                 for (field = 2; field <= NF; field++) {
                     split($field, pair, ":")
-                    printf " %d:%.4f", pair[1], pair[2] + dice() / 5
+                    printf " %d:%.4f", pair[1], pair[2] + next_random() / 5
                 }
                 print ""
             }

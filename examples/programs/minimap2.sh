@@ -1,22 +1,23 @@
 # shellcheck shell=sh disable=SC2034,SC2154
-about='where pieces of a genome belong in another one'
+about='mapping of DNA sequences to a reference'
 binary=minimap2
 needs=hmmer
 libraries=zlib
 build() { make sse2only=1 CFLAGS="$CFLAGS"; }
-# Pieces of 5,000 bases from anywhere in a part of a human chromosome, as a sequencer reads them: with errors.
+# Simulated reads of 5,000 bases, with sequencing errors, from part of a human chromosome.
 input() {
     cp "$work"/hmmer/native/tutorial/dna_target.fa genome.fa
     awk '
-        function dice(sides) { state = 16807 * state % 2147483647; return state % sides }
+        function below(limit) { state = 16807 * state % 2147483647; return state % limit }
         !/^>/ { genome = genome $0 }
         END {
             state = 1
             for (piece = 1; piece <= 1500; piece++) {
                 print ">" piece
-                begin = dice(length(genome) - 5000)
+                begin = below(length(genome) - 5000)
                 for (base = 1; base <= 5000; base++)
-                    printf "%s", dice(10) ? substr(genome, begin + base, 1) : substr("ACGT", 1 + dice(4), 1)
+                    printf "%s", below(10) ? substr(genome, begin + base, 1) \
+                        : substr("ACGT", 1 + below(4), 1)
                 print ""
             }
         }' genome.fa >pieces.fa

@@ -1,9 +1,9 @@
 # shellcheck shell=sh disable=SC2034,SC2154
-about='proteins written below each other, so that what they share stands in columns'
+about='multiple sequence alignment'
 binary=src/Linux/muscle
 needs=hmmer
 build() {
-    # For other systems than the three that it knows it lacks a function.
+    # muscle supports only three operating systems, so the build defines one of them.
     export CPPFLAGS="$CPPFLAGS -Dlinux=1"
     make -C src CXXFLAGS="$CXXFLAGS -fopenmp"
 }

@@ -1,7 +1,7 @@
 # shellcheck shell=sh disable=SC2034,SC2154
-about='the tree of species that explains their genes best'
+about='maximum-likelihood phylogenies'
 binary=src/phyml
-# The instructions that both have: with others, sums are rounded in another order.
+# Both builds use SSE4.1, because other instruction sets would round sums in a different order.
 build() { autoreconf -fi && ./configure && make CFLAGS="$CFLAGS -std=c99 -msse4.1"; }
 input() { cp "$1/examples/nucleic" .; }
 job='

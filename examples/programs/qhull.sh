@@ -1,5 +1,5 @@
 # shellcheck shell=sh disable=SC2034,SC2154
-about='which points are neighbours, in three dimensions'
+about='Delaunay triangulation in three dimensions'
 binary=qdelaunay
 build() { cmake -DCMAKE_BUILD_TYPE=None . && make qdelaunay; }
 input() {

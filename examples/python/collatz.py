@@ -1,5 +1,6 @@
-"""Looks for the number below 100,000 whose Collatz sequence is longest, on a private grid of this machine or on the one that
-you joined: `python collatz.py`, or `python collatz.py --joined`. The right answer is known: 77,031, with 350 steps.
+"""Finds the number below 100,000 with the longest Collatz sequence: 77,031, with 350 steps.
+
+Runs on a private grid on this machine, or with `--joined` on the grid that you joined.
 """
 
 import sys
@@ -7,14 +8,14 @@ from typing import Tuple
 
 from manyhands import Grid
 
-BELOW = 100_000
-PART = 5_000
+LIMIT = 100_000
+CHUNK_SIZE = 5_000
 
 
 def longest(first: int) -> Tuple[int, int]:
-    """The most steps of a number in one part, and the number."""
+    """Returns (steps, number) for the longest sequence in the chunk that starts at `first`."""
     best = (0, 0)
-    for start in range(first, first + PART):
+    for start in range(first, first + CHUNK_SIZE):
         number, steps = start, 0
         while number > 1:
             number = number // 2 if number % 2 == 0 else 3 * number + 1
@@ -24,9 +25,8 @@ def longest(first: int) -> Tuple[int, int]:
 
 
 def main() -> None:
-    """Asks for all parts and keeps the best."""
     with Grid() if "--joined" in sys.argv else Grid.local() as grid:
-        steps, number = max(grid.map(longest, range(0, BELOW, PART)))
+        steps, number = max(grid.map(longest, range(0, LIMIT, CHUNK_SIZE)))
     print(f"{number:,} takes {steps} steps")
 
 

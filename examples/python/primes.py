@@ -1,9 +1,11 @@
-"""The example with which Python's manual explains `ProcessPoolExecutor`, on a grid. Beside the import, one line has changed:
+"""The `ProcessPoolExecutor` example from Python's manual, on a grid.
+
+Apart from the import, only one line differs:
 
     with ProcessPoolExecutor() as executor:
     with Grid.local() as executor:
 
-The right answer is known: all of these numbers are prime but the last.
+All of the numbers except the last are prime.
 """
 
 import math
@@ -21,7 +23,6 @@ PRIMES = [
 
 
 def is_prime(n: int) -> bool:
-    """Whether nothing divides the number."""
     if n < 2:
         return False
     if n == 2:
@@ -36,7 +37,6 @@ def is_prime(n: int) -> bool:
 
 
 def main() -> None:
-    """Tests all numbers at once."""
     with Grid.local() as executor:
         for number, prime in zip(PRIMES, executor.map(is_prime, PRIMES)):
             print(f"{number} is prime: {prime}")

@@ -1,4 +1,4 @@
-//! How a browser tab proves its key, and the limits of its socket.
+//! Challenge-response authentication of a browser tab, and the size limit of its WebSocket.
 
 use bytes::Bytes;
 use manyhands_identity::{Context, Identity, PublicKey};
@@ -6,21 +6,22 @@ use prost::Message as _;
 
 use crate::v1;
 
-/// The most bytes of a blob in one message.
+/// Maximum blob data in one message.
 pub const PART_BYTES_MAX: usize = 1 << 20;
 
-const PROOF: Context = Context::new("manyhands browser proof v1");
+const CONTEXT: Context = Context::new("manyhands browser proof v1");
 
-/// Answers a challenge that came from the site at `origin`.
+/// Signs a challenge received from the site at `origin`.
 #[must_use]
 pub fn prove(identity: &Identity, challenge: &v1::TabChallenge, origin: &str) -> v1::TabProof {
     v1::TabProof {
         key: Bytes::copy_from_slice(identity.public_key().as_bytes()),
-        signature: Bytes::copy_from_slice(&identity.sign(PROOF, &signed(challenge, origin))),
+        signature: Bytes::copy_from_slice(&identity.sign(CONTEXT, &payload(challenge, origin))),
     }
 }
 
-/// The key that `proof` proves. The origin keeps another site from relaying the challenge.
+/// Verifies `proof` and returns the tab's key. The signature covers the origin, so that another
+/// site cannot relay the challenge.
 #[must_use]
 pub fn verify(
     proof: &v1::TabProof,
@@ -28,10 +29,10 @@ pub fn verify(
     origin: &str,
 ) -> Option<PublicKey> {
     let key = PublicKey::from_bytes(&proof.key).ok()?;
-    key.verify(PROOF, &signed(challenge, origin), &proof.signature).is_ok().then_some(key)
+    key.verify(CONTEXT, &payload(challenge, origin), &proof.signature).is_ok().then_some(key)
 }
 
-fn signed(challenge: &v1::TabChallenge, origin: &str) -> Vec<u8> {
+fn payload(challenge: &v1::TabChallenge, origin: &str) -> Vec<u8> {
     [&challenge.encode_length_delimited_to_vec(), origin.as_bytes()].concat()
 }
 
@@ -40,7 +41,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn proof_holds_only_for_its_nonce_coordinator_and_origin() {
+    fn proof_is_valid_only_for_its_nonce_coordinator_and_origin() {
         let challenge = |nonce, coordinator| v1::TabChallenge {
             nonce: vec![nonce; 32].into(),
             coordinator: vec![coordinator; 32].into(),

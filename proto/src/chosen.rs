@@ -1,64 +1,67 @@
-//! What hosts have done of their own choice, as they tell each other: signed, so that a host is bound by it to
-//! whoever was told.
+//! Signs and verifies commitments to the results of self-assigned units.
+//!
+//! During a coordinator outage, workers choose units themselves, and exchange commitments (salted
+//! hashes of their results) so that they do not choose the same ones. The signature binds a host to
+//! its commitment.
 
 use manyhands_core::base::digest::Digest;
 use manyhands_core::base::key::{Key, Signature};
-use manyhands_core::worker::selfchosen::{CHOSEN_MAX, Commitment};
+use manyhands_core::worker::self_assign::{CHOSEN_MAX, Commitment};
 
 use crate::convert::{WireError, digest, signature};
 use crate::identity::{Context, Identity, PublicKey};
 use crate::v1;
 
-const COMMITMENT: Context = Context::new("manyhands commitment v1");
+const CONTEXT: Context = Context::new("manyhands commitment v1");
 
-/// Largest message, with some room for what later versions say.
+/// Maximum message size, with headroom for future fields.
 pub const CHOSEN_BYTES_MAX: usize = 16 * 1_024;
 
-/// Why it is not believed.
+/// Why a message with commitments was rejected.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ChosenError {
-    /// It breaks a rule of the wire.
+    /// A field is invalid.
     #[error(transparent)]
     Wire(#[from] WireError),
-    /// More than one host may choose.
-    #[error("commitments: has {0} items where at most {CHOSEN_MAX} are allowed")]
+    /// The message has more commitments than a host may make.
+    #[error("a host announced {0} units that it started while offline; the limit is {CHOSEN_MAX}")]
     TooMany(usize),
-    /// Whose it is said to be did not sign it.
-    #[error("commitments[{0}].signature: is not the sender's: it was changed or forged")]
+    /// The commitment at this index was not signed by the sender.
+    #[error("commitments[{0}].signature: invalid signature")]
     Signature(usize),
 }
 
 /// A commitment and its host's signature.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct SignedCommitment {
-    /// That the host has an answer.
+    /// The commitment.
     pub commitment: Commitment,
-    /// The host's.
+    /// The host's signature of the commitment's digest.
     pub signature: Signature,
 }
 
-/// A host says that it has an answer. `commitment` must be its own.
+/// Signs a commitment, whose host must be `identity`.
 #[must_use]
 pub fn sign(identity: &Identity, commitment: Commitment) -> SignedCommitment {
-    let signature = identity.sign(COMMITMENT, commitment.digest().as_bytes());
+    let signature = identity.sign(CONTEXT, commitment.digest().as_bytes());
     SignedCommitment { commitment, signature: Signature(signature) }
 }
 
-/// Writes what a host has done of a job; at most [`CHOSEN_MAX`], the first ones.
+/// Builds a message with the first [`CHOSEN_MAX`] commitments for a job.
 #[must_use]
-pub fn message(manifest: &Digest, all: &[SignedCommitment]) -> v1::ChosenUnits {
-    let written = all.iter().take(CHOSEN_MAX).map(|signed| v1::Commitment {
+pub fn message(manifest: &Digest, commitments: &[SignedCommitment]) -> v1::ChosenUnits {
+    let encoded = commitments.iter().take(CHOSEN_MAX).map(|signed| v1::Commitment {
         unit: signed.commitment.unit,
-        sealed: signed.commitment.sealed.0.to_vec().into(),
+        sealed: signed.commitment.sealed.0.to_vec().into(), // the hash of result and salt
         signature: signed.signature.0.to_vec().into(),
     });
-    v1::ChosenUnits { manifest: manifest.0.to_vec().into(), commitments: written.collect() }
+    v1::ChosenUnits { manifest: manifest.0.to_vec().into(), commitments: encoded.collect() }
 }
 
-/// Reads what `host` says that it has done, and of which job.
+/// Verifies a message from `host`, and returns the job's manifest digest and the commitments.
 ///
 /// # Errors
-/// [`ChosenError`], which names the field.
+/// A [`ChosenError`] that names the invalid field.
 pub fn open(
     message: &v1::ChosenUnits,
     host: &PublicKey,
@@ -67,16 +70,16 @@ pub fn open(
     if message.commitments.len() > CHOSEN_MAX {
         return Err(ChosenError::TooMany(message.commitments.len()));
     }
-    let read = |(at, written): (usize, &v1::Commitment)| {
-        let sealed = digest(&format!("commitments[{at}].sealed"), &written.sealed)?;
-        let of_host = signature(&format!("commitments[{at}].signature"), &written.signature)?;
-        let unit = written.unit;
+    let decode = |(index, wire): (usize, &v1::Commitment)| {
+        let sealed = digest(&format!("commitments[{index}].sealed"), &wire.sealed)?;
+        let bytes = signature(&format!("commitments[{index}].signature"), &wire.signature)?;
+        let unit = wire.unit;
         let commitment = Commitment { manifest, unit, host: Key(*host.as_bytes()), sealed };
-        let is_signed = host.verify(COMMITMENT, commitment.digest().as_bytes(), &of_host.0);
-        is_signed.map_err(|_bad| ChosenError::Signature(at))?;
+        let result = host.verify(CONTEXT, commitment.digest().as_bytes(), &bytes.0);
+        result.map_err(|_invalid| ChosenError::Signature(index))?;
         Ok(commitment)
     };
-    let commitments = message.commitments.iter().enumerate().map(read);
+    let commitments = message.commitments.iter().enumerate().map(decode);
     Ok((manifest, commitments.collect::<Result<_, ChosenError>>()?))
 }
 
@@ -99,29 +102,30 @@ mod tests {
     }
 
     #[test]
-    fn what_a_host_says_is_read_as_it_was_meant_and_fits() {
-        let all: Vec<SignedCommitment> = (0..70).map(|n| signed(u32::MAX - n)).collect();
-        let message = message(&Digest([7; 32]), &all);
+    fn largest_message_round_trips_within_the_size_limit() {
+        let commitments: Vec<SignedCommitment> = (0..70).map(|n| signed(u32::MAX - n)).collect();
+        let message = message(&Digest([7; 32]), &commitments);
         assert!(message.encoded_len() < CHOSEN_BYTES_MAX, "{}", message.encoded_len());
-        let (manifest, read) = open(&message, &identity(1).public_key()).unwrap();
-        let meant: Vec<Commitment> = all.iter().take(64).map(|it| it.commitment).collect();
-        assert_eq!((manifest, read), (Digest([7; 32]), meant));
+        let (manifest, decoded) = open(&message, &identity(1).public_key()).unwrap();
+        let expected: Vec<Commitment> = commitments.iter().take(64).map(|s| s.commitment).collect();
+        assert_eq!((manifest, decoded), (Digest([7; 32]), expected));
     }
 
     #[test]
-    fn what_is_forged_absurd_or_too_much_is_refused_by_name() {
-        let whole = message(&Digest([7; 32]), &[signed(1), signed(2)]);
+    fn invalid_message_returns_an_error_that_names_the_field() {
+        let valid = message(&Digest([7; 32]), &[signed(1), signed(2)]);
         let check = |change: fn(&mut v1::ChosenUnits), host: u8, expected: &str| {
-            let mut changed = whole.clone();
+            let mut changed = valid.clone();
             change(&mut changed);
-            let refused = open(&changed, &identity(host).public_key()).unwrap_err().to_string();
-            assert!(refused.starts_with(expected), "{refused}");
+            let error = open(&changed, &identity(host).public_key()).unwrap_err().to_string();
+            assert!(error.starts_with(expected), "{error}");
         };
-        check(|_same| {}, 2, "commitments[0].signature: is not the sender's");
-        check(|it| it.commitments[1].unit = 3, 1, "commitments[1].signature: is not the sender's");
-        check(|it| it.manifest = vec![8; 32].into(), 1, "commitments[0].signature: ");
-        check(|it| it.manifest = vec![7; 31].into(), 1, "manifest: ");
-        check(|it| it.commitments[1].sealed = vec![].into(), 1, "commitments[1].sealed: ");
-        check(|it| it.commitments = vec![v1::Commitment::default(); 65], 1, "commitments: has 65");
+        check(|_unchanged| {}, 2, "commitments[0].signature: invalid");
+        check(|wire| wire.commitments[1].unit = 3, 1, "commitments[1].signature: invalid");
+        check(|wire| wire.manifest = vec![8; 32].into(), 1, "commitments[0].signature: ");
+        check(|wire| wire.manifest = vec![7; 31].into(), 1, "manifest: ");
+        check(|wire| wire.commitments[1].sealed = vec![].into(), 1, "commitments[1].sealed: ");
+        let too_many = "a host announced 65 units";
+        check(|wire| wire.commitments = vec![v1::Commitment::default(); 65], 1, too_many);
     }
 }

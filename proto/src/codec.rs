@@ -1,6 +1,6 @@
 //! The codec of all generated services: prost's, with small initial buffers.
 //!
-//! Each stream keeps a buffer for each direction, and most streams are those of idle hosts.
+//! Each stream has a buffer for each direction, and most streams belong to idle hosts.
 
 use std::marker::PhantomData;
 
@@ -11,7 +11,7 @@ use tonic_prost::{ProstDecoder, ProstEncoder};
 /// Buffers start at this size and grow with the messages. tonic's default is 8 KiB.
 const BUFFER_BYTES: usize = 512;
 
-/// Encoded messages are gathered up to this size, as by default.
+/// Encoded messages are batched up to this size, which is tonic's default.
 const BATCH_BYTES: usize = 32 << 10;
 
 pub(crate) struct SmallBuffers<T, U>(PhantomData<(T, U)>);

@@ -1,9 +1,9 @@
-//! Released paths of modules that have moved to other crates.
+//! Only maps the module paths of earlier releases to the crates that now contain them.
 
 pub use manyhands_net::{link, mdns as lan};
 pub use manyhands_os::{advice, disk};
 
-/// Now `manyhands_net::http_server` and [`crate::site`].
+/// Moved to `manyhands_net::http_server` and [`crate::site`].
 pub mod pages {
     pub use manyhands_net::http_server::*;
 

@@ -1,17 +1,17 @@
-//! The only conversions between the wire and the domain.
+//! All conversions between protobuf messages and the domain types of `manyhands_core`.
 //!
-//! What arrives is checked here once: a value of `manyhands_core` is already valid, and a message
-//! that breaks a rule ends as a [`WireError`] that names the field and the limit. What leaves is
-//! copied field by field, so that equal values have equal bytes.
+//! Incoming messages are validated here, so that a domain value is always valid. An invalid message
+//! becomes a [`WireError`] that names the field and the limit. Outgoing values are copied field by
+//! field, so that equal values have equal encodings.
 
 mod error;
 mod evidence;
 mod field;
 mod host;
 mod ids;
-mod items;
 mod job;
 mod ledger;
+mod list_limits;
 mod manifest;
 mod peer;
 mod scientist;
@@ -23,6 +23,7 @@ mod tests;
 
 pub use self::error::{Fault, WireError};
 pub use self::evidence::{contradiction, evidence};
+pub(crate) use self::field::digest_bytes;
 pub use self::field::{digest, key, signature};
 pub use self::host::{outlook, role};
 pub use self::job::{canonical, canonical_outputs};

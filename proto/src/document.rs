@@ -1,14 +1,16 @@
-//! Documents that outlive a connection: whoever has one can check it without asking anybody.
+//! Signed documents, such as receipts and ledgers, that can be verified offline.
 //!
-//! A document is canonical JSON (see [`canonical`]) with the members `coordinator`, the signer's key,
-//! and `signature`, an Ed25519 signature in hexadecimal of the document without that member. Each kind
-//! of document is signed in a [`Context`] of its own, so that none can pass for another. A coordinator
-//! record is the project's word and is signed as on the wire: see [`coordinators`].
+//! A document is a [`canonical`] JSON object. Its member `coordinator` is the signer's key, and
+//! `signature` is the hexadecimal Ed25519 signature of the document without that member. Each kind
+//! of document has its own signature [`Context`]. The exception is a [`coordinators`] record, which
+//! carries the project key's signature of its wire form.
 
 pub mod canonical;
 pub mod coordinators;
 pub mod ledger;
 pub mod receipt;
+
+use std::fmt::Display;
 
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -17,69 +19,72 @@ use serde_json::Value;
 use self::canonical::CanonicalError;
 use crate::identity::{Context, Identity, PublicKey, SIGNATURE_BYTES};
 
-/// Largest document: a receipt that names 10,000 hosts has some 3 MiB.
+/// Maximum size of a document. A receipt that lists 10,000 hosts has about 3 MiB.
 pub const DOCUMENT_BYTES_MAX: usize = 16 * 1024 * 1024;
 
 const SIGNER: &str = "coordinator";
 const SIGNATURE: &str = "signature";
 
-/// What a coordinator signed.
+/// A document whose signature has been verified.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Signed<T> {
-    /// Whose signature was checked. Whether that is the coordinator one trusts is another question.
+    /// The key that signed it. The caller must decide whether to trust this key.
     pub signer: PublicKey,
-    /// What it says.
+    /// The document's content.
     pub body: T,
 }
 
-/// Why bytes are not a document that its signer wrote.
+/// An error from signing or verifying a document.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum DocumentError {
-    /// Not the one encoding that there is.
+    /// The bytes are not canonical JSON.
     #[error(transparent)]
     Canonical(#[from] CanonicalError),
-    /// No object, or one without this member as a text.
-    #[error("`{0}` is missing: this is not a signed document, or only a part of one")]
+    /// The document is not an object, or lacks this string member.
+    #[error("`{0}` is missing: this is not a complete signed document")]
     Member(&'static str),
-    /// The signer's key is none.
+    /// The signer's key is invalid.
     #[error("`coordinator`: {0}")]
     Signer(#[from] crate::identity::KeyError),
-    /// The signature is not written as one.
-    #[error("`signature` is invalid: it must have {} hexadecimal digits, in lower case", 2 * SIGNATURE_BYTES)]
+    /// The signature is not valid hexadecimal text.
+    #[error("`signature` must have {} lower-case hexadecimal digits", 2 * SIGNATURE_BYTES)]
     SignatureText,
-    /// The signature is another document's, or another signer's.
-    #[error("this is not the signature of {signer} for this document: it was changed or forged")]
+    /// The signature does not match the content and the signer's key.
+    #[error("invalid signature for the key {signer}: the document was changed or forged")]
     Signature {
-        /// Who should have signed.
+        /// The claimed signer.
         signer: PublicKey,
     },
-    /// A layout of a later version.
-    #[error("unknown layout {0:?}: a newer version of manyhands can read it")]
+    /// The document was written in the format of a newer release.
+    #[error("unsupported document format {0:?}: update manyhands to read it")]
     Layout(String),
-    /// It is signed, but cannot be true.
+    /// The signature is valid, but the content is inconsistent.
     #[error(transparent)]
-    Inconsistent(#[from] receipt::Inconsistent),
-    /// A line that is no row of a ledger.
-    #[error("not a row of a ledger: {0}")]
+    Inconsistent(#[from] Inconsistent),
+    /// A line is not a valid ledger row.
+    #[error("invalid ledger row: {0}")]
     Row(String),
-    /// It is signed, but says something else than such a document says.
+    /// The content does not match the document's schema.
     #[error("invalid content: {0}")]
     Shape(String),
 }
 
+/// A contradiction between two parts of a receipt.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("the receipt is signed, but inconsistent: {0}")]
+pub struct Inconsistent(String);
+
 /// Writes and signs a document. `body` must be an object.
 ///
 /// # Errors
-/// When the body has no canonical encoding, such as a number that is too large.
+/// If the body has no canonical encoding, for example because a number is too large.
 pub fn sign<T: Serialize>(
     identity: &Identity,
     context: Context,
     body: &T,
 ) -> Result<Vec<u8>, DocumentError> {
-    let shape = |error: serde_json::Error| DocumentError::Shape(error.to_string());
-    let mut document = serde_json::to_value(body).map_err(shape)?;
-    let no_object = DocumentError::Shape("not a JSON object".to_owned());
-    let members = document.as_object_mut().ok_or(no_object)?;
+    let mut document = serde_json::to_value(body).map_err(content_error)?;
+    let members = document.as_object_mut().ok_or_else(|| content_error("not a JSON object"))?;
     members.insert(SIGNER.to_owned(), identity.public_key().to_string().into());
     let signature = identity.sign(context, &canonical::write(&document)?);
     if let Some(members) = document.as_object_mut() {
@@ -88,19 +93,17 @@ pub fn sign<T: Serialize>(
     Ok(canonical::write(&document)?)
 }
 
-/// Reads a document and checks its signature.
+/// Parses a document and verifies its signature.
 ///
 /// # Errors
-/// [`DocumentError`]: the first thing that is wrong with it.
+/// If the document is malformed, or its signature is invalid.
 pub fn open<T: DeserializeOwned>(
     context: Context,
     bytes: &[u8],
 ) -> Result<Signed<T>, DocumentError> {
-    let document = canonical::read(bytes, DOCUMENT_BYTES_MAX)?;
-    verify(context, document)
+    verify(context, canonical::read(bytes, DOCUMENT_BYTES_MAX)?)
 }
 
-/// Checks the signature of a document that was read.
 fn verify<T: DeserializeOwned>(
     context: Context,
     mut document: Value,
@@ -114,21 +117,23 @@ fn verify<T: DeserializeOwned>(
         Some(Value::String(text)) => text.parse()?,
         Some(_) | None => return Err(DocumentError::Member(SIGNER)),
     };
-    let is_signed = signer.verify(context, &canonical::write(&document)?, &signature);
-    is_signed.map_err(|_unspecific_by_design| DocumentError::Signature { signer })?;
+    let result = signer.verify(context, &canonical::write(&document)?, &signature);
+    result.map_err(|_unspecific_by_design| DocumentError::Signature { signer })?;
     if let Some(members) = document.as_object_mut() {
         members.remove(SIGNER);
     }
-    let body = serde_json::from_value(document);
-    let body = body.map_err(|error| DocumentError::Shape(error.to_string()))?;
-    Ok(Signed { signer, body })
+    Ok(Signed { signer, body: serde_json::from_value(document).map_err(content_error)? })
+}
+
+fn content_error(error: impl Display) -> DocumentError {
+    DocumentError::Shape(error.to_string())
 }
 
 fn hex(bytes: &[u8]) -> String {
     data_encoding::HEXLOWER.encode(bytes)
 }
 
-/// Back from [`hex`], and from nothing else: one signature has one text.
+/// The inverse of [`hex`]. Rejects upper case, so that a signature has only one encoding.
 fn unhex(text: &str) -> Option<[u8; SIGNATURE_BYTES]> {
     data_encoding::HEXLOWER.decode(text.as_bytes()).ok()?.try_into().ok()
 }

@@ -1,14 +1,14 @@
-//! What a person pastes to join: where a coordinator listens, the key that it must hold, and
-//! perhaps a token that says who sent them.
+//! Parses and formats invites. An invite has a coordinator's address and key, and optionally a
+//! token that allows joining.
 //!
 //! ```text
-//! manyhands://host:port/#<key>             anyone may ask
-//! manyhands://host:port/#<key>.<token>     with the token of this invitation
-//! lan#<key>, lan#<key>.<token>             the same, wherever it is on the local network
-//! manyhands+plain://127.0.0.1:port/        within one machine: no key, no encryption
+//! manyhands://host:port/#<key>             without a token
+//! manyhands://host:port/#<key>.<token>     with a token
+//! lan#<key>, lan#<key>.<token>             discovered on the local network by mDNS
+//! manyhands+plain://127.0.0.1:port/        loopback only, without key or encryption
 //! ```
 //!
-//! Key and token come after `#`, the part of a URL that browsers and proxies do not send on.
+//! The key and token are in the URL's fragment, which browsers and proxies do not transmit.
 
 use std::fmt;
 use std::net::SocketAddr;
@@ -17,17 +17,18 @@ use std::str::FromStr;
 use crate::identity::endpoint::{Address, AddressError, Endpoint, LoopbackAddr, NotLoopback};
 use crate::identity::{KeyError, PublicKey};
 
-/// Longest invite, in bytes.
+/// Maximum length of an invite.
 pub const INVITE_BYTES_MAX: usize = 512;
 
-/// Longest token, in bytes.
+/// Maximum length of a token.
 pub const TOKEN_BYTES_MAX: usize = 128;
 
 const SCHEME: &str = "manyhands://";
 const PLAIN_SCHEME: &str = "manyhands+plain://";
-const NEARBY: &str = "lan#";
+const LAN_PREFIX: &str = "lan#";
 
-/// An invitation to a coordinator. Its `Display` form is what is pasted, and is read back as is.
+/// An invite to a coordinator. `Display` and `FromStr` convert to and from the text that users
+/// copy.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Invite {
     endpoint: Endpoint,
@@ -35,22 +36,22 @@ pub struct Invite {
 }
 
 impl Invite {
-    /// An invitation to the coordinator that holds `key` and listens at `address`.
+    /// Creates an invite to the coordinator with `key` at `address`.
     #[must_use]
     pub fn new(address: Address, key: PublicKey, token: Option<Token>) -> Self {
         Self { endpoint: Endpoint::Pinned { address, key }, token }
     }
 
-    /// An invitation to the coordinator that holds `key`, wherever it is on the local network.
+    /// Creates an invite to the coordinator with `key`, which is discovered on the local network.
     #[must_use]
     pub fn nearby(key: PublicKey, token: Option<Token>) -> Self {
-        Self { endpoint: Endpoint::Nearby(key), token }
+        Self { endpoint: Endpoint::Nearby(key), token } // found on the local network
     }
 
-    /// An invitation to a coordinator on this machine, in plain text.
+    /// Creates an invite to a plain-text coordinator on this machine.
     #[must_use]
     pub fn plain(addr: LoopbackAddr) -> Self {
-        Self { endpoint: Endpoint::Plain(addr), token: None }
+        Self { endpoint: Endpoint::Plain(addr), token: None } // unencrypted, loopback only
     }
 
     /// The endpoint to dial.
@@ -59,19 +60,19 @@ impl Invite {
         &self.endpoint
     }
 
-    /// What to show the coordinator when enrolling.
+    /// The token to present when enrolling.
     #[must_use]
     pub fn token(&self) -> Option<&Token> {
         self.token.as_ref()
     }
 }
 
-/// The secret part of an invitation: 1 to 128 letters, digits, `-` and `_`. Hidden in `Debug`.
+/// The secret part of an invite: 1 to 128 letters, digits, `-` and `_`. Hidden in `Debug`.
 #[derive(Clone, PartialEq, Eq)]
 pub struct Token(String);
 
 impl Token {
-    /// The text, to be sent over a link or stored.
+    /// Returns the secret token.
     #[must_use]
     pub fn as_str(&self) -> &str {
         &self.0
@@ -97,40 +98,39 @@ impl fmt::Debug for Token {
     }
 }
 
-/// Why a text is not an invite. Never repeats a token.
+/// An error from parsing an [`Invite`]. Its message never contains the token.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum InviteError {
-    /// More than [`INVITE_BYTES_MAX`] bytes.
-    #[error("an invite has at most {INVITE_BYTES_MAX} bytes, not {0}: copy only the invite")]
+    /// The text is longer than [`INVITE_BYTES_MAX`].
+    #[error("the invite is too long ({0} bytes, maximum {INVITE_BYTES_MAX}): copy only the invite")]
     TooLong(usize),
-    /// It begins otherwise.
-    #[error("an invite starts with `{SCHEME}`: copy all of it")]
+    /// The text does not start with a known scheme.
+    #[error("an invite must start with `{SCHEME}`: copy the whole invite")]
     Scheme,
-    /// The host or the port is wrong. Where a `#` was lost on the way, its text goes on with the secret.
-    #[error("the invite has no host:port between `{SCHEME}` and `/#`: copy all of it")]
+    /// The host or port is invalid. The message omits the cause, which may contain the token if the
+    /// `#` was lost.
+    #[error("the invite has no valid host:port between `{SCHEME}` and `/#`: copy the whole invite")]
     Address(#[from] AddressError),
-    /// There is something between the port and `#` that is not one `/`.
-    #[error("after the port an invite goes on with `/#`")]
+    /// The port is not followed by exactly one `/` before the `#`.
+    #[error("the invite has no `/#` after its port: copy the whole invite")]
     Path,
     /// Nothing follows the address.
-    #[error("the invite has no key: copy all of it, with `#` and what follows")]
+    #[error("the invite has no key: copy the whole invite, including the part after `#`")]
     MissingKey,
     /// The text after `#` is not a key.
     #[error("the key in the invite is invalid: {0}")]
     Key(#[from] KeyError),
     /// The text after the key's `.` is not a token.
-    #[error(
-        "the token in the invite is invalid: it must have 1 to {TOKEN_BYTES_MAX} letters, digits, `-` or `_`"
-    )]
+    #[error("the invite's token must have 1 to {TOKEN_BYTES_MAX} letters, digits, `-` or `_`")]
     Token,
-    /// A plain invite with a host name instead of an IP address.
-    #[error("a plain invite names 127.0.0.1 or [::1], not a host name")]
+    /// A plain-text invite has a host name instead of an IP address.
+    #[error("an unencrypted invite must use 127.0.0.1 or [::1], not a host name")]
     PlainName,
-    /// A plain invite to another machine.
+    /// A plain-text invite has a non-loopback address.
     #[error(transparent)]
     PlainElsewhere(#[from] NotLoopback),
-    /// A plain invite with a key or token, which a plain link could not honour.
-    #[error("a plain invite has neither key nor token: use `{SCHEME}` for those")]
+    /// A plain-text invite has a key or token, which a plain-text link cannot use.
+    #[error("an unencrypted invite cannot have a key or token: use `{SCHEME}` instead")]
     PlainKey,
 }
 
@@ -141,7 +141,7 @@ impl FromStr for Invite {
         if text.len() > 2 * INVITE_BYTES_MAX {
             return Err(InviteError::TooLong(text.len()));
         }
-        let text = &bare(text);
+        let text = &strip_copy_noise(text);
         if text.len() > INVITE_BYTES_MAX {
             return Err(InviteError::TooLong(text.len()));
         }
@@ -149,29 +149,29 @@ impl FromStr for Invite {
             let (address, fragment) = split(rest)?;
             return parse_plain(&address, fragment);
         }
-        if let Some(fragment) = text.strip_prefix(NEARBY) {
-            let (key, token) = who(fragment)?;
+        if let Some(fragment) = text.strip_prefix(LAN_PREFIX) {
+            let (key, token) = parse_fragment(fragment)?;
             return Ok(Self::nearby(key, token));
         }
         let (address, fragment) = split(text.strip_prefix(SCHEME).ok_or(InviteError::Scheme)?)?;
-        let (key, token) = who(fragment.unwrap_or_default())?;
+        let (key, token) = parse_fragment(fragment.unwrap_or_default())?;
         Ok(Self::new(address, key, token))
     }
 }
 
-/// The invite alone, of what was copied with it: quotation marks and brackets around it, the full stop of its sentence, the
-/// line breaks of a letter.
-fn bare(text: &str) -> String {
-    let is_beside = |c: char| {
+/// Removes what is often copied along with an invite: surrounding quotes, brackets and punctuation,
+/// and line breaks inserted by e-mail programs.
+fn strip_copy_noise(text: &str) -> String {
+    let is_noise = |c: char| {
         c.is_whitespace()
             || c.is_control()
             || "\"'`“”„‘’«»<>()[]{},;.\u{feff}\u{200b}\u{2060}".contains(c)
     };
-    text.trim_matches(is_beside).lines().map(str::trim).collect()
+    text.trim_matches(is_noise).lines().map(str::trim).collect()
 }
 
-/// What follows `#`.
-fn who(fragment: &str) -> Result<(PublicKey, Option<Token>), InviteError> {
+/// Parses the key and optional token after `#`.
+fn parse_fragment(fragment: &str) -> Result<(PublicKey, Option<Token>), InviteError> {
     if fragment.is_empty() {
         return Err(InviteError::MissingKey);
     }
@@ -183,12 +183,12 @@ fn who(fragment: &str) -> Result<(PublicKey, Option<Token>), InviteError> {
 
 /// Splits `host:port/#fragment`.
 fn split(text: &str) -> Result<(Address, Option<&str>), InviteError> {
-    let (place, fragment) = match text.split_once('#') {
-        Some((place, fragment)) => (place, Some(fragment)),
+    let (location, fragment) = match text.split_once('#') {
+        Some((location, fragment)) => (location, Some(fragment)),
         None => (text, None),
     };
-    let end = place.find(['/', '?']).unwrap_or(place.len());
-    let (address, path) = place.split_at(end);
+    let end = location.find(['/', '?']).unwrap_or(location.len());
+    let (address, path) = location.split_at(end);
     let address = address.parse()?;
     if path == "/" { Ok((address, fragment)) } else { Err(InviteError::Path) }
 }
@@ -206,7 +206,7 @@ impl fmt::Display for Invite {
         match &self.endpoint {
             Endpoint::Plain(addr) => return write!(f, "{PLAIN_SCHEME}{addr}/"),
             Endpoint::Pinned { address, key } => write!(f, "{SCHEME}{address}/#{key}")?,
-            Endpoint::Nearby(key) => write!(f, "{NEARBY}{key}")?,
+            Endpoint::Nearby(key) => write!(f, "{LAN_PREFIX}{key}")?,
         }
         self.token.iter().try_for_each(|token| write!(f, ".{}", token.as_str()))
     }
@@ -236,7 +236,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn read_back_as_written(
+        fn invite_round_trips(
             address in addresses(), seed: [u8; 32], token in proptest::option::of(tokens()),
         ) {
             let invite = Invite::new(address, Identity::from_seed(&seed).public_key(), token);
@@ -244,20 +244,20 @@ mod tests {
         }
 
         #[test]
-        fn nearby_read_back_as_written(seed: [u8; 32], token in proptest::option::of(tokens())) {
+        fn lan_invite_round_trips(seed: [u8; 32], token in proptest::option::of(tokens())) {
             let invite = Invite::nearby(Identity::from_seed(&seed).public_key(), token);
             prop_assert_eq!(invite.to_string().parse(), Ok(invite));
         }
 
         #[test]
-        fn plain_read_back_as_written(low: [u8; 3], port in 1..=u16::MAX) {
+        fn plain_invite_round_trips(low: [u8; 3], port in 1..=u16::MAX) {
             let addr = SocketAddr::from(([127, low[0], low[1], low[2]], port));
             let invite = Invite::plain(addr.try_into().unwrap());
             prop_assert_eq!(invite.to_string().parse(), Ok(invite));
         }
 
         #[test]
-        fn any_text_is_an_invite_or_an_error(text in "(manyhands(\\+plain)?://)?.{0,80}") {
+        fn parsing_arbitrary_text_does_not_panic(text in "(manyhands(\\+plain)?://)?.{0,80}") {
             if let Ok(invite) = text.parse::<Invite>() {
                 prop_assert_eq!(invite.to_string().parse(), Ok(invite));
             }
@@ -265,9 +265,9 @@ mod tests {
     }
 
     #[test]
-    fn bad_invites_say_why() {
-        let check = |text: &str, expect: InviteError| {
-            assert_eq!(text.parse::<Invite>(), Err(expect), "{text}");
+    fn invalid_invites_return_specific_errors() {
+        let check = |text: &str, expected: InviteError| {
+            assert_eq!(text.parse::<Invite>(), Err(expected), "{text}");
         };
         let port = |text: &str| InviteError::Address(AddressError::Port(text.into()));
         check("", InviteError::Scheme);
@@ -290,36 +290,32 @@ mod tests {
     }
 
     #[test]
-    fn an_invite_is_found_in_what_was_copied() {
+    fn surrounding_punctuation_and_line_breaks_are_ignored() {
         let invite = format!("manyhands://grid.example.org:7654/#{KEY}.s3cret");
-        let (begin, end) = invite.split_at(60);
-        for copied in [
+        let (first_line, rest) = invite.split_at(60);
+        for pasted in [
             format!("{invite}\n"),
             format!("{invite}\r\n"),
             format!("  \"{invite}\" "),
             format!("“{invite}”"),
             format!("<{invite}>."),
             format!("\u{feff}{invite}\0"),
-            format!("{begin}\r\n  {end}"),
+            format!("{first_line}\r\n  {rest}"),
         ] {
-            assert_eq!(
-                copied.parse::<Invite>().map(|it| it.to_string()),
-                Ok(invite.clone()),
-                "{copied:?}"
-            );
+            assert_eq!(pasted.parse::<Invite>().unwrap().to_string(), invite, "{pasted:?}");
         }
     }
 
     #[test]
-    fn plain_is_for_this_machine_only() {
-        let read = |text: &str| text.parse::<Invite>().map(|invite| invite.to_string());
+    fn plain_invite_requires_loopback() {
+        let reformat = |text: &str| text.parse::<Invite>().map(|invite| invite.to_string());
         for local in ["manyhands+plain://127.0.0.1:80/", "manyhands+plain://[::1]:80/"] {
-            assert_eq!(read(local), Ok(local.to_owned()));
+            assert_eq!(reformat(local), Ok(local.to_owned()));
         }
-        let elsewhere = NotLoopback("192.0.2.1:80".parse().unwrap());
-        assert_eq!(read("manyhands+plain://192.0.2.1:80/"), Err(elsewhere.into()));
-        assert_eq!(read("manyhands+plain://localhost:80/"), Err(InviteError::PlainName));
-        assert_eq!(read("manyhands+plain://127.0.0.1:80/#"), Err(InviteError::PlainKey));
+        let remote = NotLoopback("192.0.2.1:80".parse().unwrap());
+        assert_eq!(reformat("manyhands+plain://192.0.2.1:80/"), Err(remote.into()));
+        assert_eq!(reformat("manyhands+plain://localhost:80/"), Err(InviteError::PlainName));
+        assert_eq!(reformat("manyhands+plain://127.0.0.1:80/#"), Err(InviteError::PlainKey));
     }
 
     #[test]

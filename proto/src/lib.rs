@@ -1,4 +1,4 @@
-//! The wire format: messages, signed documents, and the only conversions to and from the domain.
+//! The wire format: protobuf messages, signed documents, and conversions to and from domain types.
 
 /// Generated messages and services; their documentation is in `proto/**/*.proto`.
 #[allow(
@@ -9,7 +9,7 @@
     clippy::clone_on_ref_ptr,
     clippy::excessive_nesting,
     clippy::too_many_lines,
-    reason = "its generator has its own style"
+    reason = "generated code"
 )]
 pub mod generated {
     /// The grid's services, version 1.
@@ -17,7 +17,7 @@ pub mod generated {
         include!(concat!(env!("OUT_DIR"), "/manyhands.v1.rs"));
     }
 
-    /// Between a worker and the slot processes that it starts.
+    /// Messages between a worker and its slot processes.
     pub mod slot {
         /// Version 1.
         pub mod v1 {

@@ -1,7 +1,8 @@
-//! Signed records of peers and coordinators: making them, and believing none that is not signed.
+//! Signs and verifies the records that advertise the addresses of peers and coordinators.
 //!
-//! [`open`] and [`open_coordinators`] are the only ways from the wire to what the core keeps, so a
-//! record there is signed by its peer, and by each of its witnesses.
+//! A *witness* is another host's signed statement that it reached a peer at one of its addresses.
+//! [`open`] and [`open_coordinators`] are the only conversions from the wire, so every record that
+//! the core receives has valid signatures.
 
 use manyhands_core::base::key::{Key, Signature};
 use manyhands_core::peer::{
@@ -12,88 +13,87 @@ use crate::convert::{WireError, coordinator_record, peer_record};
 use crate::identity::{Context, Identity, PublicKey};
 use crate::v1;
 
-/// What a peer signs of itself.
-const RECORD: Context = Context::new("manyhands peer record v1");
-/// What somebody signs who was answered by a peer.
-const VISIT: Context = Context::new("manyhands peer visit v1");
-/// What a project's key signs.
-const COORDINATORS: Context = Context::new("manyhands coordinators v1");
+/// Context of a peer's signature on its own record.
+const RECORD_CONTEXT: Context = Context::new("manyhands peer record v1");
+/// Context of a witness's signature.
+const WITNESS_CONTEXT: Context = Context::new("manyhands peer visit v1");
+/// Context of the project key's signature on a coordinator record.
+const COORDINATORS_CONTEXT: Context = Context::new("manyhands coordinators v1");
 
-/// Largest record on the wire, with all that it may have: a bound for whoever reads one from a file or a
-/// network without gRPC's own.
+/// Maximum size of an encoded record, for readers that do not have gRPC's message size limit.
 pub const RECORD_BYTES_MAX: usize = 2_048;
 
-/// Why a record is not to be believed.
+/// Why a record was rejected.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum RecordError {
-    /// It breaks a rule of the wire.
+    /// A field is invalid.
     #[error(transparent)]
     Wire(#[from] WireError),
-    /// Whose it is said to be did not sign it.
-    #[error("signature: is not the one of `{0}` for this record: it was changed or forged")]
+    /// The signature does not match the key in the named field.
+    #[error("the signature by `{0}` is invalid: the address record was changed or forged")]
     Signature(&'static str),
-    /// One of those who are said to have been there did not say so.
-    #[error("witnesses[{0}]: did not sign that; it was changed or forged")]
+    /// The witness at this index has an invalid signature.
+    #[error("confirmation {0} of a peer's address has an invalid signature: it may be forged")]
     Witness(usize),
 }
 
-/// A host says where it takes calls. `record` must be of its key.
+/// Signs a host's own record. Returns `None` if the record has a different key.
 #[must_use]
 pub fn sign(identity: &Identity, record: Record) -> Option<SignedRecord> {
-    let is_own = record.key().as_bytes() == identity.public_key().as_bytes();
-    let signature = Signature(identity.sign(RECORD, record.digest().as_bytes()));
-    is_own.then(|| SignedRecord::new(record, signature, Vec::new()).ok())?
+    let is_own_key = record.key().as_bytes() == identity.public_key().as_bytes();
+    let signature = Signature(identity.sign(RECORD_CONTEXT, record.digest().as_bytes()));
+    is_own_key.then(|| SignedRecord::new(record, signature, Vec::new()).ok())?
 }
 
-/// A host or a coordinator says that a peer has just answered it.
+/// Signs a statement that `identity` has reached a peer.
 #[must_use]
 pub fn witness(identity: &Identity, visit: &Visit) -> Witness {
     Witness {
         by: Key(*identity.public_key().as_bytes()),
         address: visit.address,
         seen_at: visit.seen_at,
-        signature: Signature(identity.sign(VISIT, visit.digest().as_bytes())),
+        signature: Signature(identity.sign(WITNESS_CONTEXT, visit.digest().as_bytes())),
     }
 }
 
-/// The project's key says where its coordinators are. `record` must be of its project.
+/// Signs a coordinator record. Returns `None` unless `identity` is the record's project key.
 #[must_use]
 pub fn sign_coordinators(
     identity: &Identity,
     record: CoordinatorRecord,
 ) -> Option<SignedCoordinators> {
-    let is_own = record.project().as_bytes() == identity.public_key().as_bytes();
-    let signature = Signature(identity.sign(COORDINATORS, record.digest().as_bytes()));
-    is_own.then_some(SignedCoordinators { record, signature })
+    let is_own_key = record.project().as_bytes() == identity.public_key().as_bytes();
+    let signature = Signature(identity.sign(COORDINATORS_CONTEXT, record.digest().as_bytes()));
+    is_own_key.then_some(SignedCoordinators { record, signature })
 }
 
-/// Reads a record and checks all of its signatures: nine at most.
+/// Decodes a peer record and verifies its signatures, of which there are at most nine.
 ///
 /// # Errors
-/// [`RecordError`]: the first thing that is wrong with it.
+/// If a field or signature is invalid.
 pub fn open(wire: v1::PeerRecord) -> Result<SignedRecord, RecordError> {
     let signed = peer_record(wire)?;
     let record = signed.record();
-    if !is_signed(record.key(), RECORD, record.digest().as_bytes(), signed.signature()) {
+    if !is_signed(record.key(), RECORD_CONTEXT, record.digest().as_bytes(), signed.signature()) {
         return Err(RecordError::Signature("key"));
     }
     for (index, witness) in signed.witnesses().iter().enumerate() {
         let visit = signed.visit(witness).digest();
-        if !is_signed(&witness.by, VISIT, visit.as_bytes(), &witness.signature) {
+        if !is_signed(&witness.by, WITNESS_CONTEXT, visit.as_bytes(), &witness.signature) {
             return Err(RecordError::Witness(index));
         }
     }
     Ok(signed)
 }
 
-/// Reads a coordinator record and checks its signature.
+/// Decodes a coordinator record and verifies its signature.
 ///
 /// # Errors
-/// [`RecordError`]: the first thing that is wrong with it.
+/// If a field or signature is invalid.
 pub fn open_coordinators(wire: v1::CoordinatorRecord) -> Result<SignedCoordinators, RecordError> {
     let signed = coordinator_record(wire)?;
     let SignedCoordinators { record, signature } = &signed;
-    if !is_signed(record.project(), COORDINATORS, record.digest().as_bytes(), signature) {
+    if !is_signed(record.project(), COORDINATORS_CONTEXT, record.digest().as_bytes(), signature) {
         return Err(RecordError::Signature("project"));
     }
     Ok(signed)

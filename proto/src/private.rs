@@ -1,7 +1,7 @@
-//! The cipher of private inputs: ChaCha20 with a counter of 64 bits, under a key that is used once.
+//! The cipher for private inputs: ChaCha20 with a 64-bit counter and a single-use key.
 //!
-//! [`manyhands_core::job::private`] says how keys come about, and why nothing but its digest needs to prove a
-//! ciphertext.
+//! [`manyhands_core::job::private`] explains how keys are derived, and why a ciphertext's digest is
+//! enough to authenticate it.
 
 use std::fmt;
 
@@ -9,11 +9,11 @@ use chacha20::ChaCha20Legacy;
 use chacha20::cipher::{KeyIvInit as _, StreamCipher as _};
 use manyhands_core::job::private::InputKey;
 
-/// Works through one blob from its beginning, piece by piece.
+/// Encrypts or decrypts one blob sequentially, in chunks of any size.
 pub struct Cipher(ChaCha20Legacy);
 
 impl Cipher {
-    /// For the blob that this is the key of.
+    /// Starts at the beginning of the blob that `key` belongs to.
     #[must_use]
     pub fn new(key: &InputKey) -> Self {
         Self(ChaCha20Legacy::new(&key.0.into(), &[0; 8].into()))
@@ -44,12 +44,12 @@ mod tests {
 
     proptest! {
         #[test]
-        fn what_was_encrypted_in_any_pieces_is_decrypted_whole(
+        fn chunked_encryption_round_trips(
             plain in proptest::collection::vec(any::<u8>(), 0..1000),
-            cut in 0..1000_usize,
+            split in 0..1000_usize,
         ) {
             let mut bytes = plain.clone();
-            let (head, tail) = bytes.split_at_mut(cut.min(plain.len()));
+            let (head, tail) = bytes.split_at_mut(split.min(plain.len()));
             let mut cipher = Cipher::new(&KEY);
             cipher.apply(head);
             cipher.apply(tail);
@@ -61,9 +61,9 @@ mod tests {
         }
     }
 
-    /// The stream of an all-zero key and nonce, as everybody publishes it.
+    /// The published test vector for an all-zero key and nonce.
     #[test]
-    fn the_stream_is_chacha20() {
+    fn keystream_matches_chacha20() {
         let mut bytes = [0; 8];
         Cipher::new(&InputKey([0; 32])).apply(&mut bytes);
         assert_eq!(bytes, [0x76, 0xb8, 0xe0, 0xad, 0xa0, 0xf1, 0x3d, 0x90]);

@@ -1,25 +1,25 @@
-//! When to come back: a refusal may say how long it holds.
+//! Retry delays in gRPC errors, which tell a client how long to wait before it tries again.
 //!
-//! The name of the entry and its meaning are gRPC's own (proposal A6, server pushback).
+//! The metadata key and its meaning come from gRPC proposal A6 (server pushback).
 
 use manyhands_core::base::time::Span;
 use tonic::Status;
 use tonic::metadata::MetadataValue;
 
-/// The entry of a status' metadata: milliseconds.
-const ENTRY: &str = "grpc-retry-pushback-ms";
+/// The metadata key. Its value is in milliseconds.
+const PUSHBACK_KEY: &str = "grpc-retry-pushback-ms";
 
-/// The same refusal, which holds for so long.
+/// Adds a retry delay to `status`.
 #[must_use]
-pub fn with_pushback(mut status: Status, rest: Span) -> Status {
-    status.metadata_mut().insert(ENTRY, MetadataValue::from(rest.0));
+pub fn with_pushback(mut status: Status, delay: Span) -> Status {
+    status.metadata_mut().insert(PUSHBACK_KEY, MetadataValue::from(delay.0));
     status
 }
 
-/// How long a refusal holds, if it says so. It came from outside, and is not bounded.
+/// Returns the retry delay of `status`, if any. The value is untrusted, so the caller must cap it.
 #[must_use]
 pub fn pushback(status: &Status) -> Option<Span> {
-    let text = status.metadata().get(ENTRY)?.to_str().ok()?;
+    let text = status.metadata().get(PUSHBACK_KEY)?.to_str().ok()?;
     text.parse().ok().map(Span)
 }
 
@@ -28,13 +28,13 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_pushback_survives_and_nonsense_is_none() {
+    fn pushback_round_trips_and_invalid_values_are_ignored() {
         let status = Status::permission_denied("not now");
         assert_eq!(pushback(&status), None);
         assert_eq!(pushback(&with_pushback(status, Span(u64::MAX))), Some(Span(u64::MAX)));
         for text in ["", "-1", "soon", "18446744073709551616"] {
             let mut status = Status::permission_denied("not now");
-            status.metadata_mut().insert(ENTRY, text.parse().unwrap());
+            status.metadata_mut().insert(PUSHBACK_KEY, text.parse().unwrap());
             assert_eq!(pushback(&status), None, "{text}");
         }
     }

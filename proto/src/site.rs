@@ -4,30 +4,31 @@ use tonic::Status;
 use tonic::service::interceptor::{InterceptedService, Interceptor};
 use tonic::transport::Channel;
 
+use crate::v1;
 use crate::v1::site_client::SiteClient;
-use crate::v1::{self};
 
-/// Longest answer.
-const BYTES_MAX: usize = 1_024;
+/// Maximum size of the reply.
+const REPLY_BYTES_MAX: usize = 1_024;
 
-/// A link that signs a browser in with the key of this channel. It is fit to be handed to a browser.
+/// Requests a link that signs a browser in with this channel's key. The link is safe to open.
 ///
 /// # Errors
-/// When the coordinator has no site, does not know the key, or says something else than such a link.
+/// If the coordinator has no site, does not know the key, or returns an invalid link.
 pub async fn login<I: Interceptor>(
     channel: InterceptedService<Channel, I>,
 ) -> Result<String, Status> {
-    let mut site = SiteClient::new(channel).max_decoding_message_size(BYTES_MAX);
+    let mut site = SiteClient::new(channel).max_decoding_message_size(REPLY_BYTES_MAX);
     let link = site.login(v1::LoginRequest {}).await?.into_inner().link;
-    let wrong = || Status::internal("the coordinator's link is not a web address");
-    is_link(&link).then_some(link).ok_or_else(wrong)
+    let invalid = || Status::internal("the coordinator returned an invalid login link");
+    is_link(&link).then_some(link).ok_or_else(invalid)
 }
 
-/// Whether a text is a web address, with nothing that a shell or a terminal would act on.
+/// Whether `text` is an HTTP or HTTPS URL without shell metacharacters or terminal escapes.
 #[must_use]
 pub fn is_link(text: &str) -> bool {
-    let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || b"-._:/[]".contains(&byte);
-    matches!(text.split_once("://"), Some(("http" | "https", rest)) if !rest.is_empty() && rest.bytes().all(is_plain))
+    let is_safe = |byte: u8| byte.is_ascii_alphanumeric() || b"-._:/[]".contains(&byte);
+    let Some(("http" | "https", rest)) = text.split_once("://") else { return false };
+    !rest.is_empty() && rest.bytes().all(is_safe)
 }
 
 #[cfg(test)]
@@ -35,7 +36,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_a_web_address_is_a_link() {
+    fn only_safe_http_urls_are_accepted() {
         assert!(is_link("https://grid.example.org/login/ab.12") && is_link("http://[::1]:80"));
         for text in
             ["file:///etc/passwd", "http://", "http://a/ b", "http://a&calc", "http://a\u{1b}[2J"]

@@ -1,31 +1,35 @@
-//! Which version each side has: a coordinator says its own with every answer, and a caller names both when it is not understood.
+//! The version header. A coordinator sends its version with every response, so that a client can
+//! report both versions when a call is unimplemented.
 
 use http::{HeaderMap, HeaderValue};
 use tonic::Status;
 
-/// The version of this program.
-const OWN: &str = env!("CARGO_PKG_VERSION");
+#[doc(hidden)]
+pub use self::add_header as say;
 
-/// The one release that did not say its version.
-const FIRST: &str = "0.1.0";
+const VERSION: &str = env!("CARGO_PKG_VERSION");
+
+/// The only release that does not send the header.
+const FIRST_VERSION: &str = "0.1.0";
 
 const HEADER: &str = "manyhands-version";
 
-/// Longer texts are no versions.
-const BYTES_MAX: usize = 40;
+/// A longer header value is reported as unknown.
+const VERSION_BYTES_MAX: usize = 40;
 
-/// Adds this program's version to an answer.
-pub fn say(headers: &mut HeaderMap) {
-    headers.insert(HEADER, HeaderValue::from_static(OWN));
+/// Adds this program's version to a response's headers.
+pub fn add_header(headers: &mut HeaderMap) {
+    headers.insert(HEADER, HeaderValue::from_static(VERSION));
 }
 
-/// What to tell somebody whose call the coordinator does not know.
+/// Returns the error message for an `Unimplemented` status.
 #[must_use]
 pub fn unknown_call(status: &Status) -> String {
-    let said = status.metadata().get(HEADER).map_or(Some(FIRST), |value| value.to_str().ok());
-    let theirs = said.filter(|text| text.len() <= BYTES_MAX).unwrap_or("unknown");
+    let header = status.metadata().get(HEADER).map_or(Some(FIRST_VERSION), |v| v.to_str().ok());
+    let remote = header.filter(|text| text.len() <= VERSION_BYTES_MAX).unwrap_or("unknown");
     format!(
-        "the coordinator does not know this command: its version is {theirs}, and this program's is {OWN}"
+        "the coordinator (version {remote}) does not support this command \
+         (this program is version {VERSION})"
     )
 }
 
@@ -34,13 +38,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn both_versions_are_named() {
+    fn message_names_both_versions() {
         let mut status = Status::unimplemented("");
-        assert!(unknown_call(&status).contains("its version is 0.1.0, and"));
-        for (said, shown) in [("7.1.0", "7.1.0"), (&"7".repeat(41), "unknown")] {
-            status.metadata_mut().insert(HEADER, said.parse().unwrap());
-            let both = format!("its version is {shown}, and this program's is {OWN}");
-            assert!(unknown_call(&status).ends_with(&both));
+        assert!(unknown_call(&status).contains("coordinator (version 0.1.0)"));
+        for (header, expected) in [("7.1.0", "7.1.0"), (&"7".repeat(41), "unknown")] {
+            status.metadata_mut().insert(HEADER, header.parse().unwrap());
+            let message = unknown_call(&status);
+            assert!(message.contains(&format!("coordinator (version {expected})")));
+            assert!(message.ends_with(&format!("this program is version {VERSION})")));
         }
     }
 }

@@ -1,4 +1,4 @@
-//! The released paths of items that have moved, or that need a feature, exist by default.
+//! Checks that the default features provide the released paths of moved and feature-gated items.
 #![expect(unused_imports, reason = "the test is that this file compiles")]
 
 use manyhands_proto::advice::{dial, file, listen, new_file, own_words, value};

@@ -1,4 +1,4 @@
-//! Without features, the wire format depends on nothing that does I/O.
+//! Checks that without features, this crate has no dependency that does I/O.
 
 use std::process::Command;
 

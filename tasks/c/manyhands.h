@@ -1,8 +1,8 @@
 /* manyhands.h: write step programs for the Manyhands grid in C. One file, no dependencies.
  *
  * A step program does its work in slices of 10 to 50 ms. Between two slices its stack is empty,
- * so its memory is its state: a volunteer's machine saves it without the program's help, and
- * another machine goes on from there. Keep everything that must survive in static or malloc'ed
+ * so its memory is its entire state. A worker checkpoints it without the program's help, and
+ * another machine can resume from it. Keep all state that outlives a step in static or malloc'ed
  * memory, and close files before a step returns.
  *
  * Define three things in one C file that includes this header (see example.c):
@@ -12,7 +12,7 @@
  *     MANYHANDS_STEP_PROGRAM(start, step)
  *
  * start returns 0, or anything else to fail the unit; step may return a positive number to fail
- * it. That number is the exit code (1 for a negative one); say why on stderr.
+ * it. That number is the exit code (1 for a negative one); print the reason to stderr.
  * Inputs are under /in, outputs go under /out; standard output is an output too. Build with
  *
  *     clang --target=wasm32-wasi -O2 -msimd128 -mexec-model=reactor -o program.wasm program.c
@@ -24,23 +24,23 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-/* What a step returns. Positive numbers are exit codes. */
+/* Return values of a step. Positive numbers are exit codes. */
 enum { MANYHANDS_MORE = 0, MANYHANDS_DONE = -1 };
 
-/* The most parameters' text, in bytes, that a program is given. */
+/* Maximum total size of the parameters, in bytes. */
 enum { MANYHANDS_ARGUMENTS_MAX = 65536 };
 
-/* How far the program is, in millionths. Optional: a program that never calls it imports nothing. */
+/* Reports progress in millionths. Optional: it is imported only if the program calls it. */
 __attribute__((import_module("manyhands"), import_name("progress")))
 void manyhands_progress_parts(int32_t parts_per_million);
 
-/* Says that done of total is done. */
+/* Reports progress as `done` out of `total`. */
 static inline void manyhands_progress(uint64_t done, uint64_t total) {
     double part = total == 0 || done >= total ? 1.0 : (double)done / (double)total;
     manyhands_progress_parts((int32_t)(part * 1000000.0));
 }
 
-/* A reactor has no main, so the parameters are asked for by the WASI calls themselves. */
+/* A reactor has no main, so it reads its parameters directly with these WASI calls. */
 __attribute__((import_module("wasi_snapshot_preview1"), import_name("args_sizes_get")))
 uint16_t manyhands_args_sizes_get(size_t *count, size_t *bytes);
 __attribute__((import_module("wasi_snapshot_preview1"), import_name("args_get")))
@@ -73,7 +73,7 @@ static inline int manyhands_call_start(int (*start)(int, char **)) {
         }                                                                                    \
         int code = STEP();                                                                   \
         if (code > 0) exit(code);                                                            \
-        /* Nothing runs after the last step that would flush what was printed. */            \
+        /* No exit handler runs after the last step, so flush the output here. */            \
         if (code == MANYHANDS_DONE && fflush(NULL) != 0) exit(1);                            \
         return code == MANYHANDS_DONE;                                                       \
     }

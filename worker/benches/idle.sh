@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# What a worker costs that has no work, or is paused: see worker/benches/volunteer/idle.rs.
+# Measures the CPU and memory use of an idle worker and a paused worker (see volunteer/idle.rs).
 #
 #   worker/benches/idle.sh [SECONDS]
 set -euo pipefail

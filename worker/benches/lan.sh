@@ -1,12 +1,11 @@
 #!/usr/bin/env bash
-# What a laboratory fetches from outside: three workers of one network behind a router, and a coordinator beyond it.
+# Measures the traffic into a lab: three workers behind a NAT router, with a coordinator outside.
 #
-#   worker/benches/lan.sh [MANYHANDS]      the program; by default target/release/manyhands
+#   worker/benches/lan.sh [MANYHANDS]      the executable; the default is target/release/manyhands
 #
-# Each host is a network namespace. The workers hang on a bridge and reach the coordinator through a router that hides their
-# addresses, so nobody outside can dial them, and the coordinator cannot tell them of each other: they find each other by
-# multicast DNS alone. First one worker computes a job with an input of 4 MiB; then the second, then the third comes, and
-# computes a job with the same input. What crosses the router towards the laboratory meanwhile is counted there, headers and all.
+# Each host is a network namespace. The NAT prevents incoming connections and keeps the coordinator
+# from introducing the workers, so they find each other only by mDNS. They join one at a time, and
+# each computes a job with the same 4 MiB input. The router counts incoming bytes, headers included.
 #
 # Needs root, iproute2, nftables and jq.
 set -euo pipefail
@@ -18,7 +17,7 @@ source worker/benches/network.sh
 
 set_up() {
   local host number=1
-  clear_up
+  clean_up
   add_switch switch
   for host in lab1 lab2 lab3 router; do
     plug_in $host eth0 switch 10.77.0.$number
@@ -34,7 +33,7 @@ set_up() {
   ip -n "$(ns outside)" link set eth0 up
   in_ns router sysctl -q -w net.ipv4.ip_forward=1
   in_ns router nft -f - <<'RULES'
-table ip hide {
+table ip nat_router {
   chain postrouting {
     type nat hook postrouting priority 100
     oifname "eth1" masquerade
@@ -44,24 +43,26 @@ RULES
 }
 
 start() { # host args...
-  (exec setsid timeout $LIMIT_S ip netns exec "$(ns "$1")" "$MANYHANDS" "${@:2}" >"$WORK/$1.log" 2>&1) &
+  (exec setsid timeout $LIMIT_S ip netns exec "$(ns "$1")" "$MANYHANDS" "${@:2}" \
+    >"$WORK/$1.log" 2>&1) &
   STARTED+=($!)
   disown
 }
 
-await() { # words command...: until it prints a line with the words
+await() { # pattern command...: repeats the command until its output matches
   local end=$((SECONDS + LIMIT_S))
   until "${@:2}" 2>/dev/null | grep -q -- "$1"; do
-    ((SECONDS < end)) || { echo "never: $1" >&2; tail -5 "$WORK"/*.log >&2; exit 1; }
+    ((SECONDS < end)) || { echo "timeout waiting for $1" >&2; tail -5 "$WORK"/*.log >&2; exit 1; }
     sleep 0.1
   done
 }
 
 scientist() { in_ns outside env MANYHANDS_PROFILE="$WORK/profile" "$MANYHANDS" "$@"; }
-from_outside() { in_ns router cat /sys/class/net/eth1/statistics/rx_bytes; }
+create_invite() { in_ns outside "$MANYHANDS" invite --data "$WORK/coordinator" "$@" 2>/dev/null; }
+incoming_bytes() { in_ns router cat /sys/class/net/eth1/statistics/rx_bytes; }
 
-worker() { # host
-  local invite; invite=$(in_ns outside "$MANYHANDS" invite --data "$WORK/coordinator" --role worker --volunteer "$1" 2>/dev/null)
+start_worker() { # host
+  local invite; invite=$(create_invite --role worker --volunteer "$1")
   cat >"$WORK/$1.toml" <<TOML
 invite = "$invite"
 data_dir = "$WORK/$1"
@@ -85,16 +86,16 @@ set_up
 cat >"$WORK/coordinator.toml" <<TOML
 listen = "203.0.113.1:7654"
 heartbeat = "1 s"
-# All three come from the router's address, and still count for themselves.
+# All workers share the router's address, but must still count separately.
 own_networks = ["203.0.113.0/24"]
 TOML
 start outside coordinator --config "$WORK/coordinator.toml" --data "$WORK/coordinator"
 await manyhands:// cat "$WORK/outside.log"
-scientist join "$(in_ns outside "$MANYHANDS" invite --data "$WORK/coordinator" --role scientist 2>/dev/null)" >/dev/null 2>&1
+scientist join "$(create_invite --role scientist)" >/dev/null 2>&1
 
 head -c $INPUT_BYTES /dev/urandom >"$WORK/input.dat"
 cp tasks/wasm/mersenne.wasm "$WORK"
-# The program does not read it: that it is there is all that counts here.
+# The program ignores this input; only its download matters.
 cat >"$WORK/job.toml" <<TOML
 name = "lab"
 module = "mersenne.wasm"
@@ -112,24 +113,24 @@ path = "/in/input.dat"
 file = "input.dat"
 TOML
 
-before=$(from_outside)
-number=1
+before=$(incoming_bytes) number=1
 for host in lab1 lab2 lab3; do
-  worker $host
-  # The newcomer looks around before there is work for it.
+  start_worker $host
+  # Let the new worker discover its peers before it gets work.
   for ((known = 1; known < number; known++)); do
     await '"known_from": "lan"' in_ns $host "$MANYHANDS" peers --data "$WORK/$host" --json
   done
   compute $number
-  now=$(from_outside)
-  pieces=$(in_ns $host "$MANYHANDS" peers --data "$WORK/$host" --json |
+  now=$(incoming_bytes)
+  from_coordinator=$(in_ns $host "$MANYHANDS" peers --data "$WORK/$host" --json |
     jq '[.[].peers[] | select(.role == "coordinator") | .received_bytes] + [.[].whole_bytes] | add')
-  near=$(in_ns $host "$MANYHANDS" peers --data "$WORK/$host" --json |
+  from_lan=$(in_ns $host "$MANYHANDS" peers --data "$WORK/$host" --json |
     jq '[.[].peers[] | select(.role == "worker") | .received_bytes] | add // 0')
-  echo "$host: $((now - before)) bytes came from outside; of blobs $pieces from the coordinator, $near from workers of the laboratory"
-  echo "figure lan_outside_copies_$number $(awk "BEGIN { printf \"%.3f\", ($now - $before) / $INPUT_BYTES }") copies" >>"$WORK/figures"
-  before=$now
-  number=$((number + 1))
+  echo "$host: $((now - before)) bytes entered the lab;" \
+    "blob bytes: $from_coordinator from the coordinator, $from_lan from LAN peers"
+  copies=$(awk "BEGIN { printf \"%.3f\", ($now - $before) / $INPUT_BYTES }")
+  echo "figure lan_outside_copies_$number $copies copies" >>"$WORK/figures"
+  before=$now number=$((number + 1))
 done
 in_ns lab3 "$MANYHANDS" peers --data "$WORK/lab3"
 cat "$WORK/figures"

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# How long programs go on after someone touches the machine: see worker/benches/volunteer/pause.rs.
+# Measures the delay from user input until all slots are paused (see volunteer/pause.rs).
 #
 #   worker/benches/pause.sh [TIMES]
 set -euo pipefail

@@ -1,12 +1,12 @@
-//! The volunteer's consent: a dated record in the data folder for each time that it was given or withdrawn.
+//! The volunteer's consent: a dated record in the data folder each time it is given or withdrawn.
 //!
-//! The file `consent.jsonl` only grows. Each line is a [`Record`] as JSON:
+//! `consent.jsonl` is append-only. Each line is a [`Record`] as JSON:
 //!
 //! ```text
-//! {"at":"2027-02-03T04:05:06Z","event":"given","project":"ivwh…","version":1,"text":"9f2c…","how":"asked","user":"ada"}
+//! {"at":"2027-02-03T04:05:06Z","event":"given","project":"ivwh…","version":1,"text":"9f2c…",…}
 //! ```
 
-mod instant;
+mod rfc3339;
 
 use std::fs::{self, OpenOptions};
 use std::io::{self, Write as _};
@@ -16,94 +16,96 @@ use manyhands_core::base::time::Timestamp;
 use manyhands_os::{advice, disk};
 use manyhands_proto::invite::Invite;
 use serde::{Deserialize, Serialize};
+#[doc(hidden)]
+pub use {ConsentMethod as How, ConsentState as Standing};
 
-use crate::home::{self, Home, HomeError};
+use crate::data_folder::{self, DataFolder, DataFolderError};
 
-/// The file in the data folder.
+/// The file's name in the data folder.
 const FILE: &str = "consent.jsonl";
 
-/// That someone agreed to lend this machine to a project, or no longer does.
+/// A record that consent to a project was given or withdrawn.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Record {
-    /// When; whole seconds are kept.
-    #[serde(with = "instant")]
+    /// The time, stored in whole seconds.
+    #[serde(with = "rfc3339")]
     pub at: Timestamp,
-    /// What happened.
+    /// Whether consent was given or withdrawn.
     pub event: Event,
-    /// To whom, as [`project`] names it.
+    /// The project's id, from [`project`].
     pub project: String,
-    /// The version of the text that was agreed to.
+    /// The version of the consent text.
     pub version: u32,
-    /// BLAKE3 of that text as it is in the program, before facts of the machine are filled in.
+    /// The BLAKE3 hash of the text's template, before this machine's details are filled in.
     pub text: String,
-    /// By what.
-    pub how: How,
-    /// The user of the operating system.
+    /// How the user expressed the decision.
+    pub how: ConsentMethod,
+    /// The operating system's user name.
     pub user: String,
 }
 
-/// What a record is of.
+/// The kind of a record.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Event {
-    /// Someone agreed.
+    /// Consent was given.
     Given,
-    /// They no longer do.
+    /// Consent was withdrawn.
     Withdrawn,
 }
 
-/// By what someone said so.
+/// How a user gave or withdrew consent.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
-pub enum How {
-    /// They read the text in a terminal and answered.
+pub enum ConsentMethod {
+    /// Interactively, after seeing the text.
     Asked,
-    /// They, or a service of theirs, said so on the command line.
+    /// With `--yes` on the command line, possibly in a service definition.
     #[serde(rename = "--yes")]
     Flag,
-    /// They told the worker to leave.
+    /// By leaving the project.
     Leave,
 }
 
-/// What the records say of a project by now.
+/// The current state of consent to a project.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Standing {
-    /// Nobody agreed to this version of the text.
+pub enum ConsentState {
+    /// There is no consent to this version of the text.
     Unknown,
-    /// Someone did.
+    /// Consent to this version was given.
     Given,
-    /// Whoever had agreed took it back, then.
+    /// Consent was withdrawn at this time.
     Withdrawn(Timestamp),
 }
 
-/// Why consent cannot be read or kept.
+/// Why the consent records cannot be read or written.
 #[derive(Debug, thiserror::Error)]
 pub enum ConsentError {
-    /// The file cannot be used.
+    /// An I/O error.
     #[error("{}: {}", path.display(), advice::file(source))]
     Io {
         /// The file.
         path: PathBuf,
-        /// What the operating system said.
+        /// The underlying error.
         source: io::Error,
     },
-    /// The file holds something else.
+    /// A line is not a valid record.
     #[error(
-        "{}:{line}: this is not a record of consent: {reason}; correct the line, or move the \
-         file away to be asked again", path.display()
+        "{}:{line}: invalid consent record: {reason}; fix the line, or remove the file to be \
+         asked for consent again", path.display()
     )]
     Spoilt {
         /// The file.
         path: PathBuf,
-        /// Counted from 1.
+        /// The line number, from 1.
         line: usize,
-        /// What is wrong.
+        /// The parse error.
         reason: String,
     },
-    /// The data folder.
+    /// The data folder is unusable or locked.
     #[error(transparent)]
-    Home(#[from] HomeError),
+    Home(#[from] DataFolderError),
 }
 
 /// All records of a data folder, oldest first.
@@ -113,17 +115,17 @@ pub struct Consents {
     records: Vec<Record>,
 }
 
-/// The project of an invite, by the key of its coordinator.
+/// The id of an invite's project in consent records: its coordinator's key.
 #[must_use]
 pub fn project(invite: &Invite) -> String {
-    crate::coordinator_name(invite)
+    data_folder::coordinator_name(invite)
 }
 
 impl Consents {
-    /// Reads what the data folder at `root` holds: nothing if there is no such folder or file.
+    /// Reads the records in the data folder `root`. A missing folder or file has no records.
     ///
     /// # Errors
-    /// [`ConsentError::Io`], and [`ConsentError::Spoilt`] naming the line.
+    /// [`ConsentError::Io`], or [`ConsentError::Spoilt`] for an invalid line.
     pub fn read(root: &Path) -> Result<Self, ConsentError> {
         let path = root.join(FILE);
         let text = match fs::read_to_string(&path) {
@@ -131,72 +133,80 @@ impl Consents {
             Err(error) if error.kind() == io::ErrorKind::NotFound => String::new(),
             Err(source) => return Err(ConsentError::Io { path, source }),
         };
+        // `Spoilt`: the consent file is corrupt.
         let records =
             parse(&text).map_err(|(line, reason)| ConsentError::Spoilt { path, line, reason })?;
         Ok(Self { root: root.to_owned(), records })
     }
 
-    /// The file.
+    /// The path of the consent file.
     #[must_use]
     pub fn path(&self) -> PathBuf {
         self.root.join(FILE)
     }
 
-    /// The records.
+    /// The records, oldest first.
     #[must_use]
     pub fn records(&self) -> &[Record] {
         &self.records
     }
 
-    /// What stands of `project`, for `version` of the text.
+    /// The state of consent to `project` for `version` of the text.
     #[must_use]
-    pub fn standing(&self, project: &str, version: u32) -> Standing {
-        let ours = self.records.iter().filter(|record| record.project == project);
-        ours.fold(Standing::Unknown, |standing, record| match record.event {
-            Event::Withdrawn => Standing::Withdrawn(record.at),
-            Event::Given if record.version == version => Standing::Given,
-            // Whoever agreed to another version since is no longer gone, but is asked.
-            Event::Given if standing == Standing::Given => Standing::Given,
-            Event::Given => Standing::Unknown,
+    pub fn state(&self, project: &str, version: u32) -> ConsentState {
+        let records = self.records.iter().filter(|record| record.project == project);
+        records.fold(ConsentState::Unknown, |state, record| match record.event {
+            Event::Withdrawn => ConsentState::Withdrawn(record.at),
+            Event::Given if record.version == version => ConsentState::Given,
+            // Consent to another version cancels a withdrawal, but does not cover this version.
+            Event::Given if state == ConsentState::Given => ConsentState::Given,
+            Event::Given => ConsentState::Unknown,
         })
     }
 
-    /// Appends a record, and is back when it is on the disk. Makes the data folder, for its owner only, where there
-    /// is none.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn standing(&self, project: &str, version: u32) -> ConsentState {
+        self.state(project, version)
+    }
+
+    /// Appends a record durably. Creates the data folder, accessible only to its owner, if
+    /// necessary.
     ///
     /// # Errors
-    /// [`ConsentError::Io`], [`ConsentError::Home`].
+    /// [`ConsentError::Io`] or [`ConsentError::Home`].
     pub fn append(&mut self, record: Record) -> Result<(), ConsentError> {
-        home::make(&self.root)?;
+        data_folder::create_private(&self.root)?;
         let path = self.path();
         write(&path, &record).map_err(|source| ConsentError::Io { path, source })?;
         self.records.push(record);
         Ok(())
     }
 
-    /// Takes back what stands of the projects that are meant; gives the projects. `by` makes the record of a withdrawal from the
-    /// last one of consent.
+    /// Withdraws consent from the projects that `is_selected` accepts, and returns their ids.
+    /// `make_withdrawal` builds each new record from the project's latest one.
     ///
     /// # Errors
-    /// [`ConsentError::Home`] while a worker uses the folder: it would compute on. [`ConsentError::Io`].
+    /// [`ConsentError::Home`] while a worker uses the folder, since it would keep computing.
+    /// Otherwise [`ConsentError::Io`].
     pub fn withdraw(
         &mut self,
-        is_meant: impl Fn(&str) -> bool,
-        by: impl Fn(&Record) -> Record,
+        is_selected: impl Fn(&str) -> bool,
+        make_withdrawal: impl Fn(&Record) -> Record,
     ) -> Result<Vec<String>, ConsentError> {
         let mut last: Vec<&Record> = Vec::new();
         for record in &self.records {
             last.retain(|earlier| earlier.project != record.project);
             last.push(record);
         }
-        let standing = last
+        let active = last
             .into_iter()
-            .filter(|record| record.event == Event::Given && is_meant(&record.project));
-        let withdrawals: Vec<Record> = standing.map(by).collect();
+            .filter(|record| record.event == Event::Given && is_selected(&record.project));
+        let withdrawals: Vec<Record> = active.map(make_withdrawal).collect();
         if withdrawals.is_empty() {
             return Ok(Vec::new());
         }
-        let _ours_alone = Home::open(&self.root)?;
+        let _lock = DataFolder::open(&self.root)?;
         let mut projects = Vec::new();
         for record in withdrawals {
             projects.push(record.project.clone());
@@ -206,17 +216,14 @@ impl Consents {
     }
 }
 
-/// The records of a file; the line that is none, counted from 1, and why.
+/// Parses all lines. The error holds the number of the first invalid line, from 1, and the reason.
 fn parse(text: &str) -> Result<Vec<Record>, (usize, String)> {
-    let lines = text.lines().enumerate();
-    lines
-        .map(|(index, line)| {
-            serde_json::from_str(line).map_err(|error| (index + 1, reason(&error)))
-        })
-        .collect()
+    let parse_line =
+        |(index, line)| serde_json::from_str(line).map_err(|error| (index + 1, reason(&error)));
+    text.lines().enumerate().map(parse_line).collect()
 }
 
-/// Without the parser's own count of lines, of which it sees only one.
+/// The parser's message without its position, which would always be line 1.
 fn reason(error: &serde_json::Error) -> String {
     let text = error.to_string();
     text.split_once(" at line ").map_or(text.as_str(), |(reason, _)| reason).to_owned()
@@ -224,11 +231,12 @@ fn reason(error: &serde_json::Error) -> String {
 
 fn write(path: &Path, record: &Record) -> io::Result<()> {
     let line = serde_json::to_string(record)?;
-    // An editor may have left the last line open.
-    let is_open = fs::read(path).is_ok_and(|bytes| bytes.last().is_some_and(|last| *last != b'\n'));
-    let start = if is_open { "\n" } else { "" };
+    // An editor may have removed the final newline.
+    let lacks_newline =
+        fs::read(path).is_ok_and(|bytes| bytes.last().is_some_and(|last| *last != b'\n'));
+    let start = if lacks_newline { "\n" } else { "" };
     let mut file = disk::private(OpenOptions::new().create(true).append(true)).open(path)?;
-    // In one call, so that two who write at once do not mix.
+    // A single write, so that concurrent appends do not interleave.
     file.write_all(format!("{start}{line}\n").as_bytes())?;
     file.sync_all()
 }

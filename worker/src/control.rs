@@ -1,8 +1,8 @@
-//! What a worker shows of itself while it runs, and what its owner may tell it.
+//! Status and control of a running worker.
 //!
-//! The owner speaks to a worker through a socket in its data folder, which only they can open: one request
-//! in a line, one answer in text, and the connection ends. Who watches gets a [`Snapshot`] in each line instead,
-//! once a second.
+//! Clients connect to a socket in the data folder that only the machine's owner can open. A client
+//! sends a one-line [`Request`] and reads a text response until the connection closes. A `watch`
+//! request instead yields one [`Snapshot`] per line, once a second.
 
 mod handle;
 mod request;
@@ -11,67 +11,69 @@ mod socket;
 
 use manyhands_core::base::id::ReplicaId;
 use manyhands_core::worker::governor::reason::Reason;
+#[doc(hidden)]
+pub use {GovernorStatus as Governed, SnapshotStream as Watched, socket::call as ask};
 
-pub(crate) use self::handle::{AgentHandle, Asked, Question, Snapshots};
+pub(crate) use self::handle::{AgentCall, AgentHandle, AgentRequest, Snapshots};
 pub use self::request::{DAYS_MAX, Request, RequestError, SNOOZE_MAX};
 pub use self::snapshot::Snapshot;
 pub(crate) use self::socket::Socket;
-pub use self::socket::{ControlError, Watched, ask, watch};
+pub use self::socket::{ControlError, SnapshotStream, call, watch};
 
-/// A worker at a moment. Whoever shows it watches for changes.
+/// A worker's current state, as published to the process that runs it.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Status {
     /// The projects' coordinators, in the order of the settings.
     pub coordinators: Vec<CoordinatorStatus>,
-    /// What each slot does.
+    /// The replica in each slot, if any.
     pub slots: Vec<Option<Running>>,
-    /// Leases that wait for a slot.
+    /// The number of leases that wait for a slot.
     pub waiting: usize,
     /// Reports that coordinators have acknowledged since the start.
     pub reported: u64,
     /// Credit that was granted since the start, in millionths.
     pub credit_micro: u64,
-    /// Whether the worker is about to stop.
+    /// Whether the worker is shutting down.
     pub draining: bool,
-    /// What the machine may be used for now.
-    pub governed: Governed,
+    /// The governor's current decision.
+    pub governed: GovernorStatus,
 }
 
-/// One project's coordinator.
+/// The connection to one project's coordinator.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct CoordinatorStatus {
-    /// Whether the stream to it is open.
+    /// Whether the stream is open.
     pub connected: bool,
-    /// Where it was found the last time; empty until it was.
+    /// The address of the last connection; empty before the first.
     pub place: String,
-    /// Why it gives this host no work for a while, if it said so.
+    /// The coordinator's reason for temporarily refusing work to this host.
     pub refused: Option<String>,
-    /// Why it is not there, if it is not.
+    /// Any other reason why the worker is not connected.
     pub away: Option<String>,
 }
 
-/// What the governor allows.
+/// The governor's current decision.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Governed {
-    /// Programs that may run at once; 0 is a pause.
+pub struct GovernorStatus {
+    /// How many programs may run concurrently; 0 means paused.
     pub slots: u32,
-    /// What keeps more from running.
+    /// Why no more may run.
     pub reason: Option<Reason>,
-    /// The same in a sentence, as it was when either of them changed.
+    /// The decision as a sentence, from when `slots` or `reason` last changed.
     pub sentence: String,
 }
 
-/// What a slot computes.
+/// The replica that occupies a slot.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Running {
-    /// The project's place in the settings.
+    /// The project's index in the settings.
     pub project: usize,
-    /// The replica.
+    /// The replica's id.
     pub replica: ReplicaId,
-    /// The name of its job.
+    /// The job's name.
     pub job: String,
-    /// In millionths.
+    /// Progress in millionths.
     pub progress_ppm: u32,
-    /// Whether it stands still.
+    /// Whether it is suspended, or checkpointing before a suspension.
     pub stopped: bool,
 }

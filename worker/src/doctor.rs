@@ -1,11 +1,11 @@
-//! What a volunteer may ask before and while lending a machine: what protects it, and what would keep a worker from
-//! working here.
+//! The checks of `manyhands worker doctor`: how this machine is protected from guests, and whether
+//! a worker can run on it.
 //!
-//! Looks only: nothing is changed but a file made and removed to see whether that can be done, and a slot started and
-//! ended to hear from itself what shuts it in.
+//! The checks change nothing permanently. They only create a temporary file and start a slot.
 
+mod cgroup;
+mod finding;
 mod folder;
-mod group;
 mod system;
 
 use std::io;
@@ -20,135 +20,117 @@ use manyhands_proto::invite::Invite;
 use tempfile::TempDir;
 use tokio::time::timeout;
 
-use crate::slots::{Priority, Slot, SlotCommand};
-use crate::wall::{AllowedPaths, Wall};
-use crate::{SlotProgram, probe};
+pub use self::finding::Finding;
+use crate::isolation::{AllowedPaths, IsolationLayer};
+use crate::probe;
+use crate::slots::{Priority, Slot, SlotCommand, SlotProgram};
 
-/// Longest wait for a coordinator.
-const ANSWER_TIME_MAX: Duration = Duration::from_secs(10);
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// One thing that was looked at.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Finding {
-    /// What.
-    pub name: String,
-    /// Whether it is as it should be. A machine that just has less of something is well.
-    pub is_well: bool,
-    /// What was found; if it is not well, what follows.
-    pub detail: String,
-}
-
-impl Finding {
-    fn well(name: &str, detail: impl Into<String>) -> Self {
-        Self { name: name.to_owned(), is_well: true, detail: detail.into() }
-    }
-
-    fn ill(name: &str, detail: impl Into<String>) -> Self {
-        Self { name: name.to_owned(), is_well: false, detail: detail.into() }
-    }
-}
-
-/// What is found of a coordinator.
+/// The name of the connection check.
 const COORDINATOR: &str = "coordinator";
 
-/// Looks at this machine, at a worker's data folder and, if there are invites, for their coordinators.
+/// Checks this machine, the worker's data folder, and the coordinator of each invite.
 pub async fn examine(
     slots: SlotProgram,
     priority: Priority,
     data_dir: &Path,
     invites: &[Invite],
 ) -> Vec<Finding> {
-    // Before there is a slot: it would be another program in the group.
-    let group = group::examine(priority);
-    let mut findings = slot(slots, priority).await;
-    findings.extend(cfg!(target_os = "linux").then_some(group));
-    findings.push(system::load());
-    findings.push(machine());
-    findings.extend(folder::examine(data_dir));
-    findings.push(system::clock());
+    // This check comes first, because a running slot would count as another process in the cgroup.
+    let cgroup = cgroup::check(priority);
+    let mut findings = check_slot(slots, priority).await;
+    findings.extend(cfg!(target_os = "linux").then_some(cgroup));
+    findings.push(system::check_load());
+    findings.push(check_machine());
+    findings.extend(folder::check(data_dir));
+    findings.push(system::check_clock());
     if invites.is_empty() {
-        let not_looked = "not looked for: give an invite with --join or --config";
-        findings.push(Finding::well(COORDINATOR, not_looked));
+        let detail = "not checked; pass an invite with --join or --config";
+        findings.push(Finding::pass(COORDINATOR, detail));
     }
     for invite in invites {
-        findings.push(coordinator(invite).await);
+        findings.push(check_coordinator(invite).await);
     }
     findings
 }
 
-/// What a slot says of itself.
+/// The properties that a slot reports when it starts.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct SlotFacts {
-    /// The instruction set that it runs.
+    /// The slot's instruction set, such as `x86_64`.
     pub isa: String,
-    /// What shuts it in.
-    pub walls: Vec<Wall>,
+    /// The slot's layers of OS-level isolation, both active and missing.
+    pub walls: Vec<IsolationLayer>,
 }
 
-/// Starts a slot as a worker does, and gives what it says of itself.
+/// Starts a slot as a worker would, and returns the properties that it reports.
 ///
 /// # Errors
-/// If no slot can be started here.
-pub async fn ask_slot(slots: SlotProgram, priority: Priority) -> io::Result<SlotFacts> {
-    let (slot, _folder) = started(slots, priority).await?;
-    Ok(SlotFacts { isa: slot.isa().unwrap_or_default().to_owned(), walls: slot.walls().to_vec() })
+/// If the slot cannot be started.
+pub async fn inspect_slot(slots: SlotProgram, priority: Priority) -> io::Result<SlotFacts> {
+    let (slot, _folder) = start_slot(slots, priority).await?;
+    let isa = slot.isa().unwrap_or_default().to_owned();
+    Ok(SlotFacts { isa, walls: slot.isolation().to_vec() })
 }
 
-/// A slot in a room of its own, and the folder that it needs while it runs.
-async fn started(
-    SlotProgram { program, args }: SlotProgram,
-    priority: Priority,
-) -> io::Result<(Slot, TempDir)> {
+#[doc(hidden)]
+pub async fn ask_slot(slots: SlotProgram, priority: Priority) -> io::Result<SlotFacts> {
+    inspect_slot(slots, priority).await
+}
+
+/// Starts a slot with a temporary folder, which must outlive the slot.
+async fn start_slot(slots: SlotProgram, priority: Priority) -> io::Result<(Slot, TempDir)> {
+    let SlotProgram { program, args } = slots;
     let folder = tempfile::tempdir().map_err(|error| {
-        io::Error::other(format!("no folder for a slot: {}", advice::file(&error)))
+        io::Error::other(format!("cannot create a temporary folder: {}", advice::file(&error)))
     })?;
     let compiled_folder = folder.path().join("compiled");
-    let room = AllowedPaths::default();
-    let command = SlotCommand { program, args, compiled_folder, room, priority, group: None };
+    let paths = AllowedPaths::default();
+    let command =
+        SlotCommand { program, args, compiled_folder, room: paths, priority, group: None };
     let mut slot = Slot::new(command);
     slot.warm_up().await.map_err(io::Error::other)?;
     Ok((slot, folder))
 }
 
-async fn slot(slots: SlotProgram, priority: Priority) -> Vec<Finding> {
-    let (slot, _folder) = match started(slots, priority).await {
-        Ok(started) => started,
-        Err(error) => return vec![Finding::ill("slot", error.to_string())],
+async fn check_slot(slots: SlotProgram, priority: Priority) -> Vec<Finding> {
+    let (slot, _folder) = match start_slot(slots, priority).await {
+        Ok(slot) => slot,
+        Err(error) => return vec![Finding::fail("slot", error.to_string())],
     };
     let isa = slot.isa().unwrap_or_default();
-    let mut findings = vec![Finding::well("slot", format!("starts, and runs {isa} code"))];
-    let walls = slot.walls().iter().cloned();
-    findings.extend(walls.map(|wall| Finding {
-        name: format!("wall: {}", wall.name),
-        is_well: wall.stands,
-        detail: wall.detail,
+    let mut findings = vec![Finding::pass("slot", format!("starts and runs {isa} code"))];
+    findings.extend(slot.isolation().iter().map(|layer| Finding {
+        // "wall" means isolation layer. Scripts match this prefix in the JSON output.
+        name: format!("wall: {}", layer.name),
+        is_well: layer.stands, // passes if the layer is active
+        detail: layer.detail.clone(),
     }));
-    findings.push(system::priority(slot.process_id(), priority));
+    findings.push(system::check_priority(slot.process_id(), priority));
     findings
 }
 
-fn machine() -> Finding {
+fn check_machine() -> Finding {
     let cores = probe::cores();
-    let memory = probe::memory_bytes()
-        .map_or_else(|| "unknown memory".to_owned(), |bytes| format!("{} of memory", Size(bytes)));
-    Finding::well("machine", format!("{cores} cores for this user, {memory}"))
+    let plural = if cores.get() == 1 { "" } else { "s" };
+    let memory = probe::memory_bytes().map_or_else(|| "unknown".into(), |n| Size(n).to_string());
+    Finding::pass("machine", format!("{cores} core{plural} available; memory: {memory}"))
 }
 
-/// Dials as a stranger: whether this host is welcome is only known to a worker that joins.
-async fn coordinator(invite: &Invite) -> Finding {
-    let place = invite.endpoint();
-    let stranger = match Identity::generate() {
-        Ok(stranger) => stranger,
-        Err(error) => return Finding::ill(COORDINATOR, error.to_string()),
+/// Connects with a throwaway key, so this does not check whether the host is allowed to join.
+async fn check_coordinator(invite: &Invite) -> Finding {
+    let endpoint = invite.endpoint();
+    let identity = match Identity::generate() {
+        Ok(identity) => identity,
+        Err(error) => return Finding::fail(COORDINATOR, error.to_string()),
     };
-    match timeout(ANSWER_TIME_MAX, link::connect(place, &stranger)).await {
-        Ok(Ok(_channel)) => {
-            Finding::well(COORDINATOR, format!("{place} answers, with the invite's key"))
-        }
-        Ok(Err(error)) => Finding::ill(COORDINATOR, error.to_string()),
+    match timeout(CONNECT_TIMEOUT, link::connect(endpoint, &identity)).await {
+        Ok(Ok(_channel)) => Finding::pass(COORDINATOR, format!("connected to {endpoint}")),
+        Ok(Err(error)) => Finding::fail(COORDINATOR, error.to_string()),
         Err(_elapsed) => {
-            let waited = ANSWER_TIME_MAX.as_secs();
-            Finding::ill(COORDINATOR, format!("{place} does not answer within {waited} s"))
+            let seconds = CONNECT_TIMEOUT.as_secs();
+            Finding::fail(COORDINATOR, format!("{endpoint} did not respond within {seconds} s"))
         }
     }
 }

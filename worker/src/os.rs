@@ -1,14 +1,12 @@
-//! What operating systems do differently about files: who may use them, and their names as bytes.
-//!
-//! One file for each family of systems. What they do differently about processes is in `slots::process`, about the
-//! owner's questions in `control::socket`, about sensors in `probe`, about walls in `wall`.
+//! Platform-specific file permissions, and the encoding of paths in messages to slots.
 
 #[cfg(unix)]
 mod unix;
 #[cfg(windows)]
 mod windows;
 
+pub(crate) use self::system::{PRIVATE_DETAIL, check_name, decode_path, encode_path, exposed_mode};
 #[cfg(unix)]
-pub(crate) use self::unix::{PRIVATE, check_name, openness, path, path_bytes};
+use self::unix as system;
 #[cfg(windows)]
-pub(crate) use self::windows::{PRIVATE, check_name, openness, path, path_bytes};
+use self::windows as system;

@@ -1,17 +1,15 @@
-//! The worker's page: what it does, live, with the owner's switches and preferences, in a browser on this machine.
+//! The worker's local web page: live status, controls and settings.
 //!
-//! Any program on the machine, and through a browser any web site, can reach a port of the loopback interface. So
-//! nothing is answered, not even that there is a page, but to who has the *token*: a random part of the address, kept in
-//! a file that only the owner can read. A browser is believed only where it names this machine as the host (else a site
-//! could have its own name resolved to it) and no other site as the origin. The page loads nothing from elsewhere and
-//! is shown in no frame.
+//! Any local program can reach a loopback port, and so can any website through the browser. Every
+//! request must therefore carry the *token*, a random part of the URL that is stored in a file only
+//! the machine's owner can read. The `Host` header must name this machine, which prevents DNS
+//! rebinding, and the `Origin` must not be another site. The page loads no external resources and
+//! cannot be framed.
 //!
-//! - `token` is the secret, `guard` asks for it, `serve` bounds connections, `routes` answers.
-//! - `consent` is a separate page, which asks before a project is joined.
-//! - `preferences` reads and writes the settings file.
-//! - `page.html`, `page.css` and `page.js` are what a browser gets; all the drawing is there.
+//! `consent` is a separate page that asks for consent before a project is joined. All rendering
+//! happens in the browser.
 
-pub(crate) mod consent;
+mod consent;
 mod guard;
 mod preferences;
 mod routes;
@@ -28,83 +26,61 @@ use tokio::net::TcpListener;
 use tokio::sync::Mutex;
 use tokio::task::JoinSet;
 
+pub use self::consent::{ConsentPage, PageAction, PageView};
 use self::guard::Guard;
 use self::preferences::Preferences;
-pub use self::preferences::{add_project, prefer};
-use self::routes::Site;
+pub use self::preferences::{add_project, set_preference};
+use self::routes::PageState;
 use crate::config::Config;
 use crate::control::AgentHandle;
 
-/// Port of choice of a worker that was told none: any that is free.
-const ANYWHERE: SocketAddr = SocketAddr::new(std::net::IpAddr::V4(Ipv4Addr::LOCALHOST), 0);
+/// A free loopback port, used unless the settings give an address.
+const ANY_PORT: SocketAddr = SocketAddr::new(std::net::IpAddr::V4(Ipv4Addr::LOCALHOST), 0);
 
-/// A page that may be open.
+/// The web page, whose server starts on demand.
 #[derive(Debug)]
 pub(crate) struct Page {
-    /// Has the token's file.
+    /// The folder with the token's file.
     folder: PathBuf,
     listen: Option<SocketAddr>,
     handle: AgentHandle,
-    preferences: Option<Arc<Preferences>>,
-    running: Mutex<Option<Running>>,
+    preferences: Arc<Preferences>,
+    running: Mutex<Option<RunningServer>>,
 }
 
 #[derive(Debug)]
-struct Running {
-    address: String,
-    /// Dropped, it is closed.
+struct RunningServer {
+    url: String,
+    /// Dropping this stops the server.
     _server: JoinSet<()>,
 }
 
-/// Why there is no page.
+/// Why the page cannot be opened.
 #[derive(Debug, thiserror::Error)]
-pub(crate) enum PageError {
-    /// Nobody can listen there.
+enum PageError {
     #[error(
-        "the page cannot be opened on {listen}: {} (`listen` in `[page]` of the settings)",
+        "cannot open the worker's page on {listen}: {} (see `listen` under `[page]` in the \
+         settings)",
         advice::listen(source)
     )]
-    Listen {
-        /// The address.
-        listen: SocketAddr,
-        /// What the operating system said.
-        source: io::Error,
-    },
-    /// Its secret cannot be kept.
-    #[error("the page cannot be opened: its token cannot be kept in {}: {}", path.display(), advice::file(source))]
-    Token {
-        /// The file.
-        path: PathBuf,
-        /// What the operating system said.
-        source: io::Error,
-    },
-    /// A worker without one, in tests.
-    #[error("this worker has no page")]
-    None,
+    Listen { listen: SocketAddr, source: io::Error },
+    #[error(transparent)]
+    Token(#[from] token::TokenError),
 }
 
 impl Page {
-    /// A page of the worker with this configuration, not open yet.
-    pub(crate) fn new(config: &Config, folder: PathBuf, handle: AgentHandle) -> Arc<Self> {
-        let preferences = Some(Arc::new(Preferences::new(config.clone())));
-        Arc::new(Self {
-            folder,
-            listen: config.page,
-            handle,
-            preferences,
-            running: Mutex::default(),
-        })
+    pub(crate) fn new(config: &Config, folder: PathBuf, handle: AgentHandle) -> Self {
+        let preferences = Arc::new(Preferences::new(config.clone()));
+        Self { folder, listen: config.page, handle, preferences, running: Mutex::default() }
     }
 
-    /// A page that is never open.
-    #[cfg(test)]
-    pub(crate) fn closed(handle: AgentHandle, folder: &std::path::Path) -> Arc<Self> {
-        let (listen, running) = (None, Mutex::default());
-        Arc::new(Self { folder: folder.to_owned(), listen, handle, preferences: None, running })
+    /// Opens the page if necessary, and returns its URL or an error message.
+    pub(crate) async fn url_or_error(self: Arc<Self>) -> String {
+        self.open().await.unwrap_or_else(|error| error.to_string())
     }
 
-    /// Opens it if the settings say where.
-    pub(crate) async fn open_if_wanted(&self) {
+    /// Opens the page if the settings give an address for it.
+    pub(crate) async fn open_if_configured(&self) {
         if self.listen.is_some()
             && let Err(error) = self.open().await
         {
@@ -112,29 +88,25 @@ impl Page {
         }
     }
 
-    /// Its address, token included; opens it if it is not open.
-    ///
-    /// # Errors
-    /// [`PageError`].
-    pub(crate) async fn open(&self) -> Result<String, PageError> {
+    /// Starts the server unless it is running, and returns the URL including the token.
+    async fn open(&self) -> Result<String, PageError> {
         let mut running = self.running.lock().await;
         if let Some(running) = &*running {
-            return Ok(running.address.clone());
+            return Ok(running.url.clone());
         }
-        let preferences = self.preferences.clone().ok_or(PageError::None)?;
+
         let token = token::load_or_create(&self.folder)?;
-        let listen = self.listen.unwrap_or(ANYWHERE);
-        let failed = |source| PageError::Listen { listen, source };
-        let listener = TcpListener::bind(listen).await.map_err(failed)?;
-        let place = listener.local_addr().map_err(failed)?;
-        let address = format!("http://{place}/{token}/");
-        let site = Site { handle: self.handle.clone(), preferences };
+        let listen = self.listen.unwrap_or(ANY_PORT);
+        let listen_error = |source| PageError::Listen { listen, source };
+        let listener = TcpListener::bind(listen).await.map_err(listen_error)?;
+        let local_address = listener.local_addr().map_err(listen_error)?;
+        let url = format!("http://{local_address}/{token}/");
+        let state =
+            PageState { handle: self.handle.clone(), preferences: Arc::clone(&self.preferences) };
         let mut server = JoinSet::new();
-        server.spawn(http_server::serve(
-            listener,
-            routes::router(site, Guard::new(place.port(), &token)),
-        ));
-        *running = Some(Running { address: address.clone(), _server: server });
-        Ok(address)
+        let router = routes::router(state, Guard::new(local_address.port(), &token));
+        server.spawn(http_server::serve(listener, router));
+        *running = Some(RunningServer { url: url.clone(), _server: server });
+        Ok(url)
     }
 }

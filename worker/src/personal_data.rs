@@ -1,24 +1,25 @@
 //! Exports and erases a volunteer's data, in the data folder and at the coordinator.
 
-mod asking;
+mod remote;
 
-use std::fs;
-use std::io;
 use std::path::{Path, PathBuf};
+use std::{fs, io};
 
 use manyhands_os::{advice, disk};
 use manyhands_proto::identity::Identity;
 
+pub use self::remote::{CoordinatorLookup, REQUEST_TIMEOUT, RemoteError};
+#[doc(hidden)]
+pub use self::{CoordinatorLookup as Way, REQUEST_TIMEOUT as ASK_MAX, RemoteError as AskError};
 use crate::consent::{Consents, Record};
-use crate::home::{Home, Keep, is_project_folder};
+use crate::data_folder::{DataFolder, ProjectFolder, is_project_folder};
+use crate::error::WorkerError;
 use crate::spool::Spool;
-use crate::{HomeError, WorkerError};
 
-pub use self::asking::{ASK_MAX, AskError, Way};
-
-/// Everything that a worker ever makes in its folder, see [`Home`]; the databases with what belongs to them.
-const NAMES: [&str; 32] = [
+/// Every entry that a worker creates in its data folder, including temporary and SQLite files.
+const NAMES: [&str; 33] = [
     "key",
+    "copied-key",
     "consent.jsonl",
     "spool.db",
     "spool.db-wal",
@@ -49,76 +50,80 @@ const NAMES: [&str; 32] = [
     "peers.new",
     "service.log",
     "service.log.old",
-    // Last, because it is held meanwhile.
+    // Last, because the lock is held while the others are removed.
     "lock",
 ];
 
 /// A summary of the contents of a worker's data folder.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct DataExport {
-    /// What each project knows this machine by; first the one that was there first.
+    /// This host's identity in each project, starting with the first that was joined.
     pub hosts: Vec<HostIdentity>,
-    /// Who agreed to what.
+    /// The consent records.
     pub consents: Vec<Record>,
-    /// Replicas that were begun, and not reported.
+    /// The number of leases without a report.
     pub leases: usize,
-    /// Reports that the coordinator has not acknowledged.
+    /// The number of reports that the coordinator has not acknowledged.
     pub reports: usize,
-    /// Files and folders, and the bytes of each.
+    /// The size of each file and folder, in bytes.
     pub sizes: Vec<(PathBuf, u64)>,
 }
 
 /// This host's key and enrolment in one project.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct HostIdentity {
-    /// The public half of the host's key.
+    /// The host's public key.
     pub key: Option<String>,
-    /// The coordinator that the host joined, by its key, and the host's number there.
+    /// The key of the coordinator that the host joined, and the host's id there.
     pub enrolment: Option<(String, u64)>,
-    keep: Keep,
+    project: ProjectFolder,
 }
 
 /// Why a folder's contents cannot be shown or erased.
 #[derive(Debug, thiserror::Error)]
 pub enum DataError {
-    /// There is nothing of a worker.
-    #[error("{} is not the data folder of a worker: it has no worker's `key`; name another one with --data", .0.display())]
+    /// The folder is not a worker's data folder.
+    #[error(
+        "{} is not a worker's data folder (it has no worker key): choose another with --data",
+        .0.display()
+    )]
     Nothing(PathBuf),
-    /// Some of its files are a coordinator's.
-    #[error("{} is the data folder of a coordinator; name the worker's with --data", .0.display())]
+    /// The folder contains a coordinator's data.
+    #[error("{} is a coordinator's data folder: choose the worker's with --data", .0.display())]
     Shared(PathBuf),
-    /// A part of the folder.
+    /// The lock, a key or a spool is unusable.
     #[error(transparent)]
     Worker(#[from] WorkerError),
-    /// The records of consent.
+    /// The consent records are unreadable.
     #[error(transparent)]
     Consent(#[from] crate::consent::ConsentError),
-    /// A file or folder.
+    /// An I/O error.
     #[error("{}: {}", path.display(), advice::file(source))]
     Io {
-        /// Which.
+        /// The file or folder.
         path: PathBuf,
-        /// What the operating system said.
+        /// The underlying error.
         source: io::Error,
     },
 }
 
-/// The data folder of a worker that does not run, and cannot be started as long as this is open.
+/// A worker's data folder, locked so that no worker can start while it is open.
 #[derive(Debug)]
 pub struct Folder {
-    home: Home,
+    data_folder: DataFolder,
 }
 
 impl Folder {
-    /// Opens a folder that is a worker's; others are not even locked.
+    /// Opens and locks a worker's data folder. Any other folder is left untouched.
     ///
     /// # Errors
-    /// [`DataError`]; while a worker uses the folder, [`HomeError::Busy`] in it.
+    /// [`DataError`], which contains [`Busy`](crate::DataFolderError::Busy) while a worker uses the
+    /// folder.
     pub fn open(root: &Path) -> Result<Self, DataError> {
-        let mut is_a_workers = false;
+        let mut has_worker_files = false;
         for name in ["key", "consent.jsonl"] {
             match root.join(name).metadata() {
-                Ok(found) => is_a_workers |= found.is_file(),
+                Ok(metadata) => has_worker_files |= metadata.is_file(),
                 Err(source) if source.kind() == io::ErrorKind::PermissionDenied => {
                     return Err(DataError::Io { path: root.to_owned(), source });
                 }
@@ -131,21 +136,20 @@ impl Folder {
                 && !["consent.jsonl", "spool.db"].iter().any(|name| root.join(name).exists())
         };
         if root.join("coordinator.db").exists() {
-            return Err(DataError::Shared(root.to_owned()));
+            return Err(DataError::Shared(root.to_owned())); // also has coordinator data
         }
-        if !is_a_workers || is_foreign() {
-            return Err(DataError::Nothing(root.to_owned()));
+        if !has_worker_files || is_foreign() {
+            return Err(DataError::Nothing(root.to_owned())); // no worker data
         }
-        let home = Home::open(root);
-        home.map(|home| Self { home }).map_err(|error: HomeError| DataError::Worker(error.into()))
+        Ok(Self { data_folder: DataFolder::open(root).map_err(WorkerError::from)? })
     }
 
-    /// Lists what it keeps.
+    /// Summarises the folder's contents.
     ///
     /// # Errors
-    /// [`DataError`].
+    /// [`DataError`] if part of the folder is unreadable.
     pub fn list(&self) -> Result<DataExport, DataError> {
-        let root = self.home.root();
+        let root = self.data_folder.root();
         let mut export = DataExport {
             hosts: Vec::new(),
             consents: Consents::read(root)?.records().to_vec(),
@@ -153,9 +157,9 @@ impl Folder {
             reports: 0,
             sizes: Vec::new(),
         };
-        let keeps = self.home.keeps();
-        for keep in keeps.map_err(|source| DataError::Io { path: root.to_owned(), source })? {
-            export.add(keep)?;
+        let projects = self.data_folder.project_folders();
+        for project in projects.map_err(|source| DataError::Io { path: root.to_owned(), source })? {
+            export.add(project)?;
         }
         let paths = NAMES.iter().map(|name| root.join(name)).filter(|path| path.exists());
         for path in paths {
@@ -166,16 +170,16 @@ impl Folder {
         Ok(export)
     }
 
-    /// Removes all that a worker made in it, and the folder, unless something else is in it; gives whether the folder is
-    /// gone.
+    /// Removes everything that a worker created, and the folder itself if it is then empty. Returns
+    /// whether the folder was removed.
     ///
     /// # Errors
-    /// [`DataError`]. What was removed until then stays so.
+    /// [`DataError`] if a removal fails. Earlier removals are not undone.
     pub fn erase(self) -> Result<bool, DataError> {
-        let root = self.home.root();
+        let root = self.data_folder.root();
         for name in NAMES {
             let path = root.join(name);
-            remove_own(&path, name).map_err(|source| DataError::Io { path, source })?;
+            remove_worker_files(&path, name).map_err(|source| DataError::Io { path, source })?;
         }
         match fs::remove_dir(root) {
             Ok(()) => Ok(true),
@@ -186,13 +190,13 @@ impl Folder {
     }
 }
 
-/// Removes what a worker made under one of its [`NAMES`]. The data folder may be a home folder, so
-/// of folders with everyday names only the entries go that a worker would have named so.
-pub(crate) fn remove_own(path: &Path, name: &str) -> io::Result<()> {
-    if !path.symlink_metadata().is_ok_and(|found| found.is_dir()) || name == "control" {
+/// Removes the worker's entry `name`, one of [`NAMES`], at `path`. The data folder may be a user's
+/// home folder, so within a subfolder only entries that follow the worker's naming are removed.
+pub(crate) fn remove_worker_files(path: &Path, name: &str) -> io::Result<()> {
+    if !path.symlink_metadata().is_ok_and(|metadata| metadata.is_dir()) || name == "control" {
         return disk::remove(path);
     }
-    let is_own = |entry: &str| match name {
+    let is_worker_entry = |entry: &str| match name {
         "projects" => is_project_folder(entry),
         "slots" => entry.parse::<u16>().is_ok(),
         "blobs" => ["whole", "partial", "pieces", "outboard", "new"].contains(&entry),
@@ -200,7 +204,7 @@ pub(crate) fn remove_own(path: &Path, name: &str) -> io::Result<()> {
         _ => false,
     };
     for entry in disk::entries(path)? {
-        if entry.file_name().and_then(|name| name.to_str()).is_some_and(is_own) {
+        if entry.file_name().and_then(|name| name.to_str()).is_some_and(is_worker_entry) {
             disk::remove(&entry)?;
         }
     }
@@ -212,13 +216,12 @@ fn is_hex(text: &str) -> bool {
 }
 
 impl DataExport {
-    /// Adds what is kept for one project.
-    fn add(&mut self, keep: Keep) -> Result<(), WorkerError> {
-        let mut host = HostIdentity { key: None, enrolment: None, keep };
+    fn add(&mut self, project: ProjectFolder) -> Result<(), WorkerError> {
+        let mut host = HostIdentity { key: None, enrolment: None, project };
         host.key = host.identity()?.map(|it| it.public_key().to_string());
-        if let Some(restored) = Spool::peek(&host.keep.spool())? {
+        if let Some(restored) = Spool::peek(&host.project.spool())? {
             host.enrolment = restored.enrolment.map(|it| (it.coordinator, it.host));
-            self.leases += restored.held.len();
+            self.leases += restored.leases.len();
             self.reports += restored.reports.len();
         }
         self.hosts.push(host);
@@ -227,18 +230,17 @@ impl DataExport {
 }
 
 impl HostIdentity {
-    /// The host's identity, if there is one.
     fn identity(&self) -> Result<Option<Identity>, WorkerError> {
-        let path = self.keep.key();
+        let path = self.project.key();
         Ok(path.exists().then(|| Identity::load_or_create(&path)).transpose()?)
     }
 }
 
-/// Bytes of a file, or of all files below a folder.
+/// The size of a file, or of all files below a folder.
 fn size(path: &Path) -> io::Result<u64> {
-    let found = fs::symlink_metadata(path)?;
-    if !found.is_dir() {
-        return Ok(found.len());
+    let metadata = fs::symlink_metadata(path)?;
+    if !metadata.is_dir() {
+        return Ok(metadata.len());
     }
     fs::read_dir(path)?.map(|entry| size(&entry?.path())).sum()
 }
@@ -246,9 +248,10 @@ fn size(path: &Path) -> io::Result<u64> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::data_folder::DataFolderError;
 
     #[test]
-    fn a_folder_of_others_is_left_alone() {
+    fn unrelated_folder_is_left_untouched() {
         let dir = tempfile::tempdir().unwrap();
         fs::create_dir(dir.path().join("blobs")).unwrap();
         assert!(matches!(Folder::open(dir.path()), Err(DataError::Nothing(_))));
@@ -256,28 +259,33 @@ mod tests {
     }
 
     #[test]
-    fn all_that_a_worker_made_goes_and_nothing_else() {
+    fn erase_removes_only_worker_files() {
         let dir = tempfile::tempdir().unwrap();
         let root = dir.path().join("worker");
-        let home = Home::open(&root).unwrap();
-        let keep = home.keep();
-        let identity = Identity::load_or_create(&keep.key()).unwrap();
-        fs::create_dir_all(keep.blobs().join("whole")).unwrap();
-        fs::write(keep.blobs().join("whole/a"), "1234567").unwrap();
-        assert!(matches!(Folder::open(&root), Err(DataError::Worker(_))), "a worker uses it");
-        drop(home);
+        let data_folder = DataFolder::open(&root).unwrap();
+        let project = data_folder.root_project();
+        let identity = Identity::load_or_create(&project.key()).unwrap();
+        fs::copy(project.key(), root.join("copied-key")).unwrap();
+        fs::create_dir_all(project.blobs().join("whole")).unwrap();
+        fs::write(project.blobs().join("whole/a"), "1234567").unwrap();
+        assert!(matches!(Folder::open(&root), Err(DataError::Worker(_))), "folder is locked");
+        drop(data_folder);
 
         let folder = Folder::open(&root).unwrap();
-        assert!(matches!(Home::open(&root), Err(HomeError::Busy(_))), "none can begin meanwhile");
+        assert!(
+            matches!(DataFolder::open(&root), Err(DataFolderError::Busy(_))),
+            "folder is locked"
+        );
         let export = folder.list().unwrap();
         assert_eq!(export.hosts[0].key, Some(identity.public_key().to_string()));
         assert!(export.sizes.contains(&(root.join("blobs"), 7)), "{export:?}");
-        assert!(!root.join("spool.db").exists(), "looking makes nothing");
+        assert!(!root.join("spool.db").exists(), "listing must not create a spool");
 
         fs::write(root.join("mine.txt"), "").unwrap();
         assert!(!folder.erase().unwrap());
-        let left: Vec<_> = fs::read_dir(&root).unwrap().map(|it| it.unwrap().file_name()).collect();
-        assert_eq!(left, ["mine.txt"]);
+        let remaining: Vec<_> =
+            fs::read_dir(&root).unwrap().map(|it| it.unwrap().file_name()).collect();
+        assert_eq!(remaining, ["mine.txt"]);
         fs::write(root.join("consent.jsonl"), "").unwrap();
         fs::remove_file(root.join("mine.txt")).unwrap();
         assert!(Folder::open(&root).unwrap().erase().unwrap());

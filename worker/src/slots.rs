@@ -1,37 +1,37 @@
-//! Slots: child processes that run one replica at a time.
+//! Slots: child processes that each run one replica at a time.
 //!
-//! A guest is stopped, metered and killed as a process, and a fault of the engine ends a slot, not the
-//! worker. A slot is *warm*: it outlives its replicas and keeps their modules compiled, so a short one
-//! costs little more than a message there and one back.
+//! Running a guest in a separate process lets the worker pause, meter and kill it, and an engine
+//! crash takes down only that slot. The process is reused between replicas and keeps their modules
+//! compiled, so a short replica costs little more than one round trip.
 //!
-//! Map: `slot` and `run` are the worker's side ([`Slot`], [`Run`]), `child` the process's ([`slot_main`]),
-//! with its `control_channel`; `setup` is how the two begin; `command` is what the worker says, `wire` its form in messages, `frame` the messages in a pipe;
-//! `cache` is what a process need not read or do again for the next unit of a job;
-//! `claim` is which files a slot's word is taken for;
-//! `priority` how it shares the processor, `autogroup` with whom, `group` how the system counts all slots as one; `process` is all that is asked of the operating system.
+//! The worker sends a slot *orders* (`v1::Order`), and the slot replies with *notes* (`v1::Note`).
+//! [`Slot`] and [`Run`] are the worker's side of this protocol, and [`slot_main`] is the slot's.
 
 #[cfg(target_os = "linux")]
 mod autogroup;
 mod cache;
+mod cgroup;
 mod child;
-mod claim;
 mod command;
+mod compat;
+mod connection;
 mod control_channel;
 mod frame;
-mod group;
-mod priority;
+mod handshake;
 mod process;
 mod run;
-mod setup;
+mod run_folders;
 mod slot;
 mod wire;
 
-pub use self::child::slot_main;
-pub use self::command::{CompileLimits, InputFile, RunSpec, SlotCommand};
-pub use self::frame::FRAME_BYTES_MAX;
 #[cfg(target_os = "linux")]
-pub use self::group::look_at;
-pub use self::group::{Division, Obstacle, Share, Whole, look};
-pub use self::priority::Priority;
-pub use self::run::{Run, RunControl, SlotEvent, Woken};
-pub use self::slot::{Slot, SlotError};
+pub use self::cgroup::inspect_cgroup;
+pub use self::cgroup::{CgroupError, CgroupLimits, DelegatedCgroup, WorkerCgroups, current_cgroup};
+pub use self::child::slot_main;
+pub use self::command::{CompileLimits, InputFile, Priority, RunSpec, SlotCommand, SlotProgram};
+#[doc(hidden)]
+pub use self::compat::*;
+pub use self::connection::SlotError;
+pub use self::frame::FRAME_BYTES_MAX;
+pub use self::run::{Run, RunControl, SlotEvent, Wakeup};
+pub use self::slot::Slot;

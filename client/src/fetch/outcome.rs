@@ -2,6 +2,7 @@
 
 use std::path::PathBuf;
 
+use manyhands_core::base::plural;
 use manyhands_os::advice;
 use manyhands_proto::convert::WireError;
 use thiserror::Error;
@@ -9,82 +10,82 @@ use tonic::Status;
 
 use crate::download::DownloadError;
 
-/// Most changed files that a fetch names.
+/// Maximum number of changed or lost files that a summary lists.
 pub const CHANGES_NAMED_MAX: usize = 1_000;
 
-/// Most reasons of failures that a fetch tells.
+/// Maximum number of distinct failure reasons in a summary.
 pub const REASONS_MAX: usize = 3;
 
-/// What a fetch did.
+/// The summary of a fetch.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Fetched {
-    /// Units whose outputs are there.
+    /// Units that succeeded.
     pub units_done: u32,
-    /// Units that failed; the table says why.
+    /// Units that failed. `results.csv` has the reasons.
     pub units_failed: u32,
-    /// Units of the job.
+    /// All units of the job.
     pub units_total: u32,
-    /// Files that were written.
+    /// Files that were created.
     pub files_written: u64,
-    /// Files that were there with other content, and were set aside: what the coordinator took back
-    /// since, or what somebody else wrote.
+    /// Files that existed with different content, and were renamed and replaced. Either the
+    /// coordinator has retracted the earlier result, or the file was edited.
     pub files_changed: u64,
-    /// The first [`CHANGES_NAMED_MAX`] of them.
+    /// The paths of the first [`CHANGES_NAMED_MAX`] changed files.
     pub changes: Vec<String>,
-    /// Files that were there already.
+    /// Files that were already up to date.
     pub files_present: u64,
-    /// Files that are damaged or missing at the coordinator.
+    /// Files that are damaged or missing on the coordinator.
     pub files_lost: u64,
-    /// Temporary outputs, which were left out.
+    /// Temporary outputs that were skipped.
     pub files_temporary: u64,
-    /// The first [`CHANGES_NAMED_MAX`] of them.
+    /// The paths of the first [`CHANGES_NAMED_MAX`] lost files.
     pub lost: Vec<String>,
-    /// Bytes of all files.
+    /// Total size of the created, changed and up-to-date files.
     pub size_bytes: u64,
-    /// Outputs that the job names, and that no unit wrote.
+    /// Entries of the job's `outputs` that no unit wrote.
     pub never_written: Vec<String>,
-    /// Why units failed: the first [`REASONS_MAX`] different reasons.
+    /// The first [`REASONS_MAX`] distinct failure reasons.
     pub reasons: Vec<Reason>,
 }
 
-/// Why units failed.
+/// A failure reason that one or more units share.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Reason {
-    /// In the words of the program, if it had any.
+    /// The error message, including the program's own text if there is any.
     pub words: String,
-    /// The first of the units.
+    /// The first unit that failed with this message.
     pub first: u32,
-    /// How many units it was.
+    /// The number of units that failed with this message.
     pub units: u32,
 }
 
-/// Why a fetch stopped. What it got stays, and the next one goes on from there.
+/// An error during a fetch. Downloaded files remain, and the next fetch gets the rest.
 #[derive(Debug, Error)]
 pub enum FetchError {
-    /// A file could not be had.
+    /// A download failed.
     #[error(transparent)]
     Download(#[from] DownloadError),
-    /// The coordinator's answer makes no sense.
-    #[error("the coordinator's answer cannot be used: {0}")]
+    /// The coordinator's response is malformed.
+    #[error("invalid response from the coordinator: {0}")]
     Wire(#[from] WireError),
-    /// The coordinator names a unit twice, out of order, or one that the job does not have.
-    #[error("the coordinator's answer cannot be used: unit {0} is out of order")]
+    /// The coordinator sent a duplicate, out-of-order or nonexistent unit.
+    #[error("invalid response from the coordinator: unit {0} is out of order")]
     Order(u32),
-    /// The folder has the outputs of another job.
-    #[error("{} has the outputs of another job", .0.display())]
+    /// The folder contains the outputs of another job.
+    #[error("{} contains the outputs of another job", .0.display())]
     Taken(PathBuf),
-    /// The table cannot be written.
+    /// Writing `results.csv` or the marker file, or syncing the folder, failed.
     #[error("{}: {}", path.display(), advice::file(error))]
     Index {
-        /// The table.
+        /// The file or folder.
         path: PathBuf,
-        /// Why.
+        /// The underlying error.
         error: std::io::Error,
     },
-    /// Everything else was fetched.
-    #[error("files that are damaged or missing at the coordinator: {}", .0.files_lost)]
+    /// Some files are lost. All others were fetched.
+    #[error("cannot fetch {}: damaged or missing on the coordinator", plural::files(.0.files_lost))]
     Incomplete(Box<Fetched>),
-    /// The coordinator refused.
+    /// A request to the coordinator failed.
     #[error("{}", .0.message())]
     Refused(#[from] Status),
 }

@@ -8,28 +8,28 @@ use thiserror::Error;
 
 use crate::layout::INDEX_FILE;
 
-/// Why a folder is not what a fetch leaves.
+/// An error while verifying a folder of fetched outputs.
 #[derive(Debug, Error)]
 pub enum FetchedError {
-    /// The table or a file cannot be read.
+    /// `results.csv` or an output cannot be read.
     #[error("{}: {}", path.display(), advice::file(error))]
     Io {
-        /// Which one.
+        /// The file.
         path: PathBuf,
-        /// Why.
+        /// The underlying error.
         error: io::Error,
     },
-    /// A line of the table is none that a fetch writes.
+    /// `results.csv` has an invalid row.
     #[error("{}:{line}: {what}", path.display())]
     Table {
-        /// The table.
+        /// The path of `results.csv`.
         path: PathBuf,
-        /// The line on which the record ends, from 1.
+        /// The line on which the record ends, counted from 1.
         line: u64,
-        /// What is wrong.
+        /// The error message.
         what: String,
     },
-    /// A file is not what the table says.
-    #[error("{}: the content differs from what {INDEX_FILE} says: the file was changed; fetch it again", .0.display())]
+    /// A file's size or digest differs from its row.
+    #[error("{}: the file does not match its row in {INDEX_FILE}; fetch it again", .0.display())]
     Changed(PathBuf),
 }

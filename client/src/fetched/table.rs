@@ -1,4 +1,4 @@
-//! Reading the table that a fetch leaves: comma-separated values (RFC 4180), a record at a time.
+//! Reads `results.csv` (RFC 4180) one record at a time.
 
 use std::fs::File;
 use std::io::{BufRead as _, BufReader, Read as _};
@@ -8,13 +8,14 @@ use manyhands_core::job::output_layout::unguard_formulas;
 
 use super::FetchedError;
 
-/// Longest record: values of eight axes or the row of a table, a path, a failure's reason, each character quoted.
+/// Maximum record size. It allows for eight axis values or a table row, a path and a failure
+/// reason, with every character escaped.
 const RECORD_BYTES_MAX: u64 = 1024 * 1024;
 
-/// The columns after the unit and the values of its axes.
-const LAST: [&str; 5] = ["outcome", "output", "file", "size_bytes", "blake3"];
+/// The columns that follow the unit number and its parameters.
+const FIXED_COLUMNS: [&str; 5] = ["outcome", "output", "file", "size_bytes", "blake3"];
 
-/// The table, with where it is.
+/// A reader that tracks its line number for error messages.
 pub(super) struct Table {
     path: PathBuf,
     file: BufReader<File>,
@@ -22,7 +23,7 @@ pub(super) struct Table {
     line: u64,
 }
 
-/// What of a record matters here.
+/// The cells of a record, without the unit's parameters.
 pub(super) struct Cells {
     pub(super) unit: String,
     pub(super) outcome: String,
@@ -33,32 +34,30 @@ pub(super) struct Cells {
 }
 
 impl Table {
-    /// Opens a table and reads its titles.
+    /// Opens a table and checks its header.
     pub(super) fn open(path: &Path) -> Result<Self, FetchedError> {
         let open = File::open(path);
         let file = open.map_err(|error| FetchedError::Io { path: path.to_owned(), error })?;
         let (path, file) = (path.to_owned(), BufReader::new(file));
         let mut table = Self { path, file, columns: 0, line: 0 };
-        let titles = table.record()?.unwrap_or_default();
-        let (first, last) = (titles.first(), titles.len().checked_sub(LAST.len()));
-        let is_ours = first.is_some_and(|first| first == "unit")
-            && last.is_some_and(|last| last > 0 && titles[last..] == LAST);
-        if !is_ours {
-            return Err(table.blame("these are not the titles of a table of outputs".to_owned()));
+        let header = table.read_record()?.unwrap_or_default();
+        let (first, last) = (header.first(), header.len().checked_sub(FIXED_COLUMNS.len()));
+        let is_valid = first.is_some_and(|first| first == "unit")
+            && last.is_some_and(|last| last > 0 && header[last..] == FIXED_COLUMNS);
+        if !is_valid {
+            return Err(table.error("wrong column names; run `manyhands fetch` again".to_owned()));
         }
-        table.columns = titles.len();
+        table.columns = header.len();
         Ok(table)
     }
 
-    /// The next record.
     pub(super) fn next(&mut self) -> Result<Option<Cells>, FetchedError> {
-        let Some(mut record) = self.record()? else { return Ok(None) };
-        let found = record.len();
-        if found != self.columns {
-            let what = format!("it has {found} cells where {} are needed", self.columns);
-            return Err(self.blame(what));
+        let Some(mut record) = self.read_record()? else { return Ok(None) };
+        let count = record.len();
+        if count != self.columns {
+            return Err(self.error(format!("expected {} cells, found {count}", self.columns)));
         }
-        let mut last = record.split_off(found - LAST.len()).into_iter();
+        let mut last = record.split_off(count - FIXED_COLUMNS.len()).into_iter();
         let mut next = || unguard_formulas(&last.next().unwrap_or_default());
         Ok(Some(Cells {
             unit: record.swap_remove(0),
@@ -70,17 +69,17 @@ impl Table {
         }))
     }
 
-    /// That the record that was read last is wrong.
-    pub(super) fn blame(&self, what: String) -> FetchedError {
-        FetchedError::Table { path: self.path.clone(), line: self.line, what }
+    /// Creates an error for the most recently read record.
+    pub(super) fn error(&self, message: String) -> FetchedError {
+        FetchedError::Table { path: self.path.clone(), line: self.line, what: message }
     }
 
-    /// The cells of the next record, which ends with a line of which all quotes are closed.
-    fn record(&mut self) -> Result<Option<Vec<String>>, FetchedError> {
+    /// Reads the next record, which ends at the first newline outside quotes.
+    fn read_record(&mut self) -> Result<Option<Vec<String>>, FetchedError> {
         let mut bytes = Vec::new();
         loop {
-            let left = RECORD_BYTES_MAX.saturating_sub(bytes.len() as u64);
-            let read = self.file.by_ref().take(left).read_until(b'\n', &mut bytes);
+            let remaining = RECORD_BYTES_MAX.saturating_sub(bytes.len() as u64);
+            let read = self.file.by_ref().take(remaining).read_until(b'\n', &mut bytes);
             let path = || self.path.clone();
             let read = read.map_err(|error| FetchedError::Io { path: path(), error })?;
             if read == 0 && bytes.is_empty() {
@@ -89,8 +88,8 @@ impl Table {
             self.line += 1;
             if !bytes.ends_with(b"\n") {
                 let is_long = bytes.len() as u64 >= RECORD_BYTES_MAX;
-                let what = if is_long { "it is too long" } else { "the table ends in the middle" };
-                return Err(self.blame(what.to_owned()));
+                let message = if is_long { "the row is too long" } else { "the row is truncated" };
+                return Err(self.error(message.to_owned()));
             }
             let quotes = bytes.iter().filter(|byte| **byte == b'"').count();
             if quotes.is_multiple_of(2) {
@@ -99,14 +98,14 @@ impl Table {
         }
         bytes.pop();
         match String::from_utf8(bytes) {
-            Ok(text) => Ok(Some(cells(&text))),
-            Err(_no_text) => Err(self.blame("it is not UTF-8".to_owned())),
+            Ok(text) => Ok(Some(split_cells(&text))),
+            Err(_error) => Err(self.error("the row is not valid UTF-8".to_owned())),
         }
     }
 }
 
-/// Cells of a record; two quotes in a quoted cell are one.
-fn cells(record: &str) -> Vec<String> {
+/// Splits a record into cells. Inside a quoted cell, `""` stands for one quote.
+fn split_cells(record: &str) -> Vec<String> {
     let (mut cells, mut cell, mut is_quoted) = (Vec::new(), String::new(), false);
     let mut characters = record.chars().peekable();
     while let Some(character) = characters.next() {
@@ -130,9 +129,9 @@ mod tests {
     use crate::layout::csv_line;
 
     #[test]
-    fn what_was_written_is_read() {
+    fn cells_round_trip() {
         for fields in [&["a", "", "b c"][..], &["a,b", "say \"hi\"", "x\ny", "\""], &[""]] {
-            assert_eq!(cells(&csv_line(fields)), fields);
+            assert_eq!(split_cells(&csv_line(fields)), fields);
         }
     }
 }

@@ -1,11 +1,11 @@
-//! Folders as a fetch leaves them, and as others do.
+//! Tests the verification of intact and modified results folders.
 
 use std::fs;
 
 use super::*;
 use crate::layout::csv_line;
 
-/// A folder with two files, a unit that failed and one that left nothing.
+/// A folder with two files, one failed unit and one unit without outputs.
 fn folder() -> tempfile::TempDir {
     let dir = tempfile::tempdir().unwrap();
     fs::write(dir.path().join("0-a.txt"), "x").unwrap();
@@ -30,7 +30,7 @@ fn write(dir: &tempfile::TempDir, records: &[&[&str]]) {
 }
 
 #[test]
-fn a_fetched_folder_has_the_digest_of_its_outputs() {
+fn folder_digest_covers_its_outputs() {
     let mut results = Results::default();
     results.add(0, "a.txt", &Digest::of(b"x"), 1);
     results.add(2, "a.txt", &Digest::of(b""), 0);
@@ -38,37 +38,35 @@ fn a_fetched_folder_has_the_digest_of_its_outputs() {
 }
 
 #[test]
-fn a_changed_or_missing_file_is_named() {
+fn changed_or_missing_file_is_an_error() {
     let dir = folder();
     let path = dir.path().join("0-a.txt");
     for other in ["y", "xx", ""] {
         fs::write(&path, other).unwrap();
-        assert!(matches!(digest(dir.path()), Err(FetchedError::Changed(named)) if named == path));
+        assert!(matches!(digest(dir.path()), Err(FetchedError::Changed(file)) if file == path));
     }
     fs::remove_file(&path).unwrap();
     assert!(matches!(digest(dir.path()), Err(FetchedError::Io { .. })));
 }
 
 #[test]
-fn a_table_that_no_fetch_wrote_is_refused_where_it_is_wrong() {
+fn invalid_table_reports_line_and_cause() {
     let dir = folder();
-    let whole = fs::read_to_string(dir.path().join(INDEX_FILE)).unwrap();
-    let refused = |from: &str, to: &str| {
-        assert!(whole.contains(from), "{from}");
-        fs::write(dir.path().join(INDEX_FILE), whole.replacen(from, to, 1)).unwrap();
+    let original = fs::read_to_string(dir.path().join(INDEX_FILE)).unwrap();
+    let error_after_edit = |from: &str, to: &str| {
+        assert!(original.contains(from), "{from}");
+        fs::write(dir.path().join(INDEX_FILE), original.replacen(from, to, 1)).unwrap();
         match digest(dir.path()) {
             Err(FetchedError::Table { line, what, .. }) => (line, what),
             other => panic!("{from} to {to}: {other:?}"),
         }
     };
-    assert_eq!(refused("unit,p", "p,unit").0, 1);
-    assert!(refused("0-a.txt", "../0-a.txt").1.contains("not a plain relative path"));
-    assert!(refused("2,,done", "0,,done").1.contains("out of order"));
-    assert!(refused(",done,", ",perhaps,").1.contains("outcome"));
-    assert!(refused("2,,done", "2,done").1.contains("6 cells"));
-    assert!(refused("2,,done", "two,,done").1.contains("`unit`"));
-    assert!(refused("failed", &"f".repeat(1_100_000)).1.contains("too long"));
-    let (cut, _) = whole.split_at(whole.len() - 1);
-    let cut = cut.to_owned();
-    assert!(refused(&whole, &cut).1.contains("in the middle"));
+    assert_eq!(error_after_edit("unit,p", "p,unit").0, 1);
+    assert!(error_after_edit("0-a.txt", "../0-a.txt").1.contains("not a plain relative path"));
+    assert!(error_after_edit("2,,done", "0,,done").1.contains("out of order"));
+    assert!(error_after_edit(",done,", ",perhaps,").1.contains("outcome"));
+    assert!(error_after_edit("2,,done", "2,done").1.contains("cells, found 6"));
+    assert!(error_after_edit("2,,done", "two,,done").1.contains("`unit`"));
+    assert!(error_after_edit("failed", &"f".repeat(1_100_000)).1.contains("too long"));
+    assert!(error_after_edit(&original, &original[..original.len() - 1]).1.contains("truncated"));
 }

@@ -1,4 +1,4 @@
-//! The sweep: from what was written to axes.
+//! Converts the `[[axis]]` tables of a job file into the axes of a sweep.
 
 use std::collections::BTreeSet;
 
@@ -9,21 +9,21 @@ use toml::{Spanned, Value};
 use super::error::{JobFileError, Problem};
 use super::files::Files;
 use super::source::SourceText;
-use super::{table, written};
+use super::{raw, table};
 
-/// All axes, in the order they were written; `doubts` gets what is probably meant otherwise.
+/// Returns the axes in file order, and appends warnings about their tables to `warnings`.
 pub(super) fn axes(
     source: &SourceText,
     files: &mut Files<'_>,
-    written: &[Spanned<written::Axis>],
-    doubts: &mut Vec<String>,
+    raw: &[Spanned<raw::Axis>],
+    warnings: &mut Vec<String>,
 ) -> Result<Vec<Axis>, JobFileError> {
-    let columns = column_placeholders(source, written);
-    written.iter().map(|axis| one(source, files, axis, &columns, doubts)).collect()
+    let columns = column_placeholders(source, raw);
+    raw.iter().map(|axis| parse_axis(source, files, axis, &columns, warnings)).collect()
 }
 
-/// The job file's `{names}` that are not axes, in lower case. They identify a table's header.
-fn column_placeholders(source: &SourceText, axes: &[Spanned<written::Axis>]) -> BTreeSet<String> {
+/// The lower-case `{placeholders}` that match no axis, and so are probably table column names.
+fn column_placeholders(source: &SourceText, axes: &[Spanned<raw::Axis>]) -> BTreeSet<String> {
     let lines = source.text().lines().filter(|line| !line.trim_start().starts_with('#'));
     lines
         .flat_map(|line| line.split("{{"))
@@ -35,11 +35,11 @@ fn column_placeholders(source: &SourceText, axes: &[Spanned<written::Axis>]) -> 
         .collect()
 }
 
-/// Calls the columns of tables as placeholders do, where only capitals differ.
-pub(super) fn respell<'a>(axes: &mut [Axis], texts: impl Iterator<Item = &'a str>) {
+/// Renames each table column that matches a placeholder in `texts` except for letter case.
+pub(super) fn match_column_case<'a>(axes: &mut [Axis], texts: impl Iterator<Item = &'a str>) {
     let templates: Vec<Template> = texts.filter_map(|text| Template::parse(text).ok()).collect();
-    for wanted in templates.iter().flat_map(Template::axes) {
-        if axes.iter().any(|axis| axis.name == wanted || axis.titles().any(|it| it == wanted)) {
+    for name in templates.iter().flat_map(Template::axes) {
+        if axes.iter().any(|axis| axis.name == name || axis.titles().any(|it| it == name)) {
             continue;
         }
         let tables = axes.iter_mut().filter_map(|axis| match &mut axis.values {
@@ -47,27 +47,27 @@ pub(super) fn respell<'a>(axes: &mut [Axis], texts: impl Iterator<Item = &'a str
             Values::List(_) | Values::Range { .. } | Values::Files(_) => None,
         });
         for table in tables {
-            let is_meant = |title: &&String| title.to_lowercase() == wanted.to_lowercase();
-            let meant: Vec<String> = table.columns().iter().filter(is_meant).cloned().collect();
-            if let [only] = meant.as_slice() {
-                table.rename(only, wanted);
+            let is_match = |title: &&String| title.to_lowercase() == name.to_lowercase();
+            let matching: Vec<String> = table.columns().iter().filter(is_match).cloned().collect();
+            if let [only] = matching.as_slice() {
+                table.rename(only, name);
             }
         }
     }
 }
 
-fn one(
+fn parse_axis(
     source: &SourceText,
     files: &mut Files<'_>,
-    written: &Spanned<written::Axis>,
+    raw: &Spanned<raw::Axis>,
     columns: &BTreeSet<String>,
-    doubts: &mut Vec<String>,
+    warnings: &mut Vec<String>,
 ) -> Result<Axis, JobFileError> {
-    let axis = written.get_ref();
+    let axis = raw.get_ref();
     let values = match (&axis.values, &axis.range, &axis.files, &axis.table) {
         (Some(values), None, None, None) => list(source, values.get_ref())?,
         (None, Some(range), None, None) => {
-            let written::Range { start, end, step } = *range.get_ref();
+            let raw::Range { start, end, step } = *range.get_ref();
             Values::Range { start, end, step }
         }
         (None, None, Some(patterns), None) => {
@@ -75,33 +75,30 @@ fn one(
         }
         (None, None, None, Some(table)) => {
             let path = files.resolve(table)?;
-            let wrong =
+            let table_error =
                 |error| source.error(table.span(), Problem::Table { path: path.clone(), error });
-            let (table, doubtful) = table::read(&path, columns).map_err(wrong)?;
-            doubts.extend(doubtful.iter().map(|doubt| format!("{}{doubt}", path.display())));
+            let (table, notes) = table::read(&path, columns).map_err(table_error)?;
+            warnings.extend(notes.iter().map(|note| format!("{}{note}", path.display())));
             Values::Table(table)
         }
         _ => {
             let choices = "`values`, `range`, `files` and `table`";
-            return Err(source.error(written.span(), Problem::OneOf { key: "axis", choices }));
+            return Err(source.error(raw.span(), Problem::OneOf { key: "axis", choices }));
         }
     };
     if axis.name.is_none() && axis.table.is_none() {
         let problem = Problem::Missing { key: "axis", missing: "name" };
-        return Err(source.error(written.span(), problem));
+        return Err(source.error(raw.span(), problem));
     }
     Ok(Axis { name: axis.name().to_owned(), values })
 }
 
 fn list(source: &SourceText, values: &[Spanned<Value>]) -> Result<Values, JobFileError> {
-    values
-        .iter()
-        .map(|value| text(source, "axis.values", value))
-        .collect::<Result<_, _>>()
-        .map(Values::List)
+    let texts = values.iter().map(|value| text(source, "axis.values", value));
+    texts.collect::<Result<_, _>>().map(Values::List)
 }
 
-/// A value as the text that programs get.
+/// Converts a TOML scalar into the text that the program receives.
 pub(super) fn text(
     source: &SourceText,
     key: &'static str,
@@ -110,10 +107,9 @@ pub(super) fn text(
     let found = match value.get_ref() {
         Value::String(text) => return Ok(text.clone()),
         Value::Integer(number) => return Ok(number.to_string()),
-        Value::Boolean(truth) => return Ok(truth.to_string()),
-        // As it was written: 1e-3 and 0.10 mean something to whoever wrote them so.
-        Value::Float(_) => return Ok(source.slice(value.span()).to_owned()),
-        Value::Datetime(_) => return Ok(source.slice(value.span()).to_owned()),
+        Value::Boolean(flag) => return Ok(flag.to_string()),
+        // Keep the original spelling: `1e-3` and `0.10` may be deliberate.
+        Value::Float(_) | Value::Datetime(_) => return Ok(source.slice(value.span()).to_owned()),
         Value::Array(_) => "an array",
         Value::Table(_) => "a table",
     };

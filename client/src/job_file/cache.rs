@@ -1,4 +1,4 @@
-//! Remembers large files between the jobs of one process, so that each is read and hashed once.
+//! Caches large files across the jobs of one process, so that each is read and hashed once.
 
 use std::collections::VecDeque;
 use std::path::{Path, PathBuf};
@@ -9,25 +9,25 @@ use manyhands_core::base::digest::Digest;
 
 use super::module::Program;
 
-/// Programs are held in memory, and may have a hundred megabytes.
+/// Programs are held in memory, and can be as large as 100 MB.
 const PROGRAMS_MAX: usize = 2;
 const DIGESTS_MAX: usize = 64;
 
-/// The digests and checked programs of files in a folder whose files are replaced, never edited.
+/// Caches the digests and validated programs of the files in one folder.
 ///
-/// Files elsewhere are read for every job, because size and modification time do not reveal every
-/// change: a write through a memory map may leave both as they were.
+/// Those files must be replaced, never edited. Other files are read for every job, because a write
+/// through a memory map may leave both size and modification time unchanged.
 #[derive(Debug)]
 pub struct FileCache {
-    pub(super) programs: Memo<Program>,
-    pub(super) digests: Memo<Option<(Digest, u64)>>,
+    pub(super) programs: Lru<Program>,
+    pub(super) digests: Lru<Option<(Digest, u64)>>,
 }
 
 impl FileCache {
-    /// A cache for the files directly in `folder`, or for none.
+    /// Creates a cache for the files directly in `folder`. With `None`, nothing is cached.
     #[must_use]
     pub fn new(folder: Option<&Path>) -> Self {
-        Self { programs: Memo::new(folder, PROGRAMS_MAX), digests: Memo::new(folder, DIGESTS_MAX) }
+        Self { programs: Lru::new(folder, PROGRAMS_MAX), digests: Lru::new(folder, DIGESTS_MAX) }
     }
 }
 
@@ -40,38 +40,38 @@ struct Stamp {
 }
 
 impl Stamp {
-    fn of(path: &Path) -> Option<Self> {
+    fn read(path: &Path) -> Option<Self> {
         let metadata = path.metadata().ok()?;
         let modified = metadata.modified().ok()?;
         Some(Self { path: path.to_owned(), bytes: metadata.len(), modified })
     }
 }
 
-/// Values computed from files, the most recently used first.
+/// An LRU cache of values computed from files.
 #[derive(Debug)]
-pub(super) struct Memo<T> {
+pub(super) struct Lru<T> {
     folder: Option<PathBuf>,
     capacity: usize,
     entries: Mutex<VecDeque<(Stamp, T)>>,
 }
 
-impl<T: Clone> Memo<T> {
+impl<T: Clone> Lru<T> {
     fn new(folder: Option<&Path>, capacity: usize) -> Self {
         Self { folder: folder.map(Path::to_owned), capacity, entries: Mutex::default() }
     }
 
-    /// The remembered value for a file, or else the result of `compute`.
+    /// Returns the cached value for a file, or calls `compute`.
     pub(super) fn get<E>(
         &self,
         path: &Path,
         compute: impl FnOnce() -> Result<T, E>,
     ) -> Result<T, E> {
-        let is_covered = self.folder.is_some() && self.folder.as_deref() == path.parent();
-        let Some(stamp) = is_covered.then(|| Stamp::of(path)).flatten() else { return compute() };
-        // Held while computing, so that concurrent jobs do not prepare the same program.
+        let in_folder = self.folder.is_some() && self.folder.as_deref() == path.parent();
+        let Some(stamp) = in_folder.then(|| Stamp::read(path)).flatten() else { return compute() };
+        // Hold the lock while computing, so that concurrent jobs do not prepare the same program.
         let mut entries = self.entries.lock().unwrap_or_else(PoisonError::into_inner);
-        let known = entries.iter().position(|(known, _)| *known == stamp);
-        let value = match known.and_then(|at| entries.remove(at)) {
+        let cached = entries.iter().position(|(cached, _)| *cached == stamp);
+        let value = match cached.and_then(|at| entries.remove(at)) {
             Some((_, value)) => value,
             None => compute()?,
         };
@@ -91,10 +91,10 @@ mod tests {
     use crate::job_file::JobFile;
 
     #[test]
-    fn only_unchanged_files_in_the_folder_are_remembered() {
+    fn only_unchanged_files_in_the_folder_are_cached() {
         let (inside, outside) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
-        let memo = Memo::new(Some(inside.path()), 2);
-        let get = |path: &Path, value: u32| memo.get(path, || Ok::<_, ()>(value)).unwrap();
+        let lru = Lru::new(Some(inside.path()), 2);
+        let get = |path: &Path, value: u32| lru.get(path, || Ok::<_, ()>(value)).unwrap();
         let [a, b, c] = ["a", "b", "c"].map(|name| inside.path().join(name));
         let other = outside.path().join("a");
         for path in [&a, &b, &c, &other] {

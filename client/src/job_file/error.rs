@@ -1,4 +1,4 @@
-//! What is wrong with a job file: where, which key, and what is allowed.
+//! Errors in a job file, with their location.
 
 mod wording;
 
@@ -18,13 +18,13 @@ use super::table::TableError;
 use super::workflow_error::WorkflowError;
 use crate::quantity::QuantityError;
 
-/// The first thing that is wrong with a job file.
+/// The first error in a job file.
 #[derive(Debug, Error)]
 #[error("{place}: {problem}")]
 pub struct JobFileError {
-    /// Where.
+    /// The file and line.
     pub place: Location,
-    /// What.
+    /// The cause.
     pub problem: Box<Problem>,
 }
 
@@ -33,7 +33,7 @@ pub struct JobFileError {
 pub struct Location {
     /// The job file.
     pub file: PathBuf,
-    /// The line, from 1; `None` when it is about the whole file.
+    /// The line, counted from 1, or `None` if the error concerns the entire file.
     pub line: Option<usize>,
 }
 
@@ -44,87 +44,87 @@ impl fmt::Display for Location {
     }
 }
 
-/// What is wrong.
+/// The cause of a [`JobFileError`].
 #[derive(Debug, Error)]
 pub enum Problem {
     /// The job file itself cannot be read.
     #[error("{}", advice::file(.0))]
     Read(io::Error),
-    /// An uploaded job file names something outside its folder.
+    /// An uploaded job file references a path outside its folder.
     #[error(
-        "`{0}` was not sent: put it into the job file's folder, and name it from there, without a leading dot"
+        "`{0}` was not uploaded: put it in the job file's folder, and use a relative path in \
+         which no file or folder name starts with a dot"
     )]
     Outside(String),
     /// The job file is too long.
-    #[error("the job file has more than {}: list the values in an `axis.table`", exact_size(*max))]
+    #[error("the job file is larger than {}; move the values to an `axis.table`", exact_size(*max))]
     TooLarge {
-        /// Bytes allowed.
+        /// The size limit in bytes.
         max: u64,
     },
-    /// It is the program, and not the file that says what to do with it.
+    /// The file is a WebAssembly module.
     #[error(
-        "this is a WebAssembly program; a job file names it, as in `module = \"{name}\"` \
-         (examples/mersenne/job.toml is a short one)"
+        "this is a WebAssembly module, not a job file; write a job file with `module = \"{name}\"`"
     )]
     Program {
-        /// The program's file name.
+        /// The module's file name.
         name: String,
     },
-    /// Bytes that are no text.
+    /// The file is not text.
     #[error(transparent)]
     NotText(#[from] NotText),
     /// Not TOML, an unknown key, or a value of the wrong type.
     #[error("{}", wording::toml(.0))]
     Toml(String),
-    /// A size or span of time.
+    /// A size or duration is invalid.
     #[error("{key}: {error}")]
     Quantity {
         /// The key.
         key: &'static str,
-        /// What is wrong with its value.
+        /// The parse error.
         error: QuantityError,
     },
-    /// A wished confidence.
+    /// The `confidence` key is invalid.
     #[error("confidence: {0}")]
     Confidence(ConfidenceTextError),
-    /// Two keys of which each says how sure to be.
-    #[error("{key}: leave it out, or `{other}`: only one of them can decide")]
+    /// Two mutually exclusive keys are both set.
+    #[error("{key}: cannot be combined with `{other}`; remove one of them")]
     Both {
         /// The key.
         key: &'static str,
-        /// The other one.
+        /// The conflicting key.
         other: &'static str,
     },
-    /// None or several of the keys that exclude each other.
-    #[error("{key}: give exactly one of {choices}")]
+    /// A table needs exactly one of several keys.
+    #[error("{key}: set exactly one of {choices}")]
     OneOf {
         /// The table.
         key: &'static str,
-        /// The keys.
+        /// The alternatives.
         choices: &'static str,
     },
-    /// A key that is needed beside another one.
+    /// A required key is missing.
     #[error("{key}: `{missing}` is missing")]
     Missing {
         /// The table.
         key: &'static str,
-        /// What it lacks.
+        /// The missing key.
         missing: &'static str,
     },
-    /// A value that is neither text nor number.
-    #[error("{key}: {found} is not a value: write texts, numbers, true or false")]
+    /// A value is not a scalar.
+    #[error("{key}: expected a string, a number or a boolean, found {found}")]
     Value {
         /// The key.
         key: &'static str,
-        /// What was found.
+        /// The value's type.
         found: &'static str,
     },
-    /// A table cannot be used.
+    /// A parameter table is invalid.
     #[error("axis.table: {}{error}", path.display())]
     Table {
-        /// The table.
+        /// The table's file.
         path: PathBuf,
-        /// Why.
+        /// The underlying error.
         error: TableError,
     },
     /// A file cannot be read.
@@ -134,37 +134,37 @@ pub enum Problem {
         key: &'static str,
         /// The file.
         path: PathBuf,
-        /// Why.
+        /// The underlying error.
         error: io::Error,
     },
-    /// Something that is there, but no file.
+    /// A path is not a regular file.
     #[error("{key}: {} is not a file", path.display())]
     NotFile {
         /// The key.
         key: &'static str,
-        /// What it is.
+        /// The path.
         path: PathBuf,
     },
-    /// A file's name cannot be the name of an input.
-    #[error("{key}: {} has a name that is not UTF-8, as old systems wrote them: rename it", path.display())]
+    /// A file name is not UTF-8.
+    #[error("{key}: {} has a name that is not UTF-8; rename it", path.display())]
     FileName {
         /// The key.
         key: &'static str,
         /// The file.
         path: PathBuf,
     },
-    /// A glob that cannot be read.
-    #[error("{key}: `{pattern}` is not a pattern: {error}")]
+    /// A glob pattern is malformed.
+    #[error("{key}: invalid pattern `{pattern}`: {error}")]
     Pattern {
         /// The key.
         key: &'static str,
         /// The pattern.
         pattern: String,
-        /// What is wrong with it.
+        /// The parser's message.
         error: &'static str,
     },
-    /// A glob that matches nothing.
-    #[error("{key}: no file matches `{pattern}` (looked from {})", base.display())]
+    /// A glob pattern matches no file.
+    #[error("{key}: no file matches `{pattern}` in {}", base.display())]
     NoMatch {
         /// The key.
         key: &'static str,
@@ -173,50 +173,50 @@ pub enum Problem {
         /// The folder of the job file.
         base: PathBuf,
     },
-    /// More files than an axis or the inputs may have.
-    #[error("{key}: {count} files match, the most is {max}")]
+    /// Too many files match.
+    #[error("{key}: {count} files match; the limit is {max}")]
     TooManyFiles {
         /// The key.
         key: &'static str,
-        /// How many match.
+        /// The number of matches.
         count: usize,
-        /// How many may.
+        /// The limit.
         max: usize,
     },
-    /// The module cannot run here.
+    /// The sandbox rejects the module.
     #[error("module: {}: {refusal}", path.display())]
     Module {
-        /// The module.
+        /// The module's file.
         path: PathBuf,
-        /// Why.
+        /// The reason.
         refusal: Box<Refusal>,
     },
     /// The module cannot be made resumable.
     #[error("checkpoint: this program cannot be made resumable: {0}")]
     NotResumable(Box<Refusal>),
-    /// The module is of the other kind.
-    #[error("kind: the job file says `{written}`, but the module is a {found} program")]
+    /// The `kind` key does not match the module.
+    #[error("kind: set to `{written}`, but the module is a {found} program")]
     Kind {
-        /// What the file says.
+        /// The kind in the job file.
         written: manyhands_prepare::Kind,
-        /// What the module is.
+        /// The module's kind.
         found: manyhands_prepare::Kind,
     },
     /// The module starts with more memory than it may use.
     #[error(
-        "memory: the module starts with {} of memory, and {} are allowed",
+        "memory: the module needs {} to start, but the limit is {}",
         exact_size(*needed_bytes), exact_size(*allowed_bytes)
     )]
     Memory {
-        /// What the module declares.
+        /// The module's initial memory.
         needed_bytes: u64,
-        /// What the job file allows.
+        /// The job's memory limit.
         allowed_bytes: u64,
     },
-    /// Stages, or inputs from other units, do not fit together.
+    /// The stages, or the inputs from other units, are inconsistent.
     #[error(transparent)]
     Workflow(#[from] WorkflowError),
-    /// A rule of all jobs.
+    /// The manifest fails validation.
     #[error("{}", wording::manifest(.0))]
     Manifest(#[from] ManifestError),
     /// The manifest cannot be encoded.
@@ -225,8 +225,8 @@ pub enum Problem {
 }
 
 impl JobFileError {
-    /// A problem with the whole of `file`.
-    pub(super) fn whole(file: &Path, problem: Problem) -> Self {
+    /// Creates an error without a line number.
+    pub(super) fn file_error(file: &Path, problem: Problem) -> Self {
         let place = Location { file: file.to_owned(), line: None };
         Self { place, problem: Box::new(problem) }
     }

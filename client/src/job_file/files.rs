@@ -1,4 +1,4 @@
-//! The files that a job file names: found, hashed, and remembered for the upload.
+//! Finds and hashes the files that a job file references, and collects them for upload.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::File;
@@ -15,26 +15,26 @@ use toml::Spanned;
 use super::cache::FileCache;
 use super::error::{JobFileError, Problem};
 use super::module::Program;
-use super::reach::Reach;
+use super::path_scope::PathScope;
+use super::raw::Patterns;
 use super::source::SourceText;
-use super::written::Patterns;
 use crate::upload::{Content, LocalBlob};
 
-/// Bytes read at once while a file is hashed.
+/// Buffer size for hashing a file.
 const READ_BYTES: usize = 256 * 1024;
 
-/// Every file that the job names, by digest.
+/// The blobs that a job references, by digest.
 #[derive(Debug)]
 pub(super) struct Files<'a> {
     source: &'a SourceText,
-    /// If the files are private.
+    /// Set if the job's inputs are private.
     secret: Option<JobSecret>,
-    reach: Reach,
+    scope: PathScope,
     cache: &'a FileCache,
     blobs: BTreeMap<Digest, LocalBlob>,
 }
 
-/// Where in the job file a path was written, and under which key.
+/// The key and the position of a path in the job file.
 #[derive(Clone, Debug)]
 pub(super) struct Origin {
     pub(super) key: &'static str,
@@ -45,52 +45,52 @@ impl<'a> Files<'a> {
     pub(super) fn new(
         source: &'a SourceText,
         secret: Option<JobSecret>,
-        reach: Reach,
+        scope: PathScope,
         cache: &'a FileCache,
     ) -> Self {
-        Self { source, secret, reach, cache, blobs: BTreeMap::new() }
+        Self { source, secret, scope, cache, blobs: BTreeMap::new() }
     }
 
-    /// All blobs, each once.
+    /// Returns the distinct blobs.
     pub(super) fn into_blobs(self) -> Vec<LocalBlob> {
         self.blobs.into_values().collect()
     }
 
-    /// The checked module at the path `written`.
-    pub(super) fn program(&self, written: &Spanned<String>) -> Result<Program, JobFileError> {
-        let path = self.resolve(written)?;
-        let program = self.cache.programs.get(&path, || Program::load(&path));
-        program.map_err(|problem| self.source.error(written.span(), problem))
+    /// Loads and validates the module at `path`.
+    pub(super) fn program(&self, path: &Spanned<String>) -> Result<Program, JobFileError> {
+        let full_path = self.resolve(path)?;
+        let program = self.cache.programs.get(&full_path, || Program::load(&full_path));
+        program.map_err(|problem| self.source.error(path.span(), problem))
     }
 
-    /// The folder that relative paths start from, joined with `written`.
-    pub(super) fn resolve(&self, written: &Spanned<String>) -> Result<PathBuf, JobFileError> {
-        self.check_reach(written.get_ref(), written.span())?;
-        Ok(self.source.folder().join(written.get_ref()))
+    /// Resolves a path relative to the job file's folder.
+    pub(super) fn resolve(&self, path: &Spanned<String>) -> Result<PathBuf, JobFileError> {
+        self.check_scope(path.get_ref(), path.span())?;
+        Ok(self.source.folder().join(path.get_ref()))
     }
 
-    fn check_reach(&self, written: &str, span: Range<usize>) -> Result<(), JobFileError> {
-        let outside = || self.source.error(span, Problem::Outside(written.to_owned()));
-        self.reach.has(written).then_some(()).ok_or_else(outside)
+    fn check_scope(&self, path: &str, span: Range<usize>) -> Result<(), JobFileError> {
+        let outside = || self.source.error(span, Problem::Outside(path.to_owned()));
+        self.scope.allows(path).then_some(()).ok_or_else(outside)
     }
 
-    /// Remembers a blob that is sent with the job.
+    /// Adds a blob to upload with the job.
     pub(super) fn add(&mut self, blob: LocalBlob) {
         self.blobs.insert(blob.digest, blob);
     }
 
-    /// One file.
-    pub(super) fn one(
+    /// Hashes and adds a single file.
+    pub(super) fn file(
         &mut self,
         key: &'static str,
-        written: &Spanned<String>,
+        path: &Spanned<String>,
     ) -> Result<Artefact, JobFileError> {
-        let origin = Origin { key, span: written.span() };
-        self.artefact(&origin, &self.resolve(written)?)
+        let origin = Origin { key, span: path.span() };
+        self.artefact(&origin, &self.resolve(path)?)
     }
 
-    /// Every file that matches, at most `max`, in the order of the patterns and within each in the
-    /// order of paths. No file twice.
+    /// Hashes and adds the files that match, without duplicates. They are ordered by pattern, then
+    /// by path. More than `max` matches are an error.
     pub(super) fn matching(
         &mut self,
         key: &'static str,
@@ -100,8 +100,7 @@ impl<'a> Files<'a> {
         let origin = Origin { key, span: patterns.span() };
         let mut paths: Vec<PathBuf> = Vec::new();
         for pattern in patterns.get_ref().all() {
-            let found = self.glob(&origin, pattern)?;
-            paths.extend(found);
+            paths.extend(self.glob(&origin, pattern)?);
         }
         let mut seen = BTreeSet::new();
         paths.retain(|path| seen.insert(path.clone()));
@@ -109,32 +108,30 @@ impl<'a> Files<'a> {
             let problem = Problem::TooManyFiles { key, count: paths.len(), max };
             return Err(self.source.error(origin.span, problem));
         }
-        let mut found = Vec::with_capacity(paths.len());
-        for path in &paths {
-            found.push(self.artefact(&origin, path)?);
-        }
-        tell_apart(&mut found, &paths);
-        Ok(found)
+        let artefacts = paths.iter().map(|path| self.artefact(&origin, path));
+        let mut artefacts = artefacts.collect::<Result<Vec<_>, _>>()?;
+        disambiguate_names(&mut artefacts, &paths);
+        Ok(artefacts)
     }
 
-    /// The files that match one pattern, sorted; folders that match are left out.
+    /// Returns the sorted files that match a pattern. Folders are skipped.
     fn glob(&self, origin: &Origin, pattern: &str) -> Result<Vec<PathBuf>, JobFileError> {
         let key = origin.key;
         let fail = |problem| self.source.error(origin.span.clone(), problem);
-        self.check_reach(pattern, origin.span.clone())?;
+        self.check_scope(pattern, origin.span.clone())?;
         let base = self.source.folder();
-        // The folder's own name is no pattern, whatever characters it has.
+        // Escape the folder's path, which may contain glob characters.
         let full = Path::new(&glob::Pattern::escape(&base.to_string_lossy())).join(pattern);
-        let wrong = |error: glob::PatternError| {
+        let pattern_error = |error: glob::PatternError| {
             fail(Problem::Pattern { key, pattern: pattern.to_owned(), error: error.msg })
         };
         let mut paths = Vec::new();
         let options = glob::MatchOptions { case_sensitive: !cfg!(windows), ..Default::default() };
-        for path in glob::glob_with(&full.to_string_lossy(), options).map_err(wrong)? {
+        for path in glob::glob_with(&full.to_string_lossy(), options).map_err(pattern_error)? {
             match path {
                 Ok(path)
                     if path.is_dir()
-                        || is_left_out(pattern, path.strip_prefix(base).unwrap_or(&path)) => {}
+                        || is_ignored(pattern, path.strip_prefix(base).unwrap_or(&path)) => {}
                 Ok(path) => paths.push(path),
                 Err(error) => {
                     let path = error.path().to_owned();
@@ -142,7 +139,7 @@ impl<'a> Files<'a> {
                 }
             }
         }
-        if let Some(path) = unreadable(&full) {
+        if let Some(path) = find_non_utf8_match(&full) {
             return Err(fail(Problem::FileName { key, path }));
         }
         if paths.is_empty() {
@@ -153,26 +150,26 @@ impl<'a> Files<'a> {
         Ok(paths)
     }
 
-    /// Hashes a file and remembers it. Only its own name goes into the manifest, so that the
-    /// folder it lies in does not change the job.
+    /// Hashes and adds a file. The manifest stores only the file name, so that moving the folder
+    /// does not change the job.
     fn artefact(&mut self, origin: &Origin, path: &Path) -> Result<Artefact, JobFileError> {
         let key = origin.key;
         let fail = |problem| self.source.error(origin.span.clone(), problem);
         let Some(name) = path.file_name().and_then(|name| name.to_str()) else {
             return Err(fail(Problem::FileName { key, path: path.to_owned() }));
         };
-        let (found, salt) = match self.look(path) {
-            Ok(Some(found)) => found,
+        let (blob, salt) = match self.to_blob(path) {
+            Ok(Some(blob)) => blob,
             Ok(None) => return Err(fail(Problem::NotFile { key, path: path.to_owned() })),
             Err(error) => return Err(fail(Problem::File { key, path: path.to_owned(), error })),
         };
-        let LocalBlob { digest, size_bytes: bytes, .. } = found;
-        self.blobs.insert(digest, found);
+        let LocalBlob { digest, size_bytes: bytes, .. } = blob;
+        self.blobs.insert(digest, blob);
         Ok(Artefact { name: name.to_owned(), digest, bytes, salt })
     }
 
-    /// A file as the blob that it will be; `None` if it is no file.
-    fn look(&self, path: &Path) -> io::Result<Option<(LocalBlob, Option<Salt>)>> {
+    /// Describes a file as a blob, encrypted if the job is private. `None` for a non-file.
+    fn to_blob(&self, path: &Path) -> io::Result<Option<(LocalBlob, Option<Salt>)>> {
         let hashed = self.cache.digests.get(path, || hash(path, None))?;
         let Some((digest, size_bytes)) = hashed else { return Ok(None) };
         let Some(secret) = self.secret else {
@@ -189,41 +186,41 @@ impl<'a> Files<'a> {
     }
 }
 
-/// Whether a file that a pattern found is hidden, or what a system or a program leaves beside those that people made. Who names
-/// one means it.
-fn is_left_out(pattern: &str, path: &Path) -> bool {
+/// Whether a match is a hidden file, or junk from an editor or the operating system. A pattern that
+/// specifies such a file explicitly still matches it.
+fn is_ignored(pattern: &str, path: &Path) -> bool {
     let name = path.file_name().and_then(|name| name.to_str()).unwrap_or_default();
-    let is_litter = matches!(name, "Thumbs.db" | "desktop.ini" | "Icon\r")
+    let is_junk = matches!(name, "Thumbs.db" | "desktop.ini" | "Icon\r")
         || name.starts_with("~$")
         || name.ends_with('~');
     let is_hidden = |part: &str| part.starts_with('.') && !matches!(part, "." | "..");
     let mut parts = path.iter().filter_map(|part| part.to_str());
-    is_litter && !pattern.ends_with(name)
+    is_junk && !pattern.ends_with(name)
         || parts.any(is_hidden) && !pattern.split('/').any(is_hidden)
 }
 
-/// A file that would match but for its name, which is not UTF-8: patterns pass over those.
-fn unreadable(pattern: &Path) -> Option<PathBuf> {
+/// Finds a file that `glob` silently skips because its name is not UTF-8.
+fn find_non_utf8_match(pattern: &Path) -> Option<PathBuf> {
     let last = pattern.file_name()?.to_str()?;
     let names = glob::Pattern::new(last).ok().filter(|_| last.contains(['*', '?', '[']))?;
     let folders = glob::glob(pattern.parent()?.to_str()?).ok()?;
     let entries = folders.filter_map(|folder| std::fs::read_dir(folder.ok()?).ok()).flatten();
-    let odd = entries.filter_map(|entry| Some(entry.ok()?.path())).find(|path| {
+    let non_utf8 = entries.filter_map(|entry| Some(entry.ok()?.path())).find(|path| {
         let name = path.file_name().unwrap_or_default();
         name.to_str().is_none() && names.matches(&name.to_string_lossy())
     });
-    odd.filter(|path| path.is_file())
+    non_utf8.filter(|path| path.is_file())
 }
 
-/// Names files by their way from the folder that all of them are in, if two have one name.
-fn tell_apart(found: &mut [Artefact], paths: &[PathBuf]) {
-    let names: BTreeSet<&str> = found.iter().map(|artefact| artefact.name.as_str()).collect();
-    let (Some(first), true) = (paths.first(), names.len() < found.len()) else { return };
+/// If two files have the same name, uses paths relative to the common ancestor as names.
+fn disambiguate_names(artefacts: &mut [Artefact], paths: &[PathBuf]) {
+    let names: BTreeSet<&str> = artefacts.iter().map(|artefact| artefact.name.as_str()).collect();
+    let (Some(first), true) = (paths.first(), names.len() < artefacts.len()) else { return };
     let mut folders = first.ancestors().skip(1);
     let common = folders.find(|folder| paths.iter().all(|path| path.starts_with(folder)));
-    for (artefact, path) in found.iter_mut().zip(paths) {
-        let way = common.and_then(|common| path.strip_prefix(common).ok()).unwrap_or(path);
-        let parts: Option<Vec<&str>> = way.iter().map(|part| part.to_str()).collect();
+    for (artefact, path) in artefacts.iter_mut().zip(paths) {
+        let relative = common.and_then(|common| path.strip_prefix(common).ok()).unwrap_or(path);
+        let parts: Option<Vec<&str>> = relative.iter().map(|part| part.to_str()).collect();
         if let Some(parts) = parts {
             artefact.name = parts.join("/");
         }
@@ -239,10 +236,9 @@ impl Patterns {
     }
 }
 
-/// The digest and size of a file, or of its ciphertext, read once from beginning to end; `None` if it is no
-/// file.
+/// Returns the digest and size of a file or its ciphertext, or `None` if it is not a regular file.
 fn hash(path: &Path, mut cipher: Option<Cipher>) -> io::Result<Option<(Digest, u64)>> {
-    // Asked before it is opened: opening a pipe would wait for its other end.
+    // Check before opening, because opening a named pipe blocks.
     if !path.metadata()?.is_file() {
         return Ok(None);
     }

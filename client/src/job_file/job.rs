@@ -1,42 +1,44 @@
-//! A job that is ready to be submitted, and the jobs that it may read.
+//! A resolved job, and the jobs and stages that it may read.
 
-use super::Module;
-use crate::upload::LocalBlob;
+use std::collections::BTreeMap;
+
 use bytes::Bytes;
 use manyhands_core::base::digest::Digest;
 use manyhands_core::job::manifest::Manifest;
 use manyhands_core::job::private::JobSecret;
-use std::collections::BTreeMap;
+
+use super::Module;
+use crate::upload::LocalBlob;
 
 /// A job that is ready to be submitted.
 #[derive(Clone, Debug)]
 pub struct JobFile {
-    /// What the job is.
+    /// The job's manifest.
     pub manifest: Manifest,
-    /// The manifest's one encoding.
+    /// The manifest's canonical encoding.
     pub encoded: Bytes,
-    /// The digest of `encoded`: the job's name.
+    /// The digest of `encoded`, which identifies the job.
     pub digest: Digest,
     /// The program.
     pub module: Module,
-    /// Every blob of the job, each once: module, inputs, and the manifest itself.
+    /// The job's distinct blobs: the module, the inputs and the manifest.
     pub blobs: Vec<LocalBlob>,
-    /// What the keys of its inputs follow from, if they are private.
+    /// The secret from which the keys of private inputs are derived.
     pub secret: Option<JobSecret>,
-    /// What is probably not meant as it is written, for whoever wrote it: a line each.
+    /// One-line warnings about likely mistakes in the job file.
     pub doubts: Vec<String>,
 }
 
 /// One stage of a workflow.
 #[derive(Clone, Debug)]
 pub struct Stage {
-    /// Its name in the job file; empty if the file has no stages.
+    /// The stage's name in the job file; empty if the file has no stages.
     pub name: String,
     /// The job.
     pub job: JobFile,
     /// The names of its temporary outputs.
     pub temporary: Vec<String>,
-    /// The module as it was built, if the job runs its resumable form.
+    /// The original module, if the job runs a resumable version of it.
     pub original_module: Option<Bytes>,
 }
 
@@ -49,7 +51,7 @@ pub struct SourceJob {
     pub digest: Digest,
 }
 
-/// What a stage may read.
+/// The stages and submitted jobs that a stage may read.
 pub(super) struct Upstream<'a> {
     /// Whether the file has stages.
     pub(super) is_stage: bool,

@@ -1,4 +1,4 @@
-//! The program: read, checked as every sandbox will check it, and described.
+//! Loads a job's module, and validates it as the workers' sandboxes will.
 
 use std::io::Read as _;
 use std::path::Path;
@@ -9,173 +9,169 @@ use bytes::Bytes;
 use manyhands_core::base::digest::Digest;
 use manyhands_core::job::manifest::{AppVersion, Draft, profile};
 use manyhands_core::job::requirement;
-use manyhands_prepare::{
-    Kind, MODULE_BYTES_MAX, Prepared, Refusal, Report, clock, prepare, resumable, stack,
-};
+use manyhands_passes::{clock, resumable, stack};
+use manyhands_prepare::{Kind, MODULE_BYTES_MAX, Prepared, Refusal, Report, prepare};
 
 use super::error::{JobFileError, Problem};
-use super::known::Known;
-use super::need;
 use super::policy::size_bytes;
+use super::program_cache::CacheEntry;
+use super::raw::{self, RawJob};
+use super::sandbox_profile;
 use super::source::SourceText;
-use super::written::{self, Written};
 
-/// Memory of a program whose job file does not say how much it needs.
+/// The memory limit if the job file has no `memory` key.
 const MEMORY_BYTES_DEFAULT: u64 = 256 << 20;
 
 /// The program of a job.
 #[derive(Clone, Debug)]
 pub struct Module {
-    /// The bytes, as the scientist built them, but that each unit has its own time.
+    /// The module to upload. In the oldest sandbox profile, it is rewritten to add a per-unit
+    /// offset to the clock.
     pub bytes: Bytes,
-    /// What preparing it told.
+    /// The report from preparing the module.
     pub report: Report,
 }
 
-/// The module as it was built, checked as every sandbox will check it.
+/// A validated module.
 #[derive(Clone, Debug)]
 pub(super) struct Program {
-    given: Bytes,
+    bytes: Bytes,
     digest: Digest,
     report: Report,
-    /// Its resumable form, made when a job first asks for it.
+    /// The resumable form, built on first use.
     resumable: Arc<OnceLock<Result<Self, Refusal>>>,
 }
 
 impl Program {
-    /// Reads and checks the module.
+    /// Reads and validates a module.
     pub(super) fn load(path: &Path) -> Result<Self, Problem> {
-        // A program that is known need not be in memory twice.
+        // Hash the file as a stream, so that a cache hit needs only one copy in memory.
         let file = path.is_file().then(|| open(path).ok()).flatten();
-        if let Some((given, report)) = file.and_then(|file| Known::of(file)?.get()) {
-            return Ok(Self::of(given, report));
+        if let Some((bytes, report)) = file.and_then(|file| CacheEntry::for_module(file)?.get()) {
+            return Ok(Self::from_parts(bytes, report));
         }
         let path = path.to_owned();
         match read(&path) {
-            Ok(given) => {
-                Self::new(given).map_err(|it| Problem::Module { path, refusal: it.into() })
+            Ok(bytes) => {
+                Self::new(bytes).map_err(|it| Problem::Module { path, refusal: it.into() })
             }
             Err(error) => Err(Problem::File { key: "module", path, error }),
         }
     }
 
-    fn of(given: Vec<u8>, report: Report) -> Self {
-        Self { digest: Digest::of(&given), given: given.into(), report, resumable: Arc::default() }
+    fn from_parts(bytes: Vec<u8>, report: Report) -> Self {
+        Self { digest: Digest::of(&bytes), bytes: bytes.into(), report, resumable: Arc::default() }
     }
 
-    /// The module with an end to its stack, if it needs one.
-    fn new(given: Vec<u8>) -> Result<Self, Refusal> {
-        let known = Known::of(&given[..]);
-        let program = Self::prepared(given)?;
-        if let Some(known) = known {
-            known.put(&program.given, &program.report);
-        }
+    /// Validates a module, and caches the result.
+    fn new(bytes: Vec<u8>) -> Result<Self, Refusal> {
+        let entry = CacheEntry::for_module(&bytes[..]);
+        let program = Self::validate(bytes)?;
+        entry.inspect(|entry| entry.put(&program.bytes, &program.report));
         Ok(program)
     }
 
-    fn prepared(given: Vec<u8>) -> Result<Self, Refusal> {
-        if let Ok(Some(guarded)) = stack::guard(&given)
+    /// Adds a stack overflow guard if the module needs one, and validates it.
+    fn validate(bytes: Vec<u8>) -> Result<Self, Refusal> {
+        if let Ok(Some(guarded)) = stack::guard(&bytes)
             && let Ok(Prepared { report, .. }) = prepare(&guarded)
         {
-            return Ok(Self::of(guarded, report));
+            return Ok(Self::from_parts(guarded, report));
         }
-        // Refused as it is, so that places in it are those of the file.
-        let report = prepare(&given)?.report;
-        Ok(Self::of(given, report))
+        // Validate the unmodified module, so that offsets in an error refer to the user's file.
+        let report = prepare(&bytes)?.report;
+        Ok(Self::from_parts(bytes, report))
     }
 
-    /// The resumable form of the program, if the job is to run that.
-    pub(super) fn checkpointed(
+    /// Returns the resumable form of the program, if the job uses checkpoints.
+    pub(super) fn resumable_form(
         &self,
         source: &SourceText,
-        written: &Written,
+        raw: &RawJob,
     ) -> Result<Option<Self>, JobFileError> {
         let resumable = || self.resumable.get_or_init(|| self.make_resumable()).clone();
-        match &written.checkpoint {
+        match &raw.checkpoint {
             Some(key) if *key.get_ref() => resumable()
                 .map(Some)
                 .map_err(|refusal| source.error(key.span(), Problem::NotResumable(refusal.into()))),
-            None if self.is_command() && resumable::is_default(&self.given) => Ok(resumable().ok()),
+            None if self.is_command() && resumable::is_default(&self.bytes) => Ok(resumable().ok()),
             Some(_) | None => Ok(None),
         }
     }
 
     fn make_resumable(&self) -> Result<Self, Refusal> {
-        let known = Known::resumable(&self.given);
-        if let Some((bytes, report)) = known.as_ref().and_then(Known::get) {
-            return Ok(Self::of(bytes, report));
+        let entry = CacheEntry::resumable(&self.bytes);
+        if let Some((bytes, report)) = entry.as_ref().and_then(CacheEntry::get) {
+            return Ok(Self::from_parts(bytes, report));
         }
-        let bytes = resumable::transform(&self.given, resumable::STEP_WORK)?;
+        let bytes = resumable::transform(&self.bytes, resumable::STEP_WORK)?;
         let report = prepare(&bytes)?.report;
-        known.inspect(|known| known.put(&bytes, &report));
-        Ok(Self::of(bytes, report))
+        entry.inspect(|entry| entry.put(&bytes, &report));
+        Ok(Self::from_parts(bytes, report))
     }
 
     pub(super) fn is_command(&self) -> bool {
         self.report.kind == Kind::Command
     }
 
-    /// Whether the first profile allows the module.
+    /// Whether the module runs in the oldest sandbox profile.
     pub(super) const fn fits_first_profile(&self) -> bool {
         self.report.profile_min <= profile::FIRST
     }
 
     pub(super) fn bytes(&self) -> Bytes {
-        self.given.clone()
+        self.bytes.clone()
     }
 
-    /// Refuses a job file that names another kind than the module has.
-    pub(super) fn check_kind(
-        &self,
-        source: &SourceText,
-        file: &Written,
-    ) -> Result<(), JobFileError> {
-        let Some(kind) = &file.kind else { return Ok(()) };
-        let written = match kind.get_ref() {
-            written::Kind::Command => Kind::Command,
-            written::Kind::Step => Kind::Step,
+    /// Checks the job file's `kind` key against the module.
+    pub(super) fn check_kind(&self, source: &SourceText, job: &RawJob) -> Result<(), JobFileError> {
+        let Some(kind) = &job.kind else { return Ok(()) };
+        let declared = match kind.get_ref() {
+            raw::Kind::Command => Kind::Command,
+            raw::Kind::Step => Kind::Step,
         };
-        if written == self.report.kind {
+        if declared == self.report.kind {
             return Ok(());
         }
-        Err(source.error(kind.span(), Problem::Kind { written, found: self.report.kind }))
+        Err(source.error(kind.span(), Problem::Kind { written: declared, found: self.report.kind }))
     }
 
-    /// The module for the manifest, as it is.
-    pub(super) fn describe(
+    /// Describes the unmodified module for the manifest.
+    pub(super) fn app_version(
         &self,
         source: &SourceText,
-        written: &Written,
+        raw: &RawJob,
     ) -> Result<AppVersion, JobFileError> {
         Ok(AppVersion {
             module: self.digest,
-            module_bytes: self.given.len() as u64,
-            kind: domain(self.report.kind),
-            memory_bytes_max: memory(source, written, &self.report)?,
+            module_bytes: self.bytes.len() as u64,
+            kind: manifest_kind(self.report.kind),
+            memory_bytes_max: memory_limit(source, raw, &self.report)?,
             profile: profile::FIRST,
         })
     }
 
-    /// What makes the job need more than the first profile.
-    pub(super) fn need(&self, draft: &Draft) -> Option<&'static str> {
-        need::need(draft, &self.given, &self.report)
+    /// Whether the job needs features that the oldest sandbox profile lacks.
+    pub(super) fn needs_newer_profile(&self, draft: &Draft) -> bool {
+        sandbox_profile::needs_newer_profile(draft, &self.bytes, &self.report)
     }
 
-    /// What becomes of the module in a job of this profile: in the first one, it brings a clock of its own for each unit.
-    pub(super) fn register(self, app: &mut AppVersion) -> Module {
-        let Self { given, report, .. } = self;
+    /// Returns the module to upload. In the oldest sandbox profile, it is rewritten to add a
+    /// per-unit offset to the clock, and `app` is updated to match.
+    pub(super) fn into_module(self, app: &mut AppVersion) -> Module {
+        let Self { bytes, report, .. } = self;
         if !profile::has_working_folder(app.profile)
-            && let Ok(Some(bytes)) = clock::scatter(&given)
-            && let Ok(Prepared { report, .. }) = prepare(&bytes)
+            && let Ok(Some(rewritten)) = clock::add_random_offset(&bytes)
+            && let Ok(Prepared { report, .. }) = prepare(&rewritten)
         {
-            (app.module, app.module_bytes) = (Digest::of(&bytes), bytes.len() as u64);
-            return Module { bytes: bytes.into(), report };
+            (app.module, app.module_bytes) = (Digest::of(&rewritten), rewritten.len() as u64);
+            return Module { bytes: rewritten.into(), report };
         }
-        Module { bytes: given, report }
+        Module { bytes, report }
     }
 }
 
-/// The file's bytes, no more than tell that there are too many.
+/// Limits reading to one byte beyond the maximum size, enough to detect an oversized module.
 fn open(path: &Path) -> io::Result<io::Take<fs::File>> {
     Ok(fs::File::open(path)?.take(MODULE_BYTES_MAX as u64 + 1))
 }
@@ -186,18 +182,18 @@ fn read(path: &Path) -> io::Result<Vec<u8>> {
     Ok(bytes)
 }
 
-fn memory(source: &SourceText, written: &Written, report: &Report) -> Result<u64, JobFileError> {
+fn memory_limit(source: &SourceText, raw: &RawJob, report: &Report) -> Result<u64, JobFileError> {
     let needed_bytes = report.memory_bytes_min;
     let default = MEMORY_BYTES_DEFAULT.max(needed_bytes);
-    let allowed_bytes = size_bytes(source, "memory", written.memory.as_ref(), default)?;
+    let allowed_bytes = size_bytes(source, "memory", raw.memory.as_ref(), default)?;
     if allowed_bytes >= needed_bytes {
         return Ok(allowed_bytes);
     }
-    let span = written.memory.as_ref().map_or(0..0, toml::Spanned::span);
+    let span = raw.memory.as_ref().map_or(0..0, toml::Spanned::span);
     Err(source.error(span, Problem::Memory { needed_bytes, allowed_bytes }))
 }
 
-fn domain(kind: Kind) -> requirement::Kind {
+fn manifest_kind(kind: Kind) -> requirement::Kind {
     match kind {
         Kind::Command => requirement::Kind::Command,
         Kind::Step => requirement::Kind::Step,

@@ -1,4 +1,4 @@
-//! The job file's text, and where in it something was written.
+//! The text of a job file, and the mapping from byte spans to line numbers.
 
 use std::ops::Range;
 use std::path::{Path, PathBuf};
@@ -17,17 +17,15 @@ impl SourceText {
         Self { path: path.to_owned(), text }
     }
 
-    /// The text.
     pub(super) fn text(&self) -> &str {
         &self.text
     }
 
-    /// What is written at `span`.
     pub(super) fn slice(&self, span: Range<usize>) -> &str {
         self.text.get(span).unwrap_or_default()
     }
 
-    /// The folder that the file's relative paths start from.
+    /// The folder against which relative paths are resolved.
     pub(super) fn folder(&self) -> &Path {
         match self.path.parent() {
             Some(parent) if !parent.as_os_str().is_empty() => parent,
@@ -35,7 +33,7 @@ impl SourceText {
         }
     }
 
-    /// A problem with what is written at `span`.
+    /// Creates an error at the line where `span` starts.
     pub(super) fn error(&self, span: Range<usize>, problem: Problem) -> JobFileError {
         let before = self.text.get(..span.start).unwrap_or(&self.text);
         let line = before.matches('\n').count() + 1;
@@ -43,8 +41,8 @@ impl SourceText {
         JobFileError { place, problem: Box::new(problem) }
     }
 
-    /// A problem with the whole file.
-    pub(super) fn whole(&self, problem: Problem) -> JobFileError {
-        JobFileError::whole(&self.path, problem)
+    /// Creates an error without a line number.
+    pub(super) fn file_error(&self, problem: Problem) -> JobFileError {
+        JobFileError::file_error(&self.path, problem)
     }
 }

@@ -1,11 +1,11 @@
-//! Tables of parameters, as spreadsheets and programs save them.
+//! Reads parameter tables, as spreadsheets and other programs export them.
 //!
-//! The header names the columns. Cells stand between commas, semicolons, tabs or bars, whichever
-//! the header has most of, or between blanks if it has none of these. Quoting follows RFC 4180.
+//! The header names the columns. The separator is a comma, semicolon, tab or `|`, whichever is most
+//! frequent in the header, or whitespace if it has none. Quoting follows RFC 4180.
 
-mod doubt;
 mod header;
 mod number;
+mod warning;
 
 use std::borrow::Cow;
 use std::collections::BTreeSet;
@@ -17,96 +17,94 @@ use csv::{ReaderBuilder, StringRecord, Trim};
 use manyhands_core::base::size::Size;
 use manyhands_core::base::text::{NotText, decode};
 use manyhands_core::job::manifest::Table;
-use manyhands_core::job::manifest::table::TableError as Cells;
+use manyhands_core::job::manifest::table::TableError as CellsError;
 use manyhands_os::advice;
 use manyhands_proto::convert::MANIFEST_BYTES_MAX;
 use thiserror::Error;
 
-use self::doubt::{Doubt, Why};
-use self::header::Start;
+use self::header::Candidate;
+use self::warning::{Kind, Warning};
 
-/// How a spreadsheet's own format begins.
-const SPREADSHEETS: [&[u8]; 2] = [b"PK\x03\x04", b"\xd0\xcf\x11\xe0"];
+/// The first bytes of `.xlsx` and `.ods` files, and of `.xls` files.
+const WORKBOOK_MAGIC: [&[u8]; 2] = [b"PK\x03\x04", b"\xd0\xcf\x11\xe0"];
 
-/// Why a table cannot be used; it follows the path.
+const DECIMAL_COMMA_HINT: &str =
+    "; if numbers have decimal commas, use decimal points instead, or separate cells with `;`";
+
+/// An error in a parameter table. Messages start with `:`, because they follow the file's path.
 #[derive(Debug, Error)]
 pub enum TableError {
-    /// It cannot be read.
+    /// The file cannot be read.
     #[error(": {}", advice::file(.0))]
     Read(#[from] io::Error),
-    /// It is too long to travel with the job.
+    /// The table is too large for a manifest.
     #[error(
-        ": the table has {}, and {} is the most: leave out columns that the program does not read",
+        ": the table's size is {}, but the limit is {}; remove columns that the program does not \
+         read",
         Size(*bytes), Size(MANIFEST_BYTES_MAX as u64)
     )]
     TooLarge {
-        /// How long it is.
+        /// The file's size.
         bytes: u64,
     },
-    /// It is no text.
+    /// The file is not text.
     #[error(": {0}")]
     NotText(#[from] NotText),
-    /// It was saved as a workbook.
-    #[error(": this is a spreadsheet's own format: save it as CSV")]
+    /// The file is a spreadsheet workbook.
+    #[error(": spreadsheet workbooks are not supported; save the table as CSV")]
     Spreadsheet,
-    /// There is no line.
-    #[error(
-        ": the table is empty: its first line names the columns, and each other line is a unit"
-    )]
+    /// The file has no header.
+    #[error(": the table is empty; it needs a header line, and then one line for each unit")]
     Empty,
-    /// The first line is one of the values.
-    #[error(
-        ":{line}: the first line names the columns, and `{cell}` is a number: put a line of names above it"
-    )]
+    /// The header is missing: the first line contains a number.
+    #[error(":{line}: expected column names, found the number `{cell}`; add a header line")]
     NoTitles {
-        /// The line.
+        /// The line number.
         line: u64,
-        /// The number.
+        /// The numeric cell.
         cell: String,
     },
-    /// Quotation marks are not closed, for instance.
+    /// A row has the wrong number of cells, for example because of an unclosed quote.
     #[error(
-        ":{line}: {found} cells, and the header names {columns} columns{}",
-        if found > columns { "; if it has decimal commas, write points or separate cells by `;`" } else { "" }
+        ":{line}: wrong number of cells: found {found}, but the header has {columns}{}",
+        if found > columns { DECIMAL_COMMA_HINT } else { "" }
     )]
     Ragged {
-        /// The line.
+        /// The line number.
         line: u64,
-        /// How many cells it has.
+        /// The number of cells in the row.
         found: usize,
-        /// How many it should have.
+        /// The number of columns in the header.
         columns: usize,
     },
-    /// The table does not fit its first line, and no placeholder identifies another header.
+    /// The rows do not match the first line, and no placeholder identifies another header.
     #[error("{error}; if line {line} is a title, remove all lines above the column names")]
     PossibleTitle {
-        /// The line that was taken as the header.
+        /// The line that was assumed to be the header.
         line: u64,
-        /// What does not fit.
+        /// The resulting error.
         error: Box<Self>,
     },
-    /// A cell has what no program can be given.
-    #[error(":{line}: a cell has a zero byte in it")]
+    /// A cell contains a zero byte, which cannot be passed to a program.
+    #[error(":{line}: a cell contains a zero byte")]
     Zero {
-        /// The line.
+        /// The line number.
         line: u64,
     },
-    /// The cells make no table.
+    /// The cells fail the manifest's validation.
     #[error(": {0}")]
-    Cells(#[from] Cells),
-    /// What the reader says.
+    Cells(#[from] CellsError),
+    /// The CSV parser failed.
     #[error(": {0}")]
     Csv(#[from] csv::Error),
 }
 
-/// Reads a table, with its warnings. `placeholders` are the expected columns, in lower case.
-///
-/// # Errors
-/// [`TableError`]
+/// Reads a table, and returns it with its warnings. `placeholders` are the expected column names,
+/// in lower case.
 pub(super) fn read(
     path: &Path,
     placeholders: &BTreeSet<String>,
-) -> Result<(Table, Vec<Doubt>), TableError> {
+) -> Result<(Table, Vec<Warning>), TableError> {
     let file = File::open(path)?;
     let bytes = file.metadata()?.len();
     if bytes > MANIFEST_BYTES_MAX as u64 {
@@ -114,16 +112,16 @@ pub(super) fn read(
     }
     let mut content = Vec::new();
     file.take(MANIFEST_BYTES_MAX as u64).read_to_end(&mut content)?;
-    if SPREADSHEETS.iter().any(|magic| content.starts_with(magic)) {
+    if WORKBOOK_MAGIC.iter().any(|magic| content.starts_with(magic)) {
         return Err(TableError::Spreadsheet);
     }
     parse(&decode(content)?, placeholders)
 }
 
-fn parse(text: &str, placeholders: &BTreeSet<String>) -> Result<(Table, Vec<Doubt>), TableError> {
-    let starts = header::starts(without_fence(text), placeholders);
-    let first = *starts.first().ok_or(TableError::Empty)?;
-    let matches = starts.iter().map(|start| start.matches).max().unwrap_or(0);
+fn parse(text: &str, placeholders: &BTreeSet<String>) -> Result<(Table, Vec<Warning>), TableError> {
+    let candidates = header::scan(without_fence(text), placeholders);
+    let first = *candidates.first().ok_or(TableError::Empty)?;
+    let matches = candidates.iter().map(|candidate| candidate.matches).max().unwrap_or(0);
     if matches == 0 {
         return parse_from(first).map_err(|error| {
             if matches!(error, TableError::Ragged { .. } | TableError::NoTitles { .. }) {
@@ -132,16 +130,16 @@ fn parse(text: &str, placeholders: &BTreeSet<String>) -> Result<(Table, Vec<Doub
             error
         });
     }
-    // A title may mention the columns too, but the rows do not fit it.
+    // A title line may mention the columns too. It is rejected when the rows do not match it.
     let mut failure = TableError::Empty;
-    for start in starts.into_iter().filter(|start| start.matches == matches) {
-        match parse_from(start) {
-            Ok((table, mut doubts)) => {
-                let above = &first.text[..first.text.len() - start.text.len()];
-                if above.contains(char::is_alphanumeric) {
-                    doubts.insert(0, Doubt { line: start.line, why: Why::TitleSkipped });
+    for candidate in candidates.into_iter().filter(|candidate| candidate.matches == matches) {
+        match parse_from(candidate) {
+            Ok((table, mut warnings)) => {
+                let skipped_text = &first.text[..first.text.len() - candidate.text.len()];
+                if skipped_text.contains(char::is_alphanumeric) {
+                    warnings.insert(0, Warning { line: candidate.line, kind: Kind::TitleSkipped });
                 }
-                return Ok((table, doubts));
+                return Ok((table, warnings));
             }
             Err(error) => failure = error,
         }
@@ -149,21 +147,21 @@ fn parse(text: &str, placeholders: &BTreeSet<String>) -> Result<(Table, Vec<Doub
     Err(failure)
 }
 
-/// The content of a Markdown code block, with its line numbers unchanged.
+/// Strips a surrounding Markdown code fence, without changing line numbers.
 fn without_fence(text: &str) -> &str {
     let inner = text.strip_prefix("```").and_then(|rest| rest.trim_end().strip_suffix("```"));
     inner.map_or(text, |inner| inner.trim_start_matches(char::is_alphabetic))
 }
 
-fn parse_from(start: Start<'_>) -> Result<(Table, Vec<Doubt>), TableError> {
+fn parse_from(candidate: Candidate<'_>) -> Result<(Table, Vec<Warning>), TableError> {
     let mut rows = Rows::default();
-    let Some(separator) = start.separator else {
-        for (line, text) in (start.line..).zip(start.text.lines()) {
+    let Some(separator) = candidate.separator else {
+        for (line, text) in (candidate.line..).zip(candidate.text.lines()) {
             rows.add(line, text.split_whitespace())?;
         }
         return rows.finish(None);
     };
-    let bytes = start.text.as_bytes();
+    let bytes = candidate.text.as_bytes();
     let mut reader = ReaderBuilder::new()
         .delimiter(separator)
         .has_headers(false)
@@ -177,12 +175,12 @@ fn parse_from(start: Start<'_>) -> Result<(Table, Vec<Doubt>), TableError> {
         let rest = usize::try_from(byte).ok().and_then(|at| bytes.get(at..)).unwrap_or_default();
         let ends = rest.iter().take_while(|byte| matches!(byte, b'\r' | b'\n'));
         let skipped = ends.filter(|byte| **byte == b'\n').count() as u64;
-        rows.add(start.line + line - 1 + skipped, record.iter())?;
+        rows.add(candidate.line + line - 1 + skipped, record.iter())?;
     }
     rows.finish(Some(separator))
 }
 
-/// A table under way.
+/// Builds a table row by row.
 #[derive(Default)]
 struct Rows {
     columns: Vec<String>,
@@ -198,7 +196,7 @@ impl Rows {
         cells: impl Iterator<Item = &'a str>,
     ) -> Result<(), TableError> {
         let mut cells: Vec<&str> = cells.collect();
-        // Spreadsheets go on behind the last column and below the last row.
+        // Spreadsheets may export empty cells after the last column, and empty rows at the end.
         while cells.len() > self.columns.len() && cells.last() == Some(&"") {
             cells.pop();
         }
@@ -206,7 +204,7 @@ impl Rows {
             return Ok(());
         }
         if self.columns.is_empty() {
-            return self.name(line, &cells);
+            return self.set_header(line, &cells);
         }
         let (found, columns) = (cells.len(), self.columns.len());
         if found != columns {
@@ -216,15 +214,15 @@ impl Rows {
             if cell.contains('\0') {
                 return Err(TableError::Zero { line });
             }
-            self.cells.push_str(&typed(cell));
+            self.cells.push_str(&normalise_digits(cell));
             self.cells.push('\0');
         }
         self.lines.push(line);
         Ok(())
     }
 
-    /// Takes the first line, in which some programs mark the names as a comment.
-    fn name(&mut self, line: u64, cells: &[&str]) -> Result<(), TableError> {
+    /// Sets the column names. Some programs prefix the header with `#`, which is removed.
+    fn set_header(&mut self, line: u64, cells: &[&str]) -> Result<(), TableError> {
         let mut cells: Vec<&str> = cells.to_vec();
         match cells.first().map(|first| first.trim_start_matches('#').trim_start()) {
             Some("") if cells.len() > 1 => drop(cells.remove(0)),
@@ -239,20 +237,21 @@ impl Rows {
         Ok(())
     }
 
-    fn finish(self, separator: Option<u8>) -> Result<(Table, Vec<Doubt>), TableError> {
+    fn finish(self, separator: Option<u8>) -> Result<(Table, Vec<Warning>), TableError> {
         if self.columns.is_empty() {
             return Err(TableError::Empty);
         }
-        let (cells, mut doubts) =
+        let (cells, mut warnings) =
             number::normalise(&self.cells, &self.columns, &self.lines, separator);
         let table = Table::new(self.columns, cells)?;
-        doubts.extend(doubt::doubts(&table, &self.lines));
-        Ok((table, doubts))
+        warnings.extend(warning::suspicious_rows(&table, &self.lines));
+        Ok((table, warnings))
     }
 }
 
-/// A cell as programs read it: numbers with a typographic minus, or in the wide digits of East Asian keyboards, as plain ones.
-fn typed(cell: &str) -> Cow<'_, str> {
+/// Converts a number with a typographic minus or full-width digits to ASCII. Other cells are
+/// unchanged.
+fn normalise_digits(cell: &str) -> Cow<'_, str> {
     if cell.is_ascii() {
         return Cow::Borrowed(cell);
     }
@@ -265,32 +264,29 @@ fn typed(cell: &str) -> Cow<'_, str> {
         other => other,
     };
     let number: String = cell.chars().map(plain).collect();
-    if number::is_number(&number, ',')
+    let is_number = number::is_number(&number, ',')
         || number::is_number(&number, '.')
-        || number.parse::<f64>().is_ok()
-    {
-        return Cow::Owned(number);
-    }
-    Cow::Borrowed(cell)
+        || number.parse::<f64>().is_ok();
+    if is_number { Cow::Owned(number) } else { Cow::Borrowed(cell) }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    /// A table as text: cells with bars between, rows with slashes.
+    /// Parses a table, and renders it with `|` between cells and `/` between rows.
     fn read(text: &str) -> String {
         let table = match parse(text, &BTreeSet::new()) {
             Ok((table, _)) => table,
             Err(error) => return error.to_string(),
         };
         let rows = (0..table.count()).map(|row| table.row(row).collect::<Vec<_>>().join("|"));
-        let titles = table.columns().join("|");
-        std::iter::once(titles).chain(rows).collect::<Vec<_>>().join("/")
+        let header = table.columns().join("|");
+        std::iter::once(header).chain(rows).collect::<Vec<_>>().join("/")
     }
 
     #[test]
-    fn a_table_is_read_however_it_was_saved() {
+    fn separators_quotes_and_line_endings_are_detected() {
         for text in [
             "mass,spin\n1.5,0\n2,-1\n",
             "mass,spin\r\n1.5,0\r\n2,-1",
@@ -310,7 +306,7 @@ mod tests {
     }
 
     #[test]
-    fn texts_stay_as_they_are() {
+    fn numbers_are_normalised_and_text_is_unchanged() {
         assert_eq!(read("name,note\n\"a, b\",\"say \"\"hi\"\"\"\n"), "name|note/a, b|say \"hi\"");
         assert_eq!(read("place;x\nUlm, Au;1,5\n"), "place|x/Ulm, Au|1.5");
         assert_eq!(read("version;x\n1.2,3;1\n"), "version|x/1.2,3|1");
@@ -323,15 +319,15 @@ mod tests {
     }
 
     #[test]
-    fn what_is_wrong_is_told_with_its_line() {
-        for (text, words) in [
+    fn errors_include_the_line_number() {
+        for (text, expected) in [
             ("", "the table is empty"),
-            ("a,b\n1,2\n3\n", ":3: 1 cells, and the header names 2 columns"),
-            ("a,b\n1,2,3\n", ":2: 3 cells"),
-            ("1,2\n3,4\n", ":1: the first line names the columns, and `1` is a number"),
-            ("a\nx\0y\n", ":2: a cell has a zero byte"),
+            ("a,b\n1,2\n3\n", ":3: wrong number of cells: found 1, but the header has 2"),
+            ("a,b\n1,2,3\n", ":2: wrong number of cells: found 3"),
+            ("1,2\n3,4\n", ":1: expected column names, found the number `1`"),
+            ("a\nx\0y\n", ":2: a cell contains a zero byte"),
         ] {
-            assert!(read(text).contains(words), "{text:?}: {}", read(text));
+            assert!(read(text).contains(expected), "{text:?}: {}", read(text));
         }
     }
 }

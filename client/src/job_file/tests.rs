@@ -1,10 +1,10 @@
-//! Job files, good and bad. Each bad one gets an error with line, key and limit.
+//! Tests of valid job files, and the fixture that the submodules share.
 
-mod bad;
 mod checkpoint;
-mod manual;
+mod errors;
 #[cfg(target_os = "linux")]
-mod saved;
+mod formats;
+mod manual;
 
 use std::fs;
 use std::path::Path;
@@ -17,21 +17,21 @@ use tempfile::TempDir;
 
 use super::{JobFile, JobFileError};
 
-/// A module that is a *command* and does nothing.
+/// A command that does nothing.
 const COMMAND: &str = r#"(module (memory (export "memory") 1) (func (export "_start")))"#;
 
 const SECRET: JobSecret = JobSecret([7; 32]);
 
-/// A folder with a job file, a module and whatever else a test puts there.
+/// A temporary folder with the module `a.wasm`.
 struct Folder(TempDir);
 
 impl Folder {
     fn new() -> Self {
         let folder = Self(tempfile::tempdir().unwrap());
-        folder.put("a.wasm", &wat::parse_str(COMMAND).unwrap())
+        folder.file("a.wasm", &wat::parse_str(COMMAND).unwrap())
     }
 
-    fn put(self, path: &str, bytes: &[u8]) -> Self {
+    fn file(self, path: &str, bytes: &[u8]) -> Self {
         let path = self.0.path().join(path);
         fs::create_dir_all(path.parent().unwrap()).unwrap();
         fs::write(path, bytes).unwrap();
@@ -42,7 +42,7 @@ impl Folder {
         self.0.path()
     }
 
-    /// Reads a job file whose `name` and `module` are given; they are its first two lines.
+    /// Reads a job file that has `name` and `module` on lines 1 and 2, followed by `rest`.
     fn job(&self, rest: &str) -> Result<JobFile, JobFileError> {
         self.text(&format!("name = \"j\"\nmodule = \"a.wasm\"\n{rest}"))
     }
@@ -55,7 +55,7 @@ impl Folder {
 }
 
 #[test]
-fn the_least_job_file_is_one_unit_with_defaults() {
+fn minimal_job_file_has_one_unit_and_defaults() {
     let job = Folder::new().job("").unwrap();
     assert_eq!(job.manifest.units_total(), 1);
     let draft = job.manifest.draft();
@@ -67,31 +67,31 @@ fn the_least_job_file_is_one_unit_with_defaults() {
 }
 
 #[test]
-fn standard_output_is_kept_whether_it_is_named_or_not() {
+fn listing_stdout_in_outputs_changes_nothing() {
     let folder = Folder::new();
-    let [named, plain] = ["outputs = [\"stdout\"]", ""].map(|rest| folder.job(rest).unwrap());
-    assert_eq!(named.encoded, plain.encoded);
+    let [listed, plain] = ["outputs = [\"stdout\"]", ""].map(|rest| folder.job(rest).unwrap());
+    assert_eq!(listed.encoded, plain.encoded);
 }
 
 #[test]
-fn a_column_is_found_by_its_name_in_other_capitals() {
-    let folder = Folder::new().put("t.csv", b"MASS,Spin\n1.5,up\n2,down\n");
+fn placeholders_match_columns_case_insensitively() {
+    let folder = Folder::new().file("t.csv", b"MASS,Spin\n1.5,up\n2,down\n");
     let job = folder.job("args = [\"{mass}\", \"{Spin}\"]\n[[axis]]\ntable = \"t.csv\"").unwrap();
     assert_eq!(job.manifest.unit(1).unwrap().args, ["2", "down"]);
 }
 
 #[test]
-fn everything_that_can_be_written_is_understood() {
+fn job_file_with_many_keys_is_resolved() {
     let folder = Folder::new()
-        .put("ref/b.dat", b"b")
-        .put("ref/a.dat", b"a")
-        .put("sky/2.fil", b"two")
-        .put("sky/1.fil", b"one")
-        .put("in.txt", b"stdin");
+        .file("ref/b.dat", b"b")
+        .file("ref/a.dat", b"a")
+        .file("sky/2.fil", b"two")
+        .file("sky/1.fil", b"one")
+        .file("in.txt", b"stdin");
     let job = folder
         .job(
             r#"
-            description = "all of it"
+            description = "uses many keys"
             kind = "command"
             args = ["--n={n}", "{mode}", "{{}}"]
             outputs = ["hits.csv", "plots/waterfall.png"]
@@ -104,7 +104,12 @@ fn everything_that_can_be_written_is_understood() {
                 { file = "in.txt" },
             ]
             quorum = { size = 3, replicas = 9 }
-            limits = { deadline = "1 day", lease = "30 s", cpu = "2 h", output = "8 MiB", log = "1 KiB" }
+            [limits]
+            deadline = "1 day"
+            lease = "30 s"
+            cpu = "2 h"
+            output = "8 MiB"
+            log = "1 KiB"
             [[axis]]
             name = "n"
             range = { start = 10, end = 0, step = -5 }
@@ -129,49 +134,49 @@ fn everything_that_can_be_written_is_understood() {
     assert_eq!((draft.policy.quorum, draft.policy.replicas_max, draft.policy.priority), (3, 9, 7));
     assert_eq!(draft.policy.deadline_ms, Span::hours(24));
     assert_eq!(draft.policy.log_bytes_max, 1024);
-    // Module, manifest, a.dat, b.dat, in.txt (twice the same), 1.fil, 2.fil.
+    // Module, manifest, a.dat, b.dat, in.txt (used twice), 1.fil, 2.fil.
     assert_eq!(job.blobs.len(), 7);
 }
 
 #[test]
-fn the_kind_is_detected() {
+fn kind_is_detected_from_the_module() {
     let step = r#"(module (memory (export "memory") 1)
         (func (export "manyhands_step") (result i32) i32.const 1))"#;
-    let folder = Folder::new().put("a.wasm", &wat::parse_str(step).unwrap());
+    let folder = Folder::new().file("a.wasm", &wat::parse_str(step).unwrap());
     let job = folder.job("").unwrap();
     assert_eq!(job.manifest.draft().app.kind, Kind::Step);
 }
 
 #[test]
-fn the_folder_does_not_change_the_manifest() {
+fn manifest_is_independent_of_the_folder() {
     let job = "args = [\"{f}\"]\n[[axis]]\nname = \"f\"\nfiles = \"data/*\"\n";
-    let folder = || Folder::new().put("data/b", b"2").put("data/a", b"1");
-    let (one, two) = (folder(), folder());
-    assert_ne!(one.path(), two.path());
-    assert_eq!(one.job(job).unwrap().encoded, two.job(job).unwrap().encoded);
+    let folder = || Folder::new().file("data/b", b"2").file("data/a", b"1");
+    let (first, second) = (folder(), folder());
+    assert_ne!(first.path(), second.path());
+    assert_eq!(first.job(job).unwrap().encoded, second.job(job).unwrap().encoded);
 }
 
 #[test]
-fn a_folder_with_the_characters_of_a_pattern_is_no_pattern() {
+fn glob_characters_in_the_folder_name_are_literal() {
     let folder = Folder::new();
-    let odd = folder.path().join("[a]*");
-    fs::create_dir(&odd).unwrap();
-    fs::write(odd.join("x.dat"), "x").unwrap();
-    fs::write(odd.join("a.wasm"), wat::parse_str(COMMAND).unwrap()).unwrap();
+    let subfolder = folder.path().join("[a]*");
+    fs::create_dir(&subfolder).unwrap();
+    fs::write(subfolder.join("x.dat"), "x").unwrap();
+    fs::write(subfolder.join("a.wasm"), wat::parse_str(COMMAND).unwrap()).unwrap();
     let text = "name = \"j\"\nmodule = \"a.wasm\"\n[[input]]\nfiles = \"*.dat\"\n";
-    fs::write(odd.join("job.toml"), text).unwrap();
-    let job = JobFile::read(&odd.join("job.toml"), SECRET).unwrap();
+    fs::write(subfolder.join("job.toml"), text).unwrap();
+    let job = JobFile::read(&subfolder.join("job.toml"), SECRET).unwrap();
     assert_eq!(job.manifest.draft().inputs.len(), 1);
 }
 
 #[test]
-fn the_examples_are_read_twice_alike() {
+fn examples_are_reproducible() {
     let examples = Path::new(env!("CARGO_MANIFEST_DIR")).join("../examples");
     for (path, units) in [("mersenne/job.toml", 669), ("dedoppler/job.toml", 6)] {
         let path = examples.join(path);
-        let (one, two) =
+        let (first, second) =
             (JobFile::read(&path, SECRET).unwrap(), JobFile::read(&path, SECRET).unwrap());
-        assert_eq!(one.manifest.units_total(), units, "{}", path.display());
-        assert_eq!(one.encoded, two.encoded);
+        assert_eq!(first.manifest.units_total(), units, "{}", path.display());
+        assert_eq!(first.encoded, second.encoded);
     }
 }

@@ -1,17 +1,17 @@
 //! Reads and parses the text of a job file.
 
-use super::source::SourceText;
-use super::written::Written;
-use super::{JobFileError, Problem};
-use manyhands_core::base::text::{decode, explained};
 use std::fs::File;
 use std::io::Read as _;
 use std::path::Path;
 
-/// Largest job file.
+use manyhands_core::base::text::{decode, explained};
+
+use super::raw::RawJob;
+use super::source::SourceText;
+use super::{JobFileError, Problem};
+
 const JOB_FILE_BYTES_MAX: u64 = 16 * 1024 * 1024;
 
-/// How every WebAssembly program begins.
 const WASM_MAGIC: &[u8] = b"\0asm";
 
 pub(super) fn read_text(path: &Path) -> Result<String, Problem> {
@@ -28,13 +28,13 @@ pub(super) fn read_text(path: &Path) -> Result<String, Problem> {
     Ok(decode(bytes)?)
 }
 
-pub(super) fn parse(source: &SourceText) -> Result<Written, JobFileError> {
+pub(super) fn parse(source: &SourceText) -> Result<RawJob, JobFileError> {
     toml::from_str(source.text()).map_err(|error| {
         let at = error.span().map_or(0, |span| span.start);
         let problem = Problem::Toml(explained(error.message(), source.text(), at));
         match error.span() {
             Some(span) => source.error(span, problem),
-            None => source.whole(problem),
+            None => source.file_error(problem),
         }
     })
 }

@@ -1,4 +1,4 @@
-//! From the coordinator to a file, checked on the way.
+//! Downloads the ledger, and verifies it against its *head* (the signed row count and final hash).
 
 use std::fs::File;
 use std::io::{self, BufRead as _, BufReader, BufWriter, Read as _, Write as _};
@@ -14,16 +14,15 @@ use tempfile::NamedTempFile;
 use thiserror::Error;
 use tonic::Status;
 
-use crate::overwrite::{is_contained, set_aside};
+use crate::overwrite::{is_contained, rename_to_backup};
 use crate::session::Session;
 
-/// Rows in one question.
-const PAGE: u64 = 1_000;
+const PAGE_SIZE: u64 = 1_000;
 
-/// No line of an export is longer.
+/// Upper bound on the length of a line in an export.
 const LINE_BYTES_MAX: u64 = 64 << 10;
 
-/// Why there is no file.
+/// An error while exporting the ledger.
 #[derive(Debug, Error)]
 pub enum ExportError {
     /// The file cannot be written.
@@ -31,53 +30,53 @@ pub enum ExportError {
     Io {
         /// The file.
         path: PathBuf,
-        /// Why.
+        /// The underlying error.
         error: io::Error,
     },
-    /// Another file has the name.
+    /// The path exists and is not an earlier export.
     #[error("{} exists and is not an exported ledger: choose another name", .0.display())]
     Taken(PathBuf),
-    /// The coordinator's answer makes no sense.
-    #[error("the coordinator's ledger cannot be used: {0}")]
+    /// The coordinator's response is malformed.
+    #[error("invalid ledger from the coordinator: {0}")]
     Wire(#[from] WireError),
-    /// Its signed head makes no sense.
-    #[error("the coordinator's ledger cannot be used: its head: {0}")]
+    /// The signed head is invalid.
+    #[error("the coordinator sent an invalid signed summary of the ledger: {0}")]
     Head(DocumentError),
-    /// A row makes no sense.
-    #[error("the coordinator's ledger is not whole: row {seq}: {error}")]
+    /// A row does not continue the hash chain, or breaks the ledger's rules.
+    #[error("the coordinator's ledger is corrupt: row {seq}: {error}")]
     Row {
-        /// Its number.
+        /// The row number.
         seq: u64,
-        /// What is wrong with it.
+        /// The violation.
         error: RowError,
     },
-    /// A row cannot be written.
-    #[error("row {seq} cannot be written: {error}")]
+    /// A row cannot be encoded.
+    #[error("cannot export row {seq} of the ledger: {error}")]
     Line {
-        /// Its number.
+        /// The row number.
         seq: u64,
-        /// Why.
+        /// The underlying error.
         error: DocumentError,
     },
-    /// The rows do not end where the head says.
-    #[error("the coordinator's ledger is not whole: after row {0} its rows end before its head")]
+    /// The coordinator sent the wrong number of rows after this one.
+    #[error("the coordinator's ledger is incomplete: rows are missing after row {0}")]
     Short(u64),
-    /// The rows are not those that the head names.
-    #[error("the coordinator's ledger is not whole: its rows are not those that its head signs")]
+    /// The rows do not match the signed head.
+    #[error("the coordinator's ledger is corrupt: its rows do not match its signed summary")]
     Other,
-    /// The coordinator refused.
+    /// A request to the coordinator failed.
     #[error("{}", .0.message())]
     Refused(#[from] Status),
 }
 
-/// Writes the ledger as it is now. The file appears under its name when it is whole.
+/// Exports the current ledger. The file gets its final name only when it is complete.
 ///
 /// # Errors
-/// When the coordinator refuses, its ledger does not hold, or the file cannot be written.
+/// If a request fails, the ledger is invalid, or the file cannot be written.
 pub async fn export(session: &Session, path: &Path) -> Result<Signed<Head>, ExportError> {
     let io = |error| ExportError::Io { path: path.to_owned(), error };
     if !is_replaceable(path).map_err(io)? {
-        return Err(ExportError::Taken(path.to_owned()));
+        return Err(ExportError::Taken(path.to_owned())); // not an earlier export
     }
     let reply = session.ledger().head(v1::LedgerHeadRequest {}).await?.into_inner();
     let head = match read_line(&reply.document).map_err(ExportError::Head)? {
@@ -89,32 +88,33 @@ pub async fn export(session: &Session, path: &Path) -> Result<Signed<Head>, Expo
     let mut file = BufWriter::new(file);
     let mut replay = Replay::default();
     while replay.head().rows < head.body.rows {
-        page(session, head.body.rows, &mut replay, |line| {
+        export_page(session, head.body.rows, &mut replay, |line| {
             file.write_all(line).and_then(|()| file.write_all(b"\n")).map_err(io)
         })
         .await?;
     }
     if replay.head() != head.body {
-        return Err(ExportError::Other);
+        return Err(ExportError::Other); // the rows do not match the signed head
     }
     file.write_all(&reply.document).and_then(|()| file.write_all(b"\n")).map_err(io)?;
     let file = file.into_inner().map_err(|error| io(error.into_error()))?;
     file.as_file().sync_all().map_err(io)?;
-    // After a restore, or from another grid, the old export has rows that the new one lacks.
+    // Back up an old export if it has rows that the new one lacks. This happens after a restore, or
+    // if it came from another grid.
     let is_row = |line: &[u8]| !matches!(read_line(line), Ok(Line::Head(_)));
     if path.exists() && !is_contained(path, file.path(), is_row).map_err(io)? {
-        set_aside(path).map_err(io)?;
+        rename_to_backup(path).map_err(io)?;
     }
     manyhands_os::disk::persist(file.into_temp_path(), path).map_err(io)?;
     Ok(head)
 }
 
-/// Whether there is no file at `path`, an empty one, or an earlier export.
+/// Whether `path` is absent, empty or an earlier export.
 fn is_replaceable(path: &Path) -> io::Result<bool> {
     match path.metadata() {
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(true),
         Err(error) => return Err(error),
-        Ok(found) if !found.is_file() => return Ok(false),
+        Ok(metadata) if !metadata.is_file() => return Ok(false),
         Ok(_) => {}
     }
     let mut first = Vec::new();
@@ -122,19 +122,19 @@ fn is_replaceable(path: &Path) -> io::Result<bool> {
     Ok(first.is_empty() || read_line(first.trim_ascii_end()).is_ok())
 }
 
-/// Reads the next rows, of `total`, and gives each line away.
-async fn page(
+/// Downloads the next page of the `total` rows, and passes each encoded row to `write`.
+async fn export_page(
     session: &Session,
     total: u64,
     replay: &mut Replay,
     mut write: impl FnMut(&[u8]) -> Result<(), ExportError>,
 ) -> Result<(), ExportError> {
     let skip = replay.head().rows;
-    let limit = u32::try_from((total - skip).min(PAGE)).unwrap_or(u32::MAX);
+    let limit = u32::try_from((total - skip).min(PAGE_SIZE)).unwrap_or(u32::MAX);
     let request = v1::LedgerRowsRequest { skip, limit };
     let rows = ledger_rows(session.ledger().rows(request).await?.into_inner())?;
     if rows.is_empty() || rows.len() as u64 > u64::from(limit) {
-        return Err(ExportError::Short(skip));
+        return Err(ExportError::Short(skip)); // wrong number of rows
     }
     for row in rows {
         let seq = row.seq;

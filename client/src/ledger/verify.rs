@@ -1,4 +1,4 @@
-//! A ledger's file, replayed line by line.
+//! Verifies an exported ledger by replaying its rows up to the *head* (the signed last line).
 
 use std::fs::File;
 use std::io::{self, BufRead, BufReader, Read as _};
@@ -11,81 +11,82 @@ use manyhands_proto::document::{DocumentError, Signed};
 use manyhands_proto::identity::PublicKey;
 use thiserror::Error;
 
-/// A ledger that is whole.
+/// A ledger that passed verification.
 #[derive(Debug)]
 pub struct Verified {
-    /// Who signed it. Whether that is the right coordinator is another question.
+    /// The signing key. The caller must check that it belongs to the expected coordinator.
     pub signer: PublicKey,
-    /// Where it ends.
+    /// The row count and the final hash.
     pub head: Head,
-    /// What everybody has by its end.
+    /// The final balances.
     pub replay: Replay,
 }
 
-/// The first thing that is wrong with a file.
+/// The first error in an exported ledger.
 #[derive(Debug, Error)]
 pub enum VerifyError {
-    /// It cannot be read.
+    /// The file cannot be read.
     #[error("{}", advice::file(.0))]
     Io(#[from] io::Error),
     /// A line is too long for a row.
-    #[error("line {line}: it has more than {LINE_BYTES_MAX} bytes: this is not a row of a ledger")]
+    #[error("line {line}: too long for a ledger row (more than {LINE_BYTES_MAX} bytes)")]
     Long {
-        /// Which one, from 1.
+        /// The line number, counted from 1.
         line: u64,
     },
     /// A line is neither a row nor a signed head.
     #[error("line {line}: {error}")]
     Line {
-        /// Which one, from 1.
+        /// The line number, counted from 1.
         line: u64,
-        /// What is wrong.
+        /// The parse error.
         error: DocumentError,
     },
-    /// A row is wrong where it is.
+    /// A row does not continue the hash chain, or breaks the ledger's rules.
     #[error("line {line}, row {seq}: {error}")]
     Row {
-        /// Which one, from 1.
+        /// The line number, counted from 1.
         line: u64,
-        /// The row's number, as it says itself.
+        /// The sequence number that the row contains.
         seq: u64,
-        /// What is wrong.
+        /// The violation.
         error: RowError,
     },
-    /// The last line is missing.
+    /// The signed head is missing.
     #[error(
-        "the signed last line is missing after row {rows}: the file was cut short; export it again"
+        "the signed last line is missing after row {rows}; the file is truncated, so export it \
+         again"
     )]
     NoHead {
-        /// Rows until there.
+        /// The number of rows in the file.
         rows: u64,
     },
-    /// The head names other rows.
+    /// The signed head does not match the rows.
     #[error(
-        "line {line}: the signed head names {} rows with hash {}, the file has {} with hash {}: \
-         rows are missing or were added",
+        "line {line}: the signed last line covers {} rows with hash {}, but the file has {} with \
+         hash {}; rows were removed or added",
         head.rows, head.chain, found.rows, found.chain
     )]
     OtherHead {
-        /// Which one, from 1.
+        /// The line number, counted from 1.
         line: u64,
-        /// What was signed.
+        /// The signed head.
         head: Head,
-        /// What there is.
+        /// The head computed from the rows.
         found: Head,
     },
-    /// Something comes after the last line.
-    #[error("line {line}: nothing may follow the signed head")]
+    /// There is data after the signed head.
+    #[error("line {line}: unexpected data after the signature line, which must be last")]
     AfterHead {
-        /// Which one, from 1.
+        /// The line number, counted from 1.
         line: u64,
     },
 }
 
-/// Replays the ledger in a file. Blocks.
+/// Verifies an exported ledger. This function blocks.
 ///
 /// # Errors
-/// The first thing that is wrong with it.
+/// The first error in the file.
 pub fn verify(path: &Path) -> Result<Verified, VerifyError> {
     replay(BufReader::new(File::open(path)?))
 }
@@ -94,7 +95,7 @@ fn replay(mut file: impl BufRead) -> Result<Verified, VerifyError> {
     let mut replay = Replay::default();
     let mut bytes = Vec::with_capacity(LINE_BYTES_MAX);
     for line in 1.. {
-        match next(&mut file, &mut bytes, line)? {
+        match next_line(&mut file, &mut bytes, line)? {
             None => break,
             Some(Line::Row(row)) => {
                 let seq = row.seq;
@@ -116,8 +117,8 @@ fn replay(mut file: impl BufRead) -> Result<Verified, VerifyError> {
     Err(VerifyError::NoHead { rows: replay.head().rows })
 }
 
-/// The next line; none at the end. No more is read of it than a line may have.
-fn next(
+/// Parses the next line, reading up to [`LINE_BYTES_MAX`] bytes. Returns `None` at the end.
+fn next_line(
     file: &mut impl BufRead,
     bytes: &mut Vec<u8>,
     line: u64,
@@ -154,45 +155,47 @@ mod tests {
             amount: MicroCredits(7),
             at: Timestamp(1),
         };
+        // `TakeBack` revokes a grant.
         let entries = [entry(Kind::Grant, 1), entry(Kind::Grant, 2), entry(Kind::TakeBack, 1)];
         let rows = entries.map(|entry| row_line(&head.append(entry)).unwrap());
         let last = head_line(&Identity::from_seed(&[1; 32]), head).unwrap();
         rows.into_iter().chain([last]).map(|line| String::from_utf8(line).unwrap()).collect()
     }
 
-    fn said(lines: &[String]) -> String {
+    fn error(lines: &[String]) -> String {
         replay((lines.join("\n") + "\n").as_bytes()).unwrap_err().to_string()
     }
 
     #[test]
-    fn a_whole_file_is_summed_up() {
+    fn intact_ledger_yields_balances_and_signer() {
         let verified = replay(lines().join("\n").as_bytes()).unwrap();
         let account = verified.replay.hosts()[&HostId(1)].1;
-        assert_eq!((verified.head.rows, account.standing()), (3, MicroCredits(7)));
+        assert_eq!((verified.head.rows, account.balance()), (3, MicroCredits(7)));
         assert_eq!(verified.signer, Identity::from_seed(&[1; 32]).public_key());
     }
 
     #[test]
-    fn whatever_is_wrong_is_named_with_its_line() {
-        let whole = lines();
-        let without = |at: usize| [&whole[..at], &whole[at + 1..]].concat();
-        let with = |at: usize, line: String| [&whole[..at], &[line], &whole[at + 1..]].concat();
-        assert!(said(&whole[..3]).contains("the signed last line is missing after row 3"));
+    fn errors_include_the_line_number() {
+        let intact = lines();
+        let without = |at: usize| [&intact[..at], &intact[at + 1..]].concat();
+        let edited = |at: usize, line: String| [&intact[..at], &[line], &intact[at + 1..]].concat();
+        assert!(error(&intact[..3]).contains("the signed last line is missing after row 3"));
         assert!(replay(&b""[..]).unwrap_err().to_string().contains("after row 0"));
-        assert!(said(&without(1)).starts_with("line 2, row 3: it has number 3 where 2 is next"));
-        assert!(said(&without(2)).starts_with("line 3: the signed head names 3 rows"));
-        let swapped = [whole[1].clone(), whole[0].clone(), whole[2].clone(), whole[3].clone()];
-        assert!(said(&swapped).starts_with("line 1, row 2: it has number 2 where 1 is next"));
-        let richer = with(1, whole[1].replace("\"amount\":7", "\"amount\":9"));
-        assert!(said(&richer).starts_with("line 2, row 2: its chain is not the hash"));
-        assert!(said(&with(3, whole[3].replace("rows\":3", "rows\":2"))).contains("signature"));
-        assert!(
-            said(&with(0, "{\"amount\": 7}".to_owned())).contains("line 1: not in canonical form")
-        );
-        assert!(said(&with(0, "{}".to_owned())).contains("line 1: not a row of a ledger"));
-        assert!(said(&with(0, "x".repeat(5_000))).contains("line 1: it has more than 1024 bytes"));
-        assert!(said(&[whole.clone(), vec![String::new()]].concat()).contains("line 5: nothing"));
-        let no_text = replay(&b"{\"\xff\":1}\n"[..]).unwrap_err().to_string();
-        assert_eq!(no_text, "line 1: byte 2 is not UTF-8");
+        assert!(error(&without(1)).starts_with("line 2, row 3: expected row 2 but found row 3"));
+        assert!(error(&without(2)).starts_with("line 3: the signed last line covers 3 rows"));
+        let swapped = [intact[1].clone(), intact[0].clone(), intact[2].clone(), intact[3].clone()];
+        assert!(error(&swapped).starts_with("line 1, row 2: expected row 1 but found row 2"));
+        let inflated = edited(1, intact[1].replace("\"amount\":7", "\"amount\":9"));
+        assert!(error(&inflated).starts_with("line 2, row 2: the chain hash does not match"));
+        assert!(error(&edited(3, intact[3].replace("rows\":3", "rows\":2"))).contains("signature"));
+        let spaced = edited(0, "{\"amount\": 7}".to_owned());
+        assert!(error(&spaced).contains("line 1: the file was edited or reformatted"));
+        assert!(error(&edited(0, "{}".to_owned())).contains("line 1: invalid ledger row"));
+        let long = edited(0, "x".repeat(5_000));
+        assert!(error(&long).contains("line 1: too long for a ledger row (more than 1024 bytes)"));
+        let trailing = [intact.clone(), vec![String::new()]].concat();
+        assert!(error(&trailing).contains("line 5: unexpected data"));
+        let not_utf8 = replay(&b"{\"\xff\":1}\n"[..]).unwrap_err().to_string();
+        assert_eq!(not_utf8, "line 1: invalid UTF-8 at byte 2");
     }
 }

@@ -1,4 +1,4 @@
-//! Checks a workflow's receipt without a coordinator.
+//! Verifies a workflow's receipt offline.
 
 use data_encoding::BASE64;
 use manyhands_core::base::digest::Digest;
@@ -14,14 +14,14 @@ use thiserror::Error;
 
 use super::{DOCUMENT, Provenance, StageRecord};
 
-/// A workflow's receipt that holds.
+/// A workflow's receipt that passed verification.
 #[derive(Debug)]
 pub struct Verified {
-    /// Who signed the receipts of all stages.
+    /// The key that signed the receipts of all stages.
     pub signer: PublicKey,
-    /// The jobs, each after those that it reads.
+    /// The jobs in dependency order.
     pub stages: Vec<VerifiedStage>,
-    /// How many inputs were traced to the outputs that they came from.
+    /// The number of inputs that were traced to other units' outputs.
     pub links: u64,
 }
 
@@ -30,9 +30,9 @@ pub struct Verified {
 pub struct VerifiedStage {
     /// See [`StageRecord::folder`]. It is a safe relative path, or empty.
     pub folder: Option<String>,
-    /// What the coordinator signed.
+    /// The signed receipt.
     pub receipt: Receipt,
-    /// Its manifest.
+    /// The job's manifest.
     pub manifest: Manifest,
     /// The manifest's digest.
     pub digest: Digest,
@@ -40,31 +40,32 @@ pub struct VerifiedStage {
     pub intermediate: Vec<String>,
 }
 
-/// Why a workflow's receipt does not hold.
+/// An error in a workflow's receipt.
 #[derive(Debug, Error)]
 pub enum ProvenanceError {
-    /// A layout of a later version.
-    #[error("unknown layout: a newer version of manyhands can read it")]
+    /// The document has an unknown format version.
+    #[error("unknown receipt format; update manyhands to read it")]
     Layout,
-    /// It has no stage whose results are fetched.
-    #[error("it has no final stage")]
+    /// The receipt does not end with a stage of the workflow.
+    #[error("the receipt is incomplete: its last stage is missing")]
     Empty,
     /// A stage's signed receipt is invalid.
     #[error("stage {0}: {1}")]
     Receipt(usize, DocumentError),
-    /// Something differs from what was signed.
+    /// A job's record does not match its signed receipt.
     #[error("job {0}: {1}")]
     Stage(u64, &'static str),
-    /// A unit has a result, and one of its inputs is not among the outputs.
+    /// A unit has a result, but one of its inputs is not among the listed outputs.
     #[error(
-        "unit {job}/{unit} read `{output}` of unit {source_job}/{source_unit}, which the receipt does not have"
+        "unit {job}/{unit} read `{output}` of unit {source_job}/{source_unit}, which is missing \
+         from the receipt"
     )]
     Input {
         /// The unit's job.
         job: u64,
-        /// Its index.
+        /// The unit's index.
         unit: u32,
-        /// The input.
+        /// The name of the missing output.
         output: String,
         /// The predecessor's job.
         source_job: u64,
@@ -78,75 +79,69 @@ impl Provenance {
     /// computed its outputs from the listed outputs of its predecessors.
     ///
     /// # Errors
-    /// The first thing that does not hold.
+    /// The first check that fails.
     pub fn verify(&self) -> Result<Verified, ProvenanceError> {
         if self.document != DOCUMENT {
             return Err(ProvenanceError::Layout);
         }
         let (mut first_signer, mut stages, mut links) = (None, Vec::new(), 0);
         for (number, record) in self.stages.iter().enumerate() {
-            let (signer, stage) = open(number, record)?;
+            let (signer, stage) = verify_stage(number, record)?;
             if *first_signer.get_or_insert(signer) != signer {
-                return Err(ProvenanceError::Stage(
-                    stage.receipt.job.id,
-                    "another coordinator signed it",
-                ));
+                let job = stage.receipt.job.id;
+                return Err(ProvenanceError::Stage(job, "not signed by the first job's key"));
             }
             stages.push(stage);
-            links += self.trace(&mut stages)?;
+            links += self.verify_inputs(&mut stages)?;
         }
         let signer = first_signer.filter(|_| stages.last().is_some_and(|it| it.folder.is_some()));
         Ok(Verified { signer: signer.ok_or(ProvenanceError::Empty)?, stages, links })
     }
 
-    /// Recomputes the digest of the last stage's inputs. Returns how many there are.
-    fn trace(&self, stages: &mut [VerifiedStage]) -> Result<u64, ProvenanceError> {
-        let own = stages.len() - 1;
+    /// Checks the last stage's inputs against its signed digest, and returns their number.
+    fn verify_inputs(&self, stages: &mut [VerifiedStage]) -> Result<u64, ProvenanceError> {
+        let current = stages.len() - 1;
         let (job, dependencies) =
-            (stages[own].receipt.job.id, stages[own].manifest.dependencies().clone());
+            (stages[current].receipt.job.id, stages[current].manifest.dependencies().clone());
         let mut sources = Vec::new();
         for dependency in dependencies.list() {
             let source = dependency
                 .source()
-                .map_or(Some(own), |it| stages.iter().position(|stage| stage.digest == it));
+                .map_or(Some(current), |it| stages.iter().position(|stage| stage.digest == it));
             let source =
-                source.ok_or(ProvenanceError::Stage(job, "a job that it reads is missing"))?;
+                source.ok_or(ProvenanceError::Stage(job, "its input job is not in the receipt"))?;
             stages[source].intermediate.push(dependency.output.clone());
             sources.push(source);
         }
         let (mut inputs, mut links) = (UnitInputs::default(), 0);
-        for (unit, _) in self.stages[own].units.iter().filter(|_| !dependencies.is_empty()) {
+        for (unit, _) in self.stages[current].units.iter().filter(|_| !dependencies.is_empty()) {
             let mut hasher = InputsHasher::default();
             for input in dependencies.predecessors(*unit) {
                 let (source, name) =
                     (sources[input.dependency], &dependencies.list()[input.dependency].output);
+                let missing = || ProvenanceError::Input {
+                    job,
+                    unit: *unit,
+                    output: name.clone(),
+                    source_job: stages[source].receipt.job.id,
+                    source_unit: input.unit,
+                };
                 let (digest, bytes) =
-                    output(&self.stages[source], input.unit, name).ok_or_else(|| {
-                        ProvenanceError::Input {
-                            job,
-                            unit: *unit,
-                            output: name.clone(),
-                            source_job: stages[source].receipt.job.id,
-                            source_unit: input.unit,
-                        }
-                    })?;
+                    output(&self.stages[source], input.unit, name).ok_or_else(missing)?;
                 hasher.add(&digest, bytes);
                 links += 1;
             }
             inputs.add(*unit, &hasher.digest());
         }
-        if inputs.digest().map(|it| it.to_string()) != stages[own].receipt.inputs {
-            return Err(ProvenanceError::Stage(
-                job,
-                "its units were computed from other inputs than these",
-            ));
+        if inputs.digest().map(|it| it.to_string()) != stages[current].receipt.inputs {
+            return Err(ProvenanceError::Stage(job, "its inputs do not match its signature"));
         }
         Ok(links)
     }
 }
 
 /// Checks a stage's signature, and that its manifest and outputs are the signed ones.
-fn open(
+fn verify_stage(
     number: usize,
     record: &StageRecord,
 ) -> Result<(PublicKey, VerifiedStage), ProvenanceError> {
@@ -154,35 +149,30 @@ fn open(
     let Signed { signer, body: receipt } = document
         .and_then(|it| Receipt::open(&it))
         .map_err(|error| ProvenanceError::Receipt(number + 1, error))?;
-    let wrong = |what| ProvenanceError::Stage(receipt.job.id, what);
+    let invalid = |message| ProvenanceError::Stage(receipt.job.id, message);
     let encoded = BASE64.decode(record.manifest.as_bytes()).unwrap_or_default();
     let digest = Digest::of(&encoded);
     let manifest =
         decode_manifest(&encoded).ok().filter(|_| digest.to_string() == receipt.job.manifest);
-    let manifest = manifest.ok_or_else(|| wrong("its manifest is not the signed one"))?;
+    let manifest = manifest.ok_or_else(|| invalid("its settings do not match its signature"))?;
     let mut results = Results::default();
     for (unit, outputs) in &record.units {
         for (name, digest, bytes) in outputs {
-            results.add(
-                *unit,
-                name,
-                &digest.parse().map_err(|_no_digest| wrong("an output has no digest"))?,
-                *bytes,
-            );
+            let digest =
+                digest.parse().map_err(|_error| invalid("an output's checksum is malformed"))?;
+            results.add(*unit, name, &digest, *bytes);
         }
     }
-    let signed = receipt
-        .outputs
-        .as_ref()
-        .ok_or_else(|| wrong("its receipt was written before it had ended"))?;
+    let signed = receipt.outputs.as_ref();
+    let signed = signed.ok_or_else(|| invalid("its receipt was issued before the job ended"))?;
     let is_complete = record.units.len() as u64 == receipt.units.done
         && record.units.is_sorted_by(|a, b| a.0 < b.0)
         && record.units.last().is_none_or(|last| last.0 < manifest.units_total());
     if !is_complete || results.digest().digest.to_string() != signed.digest {
-        return Err(wrong("its outputs are not the signed ones"));
+        return Err(invalid("its outputs do not match its signature"));
     }
     if record.folder.as_ref().is_some_and(|it| !it.is_empty() && path::check(it).is_err()) {
-        return Err(wrong("its folder is no plain relative path"));
+        return Err(invalid("its output folder is not a plain relative path"));
     }
     let folder = record.folder.clone();
     Ok((signer, VerifiedStage { folder, receipt, manifest, digest, intermediate: Vec::new() }))

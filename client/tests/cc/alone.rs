@@ -1,6 +1,6 @@
-//! Links each function of `tasks/posix` into a program that uses nothing else, and runs that.
+//! Links and runs each function of `toolchain/libc` in a program that calls nothing else.
 //!
-//! A larger program hides a function that depends on something that only its neighbours load.
+//! A larger program could hide a missing dependency, because other functions link it in.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::process::Command;
@@ -12,8 +12,8 @@ use manyhands_test_support::campaign_size;
 
 use crate::Folder;
 
-const HEADER: &str = include_str!("../../../tasks/posix/tests/alone.h");
-const CALLS: &str = include_str!("../../../tasks/posix/tests/alone.txt");
+const HEADER: &str = include_str!("../../../toolchain/libc/tests/alone.h");
+const CALLS: &str = include_str!("../../../toolchain/libc/tests/alone.txt");
 
 pub(crate) fn every_library_function_works_alone() -> Result<(), String> {
     let folder = Folder::new()?;
@@ -28,7 +28,7 @@ pub(crate) fn every_library_function_works_alone() -> Result<(), String> {
     let unmatched: Vec<_> = public.symmetric_difference(&listed).collect();
     assert!(unmatched.is_empty(), "only in the library, or only in alone.txt: {unmatched:?}");
 
-    // The short run has the functions that can depend on what the linker wraps, and the parsers.
+    // The short run covers the functions that may depend on linker wrapping, and the parsers.
     let is_short = |name: &str| name == "atol" || name.starts_with("strto");
     let names = functions.iter().filter(|(it, wraps)| campaign_size(**wraps || is_short(it), true));
     let (queue, failures) = (Mutex::new(names.map(|(name, _)| name)), Mutex::new(Vec::new()));
@@ -59,7 +59,7 @@ fn calls() -> BTreeMap<&'static str, &'static str> {
 fn functions(folder: &Folder) -> Result<BTreeMap<String, bool>, String> {
     let dump = Tools::find(&Surroundings::detect()).unwrap().prefix.join("bin/llvm-objdump");
     if !dump.is_file() {
-        return Err("there is no llvm-objdump".into());
+        return Err("llvm-objdump is not installed".into());
     }
     let archive = folder.manyhands("cc -print-file-name=libmanyhands-posix.a");
     let listing = Command::new(dump).args(["--syms", archive.trim()]).output().unwrap().stdout;

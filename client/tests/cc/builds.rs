@@ -22,7 +22,7 @@ answer.h: generate.c
 \t./generate | cpp -P -DBASE=34 >$@
 ";
 
-pub(crate) fn a_makefile_that_names_gcc() -> Result<(), String> {
+pub(crate) fn makefile_that_names_gcc_builds() -> Result<(), String> {
     let folder = Folder::new()?;
     folder.needs("make cc")?;
     folder.write("Makefile", MAKEFILE);
@@ -65,7 +65,7 @@ pub(crate) fn stale_native_objects_are_reported() -> Result<(), String> {
     Ok(())
 }
 
-pub(crate) fn an_installed_wasm_opt_is_not_run() -> Result<(), String> {
+pub(crate) fn installed_wasm_opt_is_not_run() -> Result<(), String> {
     let folder = Folder::new()?;
     folder.write("wasm-opt", "#!/bin/sh\nexit 1\n");
     folder.write("program.c", "int main(void) { return 0; }");
@@ -97,7 +97,7 @@ pub(crate) fn build_tools_get_inputs_and_keep_outputs() -> Result<(), String> {
     Ok(())
 }
 
-pub(crate) fn code_that_gcc_accepts() -> Result<(), String> {
+pub(crate) fn legacy_code_that_gcc_accepts_compiles() -> Result<(), String> {
     let folder = Folder::new()?;
     folder.write(
         "old.c",
@@ -139,7 +139,7 @@ pub(crate) fn code_that_gcc_accepts() -> Result<(), String> {
     Ok(())
 }
 
-pub(crate) fn code_that_assumes_a_64_bit_long() -> Result<(), String> {
+pub(crate) fn code_that_assumes_a_64_bit_long_is_fixed_or_reported() -> Result<(), String> {
     let folder = Folder::new()?;
     folder.write("show.h", r#"static void show(int64_t n) { printf("%d|%ld\n", 1, n); }"#);
     folder.write(

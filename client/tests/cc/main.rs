@@ -1,26 +1,27 @@
-//! Programs in C, C++ and Fortran, compiled as builds compile them, and run in the sandbox.
+//! Compiles C, C++ and Fortran programs as build systems do, and runs them in the sandbox.
 //!
-//! Where there is no compiler for WebAssembly, the stories are reported as ignored, with what is missing.
-#![expect(clippy::unwrap_used, reason = "in a test, what is not there is a failure")]
+//! Without a WebAssembly compiler, the tests are reported as ignored, with the missing tool.
+#![expect(clippy::unwrap_used, reason = "test helpers may panic")]
 
 mod alone;
 mod builds;
 mod output;
 mod overrides;
 mod sources;
+mod tutorial;
 
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::{Command, ExitCode, Output};
 
-use manyhands::cc::tools::{Surroundings, Tools};
+use manyhands::cc::tools::{SearchPaths, Tools};
 use manyhands_test_support::trial::needs_libcxx;
 
 use crate::builds::{
-    a_makefile_that_names_gcc, an_installed_wasm_opt_is_not_run,
-    build_tools_get_inputs_and_keep_outputs, code_that_assumes_a_64_bit_long,
-    code_that_gcc_accepts, stale_native_objects_are_reported, tentative_definitions_are_merged,
-    zlib_is_found_once_installed,
+    build_tools_get_inputs_and_keep_outputs, code_that_assumes_a_64_bit_long_is_fixed_or_reported,
+    installed_wasm_opt_is_not_run, legacy_code_that_gcc_accepts_compiles,
+    makefile_that_names_gcc_builds, stale_native_objects_are_reported,
+    tentative_definitions_are_merged, zlib_is_found_once_installed,
 };
 
 fn main() -> ExitCode {
@@ -33,33 +34,34 @@ fn main() -> ExitCode {
         overrides::own_wrapper_replaces_ours_with_a_warning,
         sources::libcxx_is_needed_only_by_programs_that_use_it,
         sources::geng_example_lists_every_graph_once,
-        a_c_program,
+        tutorial::tutorial_ends_with_verified_results,
+        c_program_uses_threads_and_files,
         check_compares_a_c_program_with_its_native_build,
-        a_cxx_program,
-        a_fortran_program,
+        cxx_program_uses_the_standard_library,
+        fortran_program_shares_common_blocks,
         threaded_program_resumes_from_a_checkpoint,
-        a_library_in_two_steps,
-        a_makefile_that_names_gcc,
-        an_installed_wasm_opt_is_not_run,
+        static_library_and_partial_link_work,
+        makefile_that_names_gcc_builds,
+        installed_wasm_opt_is_not_run,
         build_tools_get_inputs_and_keep_outputs,
-        code_that_gcc_accepts,
-        code_that_assumes_a_64_bit_long,
+        legacy_code_that_gcc_accepts_compiles,
+        code_that_assumes_a_64_bit_long_is_fixed_or_reported,
         stale_native_objects_are_reported,
         tentative_definitions_are_merged,
         zlib_is_found_once_installed,
-        an_exit_code_that_is_an_answer,
-        vector_instructions_as_on_x86,
-        what_configure_tries_out_runs_here,
+        listed_exit_codes_count_as_success,
+        vector_instructions_match_x86,
+        configure_test_programs_run_locally,
     )
 }
 
-/// A folder for one story.
+/// A temporary working folder for one test.
 struct Folder(tempfile::TempDir);
 
 impl Folder {
-    /// A new one, or what this machine lacks to compile anything.
+    /// Creates the folder, or returns the missing compiler tool as an error.
     fn new() -> Result<Self, String> {
-        Tools::find(&Surroundings::detect()).map_err(|missing| missing.to_string())?;
+        Tools::find(&SearchPaths::detect()).map_err(|missing| missing.to_string())?;
         Ok(Self(tempfile::tempdir().unwrap()))
     }
 
@@ -67,15 +69,15 @@ impl Folder {
         fs::write(self.0.path().join(name), text).unwrap();
     }
 
-    /// Runs a program here; it must succeed. `line` is its arguments.
+    /// Runs a program with the arguments in `line`, asserts success, and returns its stdout.
     fn run(&self, program: impl AsRef<Path>, line: &str) -> String {
         let Output { status, stdout, stderr } = Command::new(program.as_ref())
             .args(line.split_whitespace())
             .current_dir(self.0.path())
             .output()
             .unwrap();
-        let said = String::from_utf8_lossy(&stderr);
-        assert!(status.success(), "{} {line}: {status}\n{said}", program.as_ref().display());
+        let error = String::from_utf8_lossy(&stderr);
+        assert!(status.success(), "{} {line}: {status}\n{error}", program.as_ref().display());
         String::from_utf8(stdout).unwrap()
     }
 
@@ -97,7 +99,7 @@ impl Folder {
         assert!(actual == code && output.contains(text), "{script}: {actual}\n{output}");
     }
 
-    /// Makes `cache`, a cache folder with the compiled sysroots but nothing that was installed.
+    /// Creates the cache folder `cache`, with the compiled sysroots but no installed libraries.
     fn share_sysroot(&self) {
         let script = r#"$M cc --version
             for sysroot in "${XDG_CACHE_HOME:-$HOME/.cache}"/manyhands/cc/????????????????/; do
@@ -109,14 +111,17 @@ impl Folder {
         self.expect(script, 0, "");
     }
 
-    /// Says why the test cannot run, if one of these programs is not installed.
+    /// Returns a reason to skip the test if any of `programs` is not installed.
     fn needs(&self, programs: &str) -> Result<(), String> {
         let is_missing = |it: &&str| self.shell(&format!("command -v {it}")).0 != 0;
-        programs.split(' ').find(is_missing).map_or(Ok(()), |it| Err(format!("there is no {it}")))
+        programs
+            .split(' ')
+            .find(is_missing)
+            .map_or(Ok(()), |it| Err(format!("{it} is not installed")))
     }
 }
 
-fn a_c_program() -> Result<(), String> {
+fn c_program_uses_threads_and_files() -> Result<(), String> {
     let folder = Folder::new()?;
     folder.write(
         "program.c",
@@ -176,7 +181,7 @@ fn check_compares_a_c_program_with_its_native_build() -> Result<(), String> {
     Ok(())
 }
 
-fn a_cxx_program() -> Result<(), String> {
+fn cxx_program_uses_the_standard_library() -> Result<(), String> {
     let folder = Folder::new()?;
     folder.write(
         "program.cc",
@@ -205,7 +210,7 @@ fn a_cxx_program() -> Result<(), String> {
 fn threaded_program_resumes_from_a_checkpoint() -> Result<(), String> {
     let folder = Folder::new()?;
     needs_libcxx(env!("CARGO_BIN_EXE_manyhands"))?;
-    let pool = include_str!("../../../tasks/posix/tests/native/threads_pool.cc");
+    let pool = include_str!("../../../toolchain/libc/tests/native/threads_pool.cc");
     folder.write("pool.cc", &pool.replace("i < 20000", "i < 500000"));
     folder.manyhands("c++ -std=c++17 -o pool.wasm pool.cc");
     let check = |rest: &str| {
@@ -220,10 +225,10 @@ fn threaded_program_resumes_from_a_checkpoint() -> Result<(), String> {
     Ok(())
 }
 
-/// The first object knows a block as shorter than the second one does, which writes all of it.
-fn a_fortran_program() -> Result<(), String> {
+/// `main.f` declares a shorter COMMON block than `fill.F`, which writes the whole block.
+fn fortran_program_shares_common_blocks() -> Result<(), String> {
     let folder = Folder::new()?;
-    Surroundings::detect().libf2c.ok_or("LIBF2C does not name the source of f2c's library")?;
+    SearchPaths::detect().libf2c.ok_or("LIBF2C does not name the source of f2c's library")?;
     folder.write("sizes.inc", "      parameter (n = 5000)\r\n");
     folder.write(
         "main.f",
@@ -269,7 +274,7 @@ fn a_fortran_program() -> Result<(), String> {
     Ok(())
 }
 
-fn a_library_in_two_steps() -> Result<(), String> {
+fn static_library_and_partial_link_work() -> Result<(), String> {
     let folder = Folder::new()?;
     folder.write("answer.c", "int answer(void) { return 42; }");
     folder.write(
@@ -289,7 +294,7 @@ fn a_library_in_two_steps() -> Result<(), String> {
     Ok(())
 }
 
-fn an_exit_code_that_is_an_answer() -> Result<(), String> {
+fn listed_exit_codes_count_as_success() -> Result<(), String> {
     let folder = Folder::new()?;
     folder.write(
         "solver.c",
@@ -312,14 +317,14 @@ fn an_exit_code_that_is_an_answer() -> Result<(), String> {
     let successes = "MANYHANDS_SUCCESS = \"10 20\"";
     assert!(outcome("[]", successes).success());
     assert!(outcome("[\"20\"]", successes).success());
-    assert!(!outcome("[\"1\"]", successes).success(), "another code is a failure");
-    assert!(!outcome("[]", "").success(), "so is each, unless the job says otherwise");
+    assert!(!outcome("[\"1\"]", successes).success(), "an unlisted exit code is a failure");
+    assert!(!outcome("[]", "").success(), "by default, only 0 is a success");
     Ok(())
 }
 
-fn vector_instructions_as_on_x86() -> Result<(), String> {
+fn vector_instructions_match_x86() -> Result<(), String> {
     let folder = Folder::new()?;
-    let tests = Path::new(env!("CARGO_MANIFEST_DIR")).join("../tasks/posix/tests");
+    let tests = Path::new(env!("CARGO_MANIFEST_DIR")).join("../toolchain/libc/tests");
     folder.write("vectors.c", &fs::read_to_string(tests.join("vectors.c")).unwrap());
     folder.manyhands("cc -msse4.1 vectors.c -o vectors");
     let expected = fs::read_to_string(tests.join("vectors.expected")).unwrap();
@@ -327,7 +332,7 @@ fn vector_instructions_as_on_x86() -> Result<(), String> {
     Ok(())
 }
 
-fn what_configure_tries_out_runs_here() -> Result<(), String> {
+fn configure_test_programs_run_locally() -> Result<(), String> {
     let folder = Folder::new()?;
     folder.write(
         "conftest.c",

@@ -1,4 +1,4 @@
-//! Programs that define or wrap functions of the C library which we intercept, too.
+//! Programs that define or wrap a C library function that the toolchain also intercepts.
 
 use crate::Folder;
 

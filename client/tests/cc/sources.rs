@@ -17,7 +17,11 @@ pub(crate) fn libcxx_is_needed_only_by_programs_that_use_it() -> Result<(), Stri
     folder.expect(&manyhands("c++ plain.cc -o before"), 0, "");
     folder.expect("test -e cache/manyhands/cc/libcxx-*", 1, "");
 
-    folder.expect(&manyhands("cc --install libc++ --from plain.cc"), 2, "no source of libc++");
+    folder.expect(
+        &manyhands("cc --install libc++ --from plain.cc"),
+        2,
+        "no --from archive contains libc++",
+    );
     // A damaged copy of the sources is replaced.
     folder.expect("mkdir -p cache/manyhands/cc/libcxx-22.1.8/libcxx", 0, "");
     folder.expect(&manyhands(&format!("cc --install libc++ --from '{wheel}'")), 0, "is installed");

@@ -33,7 +33,7 @@ fn args(grid: &Grid, action: &str, folder: &str, data: &str) -> [String; 5] {
     ["coordinator".into(), action.into(), grid.text(folder), "--data".into(), grid.text(data)]
 }
 
-/// The exit code and the complaints of `backup` or `restore`.
+/// Runs `backup` or `restore`, and returns its exit code and stderr.
 fn run(grid: &Grid, action: &str, folder: &str, data: &str) -> (i32, String) {
     let output = grid.run(&args(grid, action, folder, data).each_ref().map(String::as_str));
     (output.status.code().unwrap(), stderr(&output))
@@ -47,7 +47,7 @@ fn restored(grid: &Grid) -> Files {
 }
 
 #[test]
-fn backup_that_is_killed_leaves_the_old_state_or_the_new_one() {
+fn killed_backup_leaves_the_old_or_the_new_state() {
     let grid = backed_up();
     let (mut random, mut state, mut interrupted) = (Random(1), 1, 0);
     let advance = |job: u64| {
@@ -60,11 +60,11 @@ fn backup_that_is_killed_leaves_the_old_state_or_the_new_one() {
         job += 1;
         assert!(job < 500, "only {interrupted} backups were interrupted");
         advance(job);
-        let began_at = Instant::now();
+        let started_at = Instant::now();
         assert_eq!(run(&grid, "backup", "timed", "coordinator").0, 0);
-        let moment = began_at.elapsed().mul_f64(random.below(1_000) as f64 / 1_000.0);
+        let delay = started_at.elapsed().mul_f64(random.below(1_000) as f64 / 1_000.0);
         let backup = Process::start(&args(&grid, "backup", "backup", "coordinator"));
-        thread::sleep(moment);
+        thread::sleep(delay);
         nix::sys::signal::kill(backup.id(), nix::sys::signal::SIGKILL).unwrap();
         let exit = backup.end();
         interrupted += u32::from(exit.is_none());
@@ -82,7 +82,8 @@ fn backup_that_is_killed_leaves_the_old_state_or_the_new_one() {
     }
 }
 
-/// Damages a file in each way, one at a time. A database loses a page: SQLite has no checksums.
+/// Damages each file in each way, one at a time. A database loses a whole page, because SQLite has
+/// no checksums.
 fn for_each_damage(folder: &Path, names: &[&String], mut check: impl FnMut(&str, &str)) {
     let (intact, mut random) = (files(folder), Random(7));
     for name in names {
@@ -90,52 +91,52 @@ fn for_each_damage(folder: &Path, names: &[&String], mut check: impl FnMut(&str,
         let mut corrupt = bytes.clone();
         match random.index(bytes.len()) {
             _ if name.ends_with(".db") => corrupt[4_096..8_192].fill(0xa5),
-            // The comment of a key file means nothing.
+            // Damage to a key file's comment would be harmless.
             at if name.ends_with(".key") => corrupt[bytes.len() - 3 - at % 40] ^= 1,
             at => corrupt[at] ^= 1,
         }
         let cut = bytes[..random.index(bytes.len() / 2 + 1)].to_vec();
         let damages = [("corrupt", Some(corrupt)), ("cut", Some(cut)), ("empty", Some(vec![]))];
-        for (how, damaged) in damages.into_iter().chain([("removed", None)]) {
+        for (damage, damaged) in damages.into_iter().chain([("removed", None)]) {
             let mut all = intact.clone();
             all.remove(*name);
             all.extend(damaged.map(|bytes| ((*name).clone(), bytes)));
             write_files(folder, &all);
-            check(name, how);
+            check(name, damage);
         }
     }
     write_files(folder, &intact);
 }
 
 #[test]
-fn damage_to_a_backup_is_named_by_restore_and_repaired_by_the_next_backup() {
+fn restore_reports_damage_and_the_next_backup_repairs_it() {
     let grid = backed_up();
     let (intact, state) = (files(&grid.path("backup")), restored(&grid));
     assert!(state.contains_key("acme/account.json") && state.contains_key("site.db"));
     let names: Vec<_> = intact.keys().filter(|name| *name != "backup.lock").collect();
-    for_each_damage(&grid.path("backup"), &names, |name, how| {
+    for_each_damage(&grid.path("backup"), &names, |name, damage| {
         drop(fs::remove_dir_all(grid.path("restored")));
-        let (code, said) = run(&grid, "restore", "backup", "restored");
-        assert!(code != 0 && said.contains(name), "{name} {how}: {code} {said}");
+        let (code, error) = run(&grid, "restore", "backup", "restored");
+        assert!(code != 0 && error.contains(name), "{name} {damage}: {code} {error}");
         if !["coordinator.db", "coordinator.key", "backup.json"].contains(&name) {
             let mut rest = state.clone();
             rest.remove(name);
-            assert!(files(&grid.path("restored")) == rest, "{name} {how}: the rest is restored");
+            assert!(files(&grid.path("restored")) == rest, "{name} {damage}: the rest is restored");
         }
         fs::write(grid.path("backup/coordinator.db-wal"), "left by another program").unwrap();
-        let (code, said) = run(&grid, "backup", "backup", "coordinator");
-        assert_eq!(code, 0, "{name} {how}: {said}");
+        let (code, error) = run(&grid, "backup", "backup", "coordinator");
+        assert_eq!(code, 0, "{name} {damage}: {error}");
         let again = restored(&grid);
-        assert!(again.keys().eq(state.keys()), "{name} {how}: {:?}", again.keys());
+        assert!(again.keys().eq(state.keys()), "{name} {damage}: {:?}", again.keys());
     });
 }
 
 #[test]
-fn damage_to_a_data_folder_is_named_by_scrub_and_spares_the_backup() {
+fn scrub_reports_damage_and_the_backup_stays_intact() {
     let mut grid = backed_up();
     grid.terminate_coordinator();
     let data = grid.text("coordinator");
-    // A restored folder has no logs that could stand in for damaged pages.
+    // A restored folder has no write-ahead logs, which could mask damaged pages.
     let (state, mut intact) = (restored(&grid), files(&grid.path("restored")));
     intact.insert("uploads/part".to_owned(), Vec::new());
     write_files(Path::new(&data), &intact);
@@ -145,21 +146,24 @@ fn damage_to_a_data_folder_is_named_by_scrub_and_spares_the_backup() {
     };
     let names: Vec<_> = intact.keys().filter(is_needed).collect();
     assert_eq!(names.len(), 10, "{names:?}");
-    for_each_damage(Path::new(&data), &names, |name, how| {
+    for_each_damage(Path::new(&data), &names, |name, damage| {
         run(&grid, "backup", "backup", "coordinator");
-        let kept = restored(&grid);
-        let is_kept = name.ends_with(".db") || kept.get(name) == state.get(name);
-        assert!(is_kept && kept.keys().eq(state.keys()), "{name} {how}: the backup has lost it");
-        let (code, said) = run(&grid, "backup", "fresh", "coordinator");
-        // A changed letter makes another key, which only `scrub` compares with the database.
-        let is_named =
-            (code != 0 && said.contains(name)) || (name, how) == ("coordinator.key", "corrupt");
-        assert!(is_named, "{name} {how}: {code} {said}");
+        let contents = restored(&grid);
+        let is_preserved = name.ends_with(".db") || contents.get(name) == state.get(name);
+        assert!(
+            is_preserved && contents.keys().eq(state.keys()),
+            "{name} {damage}: the backup has lost it"
+        );
+        let (code, error) = run(&grid, "backup", "fresh", "coordinator");
+        // A changed letter yields another valid key, which only `scrub` compares with the database.
+        let is_reported =
+            (code != 0 && error.contains(name)) || (name, damage) == ("coordinator.key", "corrupt");
+        assert!(is_reported, "{name} {damage}: {code} {error}");
         drop(fs::remove_dir_all(grid.path("fresh")));
-        let said = grid.fails(1, &["coordinator", "scrub", "--data", &data]);
-        assert!(said.contains(name), "{name} {how}: {said}");
+        let error = grid.fails(1, &["coordinator", "scrub", "--data", &data]);
+        assert!(error.contains(name), "{name} {damage}: {error}");
     });
-    // These are made again.
+    // The coordinator recreates these files.
     for name in ["starts", "address", "lock", "scrub-cursor", "watermark"] {
         fs::write(Path::new(&data).join(name), [0xff, 0]).unwrap();
     }
@@ -168,36 +172,36 @@ fn damage_to_a_data_folder_is_named_by_scrub_and_spares_the_backup() {
 }
 
 #[test]
-fn log_that_is_damaged_after_a_crash_is_named() {
+fn damaged_write_ahead_log_is_reported_after_a_crash() {
     let mut grid = backed_up();
     grid.submit(&grid.dice(1, ""));
     let watermark = |grid: &Grid| fs::read_to_string(grid.path("coordinator/watermark"));
     grid.wait_until(|grid| watermark(grid).is_ok_and(|it| it.starts_with("[2,")));
     grid.stop_coordinator();
     let (data, log) = (grid.text("coordinator"), "coordinator.db-wal".to_owned());
-    // It is rebuilt from the log.
+    // SQLite rebuilds this index from the log.
     fs::remove_file(grid.path("coordinator/coordinator.db-shm")).unwrap();
     let crashed = files(Path::new(&data));
     grid.ok(&["coordinator", "scrub", "--data", &data]);
     write_files(Path::new(&data), &crashed);
     let backup = files(&grid.path("backup"));
-    for_each_damage(Path::new(&data), &[&log], |name, how| {
-        let (code, said) = run(&grid, "backup", "backup", "coordinator");
-        assert!(code == 1 && said.contains("coordinator.db"), "{name} {how}: {code} {said}");
-        assert!(files(&grid.path("backup")) == backup, "{name} {how}");
-        let said = grid.fails(1, &["coordinator", "scrub", "--data", &data]);
-        assert!(said.contains("coordinator.db"), "{name} {how}: {said}");
+    for_each_damage(Path::new(&data), &[&log], |name, damage| {
+        let (code, error) = run(&grid, "backup", "backup", "coordinator");
+        assert!(code == 1 && error.contains("coordinator.db"), "{name} {damage}: {code} {error}");
+        assert!(files(&grid.path("backup")) == backup, "{name} {damage}");
+        let error = grid.fails(1, &["coordinator", "scrub", "--data", &data]);
+        assert!(error.contains("coordinator.db"), "{name} {damage}: {error}");
     });
-    let most = crashed[&log].len() as u64 * 9 / 10;
+    let truncated_len = crashed[&log].len() as u64 * 9 / 10;
     fs::File::options()
         .write(true)
         .open(Path::new(&data).join(&log))
         .unwrap()
-        .set_len(most)
+        .set_len(truncated_len)
         .unwrap();
     for _ in 0..2 {
-        let said = grid.fails(1, &["coordinator", "--listen", "127.0.0.1:0", "--data", &data]);
-        assert!(said.contains("coordinator.db-wal was removed or damaged"), "{said}");
+        let error = grid.fails(1, &["coordinator", "--listen", "127.0.0.1:0", "--data", &data]);
+        assert!(error.contains("coordinator.db-wal was removed or damaged"), "{error}");
     }
     fs::remove_file(grid.path("coordinator/watermark")).unwrap();
     grid.start_coordinator();
@@ -214,11 +218,11 @@ fn older_state_does_not_replace_a_newer_one() {
     bare.retain(|name, _| !name.starts_with("backup."));
     write_files(&grid.path("bare"), &bare);
     for target in ["backup", "bare"] {
-        let (code, said) = run(&grid, "backup", target, "restored");
-        assert!(code == 2 && said.contains("has 2 jobs"), "{target}: {code} {said}");
-        let mut left = files(&grid.path(target));
-        left.retain(|name, _| !name.starts_with("backup."));
-        assert!(left == bare, "{target}");
+        let (code, error) = run(&grid, "backup", target, "restored");
+        assert!(code == 2 && error.contains("has 2 job"), "{target}: {code} {error}");
+        let mut remaining = files(&grid.path(target));
+        remaining.retain(|name, _| !name.starts_with("backup."));
+        assert!(remaining == bare, "{target}");
     }
 }
 
@@ -240,14 +244,14 @@ fn swapped_equal_nested_and_linked_folders_are_refused() {
     symlink(shard.path(), link).unwrap();
     let everything = || ["coordinator", "backup", "restored"].map(|name| files(&grid.path(name)));
     let before = everything();
-    for (action, folder, data, words) in [
+    for (action, folder, data, message) in [
         ("backup", "coordinator", "backup", "is the data folder"),
         ("backup", "restored", "backup", "is the data folder"),
         ("backup", "restored/inner", "coordinator", "is the data folder"),
         ("backup", "linked", "coordinator", "is the data folder"),
         ("backup", "link", "backup", "is the data folder"),
         ("backup", "backup", "older", "newer backup"),
-        ("backup", "shard", "coordinator", "is a link"),
+        ("backup", "shard", "coordinator", "is a symbolic link"),
         ("restore", "backup", "coordinator/blobs/zz", "overlap"),
         ("backup", "coordinator", "coordinator", "overlap"),
         ("backup", "link", "coordinator", "overlap"),
@@ -260,8 +264,8 @@ fn swapped_equal_nested_and_linked_folders_are_refused() {
         ("restore", "backup", "backup", "overlap"),
         ("restore", "backup", "backup/inner", "overlap"),
     ] {
-        let (code, said) = run(&grid, action, folder, data);
-        assert!(code == 2 && said.contains(words), "{action} {folder} {data}: {code} {said}");
+        let (code, error) = run(&grid, action, folder, data);
+        assert!(code == 2 && error.contains(message), "{action} {folder} {data}: {code} {error}");
     }
     assert!(everything() == before);
 
@@ -278,8 +282,8 @@ fn interrupted_restore_does_not_start_and_can_be_repeated() {
     fs::write(grid.path("restored/restore-incomplete"), "").unwrap();
     fs::write(grid.path("restored/coordinator.db"), "half").unwrap();
     let data = grid.text("restored");
-    let said = grid.fails(1, &["coordinator", "--listen", "127.0.0.1:0", "--data", &data]);
-    assert!(said.contains("was interrupted"), "{said}");
+    let error = grid.fails(1, &["coordinator", "--listen", "127.0.0.1:0", "--data", &data]);
+    assert!(error.contains("was interrupted"), "{error}");
     assert_eq!(run(&grid, "restore", "backup", "restored").0, 0);
     assert!(files(&grid.path("restored")) == state);
 }

@@ -18,7 +18,7 @@ use crate::grid::{Grid, JobNumber};
 
 const PRIVATE_TEXT: &str = "born 1815-12-10 in London\n";
 
-/// A workflow whose private input goes through generations, as blobs.
+/// Submits a workflow that copies a private input through six generations, as blobs.
 fn submit_copies(grid: &Grid, name: &str) -> JobNumber {
     let module = wat::parse_str(include_str!("copy.wat")).unwrap();
     fs::write(grid.path("copy.wasm"), module).unwrap();
@@ -52,14 +52,14 @@ fn jobs_finish_through_a_rolling_restart() {
     assert!(cluster.leader().epoch > 1);
     assert_eq!(psql(&cluster.database, "select count(*) from secret"), NODES.to_string());
 
-    // A host counts with the address that the load balancer names.
+    // A host is recorded with the client address that the load balancer passes on.
     let invite = cluster.grid.invite(&["--role", "worker"]).replace("127.0.0.1", PUBLIC_FRONT);
     cluster.grid.start_worker("mary", &invite, "").wait_for(|line| line.starts_with("connected"));
     cluster.grid.stop_worker("mary");
     let blocks = psql(&cluster.database, "select encode(block, 'hex') from host");
     assert_eq!(blocks, data_encoding::HEXLOWER.encode(&PUBLIC_CLIENT.octets()[..3]));
 
-    // A pause and a watcher outlast every coordinator.
+    // A pause and a running `watch` survive the restart of every coordinator.
     let data = cluster.grid.text("coordinator");
     cluster.grid.ok(&["coordinator", "pause", "--data", &data]);
     let job = submit_copies(&cluster.grid, "after the pause");
@@ -82,15 +82,15 @@ fn jobs_finish_through_a_rolling_restart() {
 
 #[test]
 #[ignore = "needs servers: run deploy/cluster/check.sh"]
-fn a_start_with_other_storage_is_refused_and_changes_nothing() {
+fn start_with_different_storage_is_refused_and_changes_nothing() {
     let (database, bucket) = (new_database(), new_bucket());
     let mut grid = Grid::start();
     let job = grid.submit(&grid.dice(1, ""));
     let (data, other) = (grid.text("coordinator"), grid.text("other"));
-    let refused = |grid: &Grid, data: &str, storage: &[&str], words: &str| {
+    let refused = |grid: &Grid, data: &str, storage: &[&str], message: &str| {
         let args = [&["coordinator", "--listen", "127.0.0.1:0", "--data", data], storage].concat();
-        let said = grid.fails(1, &args);
-        assert!(said.contains(words), "{said}");
+        let printed = grid.fails(1, &args);
+        assert!(printed.contains(message), "{printed}");
     };
     let migrate = ["coordinator", "migrate", "--data", &data, "--database", &database];
     assert!(grid.fails(1, &migrate).contains("another coordinator uses"));
@@ -98,7 +98,7 @@ fn a_start_with_other_storage_is_refused_and_changes_nothing() {
     refused(&grid, &data, &["--database", &database], "coordinator migrate");
     refused(&grid, &data, &["--blobs", &bucket], "coordinator migrate");
 
-    // What a kill just before the migration's commit leaves, and then one just after it.
+    // Simulates a kill just before the migration's commit, and then one just after it.
     let interrupt = |grid: &Grid| {
         let placement = r#"{ "database": "postgres://db/grid", "is_migrating": true }"#;
         fs::write(grid.path("coordinator/storage.json"), placement).unwrap();

@@ -1,4 +1,4 @@
-//! Two volunteers who tell the same lies, against a job that asks for a confidence.
+//! Two volunteers return the same wrong results for jobs that require a confidence.
 
 use std::fs;
 
@@ -8,22 +8,22 @@ use crate::examples::{
 use crate::grid::Grid;
 use crate::process::stderr;
 
-/// As many as it takes to outvote two liars where an answer must be three voices ahead, and one more.
+/// One more volunteer than is needed to outvote two colluders by a lead of three votes.
 const HONEST: [&str; 6] = ["ada", "grace", "emmy", "sofia", "mary", "rosalind"];
 const PAIR: [&str; 2] = ["mallory", "trudy"];
 
-/// The pair shares a file, tells the truth half of the time, and repeats each other's lies. While nobody else is there, one
-/// job believes it. Of another, which asks for more, it has answered everything before anybody else does; then the others
-/// find that both said the same wrong thing.
+/// The colluders coordinate through a file, and agree on a wrong result for half of the units.
+/// While they are alone, the first job accepts their results. They also compute all of a stricter
+/// job first; the honest hosts then expose their identical wrong results.
 #[test]
-fn a_pair_that_colludes_is_banned_and_what_it_vouched_for_is_computed_again() {
+fn colluders_are_banned_and_their_results_are_recomputed() {
     let mut grid = Grid::start();
     let ring = format!("fault = {{ collude = {:?} }}", grid.path("ring"));
     for name in PAIR {
         grid.add_worker(name, name, &ring);
     }
     let deceived = grid.submit(&confident_mersenne(&grid, 0));
-    assert!(results(&grid.finish(deceived)) != truth(), "two voices are enough here");
+    assert!(results(&grid.finish(deceived)) != correct_results(), "two votes are enough here");
 
     for name in HONEST {
         grid.add_worker(name, name, "");
@@ -31,16 +31,17 @@ fn a_pair_that_colludes_is_banned_and_what_it_vouched_for_is_computed_again() {
     }
     let job = grid.submit(&mersenne_against(&grid, 1, "10 % colluding"));
     grid.wait_until(|grid| {
-        PAIR.iter().all(|name| grid.host(name)["leases"] == 0) && said(grid) == 2 * SHORT_UNITS
+        PAIR.iter().all(|name| grid.host(name)["leases"] == 0)
+            && colluded_units(grid) == 2 * SHORT_UNITS
     });
     for name in HONEST {
         grid.ok(&["worker", "resume", "--data", &grid.text(name)]);
     }
-    grid.wait_until(|grid| PAIR.iter().all(|name| is_out_for_good(grid, name)));
+    grid.wait_until(|grid| PAIR.iter().all(|name| is_banned(grid, name)));
 
-    // What rested on their word is opened again a moment later, in jobs that had ended, too.
+    // Units that relied on their votes are reopened shortly afterwards, even in finished jobs.
     for job in [job, deceived] {
-        grid.wait_until(|grid| results(&grid.finish(job)) == truth());
+        grid.wait_until(|grid| results(&grid.finish(job)) == correct_results());
         let receipt = grid.receipt(job);
         assert!(receipt["units"]["reopened"].as_u64() > Some(0), "{receipt}");
     }
@@ -51,36 +52,36 @@ fn a_pair_that_colludes_is_banned_and_what_it_vouched_for_is_computed_again() {
     pardon(&grid, "mallory");
 }
 
-/// Units that the ring's file knows.
-fn said(grid: &Grid) -> u64 {
-    fs::read_to_string(grid.path("ring")).map_or(0, |said| said.lines().count() as u64)
+/// The number of units listed in the colluders' shared file.
+fn colluded_units(grid: &Grid) -> u64 {
+    fs::read_to_string(grid.path("ring")).map_or(0, |text| text.lines().count() as u64)
 }
 
-/// The operator lets a banned host on again, once, and says why.
+/// Pardons a banned host, and checks that a second pardon and an unknown host are refused.
 fn pardon(grid: &Grid, name: &str) {
     let id = grid.host(name)["id"].to_string();
-    let ask = |id: &str| {
+    let run_pardon = |id: &str| {
         let data = grid.path("coordinator");
         let data = data.to_string_lossy();
         grid.run(&["host", "pardon", id, "--reason", "it was a test", "--data", &data])
     };
-    let done = ask(&id);
-    assert!(done.status.success(), "{}", stderr(&done));
+    let output = run_pardon(&id);
+    assert!(output.status.success(), "{}", stderr(&output));
     assert_eq!(grid.host(name)["suspended"], false);
-    for (id, words) in
-        [(id.as_str(), "gets work: there is nothing to pardon"), ("999", "there is no host 999")]
+    for (id, message) in
+        [(id.as_str(), "so it needs no pardon"), ("999", "host 999 does not exist")]
     {
-        let refused = ask(id);
+        let refused = run_pardon(id);
         assert!(!refused.status.success());
-        assert!(stderr(&refused).contains(words), "{}", stderr(&refused));
+        assert!(stderr(&refused).contains(message), "{}", stderr(&refused));
     }
 }
 
-pub(crate) fn is_out_for_good(grid: &Grid, name: &str) -> bool {
+pub(crate) fn is_banned(grid: &Grid, name: &str) -> bool {
     let host = grid.host(name);
     host["suspended"] == true && host["suspended_until_ms"].is_null()
 }
 
-fn truth() -> Outputs {
+fn correct_results() -> Outputs {
     results(&undisturbed()["mersenne"])
 }

@@ -4,7 +4,7 @@ use crate::examples::{SHORT_UNITS, short_mersenne, undisturbed};
 use crate::grid::Grid;
 
 #[test]
-fn a_killed_coordinator_goes_on_where_it_was() {
+fn killed_coordinator_resumes_its_job() {
     let mut grid = Grid::with_workers(&["ada", "grace"]);
     let job = grid.submit(&short_mersenne(&grid));
     grid.wait_until_ended(job, 30);
@@ -17,14 +17,14 @@ fn a_killed_coordinator_goes_on_where_it_was() {
     assert!(outputs == undisturbed()["mersenne"], "other outputs");
     let receipt = grid.receipt(job);
     let count = |field: &str| receipt["replicas"][field].as_u64().unwrap();
-    // Nothing is lost: all agreed-on answers are there.
+    // No validated result was lost.
     assert_eq!(receipt["units"]["done"], SHORT_UNITS);
     assert_eq!(count("valid"), 2 * SHORT_UNITS);
-    // Nothing is computed twice but what was in flight.
+    // Only replicas that were in flight are computed twice.
     assert!(count("leased") <= 2 * SHORT_UNITS + in_flight_max, "{receipt}");
 }
 
-/// What the workers may hold at any moment.
+/// The number of leases that the workers hold, which bounds the work that a crash can lose.
 fn in_flight_max(grid: &Grid) -> u64 {
     let hosts = grid.hosts();
     let leases = hosts.as_array().unwrap().iter().map(|host| host["leases"].as_u64().unwrap());

@@ -1,4 +1,4 @@
-//! Files that the coordinator loses are named, and the grid restores them.
+//! The coordinator reports lost or damaged files, and the grid restores them.
 
 use std::fs;
 use std::path::Path;
@@ -7,13 +7,13 @@ use std::process::Command;
 use crate::grid::{Grid, JobNumber, files};
 use crate::process::{Process, stderr};
 
-fn flip(path: &Path, at: usize) {
+fn flip_bit(path: &Path, offset: usize) {
     let mut bytes = fs::read(path).unwrap();
-    bytes[at] ^= 1;
+    bytes[offset] ^= 1;
     fs::write(path, bytes).unwrap();
 }
 
-fn forget_cache(grid: &mut Grid, worker: &str) {
+fn clear_cache(grid: &mut Grid, worker: &str) {
     grid.stop_worker(worker);
     fs::remove_dir_all(grid.path(worker).join("blobs")).unwrap();
 }
@@ -22,18 +22,18 @@ fn leased(grid: &Grid, job: JobNumber) -> u64 {
     grid.receipt(job)["replicas"]["leased"].as_u64().unwrap()
 }
 
-fn is_whole(grid: &Grid, job: JobNumber) -> bool {
+fn is_intact(grid: &Grid, job: JobNumber) -> bool {
     grid.job(job)["warnings"].as_array().unwrap().is_empty()
 }
 
 #[test]
-fn ten_of_a_thousand_results_are_recomputed_and_the_first_receipt_verifies() {
+fn lost_results_are_recomputed_and_the_first_receipt_still_verifies() {
     let mut grid = Grid::start_with("blobs.sweep = '1 s'");
     grid.add_worker("ada", "ada", "");
     let job = grid.submit(&grid.dice(1_000, ""));
     let results = grid.finish(job);
     fs::write(grid.path("receipt.json"), grid.ok(&["receipt", "1", "--json"])).unwrap();
-    forget_cache(&mut grid, "ada");
+    clear_cache(&mut grid, "ada");
     let lost: Vec<_> = (0..10).map(|n| grid.blob(&results[&format!("{n}07-stdout")])).collect();
     lost.iter().for_each(|blob| fs::remove_file(blob).unwrap());
 
@@ -41,7 +41,7 @@ fn ten_of_a_thousand_results_are_recomputed_and_the_first_receipt_verifies() {
     assert!(grid.ok(&["why", "unit", "1/507"]).contains("an output of unit 507"));
     grid.crash_coordinator();
     grid.restart_worker("ada");
-    grid.wait_until(|grid| lost.iter().all(|blob| blob.exists()) && is_whole(grid, job));
+    grid.wait_until(|grid| lost.iter().all(|blob| blob.exists()) && is_intact(grid, job));
     fs::remove_dir_all(grid.path("results-1")).unwrap();
     assert!(grid.fetch(job) == results);
     grid.ok(&["verify", &grid.text("receipt.json"), "--outputs", &grid.text("results-1")]);
@@ -56,27 +56,27 @@ fn fetch_delivers_the_rest_and_a_cache_repairs_without_computing() {
     let job = grid.submit(&grid.dice(4, ""));
     let mut results = grid.finish(job);
     grid.stop_worker("ada");
-    flip(&grid.blob(&results["1-stdout"]), 1_000);
+    flip_bit(&grid.blob(&results["1-stdout"]), 1_000);
     fs::write(grid.blob(&results["2-stdout"]), "").unwrap();
-    let again = grid.text("again");
-    let said = grid.fails(1, &["fetch", "1", "--to", &again]);
-    assert!(said.contains("not fetched: 1-stdout\nnot fetched: 2-stdout"), "{said}");
-    let got = files(again.as_ref());
+    let refetch_dir = grid.text("again");
+    let printed = grid.fails(1, &["fetch", "1", "--to", &refetch_dir]);
+    assert!(printed.contains("not fetched: 1-stdout\nnot fetched: 2-stdout"), "{printed}");
+    let fetched = files(refetch_dir.as_ref());
     assert!(
-        got.keys().eq([".manyhands-job", "0-stdout", "3-stdout", "results.csv"]),
+        fetched.keys().eq([".manyhands-job", "0-stdout", "3-stdout", "results.csv"]),
         "{:?}",
-        got.keys()
+        fetched.keys()
     );
-    assert_eq!(String::from_utf8_lossy(&got["results.csv"]).matches(",lost,").count(), 2);
+    assert_eq!(String::from_utf8_lossy(&fetched["results.csv"]).matches(",lost,").count(), 2);
     assert_eq!(files(&grid.path("coordinator/blobs/quarantine")).len(), 2);
 
     // No unit is handed out during a pause, so only the cache can help.
     let data = grid.text("coordinator");
     grid.ok(&["coordinator", "pause", "--data", &data]);
     grid.restart_worker("ada");
-    grid.wait_until(|grid| grid.run(&["fetch", "1", "--to", &again]).status.success());
-    results.insert(".manyhands-job".to_owned(), got[".manyhands-job"].clone());
-    assert!(files(again.as_ref()) == results);
+    grid.wait_until(|grid| grid.run(&["fetch", "1", "--to", &refetch_dir]).status.success());
+    results.insert(".manyhands-job".to_owned(), fetched[".manyhands-job"].clone());
+    assert!(files(refetch_dir.as_ref()) == results);
     assert_eq!(leased(&grid, job), 4);
 }
 
@@ -86,7 +86,7 @@ fn background_scrub_finds_a_flipped_bit() {
     grid.add_worker("ada", "ada", "");
     let results = grid.finish(grid.submit(&grid.dice(1, "")));
     let blob = grid.blob(&results["0-stdout"]);
-    flip(&blob, 0);
+    flip_bit(&blob, 0);
     grid.wait_until(|_| fs::read(&blob).is_ok_and(|bytes| bytes == results["0-stdout"]));
 }
 
@@ -98,21 +98,21 @@ fn small_result_in_the_database_is_recomputed() {
     grid.stop_worker("ada");
     grid.terminate_coordinator();
     let database = grid.path("coordinator/coordinator.db");
-    let at = memchr::memmem::find(&fs::read(&database).unwrap(), b"p=521 prime").unwrap();
-    flip(&database, at);
-    let said = grid.fails(1, &["coordinator", "scrub", "--data", &grid.text("coordinator")]);
-    assert!(said.contains("coordinator.db: an output of unit 0 of job 1"), "{said}");
+    let offset = memchr::memmem::find(&fs::read(&database).unwrap(), b"p=521 prime").unwrap();
+    flip_bit(&database, offset);
+    let printed = grid.fails(1, &["coordinator", "scrub", "--data", &grid.text("coordinator")]);
+    assert!(printed.contains("coordinator.db: an output of unit 0 of job 1"), "{printed}");
 
     grid.start_coordinator();
     fs::remove_dir_all(grid.path("results-1")).unwrap();
     assert!(grid.fails(1, &["fetch", "1", "--to", &grid.text("results-1")]).contains("result.txt"));
     grid.restart_worker("ada");
-    grid.wait_until(|grid| is_whole(grid, job) && leased(grid, job) == 2);
+    grid.wait_until(|grid| is_intact(grid, job) && leased(grid, job) == 2);
     assert!(grid.fetch(job) == results);
 }
 
 #[test]
-fn result_whose_input_is_lost_too_is_recomputed_when_that_is_back() {
+fn lost_result_is_recomputed_once_its_lost_input_is_restored() {
     let mut grid = Grid::with_workers(&["ada"]);
     let inputs = ["a", "b"].map(|name| name.repeat(100_000));
     fs::create_dir(grid.path("in")).unwrap();
@@ -123,7 +123,7 @@ fn result_whose_input_is_lost_too_is_recomputed_when_that_is_back() {
     let job = grid.submit(&job_file);
     let results = grid.finish(job);
     let outputs = ["0-stdout", "1-stdout"].map(|name| grid.blob(&results[name]));
-    forget_cache(&mut grid, "ada");
+    clear_cache(&mut grid, "ada");
     grid.terminate_coordinator();
     outputs.iter().for_each(|blob| fs::remove_file(blob).unwrap());
     fs::remove_file(grid.blob(inputs[0].as_bytes())).unwrap();
@@ -132,11 +132,11 @@ fn result_whose_input_is_lost_too_is_recomputed_when_that_is_back() {
     grid.wait_until(|_| outputs[1].exists());
     assert_eq!(leased(&grid, job), 3, "the unit without its input is not handed out");
     assert_eq!(grid.submit(&job_file).0, job.0);
-    grid.wait_until(|grid| is_whole(grid, job));
+    grid.wait_until(|grid| is_intact(grid, job));
     assert!(grid.finish(job) == results);
 }
 
-/// Each loss leaves other jobs alone, and never gives a wrong result.
+/// No loss affects other jobs or causes a wrong result.
 #[test]
 fn submitting_again_restores_manifest_input_and_secret() {
     let mut grid = Grid::start();
@@ -153,14 +153,14 @@ fn submitting_again_restores_manifest_input_and_secret() {
     let kinds = [("manifest", false), ("input", false), ("secret", true)];
     let jobs = kinds.map(|(name, private)| submit(&grid, name, private));
     let manifests = jobs.map(|job| grid.job(job)["manifest"].as_str().unwrap().to_owned());
-    flip(
+    flip_bit(
         &grid.path(&format!("coordinator/blobs/{}/{}", &manifests[0][..2], &manifests[0][2..])),
         3,
     );
-    flip(&grid.blob(input.as_bytes()), 250_000);
-    flip(&grid.path(&format!("coordinator/secrets/{}", manifests[2])), 3);
+    flip_bit(&grid.blob(input.as_bytes()), 250_000);
+    flip_bit(&grid.path(&format!("coordinator/secrets/{}", manifests[2])), 3);
     grid.add_worker("ada", "ada", "");
-    grid.wait_until(|grid| jobs.iter().all(|job| !is_whole(grid, *job)));
+    grid.wait_until(|grid| jobs.iter().all(|job| !is_intact(grid, *job)));
     grid.finish(grid.submit(&grid.mersenne(521)));
     for (job, (name, private)) in jobs.into_iter().zip(kinds) {
         assert_eq!(submit(&grid, name, private).0, job.0);
@@ -186,7 +186,7 @@ fn retention_warns_of_unfetched_results_and_deletes_fetched_ones() {
 
 #[cfg(target_os = "linux")]
 #[test]
-fn coordinator_raises_its_limit_of_open_files_or_says_what_it_allows() {
+fn coordinator_raises_its_open_file_limit_and_warns_if_it_is_too_low() {
     let grid = Grid::stopped("");
     let script = "ulimit -Sn 256 && ulimit -Hn 1000 && exec \"$0\" coordinator --data \"$1\" \
                   --listen 127.0.0.1:0 2>&1";

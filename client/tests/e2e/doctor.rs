@@ -1,4 +1,4 @@
-//! `manyhands worker doctor`: what a volunteer is told before lending a machine.
+//! `manyhands worker doctor`, which checks whether a machine can run a worker.
 
 use std::fs::{self, Permissions};
 use std::os::unix::fs::PermissionsExt;
@@ -8,44 +8,45 @@ use serde_json::Value;
 
 use crate::process::{run, stderr, stdout};
 
-/// What the doctor says of a data folder, by name and text; its exit code.
-fn findings(profile: &Path, data: &Path, more: &[&str]) -> (Vec<Value>, Option<i32>) {
+/// Runs `doctor` on a data folder, and returns its findings and exit code.
+fn run_doctor(profile: &Path, data: &Path, extra_args: &[&str]) -> (Vec<Value>, Option<i32>) {
     let data = data.to_string_lossy();
     let args: Vec<&str> = ["worker", "doctor", "--json", "--data", &data].into_iter().collect();
-    let output = run(profile, &[&args, more].concat());
-    let said = stdout(&output);
-    let found: Vec<Value> = serde_json::from_str(&said).unwrap_or_else(|error| {
-        panic!("{error}: {said}{}", stderr(&output));
+    let output = run(profile, &[&args, extra_args].concat());
+    let json = stdout(&output);
+    let findings: Vec<Value> = serde_json::from_str(&json).unwrap_or_else(|error| {
+        panic!("{error}: {json}{}", stderr(&output));
     });
-    (found, output.status.code())
+    (findings, output.status.code())
 }
 
-fn ill(found: &[Value]) -> Vec<&str> {
-    let ill = found.iter().filter(|it| it["ok"] == false);
-    ill.filter_map(|it| it["name"].as_str()).filter(|name| !name.starts_with("wall")).collect()
+/// The names of failed checks, except isolation layers (`wall: …`), which vary by system.
+fn failed_checks(findings: &[Value]) -> Vec<&str> {
+    let failed = findings.iter().filter(|it| it["ok"] == false);
+    failed.filter_map(|it| it["name"].as_str()).filter(|name| !name.starts_with("wall")).collect()
 }
 
 #[test]
-fn the_doctor_names_each_wall_and_what_a_worker_would_lack() {
+fn doctor_lists_isolation_layers_and_failed_checks() {
     let dir = tempfile::tempdir().unwrap();
     let data = dir.path().join("worker");
-    let (found, code) = findings(dir.path(), &data, &[]);
-    assert_eq!(ill(&found), Vec::<&str>::new(), "{found:?}");
-    assert!(!data.exists(), "looking changes nothing");
-    let walls = found.iter().filter(|it| it["name"].as_str().unwrap().starts_with("wall: "));
-    let standing: Vec<bool> = walls.map(|it| it["ok"] == true).collect();
-    assert_eq!(standing.len(), 4, "{found:?}");
-    assert_eq!(code, Some(if standing.iter().all(|it| *it) { 0 } else { 1 }));
+    let (findings, code) = run_doctor(dir.path(), &data, &[]);
+    assert_eq!(failed_checks(&findings), Vec::<&str>::new(), "{findings:?}");
+    assert!(!data.exists(), "`doctor` must not create the folder");
+    let layers = findings.iter().filter(|it| it["name"].as_str().unwrap().starts_with("wall: "));
+    let active: Vec<bool> = layers.map(|it| it["ok"] == true).collect();
+    assert_eq!(active.len(), 4, "{findings:?}");
+    assert_eq!(code, Some(if active.iter().all(|it| *it) { 0 } else { 1 }));
 
     fs::create_dir(&data).unwrap();
     fs::set_permissions(&data, Permissions::from_mode(0o755)).unwrap();
-    // Nobody listens on the port that is reserved for that.
-    let nobody = ["--join", "manyhands+plain://127.0.0.1:9/"];
-    let (found, code) = findings(dir.path(), &data, &nobody);
-    assert_eq!(ill(&found), ["data folder", "coordinator"], "{found:?}");
+    // Nothing listens on the discard port.
+    let unreachable = ["--join", "manyhands+plain://127.0.0.1:9/"];
+    let (findings, code) = run_doctor(dir.path(), &data, &unreachable);
+    assert_eq!(failed_checks(&findings), ["data folder", "coordinator"], "{findings:?}");
     assert_eq!(code, Some(1));
 
-    let (found, code) = findings(dir.path(), &data, &["--slot-command", "/bin/true"]);
-    assert_eq!(ill(&found), ["slot", "data folder"], "{found:?}");
+    let (findings, code) = run_doctor(dir.path(), &data, &["--slot-command", "/bin/true"]);
+    assert_eq!(failed_checks(&findings), ["slot", "data folder"], "{findings:?}");
     assert_eq!(code, Some(1));
 }

@@ -1,4 +1,4 @@
-//! The examples, each run twice on grids that know nothing of each other.
+//! Runs each example on two independent grids, and provides job files for other tests.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -32,55 +32,55 @@ pub(crate) const SHORT_UNITS: u64 = 303;
 pub(crate) fn short_mersenne(grid: &Grid) -> PathBuf {
     let text = mersenne();
     let (head, _) = text.split_once(" 2003,").unwrap();
-    written(grid, &format!("{head}]"))
+    write_job_file(grid, &format!("{head}]"))
 }
 
-/// Against whom answers are sure, where a story is not about that.
+/// The default attacker model for jobs with a confidence.
 const ATTACKERS: &str = "10 % lying, 2 % colluding";
 
-/// The same with a confidence instead of a quorum.
+/// Like [`short_mersenne`], with a confidence instead of a quorum.
 pub(crate) fn confident_mersenne(grid: &Grid, number: usize) -> PathBuf {
     mersenne_against(grid, number, ATTACKERS)
 }
 
-/// The same with a confidence against these attackers.
+/// Like [`short_mersenne`], with a confidence against `attackers`.
 pub(crate) fn mersenne_against(grid: &Grid, number: usize, attackers: &str) -> PathBuf {
     let text = mersenne();
     let (head, _) = text.split_once(" 2003,").unwrap();
-    confident(grid, &format!("{head}]"), number, attackers)
+    write_with_confidence(grid, &format!("{head}]"), number, attackers)
 }
 
-/// The same with more work than a worker holds at once, half a minute of it: a unit for each of some hundred primes, none
-/// of which gives one.
+/// Like [`confident_mersenne`], with half a minute of work, which is more than a worker leases at a
+/// time. No exponent in it gives a Mersenne prime.
 pub(crate) fn long_mersenne(grid: &Grid, number: usize) -> PathBuf {
     let text = mersenne();
     let (head, _) = text.split_once("values = [").unwrap();
     let is_prime = |p: &u32| (2..100).all(|divisor| !p.is_multiple_of(divisor));
     let primes: Vec<u32> = (5_000..7_000).filter(is_prime).collect();
     let text = format!("{head}values = {primes:?}");
-    confident(grid, &text, number, ATTACKERS)
+    write_with_confidence(grid, &text, number, ATTACKERS)
 }
 
-/// The mersenne example, wherever it is written to.
+/// The example's job file with an absolute module path, so that it works in any folder.
 pub(crate) fn mersenne() -> String {
     let module = concat!(env!("CARGO_MANIFEST_DIR"), "/../tasks/wasm/mersenne.wasm");
     let text = fs::read_to_string(example("mersenne/job.toml")).unwrap();
     text.replace("../../tasks/wasm/mersenne.wasm", module)
 }
 
-fn confident(grid: &Grid, text: &str, number: usize, attackers: &str) -> PathBuf {
+fn write_with_confidence(grid: &Grid, text: &str, number: usize, attackers: &str) -> PathBuf {
     let text = text.replace("mersenne-5000", &format!("mersenne-{number}"));
     let text = text.replace("[quorum]\nsize = 2\n", "");
-    written(grid, &format!("confidence = \"0.1 against {attackers}\"\n{text}"))
+    write_job_file(grid, &format!("confidence = \"0.1 against {attackers}\"\n{text}"))
 }
 
-fn written(grid: &Grid, text: &str) -> PathBuf {
+fn write_job_file(grid: &Grid, text: &str) -> PathBuf {
     let path = grid.path("mersenne.toml");
     fs::write(&path, text).unwrap();
     path
 }
 
-/// Of all outputs, those that say what came out.
+/// Selects the `result.txt` outputs.
 pub(crate) fn results(outputs: &Outputs) -> Outputs {
     let results = outputs.iter().filter(|(name, _)| name.ends_with("result.txt"));
     results.map(|(name, bytes)| (name.clone(), bytes.clone())).collect()
@@ -88,16 +88,16 @@ pub(crate) fn results(outputs: &Outputs) -> Outputs {
 
 #[test]
 fn two_runs_of_each_example_give_the_same_bytes() {
-    let again = run_all(&Grid::with_workers(&["emmy", "sofia"]));
-    // Not compared as a whole: a difference would print megabytes.
+    let second_run = run_all(&Grid::with_workers(&["emmy", "sofia"]));
+    // `assert_eq!` would print megabytes on a mismatch.
     for (name, outputs) in undisturbed() {
         assert!(outputs.len() > 1, "{name}");
-        assert!(outputs == &again[name], "{name} gave other outputs");
+        assert!(outputs == &second_run[name], "{name} gave other outputs");
     }
 }
 
 #[test]
-fn a_plain_c_program_lists_every_graph_once() {
+fn c_example_lists_every_graph_once() {
     let outputs = &undisturbed()["graphs"];
     let text = |bytes: &Vec<u8>| String::from_utf8(bytes.clone()).unwrap();
     let lists = outputs.iter().filter(|(name, _)| name.ends_with("stdout"));
@@ -110,7 +110,7 @@ fn a_plain_c_program_lists_every_graph_once() {
 }
 
 #[test]
-fn a_table_lists_every_unit_with_its_parameters() {
+fn results_table_lists_every_unit_with_its_parameters() {
     let outputs = &undisturbed()["mersenne"];
     let table = String::from_utf8(outputs["results.csv"].clone()).unwrap();
     let mut lines = table.lines();

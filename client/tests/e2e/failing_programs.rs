@@ -1,32 +1,34 @@
-//! Programs that fail: the scientist reads why, and the grid goes on.
+//! Failing programs: the scientist sees the cause, and the grid keeps working.
 
 use std::fs;
 
 use crate::grid::{Grid, graphs_job};
 use crate::process::{assert_fails, stderr, stdout};
 
-/// Does what its argument says: each way of failing is one unit of one job.
+/// A program whose argument selects how it fails.
 const MODULE: &str = include_str!("failing.wat");
 
 #[test]
-fn a_program_that_fails_says_why_in_every_unit() {
+fn each_failed_unit_reports_its_cause() {
     let grid = Grid::with_workers(&["ada", "grace"]);
     fs::write(grid.path("failing.wasm"), wat::parse_str(MODULE).unwrap()).unwrap();
     let job_file = grid.path("job.toml");
-    let text = "name = \"failing\"\nmodule = \"failing.wasm\"\nargs = [\"{how}\"]\nmemory = \"1 MiB\"\n\
+    let text = "name = \"failing\"\nmodule = \"failing.wasm\"\nargs = [\"{mode}\"]\n\
+        memory = \"1 MiB\"\n\
         [limits]\ncpu = \"1 s\"\noutput = \"1 KiB\"\n\
-        [[axis]]\nname = \"how\"\nvalues = [\"ok\", \"trap\", \"exit\", \"write\", \"loop\", \"memory\"]\n";
+        [[axis]]\nname = \"mode\"\n\
+        values = [\"ok\", \"trap\", \"exit\", \"write\", \"loop\", \"memory\"]\n";
     fs::write(&job_file, text).unwrap();
     let job = grid.submit(&job_file);
 
-    // Watching ends with the job, and says by its exit code that not all is well.
+    // `watch` exits when the job ends, with code 1 because units failed.
     let watched = grid.run(&["watch", &job.0.to_string()]);
     assert_fails(&watched, 1, "5 failed");
 
     let table = String::from_utf8(grid.fetch(job)["results.csv"].clone()).unwrap();
-    let line = |how: &str| {
-        let found = table.lines().find(|line| line.contains(&format!(",{how},")));
-        found.unwrap_or_else(|| panic!("no {how} in {table}")).to_owned()
+    let line = |mode: &str| {
+        let row = table.lines().find(|line| line.contains(&format!(",{mode},")));
+        row.unwrap_or_else(|| panic!("no {mode} in {table}")).to_owned()
     };
     assert!(line("ok").contains(",done,stdout,"));
     assert!(line("trap").contains("unreachable"));
@@ -35,18 +37,18 @@ fn a_program_that_fails_says_why_in_every_unit() {
     assert!(line("loop").contains("CPU time on 2 hosts"));
     assert!(line("memory").contains("unreachable"));
 
-    // The workers are as good as before.
+    // The workers are unaffected.
     let next = grid.submit(&graphs_job());
     let fetched = grid.finish(next);
 
-    // A file that is not what the coordinator has is replaced, and named.
+    // A local file that differs from the coordinator's is replaced and reported.
     let changed = fetched.keys().find(|file| *file != "results.csv").unwrap();
     let dir = grid.path(&format!("results-{}", next.0));
     fs::write(dir.join(changed), "something else").unwrap();
     let again = grid.run(&["fetch", &next.0.to_string(), "--to", &dir.to_string_lossy()]);
-    let said = stdout(&again) + &stderr(&again);
-    assert!(said.contains("1 file changed"), "{said}");
-    assert!(said.contains(&format!("{changed} is not what was fetched before")), "{said}");
+    let printed = stdout(&again) + &stderr(&again);
+    assert!(printed.contains("1 file changed"), "{printed}");
+    assert!(printed.contains(&format!("{changed} has changed; the old version")), "{printed}");
     assert_eq!(grid.fetch(next), fetched);
 }
 
@@ -54,14 +56,14 @@ fn a_program_that_fails_says_why_in_every_unit() {
 fn retry_raises_the_limits_of_failed_units_only() {
     let mut grid = Grid::with_workers(&["ada", "grace"]);
     fs::write(grid.path("failing.wasm"), wat::parse_str(MODULE).unwrap()).unwrap();
-    let text = "name = 'hungry'\nmodule = 'failing.wasm'\nargs = ['{how}']\nmemory = '1 MiB'\n\
-                [[axis]]\nname = 'how'\nvalues = ['ok', 'memory']\n";
+    let text = "name = 'hungry'\nmodule = 'failing.wasm'\nargs = ['{mode}']\nmemory = '1 MiB'\n\
+                [[axis]]\nname = 'mode'\nvalues = ['ok', 'memory']\n";
     fs::write(grid.path("job.toml"), text).unwrap();
     let job = grid.submit(&grid.path("job.toml"));
     assert!(stderr(&grid.run(&["watch", "1"])).contains("1 failed"));
 
     let lower = stderr(&grid.run(&["retry", "1", "--cpu", "1 s"]));
-    assert!(lower.contains("`--cpu` is 1 s; it must be between the job's 1 day"), "{lower}");
+    assert!(lower.contains("`--cpu` is 1 s; it must be between 1 day (the job's"), "{lower}");
     grid.stop_worker("ada");
     assert!(grid.ok(&["retry", "1", "--memory", "4 MiB"]).contains("1 unit of job 1"));
     grid.crash_coordinator();
@@ -84,10 +86,10 @@ fn endless_recursion_fails_the_unit_without_a_vote() {
     assert!(why.contains("limit of nested calls on 2 hosts"), "{why}");
 }
 
-/// A job whose program writes 10,000 bytes under each of these names in `/out`, and prints a byte.
-fn writing(grid: &Grid, names: &[String]) -> String {
-    let data = |(at, name): (usize, &String)| {
-        let (start, length, text) = (1024 + 64 * at, name.len(), name.replace('\\', "\\\\"));
+/// Writes a job whose program prints a byte, and writes 10,000 bytes to each name in `/out`.
+fn write_job_with_outputs(grid: &Grid, names: &[String]) -> String {
+    let data = |(index, name): (usize, &String)| {
+        let (start, length, text) = (1024 + 64 * index, name.len(), name.replace('\\', "\\\\"));
         let call = format!("(call $file (i32.const {start}) (i32.const {length}))");
         (format!("(data (i32.const {start}) \"{text}\")"), call)
     };
@@ -96,7 +98,8 @@ fn writing(grid: &Grid, names: &[String]) -> String {
         r#"(module
           (import "wasi_snapshot_preview1" "path_open"
             (func $open (param i32 i32 i32 i32 i32 i64 i64 i32 i32) (result i32)))
-          (import "wasi_snapshot_preview1" "fd_write" (func $write (param i32 i32 i32 i32) (result i32)))
+          (import "wasi_snapshot_preview1" "fd_write"
+            (func $write (param i32 i32 i32 i32) (result i32)))
           (memory (export "memory") 1) {paths}
           (func $file (param $path i32) (param $length i32)
             (if (call $open (i32.const 4) (i32.const 0) (local.get $path) (local.get $length)
@@ -104,7 +107,8 @@ fn writing(grid: &Grid, names: &[String]) -> String {
               (then unreachable))
             (i32.store (i32.const 0) (local.get $path))
             (i32.store (i32.const 4) (i32.const 10000))
-            (drop (call $write (i32.load (i32.const 8)) (i32.const 0) (i32.const 1) (i32.const 12))))
+            (drop (call $write (i32.load (i32.const 8))
+              (i32.const 0) (i32.const 1) (i32.const 12))))
           (func (export "_start") {calls}
             (i32.store (i32.const 4) (i32.const 1))
             (drop (call $write (i32.const 1) (i32.const 0) (i32.const 1) (i32.const 12)))))"#
@@ -119,7 +123,7 @@ fn writing(grid: &Grid, names: &[String]) -> String {
 fn output_with_a_refused_name_fails_its_unit_instead_of_stalling() {
     let grid = Grid::with_workers(&["ada", "grace"]);
     for name in ["12:00.csv", r"a\b.txt", "stdout"] {
-        let job_file = writing(&grid, &[name.to_owned()]);
+        let job_file = write_job_with_outputs(&grid, &[name.to_owned()]);
         assert_fails(&grid.run(&["check", &job_file]), 1, "cannot be an output's name");
         let job = grid.submit(job_file.as_ref());
         assert_fails(&grid.run(&["watch", &job.0.to_string()]), 1, "1 failed");
@@ -132,22 +136,22 @@ fn output_with_a_refused_name_fails_its_unit_instead_of_stalling() {
 fn more_small_outputs_than_fit_into_a_report_are_returned() {
     let grid = Grid::with_workers(&["ada", "grace"]);
     let names: Vec<String> = (0..40).map(|number| format!("{number}.txt")).collect();
-    let fetched = grid.finish(grid.submit(writing(&grid, &names).as_ref()));
+    let fetched = grid.finish(grid.submit(write_job_with_outputs(&grid, &names).as_ref()));
     assert_eq!(fetched.values().filter(|bytes| bytes.len() == 10_000).count(), 40);
 }
 
 #[test]
-fn foreign_text_has_no_control_codes_and_no_formulas() {
+fn untrusted_text_has_no_control_codes_and_no_formulas() {
     let grid = Grid::with_workers(&["ada", "grace"]);
-    // Sets the window's title, clears the screen with a C1 code, and fails if it is told to.
+    // Sets the window title, clears the screen with a C1 code, and fails if its argument says so.
     let module = MODULE
         .replace(r#""\00\08\00\00\03\00"#, r#""\00\08\00\00\10\00"#)
         .replace(r#""ok\n""#, r#""\1b]0;x\07\c2\9b2Jwords\n""#)
         .replace("(call $fd_write (i32.const 1)", "(call $fd_write (i32.const 2)")
         .replace("(then (call $proc_exit", "(then (call $write (i32.const 1032)) (call $proc_exit");
     fs::write(grid.path("failing.wasm"), wat::parse_str(module).unwrap()).unwrap();
-    let text = "name = 'a\u{202e}b'\nmodule = 'failing.wasm'\nargs = ['{how}']\n\
-        axis = [{ name = 'how', values = ['exit', '=1+1', '-1.5'] }]";
+    let text = "name = 'a\u{202e}b'\nmodule = 'failing.wasm'\nargs = ['{mode}']\n\
+        axis = [{ name = 'mode', values = ['exit', '=1+1', '-1.5'] }]";
     fs::write(grid.path("job.toml"), text).unwrap();
     let (file, folder) = (grid.text("job.toml"), grid.text("results-1"));
     let commands: [&[&str]; 8] = [
@@ -160,9 +164,9 @@ fn foreign_text_has_no_control_codes_and_no_formulas() {
         &["receipt", "1"],
         &["fetch", "1", "--to", &folder],
     ];
-    let shown = commands.map(|args| grid.run(args)).map(|it| stdout(&it) + &stderr(&it));
-    assert!(shown[0].contains("words") && shown[2].contains("words"), "{shown:#?}");
-    for text in &shown {
+    let outputs = commands.map(|args| grid.run(args)).map(|it| stdout(&it) + &stderr(&it));
+    assert!(outputs[0].contains("words") && outputs[2].contains("words"), "{outputs:#?}");
+    for text in &outputs {
         assert!(
             !text.contains(['\x1b', '\x07', '\u{9b}', '\u{202e}']) && !text.contains("Usage"),
             "{text:?}"

@@ -1,11 +1,10 @@
-//! The whole grid, end to end: real processes, TLS sockets, SQLite, the sandbox.
+//! End-to-end tests of the whole grid, with real processes, TLS sockets, SQLite and the sandbox.
 //!
-//! Tests wait for events (a line, a state, the end of a process), each with a generous bound, and
-//! never for a time to pass.
+//! Tests wait for events, such as a line of output or a process's exit, with a generous timeout.
+//! They do not sleep for a fixed time.
 
-#![expect(clippy::unwrap_used, reason = "all of this is a test, its helpers included")]
+#![expect(clippy::unwrap_used, reason = "test helpers may panic")]
 
-mod away;
 mod backups;
 mod bad_input;
 mod cluster;
@@ -17,31 +16,32 @@ mod damage;
 mod demo;
 mod disputes;
 mod doctor;
+mod documentation;
 mod examples;
 mod failing_programs;
-mod forgetting;
-mod furnished;
-mod handing;
-mod killed;
-mod mistakes;
+mod handover;
+mod malicious_peer;
 mod overwriting;
-mod owner;
-mod page;
-mod pages;
-mod pictures;
+mod personal_data;
 mod pilots;
-mod poison;
 mod private;
+mod probation;
 mod projects;
-mod proofs;
 mod released;
 mod resumption;
 mod scientists;
+mod screenshots;
+mod self_assignment;
 mod service;
 mod sharing;
-mod standing;
 mod updating;
+mod user_errors;
+mod verification;
 mod volunteers;
+mod worker_control;
+mod worker_crash;
+mod worker_page;
 mod workflows;
+mod working_folder;
 
 use manyhands_test_support::{browser, governed, grid, http, process, random};

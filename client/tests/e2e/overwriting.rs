@@ -1,4 +1,4 @@
-//! Commands that write or remove files, pointed at files that are not theirs.
+//! Commands that write or remove files must not destroy unrelated files of the user.
 
 use std::fs;
 use std::os::unix::fs::symlink;
@@ -6,25 +6,26 @@ use std::os::unix::fs::symlink;
 use crate::grid::{Grid, files, write_files};
 
 #[test]
-fn fetch_and_check_keep_the_files_that_they_replace() {
+fn fetch_and_check_back_up_the_files_that_they_replace() {
     let grid = Grid::with_workers(&["ada"]);
     let job_file = grid.dice(2, "");
     let job = grid.submit(&job_file);
-    let own = ["results.csv", "0-stdout", "stdout"].map(|name| (name.into(), b"mine".to_vec()));
-    write_files(&grid.path("results-1"), &own.into());
+    let user_files =
+        ["results.csv", "0-stdout", "stdout"].map(|name| (name.into(), b"mine".to_vec()));
+    write_files(&grid.path("results-1"), &user_files.into());
     fs::write(grid.path("thesis"), "years").unwrap();
     symlink(grid.path("thesis"), grid.path("results-1/1-stdout")).unwrap();
     symlink(grid.path("thesis"), grid.path("results-1/stderr")).unwrap();
-    for _again in 0..2 {
+    for _ in 0..2 {
         assert_eq!(grid.finish(job)["0-stdout"].len(), 20_008);
         grid.ok(&["check", &job_file.to_string_lossy(), "--keep", &grid.text("results-1")]);
     }
-    let mut kept = files(&grid.path("results-1"));
-    kept.retain(|name, _| name.ends_with('~'));
+    let mut backups = files(&grid.path("results-1"));
+    backups.retain(|name, _| name.ends_with('~'));
     let names =
         [".0-stdout.~1~", ".1-stdout.~1~", ".results.csv.~1~", ".stderr.~1~", ".stdout.~1~"];
-    assert!(kept.keys().eq(names), "{:?}", kept.keys());
-    assert!(kept.values().all(|bytes| bytes == b"mine" || bytes == b"years"));
+    assert!(backups.keys().eq(names), "{:?}", backups.keys());
+    assert!(backups.values().all(|bytes| bytes == b"mine" || bytes == b"years"));
     assert_eq!(fs::read(grid.path("thesis")).unwrap(), b"years");
 }
 
@@ -54,17 +55,17 @@ fn exports_and_keys_replace_no_other_file() {
 }
 
 #[test]
-fn erase_removes_only_what_a_worker_made() {
+fn erase_removes_only_the_workers_files() {
     let mut grid = Grid::start();
     let names = ["projects/thesis/main.tex", "modules/solver.py", "slots/plan.txt", "blobs/a.bin"];
-    let own = names.map(|name| (name.to_owned(), b"mine".to_vec())).into();
+    let user_files = names.map(|name| (name.to_owned(), b"mine".to_vec())).into();
     let erase =
         |grid: &Grid, name| grid.run(&["worker", "erase", "--yes", "--data", &grid.text(name)]);
-    write_files(&grid.path("home"), &own);
+    write_files(&grid.path("home"), &user_files);
     fs::write(grid.path("home/key"), "of the front door").unwrap();
     assert_eq!(erase(&grid, "home").status.code(), Some(2));
     fs::remove_file(grid.path("home/key")).unwrap();
-    assert!(files(&grid.path("home")) == own);
+    assert!(files(&grid.path("home")) == user_files);
 
     grid.add_worker("home", "ada", "");
     grid.finish(grid.submit(&grid.dice(1, "")));
@@ -73,5 +74,5 @@ fn erase_removes_only_what_a_worker_made() {
     assert_eq!(erase(&grid, "coordinator").status.code(), Some(2));
     symlink(grid.path("home"), grid.path("link")).unwrap();
     assert!(erase(&grid, "link").status.success());
-    assert_eq!(files(&grid.path("home")), own);
+    assert_eq!(files(&grid.path("home")), user_files);
 }

@@ -1,4 +1,4 @@
-//! Workers that a cluster's scheduler starts for a while, on a folder that is gone afterwards.
+//! Pilots: short-lived workers that a batch scheduler starts with a temporary data folder.
 
 use std::fs;
 
@@ -6,11 +6,11 @@ use crate::grid::Grid;
 use crate::process::Process;
 use crate::resumption::blobs;
 
-/// Some seconds of steps, saved every second.
+/// Takes several seconds to test, with a checkpoint every second.
 const EXPONENT: u32 = 40_009;
 
 #[test]
-fn a_pilot_ends_by_itself_when_the_job_is_done() {
+fn pilot_exits_when_the_job_is_done() {
     let grid = Grid::start();
     let job = grid.submit(&grid.mersenne(3_217));
     let pilot = pilot(&grid, "ada", &["--until-idle", "5s"]);
@@ -36,12 +36,12 @@ fn pilot_stays_while_its_result_waits_for_disk_space() {
 }
 
 #[test]
-fn a_pilot_whose_machine_is_wanted_back_hands_its_unit_on() {
+fn preempted_pilot_hands_over_its_unit() {
     let grid = Grid::start();
     let job = grid.submit(&grid.mersenne(EXPONENT));
     let before = blobs(&grid);
     let first = pilot(&grid, "ada", &["--until-idle", "10m", "--grace", "25s"]);
-    // Its first checkpoint is there: it has made some steps.
+    // Waits for the first checkpoint.
     grid.wait_until(|grid| blobs(grid) > before);
     assert_eq!(first.terminate(), Some(0));
     fs::remove_dir_all(grid.path("ada")).unwrap();
@@ -49,7 +49,7 @@ fn a_pilot_whose_machine_is_wanted_back_hands_its_unit_on() {
 
     let invite = grid.invite(&["--role", "worker", "--volunteer", "peek"]);
     let step = crate::resumption::offered_step(&invite);
-    assert!(step > 0, "the unit began anew");
+    assert!(step > 0, "the unit restarted from the beginning");
     let second = pilot(&grid, "grace", &["--until-idle", "5s"]);
     let results = grid.finish(job);
     let text = String::from_utf8_lossy(&results["0-result.txt"]);
@@ -58,7 +58,7 @@ fn a_pilot_whose_machine_is_wanted_back_hands_its_unit_on() {
 }
 
 #[test]
-fn a_pilot_that_never_met_its_coordinator_has_failed() {
+fn pilot_fails_if_it_never_reaches_the_coordinator() {
     let mut grid = Grid::start();
     let invite = grid.invite(&["--role", "worker"]);
     grid.stop_coordinator();
@@ -75,18 +75,18 @@ fn a_pilot_that_never_met_its_coordinator_has_failed() {
         "--data",
         &data,
     ];
-    let said = grid.fails(1, &args);
-    assert!(said.contains("the coordinator was never reached"), "{said}");
+    let printed = grid.fails(1, &args);
+    assert!(printed.contains("the coordinator was never reached"), "{printed}");
 }
 
-/// A worker that has a new folder, and saves what runs each second.
-fn pilot(grid: &Grid, name: &str, more: &[&str]) -> Process {
+/// Starts a worker with a new folder, which checkpoints every second.
+fn pilot(grid: &Grid, name: &str, extra_args: &[&str]) -> Process {
     let invite = grid.invite(&["--role", "worker", "--volunteer", name]);
     let (data, config) = (grid.text(name), grid.text("pilot.toml"));
     fs::write(&config, "checkpoint_interval = \"1 s\"\nslot_memory = \"256 MiB\"\n").unwrap();
     let args = ["worker", "--yes", "--slots", "1", "--config", &config];
     let args = [&args[..], &["--join", &invite, "--data", &data]].concat();
-    let pilot = Process::start(&[&args[..], more].concat());
+    let pilot = Process::start(&[&args[..], extra_args].concat());
     pilot.wait_for(|line| line.starts_with("connected"));
     pilot
 }

@@ -1,4 +1,4 @@
-//! Private inputs: those who compute with them read them, and nobody keeps them in the clear.
+//! Private inputs: programs can read them, but no host or coordinator stores them unencrypted.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -6,16 +6,16 @@ use std::path::{Path, PathBuf};
 use crate::grid::{Grid, JobNumber};
 use crate::sharing::{MODULE, sum};
 
-/// What nobody else is to read.
-const WORDS: &str = "born 1815-12-10 in London; ";
+/// The confidential text in the inputs.
+const SECRET: &str = "born 1815-12-10 in London; ";
 
-/// The content of unit `unit`'s file: larger than what travels inside of messages.
+/// The input of `unit`, which is too large to be inlined in a message.
 fn content(unit: usize) -> Vec<u8> {
-    format!("{unit}: {}", WORDS.repeat(5_000)).into_bytes()
+    format!("{unit}: {}", SECRET.repeat(5_000)).into_bytes()
 }
 
-/// A job whose units read a file each, and one that is the same for all.
-fn describe(grid: &Grid, name: &str, is_private: bool) -> PathBuf {
+/// Writes a job in which each unit reads its own file and one shared file.
+fn write_job_file(grid: &Grid, name: &str, is_private: bool) -> PathBuf {
     fs::write(grid.path("sum.wasm"), wat::parse_str(MODULE).unwrap()).unwrap();
     fs::create_dir_all(grid.path("people")).unwrap();
     for unit in 0..2 {
@@ -32,16 +32,16 @@ fn describe(grid: &Grid, name: &str, is_private: bool) -> PathBuf {
     path
 }
 
-/// Whether any file below `folder` has the words in the clear.
-fn has_words(folder: &Path) -> bool {
+/// Whether any file below `folder` contains the confidential text.
+fn has_plaintext(folder: &Path) -> bool {
     let entries = fs::read_dir(folder).unwrap();
     entries.map(|entry| entry.unwrap().path()).any(|path| {
         if path.is_dir() {
-            return has_words(&path);
+            return has_plaintext(&path);
         }
-        // Sockets cannot be read, and what is gone meanwhile holds nothing.
+        // Sockets and files that were just removed count as empty.
         let bytes = fs::read(&path).unwrap_or_default();
-        bytes.windows(WORDS.len()).any(|window| window == WORDS.as_bytes())
+        bytes.windows(SECRET.len()).any(|window| window == SECRET.as_bytes())
     })
 }
 
@@ -54,21 +54,21 @@ fn check_results(grid: &Grid, job: JobNumber) {
 }
 
 #[test]
-fn private_inputs_are_computed_with_and_kept_in_the_clear_nowhere() {
+fn private_inputs_are_never_stored_unencrypted() {
     let grid = Grid::with_workers(&["ada", "grace"]);
-    let job = grid.submit(&describe(&grid, "private", true));
+    let job = grid.submit(&write_job_file(&grid, "private", true));
     check_results(&grid, job);
     for folder in ["ada", "grace", "coordinator"] {
-        assert!(!has_words(&grid.path(folder)), "{folder}");
+        assert!(!has_plaintext(&grid.path(folder)), "{folder}");
     }
 
     // The same files under the same key are the same job.
     assert_eq!(grid.submit(&grid.path("private.toml")).0, job.0);
 
-    // The same in the clear: the words are found where they were looked for.
-    let job = grid.submit(&describe(&grid, "public", false));
+    // As a control, a public job leaves the text in all of these folders.
+    let job = grid.submit(&write_job_file(&grid, "public", false));
     check_results(&grid, job);
     for folder in ["ada", "grace", "coordinator"] {
-        assert!(has_words(&grid.path(folder)), "{folder}");
+        assert!(has_plaintext(&grid.path(folder)), "{folder}");
     }
 }

@@ -9,41 +9,38 @@ use serde_json::Value;
 use crate::grid::{Grid, JobNumber};
 use crate::process::{Process, run, stdout};
 
-/// Units of a job that no story waits for the end of.
-const MANY: usize = 2_000;
+/// Enough units that a job outlasts the test.
+const MANY_UNITS: usize = 2_000;
 
 /// Takes less than a tenth of a second.
 const EXPONENT: u32 = 4_423;
 
-/// CPU time after which shares are looked at, in milliseconds: many units of each project.
+/// CPU time to accumulate before comparing shares. It covers many units of each project.
 const COMPUTED_MS: u64 = 6_000;
 
 #[test]
-fn two_projects_get_the_machines_time_by_their_shares() {
+fn two_projects_get_cpu_time_in_proportion_to_their_shares() {
     let (primes, stars) = (Grid::start(), Grid::start());
     for grid in [&primes, &stars] {
-        submit(grid, MANY);
+        submit(grid, MANY_UNITS);
     }
     let mut machine = Machine::start(&primes, &[("primes", &primes, 3), ("stars", &stars, 1)]);
     // Until both programs are compiled, one project has the machine to itself.
     primes.wait_until(|_| machine.computed_ms().iter().all(|ms| *ms > 0));
-    // Then the other catches up, which it has done when both get turns again.
+    // The other project then catches up, until both are scheduled again.
     let compiled = machine.computed_ms();
-    let has_turns = |(now, before): (&u64, &u64)| *now >= before + COMPUTED_MS / 20;
-    primes.wait_until(|_| machine.computed_ms().iter().zip(&compiled).all(has_turns));
+    let has_progressed = |(now, before): (&u64, &u64)| *now >= before + COMPUTED_MS / 20;
+    primes.wait_until(|_| machine.computed_ms().iter().zip(&compiled).all(has_progressed));
     let start = machine.computed_ms();
     let since_start = || [0, 1].map(|project| machine.computed_ms()[project] - start[project]);
     primes.wait_until(|_| since_start().iter().sum::<u64>() >= COMPUTED_MS);
 
     let computed = since_start();
     let ratio = computed[0] as f64 / computed[1] as f64;
-    assert!(
-        (2.0..=4.5).contains(&ratio),
-        "three times as much for the one as for the other: {computed:?}"
-    );
-    let known = machine.json(&["peers", "--data", &machine.data, "--json"]);
-    assert_eq!([&known[0]["project"], &known[1]["project"]], ["primes", "stars"], "{known}");
-    // A share that nobody uses is the other's.
+    assert!((2.0..=4.5).contains(&ratio), "expected a ratio of about 3: {computed:?}");
+    let peers = machine.json(&["peers", "--data", &machine.data, "--json"]);
+    assert_eq!([&peers[0]["project"], &peers[1]["project"]], ["primes", "stars"], "{peers}");
+    // An idle project's share goes to the other project.
     primes.ok(&["cancel", "1"]);
     let computed = machine.computed_ms();
     let before = computed[1];
@@ -54,14 +51,14 @@ fn two_projects_get_the_machines_time_by_their_shares() {
     machine.stop();
     let hosts = machine.json(&["worker", "export", "--data", &machine.data])["hosts"].clone();
     assert_eq!(hosts.as_array().unwrap().len(), 2, "{hosts}");
-    assert_ne!(hosts[0]["key"], hosts[1]["key"], "each project knows it by another one");
+    assert_ne!(hosts[0]["key"], hosts[1]["key"], "each project has its own key");
     assert_ne!(hosts[0]["coordinator"], hosts[1]["coordinator"]);
     let settings = machine.settings.to_string_lossy().into_owned();
-    let left =
+    let output =
         run(&machine.profile, &["worker", "leave", "--project", "primes", "--config", &settings]);
     let key = hosts[0]["coordinator"].as_str().unwrap();
-    assert_eq!(stdout(&left).trim(), format!("withdrawn for {key}"));
-    machine.go_on();
+    assert_eq!(stdout(&output).trim(), format!("withdrew consent for the project with key {key}"));
+    machine.launch();
     stars.wait_until(|_| machine.connected() == [true]);
     machine.stop();
     run(&machine.profile, &["worker", "erase", "--yes", "--data", &machine.data]);
@@ -72,15 +69,15 @@ fn two_projects_get_the_machines_time_by_their_shares() {
 }
 
 #[test]
-fn a_project_that_is_away_holds_up_no_other() {
+fn unreachable_project_does_not_block_the_others() {
     let (mut primes, mut stars, gone) = (Grid::start(), Grid::start(), Grid::start());
-    let invite_to_nobody = invite(&gone);
+    let dead_invite = invite(&gone);
     drop(gone);
-    submit(&stars, MANY);
+    submit(&stars, MANY_UNITS);
     let mut machine = Machine::start(&primes, &[("primes", &primes, 1), ("stars", &stars, 1)]);
     machine.stop();
-    machine.add("nobody", &invite_to_nobody, 1_000_000);
-    machine.go_on();
+    machine.add("nobody", &dead_invite, 1_000_000);
+    machine.launch();
     stars.wait_until(|_| machine.status()["slots"][0]["work"]["project"] == "stars");
 
     stars.stop_coordinator();
@@ -89,10 +86,10 @@ fn a_project_that_is_away_holds_up_no_other() {
     assert_eq!(results["0-result.txt"].trim_ascii(), b"p=4423 prime");
     primes.wait_until(|_| machine.connected() == [true, false, false]);
 
-    // Whatever their order in the settings is, each finds what it had.
+    // Reordering the projects in the settings keeps each project's state.
     machine.stop();
-    machine.turn_round();
-    machine.go_on();
+    machine.reverse_projects();
+    machine.launch();
     let job = submit(&primes, 1);
     primes.finish(job);
     assert_eq!(primes.hosts().as_array().unwrap().len(), 1);
@@ -109,7 +106,7 @@ struct Machine {
 }
 
 impl Machine {
-    /// Keeps its things beside those of `home`.
+    /// Starts the worker, with its files in the folder of `home`.
     fn start(home: &Grid, projects: &[(&str, &Grid, u32)]) -> Self {
         let (profile, settings) = (home.path("volunteer"), home.path("machine.toml"));
         let data = home.text("machine");
@@ -117,7 +114,7 @@ impl Machine {
         for (name, grid, share) in projects {
             machine.add(name, &invite(grid), *share);
         }
-        machine.go_on();
+        machine.launch();
         home.wait_until(|_| machine.connected() == vec![true; projects.len()]);
         machine
     }
@@ -127,13 +124,14 @@ impl Machine {
         self.tables.push(table);
     }
 
-    fn turn_round(&mut self) {
+    fn reverse_projects(&mut self) {
         self.tables.reverse();
     }
 
-    fn go_on(&mut self) {
+    fn launch(&mut self) {
         let head = format!(
-            "data_dir = {:?}\nslots = 1\nslot_memory = \"256 MiB\"\npriority = \"inherited\"\nalways = true\n",
+            "data_dir = {:?}\nslots = 1\nslot_memory = \"256 MiB\"\n\
+             priority = \"inherited\"\nalways = true\n",
             self.data
         );
         fs::write(&self.settings, head + &self.tables.concat()).unwrap();
@@ -150,14 +148,15 @@ impl Machine {
     }
 
     fn json(&self, args: &[&str]) -> Value {
-        let said = stdout(&run(&self.profile, args));
-        serde_json::from_str(&said).unwrap_or(Value::Null)
+        let json = stdout(&run(&self.profile, args));
+        serde_json::from_str(&json).unwrap_or(Value::Null)
     }
 
-    /// Which coordinators are there.
+    /// Whether each project's coordinator is connected.
     fn connected(&self) -> Vec<bool> {
-        let of = |project: &Value| project["coordinator"]["is_connected"].as_bool().unwrap();
-        self.projects().iter().map(of).collect()
+        let is_connected =
+            |project: &Value| project["coordinator"]["is_connected"].as_bool().unwrap();
+        self.projects().iter().map(is_connected).collect()
     }
 
     /// CPU time of programs that have ended, by project.
@@ -165,7 +164,7 @@ impl Machine {
         self.projects().iter().map(|it| it["computed_ms"].as_u64().unwrap()).collect()
     }
 
-    /// None before it answers.
+    /// The projects' status; empty until the worker responds.
     fn projects(&self) -> Vec<Value> {
         self.status()["projects"].as_array().cloned().unwrap_or_default()
     }
@@ -175,7 +174,7 @@ fn invite(grid: &Grid) -> String {
     grid.invite(&["--role", "worker", "--volunteer", "ada"])
 }
 
-/// Submits a job of so many equal units.
+/// Submits a job of identical units.
 fn submit(grid: &Grid, units: usize) -> JobNumber {
     grid.submit_text(&mersenne_sweep("search", &vec![EXPONENT; units]))
 }

@@ -1,30 +1,30 @@
-//! A worker that dies in the middle of a long unit: another one goes on from its checkpoint.
+//! A worker dies during a long unit, and another worker resumes it from its checkpoint.
 
 use manyhands_net::link;
 use manyhands_proto::identity::Identity;
 use manyhands_proto::invite::{Invite, Token};
 use manyhands_proto::v1;
-use manyhands_proto::v1::coordinator_message::Message as Told;
+use manyhands_proto::v1::coordinator_message::Message as Incoming;
 use manyhands_proto::v1::work_client::WorkClient;
-use manyhands_proto::v1::worker_message::Message as Tell;
+use manyhands_proto::v1::worker_message::Message as Outgoing;
 use manyhands_test_support::messages;
 use tokio::sync::mpsc;
 use tokio_stream::StreamExt as _;
 use tokio_stream::wrappers::ReceiverStream;
 
 use crate::grid::{Grid, JobNumber};
-use crate::process::PATIENCE;
+use crate::process::TIMEOUT;
 
-/// Some seconds of steps. 2^40009 - 1 is composite, so its residue tells whether each step was done.
+/// Takes several seconds. 2^40009 - 1 is composite, so its residue shows whether every step ran.
 const EXPONENT: u32 = 40_009;
 
-/// A worker that is told to stop saves what runs and hands it over.
+/// A worker that shuts down checkpoints its unit and returns the lease.
 #[test]
-fn a_stopped_workers_unit_goes_on_elsewhere_at_once() {
+fn stopped_worker_hands_over_its_unit_immediately() {
     let mut grid = Grid::start();
     grid.add_worker("ada", "ada", "");
     let job = submit(&grid, "handed over");
-    grid.wait_until(|grid| grid.job(job)["replicas_leased"] == 1);
+    grid.wait_until(|grid| grid.status("ada")["slots"][0]["work"]["replica"] == "1/0.0");
     grid.stop_worker("ada");
     assert_eq!(grid.job(job)["replicas_leased"], 0);
     grid.add_worker("grace", "grace", "");
@@ -32,22 +32,22 @@ fn a_stopped_workers_unit_goes_on_elsewhere_at_once() {
 }
 
 #[test]
-fn a_killed_workers_unit_goes_on_from_its_checkpoint_elsewhere() {
+fn killed_workers_unit_resumes_from_its_checkpoint_on_another_host() {
     let mut grid = Grid::start();
     grid.add_worker("ada", "ada", "checkpoint_interval = \"1 s\"");
     let blobs = blobs(&grid);
     let job = submit(&grid, "interrupted");
-    // The first checkpoint was named to the coordinator before the second one was put.
+    // Once the second checkpoint is uploaded, the first has been registered with the coordinator.
     grid.wait_until(|grid| self::blobs(grid) >= blobs + 4);
     grid.crash_worker("ada");
 
-    // What the next host is offered: not the beginning.
+    // The next host must be offered a checkpoint.
     let step = offered_step(&grid.invite(&["--role", "worker", "--volunteer", "peek"]));
-    assert!(step > 0, "the unit began anew");
+    assert!(step > 0, "the unit restarted from the beginning");
 
     grid.add_worker("grace", "grace", "");
     let resumed = grid.finish(job);
-    // The same unit, from its beginning to its end on one machine.
+    // Computes the same unit without interruption, for comparison.
     let straight = submit(&grid, "straight");
     let straight = grid.finish(straight);
     assert_eq!(resumed["0-result.txt"], straight["0-result.txt"]);
@@ -58,24 +58,24 @@ fn a_killed_workers_unit_goes_on_from_its_checkpoint_elsewhere() {
 fn submit(grid: &Grid, name: &str) -> JobNumber {
     let module = concat!(env!("CARGO_MANIFEST_DIR"), "/../tasks/wasm/mersenne.wasm");
     let text = format!(
-        "name = {name:?}\nmodule = {module:?}\nargs = [\"{EXPONENT}\"]\noutputs = [\"result.txt\"]\n\
-         memory = \"64 MiB\"\n[quorum]\nsize = 1\n[limits]\nlease = \"10 s\"\n"
+        "name = {name:?}\nmodule = {module:?}\nargs = [\"{EXPONENT}\"]\n\
+         outputs = [\"result.txt\"]\nmemory = \"64 MiB\"\n\
+         [quorum]\nsize = 1\n[limits]\nlease = \"10 s\"\n"
     );
     grid.submit_text(&text)
 }
 
-/// How many whole blobs the coordinator has. Beside them lies what is still coming, and what proves
-/// their pieces.
+/// The number of complete blobs on the coordinator, excluding partial uploads and piece hashes.
 pub(crate) fn blobs(grid: &Grid) -> usize {
     let files = crate::grid::files(&grid.path("coordinator/blobs"));
     let is_digest = |name: &str| name.chars().filter(char::is_ascii_hexdigit).count() == 64;
     files.keys().filter(|name| is_digest(name) && name.len() == "ab/".len() + 62).count()
 }
 
-/// Joins as a host, takes the unit, looks where it would begin, and gives it back.
+/// Enrols a host, leases the unit and aborts it. Returns the step from which it would resume.
 pub(crate) fn offered_step(invite: &str) -> u64 {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
-    let peek = async { tokio::time::timeout(PATIENCE, peek(invite)).await };
+    let peek = async { tokio::time::timeout(TIMEOUT, peek(invite)).await };
     runtime.block_on(peek).expect("the unit is offered in time")
 }
 
@@ -92,16 +92,17 @@ async fn peek(invite: &str) -> u64 {
     let enrol = messages::enrolment("peek", invite.token().map(Token::as_str).unwrap());
     let enrol = v1::EnrolRequest { capabilities: Some(capabilities.clone()), ..enrol };
     work.enrol(enrol).await.unwrap();
-    let (tell, messages) = mpsc::channel(8);
-    let say = async |message| {
-        tell.send(v1::WorkerMessage { message: Some(message) }).await.unwrap();
+    let (sender, messages) = mpsc::channel(8);
+    let send = async |message| {
+        sender.send(v1::WorkerMessage { message: Some(message) }).await.unwrap();
     };
-    say(Tell::Hello(v1::Hello { capabilities: Some(capabilities), ..Default::default() })).await;
-    say(Tell::Want(v1::Want { leases: 1, outlook: None, slots: None })).await;
-    let mut told = work.attach(ReceiverStream::new(messages)).await.unwrap().into_inner();
+    send(Outgoing::Hello(v1::Hello { capabilities: Some(capabilities), ..Default::default() }))
+        .await;
+    send(Outgoing::Want(v1::Want { leases: 1, outlook: None, slots: None })).await;
+    let mut stream = work.attach(ReceiverStream::new(messages)).await.unwrap().into_inner();
     let lease = loop {
-        let message = told.next().await.unwrap().unwrap().message;
-        if let Some(Told::Leases(leases)) = message {
+        let message = stream.next().await.unwrap().unwrap().message;
+        if let Some(Incoming::Leases(leases)) = message {
             break leases.leases.into_iter().next().unwrap();
         }
     };
@@ -109,9 +110,10 @@ async fn peek(invite: &str) -> u64 {
     let outcome = v1::report::Outcome::Aborted(v1::Aborted::default());
     let report =
         v1::Report { replica: lease.replica, outcome: Some(outcome), ..Default::default() };
-    say(Tell::Reports(v1::Reports { batch: 1, reports: vec![report], ..Default::default() })).await;
-    while let Some(Ok(message)) = told.next().await {
-        if matches!(message.message, Some(Told::Acknowledged(_))) {
+    send(Outgoing::Reports(v1::Reports { batch: 1, reports: vec![report], ..Default::default() }))
+        .await;
+    while let Some(Ok(message)) = stream.next().await {
+        if matches!(message.message, Some(Incoming::Acknowledged(_))) {
             break;
         }
     }

@@ -1,4 +1,4 @@
-//! The operator says what a scientist may have.
+//! The operator sets a scientist's share and quotas.
 
 mod sweeps;
 
@@ -9,31 +9,32 @@ use crate::grid::{Grid, graphs_job};
 use crate::process::stderr;
 
 #[test]
-fn the_operator_bounds_what_a_scientist_has() {
+fn operator_sets_a_scientists_quotas() {
     let grid = Grid::start();
     let data = grid.text("coordinator");
-    let listed = || {
+    let scientist = || {
         let all = grid.json(&["scientists", "--data", &data, "--json"]);
-        // The coordinator's owner is one, too.
-        let joined = |it: &&Value| it["name"] != "operator";
-        all.as_array().unwrap().iter().find(joined).unwrap().clone()
+        // The operator is listed as a scientist too.
+        let is_invited = |it: &&Value| it["name"] != "operator";
+        all.as_array().unwrap().iter().find(is_invited).unwrap().clone()
     };
-    let name = listed()["name"].as_str().unwrap().to_owned();
+    let name = scientist()["name"].as_str().unwrap().to_owned();
     grid.submit(&short_mersenne(&grid));
 
-    let bounds = ["--share", "2", "--jobs", "1", "--stored", "50 GB"];
-    let said = grid.ok(&[&["scientist", &name, "--data", &data][..], &bounds].concat());
-    assert!(said.contains("1 of 1\n") && said.contains(" of 46.5 GiB\n"), "{said}");
+    let quotas = ["--share", "2", "--jobs", "1", "--stored", "50 GB"];
+    let printed = grid.ok(&[&["scientist", &name, "--data", &data][..], &quotas].concat());
+    assert!(printed.contains("1 of 1\n") && printed.contains(" of 46.5 GiB\n"), "{printed}");
     let job_file = graphs_job();
     let refused = grid.run(&["submit", &job_file.to_string_lossy()]);
-    let why = format!("open jobs of {name}: 1, and there may be 1; wait until one ends");
-    assert!(stderr(&refused).contains(&why), "{}", stderr(&refused));
+    let expected =
+        format!("{name} has reached the limit of open jobs (1 of 1); wait for a job to end");
+    assert!(stderr(&refused).contains(&expected), "{}", stderr(&refused));
 
     grid.ok(&["scientist", &name, "--data", &data, "--jobs", "none"]);
     grid.submit(&job_file);
-    let now = listed();
+    let updated = scientist();
     assert_eq!(
-        (&now["jobs_open"], &now["jobs_max"], &now["share"]),
+        (&updated["jobs_open"], &updated["jobs_max"], &updated["share"]),
         (&2.into(), &Value::Null, &2.into())
     );
 }

@@ -1,11 +1,11 @@
-//! The worker as a service: what is written, printed and removed. No service is started here.
+//! The files that `worker install` and `uninstall` write, print and remove. No service is started.
 
 use std::fs;
 use std::os::unix::fs::PermissionsExt as _;
 use std::process::Output;
 
 use crate::grid::files;
-use crate::process::{assert_fails, stderr, stdout, worker_of};
+use crate::process::{assert_fails, run_worker, stderr, stdout};
 
 const INVITE: &str = "manyhands+plain://127.0.0.1:9/";
 
@@ -15,18 +15,19 @@ fn ok(output: &Output) -> String {
 }
 
 #[test]
-fn what_would_be_done_is_printed_and_not_done() {
+fn print_flag_changes_nothing() {
     let home = tempfile::tempdir().unwrap();
-    let user = ok(&worker_of(home.path(), &["install", "--join", INVITE, "--print"]));
+    let user = ok(&run_worker(home.path(), &["install", "--join", INVITE, "--print"]));
     assert!(user.contains("config/systemd/user/manyhands-worker.service (mode 644):"), "{user}");
     assert!(user.contains(&format!("invite = \"{INVITE}\"")), "{user}");
     assert!(user.contains("run: systemctl --user enable --now manyhands-worker.service"), "{user}");
     assert!(!user.contains("DynamicUser"), "{user}");
 
     let settings = ["install", "--system", "--config", "/etc/lab.toml", "--print"];
-    let output = worker_of(home.path(), &settings);
+    let output = run_worker(home.path(), &settings);
     assert_eq!(output.status.code(), Some(2), "there is no such file");
-    let system = ok(&worker_of(home.path(), &["install", "--system", "--join", INVITE, "--print"]));
+    let system =
+        ok(&run_worker(home.path(), &["install", "--system", "--join", INVITE, "--print"]));
     assert!(system.contains("write /etc/manyhands/worker.toml (mode 600):"), "{system}");
     assert!(system.contains("\nLoadCredential=worker.toml:/etc/manyhands/worker.toml\n"));
     assert!(
@@ -37,40 +38,40 @@ fn what_would_be_done_is_printed_and_not_done() {
 }
 
 #[test]
-fn a_service_is_installed_after_consent_and_removed_without_a_trace_of_itself() {
+fn service_is_installed_after_consent_and_removed_cleanly() {
     let home = tempfile::tempdir().unwrap();
     let args = ["install", "--join", INVITE, "--nickname", "attic", "--no-start"];
-    let output = worker_of(home.path(), &args);
-    assert_eq!(output.status.code(), Some(2), "nobody has agreed");
+    let output = run_worker(home.path(), &args);
+    assert_eq!(output.status.code(), Some(2), "consent is required");
     assert_eq!(files(home.path()).len(), 0);
 
-    ok(&worker_of(home.path(), &[&args[..], &["--yes"]].concat()));
-    let there = files(home.path());
-    let names: Vec<&str> = there.keys().map(String::as_str).collect();
+    ok(&run_worker(home.path(), &[&args[..], &["--yes"]].concat()));
+    let installed = files(home.path());
+    let names: Vec<&str> = installed.keys().map(String::as_str).collect();
     let [settings, consent, unit] = names[..] else { panic!("{names:?}") };
     assert!(consent.ends_with("config/manyhands/worker/consent.jsonl"), "{consent}");
     assert!(unit.ends_with("config/systemd/user/manyhands-worker.service"), "{unit}");
     let mode = home.path().join(settings).metadata().unwrap().permissions().mode();
     assert_eq!(mode & 0o777, 0o600, "an invite is a secret");
 
-    // Again is the same; consent stands.
-    ok(&worker_of(home.path(), &args));
-    assert_eq!(files(home.path()), there);
+    // Installing again changes nothing, and needs no new consent.
+    ok(&run_worker(home.path(), &args));
+    assert_eq!(files(home.path()), installed);
 
     let data = home.path().join("config/manyhands/worker");
-    let printed = ok(&worker_of(home.path(), &["uninstall", "--no-stop", "--print"]));
+    let printed = ok(&run_worker(home.path(), &["uninstall", "--no-stop", "--print"]));
     assert!(printed.contains(&format!("remove {}", home.path().join(unit).display())), "{printed}");
-    assert_eq!(files(home.path()), there, "printing removes nothing");
-    let said = ok(&worker_of(home.path(), &["uninstall", "--no-stop"]));
-    assert!(said.contains(&format!("kept {}", data.display())), "{said}");
+    assert_eq!(files(home.path()), installed, "printing removes nothing");
+    let printed = ok(&run_worker(home.path(), &["uninstall", "--no-stop"]));
+    assert!(printed.contains(&format!("kept the data folder {}", data.display())), "{printed}");
     assert_eq!(files(home.path()).keys().collect::<Vec<_>>(), [consent]);
 
-    let output = worker_of(home.path(), &["uninstall", "--no-stop"]);
+    let output = run_worker(home.path(), &["uninstall", "--no-stop"]);
     assert_fails(&output, 2, "no service is installed");
 }
 
 #[test]
-fn what_others_wrote_stays() {
+fn unit_file_from_another_source_is_not_changed() {
     let home = tempfile::tempdir().unwrap();
     let folder = home.path().join("config/systemd/user");
     fs::create_dir_all(&folder).unwrap();
@@ -78,7 +79,7 @@ fn what_others_wrote_stays() {
     fs::write(&unit, "[Unit]\n").unwrap();
     let install = ["install", "--join", INVITE, "--yes", "--no-start"];
     for args in [&install[..], &["uninstall", "--no-stop"]] {
-        let output = worker_of(home.path(), args);
+        let output = run_worker(home.path(), args);
         assert_fails(&output, 2, "was not written by");
     }
     assert_eq!(files(home.path()).len(), 1);

@@ -1,4 +1,4 @@
-//! Large inputs are passed on between workers: the coordinator sends them about once.
+//! Workers share large inputs with each other, so the coordinator sends each about once.
 
 use std::fs;
 use std::path::Path;
@@ -7,14 +7,14 @@ use manyhands_proto::identity::Identity;
 use serde_json::Value;
 
 use crate::grid::{Grid, JobNumber};
-use crate::poison::Poisoner;
+use crate::malicious_peer::MaliciousPeer;
 use crate::process::{run, stderr, stdout};
 
 const MIB: u64 = 1 << 20;
 const INPUT_BYTES: u64 = 4 * MIB;
 
-/// What a copy may take more than its bytes: the job's manifest and module, and proofs of pieces.
-const AROUND_BYTES: u64 = 256 << 10;
+/// Allowed overhead per download: the job's manifest and module, and the pieces' hashes.
+const OVERHEAD_BYTES: u64 = 256 << 10;
 
 const UNITS: usize = 2;
 const WORKERS: [&str; 3] = ["ada", "grace", "emmy"];
@@ -35,14 +35,14 @@ pub(crate) fn sum(bytes: &[u8]) -> u64 {
     bytes.iter().fold(0, |sum: u64, byte| sum.wrapping_mul(31).wrapping_add((*byte).into()))
 }
 
-/// Every unit reads the same input, and as many workers must agree.
+/// Submits a job whose units all read the same input, with a quorum of `replicas`.
 fn submit(grid: &Grid, replicas: usize) -> JobNumber {
     fs::write(grid.path("sum.wasm"), wat::parse_str(MODULE).unwrap()).unwrap();
     fs::write(grid.path("input.dat"), input()).unwrap();
 
     let text = format!(
-        "name = \"sum\"\nmodule = \"sum.wasm\"\nmemory = \"2 MiB\"\nstdin = {{ file = \"input.dat\" }}\n\
-         [quorum]\nsize = {replicas}\n\
+        "name = \"sum\"\nmodule = \"sum.wasm\"\nmemory = \"2 MiB\"\n\
+         stdin = {{ file = \"input.dat\" }}\n[quorum]\nsize = {replicas}\n\
          [[axis]]\nname = \"n\"\nrange = {{ start = 1, end = {UNITS} }}\n"
     );
     grid.submit_text(&text)
@@ -57,63 +57,63 @@ fn finish(grid: &Grid, job: JobNumber) {
     assert_eq!(sums, vec![&expected.to_vec(); UNITS]);
 }
 
-/// Whom a worker of one project knows.
+/// The output of `manyhands peers` for a worker with one project.
 pub(crate) fn peers(grid: &Grid, worker: &str) -> Value {
     grid.json(&["peers", "--data", &grid.text(worker), "--json"])[0].clone()
 }
 
-/// What a worker got from the coordinator, whole or in pieces.
+/// The bytes that a worker downloaded from the coordinator, directly or through the swarm.
 fn from_coordinator(grid: &Grid, worker: &str) -> u64 {
     let view = peers(grid, worker);
-    let of_peers = view["peers"].as_array().unwrap().iter();
-    let pieces = of_peers.filter(|peer| peer["role"] == "coordinator");
+    let entries = view["peers"].as_array().unwrap().iter();
+    let pieces = entries.filter(|peer| peer["role"] == "coordinator");
     let pieces: u64 = pieces.filter_map(|peer| peer["received_bytes"].as_u64()).sum();
     pieces + view["whole_bytes"].as_u64().unwrap()
 }
 
 /// Whether others can dial a worker.
-pub(crate) fn is_reached(grid: &Grid, worker: &str) -> bool {
+pub(crate) fn is_reachable(grid: &Grid, worker: &str) -> bool {
     peers(grid, worker)["reached_at"].is_string()
 }
 
 #[test]
-fn three_workers_take_about_one_copy_from_the_coordinator() {
+fn three_workers_download_about_one_copy_from_the_coordinator() {
     let mut grid = Grid::start();
     for name in WORKERS {
         grid.add_worker(name, name, "");
     }
-    grid.wait_until(|grid| WORKERS.iter().all(|name| is_reached(grid, name)));
+    grid.wait_until(|grid| WORKERS.iter().all(|name| is_reachable(grid, name)));
     let job = submit(&grid, WORKERS.len());
     finish(&grid, job);
     let sent: u64 = WORKERS.iter().map(|name| from_coordinator(&grid, name)).sum();
     assert!(sent >= INPUT_BYTES, "{sent}");
-    assert!(sent <= INPUT_BYTES * 3 / 2 + AROUND_BYTES, "{sent}");
+    assert!(sent <= INPUT_BYTES * 3 / 2 + OVERHEAD_BYTES, "{sent}");
     for name in WORKERS {
         assert_eq!(grid.status(name)["sharing"]["mode"], "lan");
-        // Links stay for others that may come.
+        // Peer connections stay open for later blobs.
         grid.wait_until(|grid| grid.status(name)["sharing"]["linked"].as_u64() >= Some(1));
-        // It is brought up to date once a second.
+        // The totals are updated once per second.
         grid.wait_until(|grid| {
-            let in_all = &grid.status(name)["sharing"]["in_all"];
-            [&in_all["given_bytes"], &in_all["taken_bytes"]] == with_workers(grid, name).each_ref()
+            let totals = &grid.status(name)["sharing"]["in_all"];
+            [&totals["given_bytes"], &totals["taken_bytes"]] == peer_traffic(grid, name).each_ref()
         });
     }
-    let taken = WORKERS.iter().filter_map(|name| with_workers(&grid, name)[1].as_u64());
-    assert!(taken.sum::<u64>() >= INPUT_BYTES, "most came from each other");
+    let received = WORKERS.iter().filter_map(|name| peer_traffic(&grid, name)[1].as_u64());
+    assert!(received.sum::<u64>() >= INPUT_BYTES, "most came from each other");
 }
 
-/// What went to other workers, and came from them, each counted alone.
-fn with_workers(grid: &Grid, worker: &str) -> [Value; 2] {
+/// The bytes sent to and received from other workers, summed over the list of peers.
+fn peer_traffic(grid: &Grid, worker: &str) -> [Value; 2] {
     let view = peers(grid, worker);
-    let sum = |of: &str| -> u64 {
-        let of_peers = view["peers"].as_array().unwrap().iter();
-        of_peers.filter(|it| it["role"] == "worker").filter_map(|it| it[of].as_u64()).sum()
+    let sum = |field: &str| -> u64 {
+        let entries = view["peers"].as_array().unwrap().iter();
+        entries.filter(|it| it["role"] == "worker").filter_map(|it| it[field].as_u64()).sum()
     };
     [sum("sent_bytes").into(), sum("received_bytes").into()]
 }
 
 #[test]
-fn workers_that_share_nothing_take_a_copy_each() {
+fn without_sharing_each_worker_downloads_a_copy() {
     let mut grid = Grid::start();
     for name in WORKERS {
         grid.add_worker(name, name, "[peers]\nmode = \"off\"\n");
@@ -127,58 +127,66 @@ fn workers_that_share_nothing_take_a_copy_each() {
     }
 }
 
-/// Two workers of one network, the second of which has been there before: it asks its neighbour, and not the coordinator.
+/// The second worker already knows the first, so it downloads from that peer.
 #[test]
-fn a_second_worker_of_a_network_takes_nothing_from_outside() {
+fn second_worker_downloads_from_its_lan_peer() {
     let mut grid = Grid::start();
     grid.add_worker("ada", "ada", "");
-    grid.wait_until(|grid| is_reached(grid, "ada"));
+    grid.wait_until(|grid| is_reachable(grid, "ada"));
     let job = submit(&grid, 1);
     finish(&grid, job);
-    acquaint(&grid, "grace", "ada");
+    add_known_peer(&grid, "grace", "ada");
     grid.add_worker("grace", "grace", "");
     let again = submit(&grid, 2);
     finish(&grid, again);
-    let taken = from_coordinator(&grid, "grace");
-    assert!(taken <= AROUND_BYTES, "{taken}");
+    let received = from_coordinator(&grid, "grace");
+    assert!(received <= OVERHEAD_BYTES, "{received}");
 }
 
-/// A worker that has answered before is asked first, and turns out to be a liar: it is named, and the blob comes from the
-/// coordinator.
+/// The worker first tries a known peer, which sends corrupt data. It blocks that peer, and
+/// downloads from the coordinator.
 #[test]
-fn a_worker_that_sends_wrong_bytes_is_named_and_not_asked_again() {
+fn peer_that_sends_corrupt_data_is_blocked() {
     let mut grid = Grid::start();
-    let poisoner = Poisoner::start();
-    remember(&grid.path("ada"), &poisoner.key, &poisoner.address);
+    let peer_server = MaliciousPeer::start();
+    write_known_peer(&grid.path("ada"), &peer_server.key, &peer_server.address);
     grid.add_worker("ada", "ada", "");
     let job = submit(&grid, 1);
     finish(&grid, job);
     let view = peers(&grid, "ada");
-    let of_peers = view["peers"].as_array().unwrap();
-    let liar = of_peers.iter().find(|peer| peer["key"] == poisoner.key.as_str()).unwrap();
-    assert_eq!((&liar["is_blamed"], &liar["known_from"]), (&true.into(), &"disk".into()), "{liar}");
+    let entries = view["peers"].as_array().unwrap();
+    let entry = entries.iter().find(|peer| peer["key"] == peer_server.key.as_str()).unwrap();
+    assert_eq!(
+        (&entry["is_blamed"], &entry["known_from"]),
+        (&true.into(), &"disk".into()),
+        "{entry}"
+    );
     let table = grid.ok(&["peers", "--data", &grid.text("ada")]);
-    assert!(table.contains("sent wrong bytes: avoided"), "{table}");
+    assert!(table.contains("blocked: sent corrupt data"), "{table}");
 }
 
 #[test]
-fn who_asks_for_peers_without_a_worker_is_told_so() {
+fn peers_command_reports_that_no_worker_is_running() {
     let dir = tempfile::tempdir().unwrap();
     let output = run(dir.path(), &["peers"]);
     assert_eq!((output.status.code(), stdout(&output)), (Some(1), String::new()));
-    assert!(stderr(&output).contains("no worker runs on the data folder"), "{}", stderr(&output));
+    assert!(
+        stderr(&output).contains("no worker is running in the data folder"),
+        "{}",
+        stderr(&output)
+    );
 }
 
-/// Lets a worker that is yet to start know one that runs.
-pub(crate) fn acquaint(grid: &Grid, worker: &str, other: &str) {
-    let at = peers(grid, other)["reached_at"].as_str().unwrap().to_owned();
+/// Adds the running worker `other` to the known peers of `worker`, which has not started yet.
+pub(crate) fn add_known_peer(grid: &Grid, worker: &str, other: &str) {
+    let address = peers(grid, other)["reached_at"].as_str().unwrap().to_owned();
     let key = Identity::load_or_create(&grid.path(&format!("{other}/key"))).unwrap();
-    remember(&grid.path(worker), &key.public_key().to_string(), &at);
+    write_known_peer(&grid.path(worker), &key.public_key().to_string(), &address);
 }
 
-/// Writes down, as a worker would, that somebody has answered a minute ago.
-fn remember(folder: &Path, key: &str, address: &str) {
-    #[expect(clippy::disallowed_methods, reason = "workers go by the clock of the world")]
+/// Writes a worker's `peers` file with one peer, last connected a minute ago.
+fn write_known_peer(folder: &Path, key: &str, address: &str) {
+    #[expect(clippy::disallowed_methods, reason = "workers use the system clock")]
     let now = std::time::SystemTime::now().duration_since(std::time::UNIX_EPOCH).unwrap();
     let linked_at = now.as_millis() - 60_000;
     fs::create_dir_all(folder).unwrap();

@@ -1,4 +1,4 @@
-;; Reads all of its standard input and prints a sum of it, eight bytes: sum * 31 + byte, for each byte.
+;; Prints an 8-byte checksum of stdin, computed as `sum * 31 + byte` for each byte.
 (module
   (import "wasi_snapshot_preview1" "fd_read"
     (func $read (param i32 i32 i32 i32) (result i32)))

@@ -1,4 +1,4 @@
-//! A worker whose owner lets it install newer versions by itself.
+//! Automatic and manual updates of a worker.
 
 use std::env::consts::{ARCH, OS};
 use std::fmt::Write as _;
@@ -18,7 +18,7 @@ use sha2::{Digest as _, Sha256};
 use crate::grid::Grid;
 use crate::process::{Process, stdout};
 
-/// A folder with releases, and who signs them.
+/// A folder of releases, and their signing key.
 struct Releases {
     folder: PathBuf,
     pair: KeyPair,
@@ -30,7 +30,7 @@ impl Releases {
         Self { folder, pair: KeyPair::generate_unencrypted_keypair().unwrap() }
     }
 
-    /// What `deploy/release.sh` writes, as far as a worker reads it.
+    /// Writes the files of `deploy/release.sh` that a worker reads.
     fn publish(&self, version: &str, program: &[u8]) {
         let packed = zstd::encode_all(program, 1).unwrap();
         let mut list = String::new();
@@ -49,14 +49,14 @@ impl Releases {
         fs::write(self.folder.join("SHA256SUMS.minisig"), signature.into_string()).unwrap();
     }
 
-    /// The lines of a worker's settings that name them.
+    /// The worker settings that enable automatic updates from this folder.
     fn settings(&self) -> String {
         let (from, key) = (self.folder.to_string_lossy(), self.pair.pk.to_base64());
         format!("[update]\nfrom = {from:?}\nkey = {key:?}\nautomatic = true\nevery = \"1 s\"\n")
     }
 }
 
-/// A worker that was started from a program of its own, which may be replaced.
+/// Starts a worker from a copy of the executable, which an update may replace.
 fn worker(grid: &Grid, releases: &Releases) -> (PathBuf, Process) {
     let program = grid.path("manyhands");
     fs::copy(env!("CARGO_BIN_EXE_manyhands"), &program).unwrap();
@@ -80,12 +80,12 @@ fn start(program: &Path, grid: &Grid) -> Process {
     Process::spawn(command)
 }
 
-/// It says that it is a version, and fails as a worker.
+/// A fake release that prints its version, but fails to run as a worker.
 const BROKEN: &str =
     "#!/bin/sh\nif [ \"$1\" = --version ]; then echo manyhands 9.0.0; exit; fi\nexit 3\n";
 
 #[test]
-fn a_version_that_does_not_work_is_taken_back_and_the_worker_goes_on() {
+fn broken_version_is_rolled_back_and_the_worker_continues() {
     let grid = Grid::start();
     let releases = Releases::new(grid.path("releases"));
     releases.publish("9.0.0", BROKEN.as_bytes());
@@ -98,16 +98,16 @@ fn a_version_that_does_not_work_is_taken_back_and_the_worker_goes_on() {
 }
 
 #[test]
-fn a_newer_version_takes_over_and_the_last_one_is_kept() {
+fn newer_version_is_installed_and_can_be_undone() {
     let grid = Grid::start();
     let releases = Releases::new(grid.path("releases"));
-    // A later version is this one with another number in it.
-    let (own, newer) = (env!("CARGO_PKG_VERSION"), "9.1.0");
+    // Fakes a newer release by patching the version number in this executable.
+    let (current, newer) = (env!("CARGO_PKG_VERSION"), "9.1.0");
     let mut program = fs::read(env!("CARGO_BIN_EXE_manyhands")).unwrap();
-    let places: Vec<usize> = memchr::memmem::find_iter(&program, own).collect();
-    assert_eq!(own.len(), newer.len());
-    for at in places {
-        program[at..at + own.len()].copy_from_slice(newer.as_bytes());
+    let offsets: Vec<usize> = memchr::memmem::find_iter(&program, current).collect();
+    assert_eq!(current.len(), newer.len());
+    for offset in offsets {
+        program[offset..offset + current.len()].copy_from_slice(newer.as_bytes());
     }
     releases.publish(newer, &program);
     let (path, worker) = worker(&grid, &releases);
@@ -121,7 +121,7 @@ fn a_newer_version_takes_over_and_the_last_one_is_kept() {
     assert_eq!(fs::read(&path).unwrap(), program);
     assert_eq!(worker.terminate(), Some(0));
 
-    // What was taken back stays so.
+    // A version that was undone is not installed again.
     let mut undo = Command::new(&path);
     assert!(
         undo.args(["update", "--undo"])
@@ -131,7 +131,7 @@ fn a_newer_version_takes_over_and_the_last_one_is_kept() {
             .success()
     );
     assert_eq!(fs::read(&path).unwrap(), fs::read(env!("CARGO_BIN_EXE_manyhands")).unwrap());
-    // The worker removes this note when it has looked for a version and installed none.
+    // The worker removes this marker after an update check that installs nothing.
     fs::write(grid.path("data/newer-version"), newer).unwrap();
     let worker = start(&path, &grid);
     grid.wait_until(|grid| !grid.path("data/newer-version").exists());
@@ -140,13 +140,13 @@ fn a_newer_version_takes_over_and_the_last_one_is_kept() {
 }
 
 #[test]
-fn release_without_a_build_for_this_system_says_so() {
+fn release_without_a_build_for_this_system_is_reported() {
     let grid = Grid::stopped("");
     let releases = Releases::new(grid.path("releases"));
     releases.sign("00  manyhands-9.0.0-other-system.zst\n");
     let (from, key) = (grid.text("releases"), releases.pair.pk.to_base64());
-    let said = grid.fails(1, &["update", "--check", "--from", &from, "--key", &key]);
-    assert!(said.contains("no build for this system"), "{said}");
+    let printed = grid.fails(1, &["update", "--check", "--from", &from, "--key", &key]);
+    assert!(printed.contains("no build for this system"), "{printed}");
 }
 
 /// The host name has no address: only the proxy, which is also the server, can serve the release.
@@ -155,12 +155,13 @@ fn updater_uses_the_proxy_of_the_settings_and_the_systems_authorities() {
     let grid = Grid::stopped("");
     let releases = Releases::new(grid.path("releases"));
     releases.publish("9.0.0", BROKEN.as_bytes());
-    let own = rcgen::generate_simple_self_signed(["releases.invalid".to_owned()]).unwrap();
-    fs::write(grid.path("authority.pem"), own.cert.pem()).unwrap();
-    let key = PrivatePkcs8KeyDer::from(own.signing_key.serialize_der());
+    let identity = rcgen::generate_simple_self_signed(["releases.invalid".to_owned()]).unwrap();
+    fs::write(grid.path("authority.pem"), identity.cert.pem()).unwrap();
+    let key = PrivatePkcs8KeyDer::from(identity.signing_key.serialize_der());
     let tls = ServerConfig::builder_with_provider(Arc::new(default_provider()));
     let tls = tls.with_safe_default_protocol_versions().unwrap().with_no_client_auth();
-    let tls = Arc::new(tls.with_single_cert(vec![own.cert.der().clone()], key.into()).unwrap());
+    let tls =
+        Arc::new(tls.with_single_cert(vec![identity.cert.der().clone()], key.into()).unwrap());
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let (proxy, key) = (listener.local_addr().unwrap(), releases.pair.pk.to_base64());
     let settings = format!(
@@ -182,7 +183,7 @@ fn updater_uses_the_proxy_of_the_settings_and_the_systems_authorities() {
     let mut update = Command::new(env!("CARGO_BIN_EXE_manyhands"));
     update.args(["update", "--check", "--config", &grid.text("worker.toml")]);
     let output = update.env("SSL_CERT_FILE", grid.path("authority.pem")).output().unwrap();
-    assert!(stdout(&output).contains("9.0.0 is there"), "{output:?}");
+    assert!(stdout(&output).contains("9.0.0 is available"), "{output:?}");
 }
 
 /// Reads the head of an HTTP request.

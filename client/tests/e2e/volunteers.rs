@@ -1,8 +1,8 @@
-//! Who may check whom.
+//! A volunteer has only one vote on a unit.
 
 use crate::grid::{Grid, graphs_job};
 
-/// A volunteer with three machines asks again and again, and still never checks themselves.
+/// A volunteer's three hosts keep requesting work, but never verify each other's results.
 #[test]
 fn machines_of_one_volunteer_never_get_two_replicas_of_a_unit() {
     let mut grid = Grid::start();
@@ -20,7 +20,7 @@ fn machines_of_one_volunteer_never_get_two_replicas_of_a_unit() {
     let why = grid.ok(&["why", "1/0"]);
     assert!(why.contains("another volunteer"), "{why}");
 
-    // One machine of somebody else is all that it takes.
+    // One host of another volunteer is enough to finish the job.
     grid.add_worker("ada", "ada", "");
     grid.finish(job);
     let receipt = grid.receipt(job);

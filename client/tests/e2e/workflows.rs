@@ -68,25 +68,27 @@ fn stages_run_as_one_job_and_an_edit_recomputes_only_what_it_changes() {
     let edited =
         WORKFLOW.replace(r#"["small.txt.part", "large.txt.part"]"#, r#"["small.txt.part"]"#);
     write(&grid, &edited);
-    let said = grid.ok(&["submit", &grid.text("job.toml"), "--watch"]);
-    assert_eq!(said.matches("unchanged, not computed again").count(), 2, "{said}");
+    let printed = grid.ok(&["submit", &grid.text("job.toml"), "--watch"]);
+    assert_eq!(printed.matches("unchanged, not recomputed").count(), 2, "{printed}");
     assert_eq!(joined(&grid.fetch(JobNumber(4))), SMALL);
     assert_eq!(grid.paid(JobNumber(2)), 2 * 40);
 
-    assert!(grid.fails(2, &["delete", "2", "--yes"]).contains("job 2 is needed by job 3"));
+    assert!(
+        grid.fails(2, &["delete", "2", "--yes"]).contains("job 2 is an input or a stage of job 3")
+    );
     grid.ok(&["delete", "3", "--yes"]);
     assert_eq!(grid.job(JobNumber(2))["state"], "finished");
     grid.ok(&["delete", "4", "--yes"]);
     assert_eq!(grid.json(&["jobs", "--json"]).as_array().unwrap().len(), 0);
     write(&grid, "name = 'late'\nmodule = 'copy.wasm'\nstdin.job = 1");
     let refused = grid.run(&["submit", &grid.text("job.toml")]);
-    assert!(stderr(&refused).contains("job 1 was deleted"));
+    assert!(stderr(&refused).contains("job 1 and its results were deleted"));
 }
 
 #[test]
-fn colluders_in_generation_3_caught_after_generation_20_leave_the_honest_bytes() {
+fn wrong_generation_is_recomputed_when_colluders_are_caught_later() {
     let mut grid = Grid::start();
-    // The ring repeats what its file says: one lie, about the third generation of `large.txt`.
+    // The colluders follow this script: one wrong result, in generation 3 of `large.txt`.
     let truths = [(1, 2), (2, 40), (3, 1)]
         .into_iter()
         .flat_map(|(job, units)| (0..units).map(move |unit| format!("{job}/{unit} truth\n")));
@@ -100,7 +102,8 @@ fn colluders_in_generation_3_caught_after_generation_20_leave_the_honest_bytes()
 
     grid.stop_worker("trudy");
     grid.submit_text(
-        "name = 'trap'\nmodule = 'copy.wasm'\nstdin.file = 'small.txt'\naxis = [{ name = 'n', values = [1, 2, 3] }]",
+        "name = 'trap'\nmodule = 'copy.wasm'\nstdin.file = 'small.txt'\n\
+         axis = [{ name = 'n', values = [1, 2, 3] }]",
     );
     grid.wait_until(|grid| {
         grid.receipt(JobNumber(4))["replicas"]["leased"] == 3 && grid.host("mallory")["leases"] == 0
@@ -124,24 +127,27 @@ fn one_receipt_links_outputs_to_inputs_offline() {
     grid.terminate_coordinator();
     let verify = ["verify", &receipt, "--outputs", &results, "--inputs", &job_file];
     fs::write(&receipt, &document).unwrap();
-    let said = grid.ok(&verify);
-    assert!(said.contains("all 42 inputs") && said.contains("40 temporary ones"), "{said}");
+    let printed = grid.ok(&verify);
+    assert!(
+        printed.contains("that 42 inputs came") && printed.contains("not fetched: 40"),
+        "{printed}"
+    );
 
     let digest = original["stages"][1]["units"][0][1][0][1].as_str().unwrap();
     fs::write(&receipt, document.replace(digest, &"0".repeat(64))).unwrap();
-    assert!(grid.fails(2, &verify).contains("its outputs are not the signed ones"));
+    assert!(grid.fails(2, &verify).contains("its outputs do not match its signature"));
     let stages = &original["stages"];
     let without_start = format!(
         r#"{{"document":{},"stages":[{},{}]}}"#,
         original["document"], stages[1], stages[2]
     );
     fs::write(&receipt, without_start).unwrap();
-    assert!(grid.fails(2, &verify).contains("a job that it reads is missing"));
+    assert!(grid.fails(2, &verify).contains("its input job is not in the receipt"));
     fs::write(&receipt, &document).unwrap();
     fs::write(grid.path("results/join/0-stdout"), "edited").unwrap();
     assert!(grid.fails(2, &verify).contains("0-stdout"));
     fs::write(grid.path("small.txt"), "edited").unwrap();
-    assert!(grid.fails(2, &verify).contains("other input files: `small.txt` differs"));
+    assert!(grid.fails(2, &verify).contains("different input files: `small.txt` differs"));
 }
 
 #[test]
@@ -149,7 +155,8 @@ fn temporary_blobs_are_removed_and_come_back_for_an_edited_stage() {
     let mut grid = Grid::start_with("blobs = { grace = '1 min', sweep = '1 s' }");
     ["ada", "grace"].iter().for_each(|name| grid.add_worker(name, name, ""));
     let text = "name = 'study'\nmodule = 'join.wasm'\n\
-        [[stage]]\nname = 'twice'\nargs = ['large.txt', 'large.txt']\ninput = [{ file = 'large.txt' }]\ntemporary = ['stdout']\n\
+        [[stage]]\nname = 'twice'\nargs = ['large.txt', 'large.txt']\n\
+        input = [{ file = 'large.txt' }]\ntemporary = ['stdout']\n\
         [[stage]]\nname = 'join'\nargs = ['a', 'a']\ninput = [{ stage = 'twice', path = 'a' }]";
     assert!(joined(&grid.finish(grid.submit(&write(&grid, text)))) == large().repeat(4));
     let blob = grid.blob(large().repeat(2).as_bytes());
@@ -163,7 +170,7 @@ fn temporary_blobs_are_removed_and_come_back_for_an_edited_stage() {
 fn one_cancel_and_one_retry_cover_all_stages() {
     let mut grid = Grid::start();
     let job = grid.submit(&write(&grid, WORKFLOW));
-    assert!(grid.ok(&["cancel", "3"]).contains("0 of 43 units"));
+    assert!(grid.ok(&["cancel", "3"]).contains("units done: 0 of 43"));
     assert!((1..=3).all(|job| grid.job(JobNumber(job))["state"] == "cancelled"));
     write(&grid, "name = 'late'\nmodule = 'copy.wasm'\nstdin.job = 1");
     assert!(
@@ -175,7 +182,7 @@ fn one_cancel_and_one_retry_cover_all_stages() {
 }
 
 #[test]
-fn a_later_version_neither_cancels_nor_discards_nor_deletes_an_earlier_one() {
+fn later_workflow_version_does_not_cancel_discard_or_delete_an_earlier_one() {
     let mut grid = Grid::start();
     let first =
         "name = 'study'\nmodule = 'copy.wasm'\n[[stage]]\nname = 'a'\nstdin.file = 'small.txt'";
@@ -184,8 +191,8 @@ fn a_later_version_neither_cancels_nor_discards_nor_deletes_an_earlier_one() {
         &grid,
         &format!("{first}\ntemporary = ['stdout']\n[[stage]]\nname = 'b'\nstdin.stage = 'a'"),
     );
-    let said = stderr(&grid.run(&["submit", &grid.text("job.toml")]));
-    assert!(said.contains("job 1 keeps stdout"), "{said}");
+    let printed = stderr(&grid.run(&["submit", &grid.text("job.toml")]));
+    assert!(printed.contains("job 1 will not discard the output stdout"), "{printed}");
     grid.ok(&["cancel", "2"]);
     ["ada", "grace"].iter().for_each(|name| grid.add_worker(name, name, ""));
     assert_eq!(grid.finish(earlier)["0-stdout"], SMALL.as_bytes());
@@ -193,12 +200,31 @@ fn a_later_version_neither_cancels_nor_discards_nor_deletes_an_earlier_one() {
     assert_eq!(grid.job(earlier)["state"], "finished");
 }
 
+/// With no workers, the stage that job 2 shares with job 1 stays open after the cancellation.
 #[test]
-fn a_unit_gathers_more_inputs_than_a_lease_carries() {
+fn delete_after_cancel_does_not_advise_cancelling_again() {
+    let grid = Grid::start();
+    let first =
+        "name = 'study'\nmodule = 'copy.wasm'\n[[stage]]\nname = 'a'\nstdin.file = 'small.txt'";
+    grid.submit(&write(&grid, first));
+    grid.submit(&write(&grid, &format!("{first}\n[[stage]]\nname = 'b'\nstdin.stage = 'a'")));
+    let delete = ["delete", "2", "--yes"];
+    assert!(grid.fails(1, &delete).contains("`manyhands cancel 2`"));
+
+    grid.ok(&["cancel", "2"]);
+    let error = grid.fails(1, &delete);
+    assert!(error.contains("is still being cancelled"), "{error}");
+    assert!(!error.contains("manyhands cancel"), "{error}");
+}
+
+#[test]
+fn unit_gathers_more_inputs_than_a_lease_carries() {
     let grid = Grid::with_workers(&["ada", "grace"]);
-    let text = "name = 'wide'\n[[stage]]\nname = 'copy'\nmodule = 'copy.wasm'\nstdin.file = 'part.txt'\n\
+    let text = "name = 'wide'\n[[stage]]\nname = 'copy'\nmodule = 'copy.wasm'\n\
+        stdin.file = 'part.txt'\n\
         axis = [{ name = 'n', range = { start = 1, end = 300 } }]\n\
-        [[stage]]\nname = 'join'\nmodule = 'join.wasm'\nargs = ['copy/000/stdout', 'copy/299/stdout']\n\
+        [[stage]]\nname = 'join'\nmodule = 'join.wasm'\n\
+        args = ['copy/000/stdout', 'copy/299/stdout']\n\
         input = [{ stage = 'copy', gather = true }]";
     let part = "0123456789".repeat(1_000);
     fs::write(grid.path("part.txt"), &part).unwrap();
@@ -206,7 +232,7 @@ fn a_unit_gathers_more_inputs_than_a_lease_carries() {
 }
 
 #[test]
-fn check_runs_one_path_and_mistakes_name_their_line() {
+fn check_runs_one_path_and_reports_errors_with_their_line() {
     let grid = Grid::stopped("");
     let check = ["check", &grid.text("job.toml")];
     write(&grid, &WORKFLOW.replace(r#", "large.txt.part""#, ""));
@@ -215,8 +241,8 @@ fn check_runs_one_path_and_mistakes_name_their_line() {
     write(&grid, WORKFLOW);
     let output = grid.run(&check);
     assert!(output.status.success(), "{output:?}");
-    assert!(stderr(&output).contains("stage `join` could not be checked"), "{output:?}");
-    for (right, wrong, words) in [
+    assert!(stderr(&output).contains("could not check stage `join`"), "{output:?}");
+    for (right, wrong, message) in [
         (r#"stage = "start""#, r#"stage = "join""#, "cycle: `join` reads `run` reads `join`"),
         (
             r#"stage = "start""#,
@@ -230,20 +256,20 @@ fn check_runs_one_path_and_mistakes_name_their_line() {
         ),
         ("gather = true", "group_by = ['files']", "stage `run` has no axis \"files\""),
         (r#""last""#, "21", "axis \"generation\" has no value \"21\""),
-        ("{file}.part", "{generation}.part", "`{generation}`, which is not a gathered axis"),
+        ("{file}.part", "{generation}.part", "`path` cannot use `{generation}`"),
         (r#"previous = "generation""#, r#"previous = "gen""#, "has no axis \"gen\""),
         (r#"["stdout"]"#, r#"["state"]"#, "no later unit reads \"state\""),
         (
             "name = \"run\"",
             "name = \"run\"\nconfidence = '1e-3 against 20 % colluding'",
-            "no error bound holds",
+            "one undetected error would spread",
         ),
         ("name = \"run\"", "name = \"../run\"", "must consist of letters"),
-        ("name = \"study\"", "name = \"study\"\nargs = ['1']", "`args` belongs to one stage"),
+        ("name = \"study\"", "name = \"study\"\nargs = ['1']", "`args` must be set in a stage"),
     ] {
         write(&grid, &WORKFLOW.replace(right, wrong));
-        let said = grid.fails(2, &check);
-        assert!(said.contains(words), "{wrong}: {said}");
+        let printed = grid.fails(2, &check);
+        assert!(printed.contains(message), "{wrong}: {printed}");
     }
     write(
         &grid,
@@ -251,5 +277,5 @@ fn check_runs_one_path_and_mistakes_name_their_line() {
             .replace("end = 20", "end = 20000")
             .replace(r#"at = { generation = "last" }, "#, ""),
     );
-    assert!(grid.fails(2, &check).contains("would read 40000 files; the most is 20000"));
+    assert!(grid.fails(2, &check).contains("would read 40000 files; the limit is 20000"));
 }

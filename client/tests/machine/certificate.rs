@@ -1,4 +1,4 @@
-//! The site gets its certificate from Pebble, the authority that Let's Encrypt has made for tests.
+//! The site gets its certificate from Pebble, the ACME test server of Let's Encrypt.
 
 use std::fs;
 use std::net::TcpStream;
@@ -20,7 +20,7 @@ impl Drop for Pebble {
     }
 }
 
-/// A page of a site whose certificate rests on this root.
+/// Fetches a page over HTTPS, trusting only the certificate `root`.
 fn get(address: &str, root: &str) -> Result<String, ureq::Error> {
     let tls = TlsConfig::builder()
         .unversioned_rustls_crypto_provider(Arc::new(rustls::crypto::ring::default_provider()))
@@ -30,16 +30,17 @@ fn get(address: &str, root: &str) -> Result<String, ureq::Error> {
     agent.get(address).call()?.body_mut().read_to_string()
 }
 
-pub(crate) fn the_site_gets_a_certificate_and_keeps_it() -> Result<(), String> {
+pub(crate) fn site_obtains_and_stores_a_certificate() -> Result<(), String> {
     let mut grid = Grid::start();
     let [site, authority, management] = [(); 3].map(|()| free_address());
-    let (own, file) = (
+    let (identity, file) = (
         rcgen::generate_simple_self_signed(["127.0.0.1".to_owned()]).unwrap(),
         grid.text("pebble.pem"),
     );
-    fs::write(&file, own.cert.pem() + &own.signing_key.serialize_pem()).unwrap();
+    fs::write(&file, identity.cert.pem() + &identity.signing_key.serialize_pem()).unwrap();
     let config = json!({ "pebble": {
-        "listenAddress": authority, "managementListenAddress": management, "certificate": file, "privateKey": file, "tlsPort": site.port(),
+        "listenAddress": authority, "managementListenAddress": management,
+        "certificate": file, "privateKey": file, "tlsPort": site.port(),
     }});
     fs::write(grid.path("pebble.json"), config.to_string()).unwrap();
     let pebble = Command::new("pebble")
@@ -48,13 +49,15 @@ pub(crate) fn the_site_gets_a_certificate_and_keeps_it() -> Result<(), String> {
         .stdout(Stdio::null())
         .stderr(Stdio::null())
         .spawn();
-    let pebble =
-        Pebble(pebble.map_err(|_none| "there is no Pebble here (Debian: apt-get install pebble)")?);
+    let pebble = Pebble(pebble.map_err(|_error| "needs Pebble (Debian: apt-get install pebble)")?);
     grid.wait_until(|_| [authority, management].iter().all(|it| TcpStream::connect(it).is_ok()));
-    let root = get(&format!("https://{management}/roots/0"), &own.cert.pem()).unwrap();
+    let root = get(&format!("https://{management}/roots/0"), &identity.cert.pem()).unwrap();
 
     let address = format!("https://localhost:{}", site.port());
-    grid.set(&format!("site = {{ listen = '{site}', address = '{address}', acme = 'https://{authority}/dir', acme_root = '{file}' }}\n"));
+    grid.set(&format!(
+        "site = {{ listen = '{site}', address = '{address}', \
+         acme = 'https://{authority}/dir', acme_root = '{file}' }}\n"
+    ));
     let is_served =
         |_: &Grid| get(&address, &root).is_ok_and(|page| page.contains("Lend your computer"));
     grid.crash_coordinator();
@@ -64,13 +67,13 @@ pub(crate) fn the_site_gets_a_certificate_and_keeps_it() -> Result<(), String> {
     grid.crash_coordinator();
     grid.wait_until(is_served);
 
-    // The same as a certificate of the operator's own.
-    let mut kept =
+    // The stored certificate also works as one that the operator supplies.
+    let mut paths =
         fs::read_dir(grid.path("coordinator/acme")).unwrap().map(|it| it.unwrap().path());
-    let kept = kept.find(|path| path.extension().is_some_and(|it| it == "pem")).unwrap();
+    let pem = paths.find(|path| path.extension().is_some_and(|it| it == "pem")).unwrap();
     fs::write(
         grid.path("coordinator.toml"),
-        format!("[site]\nlisten = '{site}'\ncertificate = {kept:?}\nkey = {kept:?}"),
+        format!("[site]\nlisten = '{site}'\ncertificate = {pem:?}\nkey = {pem:?}"),
     )
     .unwrap();
     grid.crash_coordinator();

@@ -110,7 +110,7 @@ struct Chaos {
     random: Random,
     /// Jobs that were acknowledged and that no restore has removed.
     jobs: Vec<(JobNumber, Workload)>,
-    /// How many of these the backup has.
+    /// The number of `jobs` that the backup contains.
     backed_up: usize,
     submitted: usize,
     history: Vec<String>,
@@ -228,7 +228,7 @@ impl Chaos {
                 self.grid.start_coordinator();
             }
             (Fault::Terminate | Fault::Kill | Fault::Restore, _) => {
-                // Until it says something, it may not handle signals yet.
+                // The worker may not handle signals before its first line of output.
                 self.grid.restart_worker(name).wait_for(|_| true);
             }
             (Fault::Stop, _) => kill(self.process(name), Signal::SIGCONT).unwrap(),

@@ -11,7 +11,7 @@ use crate::site::free_address;
 
 fn open(arguments: &[&str]) -> (Process, Address) {
     let process = Process::start(&[&["worker", "add", "--no-open"], arguments].concat());
-    let page = Address::of(&process.wait_for(|line| line.starts_with("http://")));
+    let page = Address::parse(&process.wait_for(|line| line.starts_with("http://")));
     (process, page)
 }
 
@@ -21,12 +21,12 @@ pub(crate) fn worker_joins_only_after_consent_in_the_browser() -> Result<(), Str
 
     let (process, page) = open(&[&invite, "--data", &data]);
     let (action, agree) = (format!("/{}/action", page.token), r#"{"action":"agree"}"#);
-    assert_eq!(page.ask("POST", &action, "Origin: https://example.org\r\n", agree).status, 403);
-    assert_eq!(page.ask("POST", "/guessed/action", "", agree).status, 403);
+    assert_eq!(page.request("POST", &action, "Origin: https://example.org\r\n", agree).status, 403);
+    assert_eq!(page.request("POST", "/guessed/action", "", agree).status, 403);
     browser.open(&page.url());
     browser.wait_for(&format!("text('#place') === '127.0.0.1:{}'", grid.port()));
     browser.click("#decline");
-    browser.wait_for("text('#title') === 'Nothing was joined'");
+    browser.wait_for("text('#title') === 'No project was joined'");
     assert_eq!(process.end(), Some(1));
     assert!(!grid.path("ada").exists());
 
@@ -36,13 +36,13 @@ pub(crate) fn worker_joins_only_after_consent_in_the_browser() -> Result<(), Str
     browser.wait_for("!find('#invite').hidden");
     browser.write("#text", "https://example.org");
     browser.click("#form button");
-    browser.wait_for("text('#error').includes('an invite starts with')");
+    browser.wait_for("text('#error').includes('an invite must start with')");
     browser.write("#text", &format!(" “{invite}” "));
     browser.click("#form button");
     browser.wait_for("text('#terms').includes('kWh a day')");
     let other = r#"{"action":"invite","text":"manyhands+plain://127.0.0.1:9/"}"#;
-    let place = page.post("action", other).json()["place"].clone();
-    assert_eq!(place, format!("127.0.0.1:{}", grid.port()), "the question cannot be swapped");
+    let address = page.post("action", other).json()["place"].clone();
+    assert_eq!(address, format!("127.0.0.1:{}", grid.port()), "the question cannot be swapped");
     browser.click("#agree");
     browser.wait_for("text('#title') === 'Thank you'");
     assert_eq!(process.end(), Some(0));
@@ -60,8 +60,8 @@ pub(crate) fn join_page_offers_the_download_for_the_visitors_system() -> Result<
         "open_enrolment = true\n[site]\nlisten = '{site}'\nprogram = 'https://example.org/all'\n\
          downloads.windows = 'https://example.org/setup.exe'\n"
     ));
-    let site = Address { place: site.to_string(), token: String::new() };
-    let page = |system| site.ask("GET", "/join", &format!("User-Agent: {system}\r\n"), "").body;
+    let site = Address { authority: site.to_string(), token: String::new() };
+    let page = |system| site.request("GET", "/join", &format!("User-Agent: {system}\r\n"), "").body;
     let button = |target| format!(r#"<a class="button main" href="{target}"#);
 
     let windows = page("Mozilla/5.0 (Windows NT 10.0; Win64; x64)");

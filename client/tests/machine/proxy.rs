@@ -29,7 +29,7 @@ impl Visitor {
             .unwrap()
     }
 
-    /// Uploads files as a folder, and returns the answer.
+    /// Uploads files as a folder, and returns the response body.
     fn upload(&self, files: &[(&str, Vec<u8>)]) -> String {
         let mut body = Vec::new();
         for (name, bytes) in files {
@@ -46,14 +46,14 @@ impl Visitor {
 }
 
 fn start() -> Result<(Grid, Process, Visitor), String> {
-    let found = Command::new("nginx").arg("-v").output();
-    found.map_err(|_none| "there is no nginx here (Debian: apt-get install nginx-light)")?;
+    let version = Command::new("nginx").arg("-v").output();
+    version.map_err(|_error| "needs nginx (Debian: apt-get install nginx-light)")?;
     let (inner, outer) = (free_address(), free_address());
     let site = format!("https://{outer}");
     let grid = Grid::start_with(&format!("site = {{ listen = '{inner}', address = '{site}' }}"));
-    let own = rcgen::generate_simple_self_signed(["127.0.0.1".to_owned()]).unwrap();
-    fs::write(grid.path("fullchain.pem"), own.cert.pem()).unwrap();
-    fs::write(grid.path("privkey.pem"), own.signing_key.serialize_pem()).unwrap();
+    let identity = rcgen::generate_simple_self_signed(["127.0.0.1".to_owned()]).unwrap();
+    fs::write(grid.path("fullchain.pem"), identity.cert.pem()).unwrap();
+    fs::write(grid.path("privkey.pem"), identity.signing_key.serialize_pem()).unwrap();
     let shipped = include_str!("../../../deploy/nginx.conf")
         .replace("listen 443", &format!("listen {outer}"))
         .replace("127.0.0.1:8080", &inner.to_string())
@@ -72,12 +72,11 @@ fn start() -> Result<(Grid, Process, Visitor), String> {
 
     let tls = TlsConfig::builder()
         .unversioned_rustls_crypto_provider(Arc::new(rustls::crypto::ring::default_provider()))
-        .root_certs(RootCerts::from([Certificate::from_der(own.cert.der()).to_owned()]));
+        .root_certs(RootCerts::from([Certificate::from_der(identity.cert.der()).to_owned()]));
     let agent = Agent::config_builder().proxy(None).max_redirects(0).tls_config(tls.build());
     let agent = agent.build().new_agent();
-    let entered =
-        agent.post(grid.ok(&["site"]).trim()).header("origin", &site).send_empty().unwrap();
-    let cookie = entered.headers()["set-cookie"].to_str().unwrap();
+    let login = agent.post(grid.ok(&["site"]).trim()).header("origin", &site).send_empty().unwrap();
+    let cookie = login.headers()["set-cookie"].to_str().unwrap();
     assert!(cookie.starts_with("__Host-") && cookie.contains("; Secure"), "{cookie}");
     let cookie = cookie.split(';').next().unwrap().to_owned();
     Ok((grid, nginx, Visitor { agent, site, cookie }))
@@ -87,12 +86,12 @@ pub(crate) fn nginx_passes_on_damage_and_broken_downloads() -> Result<(), String
     let (mut grid, _nginx, visitor) = start()?;
     // 40 MB of results are more than sockets can buffer.
     let job_file = fs::read(grid.dice(2_000, "")).unwrap();
-    let answer = visitor.upload(&[
+    let response = visitor.upload(&[
         ("dice.toml", job_file),
         ("dice.wasm", fs::read(grid.path("dice.wasm")).unwrap()),
         ("log 12:30.txt", vec![b'x'; 2 << 20]),
     ]);
-    assert!(answer.contains("left out") && answer.contains("log 12:30.txt"), "{answer}");
+    assert!(response.contains("Files skipped") && response.contains("log 12:30.txt"), "{response}");
     grid.add_worker("ada", "ada", "");
     let results = grid.finish(JobNumber(1));
     grid.stop_worker("ada");

@@ -1,4 +1,5 @@
-//! The project's site in a browser: somebody joins, and somebody submits, watches, fetches and cancels.
+//! The project's site in a browser: joining, and submitting, watching, fetching and cancelling
+//! jobs.
 
 use std::fs;
 use std::net::{SocketAddr, TcpListener};
@@ -21,7 +22,7 @@ pub(crate) fn people_join_submit_watch_fetch_and_cancel() -> Result<(), String> 
     let mut grid = Grid::start_with(&format!(
         "open_enrolment = true\n[site]\nlisten = \"{site}\"\nname = \"Primes\"\n"
     ));
-    browser.save_in(&grid.path("downloads"));
+    browser.set_download_folder(&grid.path("downloads"));
     browser.visit(&format!("http://{site}/?lang=en"));
     browser.follow("a.button");
     let command = browser.value("text('details[open] pre')");
@@ -34,14 +35,17 @@ pub(crate) fn people_join_submit_watch_fetch_and_cancel() -> Result<(), String> 
 
     sign_in(&mut browser, &grid.ok(&["site"]));
     submit(&mut browser, &grid, "stdin = { file = '../../coordinator.key' }");
-    browser.wait_for("text('[role=alert]').startsWith('job.toml') && text('[role=alert]').includes('was not sent')");
+    browser.wait_for(
+        "text('[role=alert]').startsWith('job.toml') \
+         && text('[role=alert]').includes('was not uploaded')",
+    );
     submit(
         &mut browser,
         &grid,
         "private = true\nstdin = { file = 'input.txt' }\n[quorum]\nsize = 1",
     );
     browser.wait_for("text('h1') === '<script>' && text('main').includes('0 of 2 units')");
-    // The open page follows, without being loaded again.
+    // The open page must update without a reload.
     browser.wait_for("window.isTheSame = true");
     grid.start_worker("ada", invite, "always = true");
     browser.wait_for(
@@ -51,7 +55,7 @@ pub(crate) fn people_join_submit_watch_fetch_and_cancel() -> Result<(), String> 
     browser.write("[name=title]", "On primes");
     browser.follow("[value=cite]");
 
-    // Two must agree, and there is one.
+    // The job needs two volunteers, but the grid has only one.
     submit(&mut browser, &grid, "[quorum]\nsize = 2");
     browser.wait_for("text('.sentence').includes('volunteer')");
     browser.press("#cancel summary");
@@ -59,19 +63,23 @@ pub(crate) fn people_join_submit_watch_fetch_and_cancel() -> Result<(), String> 
     browser.wait_for("text('.state') === 'cancelled' && find('#delete') !== null");
     browser.follow("[value=retry]");
     browser.wait_for("text('.state') === 'open'");
-    assert_eq!(browser.complaints(), Vec::<String>::new(), "no error, nothing blocked");
+    assert_eq!(browser.errors(), Vec::<String>::new(), "no error, nothing blocked");
 
-    browser.visit(&format!("data:text/html,<form method=post action=http://{site}/jobs/2><button name=act value=cancel>win</button>"));
+    browser.visit(&format!(
+        "data:text/html,<form method=post action=http://{site}/jobs/2>\
+         <button name=act value=cancel>win</button>"
+    ));
     browser.follow("button");
-    browser.wait_for("text('body').includes('another site may not')");
+    browser.wait_for("text('body').includes('cross-site requests are not allowed')");
     assert_eq!(grid.job(JobNumber(2))["state"], "open");
-    volunteer(&mut browser, &grid);
+    check_volunteer_pages(&mut browser, &grid);
     Ok(())
 }
 
 fn submit(browser: &mut Browser, grid: &Grid, lines: &str) {
     let text = format!(
-        "name = '<script>'\nmodule = '../built/mersenne.wasm'\nargs = ['{{p}}']\noutputs = ['result.txt']\nmemory = '64 MiB'\n\
+        "name = '<script>'\nmodule = '../built/mersenne.wasm'\nargs = ['{{p}}']\n\
+         outputs = ['result.txt']\nmemory = '64 MiB'\n\
          {lines}\n[[axis]]\nname = 'p'\nvalues = [521, 523]\n"
     );
     fs::write(grid.path("job.toml"), text).unwrap();
@@ -90,7 +98,7 @@ fn download(browser: &mut Browser, grid: &Grid, name: &str) -> String {
     path
 }
 
-/// The archive has what the command line fetches.
+/// Checks that the downloaded archive matches the files from `manyhands fetch`.
 fn fetch(browser: &mut Browser, grid: &Grid) {
     let archive = fs::read(download(browser, grid, "results-1.zip")).unwrap();
     let (archive, folder) =
@@ -110,15 +118,15 @@ fn fetch(browser: &mut Browser, grid: &Grid) {
     ]);
 }
 
-/// From the notice on the worker's page to a name among the volunteers.
-fn volunteer(browser: &mut Browser, grid: &Grid) {
+/// Follows the notice on the worker's page, signs in, and appears on the list of volunteers.
+fn check_volunteer_pages(browser: &mut Browser, grid: &Grid) {
     let data = grid.text("ada");
     browser.visit(grid.ok(&["worker", "page", "--data", &data]).trim());
     browser.wait_for("text('#notices').includes('Your work was used in: On primes')");
     browser.follow("#sites a");
     browser.wait_for("text('h1') === 'Sign in as ada'");
     sign_in(browser, &grid.ok(&["worker", "site", "--data", &data]));
-    browser.wait_for("text('.badges').includes('Part of a paper')");
+    browser.wait_for("text('.badges').includes('Contributed to a paper')");
     grid.ok(&["ledger", "verify", &download(browser, grid, "ledger.jsonl")]);
     browser.write("[name=name]", "Ada L.");
     browser.follow("[value=both]");

@@ -1,9 +1,9 @@
-//! The memory of idle hosts, each on a TLS connection of its own, in a cluster of three.
+//! Measures the memory per idle host, each with its own TLS connection, in a three-node cluster.
 //!
 //! `deploy/cluster/check.sh cargo bench -p manyhands-coordinator -- connections`
 //!
-//! Each coordinator and its hosts are two processes, which need 18,000 open files each. They end
-//! with their standard input.
+//! Each coordinator is one process, and its hosts are another. Each process needs 18,000 open
+//! files, and exits when its standard input closes.
 
 use std::io::{BufRead as _, BufReader};
 use std::path::Path;
@@ -24,12 +24,12 @@ use manyhands_test_support::messages::enrolment;
 use manyhands_test_support::servers::{new_bucket, new_database};
 
 use crate::grid::identity;
-use crate::{PATIENCE, runtime};
+use crate::{TIMEOUT, runtime};
 
 const NODES: usize = 3;
 const HOSTS_PER_NODE: usize = 16_667;
 
-/// Hosts of one process that connect at the same time.
+/// The number of concurrent connection attempts per process.
 const CONNECTING: usize = 64;
 
 pub(crate) fn measure() {
@@ -52,27 +52,28 @@ fn compare() {
         }
         first_line(spawn(&["serve", data.to_str().unwrap(), &database, &bucket]))
     });
-    let memory = |nodes: &[(Child, String)]| nodes.iter().map(|it| resident(&it.0)).sum::<f64>();
-    let (before, began_at, all) = (memory(&nodes), Instant::now(), NODES * HOSTS_PER_NODE);
+    let memory =
+        |nodes: &[(Child, String)]| nodes.iter().map(|it| resident_bytes(&it.0)).sum::<f64>();
+    let (before, started_at, total) = (memory(&nodes), Instant::now(), NODES * HOSTS_PER_NODE);
     let hosts: [_; NODES] =
         std::array::from_fn(|it| spawn(&["hosts", &nodes[it].1, &it.to_string()]));
     let hosts = hosts.map(first_line);
     println!(
         "figure hosts_connected_per_s {:.0} per_s",
-        all as f64 / began_at.elapsed().as_secs_f64()
+        total as f64 / started_at.elapsed().as_secs_f64()
     );
     let (runtime, operator) = (runtime(), Identity::load(&key(0)).unwrap());
-    runtime.block_on(wait_for_hosts(&nodes[1].1, &operator, all));
-    println!("figure idle_connections {all} connections");
+    runtime.block_on(wait_for_hosts(&nodes[1].1, &operator, total));
+    println!("figure idle_connections {total} connections");
     println!(
         "figure bytes_per_idle_connection {:.0} bytes",
-        (memory(&nodes) - before) / all as f64
+        (memory(&nodes) - before) / total as f64
     );
 
-    // The first one leads. Its own hosts do not come back.
+    // Kill the leader, node 0. Its own hosts do not reconnect.
     let killed_at = Instant::now();
     nodes[0].0.kill().unwrap();
-    runtime.block_on(wait_for_hosts(&nodes[1].1, &operator, all - HOSTS_PER_NODE));
+    runtime.block_on(wait_for_hosts(&nodes[1].1, &operator, total - HOSTS_PER_NODE));
     println!("figure failover_with_idle_hosts_s {:.1} s", killed_at.elapsed().as_secs_f64());
     for (mut child, _) in nodes.into_iter().chain(hosts) {
         child.wait().unwrap();
@@ -90,25 +91,25 @@ fn first_line(mut child: Child) -> (Child, String) {
     (child, line)
 }
 
-fn resident(child: &Child) -> f64 {
+fn resident_bytes(child: &Child) -> f64 {
     let status = fs::read_to_string(format!("/proc/{}/status", child.id())).unwrap();
     let line = status.lines().find(|it| it.starts_with("VmRSS")).unwrap();
     line.split_whitespace().nth(1).unwrap().parse::<f64>().unwrap() * 1024.0
 }
 
-/// Waits until a coordinator gets a command decided, and counts so many hosts in the cluster.
-async fn wait_for_hosts(invite: &str, operator: &Identity, wanted: usize) {
+/// Waits until the cluster accepts a command and reports `expected` connected hosts.
+async fn wait_for_hosts(invite: &str, operator: &Identity, expected: usize) {
     let invite: Invite = invite.parse().unwrap();
     let mut admin = AdminClient::new(link::connect(invite.endpoint(), operator).await.unwrap());
     let counted = async {
         while admin.pause(v1::PauseRequest { paused: false }).await.is_err()
             || admin.status(v1::StatusRequest {}).await.unwrap().get_ref().hosts_connected
-                != u32::try_from(wanted).unwrap()
+                != u32::try_from(expected).unwrap()
         {
             tokio::time::sleep(Duration::from_millis(100)).await;
         }
     };
-    tokio::time::timeout(PATIENCE, counted).await.unwrap();
+    tokio::time::timeout(TIMEOUT, counted).await.unwrap();
 }
 
 async fn end_of_input() {
@@ -135,11 +136,12 @@ async fn hosts(invite: &str, node: usize) {
         let mut work = WorkClient::new(channel);
         work.enrol(enrolment(&format!("host {number}"), "")).await.unwrap();
         let want = Message::Want(v1::Want { leases: 2, outlook: None, slots: None });
-        let said = [Message::Hello(v1::Hello::default()), want];
-        let said = stream::iter(said.map(|it| v1::WorkerMessage { message: Some(it) }));
-        let mut from = work.attach(said.chain(stream::pending())).await.unwrap().into_inner();
-        from.message().await.unwrap().unwrap();
-        (work, from)
+        let messages = [Message::Hello(v1::Hello::default()), want];
+        let messages = stream::iter(messages.map(|it| v1::WorkerMessage { message: Some(it) }));
+        let mut receiver =
+            work.attach(messages.chain(stream::pending())).await.unwrap().into_inner();
+        receiver.message().await.unwrap().unwrap();
+        (work, receiver)
     };
     let numbers = stream::iter(node * HOSTS_PER_NODE..(node + 1) * HOSTS_PER_NODE);
     let _connected: Vec<_> = numbers.map(connect).buffer_unordered(CONNECTING).collect().await;

@@ -1,7 +1,7 @@
-//! Lease and submit latency with 100,000 departed hosts, over that without them.
+//! Measures lease and submit latency with 100,000 departed hosts, relative to a grid without any.
 //!
-//! `cargo bench -p manyhands-coordinator -- departed`. Half of them are closed tabs, and half are
-//! pilots that had standing. Both grids run side by side, and take turns.
+//! Run it with `cargo bench -p manyhands-coordinator -- departed`. Half of the hosts are closed
+//! tabs, and half are batch jobs with a reputation. Rounds alternate between the two grids.
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -23,7 +23,7 @@ const DEPARTED: u64 = 100_000;
 const ROUNDS: u32 = 300;
 
 pub(crate) async fn measure() {
-    let mut grids = [Sampled::start(0).await, Sampled::start(DEPARTED).await];
+    let mut grids = [SampledGrid::start(0).await, SampledGrid::start(DEPARTED).await];
     for round in 1..=ROUNDS {
         for grid in &mut grids {
             grid.round(round).await;
@@ -37,14 +37,14 @@ pub(crate) async fn measure() {
 }
 
 /// A grid with two connected hosts.
-struct Sampled {
+struct SampledGrid {
     grid: Grid,
     hosts: Vec<Stream>,
     submits: Vec<Duration>,
     leases: Vec<Duration>,
 }
 
-impl Sampled {
+impl SampledGrid {
     async fn start(departed: u64) -> Self {
         let dir = Grid::start(tempfile::tempdir().unwrap()).await.stop().await;
         let mut store = SqliteStore::open(&dir.path().join("coordinator.db")).unwrap();
@@ -77,6 +77,7 @@ fn departed_host(id: u64) -> Vec<Write> {
     if id.is_multiple_of(2) {
         BROWSER_OS.clone_into(&mut Arc::make_mut(&mut host.capabilities).os);
     }
+    // A trust record (`Standing`) with 50 verified results.
     let (key, standing) =
         (Key(Digest::of(&id.to_le_bytes()).0), Standing { compared: 50, ..Standing::default() });
     let host = Host { key, volunteer, standing, ..host };

@@ -1,4 +1,4 @@
-//! A coordinator in this process, and what it takes to talk to it.
+//! An in-process coordinator, and clients for it.
 
 use std::net::SocketAddr;
 use std::path::Path;
@@ -80,7 +80,7 @@ impl Grid {
         (operator, channel)
     }
 
-    /// Submits a job of so many units, as the operator.
+    /// Submits a job of `units` units as the operator.
     pub(crate) async fn submit(&self, units: u32) -> u64 {
         self.submit_manifest(&manifest("lifecycles", units)).await
     }
@@ -112,7 +112,7 @@ fn config(dir: &Path) -> Config {
     config
 }
 
-/// Who host number `host` is.
+/// The identity of host number `host`.
 pub(crate) fn identity(host: usize) -> Identity {
     let mut seed = [1; 32];
     seed[..8].copy_from_slice(&(host as u64).to_le_bytes());

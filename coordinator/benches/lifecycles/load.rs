@@ -1,4 +1,4 @@
-//! A thousand hosts that compute nothing.
+//! The load generator: simulated hosts that report results without computing them.
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -10,11 +10,10 @@ use manyhands_core::base::digest::Digest;
 use manyhands_core::job::manifest::dependency::question;
 use manyhands_core::job::manifest::profile;
 use manyhands_proto::identity::Identity;
-use manyhands_proto::statement;
-use manyhands_proto::v1;
 use manyhands_proto::v1::coordinator_message::Message as In;
 use manyhands_proto::v1::work_client::WorkClient;
 use manyhands_proto::v1::worker_message::Message as Out;
+use manyhands_proto::{statement, v1};
 use manyhands_test_support::messages::{enrolment, success};
 use tokio::sync::{Barrier, mpsc};
 use tokio::task::JoinSet;
@@ -23,26 +22,26 @@ use tonic::Streaming;
 use tonic::transport::Channel;
 
 use crate::grid::{Grid, as_host, identity};
-use crate::{HOSTS, LENGTH, PATIENCE, UNITS_MAX};
+use crate::{HOSTS, RUN_DURATION, TIMEOUT, UNITS_MAX};
 
-/// Streams of one connection; servers allow 200.
+/// The number of streams per connection; the server allows 200.
 const STREAMS_MAX: usize = 125;
 
-/// What one run showed.
+/// The measurements of one run.
 pub(crate) struct Outcome {
     pub(crate) lifecycles_per_s: f64,
     latencies: Vec<Duration>,
 }
 
 impl Outcome {
-    /// The latency that so many of a thousand requests did not exceed.
-    pub(crate) fn quantile_ms(&self, of_thousand: usize) -> f64 {
-        let at = self.latencies.len() * of_thousand / 1_000;
+    /// The request latency at a quantile, given in thousandths.
+    pub(crate) fn quantile_ms(&self, permille: usize) -> f64 {
+        let at = self.latencies.len() * permille / 1_000;
         self.latencies[at.min(self.latencies.len() - 1)].as_secs_f64() * 1e3
     }
 }
 
-/// What all hosts of a run share.
+/// The state that all hosts of a run share.
 struct Run {
     replicas: u32,
     /// When each round is due, if the run is paced.
@@ -53,40 +52,40 @@ struct Run {
 }
 
 struct Pace {
-    every: Duration,
+    interval: Duration,
     next: Option<Instant>,
 }
 
 impl Pace {
-    /// For `rate` lifecycles a second.
+    /// Paces the rounds for `rate` lifecycles per second.
     fn new(replicas: u32, rate: f64) -> Self {
-        Self { every: Duration::from_secs_f64(f64::from(replicas) / (2.0 * rate)), next: None }
+        Self { interval: Duration::from_secs_f64(f64::from(replicas) / (2.0 * rate)), next: None }
     }
 
-    /// The instant of the next round. Rounds that are late stay due when they were, so a slow
-    /// answer is charged to all that wait behind it.
-    fn turn(&mut self) -> Instant {
-        let turn = self.next.unwrap_or_else(Instant::now);
-        self.next = Some(turn + self.every);
-        turn
+    /// Returns when the next round is due. Late rounds keep their due time, so a slow response also
+    /// counts against the rounds queued behind it.
+    fn next_due(&mut self) -> Instant {
+        let next_due = self.next.unwrap_or_else(Instant::now);
+        self.next = Some(next_due + self.interval);
+        next_due
     }
 }
 
-/// Runs a job through 1,000 hosts for a while, as fast as it goes or at `rate` lifecycles a second.
+/// Runs a job on 1,000 hosts, at full speed or at `rate` lifecycles per second.
 pub(crate) async fn run(replicas: u32, rate: Option<f64>) -> Outcome {
     run_on(Grid::start(tempfile::tempdir().unwrap()).await, replicas, rate).await
 }
 
 pub(crate) async fn run_on(grid: Grid, replicas: u32, rate: Option<f64>) -> Outcome {
     let load = Load::on(grid, replicas, rate).await;
-    let lifecycles_per_s = load.during(tokio::time::sleep(LENGTH)).await;
+    let lifecycles_per_s = load.rate_during(tokio::time::sleep(RUN_DURATION)).await;
     let run = Arc::clone(&load.run);
     load.stop().await;
     run.outcome(lifecycles_per_s)
 }
 
 impl Run {
-    /// With the requests that were answered since this was last asked.
+    /// Takes the latencies recorded since the last call.
     fn outcome(&self, lifecycles_per_s: f64) -> Outcome {
         let mut latencies = std::mem::take(&mut *self.latencies.lock().unwrap());
         latencies.sort_unstable();
@@ -103,7 +102,7 @@ pub(crate) struct Load {
 }
 
 impl Load {
-    /// Everybody holds a first batch when this returns.
+    /// Returns once every host holds its first batch of leases.
     pub(crate) async fn start(replicas: u32, rate: Option<f64>) -> Self {
         Self::on(Grid::start(tempfile::tempdir().unwrap()).await, replicas, rate).await
     }
@@ -125,66 +124,66 @@ impl Load {
             }
             hosts.spawn(host(number, channel.clone(), Arc::clone(&run)));
         }
-        tokio::time::timeout(PATIENCE, run.start.wait()).await.unwrap();
+        tokio::time::timeout(TIMEOUT, run.start.wait()).await.unwrap();
         Self { grid, job, run, hosts }
     }
 
-    /// From now on hosts bring so many lifecycles a second.
+    /// Limits the load to `rate` lifecycles per second.
     pub(crate) fn pace(&self, rate: f64) {
         *self.run.pace.lock().unwrap() = Some(Pace::new(self.run.replicas, rate));
     }
 
-    /// Lifecycles a second while something else happens.
-    async fn during(&self, other: impl Future<Output = ()>) -> f64 {
-        // A busy coordinator takes its time to say how far it is.
-        let (done_before, began_at) = (self.grid.done(self.job).await, Instant::now());
+    /// Returns the lifecycles per second while `other` runs.
+    async fn rate_during(&self, other: impl Future<Output = ()>) -> f64 {
+        // Start the clock after the query, which is slow on a busy coordinator.
+        let (done_before, started_at) = (self.grid.done(self.job).await, Instant::now());
         other.await;
         let done = (self.grid.done(self.job).await - done_before).max(1) as f64;
-        done / began_at.elapsed().as_secs_f64()
+        done / started_at.elapsed().as_secs_f64()
     }
 
-    /// What hosts see while something else happens.
-    pub(crate) async fn beside(&self, other: impl Future<Output = ()>) -> Outcome {
+    /// Measures throughput and latency while `other` runs.
+    pub(crate) async fn measure_during(&self, other: impl Future<Output = ()>) -> Outcome {
         self.run.latencies.lock().unwrap().clear();
-        self.run.outcome(self.during(other).await)
+        self.run.outcome(self.rate_during(other).await)
     }
 
     pub(crate) async fn stop(self) {
         self.run.is_over.store(true, Ordering::Relaxed);
-        tokio::time::timeout(PATIENCE, self.hosts.join_all()).await.unwrap();
+        tokio::time::timeout(TIMEOUT, self.hosts.join_all()).await.unwrap();
         self.grid.stop().await;
     }
 }
 
-/// A host: wants, then reports and wants, until the run is over.
+/// Simulates a host that requests leases and reports them until the run is over.
 async fn host(number: usize, channel: Channel, run: Arc<Run>) {
     let mut stream = Stream::attach(number, channel).await;
     stream.round(run.replicas, Vec::new()).await;
-    let mut leases = stream.answers(false, &run.is_over).await.unwrap();
-    // Of a job of which nothing is known yet a host gets less than it wants.
+    let mut leases = stream.wait_for_leases(false, &run.is_over).await.unwrap();
+    // Until the coordinator knows the job's run time, it grants fewer leases than requested.
     while leases.len() < run.replicas as usize / 4 {
         stream.round(run.replicas, stream.successes(leases)).await;
-        leases = stream.answers(true, &run.is_over).await.unwrap();
+        leases = stream.wait_for_leases(true, &run.is_over).await.unwrap();
     }
     run.start.wait().await;
     while !run.is_over.load(Ordering::Relaxed) {
-        let turn = run.pace.lock().unwrap().as_mut().map_or_else(Instant::now, Pace::turn);
-        tokio::time::sleep_until(turn.into()).await;
+        let next_due = run.pace.lock().unwrap().as_mut().map_or_else(Instant::now, Pace::next_due);
+        tokio::time::sleep_until(next_due.into()).await;
         stream.round(run.replicas, stream.successes(leases)).await;
-        let Some(more) = stream.answers(true, &run.is_over).await else { return };
-        run.latencies.lock().unwrap().push(turn.elapsed());
+        let Some(more) = stream.wait_for_leases(true, &run.is_over).await else { return };
+        run.latencies.lock().unwrap().push(next_due.elapsed());
         leases = more;
     }
 }
 
-/// Hosts that take whatever jobs there are, as fast as they can.
+/// Hosts that work on any job at full speed.
 pub(crate) struct Hosts {
     is_over: Arc<AtomicBool>,
     tasks: JoinSet<()>,
 }
 
 impl Hosts {
-    /// Each of them asks for `replicas` at a time.
+    /// Connects `count` hosts, each of which requests `replicas` leases per message.
     pub(crate) async fn connect(grid: &Grid, count: usize, replicas: u32) -> Self {
         let (mut hosts, channel) =
             (Self { is_over: Arc::default(), tasks: JoinSet::new() }, grid.channel().await);
@@ -197,16 +196,16 @@ impl Hosts {
 
     pub(crate) async fn stop(self) {
         self.is_over.store(true, Ordering::Relaxed);
-        tokio::time::timeout(PATIENCE, self.tasks.join_all()).await.unwrap();
+        tokio::time::timeout(TIMEOUT, self.tasks.join_all()).await.unwrap();
     }
 }
 
 /// A host's stream.
 pub(crate) struct Stream {
-    to: mpsc::Sender<v1::WorkerMessage>,
-    from: Streaming<v1::CoordinatorMessage>,
+    sender: mpsc::Sender<v1::WorkerMessage>,
+    receiver: Streaming<v1::CoordinatorMessage>,
     identity: Identity,
-    /// By job.
+    /// The manifest digest of each job.
     manifests: BTreeMap<u64, Digest>,
 }
 
@@ -216,11 +215,12 @@ impl Stream {
         let mut enrol = enrolment(&format!("host {number}"), "");
         enrol.capabilities.as_mut().unwrap().profiles.push(profile::DEPENDENT);
         work.enrol(as_host(number, enrol)).await.unwrap();
-        let (to, messages) = mpsc::channel(4);
+        let (sender, messages) = mpsc::channel(4);
         let stream = as_host(number, ReceiverStream::new(messages));
-        say(&to, Out::Hello(v1::Hello::default())).await;
-        let from = work.attach(stream).await.unwrap().into_inner();
-        let mut stream = Self { to, from, identity: identity(number), manifests: BTreeMap::new() };
+        send(&sender, Out::Hello(v1::Hello::default())).await;
+        let receiver = work.attach(stream).await.unwrap().into_inner();
+        let mut stream =
+            Self { sender, receiver, identity: identity(number), manifests: BTreeMap::new() };
         assert!(matches!(stream.next().await, Some(In::Welcome(_))));
         stream
     }
@@ -230,7 +230,7 @@ impl Stream {
         loop {
             let has_reported = !reports.is_empty();
             self.round(replicas, reports).await;
-            let Some(leases) = self.answers(has_reported, &is_over).await else { return };
+            let Some(leases) = self.wait_for_leases(has_reported, &is_over).await else { return };
             reports = self.successes(leases);
         }
     }
@@ -239,42 +239,43 @@ impl Stream {
     pub(crate) async fn compute_one(&mut self) -> Duration {
         let started = Instant::now();
         self.round(1, Vec::new()).await;
-        let leases = self.answers(false, &AtomicBool::new(false)).await.unwrap();
-        let took = started.elapsed();
+        let leases = self.wait_for_leases(false, &AtomicBool::new(false)).await.unwrap();
+        let elapsed = started.elapsed();
         self.round(0, self.successes(leases)).await;
         while !matches!(self.next().await.unwrap(), In::Acknowledged(_)) {}
-        took
+        elapsed
     }
 
     pub(crate) async fn next(&mut self) -> Option<In> {
-        self.from.message().await.unwrap().and_then(|message| message.message)
+        self.receiver.message().await.unwrap().and_then(|message| message.message)
     }
 
-    /// Reports of all these, as if they had been computed.
+    /// Builds a success report for each lease.
     fn successes(&self, leases: Vec<v1::Lease>) -> Vec<v1::Report> {
-        let ended = leases.into_iter().map(|lease| {
+        let reports = leases.into_iter().map(|lease| {
             let (replica, inputs) = (lease.replica.unwrap(), lease.inputs_digest[..].try_into());
             stated_success(
                 replica,
                 &question(self.manifests[&replica.job], inputs.ok().map(Digest)),
             )
         });
-        ended.collect()
+        reports.collect()
     }
 
-    /// Reports what it has and wants more, in one go.
+    /// Sends `reports` and requests `want` more leases.
     pub(crate) async fn round(&mut self, want: u32, reports: Vec<v1::Report>) {
         if !reports.is_empty() {
             let mut batch = v1::Reports { batch: 0, reports, signature: Bytes::new() };
             statement::sign(&self.identity, &mut batch);
-            say(&self.to, Out::Reports(batch)).await;
+            send(&self.sender, Out::Reports(batch)).await;
         }
-        say(&self.to, Out::Want(v1::Want { leases: want, outlook: None, slots: None })).await;
+        // `outlook` is the host's availability forecast.
+        send(&self.sender, Out::Want(v1::Want { leases: want, outlook: None, slots: None })).await;
     }
 
     /// Waits for leases, and for the acknowledgement of reports if there were any; `None` when the
     /// run is over.
-    async fn answers(
+    async fn wait_for_leases(
         &mut self,
         has_reported: bool,
         is_over: &AtomicBool,
@@ -283,8 +284,8 @@ impl Stream {
         while !is_acknowledged || leases.is_empty() {
             let next = tokio::time::timeout(Duration::from_secs(1), self.next()).await;
             match next {
-                Ok(Some(In::Acknowledged(told))) => {
-                    assert_eq!(told.refused, []);
+                Ok(Some(In::Acknowledged(ack))) => {
+                    assert_eq!(ack.refused, []);
                     is_acknowledged = true;
                 }
                 Ok(Some(In::Leases(granted))) => {
@@ -296,20 +297,20 @@ impl Stream {
                 }
                 Ok(Some(In::Ended(_) | In::Notices(_) | In::CallBack(_) | In::Abort(_))) => {}
                 Ok(other) => panic!("{other:?}"),
-                Err(_nothing) if is_over.load(Ordering::Relaxed) => return None,
-                Err(_nothing) => {}
+                Err(_timeout) if is_over.load(Ordering::Relaxed) => return None,
+                Err(_timeout) => {}
             }
         }
         Some(leases)
     }
 }
 
-async fn say(to: &mpsc::Sender<v1::WorkerMessage>, message: Out) {
-    to.send(v1::WorkerMessage { message: Some(message) }).await.unwrap();
+async fn send(sender: &mpsc::Sender<v1::WorkerMessage>, message: Out) {
+    sender.send(v1::WorkerMessage { message: Some(message) }).await.unwrap();
 }
 
 fn stated_success(replica: v1::ReplicaId, manifest: &Digest) -> v1::Report {
     let mut report = success(replica, &replica.unit.to_le_bytes());
-    statement::state(&mut report, manifest).unwrap();
+    statement::attach(&mut report, manifest).unwrap();
     report
 }

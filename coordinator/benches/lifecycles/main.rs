@@ -1,20 +1,20 @@
-//! How many units a coordinator takes from submission to assimilation each second.
+//! Measures unit lifecycles per second: a lifecycle takes a unit from submission to assimilation.
 //!
-//! Everything is real: gRPC over loopback sockets, SQLite with `synchronous = full`, one stream
-//! for each of 1,000 hosts, every one of another volunteer. Load generator and coordinator share
-//! this process and machine. Hosts speak plain text and say their keys, so that their streams can
-//! share a few connections; TLS is not part of the figure.
+//! It uses gRPC over loopback, SQLite with `synchronous = full`, and 1,000 hosts of distinct
+//! volunteers, with one stream each. The load generator and the coordinator share this process.
+//! Hosts connect without TLS and send their keys in a header, so that their streams can share a few
+//! connections.
 //!
-//! The floor is what remains of a lifecycle when nobody decides anything and nobody talks: the
-//! same rows, written straight to the same tables in batches of one transaction each.
-#![expect(clippy::unwrap_used, reason = "a benchmark that cannot go on stops here")]
-#![expect(clippy::print_stdout, reason = "a benchmark's report")]
-#![expect(clippy::cast_precision_loss, reason = "figures of a report")]
+//! The baseline ("floor" in the figures' names) writes the same rows straight to the same tables,
+//! one batch per transaction, without scheduling or networking.
+#![expect(clippy::unwrap_used, reason = "a panic aborts the benchmark")]
+#![expect(clippy::print_stdout, reason = "the benchmark prints its results")]
+#![expect(clippy::cast_precision_loss, reason = "the results are approximate")]
 
 mod backup;
+mod baseline;
 mod connections;
 mod departed;
-mod floor;
 mod grid;
 mod load;
 mod memory;
@@ -27,17 +27,17 @@ use std::time::Duration;
 
 use manyhands_coordinator::Allocator;
 
-/// As in the program.
+/// The same allocator as in the `manyhands` binary.
 #[global_allocator]
 static ALLOCATOR: Allocator = Allocator;
 
-/// Units of each job: more than any run ends. Units that nobody has begun cost nothing.
+/// The units per job: more than any run finishes. Unstarted units cost nothing.
 const UNITS_MAX: u32 = 10_000_000;
 
 /// How long each run is measured.
-const LENGTH: Duration = Duration::from_secs(7);
+const RUN_DURATION: Duration = Duration::from_secs(7);
 
-/// Hosts that are connected.
+/// The number of connected hosts.
 const HOSTS: usize = 1_000;
 
 fn main() {
@@ -67,31 +67,34 @@ fn main() {
     if std::env::args().any(|argument| argument == "receipt") {
         return;
     }
-    let [floor @ .., ten, hundred] = rates();
+    let [baseline @ .., ten, hundred] = rates();
     let per_message = [ten, hundred];
-    println!("{:<44} {:>12}", "raw floor, rows only", "lifecycles/s");
-    for (batch, per_s) in FLOOR_BATCHES.iter().zip(floor) {
-        println!("  {batch:>4} lifecycles a transaction{per_s:>31.0}");
+    println!("{:<44} {:>12}", "baseline, rows only", "lifecycles/s");
+    for (batch, per_s) in BASELINE_BATCHES.iter().zip(baseline) {
+        println!("  {batch:>4} lifecycles per transaction{per_s:>29.0}");
     }
     println!(
         "{:<24} {:>12} {:>12} {:>8} {:>8} {:>8}",
-        "whole lifecycles", "per second", "half rate", "p50 ms", "p99 ms", "max ms"
+        "full lifecycles", "per second", "half rate", "p50 ms", "p99 ms", "max ms"
     );
     let mut p99_worst = 0.0_f64;
     for (replicas, rate) in PER_MESSAGE.into_iter().zip(per_message) {
         let half = runtime().block_on(load::run(replicas, Some(rate / 2.0)));
-        let [p50, p99, max] = [500, 990, 1_000].map(|part| half.quantile_ms(part));
+        let [p50, p99, max] = [500, 990, 1_000].map(|permille| half.quantile_ms(permille));
         println!(
-            "  {replicas:>3} replicas a message {rate:>12.0} {:>12.0} {p50:>8.1} {p99:>8.1} {max:>8.1}",
+            "  {replicas:>3} replicas/message   {rate:>12.0} {:>12.0} \
+             {p50:>8.1} {p99:>8.1} {max:>8.1}",
             half.lifecycles_per_s,
         );
         p99_worst = p99_worst.max(p99);
     }
-    let [floor, best] = [floor, per_message].map(|rates| rates.into_iter().fold(0.0, f64::max));
+    let [baseline, best] =
+        [baseline, per_message].map(|rates| rates.into_iter().fold(0.0, f64::max));
 
     let waiting = runtime().block_on(memory::waiting(1_000_000));
     println!(
-        "1,000,000 waiting units: {} KiB more memory, {} KiB on disk, first lease {:.3} s after the start",
+        "1,000,000 waiting units: {} KiB more memory, {} KiB on disk, \
+         first lease {:.3} s after the start",
         waiting.memory_bytes >> 10,
         waiting.disk_bytes >> 10,
         waiting.restart.as_secs_f64()
@@ -99,45 +102,46 @@ fn main() {
 
     println!("figure lifecycles_per_s {best:.0} per_s");
     println!("figure request_p99_ms {p99_worst:.1} ms");
-    println!("figure lifecycle_over_floor {:.3} ratio", best / floor);
+    println!("figure lifecycle_over_floor {:.3} ratio", best / baseline);
     println!("figure bytes_per_waiting_unit {:.2} bytes", waiting.memory_bytes as f64 / 1e6);
     println!("figure restart_s {:.3} s", waiting.restart.as_secs_f64());
 }
 
-/// Lifecycles of one transaction of the floor.
-const FLOOR_BATCHES: [u32; 2] = [100, 1_000];
+/// The lifecycles per transaction in the baseline.
+const BASELINE_BATCHES: [u32; 2] = [100, 1_000];
 
-/// Replicas that a host reports and asks for at once.
+/// The number of replicas that a host reports and requests per message.
 const PER_MESSAGE: [u32; 2] = [10, 100];
 
-/// Lifecycles a second: two of the floor, two of a whole coordinator. They are measured in turn, and the middle one of three
-/// counts: neither disk nor processor is as quick in every minute.
+/// Returns lifecycles per second: two baseline rates, then two coordinator rates. Each is the
+/// median of three interleaved rounds, because disk and CPU speed vary over time.
 fn rates() -> [f64; 4] {
     let rounds = [(); 3].map(|()| {
         let full = |replicas| runtime().block_on(load::run(replicas, None)).lifecycles_per_s;
         let full = PER_MESSAGE.map(full);
-        // After a coordinator, so that it has the same allocator.
-        let floor = FLOOR_BATCHES.map(floor::lifecycles_per_s);
-        [floor[0], floor[1], full[0], full[1]]
+        // Runs after a coordinator has started, so that it uses the same allocator.
+        let baseline = BASELINE_BATCHES.map(baseline::lifecycles_per_s);
+        [baseline[0], baseline[1], full[0], full[1]]
     });
-    [0, 1, 2, 3].map(|which| {
-        let mut rates = rounds.map(|round| round[which]);
+    [0, 1, 2, 3].map(|column| {
+        let mut rates = rounds.map(|round| round[column]);
         rates.sort_by(f64::total_cmp);
         rates[1]
     })
 }
 
-/// Alone with `cargo bench -p manyhands-coordinator -- receipt`.
+/// To run only this: `cargo bench -p manyhands-coordinator -- receipt`.
 fn receipt() {
-    let surveyed = receipt::survey(1_000_000);
-    let (took, alone) = (surveyed.took.as_secs_f64(), surveyed.reads_alone.as_secs_f64());
-    let page_max_ms = surveyed.page_max.as_secs_f64() * 1e3;
+    let cost = receipt::survey(1_000_000);
+    let (elapsed, alone) = (cost.elapsed.as_secs_f64(), cost.read_time.as_secs_f64());
+    let page_max_ms = cost.page_max.as_secs_f64() * 1e3;
     println!(
-        "receipt of 1,000,000 done units: read in {took:.2} s, reads alone {alone:.2} s, longest page {page_max_ms:.1} ms, {} KiB more memory",
-        surveyed.memory_bytes >> 10
+        "receipt of 1,000,000 done units: read in {elapsed:.2} s, reads alone {alone:.2} s, \
+         longest page {page_max_ms:.1} ms, {} KiB more memory",
+        cost.memory_bytes >> 10
     );
-    println!("figure receipt_million_units_s {took:.2} s");
-    println!("figure receipt_over_reads {:.3} ratio", took / alone);
+    println!("figure receipt_million_units_s {elapsed:.2} s");
+    println!("figure receipt_over_reads {:.3} ratio", elapsed / alone);
     println!("figure receipt_page_max_ms {page_max_ms:.1} ms");
 }
 
@@ -145,5 +149,5 @@ fn runtime() -> tokio::runtime::Runtime {
     tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build().unwrap()
 }
 
-/// Longest wait for anything; only a defect takes so long.
-const PATIENCE: Duration = Duration::from_secs(120);
+/// The timeout for every wait; exceeding it indicates a bug.
+const TIMEOUT: Duration = Duration::from_secs(120);

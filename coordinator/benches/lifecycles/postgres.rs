@@ -1,4 +1,4 @@
-//! Lifecycles on PostgreSQL, beside PostgreSQL alone writing the same rows, and beside SQLite.
+//! Compares lifecycles per second on PostgreSQL with raw writes of the same rows, and with SQLite.
 //!
 //! `deploy/cluster/check.sh cargo bench -p manyhands-coordinator -- postgres`
 
@@ -7,7 +7,7 @@ use manyhands_core::store::Store as _;
 use manyhands_test_support::servers::new_database;
 
 use crate::grid::Grid;
-use crate::{FLOOR_BATCHES, PER_MESSAGE, floor, load, runtime};
+use crate::{BASELINE_BATCHES, PER_MESSAGE, baseline, load, runtime};
 
 pub(crate) fn measure() {
     let rounds = [(); 3].map(|()| {
@@ -18,12 +18,12 @@ pub(crate) fn measure() {
         [
             full(|| new_database().parse().ok()),
             full(|| None),
-            best(FLOOR_BATCHES.map(|batch| alone(batch, true))),
-            best(FLOOR_BATCHES.map(|batch| alone(batch, false))),
+            best(BASELINE_BATCHES.map(|batch| raw_writes(batch, true))),
+            best(BASELINE_BATCHES.map(|batch| raw_writes(batch, false))),
         ]
     });
-    let [postgres, sqlite, each_step, last_step] = [0, 1, 2, 3].map(|which| {
-        let mut rates = rounds.map(|round| round[which]);
+    let [postgres, sqlite, each_step, last_step] = [0, 1, 2, 3].map(|column| {
+        let mut rates = rounds.map(|round| round[column]);
         rates.sort_by(f64::total_cmp);
         rates[1]
     });
@@ -39,16 +39,16 @@ async fn lifecycles(database: Option<DatabaseUrl>, replicas: u32) -> f64 {
     load::run_on(grid, replicas, None).await.lifecycles_per_s
 }
 
-/// The floor's rows, sent as arrays. Without `each_step`, a unit is written only in its final state.
-fn alone(batch: u32, each_step: bool) -> f64 {
+/// Writes the baseline's rows as arrays. Without `each_step`, only a unit's final state is sent.
+fn raw_writes(batch: u32, each_step: bool) -> f64 {
     let url = new_database().parse().unwrap();
     Postgres::new(&url).migrate().unwrap();
     let mut writer = Writer::open(&url, 1).unwrap();
-    floor::measure(batch, |steps| {
+    baseline::measure(batch, |steps| {
         for writes in steps {
             writer.apply(writes).unwrap();
             if each_step {
-                // A query makes the writer send what it has.
+                // A query flushes the writer's buffer.
                 writer.updates(1).unwrap();
             }
         }

@@ -1,4 +1,4 @@
-//! What reading every unit of a million for a receipt costs, beside the same reads alone.
+//! Measures the scan of a million units for a receipt, relative to only reading them.
 
 use std::time::{Duration, Instant};
 
@@ -8,51 +8,50 @@ use manyhands_core::base::limits::PAGE_MAX;
 use manyhands_core::query::Survey;
 use manyhands_core::store::{Store as _, Write};
 
-use crate::floor;
+use crate::baseline;
 use crate::memory::resident_bytes;
 
-/// What a survey cost.
-pub(crate) struct Surveyed {
-    pub(crate) took: Duration,
-    /// The longest that another question waited for a page.
+pub(crate) struct SurveyCost {
+    pub(crate) elapsed: Duration,
+    /// The longest time for one page, during which other queries would wait.
     pub(crate) page_max: Duration,
-    /// The same pages, read and dropped.
-    pub(crate) reads_alone: Duration,
+    /// The time to read the same pages without processing them.
+    pub(crate) read_time: Duration,
     pub(crate) memory_bytes: u64,
 }
 
-/// Surveys so many units that are done, two replicas each.
-pub(crate) fn survey(units: u32) -> Surveyed {
+/// Scans `units` finished units with two replicas each.
+pub(crate) fn survey(units: u32) -> SurveyCost {
     let dir = tempfile::tempdir().unwrap();
     let mut store = SqliteStore::open(&dir.path().join("receipt.db")).unwrap();
     store.begin().unwrap();
     for index in 0..units {
-        store.apply(vec![Write::PutUnit(floor::unit(index, 4))]).unwrap();
+        store.apply(vec![Write::PutUnit(baseline::unit(index, 4))]).unwrap();
     }
     store.commit().unwrap();
-    // The first round brings pages of the file into memory, for both alike.
+    // Warm the page cache for both measurements.
     read(&store, |_| {});
-    let (reads_alone, _) = read(&store, |_| {});
+    let (read_time, _) = read(&store, |_| {});
     let before = resident_bytes();
     let mut survey = Survey::new(units);
-    let (took, page_max) = read(&store, |unit| survey.add(unit));
+    let (elapsed, page_max) = read(&store, |unit| survey.add(unit));
     assert_eq!(survey.results.digest().files, u64::from(units));
     let memory_bytes = resident_bytes().saturating_sub(before);
-    Surveyed { took, page_max, reads_alone, memory_bytes }
+    SurveyCost { elapsed, page_max, read_time, memory_bytes }
 }
 
-/// Reads all units page by page: how long that took, and the longest page.
+/// Reads all units page by page. Returns the total time and the longest time for one page.
 fn read(
     store: &SqliteStore,
     mut each: impl FnMut(&manyhands_core::unit::WorkUnit),
 ) -> (Duration, Duration) {
-    let (began_at, mut from, mut page_max) = (Instant::now(), Some(0), Duration::ZERO);
+    let (started_at, mut from, mut page_max) = (Instant::now(), Some(0), Duration::ZERO);
     while let Some(first) = from {
-        let page_began_at = Instant::now();
+        let page_started_at = Instant::now();
         let page = store.units(JobId(1), first, PAGE_MAX).unwrap();
         page.iter().for_each(&mut each);
         from = page.last().and_then(|unit| unit.id.index.checked_add(1));
-        page_max = page_max.max(page_began_at.elapsed());
+        page_max = page_max.max(page_started_at.elapsed());
     }
-    (began_at.elapsed(), page_max)
+    (started_at.elapsed(), page_max)
 }

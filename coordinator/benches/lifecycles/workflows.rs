@@ -1,6 +1,6 @@
-//! Dependent units beside independent ones: the time from submission to the last result.
+//! Compares the time from submission to the last result for dependent and independent units.
 //!
-//! Alone with `cargo bench -p manyhands-coordinator -- workflows`.
+//! Run it with `cargo bench -p manyhands-coordinator -- workflows`.
 
 use std::time::{Duration, Instant};
 
@@ -35,16 +35,16 @@ fn trajectories(width: u32) -> Manifest {
     let mut draft = draft("trajectories", width);
     let values = Values::Range { start: 1, end: GENERATIONS.into(), step: 1 };
     draft.axes.insert(0, Axis { name: "generation".to_owned(), values });
-    reading(draft, Origin::Previous { first: None })
+    with_dependency(draft, Origin::Previous { first: None })
 }
 
 fn gather(source: &Manifest) -> Manifest {
     let selection = Selection::Grid(vec![AxisMatch::All(source.draft().axes[0].clone())]);
     let manifest = encode_manifest(source).unwrap().1;
-    reading(draft("gather", 1), Origin::Stage { manifest, selection, is_first_only: false })
+    with_dependency(draft("gather", 1), Origin::Stage { manifest, selection, is_first_only: false })
 }
 
-fn reading(mut draft: Draft, origin: Origin) -> Manifest {
+fn with_dependency(mut draft: Draft, origin: Origin) -> Manifest {
     draft.app.profile = profile::DEPENDENT;
     let input = Dependency { origin, output: "stdout".to_owned(), path: Some("in".to_owned()) };
     Manifest::new(draft).unwrap().with_dependencies(vec![input]).unwrap()
@@ -54,15 +54,15 @@ fn reading(mut draft: Draft, origin: Origin) -> Manifest {
 async fn seconds(jobs: &[Manifest]) -> f64 {
     let grid = Grid::start(tempfile::tempdir().unwrap()).await;
     let hosts = Hosts::connect(&grid, 100, 10).await;
-    let (began_at, mut last) = (Instant::now(), (0, 0));
+    let (started_at, mut last) = (Instant::now(), (0, 0));
     for job in jobs {
         last = (grid.submit_manifest(job).await, u64::from(job.units_total()));
     }
     while grid.done(last.0).await < last.1 {
         tokio::time::sleep(Duration::from_millis(50)).await;
     }
-    let took = began_at.elapsed();
+    let elapsed = started_at.elapsed();
     hosts.stop().await;
     grid.stop().await;
-    took.as_secs_f64()
+    elapsed.as_secs_f64()
 }

@@ -5,13 +5,14 @@ use std::time::Duration;
 
 use manyhands_core::store::StoreError;
 use manyhands_store::postgres::{Outage, Postgres, lease, spawn_blocking};
-use tokio::sync::watch;
+use manyhands_store::sql::Sql;
+use tokio::sync::{Mutex, watch};
 use tokio::time::{Instant, sleep, timeout, timeout_at};
 use tokio_util::sync::CancellationToken;
 
+use super::link::Route;
+use super::node::Node;
 use super::term::Term;
-use super::{Node, Route};
-use crate::async_sql::AsyncSql;
 
 /// How long a leader that has stopped renewing stays the leader.
 pub(super) const LEASE: Duration = Duration::from_secs(3);
@@ -20,7 +21,7 @@ const POLL_EVERY: Duration = Duration::from_millis(200);
 
 struct Election {
     node: Arc<Node>,
-    db: AsyncSql,
+    db: Arc<Mutex<Postgres>>,
     route: watch::Sender<Route>,
     outage: watch::Sender<Option<Outage>>,
     /// Whether an error was logged since the database last worked.
@@ -28,21 +29,24 @@ struct Election {
     trust: Trust,
 }
 
-/// Whether a leader was seen to renew its lease since the start, and since the last error.
+/// Whether a lease renewal has been observed since startup or the last error.
+#[derive(Clone)]
 enum Trust {
-    /// With the epoch and the version of the lease at the last look.
+    /// Holds the lease's epoch and version at the last poll.
     Pending(Option<(u64, String)>),
     Established,
 }
 
-/// Runs until dropped. A draining coordinator only follows, and cancels `resigned` to say so.
+/// Runs until dropped. A draining coordinator only follows, and signals that by cancelling
+/// `resigned`.
 pub(super) async fn run(
     node: Arc<Node>,
-    (route, outage): (watch::Sender<Route>, watch::Sender<Option<Outage>>),
+    route: watch::Sender<Route>,
+    outage: watch::Sender<Option<Outage>>,
     resigned: CancellationToken,
 ) {
-    let _resigned_at_the_latest = resigned.clone().drop_guard();
-    let db = AsyncSql::new(Postgres::new(&node.database).with_timeout(LEASE));
+    let _resign_on_exit = resigned.clone().drop_guard();
+    let db = Arc::new(Mutex::new(Postgres::new(&node.database).with_timeout(LEASE)));
     let trust = Trust::Pending(None);
     let mut election = Election { node, db, route, outage, has_failed: false, trust };
     loop {
@@ -51,7 +55,7 @@ pub(super) async fn run(
             resigned.cancel();
         }
         if let Err(error) = election.step(is_candidate).await {
-            election.note_failure(&error);
+            election.record_failure(&error);
             sleep(RENEW_EVERY).await;
         }
         sleep(POLL_EVERY).await;
@@ -59,56 +63,66 @@ pub(super) async fn run(
 }
 
 impl Election {
+    /// Runs statements on the database's thread pool, which blob transfers do not use.
+    async fn query<T: Send + 'static>(
+        &self,
+        task: impl FnOnce(&dyn Sql) -> Result<T, StoreError> + Send + 'static,
+    ) -> Result<T, StoreError> {
+        let db = Arc::clone(&self.db).lock_owned().await;
+        let result = spawn_blocking(move || task(&*db)).await;
+        result.unwrap_or_else(|panic| Err(StoreError::Backend(panic.into())))
+    }
     async fn step(&mut self, is_candidate: bool) -> Result<(), StoreError> {
-        let leader = self.db.try_run(lease::leader).await?;
+        let leader = self.query(lease::leader).await?;
         if leader.is_alive {
             if self.is_trusted(leader.epoch).await? {
-                self.note_success();
+                self.record_success();
                 self.follow(leader);
             }
             return Ok(());
         }
         let address = self.node.address.clone();
         if is_candidate
-            && let Some(epoch) =
-                self.db.try_run(move |db| lease::acquire(db, &address, LEASE)).await?
+            && let Some(epoch) = self.query(move |db| lease::acquire(db, &address, LEASE)).await?
         {
-            self.note_success();
+            self.record_success();
             self.lead(epoch).await;
-            self.db.try_run(move |db| lease::renew(db, epoch, Duration::ZERO)).await?;
+            self.query(move |db| lease::renew(db, epoch, Duration::ZERO)).await?;
         }
         Ok(())
     }
 
-    /// A lease can look alive without a working leader. In a fresh copy of the database, it names
-    /// the original's leader, which must not get our commands. Without a standby, it may come from
-    /// an abandoned commit.
+    /// Whether the lease's holder has been observed renewing it. A lease can look alive without a
+    /// working leader: in a fresh copy of the database it names the original's leader, which must
+    /// not get our commands, and without a standby it may come from an abandoned commit.
     async fn is_trusted(&mut self, epoch: u64) -> Result<bool, StoreError> {
-        let Trust::Pending(last) = &mut self.trust else { return Ok(true) };
-        let version = self.db.try_run(lease::version).await?;
-        let last = last.replace((epoch, version.clone()));
-        Ok(last.is_some_and(|last| last.0 == epoch && last.1 != version))
+        let Trust::Pending(last) = self.trust.clone() else { return Ok(true) };
+        let version = self.query(lease::version).await?;
+        let was_renewed = last.is_some_and(|last| last.0 == epoch && last.1 != version);
+        self.trust = Trust::Pending(Some((epoch, version)));
+        Ok(was_renewed)
     }
 
-    fn note_failure(&mut self, error: &StoreError) {
+    fn record_failure(&mut self, error: &StoreError) {
         let outage = Outage::of(error);
         if self.outage.send_replace(outage) != outage || !self.has_failed {
-            tracing::error!(%error, "the grid waits for its database");
+            tracing::error!(%error, "the grid is waiting for its database");
         }
         (self.has_failed, self.trust) = (true, Trust::Pending(None));
     }
 
-    fn note_success(&mut self) {
+    fn record_success(&mut self) {
         if self.has_failed {
-            tracing::warn!("the database is back");
+            tracing::warn!("the database is available again");
             self.outage.send_replace(None);
         }
         (self.has_failed, self.trust) = (false, Trust::Established);
     }
 
     fn follow(&self, lease::Leader { epoch, address, .. }: lease::Leader) {
-        if !matches!(*self.route.borrow(), Route::Remote { epoch: known, .. } if known == epoch) {
-            tracing::info!(epoch, leader = address, "following");
+        if !matches!(*self.route.borrow(), Route::Remote { epoch: current, .. } if current == epoch)
+        {
+            tracing::info!(epoch, leader = address, "following the cluster's leader");
             self.route.send_replace(Route::Remote { epoch, address });
         }
     }
@@ -123,14 +137,14 @@ impl Election {
             () = &mut renewing => return,
         };
         let term = match started {
-            Ok(started) => started,
+            Ok(term) => term,
             Err(error) => return tracing::error!(epoch, %error, "cannot take over as the leader"),
         };
-        tracing::info!(epoch, "leading");
+        tracing::info!(epoch, "became the leader");
         self.route.send_replace(Route::Local(Arc::clone(&term)));
-        self.warn_of_asynchronous_replicas();
+        self.warn_if_replication_is_async();
         let reason = tokio::select! {
-            () = renewing => "the lease was not renewed",
+            () = renewing => "this coordinator could not renew its leadership in time",
             () = term.run() => "the database failed",
             () = self.drained() => "this coordinator is stopping",
         };
@@ -139,25 +153,25 @@ impl Election {
         tracing::warn!(epoch, reason, "no longer the leader");
     }
 
-    /// Returns when another coordinator has the lease, or may have.
+    /// Renews the lease. Returns once another coordinator has taken it, or could have.
     async fn renew(&self, epoch: u64) {
         let mut renewed_at = Instant::now();
         loop {
             sleep(RENEW_EVERY).await;
-            let asked_at = Instant::now();
-            let renewal = self.db.try_run(move |db| lease::renew(db, epoch, LEASE));
-            match timeout_at(asked_at + LEASE, renewal).await {
-                Ok(Ok(true)) => renewed_at = asked_at,
+            let sent_at = Instant::now();
+            let renewal = self.query(move |db| lease::renew(db, epoch, LEASE));
+            match timeout_at(sent_at + LEASE, renewal).await {
+                Ok(Ok(true)) => renewed_at = sent_at,
                 Ok(Err(_)) if renewed_at.elapsed() < LEASE => {}
                 Ok(_) | Err(_) => return,
             }
         }
     }
 
-    fn warn_of_asynchronous_replicas(&self) {
+    fn warn_if_replication_is_async(&self) {
         let db = Postgres::new(&self.node.database);
         spawn_blocking(move || {
-            if db.replicates_asynchronously().is_ok_and(|is_so| is_so) {
+            if db.replicates_asynchronously().is_ok_and(|is_async| is_async) {
                 tracing::warn!(
                     "PostgreSQL replicates asynchronously, so a failover can lose acknowledged \
                      results: set `synchronous_standby_names`"
@@ -169,11 +183,11 @@ impl Election {
     /// A stopping leader first serves its own hosts' last reports: it may be the only coordinator.
     async fn drained(&self) {
         self.node.draining.cancelled().await;
-        let hosts_left = async {
-            while self.node.hub.connected_here() > 0 {
+        let hosts_disconnected = async {
+            while self.node.hub.connected_locally() > 0 {
                 sleep(POLL_EVERY).await;
             }
         };
-        timeout(self.node.drain / 2, hosts_left).await.unwrap_or_default();
+        timeout(self.node.drain / 2, hosts_disconnected).await.unwrap_or_default();
     }
 }

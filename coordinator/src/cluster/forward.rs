@@ -1,8 +1,10 @@
-//! Sends this coordinator's commands to the leader, and carries them over a change of leader.
+//! Sends this coordinator's commands to the leader, and resends them after a failover.
 //!
 //! A command that was sent on a link that broke may or may not have been committed. Idempotent
 //! commands are sent again, in their order. The others fail with [`EngineError::InDoubt`], but only
 //! once a new link is up: by then the old leader is fenced off, so the database shows the outcome.
+//! `Command::Come` and `Command::Go` report that a host connected or disconnected;
+//! `FromLeader::Came` and `FromLeader::Went` broadcast those events.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::mem;
@@ -22,42 +24,42 @@ use tokio::sync::{mpsc, watch};
 use tokio::time::{Instant, sleep};
 
 use super::election::LEASE;
-use super::link::Link;
-use super::{Node, Route};
-use crate::engine::{Answer, Ask, EngineError, tell};
+use super::link::{Link, Route};
+use super::node::Node;
+use crate::engine::{EngineError, Envelope, Publish as _, Responder, respond};
 
-/// Commands that may be on their way to the leader.
-const UNANSWERED_MAX: usize = 4_096;
+const IN_FLIGHT_MAX: usize = 4_096;
 
-/// How long commands wait for a leader. After that they fail at once, until there is one.
-const PATIENCE: Duration = Duration::from_secs(20);
+/// How long commands wait for a leader. After that they fail immediately until a leader is found.
+const LEADER_TIMEOUT: Duration = Duration::from_secs(20);
 
 const RETRY_EVERY: Duration = Duration::from_millis(100);
 
-type Up = mpsc::UnboundedSender<Command>;
+type CommandSender = mpsc::UnboundedSender<Command>;
 
 struct Forwarder {
     node: Arc<Node>,
-    asks: mpsc::Receiver<Ask>,
+    inbox: mpsc::Receiver<Envelope>,
     outage: watch::Receiver<Option<Outage>>,
-    /// The hosts whose streams end here. Each new link starts with them.
+    /// The hosts that are connected to this coordinator. They are announced again on each new link.
     connected: BTreeMap<HostId, Presence>,
-    /// In the order in which they were sent, each with a copy if it may be sent again.
-    unanswered: VecDeque<(Option<Command>, Answer)>,
+    /// Commands without a reply, in sending order. An idempotent one is kept for resending.
+    in_flight: VecDeque<(Option<Command>, Responder)>,
 }
 
 /// Runs until dropped.
 pub(super) async fn run(
     node: Arc<Node>,
-    asks: mpsc::Receiver<Ask>,
-    (mut routes, outage): (watch::Receiver<Route>, watch::Receiver<Option<Outage>>),
+    inbox: mpsc::Receiver<Envelope>,
+    mut routes: watch::Receiver<Route>,
+    outage: watch::Receiver<Option<Outage>>,
 ) {
-    let (connected, unanswered) = Default::default();
-    let mut forwarder = Forwarder { node: Arc::clone(&node), asks, outage, connected, unanswered };
+    let (connected, in_flight) = Default::default();
+    let mut forwarder = Forwarder { node: Arc::clone(&node), inbox, outage, connected, in_flight };
     loop {
         let mut link = tokio::select! {
             link = connect(&node, &mut routes) => link,
-            () = forwarder.give_up_in_time() => return,
+            () = forwarder.fail_after_timeout() => return,
         };
         tokio::select! {
             _broken = forwarder.serve(&mut link) => sleep(RETRY_EVERY).await,
@@ -70,14 +72,14 @@ async fn connect(node: &Node, routes: &mut watch::Receiver<Route>) -> Link {
     let mut warn_at = Instant::now() + 2 * LEASE;
     loop {
         let route = routes.borrow_and_update().clone();
-        let opened = tokio::select! {
-            opened = Link::open(node, route) => opened,
+        let result = tokio::select! {
+            result = Link::open(node, route) => result,
             Ok(()) = routes.changed() => continue,
         };
-        match opened {
+        match result {
             Ok(Some(link)) => return link,
             Err(error) if Instant::now() >= warn_at => {
-                tracing::error!(%error, "cannot reach the leader at the address that it advertises");
+                tracing::error!(%error, "cannot reach the leader at its advertised address");
                 warn_at += Duration::from_secs(60);
             }
             Ok(None) | Err(_) => {}
@@ -87,71 +89,74 @@ async fn connect(node: &Node, routes: &mut watch::Receiver<Route>) -> Link {
 }
 
 impl Forwarder {
-    /// Fails all commands once there has been no link for too long. Returns when no more can come.
-    async fn give_up_in_time(&mut self) {
+    /// Fails all commands once there has been no link for too long. Returns when the mailbox is
+    /// closed.
+    async fn fail_after_timeout(&mut self) {
         let stopping = async {
             self.node.draining.cancelled().await;
             sleep(LEASE).await;
         };
         tokio::select! {
-            () = sleep(PATIENCE) => {}
+            () = sleep(LEADER_TIMEOUT) => {}
             () = stopping => {}
         }
         let outage = self.outage.clone();
         let failure = || Err(outage.borrow().map_or(EngineError::NoLeader, EngineError::Database));
-        self.unanswered.drain(..).for_each(|(_, it)| tell(it, failure()));
-        while let Some(Ask { command, answer }) = self.asks.recv().await {
-            let outcome = if self.note(&command) { Ok(Reply::Noted) } else { failure() };
-            tell(Some(answer), outcome);
+        self.in_flight.drain(..).for_each(|(_, responder)| respond(responder, failure()));
+        while let Some(Envelope { command, responder }) = self.inbox.recv().await {
+            // `Noted` is a plain acknowledgement.
+            let outcome = if self.track_presence(&command) { Ok(Reply::Noted) } else { failure() };
+            respond(Some(responder), outcome);
         }
     }
 
-    /// Returns when the link breaks, or no more commands can come.
+    /// Returns when the link breaks or the mailbox is closed.
     async fn serve(&mut self, link: &mut Link) -> Option<()> {
-        let FromLeader::Came(everywhere) = link.down.next().await? else { return None };
-        self.resume(&link.up, everywhere).await;
+        let FromLeader::Came(all_hosts) = link.from_leader.next().await? else { return None };
+        self.resume(&link.to_leader, all_hosts).await;
         loop {
             tokio::select! {
-                message = link.down.next() => self.receive(&link.up, message?)?,
-                ask = self.asks.recv(), if self.unanswered.len() < UNANSWERED_MAX => {
-                    let Ask { command, answer } = ask?;
-                    if self.note(&command) {
-                        tell(Some(answer), Ok(Reply::Noted));
-                        self.send(&link.up, command, None);
+                message = link.from_leader.next() => self.receive(&link.to_leader, message?)?,
+                envelope = self.inbox.recv(), if self.in_flight.len() < IN_FLIGHT_MAX => {
+                    let Envelope { command, responder } = envelope?;
+                    if self.track_presence(&command) {
+                        respond(Some(responder), Ok(Reply::Noted));
+                        self.send(&link.to_leader, command, None);
                     } else {
-                        self.send(&link.up, command, Some(answer));
+                        self.send(&link.to_leader, command, Some(responder));
                     }
                 }
             }
         }
     }
 
-    /// Makes up for everything that was missed without a link.
-    async fn resume(&mut self, up: &Up, mut elsewhere: Vec<HostId>) {
-        let unanswered = mem::take(&mut self.unanswered);
+    /// Restores the state on a new link, and recovers from missed replies and effects.
+    async fn resume(&mut self, to_leader: &CommandSender, mut remote_hosts: Vec<HostId>) {
+        let in_flight = mem::take(&mut self.in_flight);
         for presence in self.connected.values().copied().collect::<Vec<_>>() {
-            self.send(up, Command::Come(presence), None);
+            self.send(to_leader, Command::Come(presence), None);
         }
-        for (copy, answer) in unanswered {
+        for (copy, responder) in in_flight {
             match copy {
-                Some(command) => self.send(up, command, answer),
-                None => tell(answer, Err(EngineError::InDoubt)),
+                Some(command) => self.send(to_leader, command, responder),
+                None => respond(responder, Err(EngineError::InDoubt)),
             }
         }
         let Node { hub, callers, reader, .. } = &*self.node;
-        elsewhere.retain(|host| !self.connected.contains_key(host));
-        hub.resynchronise(elsewhere);
-        callers.forget_all();
-        let called = reader.read(|store| store.called_hosts()).await.unwrap_or_default();
-        hub.release(called.into_iter().map(|host| Effect::Turn { host }).collect());
+        remote_hosts.retain(|host| !self.connected.contains_key(host));
+        hub.resynchronise(remote_hosts);
+        callers.invalidate_all();
+        let assigned = reader.read(|store| store.called_hosts()).await.unwrap_or_default();
+        // `Turn` prompts a host to request the work that is assigned to it.
+        hub.publish(assigned.into_iter().map(|host| Effect::Turn { host }).collect());
     }
 
-    /// Tracks which hosts are connected here, and says whether the command is about that.
-    fn note(&mut self, command: &Command) -> bool {
+    /// Tracks which hosts are connected here. Returns whether the command is a presence update.
+    fn track_presence(&mut self, command: &Command) -> bool {
         match command {
             Command::Come(presence) => {
                 self.connected.insert(presence.host, *presence);
-                self.node.hub.left_elsewhere(&[presence.host]);
+                self.node.hub.disconnected_remotely(&[presence.host]);
             }
             Command::Go(host) => drop(self.connected.remove(host)),
             _ => return false,
@@ -159,39 +164,40 @@ impl Forwarder {
         true
     }
 
-    fn send(&mut self, up: &Up, command: Command, answer: Answer) {
+    fn send(&mut self, to_leader: &CommandSender, command: Command, responder: Responder) {
         let is_idempotent = matches!(
             command,
             Command::Report(_)
                 | Command::Renew(_)
-                | Command::Foresee(_)
-                | Command::Roster
+                | Command::Foresee(_) // a forecast
+                | Command::Roster // a list of available hosts
                 | Command::Repair(_)
         );
-        self.unanswered.push_back((is_idempotent.then(|| command.clone()), answer));
-        // A broken link shows when it is read.
-        drop(up.send(command));
+        self.in_flight.push_back((is_idempotent.then(|| command.clone()), responder));
+        // A broken link is detected on the receiving side.
+        drop(to_leader.send(command));
     }
 
-    /// `None` if the leader answers what was not asked.
-    fn receive(&mut self, up: &Up, message: FromLeader) -> Option<()> {
+    /// Returns `None` if the leader sends a reply that matches no command.
+    fn receive(&mut self, to_leader: &CommandSender, message: FromLeader) -> Option<()> {
         let node = Arc::clone(&self.node);
         match message {
-            FromLeader::Reply(reply) => tell(self.unanswered.pop_front()?.1, Ok(reply)),
-            FromLeader::Failed => tell(self.unanswered.pop_front()?.1, Err(EngineError::Failed)),
-            FromLeader::Effects(effects) => node.hub.release(effects),
+            FromLeader::Reply(reply) => respond(self.in_flight.pop_front()?.1, Ok(reply)),
+            FromLeader::Failed => respond(self.in_flight.pop_front()?.1, Err(EngineError::Failed)),
+            FromLeader::Effects(effects) => node.hub.publish(effects),
             FromLeader::Came(hosts) => {
                 for host in hosts {
-                    node.hub.came_elsewhere(host);
-                    // A superseded stream does not sign off, and it may have been the newer one.
+                    node.hub.connected_remotely(host);
+                    // A superseded stream sends no `Go`, but the leader may have registered it
+                    // after the remote stream.
                     if self.connected.remove(&host).is_some() {
-                        self.send(up, Command::Go(host), None);
+                        self.send(to_leader, Command::Go(host), None);
                     }
                 }
             }
-            FromLeader::Went(hosts) => node.hub.left_elsewhere(&hosts),
+            FromLeader::Went(hosts) => node.hub.disconnected_remotely(&hosts),
             FromLeader::Paused(is_paused) => node.is_paused.store(is_paused, Ordering::Relaxed),
-            FromLeader::Revoked => node.callers.forget_all(),
+            FromLeader::Revoked => node.callers.invalidate_all(),
         }
         Some(())
     }

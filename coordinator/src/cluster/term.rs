@@ -1,4 +1,6 @@
-//! One epoch of leadership: an engine, and the links of all coordinators to it.
+//! A *term* is one epoch of leadership: an engine, and the links of all coordinators to it.
+//! `Command::Come` and `Command::Go` report that a host connected or disconnected;
+//! `FromLeader::Came` and `FromLeader::Went` broadcast those events.
 
 use std::collections::BTreeMap;
 use std::error::Error;
@@ -18,31 +20,32 @@ use tokio::sync::{Mutex, broadcast, mpsc};
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
-use super::Node;
-use crate::engine::{EngineError, EngineHandle, Pending, Publish, pause_of};
-use crate::hub::Hub;
-use crate::{clock, ticker};
+use super::node::Node;
+use crate::clock;
+use crate::engine::{EngineError, EngineHandle, Hub, Pending, Publish, pause_state, timer};
 
-/// Commands of one link that may wait for their replies, and messages that may wait to be sent.
+/// The capacity of a link's queues for pending replies and for outgoing messages.
 const QUEUED_MAX: usize = 4_096;
 
-/// Events by which a link may lag. Then it is closed, and its coordinator starts afresh.
+/// A link that lags by more events is closed, and its coordinator reconnects.
 const EVENTS_MAX: usize = 1 << 16;
 
 /// How long links get to deliver their last replies when the term ends.
-const LAST_REPLIES: Duration = Duration::from_secs(1);
+const FINAL_REPLY_TIMEOUT: Duration = Duration::from_secs(1);
+
+pub(super) type AnyError = Box<dyn Error + Send + Sync>;
 
 type LinkId = u64;
 
 /// A message for all links, except the one that caused it.
 type Event = (Option<LinkId>, Arc<FromLeader>);
 
-/// See the module.
 #[derive(Debug)]
 pub(super) struct Term {
     engine: EngineHandle,
-    outlet: Arc<Outlet>,
-    /// The link of each connected host. It is held until the engine has the change in its mailbox.
+    broadcaster: Arc<Broadcaster>,
+    /// The link of each connected host. The lock is held until the change is in the engine's
+    /// mailbox.
     owners: Mutex<BTreeMap<HostId, LinkId>>,
     next_link: AtomicU64,
     is_paused: AtomicBool,
@@ -50,69 +53,67 @@ pub(super) struct Term {
     links: TaskTracker,
 }
 
-/// Where the engine's effects go.
+/// Broadcasts the engine's effects to all links.
 #[derive(Debug)]
-struct Outlet {
+struct Broadcaster {
     events: broadcast::Sender<Event>,
-    /// Has no hosts, only the timer.
+    /// A hub without hosts, used only for its deadline.
     timer: Arc<Hub>,
 }
 
-impl Outlet {
+impl Broadcaster {
     fn broadcast(&self, except: Option<LinkId>, message: FromLeader) {
-        // A link that comes later starts by asking for everything.
+        // There may be no links. A new link resynchronises its state.
         drop(self.events.send((except, Arc::new(message))));
     }
 }
 
-impl Publish for Outlet {
+impl Publish for Broadcaster {
     fn publish(&self, mut effects: Vec<Effect>) {
-        self.timer
-            .release(effects.extract_if(.., |it| matches!(it, Effect::ExpireAt(_))).collect());
+        self.timer.publish(
+            effects.extract_if(.., |effect| matches!(effect, Effect::ExpireAt(_))).collect(),
+        );
         if !effects.is_empty() {
             self.broadcast(None, FromLeader::Effects(effects));
         }
     }
 }
 
-/// A command in the engine's mailbox, unless there was nothing to decide; and the pause it sets.
+/// A command's pending reply (`None` if the command was stale), and the pause state that it sets.
 type Submitted = (Option<Pending>, Option<bool>);
 
 impl Term {
     /// Fences off earlier leaders, and recovers the engine from the database.
-    pub(super) async fn start(
-        node: &Arc<Node>,
-        epoch: u64,
-    ) -> Result<Arc<Self>, Box<dyn Error + Send + Sync>> {
-        let outlet =
-            Arc::new(Outlet { events: broadcast::Sender::new(EVENTS_MAX), timer: Hub::new(0) });
-        let (node, publish) = (Arc::clone(node), Arc::clone(&outlet));
-        let open = move || -> Result<_, Box<dyn Error + Send + Sync>> {
+    pub(super) async fn start(node: &Arc<Node>, epoch: u64) -> Result<Arc<Self>, AnyError> {
+        let events = broadcast::Sender::new(EVENTS_MAX);
+        let broadcaster = Arc::new(Broadcaster { events, timer: Hub::new(0) });
+        let (node, publisher) = (Arc::clone(node), Arc::clone(&broadcaster));
+        let open = move || -> Result<_, AnyError> {
             let writer = Writer::open(&node.database, epoch)?;
             let is_paused = writer.is_paused()?;
             let engine = Engine::new(node.settings, clock::entropy_seed()?);
-            // The thread ends with the last handle. Whatever it still commits, the fence checks.
+            // The thread ends with the last handle. The fence rejects any stale commit.
             let (engine, _thread) =
-                EngineHandle::open(engine, writer, &publish, Arc::clone(&node.metrics))?;
+                EngineHandle::open(engine, writer, &publisher, Arc::clone(&node.metrics))?;
             Ok((engine, is_paused))
         };
         let (engine, is_paused) = spawn_blocking(open).await??;
-        engine.ask(Command::Pause(is_paused)).await?;
+        engine.call(Command::Pause(is_paused)).await?;
         let (owners, next_link, ended, links) = Default::default();
         let is_paused = is_paused.into();
-        Ok(Arc::new(Self { engine, outlet, owners, next_link, is_paused, ended, links }))
+        Ok(Arc::new(Self { engine, broadcaster, owners, next_link, is_paused, ended, links }))
     }
 
     /// Runs the engine's timer, and returns when the engine has failed.
     pub(super) async fn run(&self) {
         tokio::select! {
-            () = ticker::run(self.engine.clone(), Arc::clone(&self.outlet.timer)) => {}
+            () = timer::run(self.engine.clone(), Arc::clone(&self.broadcaster.timer)) => {}
             () = self.engine.closed() => {}
             () = self.ended.cancelled() => {}
         }
     }
 
-    /// Takes no more commands, and waits until those that were taken are answered.
+    /// Stops taking commands, and waits for the replies to those in flight.
     pub(super) async fn end(&self) {
         self.ended.cancel();
         self.links.close();
@@ -124,19 +125,19 @@ impl Term {
         self: Arc<Self>,
         commands: BoxStream<'static, Command>,
     ) -> mpsc::Receiver<FromLeader> {
-        let (down, messages) = mpsc::channel(QUEUED_MAX);
+        let (to_follower, messages) = mpsc::channel(QUEUED_MAX);
         let (id, links) = (self.next_link.fetch_add(1, Ordering::Relaxed), self.links.clone());
         links.spawn(async move {
             let overdue = async {
                 self.ended.cancelled().await;
-                tokio::time::sleep(LAST_REPLIES).await;
+                tokio::time::sleep(FINAL_REPLY_TIMEOUT).await;
             };
             tokio::select! {
-                _ended = self.serve(id, commands, &down) => {}
-                () = down.closed() => {}
+                _ended = self.serve(id, commands, &to_follower) => {}
+                () = to_follower.closed() => {}
                 () = overdue => {}
             }
-            drop(down);
+            drop(to_follower);
             self.disconnect(id).await;
         });
         messages
@@ -146,14 +147,14 @@ impl Term {
         &self,
         id: LinkId,
         commands: BoxStream<'static, Command>,
-        down: &mpsc::Sender<FromLeader>,
+        to_follower: &mpsc::Sender<FromLeader>,
     ) -> Option<()> {
         let (mut events, hosts) = {
             let owners = self.owners.lock().await;
-            (self.outlet.events.subscribe(), owners.keys().copied().collect())
+            (self.broadcaster.events.subscribe(), owners.keys().copied().collect())
         };
-        down.send(FromLeader::Came(hosts)).await.ok()?;
-        down.send(FromLeader::Paused(self.is_paused.load(Ordering::SeqCst))).await.ok()?;
+        to_follower.send(FromLeader::Came(hosts)).await.ok()?;
+        to_follower.send(FromLeader::Paused(self.is_paused.load(Ordering::SeqCst))).await.ok()?;
         let (queue, mut queued) = mpsc::channel::<Submitted>(QUEUED_MAX);
         let intake = async move {
             let mut commands = std::pin::pin!(commands.take_until(self.ended.cancelled()));
@@ -163,22 +164,22 @@ impl Term {
             Some(())
         };
         let replies = async move {
-            while let Some(submitted) = queued.recv().await {
-                down.send(self.reply(submitted).await?).await.ok()?;
+            while let Some((pending, pause)) = queued.recv().await {
+                to_follower.send(self.reply(pending, pause).await?).await.ok()?;
             }
             Some(())
         };
-        let news = async {
+        let broadcasts = async {
             while let Ok((except, message)) = events.recv().await {
                 if except != Some(id) {
-                    down.send(Arc::unwrap_or_clone(message)).await.ok()?;
+                    to_follower.send(Arc::unwrap_or_clone(message)).await.ok()?;
                 }
             }
             None
         };
         tokio::select! {
             (_, done) = async { tokio::join!(intake, replies) } => done,
-            lagged = news => lagged,
+            lagged = broadcasts => lagged,
         }
     }
 
@@ -187,30 +188,31 @@ impl Term {
             Command::Come(presence) => {
                 let mut owners = self.owners.lock().await;
                 if owners.insert(presence.host, link) != Some(link) {
-                    self.outlet.broadcast(Some(link), FromLeader::Came(vec![presence.host]));
+                    self.broadcaster.broadcast(Some(link), FromLeader::Came(vec![presence.host]));
                 }
                 Some(owners)
             }
             Command::Go(host) => {
                 let mut owners = self.owners.lock().await;
-                // It has connected to another coordinator meanwhile.
+                // The host has moved to another coordinator.
                 if owners.get(host) != Some(&link) {
                     return Ok((None, None));
                 }
                 owners.remove(host);
-                self.outlet.broadcast(None, FromLeader::Went(vec![*host]));
+                self.broadcaster.broadcast(None, FromLeader::Went(vec![*host]));
                 Some(owners)
             }
             _ => None,
         };
-        let pause = pause_of(&command);
+        let pause = pause_state(&command);
         Ok((Some(self.engine.send(command).await?), pause))
     }
 
     /// `None` if the outcome will never be known. That ends the term.
-    async fn reply(&self, (pending, pause): Submitted) -> Option<FromLeader> {
+    async fn reply(&self, pending: Option<Pending>, pause: Option<bool>) -> Option<FromLeader> {
+        // `Noted` is a plain acknowledgement.
         let Some(pending) = pending else { return Some(FromLeader::Reply(Reply::Noted)) };
-        let reply = match pending.answer().await {
+        let reply = match pending.wait().await {
             Ok(reply) => reply,
             Err(EngineError::Failed | EngineError::Full) => return Some(FromLeader::Failed),
             Err(_) => {
@@ -220,25 +222,25 @@ impl Term {
         };
         if let Some(is_paused) = pause {
             self.is_paused.store(is_paused, Ordering::SeqCst);
-            self.outlet.broadcast(None, FromLeader::Paused(is_paused));
+            self.broadcaster.broadcast(None, FromLeader::Paused(is_paused));
         }
         if matches!(reply, Reply::Revoked | Reply::Forgotten { .. }) {
-            self.outlet.broadcast(None, FromLeader::Revoked);
+            self.broadcaster.broadcast(None, FromLeader::Revoked);
         }
         Some(FromLeader::Reply(reply))
     }
 
-    /// Tells the engine that the hosts of a lost link are gone.
+    /// Tells the engine that the hosts of a lost link have disconnected.
     async fn disconnect(&self, link: LinkId) {
-        let gone = async {
+        let notify = async {
             let mut owners = self.owners.lock().await;
             let hosts = owners.extract_if(.., |_, owner| *owner == link).map(|(host, _)| host);
             let hosts: Vec<HostId> = hosts.collect();
-            self.outlet.broadcast(None, FromLeader::Went(hosts.clone()));
+            self.broadcaster.broadcast(None, FromLeader::Went(hosts.clone()));
             for host in hosts {
                 drop(self.engine.send(Command::Go(host)).await);
             }
         };
-        self.ended.run_until_cancelled(gone).await;
+        self.ended.run_until_cancelled(notify).await;
     }
 }

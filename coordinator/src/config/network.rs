@@ -1,4 +1,4 @@
-//! Networks as people write them: `"130.83.0.0/16"`.
+//! Networks in CIDR notation, such as `"130.83.0.0/16"`.
 
 use std::net::IpAddr;
 use std::str::FromStr;
@@ -7,23 +7,22 @@ use ipnet::IpNet;
 use manyhands_core::base::address_block::AddressBlock;
 use serde::Deserialize;
 
-/// A network of the operator's own, in CIDR notation. Its hosts count for themselves, also if their
-/// addresses are public.
+/// An IP network in CIDR notation.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
 #[serde(try_from = "String")]
 pub struct Network(pub(super) IpNet);
 
-/// Why a text is no network.
+/// Why a string is not a valid network.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum NetworkError {
-    /// It is not an address with a prefix length.
+    /// The string is not an address with a prefix length.
     #[error(
-        "`{0}` is not a network: write its first address, a slash and the length of its prefix, such as \
-         `130.83.0.0/16`"
+        "`{0}` is not a network: write its first address, a slash and the length of its prefix, \
+         such as `130.83.0.0/16`"
     )]
     Shape(String),
-    /// It is an address within a network.
-    #[error("`{0}` has bits behind its prefix: the network is `{1}`")]
+    /// The address has host bits set.
+    #[error("`{0}` is not the first address of its network: write `{1}`")]
     Bits(String, IpNet),
 }
 
@@ -31,7 +30,7 @@ impl FromStr for Network {
     type Err = NetworkError;
 
     fn from_str(text: &str) -> Result<Self, NetworkError> {
-        let net: IpNet = text.parse().map_err(|_shape| NetworkError::Shape(text.to_owned()))?;
+        let net: IpNet = text.parse().map_err(|_invalid| NetworkError::Shape(text.to_owned()))?;
         if net.trunc() != net {
             return Err(NetworkError::Bits(text.to_owned(), net.trunc()));
         }
@@ -47,10 +46,10 @@ impl TryFrom<String> for Network {
     }
 }
 
-/// The public block of a remote address; none if it is on a network of the operator's own.
-pub(super) fn block(own: &[Network], address: IpAddr) -> Option<AddressBlock> {
+/// The public address block of a remote address, or `None` if it is private or in `own_networks`.
+pub(super) fn block(own_networks: &[Network], address: IpAddr) -> Option<AddressBlock> {
     let address = address.to_canonical();
-    let is_own = own.iter().any(|network| network.0.contains(&address));
+    let is_own = own_networks.iter().any(|network| network.0.contains(&address));
     if is_own { None } else { AddressBlock::of(address) }
 }
 
@@ -59,10 +58,10 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_own_network_has_no_blocks() {
-        let own: Vec<Network> =
+    fn addresses_in_own_networks_have_no_block() {
+        let own_networks: Vec<Network> =
             ["130.83.0.0/16", "2001:db8::/32"].iter().map(|text| text.parse().unwrap()).collect();
-        let block = |address: &str| block(&own, address.parse().unwrap());
+        let block = |address: &str| block(&own_networks, address.parse().unwrap());
         assert_eq!(block("130.83.200.1"), None);
         assert_eq!(block("::ffff:130.83.200.1"), None);
         assert_eq!(block("2001:db8:9::1"), None);
@@ -72,14 +71,13 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_network_is_refused() {
-        let refusal = |text: &str| text.parse::<Network>().unwrap_err();
+    fn invalid_networks_are_rejected() {
+        let error = |text: &str| text.parse::<Network>().unwrap_err();
         for text in ["", "130.83.0.0", "130.83.0.0/33", "130.83/16", "lab", "::/129"] {
-            assert_eq!(refusal(text), NetworkError::Shape(text.to_owned()));
+            assert_eq!(error(text), NetworkError::Shape(text.to_owned()));
         }
-        assert_eq!(
-            refusal("130.83.7.0/16").to_string(),
-            "`130.83.7.0/16` has bits behind its prefix: the network is `130.83.0.0/16`"
-        );
+        let expected =
+            "`130.83.7.0/16` is not the first address of its network: write `130.83.0.0/16`";
+        assert_eq!(error("130.83.7.0/16").to_string(), expected);
     }
 }

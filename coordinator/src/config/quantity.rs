@@ -1,4 +1,4 @@
-//! Sizes and spans in the settings: `"64 MiB"`, `"10 min"`.
+//! Parses sizes and durations in the settings, such as `"64 MiB"` and `"10 min"`.
 
 use std::time::Duration;
 

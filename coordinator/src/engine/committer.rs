@@ -1,4 +1,5 @@
-//! The engine's thread: decides a batch of commands in one transaction and passes it to the flusher.
+//! The engine's thread: executes each batch of commands in one transaction, and passes it to the
+//! flusher. `Command::Come` and `Command::Go` mean that a host connected and disconnected.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::mem;
@@ -12,37 +13,37 @@ use manyhands_core::engine::Engine;
 use manyhands_core::schedule::host_tracker::Presence;
 use manyhands_core::store::StoreError;
 use manyhands_store::postgres::Commit;
+use manyhands_store::{TransactionError, is_full};
 use tokio::sync::mpsc;
 
-use super::flush::{Answer, Ended, Flusher, Settled};
+use super::flush::{Executed, Flusher, FlusherStopped};
+use super::mailbox::{EngineError, Envelope, Responder, pause_state};
 use super::writer::WriteStore;
-use super::{Ask, EngineError, pause_of};
 use crate::clock;
-use crate::store::sqlite::{TransactionError, is_full};
 
-/// Work of one group at most, in items (a report, a renewal, a lease asked for). It bounds how
-/// long an answer waits for its neighbours: about 20 ms here.
-const GROUP_ITEMS_MAX: usize = 2_000;
+/// The maximum size of a batch, in reports, renewals and requested leases. It limits how long a
+/// reply waits for the rest of its batch, to about 20 ms.
+const BATCH_ITEMS_MAX: usize = 2_000;
 
-type Decided = (Vec<Reply>, Vec<Effect>, Option<Commit>);
+type TransactionOutput = (Vec<Reply>, Vec<Effect>, Option<Commit>);
 
 /// Owns the engine and the writing database connection, and commits commands in batches.
 pub(super) struct BatchCommitter<S> {
     engine: Engine,
     store: S,
-    asks: mpsc::Receiver<Ask>,
+    inbox: mpsc::Receiver<Envelope>,
     flusher: Flusher,
-    /// What effects of earlier groups ask of the engine itself.
-    own: VecDeque<Command>,
-    /// Whether a group failed, and with it perhaps a command of our own.
-    is_behind: bool,
-    /// Connected hosts. The engine forgets them when it recovers, but their streams stay open.
+    /// Commands that the engine's own effects have requested.
+    internal: VecDeque<Command>,
+    /// Whether a batch failed, and may have lost an internal command or effect.
+    needs_recovery: bool,
+    /// Connected hosts. The engine loses this list when it recovers, but their streams stay open.
     connected: BTreeMap<HostId, Presence>,
 }
 
-impl From<Ask> for (Command, Answer) {
-    fn from(ask: Ask) -> Self {
-        (ask.command, Some(ask.answer))
+impl From<Envelope> for (Command, Responder) {
+    fn from(envelope: Envelope) -> Self {
+        (envelope.command, Some(envelope.responder))
     }
 }
 
@@ -50,34 +51,27 @@ impl<S: WriteStore> BatchCommitter<S> {
     pub(super) fn new(
         engine: Engine,
         store: S,
-        asks: mpsc::Receiver<Ask>,
+        inbox: mpsc::Receiver<Envelope>,
         flusher: Flusher,
     ) -> Self {
-        Self {
-            engine,
-            store,
-            asks,
-            flusher,
-            own: VecDeque::new(),
-            is_behind: false,
-            connected: BTreeMap::new(),
-        }
+        let (internal, connected) = Default::default();
+        Self { engine, store, inbox, flusher, internal, needs_recovery: false, connected }
     }
 
-    /// Derives again the effects that may have been lost.
+    /// Regenerates the effects that may have been lost.
     pub(super) fn recover(&mut self) -> Result<Vec<Effect>, StoreError> {
         let mut effects = self.engine.recover(&self.store, clock::engine::now())?;
         for presence in self.connected.values().copied().collect::<Vec<_>>() {
-            self.decide(Command::Come(presence), &mut Vec::new(), &mut effects)?;
+            self.run_command(Command::Come(presence), &mut Vec::new(), &mut effects)?;
         }
-        self.own = own(&mut effects).into();
+        self.internal = take_internal(&mut effects).into();
         Ok(effects)
     }
 
     /// Serves until the mailbox is closed and empty, then closes the database.
     pub(super) fn run(mut self) -> Result<(), TransactionError> {
-        while let Some(group) = self.next_group() {
-            if self.settle(group).is_err() {
+        while let Some(batch) = self.next_batch() {
+            if self.execute_batch(batch).is_err() {
                 break;
             }
         }
@@ -85,133 +79,134 @@ impl<S: WriteStore> BatchCommitter<S> {
         self.store.close()
     }
 
-    /// Waits for work, then takes all that is there, within bounds. `None` at the end.
-    fn next_group(&mut self) -> Option<Vec<(Command, Answer)>> {
-        let first = match self.own.pop_front() {
+    /// Waits for a command, then adds all queued ones up to the size limit. Returns `None` at
+    /// shutdown.
+    fn next_batch(&mut self) -> Option<Vec<(Command, Responder)>> {
+        let first = match self.internal.pop_front() {
             Some(command) => (command, None),
-            None => self.asks.blocking_recv()?.into(),
+            None => self.inbox.blocking_recv()?.into(),
         };
         let mut items = weight(&first.0);
-        let mut group = vec![first];
-        while items < GROUP_ITEMS_MAX
-            && let Some(next) = self.waiting()
+        let mut batch = vec![first];
+        while items < BATCH_ITEMS_MAX
+            && let Some(next) = self.try_next()
         {
             items += weight(&next.0);
-            group.push(next);
+            batch.push(next);
         }
-        Some(group)
+        Some(batch)
     }
 
-    /// What can be decided at once.
-    fn waiting(&mut self) -> Option<(Command, Answer)> {
-        let own = self.own.pop_front().map(|command| (command, None));
-        own.or_else(|| self.asks.try_recv().ok().map(Ask::into))
+    fn try_next(&mut self) -> Option<(Command, Responder)> {
+        let internal = self.internal.pop_front().map(|command| (command, None));
+        internal.or_else(|| self.inbox.try_recv().ok().map(Envelope::into))
     }
 
-    /// Decides a group; either all of it will be durable and answered, or none of it happened.
-    fn settle(&mut self, group: Vec<(Command, Answer)>) -> Result<(), Ended> {
-        let (commands, answers): (Vec<_>, Vec<_>) = group.into_iter().unzip();
+    /// Executes a batch atomically, and hands the outcome to the flusher.
+    fn execute_batch(&mut self, batch: Vec<(Command, Responder)>) -> Result<(), FlusherStopped> {
+        let (commands, responders): (Vec<_>, Vec<_>) = batch.into_iter().unzip();
         for command in &commands {
             match command {
-                Command::Come(presence) => {
-                    self.connected.insert(presence.host, *presence);
-                }
-                Command::Go(host) => {
-                    self.connected.remove(host);
-                }
+                Command::Come(presence) => drop(self.connected.insert(presence.host, *presence)),
+                Command::Go(host) => drop(self.connected.remove(host)),
                 _ => {}
             }
         }
-        let (began_at, mut commit) = (Instant::now(), None);
+        let (started_at, mut commit) = (Instant::now(), None);
         let outcome = match self.transact(commands) {
             Ok((replies, mut effects, pending)) => {
                 commit = pending;
-                self.wipe(replies.iter().any(is_forgotten));
+                if replies.iter().any(is_erasure) {
+                    self.purge_log();
+                }
                 effects.extend(self.catch_up());
                 Ok((replies, effects))
             }
             Err(failure) => {
-                let (database, commands) = (self.store.name(), answers.len());
-                tracing::error!(%failure, database, commands, "a group was not committed");
+                let (database, commands) = (self.store.name(), responders.len());
+                tracing::error!(%failure, database, commands, "cannot commit to the database");
                 self.roll_back()?;
-                self.is_behind = true;
-                Err(failure.told())
+                self.needs_recovery = true;
+                Err(failure.to_engine_error())
             }
         };
-        self.flusher.pass(Settled { answers, outcome, commit, began_at })
+        self.flusher.submit(Executed { responders, outcome, commit, started_at })
     }
 
-    /// Who is told that they are forgotten is not to be found in the database's log either. It happens once to each host.
-    fn wipe(&mut self, is_wanted: bool) {
-        if is_wanted && let Err(failure) = self.store.purge_log() {
-            tracing::warn!(%failure, "what was forgotten stays in the database's log for a while");
+    /// Purges the write-ahead log before a host is told that it was erased. This happens once per
+    /// host.
+    fn purge_log(&mut self) {
+        if let Err(failure) = self.store.purge_log() {
+            tracing::warn!(%failure, "an erased host's data is still in the write-ahead log");
         }
     }
 
-    /// After a failure and a first success, whatever was swallowed meanwhile is derived again.
+    /// Regenerates lost effects with the first successful batch after a failure.
     fn catch_up(&mut self) -> Vec<Effect> {
-        if !mem::take(&mut self.is_behind) {
+        if !mem::take(&mut self.needs_recovery) {
             return Vec::new();
         }
         self.recover().unwrap_or_else(|failure| {
-            tracing::error!(%failure, "cannot derive effects again");
-            self.is_behind = true;
+            tracing::error!(%failure, "cannot recover from a failed commit; will retry");
+            self.needs_recovery = true;
             Vec::new()
         })
     }
 
-    /// A connection to PostgreSQL that cannot roll back is lost, and its fence with it.
-    fn roll_back(&mut self) -> Result<(), Ended> {
+    /// If PostgreSQL cannot roll back, the connection and its leadership fence are lost: stop.
+    fn roll_back(&mut self) -> Result<(), FlusherStopped> {
         let Err(failure) = self.store.rollback() else { return Ok(()) };
         tracing::error!(%failure, "a transaction could not be rolled back");
-        if matches!(failure, TransactionError::Postgres(_)) { Err(Ended) } else { Ok(()) }
+        if matches!(failure, TransactionError::Postgres(_)) { Err(FlusherStopped) } else { Ok(()) }
     }
 
-    fn transact(&mut self, commands: Vec<Command>) -> Result<Decided, Failure> {
+    fn transact(&mut self, commands: Vec<Command>) -> Result<TransactionOutput, Failure> {
         let (mut replies, mut effects) = (Vec::with_capacity(commands.len()), Vec::new());
         self.store.begin()?;
         for command in commands {
-            pause_of(&command).map(|is_paused| self.store.set_paused(is_paused)).transpose()?;
-            self.decide(command, &mut replies, &mut effects)?;
+            pause_state(&command).map(|is_paused| self.store.set_paused(is_paused)).transpose()?;
+            self.run_command(command, &mut replies, &mut effects)?;
         }
-        // What this group asks of the engine itself belongs to it: a unit that became valid is written as done at once.
-        for command in own(&mut effects) {
-            self.decide(command, &mut replies, &mut effects)?;
+        // Internal commands join the same transaction, so a validated unit is stored as done at
+        // once.
+        for command in take_internal(&mut effects) {
+            self.run_command(command, &mut replies, &mut effects)?;
         }
         self.flusher.begin();
         Ok((replies, effects, self.store.commit()?))
     }
 
-    fn decide(
+    fn run_command(
         &mut self,
         command: Command,
         replies: &mut Vec<Reply>,
         effects: &mut Vec<Effect>,
     ) -> Result<(), StoreError> {
-        let (reply, wanted) = self.engine.handle(&mut self.store, command, clock::engine::now())?;
+        let (reply, new_effects) =
+            self.engine.handle(&mut self.store, command, clock::engine::now())?;
         replies.push(reply);
-        effects.extend(wanted);
+        effects.extend(new_effects);
         Ok(())
     }
 }
 
-/// Takes out what effects ask of the engine itself. The outputs of a unit are where its job finds them since the report
-/// was stored, so handing them over is saying so.
-fn own(effects: &mut Vec<Effect>) -> Vec<Command> {
-    let asked = effects.extract_if(.., |effect| matches!(effect, Effect::Assimilate { .. }));
-    let commands = asked.filter_map(|effect| match effect {
+/// Removes the effects that are addressed to the engine, and returns them as commands. A unit's
+/// outputs were stored with its report, so assimilation needs no further I/O.
+fn take_internal(effects: &mut Vec<Effect>) -> Vec<Command> {
+    let internal = effects.extract_if(.., |effect| matches!(effect, Effect::Assimilate { .. }));
+    let commands = internal.filter_map(|effect| match effect {
         Effect::Assimilate { units } => Some(Command::Assimilate(units)),
         _ => None,
     });
     commands.collect()
 }
 
-/// Whether a host was forgotten just now.
-fn is_forgotten(reply: &Reply) -> bool {
+/// Whether the reply confirms that a host was newly erased.
+fn is_erasure(reply: &Reply) -> bool {
     matches!(reply, Reply::Forgotten { is_new: true, .. })
 }
 
-/// About how much work a command is.
+/// Estimates a command's cost, in the unit of [`BATCH_ITEMS_MAX`].
 fn weight(command: &Command) -> usize {
     match command {
         Command::Request(request) => usize::from(request.count),
@@ -219,13 +214,13 @@ fn weight(command: &Command) -> usize {
         Command::Renew(renew) => renew.renewals.len(),
         Command::Report(report) => report.reports.len(),
         Command::Assimilate(units) => units.len(),
-        Command::Expire | Command::Cancel(_) => GROUP_ITEMS_MAX / 4,
-        Command::Administer(order) => weight(&order.command),
+        Command::Expire | Command::Cancel(_) => BATCH_ITEMS_MAX / 4,
+        Command::Administer(admin) => weight(&admin.command),
         _ => 1,
     }
 }
 
-/// Why a group is not durable.
+/// Why a batch was not committed.
 #[derive(Debug, thiserror::Error)]
 enum Failure {
     #[error(transparent)]
@@ -235,8 +230,8 @@ enum Failure {
 }
 
 impl Failure {
-    /// What those who asked are told.
-    fn told(&self) -> EngineError {
+    /// The error that callers receive.
+    fn to_engine_error(&self) -> EngineError {
         match self {
             Self::Store(error) if is_full(error) => EngineError::Full,
             Self::Transaction(TransactionError::Full) => EngineError::Full,

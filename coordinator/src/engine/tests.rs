@@ -1,14 +1,14 @@
-//! Durability as callers see it, with a real database.
+//! Tests of durability, with a real database.
 
 use manyhands_core::account::invite::{Invite, Role};
 use manyhands_core::api::settings::Settings;
 use manyhands_core::base::digest::Digest;
 use manyhands_core::base::time::Timestamp;
 use manyhands_core::store::Store as _;
+use manyhands_store::SqliteStore;
 
+use super::hub::Hub;
 use super::*;
-use crate::hub::Hub;
-use crate::store::sqlite::SqliteStore;
 
 struct Fixture {
     dir: tempfile::TempDir,
@@ -43,14 +43,14 @@ fn invite(n: u32) -> Command {
 }
 
 #[tokio::test]
-async fn what_was_answered_is_there_for_readers_at_once_and_after_a_restart() {
+async fn acknowledged_command_is_visible_at_once_and_after_restart() {
     let fixture = Fixture::open(tempfile::tempdir().unwrap());
     let mut pending = Vec::new();
     for n in 0..300 {
         pending.push(fixture.engine.send(invite(n)).await.unwrap());
     }
-    for (n, answer) in (0_u32..).zip(pending) {
-        assert_eq!(answer.answer().await.unwrap(), Reply::Invited);
+    for (n, reply) in (0_u32..).zip(pending) {
+        assert_eq!(reply.wait().await.unwrap(), Reply::Invited);
         assert!(fixture.reader().invite(&Digest::of(&n.to_le_bytes())).unwrap().is_some());
     }
     let fixture = Fixture::open(fixture.close());
@@ -59,14 +59,14 @@ async fn what_was_answered_is_there_for_readers_at_once_and_after_a_restart() {
 }
 
 #[tokio::test]
-async fn what_was_answered_survives_a_kill() {
+async fn acknowledged_command_survives_a_kill() {
     let fixture = Fixture::open(tempfile::tempdir().unwrap());
-    assert_eq!(fixture.engine.ask(invite(1)).await.unwrap(), Reply::Invited);
-    // What a killed process leaves behind: its files as they are, nothing closed.
-    let left = tempfile::tempdir().unwrap();
+    assert_eq!(fixture.engine.call(invite(1)).await.unwrap(), Reply::Invited);
+    // Copying the open files simulates a killed process.
+    let copy = tempfile::tempdir().unwrap();
     for name in ["c.db", "c.db-wal"] {
-        std::fs::copy(fixture.dir.path().join(name), left.path().join(name)).unwrap();
+        std::fs::copy(fixture.dir.path().join(name), copy.path().join(name)).unwrap();
     }
-    let next = Fixture::open(left);
-    assert!(next.reader().invite(&Digest::of(&1_u32.to_le_bytes())).unwrap().is_some());
+    let reopened = Fixture::open(copy);
+    assert!(reopened.reader().invite(&Digest::of(&1_u32.to_le_bytes())).unwrap().is_some());
 }

@@ -1,17 +1,16 @@
-//! What the engine's thread needs of a store besides rows: transactions.
+//! The transaction interface of the engine's store, for SQLite and PostgreSQL.
 
 use std::fs::File;
 
 use manyhands_core::store::Store;
 use manyhands_store::postgres::{Commit, Writer};
-
-use crate::store::sqlite::{SqliteStore, TransactionError};
+use manyhands_store::{SqliteStore, TransactionError};
 
 type Result<T> = std::result::Result<T, TransactionError>;
 
 /// The one connection that writes the engine's rows.
 pub(crate) trait WriteStore: Store + Send + 'static {
-    /// Names the database in the log.
+    /// The database's name in log messages.
     fn name(&self) -> &str;
 
     /// A file that must be flushed before a commit is durable.
@@ -24,7 +23,7 @@ pub(crate) trait WriteStore: Store + Send + 'static {
 
     fn rollback(&mut self) -> Result<()>;
 
-    /// Stores the operator's pause, if it is to outlast this engine.
+    /// Stores the pause state, if it must outlast this engine.
     fn set_paused(&mut self, is_paused: bool) -> Result<()>;
 
     /// Removes overwritten rows from the write-ahead log, if the database can.
@@ -54,13 +53,13 @@ impl WriteStore for SqliteStore {
         Self::rollback(self)
     }
 
-    /// A restart ends the pause: it is what the operator paused for.
+    /// Not stored: operators pause a single coordinator in order to restart it.
     fn set_paused(&mut self, _is_paused: bool) -> Result<()> {
         Ok(())
     }
 
     fn purge_log(&mut self) -> Result<()> {
-        self.fold_in()
+        self.truncate_log()
     }
 
     fn close(self) -> Result<()> {

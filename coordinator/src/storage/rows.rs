@@ -5,22 +5,23 @@ use std::io;
 use std::path::Path;
 
 use manyhands_os::disk;
+use manyhands_site::Community;
 use manyhands_store::sql::{Connection, Queries as _, Sql};
-use manyhands_store::transfer::{self, Table};
+use manyhands_store::transfer::Table;
+use manyhands_store::{SqliteStore, transfer};
 
-use super::{GridRow, Location, Placement, StorageError};
-use crate::blobs::Catalogue;
-use crate::community::Community;
-use crate::database::for_maintenance;
-use crate::folder::{CATALOGUE, COMMUNITY, DATABASE, SECRETS};
-use crate::secrets::Secrets;
-use crate::store::sqlite::SqliteStore;
+use super::blobs::Catalogue;
+use super::database::for_maintenance;
+use super::error::StorageError;
+use super::folder::{CATALOGUE, COMMUNITY, DATABASE, Placement, SECRETS};
+use super::location::{GridRow, Location};
+use super::secrets::Secrets;
 
 type Result<T> = std::result::Result<T, StorageError>;
 
 impl Location {
-    /// Writes the databases and the secrets into a folder, and returns the number of rows. With
-    /// PostgreSQL they are one snapshot, so the grid may be running. The files have no side files.
+    /// Exports the databases and the secrets to a folder, and returns the number of rows. With
+    /// PostgreSQL this is one snapshot, so the grid may be running. It leaves no write-ahead logs.
     pub(crate) fn export(&self, to: &Path) -> Result<u64> {
         let store = SqliteStore::open(&to.join(DATABASE))?.into_connection();
         let mut rows = 0;
@@ -36,13 +37,13 @@ impl Location {
             rows += self.site_file()?.map_or(Ok(0), |site| export_site(&site, to))?;
         }
         close(store, &to.join(DATABASE))?;
-        // A secret is stored before its job, so none of the snapshot's is missed.
+        // A secret is stored before its job, so every job in the snapshot has its secret.
         self.secrets()?.copy_to(&Secrets::open(to.join(SECRETS))?)?;
         Ok(rows)
     }
 
     /// Copies this stopped grid from SQLite to the empty PostgreSQL database of `target`, in one
-    /// transaction, and returns the number of rows. `before_commit` is the last step before that.
+    /// transaction, and returns the number of rows. `before_commit` runs just before the commit.
     pub(crate) fn import(
         &self,
         target: &Self,
@@ -64,7 +65,7 @@ impl Location {
                 let catalogue = Catalogue::connect(&self.data.join(CATALOGUE))?;
                 rows += copy_tables(&[transfer::OBJECTS], &catalogue, &db)?;
             }
-            // From the commit on, the folder must not run by itself: the grid would fork.
+            // After the commit, the folder must not run without PostgreSQL, or the grid would fork.
             let bucket = self.bucket.clone();
             Placement { bucket, is_migrating: true, ..target.placement() }.write(&self.data)?;
             before_commit().map(|()| rows)
@@ -92,7 +93,7 @@ fn copy_tables(tables: &[Table], from: &dyn Sql, to: &dyn Sql) -> Result<u64> {
     tables.iter().map(|table| Ok(table.copy(from, to)?)).sum()
 }
 
-/// Leaves one durable file, for its owner only, that can be read on read-only media.
+/// Closes a database as a single durable, private file that is readable on read-only media.
 fn close(db: rusqlite::Connection, path: &Path) -> io::Result<()> {
     db.pragma_update(None, "journal_mode", "delete").map_err(io::Error::other)?;
     db.close().map_err(|(_db, error)| io::Error::other(error))?;

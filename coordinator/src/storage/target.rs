@@ -5,10 +5,11 @@ use std::collections::BTreeSet;
 use manyhands_core::base::digest::Digest;
 use manyhands_store::postgres::DatabaseUrl;
 
-use super::{GridRow, Location, StorageError};
-use crate::blobs::owner::Progress;
-use crate::blobs::{Blobs, BucketUrl, Catalogue, NotOwner, Remote, listing};
-use crate::database::for_maintenance;
+use super::blobs::{Blobs, Catalogue, NotOwner, Remote, WatermarkAction, listing};
+use super::database::for_maintenance;
+use super::error::StorageError;
+use super::location::{GridRow, Location};
+use crate::config::BucketUrl;
 
 type Result<T> = std::result::Result<T, StorageError>;
 
@@ -16,7 +17,7 @@ type Result<T> = std::result::Result<T, StorageError>;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum IfOwned {
     Refuse,
-    /// Take it over only from an earlier attempt with the same catalogue.
+    /// Take ownership only from an earlier attempt with the same catalogue.
     Resume,
     TakeOver,
 }
@@ -32,40 +33,41 @@ pub(crate) fn prepare_database(url: &DatabaseUrl) -> Result<()> {
 }
 
 impl Location {
-    /// Claims a bucket that the grid does not use yet. The catalogue may be left from an attempt
-    /// with another prefix, so it starts anew, with the wanted objects that are there and intact.
+    /// Claims a bucket that the grid does not use yet. The catalogue may be left over from an
+    /// attempt with another prefix, so it is rebuilt from the needed objects that are intact in the
+    /// bucket.
     pub(crate) fn prepare_bucket(
         &self,
         bucket: &BucketUrl,
         if_owned: IfOwned,
-        is_wanted: impl Fn(&Digest) -> bool,
+        is_needed: impl Fn(&Digest) -> bool,
     ) -> Result<Blobs> {
         let key = self.identity()?.public_key();
         Remote::new(bucket, Catalogue::in_memory()?, key)?.open()?;
-        let (blobs, remote) = (Blobs::beside(self.client(bucket)?)?, self.client(bucket)?);
+        let (blobs, remote) = (Blobs::for_command(self.client(bucket)?)?, self.client(bucket)?);
         match if_owned {
             IfOwned::TakeOver => blobs.take_over(&self.database)?,
-            IfOwned::Resume if blobs.was_claimed_by(&self.database)? => {
+            IfOwned::Resume if blobs.is_claimed_by(&self.database)? => {
                 blobs.take_over(&self.database)?;
             }
-            // A grid of an earlier release has objects and no record.
+            // A grid from an earlier release has objects but no ownership record.
             _ if !blobs.has_owner()? && !listing::compare(&remote)?.orphans.is_empty() => {
                 return Err(StorageError::Blobs(NotOwner::Unknown.into()));
             }
             IfOwned::Resume | IfOwned::Refuse => {
-                blobs.check_owner(&self.database, Progress::Ignore)?;
+                blobs.check_owner(&self.database, WatermarkAction::Ignore)?;
             }
         }
         remote.catalogue.clear()?;
-        listing::adopt(&remote, &mut listing::compare(&remote)?.orphans, is_wanted)?;
+        listing::adopt(&remote, &mut listing::compare(&remote)?.orphans, is_needed)?;
         Ok(blobs)
     }
 }
 
 /// Fails unless the bucket lists every object that was copied to it.
-pub(crate) fn check_listed(blobs: &Blobs) -> Result<()> {
+pub(crate) fn check_copied(blobs: &Blobs) -> Result<()> {
     let Some(remote) = blobs.remote() else { return Ok(()) };
     let missing: BTreeSet<_> =
-        listing::compare(remote)?.missing.iter().map(|it| it.digest).collect();
+        listing::compare(remote)?.missing.iter().map(|row| row.digest).collect();
     if missing.is_empty() { Ok(()) } else { Err(StorageError::Vanished(missing.len())) }
 }

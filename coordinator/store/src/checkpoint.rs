@@ -1,7 +1,7 @@
-//! Copies SQLite's write-ahead log into the database file on a thread of its own.
+//! Checkpoints SQLite's write-ahead log on a background thread.
 //!
-//! SQLite would do that within a commit, and every command would wait for it. But the log can only
-//! start over once all of it is copied, so the writer copies the few pages that came last.
+//! By default SQLite checkpoints during a commit, which delays every command. The log can only
+//! restart once it is fully copied, so the writer still copies the last few pages.
 
 use std::error::Error;
 use std::fs::File;
@@ -15,23 +15,22 @@ use std::time::Duration;
 use manyhands_os::disk::long_path;
 use rusqlite::Connection;
 
-/// Pages in the log from which on it starts over: 32 MiB.
+/// The log restarts once it has this many pages (32 MiB).
 pub(crate) const LOG_PAGES: i64 = 8_192;
 
-/// Pages that are copied at a time. The log's flushes wait behind them on the disk.
+/// Pages per checkpoint. Larger steps would delay the log's flushes on the same disk.
 const STEP_PAGES: i64 = 2_048;
 
-/// The writer checkpoints a longer log by itself, as when this thread cannot keep up.
+/// Above this size the writer checkpoints inline, in case the thread cannot keep up.
 const LOG_PAGES_MAX: i64 = 4 * LOG_PAGES;
 
-/// Pages that may be left to the writer, and passes to get there.
-const REST_PAGES: i64 = 256;
+/// The thread makes up to `PASSES_MAX` passes to leave at most this many pages to the writer.
+const HANDOVER_PAGES: i64 = 256;
 const PASSES_MAX: u32 = 4;
 
-/// The pause between two looks at the log.
-const LOOK_EVERY: Duration = Duration::from_millis(10);
+const POLL_INTERVAL: Duration = Duration::from_millis(10);
 
-/// See the module. Dropping it waits for the thread.
+/// A handle to the checkpoint thread. Dropping it joins the thread.
 #[derive(Debug)]
 pub(crate) struct Checkpointer {
     shared: Arc<Shared>,
@@ -42,8 +41,8 @@ pub(crate) struct Checkpointer {
 struct Shared {
     /// Locked during a checkpoint.
     connection: Mutex<Connection>,
-    /// SQLite syncs it only after a complete checkpoint. Closing it drops this process's POSIX locks
-    /// on the database, so it stays open until the writer has closed.
+    /// The database file, which SQLite syncs only after a complete checkpoint. Closing it drops
+    /// this process's POSIX locks on the database, so it stays open until the writer has closed.
     file: File,
     is_nearly_done: AtomicBool,
 }
@@ -51,35 +50,35 @@ struct Shared {
 type AnyError = Box<dyn Error + Send + Sync>;
 
 impl Checkpointer {
-    /// Takes the checkpoints over from `writer`, the connection to the database at `path`.
+    /// Starts the thread for the database at `path`, and defers `writer`'s automatic checkpoints.
     pub(crate) fn start(writer: &Connection, path: &Path) -> Result<Self, AnyError> {
         let connection = Connection::open(long_path(path))?;
         connection.pragma_update(None, "fullfsync", true)?;
         let file = File::options().write(true).open(long_path(path))?;
         let shared =
             Arc::new(Shared { file, connection: connection.into(), is_nearly_done: false.into() });
-        let ((commits, committed), own) = (sync_channel(1), Arc::clone(&shared));
+        let ((commits, committed), thread_state) = (sync_channel(1), Arc::clone(&shared));
         let thread = thread::Builder::new()
             .name("checkpoint".to_owned())
-            .spawn(move || own.run(&committed))?;
+            .spawn(move || thread_state.run(&committed))?;
         writer.pragma_update(None, "wal_autocheckpoint", LOG_PAGES_MAX)?;
         Ok(Self { shared, running: Some((commits, thread)) })
     }
 
-    /// To be called after each commit.
-    pub(crate) fn committed(&self, writer: &Connection) {
+    /// Must be called after each commit.
+    pub(crate) fn after_commit(&self, writer: &Connection) {
         if self.shared.is_nearly_done.load(Ordering::SeqCst) {
             if let Err(error) = checkpoint(writer, "passive") {
-                tracing::warn!(%error, "the write-ahead log was not copied into the database");
+                tracing::warn!(%error, "cannot merge the database's write-ahead log; will retry");
             }
             self.shared.is_nearly_done.store(false, Ordering::SeqCst);
         } else if let Some((commits, _)) = &self.running {
-            // If the queue is full, the thread will look anyway.
+            // A full queue means that a wake-up is already pending.
             commits.try_send(()).unwrap_or_default();
         }
     }
 
-    /// Keeps the thread from checkpointing while this is held.
+    /// Blocks background checkpoints until the guard is dropped.
     pub(crate) fn exclude(&self) -> MutexGuard<'_, Connection> {
         self.shared.connection()
     }
@@ -89,7 +88,7 @@ impl Drop for Checkpointer {
     fn drop(&mut self) {
         if let Some((commits, thread)) = self.running.take() {
             drop(commits);
-            // A panic was reported on its own thread.
+            // The panic hook has already reported any panic.
             drop(thread.join());
         }
     }
@@ -99,30 +98,30 @@ impl Shared {
     fn run(&self, committed: &Receiver<()>) {
         while committed.recv().is_ok() {
             if let Err(error) = self.copy_if_due() {
-                tracing::warn!(%error, "the write-ahead log was not copied into the database");
-                thread::sleep(100 * LOOK_EVERY);
+                tracing::warn!(%error, "cannot merge the database's write-ahead log; will retry");
+                thread::sleep(100 * POLL_INTERVAL);
             }
-            thread::sleep(LOOK_EVERY);
+            thread::sleep(POLL_INTERVAL);
         }
     }
 
     fn copy_if_due(&self) -> Result<(), AnyError> {
         let connection = self.connection();
-        let (pages, mut left) = checkpoint(&connection, "noop")?;
-        let is_long = pages >= LOG_PAGES && left > 0;
-        if (left < STEP_PAGES && !is_long) || self.is_nearly_done.load(Ordering::SeqCst) {
+        let (pages, mut remaining) = checkpoint(&connection, "noop")?;
+        let is_long = pages >= LOG_PAGES && remaining > 0;
+        if (remaining < STEP_PAGES && !is_long) || self.is_nearly_done.load(Ordering::SeqCst) {
             return Ok(());
         }
         for _ in 0..if is_long { PASSES_MAX } else { 1 } {
             checkpoint(&connection, "passive")?;
             self.file.sync_data()?;
-            (_, left) = checkpoint(&connection, "noop")?;
-            if left <= REST_PAGES {
+            (_, remaining) = checkpoint(&connection, "noop")?;
+            if remaining <= HANDOVER_PAGES {
                 break;
             }
         }
-        // With more left, a reader holds the log, or the writer is faster than the disk.
-        self.is_nearly_done.store(is_long && left < STEP_PAGES, Ordering::SeqCst);
+        // If more pages remain, a reader is pinning the log, or the writer outpaces the disk.
+        self.is_nearly_done.store(is_long && remaining < STEP_PAGES, Ordering::SeqCst);
         Ok(())
     }
 
@@ -146,26 +145,24 @@ mod tests {
     use crate::SqliteStore;
 
     #[test]
-    fn the_log_starts_over_although_the_writer_never_rests() {
+    fn log_restarts_under_continuous_writes() {
         let dir = tempfile::tempdir().unwrap();
         let mut store = SqliteStore::open(&dir.path().join("c.db")).unwrap();
         store.checkpoint_in_background().unwrap();
-        // Without the fallback, only the thread and its handover can do it.
+        // Disable SQLite's fallback, so that only the checkpointer can restart the log.
         store.connection.pragma_update(None, "wal_autocheckpoint", 0).unwrap();
         let mut longest = 0;
-        let has_started_over = (0..2_000).any(|job| {
+        let has_restarted = (0..2_000).any(|job| {
             store.begin().unwrap();
-            store
-                .connection
-                .execute("insert into links values (?1, zeroblob(400000))", [job])
-                .unwrap();
+            let sql = "insert into links values (?1, zeroblob(400000))";
+            store.connection.execute(sql, [job]).unwrap();
             store.commit().unwrap();
             let sql = "pragma wal_checkpoint(noop)";
             let pages: i64 = store.connection.query_row(sql, [], |row| row.get(1)).unwrap();
             longest = longest.max(pages);
             (0..longest).contains(&pages)
         });
-        assert!(has_started_over && longest >= LOG_PAGES, "{longest}");
+        assert!(has_restarted && longest >= LOG_PAGES, "{longest}");
         store.close().unwrap();
         crate::check_database(&dir.path().join("c.db"), || false).unwrap();
     }

@@ -9,14 +9,14 @@ use crate::body;
 use crate::codec::{signed, stamp, unit_key};
 use crate::sql::Value;
 
-/// `id, state, ready_at, turn_host, draw_at, body`
+/// `id, state, ready_at, turn_host, draw_at, body`. `turn_host` is the assigned auditor.
 pub(crate) fn unit(unit: &WorkUnit) -> [Value; 6] {
     [
         unit_key(unit.id).into(),
         body::unit_state_column(&unit.state).into(),
         unit.ready_at.map(stamp).into(),
-        unit.turn.and_then(|turn| turn.host).map(|host| signed(host.0)).into(),
-        unit.turn.map(|turn| stamp(turn.draw_at)).into(),
+        unit.turn.and_then(|audit| audit.host).map(|host| signed(host.0)).into(),
+        unit.turn.map(|audit| stamp(audit.draw_at)).into(),
         body::UnitBody::from(unit).encode_to_vec().into(),
     ]
 }
@@ -28,7 +28,7 @@ pub(crate) fn host(host: &Host) -> [Value; 9] {
         host.key.0.to_vec().into(),
         host.next_deadline_at().map(stamp).into(),
         signed(host.volunteer.0).into(),
-        host.standing.compared.into(),
+        host.standing.compared.into(), // results that count toward probation
         stamp(host.seen_at).into(),
         body::HostBody::from(host).encode_to_vec().into(),
         host.block.map(|block| block.as_bytes().to_vec()).into(),
@@ -45,15 +45,14 @@ pub(crate) fn ledger(row: &LedgerRow) -> [Value; 9] {
         replica.number.into(),
         signed(host.0).into(),
         signed(volunteer.0).into(),
-        (*kind == Kind::TakeBack).into(),
+        (*kind == Kind::TakeBack).into(), // whether the row revokes a grant
         signed(amount.0).into(),
         stamp(*at).into(),
         row.chain.0.to_vec().into(),
     ]
 }
 
-/// An entry's amount as it is summed. Sums stay far below the largest integer, where SQLite would
-/// turn to floats.
-pub(crate) fn summand(entry: &Entry) -> i64 {
+/// An entry's amount, capped so that sums cannot overflow and make SQLite switch to floats.
+pub(crate) fn capped_amount(entry: &Entry) -> i64 {
     signed(entry.amount.0.min(1 << 40))
 }

@@ -1,4 +1,4 @@
-//! Copies and checks whole databases, also while a coordinator writes to them.
+//! Copies and verifies SQLite databases, even while a coordinator writes to them.
 
 use std::fs::{self, File};
 use std::io;
@@ -10,22 +10,22 @@ use rusqlite::{Connection, ErrorCode};
 
 use crate::{OpenError, SqliteStore, open};
 
-/// Pages that are copied and flushed at a time. The coordinator's own flush waits behind these.
+/// Pages per copy and flush. Larger steps would delay the coordinator's flushes.
 const STEP_PAGES: i32 = 1_024;
 
-/// Steps of SQLite between two checks for cancellation.
+/// SQLite VM instructions between two checks for cancellation.
 const CANCEL_STEPS: i32 = 10_000;
 
-/// Why there is no copy.
+/// An error from copying a database.
 #[derive(Debug, thiserror::Error)]
 pub enum CopyError {
     /// A file cannot be read or written.
     #[error("{}", advice::file(.0))]
     File(#[from] io::Error),
-    /// SQLite fails.
+    /// SQLite returned an error.
     #[error(transparent)]
     Database(#[from] rusqlite::Error),
-    /// The database is damaged, or not ours.
+    /// The database is damaged, or is not a coordinator's.
     #[error(transparent)]
     Unusable(#[from] OpenError),
 }
@@ -39,17 +39,19 @@ impl CopyError {
     }
 }
 
-/// Copies all that was committed before the call into one file, checks it and flushes it.
+/// Copies a snapshot of all committed data into one file, then verifies and flushes the file.
 ///
 /// # Errors
+///
 /// [`CopyError`].
 pub fn copy_database(from: &Path, to: &Path) -> Result<(), CopyError> {
     copy_database_with_progress(from, to, &mut |_, _| ())
 }
 
-/// As [`copy_database`], and reports the pages copied and their total.
+/// Like [`copy_database`], but calls `progress` with the copied and total page counts.
 ///
 /// # Errors
+///
 /// [`CopyError`].
 pub fn copy_database_with_progress(
     from: &Path,
@@ -80,15 +82,16 @@ pub fn copy_database_with_progress(
     finish(from, to, &file)
 }
 
-/// As [`copy_database`], of a database that nobody writes to. Works on read-only media.
+/// Like [`copy_database`], for a database without a writer. Works on read-only media.
 ///
 /// # Errors
+///
 /// [`CopyError`].
 pub fn copy_closed_database(from: &Path, to: &Path) -> Result<(), CopyError> {
     let mut file = create(to)?;
     io::copy(&mut File::open(from)?, &mut file)?;
-    match File::open(log_of(from)?) {
-        Ok(mut log) => drop(io::copy(&mut log, &mut create(&log_of(to)?)?)?),
+    match File::open(wal_path(from)?) {
+        Ok(mut log) => drop(io::copy(&mut log, &mut create(&wal_path(to)?)?)?),
         Err(error) if error.kind() == io::ErrorKind::NotFound => {}
         Err(error) => return Err(error.into()),
     }
@@ -98,7 +101,8 @@ pub fn copy_closed_database(from: &Path, to: &Path) -> Result<(), CopyError> {
 /// Checks every page and index of a database without changing it. Stops early if `is_cancelled`.
 ///
 /// # Errors
-/// [`OpenError::Damaged`], or why it cannot be read.
+///
+/// [`OpenError::Damaged`], or another variant if the file cannot be read.
 pub fn check_database(
     path: &Path,
     is_cancelled: impl FnMut() -> bool + Send + 'static,
@@ -110,13 +114,14 @@ pub fn check_database(
 }
 
 impl SqliteStore {
-    /// Opens a checked copy of `from`, and brings its tables up to date.
+    /// Opens and migrates `copy`, a verified copy of the database `from`.
     ///
     /// # Errors
+    ///
     /// [`CopyError`].
     pub fn open_copy(from: &Path, copy: &Path) -> Result<Self, CopyError> {
-        let connection = open::trusting_writer(copy).map_err(|error| match error {
-            OpenError::Foreign(_) => OpenError::Foreign(from.to_owned()),
+        let connection = open::unchecked_writer(copy).map_err(|error| match error {
+            OpenError::Foreign(_) => OpenError::Foreign(from.to_owned()), // not our database
             other => other,
         })?;
         Ok(Self::new(connection))
@@ -125,13 +130,14 @@ impl SqliteStore {
     /// Whether the database can be read without a migration.
     ///
     /// # Errors
-    /// When it cannot be opened, is not ours, or is of a later release.
+    ///
+    /// If the file cannot be opened, is not a coordinator's database, or has a newer format.
     pub fn is_current(path: &Path) -> Result<bool, OpenError> {
         open::is_current(path)
     }
 }
 
-/// SQLite would apply the log of an earlier file to the new one.
+/// Creates an empty file and removes stale side files, whose log SQLite would otherwise replay.
 fn create(path: &Path) -> io::Result<File> {
     for suffix in ["-wal", "-shm", "-journal"] {
         let mut side_file = path.as_os_str().to_owned();
@@ -150,8 +156,8 @@ fn finish(from: &Path, to: &Path, file: &File) -> Result<(), CopyError> {
     Ok(file.sync_all()?)
 }
 
-/// The log is beside the file that a link leads to.
-fn log_of(database: &Path) -> io::Result<PathBuf> {
+/// The path of the write-ahead log, which SQLite creates after resolving symlinks.
+fn wal_path(database: &Path) -> io::Result<PathBuf> {
     let mut name = fs::canonicalize(database)?.into_os_string();
     name.push("-wal");
     Ok(name.into())

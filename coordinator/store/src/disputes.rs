@@ -1,4 +1,4 @@
-//! Disputes in the database, with who is called for them.
+//! Stores disputes, and the hosts that each is waiting for (the `called` table).
 
 use manyhands_core::store::StoreError;
 use manyhands_core::unit::dispute::Dispute;
@@ -29,6 +29,6 @@ impl<C: Sql> SqlStore<C> {
     }
 }
 
-pub(super) fn decoded((unit, body): Columns) -> Result<Dispute, StoreError> {
+pub(super) fn decode((unit, body): Columns) -> Result<Dispute, StoreError> {
     body::dispute(unit_id(unit)?, &body)
 }

@@ -1,4 +1,4 @@
-//! The ledger's table: rows in the order of their numbers, each with its place in the chain.
+//! The ledger table: numbered credit entries that form a hash chain.
 
 use manyhands_core::base::id::{HostId, VolunteerId};
 use manyhands_core::base::time::Timestamp;
@@ -7,29 +7,32 @@ use manyhands_core::credit::ledger::{Entry, Head, Kind, LedgerRow};
 use manyhands_core::store::StoreError;
 
 use super::codec::{corrupt, digest, narrow, signed, unit_id, unsigned};
-use super::columns::{self, summand};
+use super::columns::{self, capped_amount};
 use super::sql::{Columns, Queries as _, Row, Sql, params};
 
-/// Rows chained at a time when a database is brought up to date.
+/// Rows per query during the migration.
 const PAGE: u64 = 1_000;
 
-const AFTER: &str = "select seq, unit, number, host, volunteer, kind, amount, at, chain from ledger
+const QUERY: &str = "select seq, unit, number, host, volunteer, kind, amount, at, chain from ledger
                      where seq > ?1 order by seq limit ?2";
 
-/// Adds a row at the end. Its number is a primary key, so a second row of that number is refused.
+/// Appends a row and updates `voucher`, the table of credit totals per job and host. The primary
+/// key rejects a duplicate `seq`.
 pub(super) fn append(connection: &impl Sql, row: &LedgerRow) -> Result<(), StoreError> {
     let sql = "insert into ledger (seq, unit, number, host, volunteer, kind, amount, at, chain)
                values (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9)";
     connection.execute(sql, columns::ledger(row))?;
 
     let Entry { kind, replica, host, volunteer, .. } = &row.entry;
-    let (job, host, credit) = (signed(replica.unit.job.0), signed(host.0), summand(&row.entry));
+    let (job, host, credit) =
+        (signed(replica.unit.job.0), signed(host.0), capped_amount(&row.entry));
     let sql = match kind {
         Kind::Grant => {
             "insert into voucher (job, host, volunteer, replicas, credit) values (?1, ?2, ?3, 1, ?4)
              on conflict (job, host) do update
              set replicas = voucher.replicas + 1, credit = voucher.credit + ?4"
         }
+        // Revokes a grant.
         Kind::TakeBack => {
             "insert into voucher (job, host, volunteer, replicas, credit) values (?1, ?2, ?3, 0, 0)
              on conflict (job, host) do update
@@ -40,16 +43,15 @@ pub(super) fn append(connection: &impl Sql, row: &LedgerRow) -> Result<(), Store
     connection.execute(sql, [job, host, signed(volunteer.0), credit]).map(drop)
 }
 
-/// Rows after the first `skip`.
+/// Reads up to `limit` rows, skipping the first `skip`.
 pub(super) fn rows(
     connection: &impl Sql,
     skip: u64,
     limit: u64,
 ) -> Result<Vec<LedgerRow>, StoreError> {
-    connection.list(AFTER, [signed(skip), signed(limit)], decode)
+    connection.list(QUERY, [signed(skip), signed(limit)], decode)
 }
 
-/// Where the ledger ends.
 pub(super) fn head(connection: &impl Sql) -> Result<Head, StoreError> {
     let sql = "select seq, chain from ledger order by seq desc limit 1";
     let head = connection.one(sql, (), |(seq, chain): (i64, Vec<u8>)| {
@@ -58,15 +60,15 @@ pub(super) fn head(connection: &impl Sql) -> Result<Head, StoreError> {
     Ok(head?.unwrap_or(Head::EMPTY))
 }
 
-/// Numbers all rows from 1, as they are, and chains them.
+/// A migration step: computes the hash chain over existing rows, which must be numbered from 1.
 pub(super) fn chain_rows(connection: &impl Sql) -> Result<(), StoreError> {
     let mut head = Head::EMPTY;
     loop {
-        let page: Vec<Stored> = connection.list(AFTER, [signed(head.rows), signed(PAGE)], Ok)?;
+        let page: Vec<StoredRow> = connection.list(QUERY, [signed(head.rows), signed(PAGE)], Ok)?;
         if page.is_empty() {
             return Ok(());
         }
-        for Stored(numbers, _unchained) in page {
+        for StoredRow(numbers, _unchained) in page {
             let row = head.append(entry(&numbers)?);
             if numbers[0] != signed(row.seq) {
                 return Err(corrupt("ledger", format!("row {} is missing", row.seq)));
@@ -77,10 +79,10 @@ pub(super) fn chain_rows(connection: &impl Sql) -> Result<(), StoreError> {
     }
 }
 
-/// Number, unit, number of the replica, host, volunteer, kind, amount, time; chain.
-struct Stored([i64; 8], Vec<u8>);
+/// `seq, unit, number, host, volunteer, kind, amount, at`, then `chain`.
+struct StoredRow([i64; 8], Vec<u8>);
 
-impl Columns for Stored {
+impl Columns for StoredRow {
     fn read(row: &dyn Row) -> Result<Self, StoreError> {
         let mut numbers = [0; 8];
         for (at, number) in numbers.iter_mut().enumerate() {
@@ -90,7 +92,7 @@ impl Columns for Stored {
     }
 }
 
-fn decode(Stored(numbers, chain): Stored) -> Result<LedgerRow, StoreError> {
+fn decode(StoredRow(numbers, chain): StoredRow) -> Result<LedgerRow, StoreError> {
     let seq = unsigned("ledger row", numbers[0])?;
     Ok(LedgerRow { seq, entry: entry(&numbers)?, chain: digest(&chain)? })
 }
@@ -98,7 +100,7 @@ fn decode(Stored(numbers, chain): Stored) -> Result<LedgerRow, StoreError> {
 fn entry(numbers: &[i64; 8]) -> Result<Entry, StoreError> {
     let [_seq, unit, number, host, volunteer, kind, amount, at] = *numbers;
     Ok(Entry {
-        kind: kind_of(kind)?,
+        kind: decode_kind(kind)?,
         replica: unit_id(unit)?.replica(narrow("replica number", number)?),
         host: HostId(unsigned("host id", host)?),
         volunteer: VolunteerId(unsigned("volunteer id", volunteer)?),
@@ -107,7 +109,7 @@ fn entry(numbers: &[i64; 8]) -> Result<Entry, StoreError> {
     })
 }
 
-fn kind_of(column: i64) -> Result<Kind, StoreError> {
+fn decode_kind(column: i64) -> Result<Kind, StoreError> {
     match column {
         0 => Ok(Kind::Grant),
         1 => Ok(Kind::TakeBack),

@@ -1,4 +1,7 @@
-//! Rows on their way out: the core's port.
+//! Implements the core's [`Store`] trait, which documents each method, with SQL queries. Some
+//! tables have historical names: `part` holds each host's audit counts in a job, `voucher` its
+//! credit in a job, `vouched` its votes, `called` its pending dispute questions, and `act` the
+//! audit log. A unit's `turn` is its audit assignment.
 
 use std::sync::Arc;
 
@@ -25,7 +28,7 @@ use super::codec::{key, narrow, signed, stamp, unit_id, unit_key, unsigned};
 use super::sql::{Params, Queries as _, Sql, params};
 use super::{SqlStore, body, disputes, ledger};
 
-/// A query for whole rows of one kind, put together when this is compiled.
+/// Builds a query for complete rows of one table at compile time.
 macro_rules! rows {
     (job $tail:literal) => {
         concat!("select id, manifest, submitter, state, body, stored_bytes from job ", $tail)
@@ -63,8 +66,12 @@ impl<C: Sql> SqlStore<C> {
         self.connection.list(sql, params, body::host)
     }
 
-    fn parts_where(&self, sql: &str, params: impl Params) -> Result<Vec<HostJobStats>, StoreError> {
-        self.connection.list(sql, params, part)
+    fn job_stats_where(
+        &self,
+        sql: &str,
+        params: impl Params,
+    ) -> Result<Vec<HostJobStats>, StoreError> {
+        self.connection.list(sql, params, job_stats)
     }
 
     fn volunteer_where(
@@ -81,17 +88,18 @@ impl<C: Sql> SqlStore<C> {
         })
     }
 
-    /// Credit for a job that stands now.
+    /// The net credit that hosts have earned for a job.
     ///
     /// # Errors
-    /// When the database fails.
+    ///
+    /// If the database fails.
     pub fn credit_of(&self, job: JobId) -> Result<MicroCredits, StoreError> {
         let sql = "select cast(sum(credit) as bigint) from voucher where job = ?1";
         Ok(MicroCredits(self.connection.number(sql, [signed(job.0)])?.unwrap_or(0)))
     }
 }
 
-/// The keys of a job's units from `from` on: first and last.
+/// The inclusive key range of a job's units, starting at index `from`.
 fn keys(job: JobId, from: u32) -> (i64, i64) {
     (unit_key(job.unit(from)), unit_key(job.unit(u32::MAX)))
 }
@@ -129,7 +137,8 @@ impl<C: Sql> Store for SqlStore<C> {
         let limit = signed(limit as u64);
         match submitter {
             Some(key) => self.jobs_where(
-                rows!(job "where submitter = ?1 and id < ?2 and state < 5 order by id desc limit ?3"),
+                rows!(job "where submitter = ?1 and id < ?2 and state < 5
+                 order by id desc limit ?3"),
                 params![key.0, before, limit],
             ),
             None => self.jobs_where(
@@ -150,7 +159,7 @@ impl<C: Sql> Store for SqlStore<C> {
 
     fn jobs_swept(&self, limit: usize) -> Result<Vec<Job>, StoreError> {
         let sql = rows!(job "where state in (?1, ?2) order by id limit ?3");
-        self.jobs_where(sql, [body::JOB_SWEPT, body::JOB_DELETING, signed(limit as u64)])
+        self.jobs_where(sql, [body::JOB_SWEEPING, body::JOB_DELETING, signed(limit as u64)])
     }
 
     fn links(&self, job: JobId) -> Result<Option<Arc<Links>>, StoreError> {
@@ -204,11 +213,9 @@ impl<C: Sql> Store for SqlStore<C> {
         after: Option<UnitId>,
         limit: usize,
     ) -> Result<Vec<UnitId>, StoreError> {
-        self.unit_ids(
-            "select id from unit indexed by unit_validated
-             where state = 1 and id > ?1 order by id limit ?2",
-            params![after.map_or(-1, unit_key), signed(limit as u64)],
-        )
+        let sql = "select id from unit indexed by unit_validated
+                   where state = 1 and id > ?1 order by id limit ?2";
+        self.unit_ids(sql, params![after.map_or(-1, unit_key), signed(limit as u64)])
     }
 
     fn units_waking(
@@ -242,15 +249,13 @@ impl<C: Sql> Store for SqlStore<C> {
         let sql = "select count(*) from (select 1 from unit indexed by unit_turn
                    where turn_host = ?1 limit ?2) as found";
         let count = self.connection.number(sql, params![signed(host.0), signed(limit as u64)])?;
-        narrow("turns", count.unwrap_or(0))
+        narrow("audit count", count.unwrap_or(0))
     }
 
     fn units_to_draw(&self, now: Timestamp, limit: usize) -> Result<Vec<UnitId>, StoreError> {
-        self.unit_ids(
-            "select id from unit indexed by unit_draw
-             where draw_at <= ?1 order by draw_at, id limit ?2",
-            [stamp(now), signed(limit as u64)],
-        )
+        let sql = "select id from unit indexed by unit_draw
+                   where draw_at <= ?1 order by draw_at, id limit ?2";
+        self.unit_ids(sql, [stamp(now), signed(limit as u64)])
     }
 
     fn next_draw_at(&self) -> Result<Option<Timestamp>, StoreError> {
@@ -272,14 +277,14 @@ impl<C: Sql> Store for SqlStore<C> {
 
     fn dispute(&self, unit: UnitId) -> Result<Option<Dispute>, StoreError> {
         let sql = "select unit, body from dispute where unit = ?1";
-        self.connection.one(sql, [unit_key(unit)], disputes::decoded)
+        self.connection.one(sql, [unit_key(unit)], disputes::decode)
     }
 
     fn disputes(&self, after: Option<UnitId>, limit: usize) -> Result<Vec<Dispute>, StoreError> {
         self.connection.list(
             "select unit, body from dispute where unit > ?1 order by unit limit ?2",
             [after.map_or(-1, unit_key), signed(limit as u64)],
-            disputes::decoded,
+            disputes::decode,
         )
     }
 
@@ -291,11 +296,9 @@ impl<C: Sql> Store for SqlStore<C> {
     }
 
     fn disputes_due(&self, now: Timestamp, limit: usize) -> Result<Vec<UnitId>, StoreError> {
-        self.unit_ids(
-            "select unit from dispute indexed by dispute_due
-             where due_at <= ?1 order by due_at, unit limit ?2",
-            [stamp(now), signed(limit as u64)],
-        )
+        let sql = "select unit from dispute indexed by dispute_due
+                   where due_at <= ?1 order by due_at, unit limit ?2";
+        self.unit_ids(sql, [stamp(now), signed(limit as u64)])
     }
 
     fn next_dispute_at(&self) -> Result<Option<Timestamp>, StoreError> {
@@ -369,7 +372,7 @@ impl<C: Sql> Store for SqlStore<C> {
     fn part(&self, job: JobId, host: HostId) -> Result<Option<HostJobStats>, StoreError> {
         let sql =
             "select job, host, believed, sampled, audited from part where job = ?1 and host = ?2";
-        Ok(self.parts_where(sql, [signed(job.0), signed(host.0)])?.pop())
+        Ok(self.job_stats_where(sql, [signed(job.0), signed(host.0)])?.pop())
     }
 
     fn parts(
@@ -378,7 +381,7 @@ impl<C: Sql> Store for SqlStore<C> {
         after: HostId,
         limit: usize,
     ) -> Result<Vec<HostJobStats>, StoreError> {
-        self.parts_where(
+        self.job_stats_where(
             "select job, host, believed, sampled, audited from part
              where job = ?1 and host > ?2 order by host limit ?3",
             [signed(job.0), signed(after.0), signed(limit as u64)],
@@ -394,17 +397,14 @@ impl<C: Sql> Store for SqlStore<C> {
     }
 
     fn invite(&self, token: &Digest) -> Result<Option<Invite>, StoreError> {
-        self.connection.one(
-            "select token, body from invite where token = ?1",
-            [token.0],
-            body::invite,
-        )
+        let sql = "select token, body from invite where token = ?1";
+        self.connection.one(sql, [token.0], body::invite)
     }
 
     fn invites(&self, after: Option<&Digest>, limit: usize) -> Result<Vec<Invite>, StoreError> {
         self.connection.list(
             "select token, body from invite where token > ?1 order by token limit ?2",
-            // Nothing is less than every token.
+            // The empty blob sorts first.
             params![after.map_or(&[][..], |token| &token.0[..]), signed(limit as u64)],
             body::invite,
         )
@@ -415,7 +415,7 @@ impl<C: Sql> Store for SqlStore<C> {
             "select number, at, \"by\", what, scientist from act
              where number < ?1 order by number desc limit ?2",
             [before.map_or(i64::MAX, signed), signed(limit as u64)],
-            act,
+            audit_log_entry,
         )
     }
 
@@ -426,7 +426,7 @@ impl<C: Sql> Store for SqlStore<C> {
     fn accounts(&self, after: Option<&Key>, limit: usize) -> Result<Vec<Account>, StoreError> {
         self.connection.list(
             "select key, body from account where key > ?1 order by key limit ?2",
-            // Nothing is less than every key.
+            // The empty blob sorts first.
             params![after.map_or(&[][..], |key| &key.0[..]), signed(limit as u64)],
             body::account,
         )
@@ -462,21 +462,22 @@ impl<C: Sql> Store for SqlStore<C> {
     }
 }
 
-/// Number, time, who, what, about whom.
-type ActColumns = (i64, i64, Vec<u8>, String, Option<Vec<u8>>);
+/// `number, at, by, what, scientist`
+type AuditLogColumns = (i64, i64, Vec<u8>, String, Option<Vec<u8>>);
 
-fn act((number, at, by, what, scientist): ActColumns) -> Result<AuditLogEntry, StoreError> {
+fn audit_log_entry(columns: AuditLogColumns) -> Result<AuditLogEntry, StoreError> {
+    let (number, at, by, what, scientist) = columns;
     let (number, at) = (unsigned("act", number)?, Timestamp(unsigned("at", at)?));
     let scientist = scientist.map(|scientist| key(&scientist)).transpose()?;
     Ok(AuditLogEntry { number, at, by: key(&by)?, what, scientist })
 }
 
-fn part(columns: (i64, i64, i64, i64, i64)) -> Result<HostJobStats, StoreError> {
+fn job_stats(columns: (i64, i64, i64, i64, i64)) -> Result<HostJobStats, StoreError> {
     let (job, host, believed, sampled, audited) = columns;
     Ok(HostJobStats {
         job: JobId(unsigned("job id", job)?),
         host: HostId(unsigned("host id", host)?),
-        believed: narrow("believed", believed)?,
+        believed: narrow("believed", believed)?, // results accepted from this host
         sampled: narrow("sampled", sampled)?,
         audited: narrow("audited", audited)?,
     })

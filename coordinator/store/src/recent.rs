@@ -7,10 +7,9 @@ use manyhands_core::host::Host;
 use manyhands_core::job::workflow::Links;
 use manyhands_core::unit::WorkUnit;
 
-/// Slots for units. One with two answers takes about 1.5 KiB.
+/// Cache slots for units. A unit with two results takes about 1.5 KiB.
 const UNITS: usize = 32_768;
 
-/// Slots for hosts.
 const HOSTS: usize = 1_024;
 
 /// Slots for the links of dependent jobs.
@@ -35,7 +34,7 @@ impl Default for Recent {
 }
 
 impl Recent {
-    /// After a transaction that was given up, the database has other rows than these.
+    /// Must be called after a rollback, which makes the cached rows stale.
     pub(super) fn clear(&self) {
         self.units.clear();
         self.hosts.clear();
@@ -54,14 +53,13 @@ impl<Row> RowCache<Row> {
         Self(RefCell::new((0..slots).map(|_| None).collect()))
     }
 
-    /// Caches a row that was just written.
     pub(super) fn put(&self, key: i64, row: Row) {
         let mut slots = self.0.borrow_mut();
         let at = slot(key, slots.len());
         slots[at] = Some((key, row));
     }
 
-    /// Hands out a row. Whoever changes it will write it, and whoever does not asks the database next time.
+    /// Removes and returns a row. If the caller modifies the row, the write caches it again.
     pub(super) fn take(&self, key: i64) -> Option<Row> {
         let mut slots = self.0.borrow_mut();
         let at = slot(key, slots.len());

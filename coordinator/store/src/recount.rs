@@ -10,10 +10,10 @@ use crate::body;
 use crate::codec::{narrow, signed, unit_key};
 use crate::sql::{Queries as _, Result, Sql, params};
 
-/// Jobs that one statement reads.
+/// The number of jobs that one statement reads.
 const JOBS_PER_PAGE: i64 = 1_000;
 
-/// Units that one statement counts, so that it stays far below a statement timeout.
+/// The number of units that one statement counts; small enough to avoid a statement timeout.
 const UNITS_PER_PAGE: u32 = 100_000;
 
 /// Recounts every job that is not deleted.
@@ -61,7 +61,7 @@ fn repaired(job: &Job, started: Counts) -> Option<Job> {
     let waiting = match job.state {
         JobState::Open | JobState::Settling(_) | JobState::Finished => unstarted,
         JobState::Cancelling { .. } | JobState::Cancelled => 0,
-        // They wait if the job had not been cancelled before.
+        // Unstarted units count as waiting unless the job was cancelled before the retry.
         JobState::Retrying { .. } => job.counts.waiting.min(unstarted),
     };
     let counts = Counts { waiting, cancelled: started.cancelled + unstarted - waiting, ..started };
@@ -136,15 +136,15 @@ mod tests {
         let job = ended_job(JobState::Cancelled, 5, Counts { cancelled: 5, ..NONE });
         let counts = Counts { open: 1, cancelled: 4, ..NONE };
         let state = JobState::Cancelling { next: 0 };
-        let found = migrated(&job, &[(0, UnitState::Open)]);
-        assert_eq!(found, Job { counts, state, ended_at: None, ..job });
+        let result = migrated(&job, &[(0, UnitState::Open)]);
+        assert_eq!(result, Job { counts, state, ended_at: None, ..job });
     }
 
     #[test]
     fn job_that_finished_early_is_reopened() {
         let job = ended_job(JobState::Finished, 2, Counts { done: 2, ..NONE });
         let counts = Counts { open: 1, done: 1, ..NONE };
-        let found = migrated(&job, &[(0, DONE), (1, UnitState::Open)]);
-        assert_eq!(found, Job { counts, state: JobState::Open, ended_at: None, ..job });
+        let result = migrated(&job, &[(0, DONE), (1, UnitState::Open)]);
+        assert_eq!(result, Job { counts, state: JobState::Open, ended_at: None, ..job });
     }
 }

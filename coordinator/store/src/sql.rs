@@ -95,20 +95,20 @@ columns! {
 
 /// Typed queries on any connection.
 pub trait Queries: Sql {
-    /// All rows, each converted by `decode`.
+    /// Runs a query and returns all rows, each converted by `decode`.
     fn list<R: Columns, T>(
         &self,
         sql: &str,
         params: impl Params,
         decode: impl Fn(R) -> Result<T>,
     ) -> Result<Vec<T>> {
-        let mut found = Vec::new();
-        let mut visit = |row: &dyn Row| R::read(row).and_then(&decode).map(|it| found.push(it));
+        let mut result = Vec::new();
+        let mut visit = |row: &dyn Row| R::read(row).and_then(&decode).map(|it| result.push(it));
         params.with(|params| self.query(sql, params, &mut visit))?;
-        Ok(found)
+        Ok(result)
     }
 
-    /// The last row, if there is one.
+    /// Runs a query and returns its last row, if any.
     fn one<R: Columns, T>(
         &self,
         sql: &str,
@@ -118,10 +118,10 @@ pub trait Queries: Sql {
         Ok(self.list(sql, params, decode)?.pop())
     }
 
-    /// A single number that is not negative; `None` for no row or null.
+    /// Reads a single non-negative number; `None` for no row or null.
     fn number(&self, sql: &str, params: impl Params) -> Result<Option<u64>> {
-        let found = self.one(sql, params, |(number,): (Option<i64>,)| Ok(number))?;
-        found.flatten().map(|number| unsigned("number", number)).transpose()
+        let result = self.one(sql, params, |(number,): (Option<i64>,)| Ok(number))?;
+        result.flatten().map(|number| unsigned("number", number)).transpose()
     }
 
     /// Runs a statement, and returns how many rows it changed.
@@ -129,7 +129,7 @@ pub trait Queries: Sql {
         params.with(|params| self.run(sql, params))
     }
 
-    /// Commits what `work` writes, or rolls it back if it fails.
+    /// Runs `work` in a transaction, which is committed on success and rolled back on failure.
     fn atomically<T, E: From<StoreError>>(
         &self,
         work: impl FnOnce() -> std::result::Result<T, E>,

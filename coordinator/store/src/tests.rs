@@ -1,4 +1,4 @@
-//! Files that are ours, and files that are not.
+//! Tests opening, migrating and erasing SQLite databases, and runs the store conformance suite.
 
 use std::fs;
 use std::path::PathBuf;
@@ -15,13 +15,19 @@ use manyhands_core::job::{Counts, Job};
 use manyhands_core::store::conformance::{Fixture, rows};
 use manyhands_core::store::{Store, Write};
 use prost::Message as _;
+use rusqlite::Connection;
 
 use super::*;
 
-#[test]
-fn an_empty_database_is_made_and_opened_again() {
+fn temp_path() -> (tempfile::TempDir, PathBuf) {
     let dir = tempfile::tempdir().unwrap();
     let path = dir.path().join("c.db");
+    (dir, path)
+}
+
+#[test]
+fn new_database_can_be_reopened() {
+    let (_dir, path) = temp_path();
     SqliteStore::open(&path).unwrap().close().unwrap();
     let store = SqliteStore::open(&path).unwrap();
     assert_eq!(store.last_ids().unwrap().job, 0);
@@ -29,8 +35,7 @@ fn an_empty_database_is_made_and_opened_again() {
 
 #[test]
 fn close_empties_the_log_while_another_connection_is_open() {
-    let dir = tempfile::tempdir().unwrap();
-    let path = dir.path().join("c.db");
+    let (dir, path) = temp_path();
     let store = SqliteStore::open(&path).unwrap();
     let reader = Connection::open(&path).unwrap();
     reader.pragma_query_value(None, "user_version", |row| row.get::<_, u32>(0)).unwrap();
@@ -42,13 +47,12 @@ fn close_empties_the_log_while_another_connection_is_open() {
 
 #[test]
 fn a_database_from_a_newer_version_is_left_untouched() {
-    let dir = tempfile::tempdir().unwrap();
-    let path = dir.path().join("c.db");
+    let (_dir, path) = temp_path();
     SqliteStore::open(&path).unwrap().close().unwrap();
     Connection::open(&path).unwrap().pragma_update(None, "user_version", 99).unwrap();
     let before = fs::read(&path).unwrap();
-    let refused = SqliteStore::open(&path).unwrap_err();
-    assert!(matches!(refused, OpenError::Newer { found: 99, .. }), "{refused}");
+    let error = SqliteStore::open(&path).unwrap_err();
+    assert!(matches!(error, OpenError::Newer { found: 99, .. }), "{error}");
     assert_eq!(fs::read(&path).unwrap(), before);
 }
 
@@ -64,30 +68,27 @@ fn overwritten_unit_is_never_read_from_the_cache() {
 }
 
 #[test]
-fn rows_of_a_transaction_that_was_given_up_are_not_remembered() {
+fn rollback_clears_the_cache() {
     let dir = tempfile::tempdir().unwrap();
     let mut store = SqliteStore::open(&dir.path().join("c.db")).unwrap();
     let (unit, host) = (rows::unit(JobId(1).unit(3)), rows::host(7, &[30]));
-    store
-        .apply(vec![Write::PutUnit(unit.clone()), Write::PutHost(Box::new(host.clone()))])
-        .unwrap();
+    let writes = vec![Write::PutUnit(unit.clone()), Write::PutHost(Box::new(host.clone()))];
+    store.apply(writes).unwrap();
     let changed = Host { nickname: "other".to_owned(), ..host.clone() };
     store.begin().unwrap();
-    store
-        .apply(vec![Write::PutUnit(rows::ready(unit.id, 9)), Write::PutHost(Box::new(changed))])
-        .unwrap();
+    let writes = vec![Write::PutUnit(rows::ready(unit.id, 9)), Write::PutHost(Box::new(changed))];
+    store.apply(writes).unwrap();
     store.rollback().unwrap();
-    // Asked twice: from memory, if it were there, and from the database.
+    // The first read would hit the cache, and the second the database.
     for _ in 0..2 {
         assert_eq!(store.unit(unit.id).unwrap().as_ref(), Some(&unit));
         assert_eq!(store.host(host.id).unwrap().as_ref(), Some(&host));
     }
 }
 
-/// Whoever was paid before there was a table of it has vouched, and what they were paid is in the
-/// chain as if it had always been one.
+/// Existing ledger rows must fill the table of votes (`vouched`) and form a valid hash chain.
 #[test]
-fn a_database_of_the_first_format_is_brought_up_to_date() {
+fn format_1_is_migrated() {
     let (_dir, path, old) = old_database(1);
     let rows = "with recursive n (n) as (values (0) union all select n + 1 from n where n < 2499)
                 insert into ledger (unit, number, host, volunteer, claim, \"grant\", granted_at)
@@ -102,14 +103,14 @@ fn a_database_of_the_first_format_is_brought_up_to_date() {
     let rows = store.ledger(0, 9_999).unwrap();
     rows.iter().for_each(|row| replay.follow(row).unwrap());
     assert_eq!((rows.len(), store.ledger_head().unwrap()), (2_500, replay.head()));
-    assert_eq!(replay.hosts()[&HostId(7)].1.standing(), MicroCredits(2_500 * 8));
+    assert_eq!(replay.hosts()[&HostId(7)].1.balance(), MicroCredits(2_500 * 8));
     assert_eq!(rows[1].entry.at, Timestamp(1001));
 }
 
-/// As the second format was: replicas count, whoever was suspended stays so for good and is still
-/// looked at again, whoever was not keeps their strikes.
+/// Replicas keep their vote (`is_voice`), suspensions become permanent and start a new epoch
+/// (`life`), and active hosts keep the strikes in their trust record (`standing`).
 #[test]
-fn a_database_of_the_second_format_is_brought_up_to_date() {
+fn format_2_is_migrated() {
     let (_dir, path, old) = old_database(2);
     let capabilities = [&[0x1a_u8, 0][..]];
     let counters = [&[0x2a_u8, 4, 5, 2, 0, 0][..]];
@@ -133,15 +134,15 @@ fn a_database_of_the_second_format_is_brought_up_to_date() {
     let store = SqliteStore::open(&path).unwrap();
     let from = JobId(1).unit(3);
     let replicas = store.unit(from).unwrap().unwrap().replicas;
-    let voices: Vec<_> = replicas.iter().map(|it| (it.host, it.life, it.is_voice)).collect();
-    assert_eq!(voices, [(HostId(1), 0, true)]);
+    let votes: Vec<_> = replicas.iter().map(|it| (it.host, it.life, it.is_voice)).collect();
+    assert_eq!(votes, [(HostId(1), 0, true)]);
     let [active, suspended] = store.hosts(None, 9).unwrap().try_into().unwrap();
     assert_eq!(active.state, HostState::Active);
     assert_eq!(active.standing, Standing { strikes: 2, ..Standing::default() });
     let suspended_at = Timestamp(70);
     assert_eq!(suspended.state, HostState::Suspended { suspended_at, until: None, unit: None });
     assert_eq!(suspended.reopening, Some(Box::new(Reopening { since: suspended_at, from })));
-    assert_eq!(suspended.standing.life, 1, "what it answered before counts no more");
+    assert_eq!(suspended.standing.life, 1, "its earlier results no longer count");
     assert_eq!(store.hosts_due(suspended_at, 9).unwrap(), [suspended]);
     let job = store.job(JobId(1)).unwrap().unwrap();
     assert_eq!((job.policy.confidence, job.order, job.parts), (None, Order(None), 0));
@@ -149,7 +150,7 @@ fn a_database_of_the_second_format_is_brought_up_to_date() {
     assert_eq!(store.parties_of_standing(1, Timestamp(0), 9).unwrap(), 0);
 }
 
-/// The steps to the ninth format.
+/// The migrations up to format 9.
 const STEPS: [&str; 9] = [
     include_str!("../migrations/0001_start.sql"),
     include_str!("../migrations/0002_vouched.sql"),
@@ -164,8 +165,7 @@ const STEPS: [&str; 9] = [
 
 /// A database as the release with this schema version created it.
 fn old_database(version: u8) -> (tempfile::TempDir, PathBuf, Connection) {
-    let dir = tempfile::tempdir().unwrap();
-    let path = dir.path().join("c.db");
+    let (dir, path) = temp_path();
     let old = Connection::open(&path).unwrap();
     STEPS[..version.into()].iter().for_each(|step| old.execute_batch(step).unwrap());
     old.pragma_update(None, "application_id", 0x4d48_4e44).unwrap();
@@ -173,9 +173,9 @@ fn old_database(version: u8) -> (tempfile::TempDir, PathBuf, Connection) {
     (dir, path, old)
 }
 
-/// As the eighth format was: whose hosts and invites they are is read from their bodies.
+/// The `volunteer` column of hosts and invites is filled from their bodies.
 #[test]
-fn a_database_of_the_eighth_format_is_brought_up_to_date() {
+fn format_8_is_migrated() {
     let (_dir, path, old) = old_database(8);
     for id in [1, 2] {
         let host = rows::host(id, &[]);
@@ -198,9 +198,9 @@ fn a_database_of_the_eighth_format_is_brought_up_to_date() {
     assert!(others.iter().all(|other| store.invite(&other.token).unwrap().is_some()));
 }
 
-/// As the ninth format was: scientists have no bounds and equal shares, and of their jobs nothing is known to be stored.
+/// Scientists get the default quota, and their jobs a stored size of zero.
 #[test]
-fn a_database_of_the_ninth_format_is_brought_up_to_date() {
+fn format_9_is_migrated() {
     let (_dir, path, old) = old_database(9);
     // Name and time of admission.
     let ada = [&[0x0a_u8, 3][..], b"Ada", &[0x10, 70]].concat();
@@ -225,11 +225,10 @@ fn a_database_of_the_ninth_format_is_brought_up_to_date() {
     assert_eq!(store.stored_bytes(&key).unwrap(), 5);
 }
 
-/// Neither in a page nor in the log, also while others read.
+/// Neither the database nor its log retains the data, even with a reader open.
 #[test]
-fn what_is_forgotten_is_in_no_file() {
-    let dir = tempfile::tempdir().unwrap();
-    let path = dir.path().join("c.db");
+fn erased_names_leave_no_trace_on_disk() {
+    let (dir, path) = temp_path();
     let mut store = SqliteStore::open(&path).unwrap();
     let reader = SqliteStore::open_reader(&path).unwrap();
     let named = |id| Host { nickname: format!("grace-{id}"), ..rows::host(id, &[7; 30]) };
@@ -240,53 +239,50 @@ fn what_is_forgotten_is_in_no_file() {
         let files = fs::read_dir(dir.path()).unwrap().map(|file| file.unwrap().path());
         files.flat_map(|file| fs::read(file).unwrap()).collect::<Vec<u8>>()
     };
-    let has = |words: &str| files().windows(words.len()).any(|it| it == words.as_bytes());
+    let has = |text: &str| files().windows(text.len()).any(|it| it == text.as_bytes());
     assert!(has("grace-50") && has("Hopper"));
     store.apply(vec![Write::PutHost(Box::new(rows::forgotten(50, 150)))]).unwrap();
     store.apply(vec![Write::PutVolunteer(rows::volunteer(1, None))]).unwrap();
     assert_eq!(reader.host(HostId(50)).unwrap(), Some(rows::forgotten(50, 150)));
-    assert!(
-        has("grace-50") && has("Hopper"),
-        "the log has it, so this test looks at the right place"
-    );
-    store.fold_in().unwrap();
+    assert!(has("grace-50") && has("Hopper"), "the log still has the names");
+    store.truncate_log().unwrap();
     assert!(!has("grace-50") && !has("Hopper"));
     assert!(has("grace-51"));
 }
 
 #[test]
-fn somebody_elses_database_is_left_untouched() {
-    let dir = tempfile::tempdir().unwrap();
-    let path = dir.path().join("c.db");
+fn foreign_database_is_left_untouched() {
+    let (_dir, path) = temp_path();
     Connection::open(&path).unwrap().execute_batch("create table t (x)").unwrap();
     let before = fs::read(&path).unwrap();
     assert!(matches!(SqliteStore::open(&path), Err(OpenError::Foreign(_))));
     assert_eq!(fs::read(&path).unwrap(), before);
 }
 
-/// Overwritten at its beginning, in its middle, or cut.
+/// Covers a corrupt header, a corrupt middle page and truncation.
 #[test]
-fn a_damaged_database_is_named_and_left_as_it_is() {
-    let dir = tempfile::tempdir().unwrap();
-    let path = dir.path().join("c.db");
+fn damaged_database_is_reported_and_left_untouched() {
+    let (_dir, path) = temp_path();
     let mut store = SqliteStore::open(&path).unwrap();
-    store
-        .apply((1..999).map(|id| Write::PutHost(Box::new(rows::host(id, &[7; 30])))).collect())
-        .unwrap();
+    let writes = (1..999).map(|id| Write::PutHost(Box::new(rows::host(id, &[7; 30])))).collect();
+    store.apply(writes).unwrap();
     store.close().unwrap();
-    let whole = fs::read(&path).unwrap();
-    let noise = b"this is no page of a database".repeat(400);
-    let over = |from: usize| [&whole[..from], &noise, &whole[from + noise.len()..]].concat();
-    for damaged in [over(0), over(whole.len() / 2), whole[..whole.len() / 2].to_vec()] {
+    let intact = fs::read(&path).unwrap();
+    let noise = b"this is not a database page!!".repeat(400);
+    let overwrite_at =
+        |from: usize| [&intact[..from], &noise, &intact[from + noise.len()..]].concat();
+    for damaged in
+        [overwrite_at(0), overwrite_at(intact.len() / 2), intact[..intact.len() / 2].to_vec()]
+    {
         fs::write(&path, &damaged).unwrap();
-        let refused = SqliteStore::open(&path).unwrap_err();
-        assert!(matches!(refused, OpenError::Damaged { .. }), "{refused}");
-        assert!(refused.to_string().contains("c.db is damaged ("), "{refused}");
+        let error = SqliteStore::open(&path).unwrap_err();
+        assert!(matches!(error, OpenError::Damaged { .. }), "{error}");
+        assert!(error.to_string().contains("c.db is damaged ("), "{error}");
         assert!(fs::read(&path).unwrap() == damaged);
     }
 }
 
-/// Formats before the eleventh left names in pages that had become free as a whole.
+/// Formats before 11 left deleted names in free pages.
 #[test]
 fn free_pages_of_an_old_database_are_cleaned() {
     let (_dir, path, old) = old_database(9);
@@ -297,22 +293,21 @@ fn free_pages_of_an_old_database_are_cleaned() {
     old.execute("delete from account", []).unwrap();
     old.close().unwrap();
     let has_name = || fs::read(&path).unwrap().windows(12).any(|it| it == b"Grace Hopper");
-    assert!(has_name(), "so this test looks at the right place");
+    assert!(has_name(), "the name remains before the migration");
     SqliteStore::open(&path).unwrap().close().unwrap();
     assert!(!has_name());
 }
 
 #[test]
-fn a_database_that_another_program_holds_is_refused() {
-    let dir = tempfile::tempdir().unwrap();
-    let path = dir.path().join("c.db");
+fn locked_database_is_refused() {
+    let (_dir, path) = temp_path();
     let other = Connection::open(&path).unwrap();
     other.execute_batch("begin exclusive; create table t (x)").unwrap();
-    let refused = SqliteStore::open(&path).unwrap_err();
-    assert!(matches!(refused, OpenError::Locked(_)), "{refused}");
+    let error = SqliteStore::open(&path).unwrap_err();
+    assert!(matches!(error, OpenError::Locked(_)), "{error}");
 }
 
-/// A database in a folder of its own.
+/// A database in a temporary folder.
 struct Database {
     dir: tempfile::TempDir,
     store: Option<SqliteStore>,
@@ -336,7 +331,7 @@ impl Fixture for Database {
     }
 
     fn reopen(&mut self) {
-        // Dropped, not closed in order: as a crash leaves it.
+        // Drop the store without closing it, to simulate a crash.
         self.store = None;
         self.store = Some(SqliteStore::open(&self.dir.path().join("c.db")).unwrap());
     }

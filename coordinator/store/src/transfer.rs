@@ -3,15 +3,15 @@
 use crate::codec::corrupt;
 use crate::sql::{Queries as _, Result, Sql, ToSql, Value};
 
-/// Rows in one read and one insert.
+/// The number of rows per read and per insert.
 const PAGE: usize = 500;
 
 /// A table that both databases have.
 #[derive(Clone, Copy, Debug)]
 pub struct Table {
-    /// Its name.
+    /// The table's name.
     pub name: &'static str,
-    /// How many of the first columns are its primary key.
+    /// The number of leading columns that form the primary key.
     keys: usize,
     columns: &'static str,
 }
@@ -20,7 +20,7 @@ const fn table(name: &'static str, keys: usize, columns: &'static str) -> Table 
     Table { name, keys, columns }
 }
 
-/// The tables of `coordinator.db`.
+/// The tables of `coordinator.db`. `read.rs` explains their names.
 pub const ENGINE: [Table; 16] = [
     table("job", 1, "id, manifest, submitter, state, body, stored_bytes"),
     table("unit", 1, "id, state, ready_at, turn_host, draw_at, body"),
@@ -33,14 +33,14 @@ pub const ENGINE: [Table; 16] = [
     table("invite", 1, "token, body, volunteer"),
     table("account", 1, "key, body"),
     table("ledger", 1, "seq, unit, number, host, volunteer, kind, amount, at, chain"),
-    table("voucher", 2, "job, host, volunteer, replicas, credit"),
-    table("vouched", 2, "host, unit"),
-    table("part", 2, "job, host, believed, sampled, audited"),
+    table("voucher", 2, "job, host, volunteer, replicas, credit"), // credit per job and host
+    table("vouched", 2, "host, unit"),                             // each host's votes
+    table("part", 2, "job, host, believed, sampled, audited"),     // audit counts per job and host
     table("evidence", 1, "host, body"),
     table("dispute", 1, "unit, due_at, body"),
-    table("called", 2, "unit, host"),
-    table("act", 1, "number, at, \"by\", what, scientist"),
-    table("links", 1, "job, body"),
+    table("called", 2, "unit, host"), // hosts notified of a dispute question
+    table("act", 1, "number, at, \"by\", what, scientist"), // the audit log
+    table("links", 1, "job, body"),   // job dependencies
     table("update_queue", 1, "id, body"),
 ];
 
@@ -49,16 +49,16 @@ pub const SITE: [Table; 6] = [
     table("profile", 1, "volunteer, name, team"),
     table("published", 1, "job"),
     table("paper", 1, "job, title, address, at"),
-    table("summed", 1, "rows"),
+    table("summed", 1, "rows"), // the number of ledger rows in the totals
     table("work", 2, "period, volunteer, credit, results"),
-    table("helped", 2, "volunteer, job, credit, results"),
+    table("helped", 2, "volunteer, job, credit, results"), // totals per volunteer and job
 ];
 
 /// The table of `blobs.db`.
 pub const OBJECTS: Table = table("object", 1, "name, digest, bytes, state, unused_since");
 
 impl Table {
-    /// Replaces the rows in `to` by those in `from`, and checks that their numbers agree. The
+    /// Replaces the rows in `to` with those in `from`, and checks that the row counts match. The
     /// caller provides the transactions.
     pub fn copy(&self, from: &dyn Sql, to: &dyn Sql) -> Result<u64> {
         let Self { name, columns, .. } = self;
@@ -91,7 +91,7 @@ impl Table {
     }
 }
 
-/// Such as `(?3, ?4)`.
+/// Formats `count` numbered parameters, such as `(?3, ?4)`.
 fn placeholders(before: usize, count: usize) -> String {
     let names: Vec<String> = (1..=count).map(|it| format!("?{}", before + it)).collect();
     format!("({})", names.join(", "))
@@ -108,21 +108,21 @@ mod tests {
     use super::*;
     use crate::SqliteStore;
 
-    /// A new table or column must be copied too, and needs a migration of PostgreSQL.
+    /// A new table or column must be copied too, and needs a PostgreSQL migration.
     #[test]
     fn every_column_of_the_engine_is_listed() {
         let dir = tempfile::tempdir().unwrap();
         let store = SqliteStore::open(&dir.path().join("c.db")).unwrap();
         let sql = "select t.name, c.name from sqlite_schema t, pragma_table_info(t.name) c
                    where t.type = 'table'";
-        let mut found: BTreeMap<String, BTreeSet<String>> = BTreeMap::new();
+        let mut result: BTreeMap<String, BTreeSet<String>> = BTreeMap::new();
         for (table, column) in store.connection.list(sql, (), Ok).unwrap() {
-            found.entry(table).or_default().insert(column);
+            result.entry(table).or_default().insert(column);
         }
         let listed = ENGINE.map(|table| {
             let columns = table.columns.split(", ").map(|it| it.trim_matches('"').to_owned());
             (table.name.to_owned(), columns.collect())
         });
-        assert_eq!(found, listed.into());
+        assert_eq!(result, listed.into());
     }
 }

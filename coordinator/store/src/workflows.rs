@@ -1,4 +1,4 @@
-//! The links of dependent jobs, and the queue of updates.
+//! Stores the dependencies between jobs (links), and the queue of updates to dependent units.
 
 use std::sync::Arc;
 
@@ -26,12 +26,10 @@ impl<C: Sql> SqlStore<C> {
     /// Links never change, so connections that only read may cache them too.
     pub(super) fn cached_links(&self, job: JobId) -> Result<Option<Arc<Links>>, StoreError> {
         let job = signed(job.0);
+        let sql = "select body from links where job = ?1";
         let links = match self.recent.links.take(job) {
             Some(links) => Some(links),
-            None => self
-                .connection
-                .one("select body from links where job = ?1", [job], body::links)?
-                .map(Arc::new),
+            None => self.connection.one(sql, [job], body::links)?.map(Arc::new),
         };
         Ok(links.inspect(|links| self.recent.links.put(job, Arc::clone(links))))
     }
@@ -45,7 +43,8 @@ impl<C: Sql> SqlStore<C> {
     }
 
     pub(super) fn pop_updates(&self, count: usize) -> Result<(), StoreError> {
-        let sql = "delete from update_queue where id in (select id from update_queue order by id limit ?1)";
+        let sql = "delete from update_queue
+                   where id in (select id from update_queue order by id limit ?1)";
         self.execute(sql, [signed(count as u64)])
     }
 }

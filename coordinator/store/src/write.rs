@@ -1,4 +1,5 @@
-//! Rows on their way in.
+//! Applies the engine's writes as SQL statements. The `part` table holds each host's audit counts
+//! in a job, `vouched` its votes, and `act` the audit log. `turn_host` is a unit's auditor.
 
 use manyhands_core::account::Account;
 use manyhands_core::account::invite::Invite;
@@ -30,12 +31,12 @@ impl<C: Sql> SqlStore<C> {
             Write::PutInvite(invite) => self.put_invite(&invite),
             Write::DropInvites { volunteer } => self.drop_invites(&volunteer),
             Write::PutAccount(account) => self.put_account(&account),
-            Write::PutPart(part) => self.put_part(part),
+            Write::PutPart(stats) => self.put_job_stats(stats),
             Write::PutDispute(dispute) => self.put_dispute(&dispute),
             Write::AppendLedger(row) => ledger::append(&self.connection, &row),
-            Write::Vouch { host, unit } => self.vouch(host, unit),
-            Write::KeepEvidence { host, of } => self.keep_evidence(host, &of),
-            Write::KeepAct(act) => self.keep_act(&act),
+            Write::Vouch { host, unit } => self.record_vote(host, unit),
+            Write::KeepEvidence { host, of: evidence } => self.put_evidence(host, &evidence),
+            Write::KeepAct(entry) => self.put_audit_log_entry(&entry),
         }
     }
 
@@ -60,11 +61,11 @@ impl<C: Sql> SqlStore<C> {
              set state = ?2, ready_at = ?3, turn_host = ?4, draw_at = ?5, body = ?6",
             columns::unit(&unit),
         )?;
-        // Nobody asks soon for one that has ended.
+        // Cache only active units: ended ones are rarely read again soon.
         if matches!(unit.state, UnitState::Open | UnitState::Validated { .. }) {
             self.recent.units.put(unit_key(unit.id), unit);
         } else {
-            // A range query reads a unit without taking its cached row.
+            // Evict the old row, which is still cached if the unit was read by a range query.
             self.recent.units.take(unit_key(unit.id));
         }
         Ok(())
@@ -83,8 +84,8 @@ impl<C: Sql> SqlStore<C> {
         Ok(())
     }
 
-    fn put_part(&self, part: HostJobStats) -> Result<(), StoreError> {
-        let HostJobStats { job, host, believed, sampled, audited } = part;
+    fn put_job_stats(&self, stats: HostJobStats) -> Result<(), StoreError> {
+        let HostJobStats { job, host, believed, sampled, audited } = stats;
         self.execute(
             "insert into part (job, host, believed, sampled, audited) values (?1, ?2, ?3, ?4, ?5)
              on conflict (job, host) do update set believed = ?3, sampled = ?4, audited = ?5",
@@ -122,31 +123,27 @@ impl<C: Sql> SqlStore<C> {
         )
     }
 
-    fn vouch(&self, host: HostId, unit: UnitId) -> Result<(), StoreError> {
-        self.execute(
-            "insert into vouched (host, unit) values (?1, ?2) on conflict do nothing",
-            params![signed(host.0), unit_key(unit)],
-        )
+    fn record_vote(&self, host: HostId, unit: UnitId) -> Result<(), StoreError> {
+        let sql = "insert into vouched (host, unit) values (?1, ?2) on conflict do nothing";
+        self.execute(sql, params![signed(host.0), unit_key(unit)])
     }
 
-    fn keep_evidence(&self, host: HostId, of: &Equivocation) -> Result<(), StoreError> {
-        let body = body::EvidenceBody::from(of).encode_to_vec();
-        self.execute(
-            "insert into evidence (host, body) values (?1, ?2) on conflict do nothing",
-            params![signed(host.0), body],
-        )
+    fn put_evidence(&self, host: HostId, evidence: &Equivocation) -> Result<(), StoreError> {
+        let body = body::EvidenceBody::from(evidence).encode_to_vec();
+        let sql = "insert into evidence (host, body) values (?1, ?2) on conflict do nothing";
+        self.execute(sql, params![signed(host.0), body])
     }
 
-    fn keep_act(&self, act: &AuditLogEntry) -> Result<(), StoreError> {
+    fn put_audit_log_entry(&self, entry: &AuditLogEntry) -> Result<(), StoreError> {
         self.execute(
             "insert into act (number, at, \"by\", what, scientist) values (?1, ?2, ?3, ?4, ?5)
              on conflict (number) do update set at = ?2, \"by\" = ?3, what = ?4, scientist = ?5",
             params![
-                signed(act.number),
-                stamp(act.at),
-                act.by.0,
-                act.what,
-                act.scientist.map(|key| key.0),
+                signed(entry.number),
+                stamp(entry.at),
+                entry.by.0,
+                entry.what, // the description
+                entry.scientist.map(|key| key.0),
             ],
         )
     }

@@ -1,5 +1,5 @@
-//! The store on a real PostgreSQL server. `deploy/cluster/check.sh` runs this.
-#![expect(clippy::unwrap_used, reason = "all of this is a test, its helpers included")]
+//! Tests the store on a real PostgreSQL server. `deploy/cluster/check.sh` runs this.
+#![expect(clippy::unwrap_used, reason = "the helpers are test code too")]
 
 use std::time::Duration;
 
@@ -66,7 +66,7 @@ impl<const IS_COLD: bool> Fixture for Leader<IS_COLD> {
     }
 }
 
-/// The queries that every coordinator's readers run.
+/// The store without the leader's cache, as every coordinator's readers use it.
 struct Plain(DatabaseUrl, SqlStore<Postgres>);
 
 impl Plain {
@@ -194,7 +194,7 @@ fn a_newer_format_and_an_unverified_server_are_refused() {
     assert!(migrate(&text).unwrap_err().to_string().contains("format 99"));
 }
 
-/// Logical replication refuses updates of a table without one.
+/// Logical replication refuses updates to tables without a primary key.
 #[test]
 fn every_table_has_a_primary_key() {
     let sql = "select relname::text from pg_class c
@@ -212,7 +212,7 @@ fn statements_that_time_out_leave_no_backends() {
     holder.execute("begin", ()).unwrap();
     holder.execute("lock table leader", ()).unwrap();
     for _ in 0..4 {
-        assert_eq!(Outage::of(&lease::leader(&db).unwrap_err()), Some(Outage::Silent));
+        assert_eq!(Outage::of(&lease::leader(&db).unwrap_err()), Some(Outage::Silent)); // timeout
     }
     let waiting =
         "select count(*) from pg_locks where not granted and relation = 'leader'::regclass";
@@ -220,7 +220,7 @@ fn statements_that_time_out_leave_no_backends() {
 }
 
 #[test]
-fn a_silent_first_server_is_passed_over() {
+fn unresponsive_first_server_is_skipped() {
     let silent = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
     let hosts = format!("@localhost:{},localhost", silent.local_addr().unwrap().port());
     let url: DatabaseUrl = new_database().replace("@localhost", &hosts).parse().unwrap();

@@ -1,4 +1,4 @@
-//! Hosts say where they take calls, and the coordinator goes and sees.
+//! Peer registration: hosts announce their addresses, and the coordinator probes them.
 
 use std::net::SocketAddr;
 
@@ -7,10 +7,9 @@ use manyhands_core::base::time::{Span, Timestamp};
 use manyhands_core::peer::{PeerAddress, Record, SignedRecord};
 use manyhands_net::link::{Bounds, Channel, Endpoint, Incoming, server_config};
 use manyhands_proto::identity::Identity;
-use manyhands_proto::peer;
-use manyhands_proto::v1;
 use manyhands_proto::v1::tracker_client::TrackerClient;
 use manyhands_proto::v1::whereabouts_client::WhereaboutsClient;
+use manyhands_proto::{peer, v1};
 use tokio::net::TcpListener;
 use tokio::task::JoinSet;
 use tonic::transport::Server;
@@ -19,7 +18,7 @@ use tonic::{Code, Status};
 use crate::grid::{Grid, fresh_identity};
 use crate::worker::Worker;
 
-/// A host that is enrolled, and may take calls.
+/// An enrolled host that can listen for peer connections.
 struct Host {
     identity: Identity,
     tracker: TrackerClient<Channel>,
@@ -29,15 +28,15 @@ struct Host {
 }
 
 impl Host {
-    async fn enrolled(grid: &Grid) -> Self {
+    async fn enrol(grid: &Grid) -> Self {
         let worker = grid.host().await;
-        let identity = worker.person.identity.clone();
+        let identity = worker.client.identity.clone();
         let tracker = TrackerClient::new(grid.connect(&identity).await);
         let project = key(&grid.operator().await.identity);
         Self { identity, tracker, project, _worker: worker, serving: JoinSet::new() }
     }
 
-    /// Takes calls from now on, with this key.
+    /// Starts a TLS server with this identity, and returns its address.
     async fn listen(&mut self, at: &str, identity: &Identity) -> SocketAddr {
         let listener = TcpListener::bind(at).await.unwrap();
         let address = listener.local_addr().unwrap();
@@ -52,8 +51,8 @@ impl Host {
 
     fn record(&self, address: SocketAddr, seq: u64) -> v1::PeerRecord {
         let addresses = vec![PeerAddress::new(address.ip(), address.port()).unwrap()];
-        let own = key(&self.identity);
-        let record = Record::new(self.project, own, addresses, seq, in_an_hour()).unwrap();
+        let host_key = key(&self.identity);
+        let record = Record::new(self.project, host_key, addresses, seq, in_an_hour()).unwrap();
         peer::sign(&self.identity, record).unwrap().into()
     }
 
@@ -79,41 +78,42 @@ fn key(identity: &Identity) -> Key {
 }
 
 fn in_an_hour() -> Timestamp {
-    #[expect(clippy::disallowed_methods, reason = "records end by the clock of the coordinator")]
+    #[expect(clippy::disallowed_methods, reason = "records expire by the coordinator's clock")]
     let now = std::time::SystemTime::now().duration_since(std::time::UNIX_EPOCH).unwrap();
     Timestamp(u64::try_from(now.as_millis()).unwrap()).plus(Span::hours(1))
 }
 
 #[tokio::test]
-async fn a_host_that_answers_is_counter_signed() {
+async fn reachable_host_is_countersigned() {
     let grid = Grid::start().await;
-    let mut host = Host::enrolled(&grid).await;
+    let mut host = Host::enrol(&grid).await;
     let identity = host.identity.clone();
     let address = host.listen("127.0.0.1:0", &identity).await;
     let registered = host.registered(host.record(address, 1)).await;
+    // A witness is a signed attestation that the host was reached at an address.
     let [witness] = registered.witnesses() else { panic!("one witness, not {registered:?}") };
     assert_eq!((witness.by, witness.address.socket_addr()), (host.project, address));
-    // Without a record, the reply says from where the call came.
+    // Without a record, the reply contains only the caller's IP address.
     let reply = host.register(None).await.unwrap();
     assert_eq!((reply.record, reply.ip.as_ref()), (None, [127, 0, 0, 1].as_slice()));
     grid.stop().await;
 }
 
 #[tokio::test]
-async fn whoever_else_answers_there_is_no_witness() {
+async fn server_with_other_key_is_not_countersigned() {
     let grid = Grid::start().await;
-    let mut host = Host::enrolled(&grid).await;
+    let mut host = Host::enrol(&grid).await;
     let address = host.listen("127.0.0.1:0", &fresh_identity()).await;
     assert_eq!(host.registered(host.record(address, 1)).await.witnesses(), []);
     grid.stop().await;
 }
 
-/// A coordinator is no means to reach others: it dials only where the call comes from.
+/// The coordinator dials only the caller's address, so it cannot be used to probe third parties.
 #[tokio::test]
-async fn an_address_of_somebody_else_is_not_dialled() {
+async fn address_other_than_callers_is_not_dialled() {
     let grid = Grid::start().await;
-    let mut host = Host::enrolled(&grid).await;
-    // It would answer, and with the right key: but 127.0.0.2 is not where the call comes from.
+    let mut host = Host::enrol(&grid).await;
+    // The server has the right key, but the call does not come from 127.0.0.2.
     let identity = host.identity.clone();
     let address = host.listen("127.0.0.2:0", &identity).await;
     assert_eq!(host.registered(host.record(address, 1)).await.witnesses(), []);
@@ -121,40 +121,46 @@ async fn an_address_of_somebody_else_is_not_dialled() {
 }
 
 #[tokio::test]
-async fn records_that_do_not_count_are_refused_by_name() {
+async fn invalid_records_are_refused_with_reason() {
     let grid = Grid::start().await;
-    let mut host = Host::enrolled(&grid).await;
-    let other = Host::enrolled(&grid).await;
+    let mut host = Host::enrol(&grid).await;
+    let other = Host::enrol(&grid).await;
     let address = "127.0.0.1:7777".parse().unwrap();
-    let (code, words) = host.refused(other.record(address, 1)).await;
-    assert_eq!((code, words.as_str()), (Code::PermissionDenied, "key: is not the caller's"));
+    let (code, message) = host.refused(other.record(address, 1)).await;
+    assert_eq!(
+        (code, message.as_str()),
+        (Code::PermissionDenied, "a host can register only its own addresses for file sharing")
+    );
     let mut forged = host.record(address, 1);
     forged.seq = 9;
-    let (code, words) = host.refused(forged).await;
+    let (code, message) = host.refused(forged).await;
     assert_eq!(code, Code::InvalidArgument);
-    assert!(words.starts_with("signature: "), "{words}");
+    assert!(message.starts_with("the signature by "), "{message}");
     host.project = Key([1; 32]);
-    let (code, words) = host.refused(host.record(address, 1)).await;
-    assert_eq!((code, words.as_str()), (Code::InvalidArgument, "project: is another one"));
+    let (code, message) = host.refused(host.record(address, 1)).await;
+    assert_eq!(
+        (code, message.as_str()),
+        (Code::InvalidArgument, "the peer belongs to a different project")
+    );
     grid.stop().await;
 }
 
 #[tokio::test]
-async fn who_did_not_enrol_registers_nothing() {
+async fn unenrolled_key_cannot_register() {
     let grid = Grid::start().await;
-    let mut stranger = TrackerClient::new(grid.connect(&fresh_identity()).await);
-    let refused = stranger.register(v1::RegisterRequest { record: None }).await.unwrap_err();
+    let mut outsider = TrackerClient::new(grid.connect(&fresh_identity()).await);
+    let refused = outsider.register(v1::RegisterRequest { record: None }).await.unwrap_err();
     assert_eq!(refused.code(), Code::PermissionDenied);
     grid.stop().await;
 }
 
-/// What any peer may carry on: where the coordinator is, by the word of the project's key.
+/// The record lists the coordinator's addresses and is signed, so any peer can forward it.
 #[tokio::test]
-async fn a_coordinator_says_where_it_is_and_a_later_start_counts_more() {
+async fn coordinator_record_has_address_and_higher_sequence_after_restart() {
     let grid = Grid::start().await;
-    let first = said(&grid).await;
+    let first = coordinator_record(&grid).await;
     let grid = grid.restart().await;
-    let second = said(&grid).await;
+    let second = coordinator_record(&grid).await;
     assert!(second.record.seq() > first.record.seq());
     let Endpoint::Pinned { address, key } = grid.invite.endpoint() else { panic!("no TLS") };
     let [at] = second.record.coordinators() else { panic!("one coordinator") };
@@ -163,27 +169,27 @@ async fn a_coordinator_says_where_it_is_and_a_later_start_counts_more() {
     grid.stop().await;
 }
 
-async fn said(grid: &Grid) -> manyhands_core::peer::SignedCoordinators {
-    let reply = Host::enrolled(grid).await.register(None).await.unwrap();
+async fn coordinator_record(grid: &Grid) -> manyhands_core::peer::SignedCoordinators {
+    let reply = Host::enrol(grid).await.register(None).await.unwrap();
     peer::open_coordinators(reply.coordinators.unwrap()).unwrap()
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn whoever_has_joined_may_ask_where_the_coordinators_are() {
+async fn only_members_can_query_coordinator_addresses() {
     let grid = Grid::start().await;
-    let host = Host::enrolled(&grid).await;
-    let ask = async |identity: &Identity, project: Vec<u8>, seq| {
+    let host = Host::enrol(&grid).await;
+    let query = async |identity: &Identity, project: Vec<u8>, seq| {
         let mut client = WhereaboutsClient::new(grid.connect(identity).await);
-        let question = v1::CoordinatorsRequest { project: project.into(), seq };
-        Ok::<_, Status>(client.coordinators(question).await?.into_inner().record)
+        let request = v1::CoordinatorsRequest { project: project.into(), seq };
+        Ok::<_, Status>(client.coordinators(request).await?.into_inner().record)
     };
-    let told = ask(&host.identity, Vec::new(), 0).await.unwrap().unwrap();
-    let record = peer::open_coordinators(told).unwrap().record;
+    let signed = query(&host.identity, Vec::new(), 0).await.unwrap().unwrap();
+    let record = peer::open_coordinators(signed).unwrap().record;
     assert_eq!(record.project(), &host.project);
     let project = host.project.0.to_vec();
-    assert_eq!(ask(&host.identity, project.clone(), record.seq()).await.unwrap(), None);
-    assert!(ask(&host.identity, project, record.seq() - 1).await.unwrap().is_some());
-    assert_eq!(ask(&host.identity, vec![1; 32], 0).await.unwrap(), None);
-    let refused = ask(&fresh_identity(), Vec::new(), 0).await.unwrap_err();
+    assert_eq!(query(&host.identity, project.clone(), record.seq()).await.unwrap(), None);
+    assert!(query(&host.identity, project, record.seq() - 1).await.unwrap().is_some());
+    assert_eq!(query(&host.identity, vec![1; 32], 0).await.unwrap(), None);
+    let refused = query(&fresh_identity(), Vec::new(), 0).await.unwrap_err();
     assert_eq!(refused.code(), Code::PermissionDenied);
 }

@@ -1,4 +1,4 @@
-//! A coordinator in a temporary folder, and the people around it.
+//! Test fixture: a coordinator in a temporary folder, and clients for it.
 
 use std::net::SocketAddr;
 use std::path::Path;
@@ -28,7 +28,7 @@ use tonic::Status;
 
 use crate::worker::Worker;
 
-/// Seeds of identities, so that everybody in a test has their own.
+/// The next identity seed, so that every client has a distinct key.
 static SEED: AtomicU8 = AtomicU8::new(1);
 
 /// A running coordinator.
@@ -37,9 +37,9 @@ pub(crate) struct Grid {
     pub(crate) invite: Invite,
     stop: CancellationToken,
     running: JoinHandle<Result<(), RunError>>,
-    /// Where a monitoring system asks, if that is wanted.
+    /// The address of the metrics endpoint, if enabled.
     pub(crate) monitor: Option<SocketAddr>,
-    /// Where a browser finds the project's pages, if they are wanted.
+    /// The URL of the website, if enabled.
     pub(crate) site: Option<String>,
 }
 
@@ -88,13 +88,13 @@ impl Grid {
         self.dir.path()
     }
 
-    /// Stops in order and starts again on the same folder.
+    /// Shuts down gracefully and restarts on the same folder.
     pub(crate) async fn restart(self) -> Self {
         let dir = self.stop().await;
         Self::in_dir(dir, |_| {}).await
     }
 
-    /// Stops in order; the folder stays.
+    /// Shuts down gracefully and returns the data folder.
     pub(crate) async fn stop(self) -> TempDir {
         self.stop.cancel();
         self.running.await.unwrap().unwrap();
@@ -105,29 +105,29 @@ impl Grid {
         link::connect(self.invite.endpoint(), identity).await.unwrap()
     }
 
-    /// Whoever holds the data folder.
-    pub(crate) async fn operator(&self) -> Person {
+    /// Connects with the coordinator's own key, which has all permissions.
+    pub(crate) async fn operator(&self) -> Client {
         let path = self.dir.path().join("coordinator.key");
-        Person::new(self, Identity::load_or_create(&path).unwrap()).await
+        Client::new(self, Identity::load_or_create(&path).unwrap()).await
     }
 
     /// A scientist who was invited and joined.
-    pub(crate) async fn scientist(&self) -> Person {
+    pub(crate) async fn scientist(&self) -> Client {
         let token = self.token(v1::Role::Scientist, "").await;
-        let mut person = Person::new(self, fresh_identity()).await;
-        person.jobs.join(v1::JoinRequest { token, ..Default::default() }).await.unwrap();
-        person
+        let mut client = Client::new(self, fresh_identity()).await;
+        client.jobs.join(v1::JoinRequest { token, ..Default::default() }).await.unwrap();
+        client
     }
 
-    /// A host of a volunteer of its own, attached.
+    /// Enrols and attaches a host of a new volunteer.
     pub(crate) async fn host(&self) -> Worker {
-        Worker::enrolled(self, fresh_identity(), "").await
+        Worker::enrol(self, fresh_identity(), "").await
     }
 
-    /// A host of this volunteer, attached.
-    pub(crate) async fn host_of(&self, volunteer: &str) -> Worker {
+    /// Enrols and attaches a host of the named volunteer.
+    pub(crate) async fn host_for_volunteer(&self, volunteer: &str) -> Worker {
         let token = self.token(v1::Role::Host, volunteer).await;
-        Worker::enrolled(self, fresh_identity(), &token).await
+        Worker::enrol(self, fresh_identity(), &token).await
     }
 
     pub(crate) async fn token(&self, role: v1::Role, volunteer: &str) -> String {
@@ -141,8 +141,8 @@ impl Grid {
     }
 }
 
-/// Somebody with a key, and all that they may call.
-pub(crate) struct Person {
+/// An identity with a client for each gRPC service.
+pub(crate) struct Client {
     pub(crate) identity: Identity,
     pub(crate) jobs: JobsClient<Channel>,
     pub(crate) blobs: BlobsClient<Channel>,
@@ -150,7 +150,7 @@ pub(crate) struct Person {
     pub(crate) work: WorkClient<Channel>,
 }
 
-impl Person {
+impl Client {
     pub(crate) async fn new(grid: &Grid, identity: Identity) -> Self {
         let channel = grid.connect(&identity).await;
         Self {
@@ -189,7 +189,7 @@ impl Person {
         Ok(bytes)
     }
 
-    /// Puts what a job needs and submits it.
+    /// Uploads the module and the manifest, and submits the job.
     pub(crate) async fn submit(&mut self, manifest: &Manifest) -> v1::SubmitReply {
         self.put(MODULE).await.unwrap();
         let (bytes, _) = encode_manifest(manifest).unwrap();
@@ -204,7 +204,7 @@ impl Person {
         self.try_submit_with(manifest, &[]).await
     }
 
-    /// Submits a manifest whose blobs were put, with what is sent as its secret.
+    /// Submits an uploaded manifest with a job secret.
     pub(crate) async fn try_submit_with(
         &mut self,
         manifest: &Manifest,
@@ -254,12 +254,12 @@ impl Person {
     }
 }
 
-/// What a browser would get: the whole answer, headers included.
+/// Sends an HTTP GET request and returns the response, including its headers.
 pub(crate) async fn get(address: SocketAddr, path: &str) -> String {
     let mut stream = TcpStream::connect(address).await.unwrap();
     let request = format!("GET {path} HTTP/1.1\r\nHost: {address}\r\nConnection: close\r\n\r\n");
     stream.write_all(request.as_bytes()).await.unwrap();
-    let mut answer = Vec::new();
-    stream.read_to_end(&mut answer).await.unwrap();
-    String::from_utf8_lossy(&answer).into_owned()
+    let mut response = Vec::new();
+    stream.read_to_end(&mut response).await.unwrap();
+    String::from_utf8_lossy(&response).into_owned()
 }

@@ -1,22 +1,22 @@
-//! The coordinator as workers and scientists meet it: over real sockets, with TLS and SQLite.
-#![expect(clippy::unwrap_used, reason = "a test that cannot go on fails here")]
+//! Integration tests of the coordinator's services, over real sockets with TLS and SQLite.
+#![expect(clippy::unwrap_used, reason = "a panic fails the test")]
 
-mod abuse;
 mod administrators;
-mod choosing;
+mod bad_input;
 mod discovery;
-mod forgetting;
+mod erasure;
 mod grid;
-mod keeping;
-mod life;
-mod monitored;
+mod lifecycle;
+mod maintenance;
+mod metrics;
 mod private;
+mod quotas;
 mod restart;
-mod scientists;
-mod sharing;
+mod self_assigned;
 mod signed_in;
 mod site;
-mod strangers;
+mod swarm;
 mod tab;
+mod untrusted;
 mod visitor;
 mod worker;

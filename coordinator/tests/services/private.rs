@@ -1,4 +1,4 @@
-//! Jobs with private inputs: the coordinator wants their secret, keeps it, and leases come with keys.
+//! Jobs with private inputs: the coordinator stores the job's secret and sends keys with leases.
 
 use manyhands_core::base::digest::Digest;
 use manyhands_core::job::manifest::{Artefact, Axis, Draft, Input, Manifest, Source, Values};
@@ -7,26 +7,26 @@ use manyhands_proto::convert::{encode_manifest, input_keys};
 use manyhands_proto::private::Cipher;
 use tonic::Code;
 
-use crate::grid::{Grid, Person, draft};
+use crate::grid::{Client, Grid, draft};
 
 const SECRET: JobSecret = JobSecret([7; 32]);
-/// What only units 0, 1 and all of them read.
+/// The plaintext inputs of unit 0, of unit 1, and of both.
 const TEXTS: [&[u8]; 3] = [b"of the first", b"of the second", b"of both"];
 
 fn salt(text: &[u8]) -> Salt {
     SECRET.salt(&Digest::of(text))
 }
 
-/// A private blob, put as ciphertext.
-async fn put(scientist: &mut Person, text: &[u8]) -> Artefact {
+/// Encrypts and uploads a private input.
+async fn put(scientist: &mut Client, text: &[u8]) -> Artefact {
     let mut bytes = text.to_vec();
     Cipher::new(&SECRET.key(&salt(text))).apply(&mut bytes);
     let digest = scientist.put(&bytes).await.unwrap();
     Artefact { name: "x".to_owned(), digest, bytes: bytes.len() as u64, salt: Some(salt(text)) }
 }
 
-/// Two units that read a private file each, and one that is the same for both.
-async fn describe(scientist: &mut Person) -> Manifest {
+/// Uploads a job of two units, each of which reads its own private file and a shared one.
+async fn upload_job(scientist: &mut Client) -> Manifest {
     let [first, second, both] = TEXTS;
     let files = vec![put(scientist, first).await, put(scientist, second).await];
     let both = Source::Fixed(put(scientist, both).await);
@@ -43,10 +43,10 @@ async fn describe(scientist: &mut Person) -> Manifest {
 }
 
 #[tokio::test]
-async fn a_lease_brings_the_keys_of_its_unit_and_no_others_also_after_a_restart() {
+async fn lease_has_only_its_units_keys_even_after_restart() {
     let grid = Grid::start().await;
     let mut scientist = grid.scientist().await;
-    let manifest = describe(&mut scientist).await;
+    let manifest = upload_job(&mut scientist).await;
     scientist.try_submit_with(&manifest, &SECRET.0).await.unwrap();
     let grid = grid.restart().await;
 
@@ -60,21 +60,24 @@ async fn a_lease_brings_the_keys_of_its_unit_and_no_others_also_after_a_restart(
 }
 
 #[tokio::test]
-async fn without_the_right_secret_nothing_is_submitted() {
+async fn submission_with_wrong_secret_is_refused() {
     let grid = Grid::start().await;
     let mut scientist = grid.scientist().await;
-    let manifest = describe(&mut scientist).await;
-    for (secret, said) in [
-        (&[][..], "secret: has 0 bytes where 32 are needed"),
-        (&[7; 31], "secret: has 31 bytes where 32 are needed"),
-        (&[8; 32], "secret: is not the one that the manifest commits to"),
+    let manifest = upload_job(&mut scientist).await;
+    for (secret, message) in [
+        (&[][..], "the job's encryption secret has 0 bytes, but must have 32"),
+        (&[7; 31], "the job's encryption secret has 31 bytes, but must have 32"),
+        (&[8; 32], "the encryption secret is not the one that this job was created with"),
     ] {
         let refused = scientist.try_submit_with(&manifest, secret).await.unwrap_err();
-        assert_eq!((refused.code(), refused.message()), (Code::InvalidArgument, said));
+        assert_eq!((refused.code(), refused.message()), (Code::InvalidArgument, message));
     }
     let open = crate::grid::manifest("open", 1);
     let (bytes, _) = encode_manifest(&open).unwrap();
     scientist.put(&bytes).await.unwrap();
     let refused = scientist.try_submit_with(&open, &SECRET.0).await.unwrap_err();
-    assert_eq!(refused.message(), "secret: the manifest has no private inputs");
+    assert_eq!(
+        refused.message(),
+        "an encryption secret was sent, but the job has no private inputs"
+    );
 }

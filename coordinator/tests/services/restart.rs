@@ -1,4 +1,4 @@
-//! What outlives the process.
+//! Coordinator shutdown and restart, and the state that survives them.
 
 use manyhands_coordinator::{Coordinator, RunError};
 use manyhands_proto::v1;
@@ -8,7 +8,7 @@ use manyhands_test_support::messages::success;
 use crate::grid::{Grid, config, manifest};
 
 #[tokio::test]
-async fn a_restart_in_the_middle_keeps_everything() {
+async fn restart_preserves_identity_jobs_and_leases() {
     let grid = Grid::start().await;
     let mut scientist = grid.scientist().await;
     let reply = scientist.submit(&manifest("restart", 2)).await;
@@ -23,12 +23,12 @@ async fn a_restart_in_the_middle_keeps_everything() {
         panic!()
     };
     assert_eq!(before, *after, "the same identity");
-    let mut scientist = crate::grid::Person::new(&grid, scientist.identity.clone()).await;
+    let mut scientist = crate::grid::Client::new(&grid, scientist.identity.clone()).await;
     let units = scientist.job(reply.job).await.units.unwrap();
     assert_eq!((units.total, units.open), (2, 2));
 
-    // The host that still computes goes on, with the lease that it had.
-    let mut first = first.reattached(&grid, vec![replicas[1]]).await;
+    // The host continues with its existing lease.
+    let mut first = first.reattach(&grid, vec![replicas[1]]).await;
     assert!(matches!(first.next().await.unwrap(), Some(In::Renewed(r)) if r.leases.len() == 1));
     assert_eq!(first.report(vec![success(replicas[1], b"x")]).await, []);
     let mut second = grid.host().await;
@@ -41,20 +41,20 @@ async fn a_restart_in_the_middle_keeps_everything() {
     assert_eq!(receipt.replicas.leased, 4, "nothing was computed twice");
 }
 
-/// The more hosts there are, the longer each may take for coming back: also the first one that does,
-/// when nobody else is connected yet.
+/// The reconnect window grows with the number of hosts. After a restart, that also holds for the
+/// first host to reconnect, although no others are connected yet.
 #[tokio::test]
-async fn hosts_are_told_how_long_to_take_for_coming_back() {
+async fn reconnect_window_grows_with_host_count() {
     let grid = Grid::start().await;
     let (first, second) = (grid.host().await, grid.host().await);
     assert_eq!((first.return_ms, second.return_ms), (20, 40));
     let grid = grid.restart().await;
-    assert_eq!(first.reattached(&grid, Vec::new()).await.return_ms, 40);
+    assert_eq!(first.reattach(&grid, Vec::new()).await.return_ms, 40);
     grid.stop().await;
 }
 
 #[tokio::test]
-async fn a_stop_tells_workers_to_drain_and_takes_their_last_reports() {
+async fn shutdown_drains_workers_and_accepts_final_reports() {
     let grid = Grid::with_job("drain", 1).await;
     let mut worker = grid.host().await;
     let replica = worker.lease().await;
@@ -62,14 +62,14 @@ async fn a_stop_tells_workers_to_drain_and_takes_their_last_reports() {
     let working = async {
         assert!(matches!(worker.next().await.unwrap(), Some(In::Drain(_))));
         assert_eq!(worker.report(vec![success(replica, b"x")]).await, []);
-        // Nothing more is said, so the coordinator ends the stream by itself.
+        // The worker sends nothing more, so the coordinator closes the stream.
         assert!(matches!(worker.next().await, Ok(None)));
     };
     tokio::join!(stopping, working);
 }
 
 #[tokio::test]
-async fn a_folder_in_use_is_refused() {
+async fn folder_in_use_is_refused() {
     let grid = Grid::start().await;
     let refused = Coordinator::start(config(grid.dir())).await.unwrap_err();
     assert!(matches!(refused, RunError::Folder(_)), "{refused}");
@@ -77,8 +77,8 @@ async fn a_folder_in_use_is_refused() {
 }
 
 #[tokio::test]
-async fn the_address_is_left_for_programs_on_this_machine() {
+async fn address_file_is_written_for_local_clients() {
     let grid = Grid::start().await;
-    let left = std::fs::read_to_string(grid.dir().join("address")).unwrap();
-    assert_eq!(left.trim(), grid.invite.to_string());
+    let address = std::fs::read_to_string(grid.dir().join("address")).unwrap();
+    assert_eq!(address.trim(), grid.invite.to_string());
 }

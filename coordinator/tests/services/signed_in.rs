@@ -1,4 +1,4 @@
-//! The site for those who have a key: what each may see and do, and what becomes of their names.
+//! The website for signed-in users: permissions, and the handling of user-supplied names.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -9,23 +9,24 @@ use manyhands_core::job::manifest::{Axis, Draft, Manifest, Values};
 use manyhands_proto::v1;
 use manyhands_test_support::messages::{enrolment, inline_output, with_outputs};
 
-use crate::grid::{Grid, Person, draft, fresh_identity, manifest};
+use crate::grid::{Client, Grid, draft, fresh_identity, manifest};
 use crate::visitor::{Visitor, status, with_site};
 use crate::worker::Worker;
 
-/// A grid in which two volunteers have computed one unit, and everything is called the same, as far as it may be so long.
+/// A grid in which two volunteers have computed one unit. Every name is the same string, truncated
+/// where there is a length limit.
 struct Project {
     grid: Grid,
-    scientist: Person,
+    scientist: Client,
     hosts: [Worker; 2],
 }
 
 impl Project {
-    async fn called(name: &str) -> Self {
+    async fn with_name(name: &str) -> Self {
         let (grid, short) =
             (Grid::with(with_site).await, name.chars().take(40).collect::<String>());
         let (token, mut scientist) =
-            (grid.token(v1::Role::Scientist, "").await, Person::new(&grid, fresh_identity()).await);
+            (grid.token(v1::Role::Scientist, "").await, Client::new(&grid, fresh_identity()).await);
         scientist.jobs.join(v1::JoinRequest { token, name: short.clone() }).await.unwrap();
         let axes = vec![Axis { name: "n".to_owned(), values: Values::List(vec![name.to_owned()]) }];
         let draft = Draft {
@@ -40,10 +41,10 @@ impl Project {
             let output = inline_output(&short, name.as_bytes());
             let replica = host.lease().await;
             assert_eq!(host.report(vec![with_outputs(replica, vec![output])]).await, []);
-            host.person.work.enrol(enrolment(&short, "")).await.unwrap();
+            host.client.work.enrol(enrolment(&short, "")).await.unwrap();
         }
         grid.token(v1::Role::Host, &short).await;
-        Visitor::of(&grid).wait_for("/counters.json", "\"results\":2").await;
+        Visitor::anonymous(&grid).wait_for("/counters.json", "\"results\":2").await;
         Self { grid, scientist, hosts }
     }
 
@@ -52,14 +53,14 @@ impl Project {
         let Self { grid, scientist, hosts } = self;
         let operator = Visitor::signed_in(grid, &grid.operator().await).await;
         [
-            Visitor::signed_in(grid, &hosts[0].person).await,
+            Visitor::signed_in(grid, &hosts[0].client).await,
             Visitor::signed_in(grid, scientist).await,
             operator,
         ]
     }
 }
 
-/// Every page and download that links lead to.
+/// Fetches every page and download that is reachable by links.
 async fn crawl(visitor: &Visitor) -> Vec<(String, String)> {
     let (mut seen, mut next, mut pages) = (BTreeSet::new(), vec!["/".to_owned()], Vec::new());
     while let Some(path) = next.pop() {
@@ -76,16 +77,16 @@ async fn crawl(visitor: &Visitor) -> Vec<(String, String)> {
 }
 
 #[tokio::test]
-async fn names_stay_text_on_every_page_and_in_every_download() {
+async fn names_are_escaped_on_every_page_and_download() {
     for name in ["\"><script>", "=1+1", &"ش".repeat(200)] {
-        let project = Project::called(name).await;
+        let project = Project::with_name(name).await;
         let visitors = project.visitors().await;
         assert_eq!(
             visitors[0].post("/me", &[("act", "both"), ("name", name), ("team", name)]).await,
             303
         );
         assert_eq!(visitors[1].post("/jobs/1", &[("act", "cite"), ("title", name)]).await, 303);
-        let (escaped, mut named) = (maud::html! { (name) }.into_string(), BTreeSet::new());
+        let (escaped, mut matches) = (maud::html! { (name) }.into_string(), BTreeSet::new());
         for visitor in &visitors {
             for (path, page) in crawl(visitor).await {
                 let (head, body) = page.split_once("\r\n\r\n").unwrap();
@@ -98,7 +99,7 @@ async fn names_stay_text_on_every_page_and_in_every_download() {
                     "{path}: {page}"
                 );
                 assert!(!body.contains(",=1+1"), "{path}: {page}");
-                named.extend(body.contains(&escaped).then_some(path));
+                matches.extend(body.contains(&escaped).then_some(path));
             }
         }
         for path in [
@@ -111,7 +112,7 @@ async fn names_stay_text_on_every_page_and_in_every_download() {
             "/jobs/1",
             "/jobs/1/units/0",
         ] {
-            assert!(named.contains(path), "{name} is not on {path}");
+            assert!(matches.contains(path), "{name} is not on {path}");
         }
         assert!(visitors[1].get("/jobs/1/units/0/0").await.ends_with(&format!("\r\n\r\n{name}")));
         assert_eq!(visitors[0].post("/me", &[("team", &"a".repeat(201))]).await, 422);
@@ -119,61 +120,67 @@ async fn names_stay_text_on_every_page_and_in_every_download() {
 }
 
 #[tokio::test]
-async fn a_name_is_taken_back_everywhere_and_goes_with_the_last_machine() {
-    let mut project = Project::called("primes").await;
-    let ([volunteer, _, operator], anybody) =
-        (project.visitors().await, Visitor::of(&project.grid));
-    assert_eq!(anybody.get("/volunteers").await.matches("Anonymous").count(), 2);
-    for how in ["by oneself", "by the operator", "by leaving"] {
-        assert_eq!(anybody.status("/volunteers/1").await, 404);
+async fn removed_volunteer_name_disappears_from_pages_and_database() {
+    let mut project = Project::with_name("primes").await;
+    let ([volunteer, _, operator], anonymous) =
+        (project.visitors().await, Visitor::anonymous(&project.grid));
+    assert_eq!(anonymous.get("/volunteers").await.matches("Anonymous").count(), 2);
+    for removal in ["by the volunteer", "by the operator", "by leaving"] {
+        assert_eq!(anonymous.status("/volunteers/1").await, 404);
         volunteer.post("/me", &[("act", "both"), ("name", "Lovelace")]).await;
-        assert!(anybody.get("/volunteers/1").await.contains("Lovelace"));
-        let found = anybody.get("/volunteers?name=love").await;
-        assert!(found.contains("Lovelace") && !found.contains("Anonymous"), "{found}");
-        match how {
-            "by oneself" => assert_eq!(volunteer.post("/me", &[("act", "both")]).await, 303),
+        assert!(anonymous.get("/volunteers/1").await.contains("Lovelace"));
+        let results = anonymous.get("/volunteers?name=love").await;
+        assert!(results.contains("Lovelace") && !results.contains("Anonymous"), "{results}");
+        match removal {
+            "by the volunteer" => assert_eq!(volunteer.post("/me", &[("act", "both")]).await, 303),
             "by the operator" => assert_eq!(operator.post("/volunteers/1", &[]).await, 303),
-            _ => drop(project.hosts[0].person.work.forget(v1::ForgetRequest {}).await.unwrap()),
+            _ => drop(project.hosts[0].client.work.forget(v1::ForgetRequest {}).await.unwrap()),
         }
-        assert!(crawl(&operator).await.iter().all(|(_, page)| !page.contains("Lovelace")), "{how}");
+        assert!(
+            crawl(&operator).await.iter().all(|(_, page)| !page.contains("Lovelace")),
+            "{removal}"
+        );
         for file in ["site.db", "site.db-wal"] {
             let bytes = fs::read(project.grid.dir().join(file)).unwrap();
-            assert!(!String::from_utf8_lossy(&bytes).contains("Lovelace"), "{how}: {file}");
+            assert!(!String::from_utf8_lossy(&bytes).contains("Lovelace"), "{removal}: {file}");
         }
     }
     assert_eq!(volunteer.status("/me").await, 403);
 }
 
 #[tokio::test]
-async fn results_are_their_owners_until_they_are_published() {
-    let project = Project::called("primes").await;
+async fn results_are_private_until_published() {
+    let project = Project::with_name("primes").await;
     let ([volunteer, owner, operator], grid) = (project.visitors().await, &project.grid);
-    let others =
-        [Visitor::of(grid), volunteer, Visitor::signed_in(grid, &grid.scientist().await).await];
-    for (act, expected) in
+    let others = [
+        Visitor::anonymous(grid),
+        volunteer,
+        Visitor::signed_in(grid, &grid.scientist().await).await,
+    ];
+    for (action, expected) in
         [("cite", 403), ("publish", 200), ("withdraw", 403), ("publish", 200), ("delete", 404)]
     {
         for other in &others {
-            assert_eq!(other.post("/jobs/1", &[("act", act)]).await, 403, "{act}");
+            assert_eq!(other.post("/jobs/1", &[("act", action)]).await, 403, "{action}");
         }
         assert_eq!(operator.post("/jobs/1", &[("act", "publish")]).await, 403);
-        assert_eq!(owner.post("/jobs/1", &[("act", act)]).await, 303, "{act}");
+        assert_eq!(owner.post("/jobs/1", &[("act", action)]).await, 303, "{action}");
         for other in &others {
             for path in ["results.zip", "results.csv", "units/0", "units/0/0"] {
                 assert_eq!(
                     other.status(&format!("/jobs/1/{path}")).await,
                     expected,
-                    "{act}: {path}"
+                    "{action}: {path}"
                 );
             }
-            assert_eq!(other.get("/jobs/1").await.contains("<samp"), expected == 200, "{act}");
+            assert_eq!(other.get("/jobs/1").await.contains("<samp"), expected == 200, "{action}");
         }
     }
 }
 
 #[tokio::test]
-async fn a_paper_is_told_to_who_helped_and_is_in_the_backup() {
-    let mut project = Project::called("primes").await;
+async fn cited_paper_is_announced_to_contributors_and_backed_up() {
+    let mut project = Project::with_name("primes").await;
     let [volunteer, scientist, _] = project.visitors().await;
     scientist
         .post("/jobs/1", &[("act", "cite"), ("title", "On primes"), ("address", "10.1000/182")])
@@ -182,30 +189,30 @@ async fn a_paper_is_told_to_who_helped_and_is_in_the_backup() {
     assert_eq!(project.grid.host().await.notices().await, [""; 0]);
     let page = volunteer.get("/me").await;
     assert!(
-        page.contains("https://doi.org/10.1000/182") && page.contains("Part of a paper"),
+        page.contains("https://doi.org/10.1000/182") && page.contains("Contributed to a paper"),
         "{page}"
     );
 
     let news = project.grid.dir().join("site/news");
     fs::create_dir(&news).unwrap();
     fs::write(news.join("2020-01-01 We begin.md"), "").unwrap();
-    let [kept, restored] = [(); 2].map(|()| tempfile::tempdir().unwrap());
-    backup(project.grid.dir(), kept.path()).unwrap();
-    restore(kept.path(), restored.path()).unwrap();
-    let again = Grid::in_dir(restored, with_site).await;
-    let page = Visitor::of(&again).get("/").await;
+    let [backup_dir, restored] = [(); 2].map(|()| tempfile::tempdir().unwrap());
+    backup(project.grid.dir(), backup_dir.path()).unwrap();
+    restore(backup_dir.path(), restored.path()).unwrap();
+    let restored_grid = Grid::in_dir(restored, with_site).await;
+    let page = Visitor::anonymous(&restored_grid).get("/").await;
     assert!(page.contains("On primes") && page.contains("We begin"), "{page}");
 }
 
 #[tokio::test]
-async fn a_role_counts_from_the_next_click_on() {
+async fn role_change_applies_to_next_request() {
     let grid = Grid::with(with_site).await;
-    let (person, _host) = (grid.scientist().await, grid.host().await);
+    let (client, _host) = (grid.scientist().await, grid.host().await);
     let (helper, operator) = (
-        Visitor::signed_in(&grid, &person).await,
+        Visitor::signed_in(&grid, &client).await,
         Visitor::signed_in(&grid, &grid.operator().await).await,
     );
-    let own = format!("/operate/scientists/{}", Key(*person.identity.public_key().as_bytes()));
+    let profile = format!("/operate/scientists/{}", Key(*client.identity.public_key().as_bytes()));
     let pages: Vec<String> = crawl(&operator)
         .await
         .into_iter()
@@ -213,36 +220,40 @@ async fn a_role_counts_from_the_next_click_on() {
         .filter(|it| it.starts_with("/operate"))
         .collect();
     assert_eq!(pages.len(), 10);
-    let acts = [
+    let actions = [
         ("/operate", "pause"),
         ("/operate/hosts/1", "revoke"),
         ("/operate/hosts/1", "pardon"),
-        (&own, "allot"),
+        (&profile, "allot"),
         ("/teams", ""),
         ("/volunteers/1", ""),
     ];
-    for (rank, looking, acting) in [("0", 403, 403), ("1", 200, 403), ("2", 200, 303)] {
-        assert_eq!(operator.post(&own, &[("act", "appoint"), ("rank", rank)]).await, 303);
+    for (rank, get_code, post_code) in [("0", 403, 403), ("1", 200, 403), ("2", 200, 303)] {
+        assert_eq!(operator.post(&profile, &[("act", "appoint"), ("rank", rank)]).await, 303);
         for path in &pages {
             assert_eq!(
-                [helper.status(path).await, Visitor::of(&grid).status(path).await],
-                [looking, 403],
+                [helper.status(path).await, Visitor::anonymous(&grid).status(path).await],
+                [get_code, 403],
                 "{rank}: {path}"
             );
         }
-        assert_eq!(helper.get("/operate").await.contains("Pause for maintenance"), acting == 303);
-        for (path, act) in acts {
-            let fields = [("act", act), ("reason", "a test"), ("share", "3"), ("stored", "5 GiB")];
-            assert_eq!(helper.post(path, &fields).await, acting, "{rank}: {act}");
+        assert_eq!(
+            helper.get("/operate").await.contains("Pause for maintenance"),
+            post_code == 303
+        );
+        for (path, action) in actions {
+            let fields =
+                [("act", action), ("reason", "a test"), ("share", "3"), ("stored", "5 GiB")];
+            assert_eq!(helper.post(path, &fields).await, post_code, "{rank}: {action}");
         }
-        assert_eq!(helper.post(&own, &[("act", "appoint"), ("rank", "3")]).await, 403);
+        assert_eq!(helper.post(&profile, &[("act", "appoint"), ("rank", "3")]).await, 403);
     }
     assert!(
         helper.get("/operate").await.contains("Paused")
-            && helper.get(&own).await.contains("value=\"5 GiB\"")
+            && helper.get(&profile).await.contains("value=\"5 GiB\"")
     );
     assert!(operator.get("/operate/log").await.contains("host 1"));
-    assert_eq!(operator.post(&own, &[("act", "revoke")]).await, 303);
+    assert_eq!(operator.post(&profile, &[("act", "revoke")]).await, 303);
     assert_eq!([helper.status("/submit").await, helper.status("/ledger.jsonl").await], [403; 2]);
     assert_eq!(
         [operator.post("/logout", &[]).await, operator.status("/operate").await],
@@ -251,12 +262,12 @@ async fn a_role_counts_from_the_next_click_on() {
 }
 
 #[tokio::test]
-async fn a_request_from_another_site_changes_nothing() {
+async fn cross_site_requests_are_rejected() {
     let grid = Grid::with(with_site).await;
     let mut scientist = grid.scientist().await;
     scientist.submit(&manifest("primes", 3)).await;
     let visitor = Visitor::signed_in(&grid, &scientist).await;
-    for lines in [
+    for headers in [
         "",
         "Sec-Fetch-Site: cross-site\r\n",
         "Sec-Fetch-Site: same-site\r\n",
@@ -264,15 +275,15 @@ async fn a_request_from_another_site_changes_nothing() {
         "Origin: null\r\n",
     ] {
         assert_eq!(
-            status(&visitor.ask("POST", "/jobs/1", lines, "act=cancel").await),
+            status(&visitor.request("POST", "/jobs/1", headers, "act=cancel").await),
             403,
-            "{lines}"
+            "{headers}"
         );
     }
     visitor.get("/jobs/1?act=cancel").await;
     assert_eq!(scientist.job(1).await.state(), v1::JobState::Open);
-    let own = format!("Origin: {}\r\n", grid.site.as_ref().unwrap().trim_end_matches('/'));
-    assert_eq!(status(&visitor.ask("POST", "/jobs/1", &own, "act=cancel").await), 303);
+    let origin = format!("Origin: {}\r\n", grid.site.as_ref().unwrap().trim_end_matches('/'));
+    assert_eq!(status(&visitor.request("POST", "/jobs/1", &origin, "act=cancel").await), 303);
     assert_eq!(scientist.finished(1).await.state(), v1::JobState::Cancelled);
 }
 
@@ -282,9 +293,9 @@ async fn job_can_be_held_and_released_on_its_page() {
     let mut scientist = grid.scientist().await;
     scientist.submit(&manifest("primes", 3)).await;
     let visitor = Visitor::signed_in(&grid, &scientist).await;
-    let own = format!("Origin: {}\r\n", grid.site.as_ref().unwrap().trim_end_matches('/'));
-    for (act, is_held) in [("act=hold", true), ("act=release", false)] {
-        assert_eq!(status(&visitor.ask("POST", "/jobs/1", &own, act).await), 303);
+    let origin = format!("Origin: {}\r\n", grid.site.as_ref().unwrap().trim_end_matches('/'));
+    for (action, is_held) in [("act=hold", true), ("act=release", false)] {
+        assert_eq!(status(&visitor.request("POST", "/jobs/1", &origin, action).await), 303);
         assert_eq!(scientist.job(1).await.held, is_held);
         assert_eq!(visitor.get("/jobs").await.contains("on hold"), is_held);
         assert_eq!(visitor.get("/jobs/1").await.contains("Release the job"), is_held);

@@ -1,4 +1,4 @@
-//! The project's pages, as anybody gets them.
+//! The public pages of the website.
 
 use std::fs;
 use std::net::SocketAddr;
@@ -7,7 +7,7 @@ use manyhands_coordinator::SiteConfig;
 
 use crate::grid::{Grid, get, manifest};
 
-/// A grid with a site, and where that is.
+/// Starts a grid with a website, and returns the site's address.
 async fn grid_with_site(name: &str) -> (Grid, SocketAddr) {
     let grid = Grid::with(|config| {
         let site = SiteConfig::on("127.0.0.1:0".parse().unwrap());
@@ -19,9 +19,9 @@ async fn grid_with_site(name: &str) -> (Grid, SocketAddr) {
     (grid, address)
 }
 
-/// Whoever names a job or the project writes text, and never a page.
+/// Job and project names must not be able to inject HTML.
 #[tokio::test]
-async fn names_are_texts_on_every_page() {
+async fn names_are_escaped_on_every_page() {
     let evil = "<script>alert(1)</script>\"'=1+1";
     let (grid, site) = grid_with_site(evil).await;
     let job = grid.scientist().await.submit(&manifest(evil, 3)).await.job;
@@ -42,7 +42,7 @@ async fn names_are_texts_on_every_page() {
 }
 
 #[tokio::test]
-async fn the_operator_writes_the_texts() {
+async fn operator_can_customise_pages_and_images() {
     let (grid, site) = grid_with_site("Primes").await;
     let folder = grid.dir().join("site");
     assert!(get(site, "/").await.contains("Lend your computer"));
@@ -59,38 +59,35 @@ async fn the_operator_writes_the_texts() {
     for path in
         ["/files/notes.txt", "/files/..%2fcoordinator.key", "/files/%2e%2e", "/files/none.png"]
     {
-        let answer = get(site, path).await;
+        let response = get(site, path).await;
         assert!(
-            answer.starts_with("HTTP/1.1 404") && !answer.contains("secret"),
-            "{path}: {answer}"
+            response.starts_with("HTTP/1.1 404") && !response.contains("secret"),
+            "{path}: {response}"
         );
     }
-    // Anybody may join this grid, so the page has the invite itself.
+    // Enrolment is open, so the page shows the invite.
     assert!(get(site, "/join").await.contains(&grid.invite.to_string().replace('&', "&amp;")));
 }
 
 #[tokio::test]
-async fn other_sites_may_show_the_counters_and_nothing_else() {
+async fn only_counters_can_be_embedded_by_other_sites() {
     let (_grid, site) = grid_with_site("Primes").await;
     assert!(get(site, "/counters.json").await.contains("access-control-allow-origin: *"));
-    let (counters, first) = (get(site, "/counters?lang=de").await, get(site, "/").await);
+    let (counters, home) = (get(site, "/counters?lang=de").await, get(site, "/").await);
     assert!(
         counters.contains("Freiwillige") && !counters.contains("frame-ancestors"),
         "{counters}"
     );
-    assert!(
-        first.contains("frame-ancestors 'none'") && !first.contains("access-control"),
-        "{first}"
-    );
+    assert!(home.contains("frame-ancestors 'none'") && !home.contains("access-control"), "{home}");
 }
 
 #[tokio::test]
-async fn who_asks_without_pause_is_told_to_slow_down() {
+async fn request_flood_is_rate_limited() {
     let (_grid, site) = grid_with_site("Primes").await;
     for _ in 0..20_000 {
         if get(site, "/robots.txt").await.starts_with("HTTP/1.1 429") {
             return;
         }
     }
-    panic!("every request was answered");
+    panic!("no request was rate limited");
 }

@@ -1,4 +1,4 @@
-//! A browser tab, as far as the coordinator can tell: a WebSocket that proves a key.
+//! A simulated browser tab: a WebSocket client that authenticates with a key.
 
 use bytes::Bytes;
 use futures_util::{SinkExt as _, StreamExt as _};
@@ -34,13 +34,13 @@ impl Tab {
         tab.send(Out::Proof(prove(&fresh_identity(), &challenge, origin))).await;
         let offered = v1::Capabilities { profiles: vec![1, profile::DEPENDENT], ..capabilities() };
         let hello = v1::Hello { capabilities: Some(offered), ..Default::default() };
-        tab.say(worker_message::Message::Hello(hello)).await;
+        tab.send_work(worker_message::Message::Hello(hello)).await;
         tab
     }
 
     pub(crate) async fn lease(&mut self) -> v1::ReplicaId {
         let want = v1::Want { leases: 1, ..Default::default() };
-        self.say(worker_message::Message::Want(want)).await;
+        self.send_work(worker_message::Message::Want(want)).await;
         loop {
             if let In::Work(work) = self.next().await
                 && let Some(coordinator_message::Message::Leases(granted)) = work.message
@@ -76,7 +76,7 @@ impl Tab {
         }
     }
 
-    async fn say(&mut self, message: worker_message::Message) {
+    async fn send_work(&mut self, message: worker_message::Message) {
         self.send(Out::Work(v1::WorkerMessage { message: Some(message) })).await;
     }
 

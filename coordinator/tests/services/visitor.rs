@@ -1,4 +1,4 @@
-//! Requests to the site as a browser makes them.
+//! A minimal HTTP client that visits the website as a browser would.
 
 use std::net::SocketAddr;
 
@@ -6,38 +6,35 @@ use manyhands_coordinator::{Config, SiteConfig};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::TcpStream;
 
-use crate::grid::{Grid, Person};
+use crate::grid::{Client, Grid};
 
-/// What a browser says when one of the site's own pages sends a form.
-pub(crate) const OWN: &str = "Sec-Fetch-Site: same-origin\r\n";
+/// The header that a browser sends with a form from the site's own pages.
+pub(crate) const SAME_ORIGIN: &str = "Sec-Fetch-Site: same-origin\r\n";
 
 pub(crate) fn with_site(config: &mut Config) {
     config.site = Some(SiteConfig::on("127.0.0.1:0".parse().unwrap()));
 }
 
-/// Answers are whole, with their headers.
+/// A browser session. Responses are returned as text, including their headers.
 pub(crate) struct Visitor {
     site: SocketAddr,
     cookie: String,
 }
 
 impl Visitor {
-    pub(crate) fn of(grid: &Grid) -> Self {
+    pub(crate) fn anonymous(grid: &Grid) -> Self {
         let site = grid.site.as_ref().unwrap().split('/').nth(2).unwrap().parse().unwrap();
         Self { site, cookie: String::new() }
     }
 
-    pub(crate) async fn signed_in(grid: &Grid, person: &Person) -> Self {
+    pub(crate) async fn signed_in(grid: &Grid, client: &Client) -> Self {
         let link =
-            manyhands_proto::site::login(grid.connect(&person.identity).await).await.unwrap();
-        let (path, visitor) = (&link[link.find("/login").unwrap()..], Self::of(grid));
-        assert!(
-            !visitor.get(path).await.contains("set-cookie"),
-            "following a link signs nobody in"
-        );
-        let answer = visitor.ask("POST", path, OWN, "").await;
+            manyhands_proto::site::login(grid.connect(&client.identity).await).await.unwrap();
+        let (path, visitor) = (&link[link.find("/login").unwrap()..], Self::anonymous(grid));
+        assert!(!visitor.get(path).await.contains("set-cookie"), "a GET request must not sign in");
+        let response = visitor.request("POST", path, SAME_ORIGIN, "").await;
         assert_eq!(visitor.post(path, &[]).await, 403, "a link works once");
-        let (cookie, _) = answer
+        let (cookie, _) = response
             .split_once("set-cookie: ")
             .unwrap()
             .1
@@ -47,7 +44,7 @@ impl Visitor {
     }
 
     pub(crate) async fn get(&self, path: &str) -> String {
-        self.ask("GET", path, "", "").await
+        self.request("GET", path, "", "").await
     }
 
     pub(crate) async fn status(&self, path: &str) -> u16 {
@@ -56,16 +53,22 @@ impl Visitor {
 
     pub(crate) async fn post(&self, path: &str, fields: &[(&str, &str)]) -> u16 {
         let form = form_urlencoded::Serializer::new(String::new()).extend_pairs(fields).finish();
-        status(&self.ask("POST", path, OWN, &form).await)
+        status(&self.request("POST", path, SAME_ORIGIN, &form).await)
     }
 
-    pub(crate) async fn ask(&self, method: &str, path: &str, lines: &str, body: &str) -> String {
-        let mut answer = Vec::new();
-        self.send(method, path, lines, body).await.read_to_end(&mut answer).await.unwrap();
-        String::from_utf8_lossy(&answer).into_owned()
+    pub(crate) async fn request(
+        &self,
+        method: &str,
+        path: &str,
+        headers: &str,
+        body: &str,
+    ) -> String {
+        let mut response = Vec::new();
+        self.send(method, path, headers, body).await.read_to_end(&mut response).await.unwrap();
+        String::from_utf8_lossy(&response).into_owned()
     }
 
-    /// Looks at a page again whenever the site says that something has changed.
+    /// Reloads `path` on every live update until it contains `text`.
     pub(crate) async fn wait_for(&self, path: &str, text: &str) {
         let mut changes = self.send("GET", "/live", "", "").await;
         for _ in 0..12 {
@@ -77,11 +80,12 @@ impl Visitor {
         panic!("no {text} in {}", self.get(path).await);
     }
 
-    async fn send(&self, method: &str, path: &str, lines: &str, body: &str) -> TcpStream {
+    async fn send(&self, method: &str, path: &str, headers: &str, body: &str) -> TcpStream {
         let (Self { site, cookie }, length) = (self, body.len());
         let request = format!(
-            "{method} {path} HTTP/1.0\r\nHost: {site}\r\nCookie: {cookie}\r\n{lines}\
-             Content-Type: application/x-www-form-urlencoded\r\nContent-Length: {length}\r\n\r\n{body}"
+            "{method} {path} HTTP/1.0\r\nHost: {site}\r\nCookie: {cookie}\r\n{headers}\
+             Content-Type: application/x-www-form-urlencoded\r\n\
+             Content-Length: {length}\r\n\r\n{body}"
         );
         let mut stream = TcpStream::connect(site).await.unwrap();
         stream.write_all(request.as_bytes()).await.unwrap();
@@ -89,6 +93,6 @@ impl Visitor {
     }
 }
 
-pub(crate) fn status(answer: &str) -> u16 {
-    answer.split(' ').nth(1).unwrap().parse().unwrap()
+pub(crate) fn status(response: &str) -> u16 {
+    response.split(' ').nth(1).unwrap().parse().unwrap()
 }

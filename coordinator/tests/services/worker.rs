@@ -1,4 +1,4 @@
-//! A worker reduced to its stream: it computes nothing and says what it is told to say.
+//! A fake worker that computes nothing and sends the messages that a test gives it.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -15,69 +15,69 @@ use tokio_stream::wrappers::ReceiverStream;
 use tokio_util::sync::CancellationToken;
 use tonic::{Status, Streaming};
 
-use crate::grid::{Grid, Person};
+use crate::grid::{Client, Grid};
 
 /// An attached worker.
 pub(crate) struct Worker {
-    pub(crate) person: Person,
+    pub(crate) client: Client,
     pub(crate) host: u64,
-    /// How long it may take for coming back.
+    /// The reconnect window from the coordinator's `Welcome`.
     pub(crate) return_ms: u64,
-    to: mpsc::Sender<v1::WorkerMessage>,
-    from: Streaming<v1::CoordinatorMessage>,
+    sender: mpsc::Sender<v1::WorkerMessage>,
+    receiver: Streaming<v1::CoordinatorMessage>,
     batch: u64,
-    /// Manifests of jobs that it was leased.
+    /// The manifest digest of each leased job.
     manifests: BTreeMap<u64, Digest>,
-    /// Jobs of which it heard that they have ended, and that no test has asked for.
+    /// `JobEnded` notifications that the test has not consumed yet.
     ended: VecDeque<u64>,
 }
 
 impl Worker {
-    pub(crate) async fn enrolled(grid: &Grid, identity: Identity, token: &str) -> Self {
-        let mut person = Person::new(grid, identity).await;
-        person.work.enrol(enrolment("box", token)).await.unwrap();
-        Self::attached(person, Vec::new()).await.unwrap()
+    pub(crate) async fn enrol(grid: &Grid, identity: Identity, token: &str) -> Self {
+        let mut client = Client::new(grid, identity).await;
+        client.work.enrol(enrolment("box", token)).await.unwrap();
+        Self::attach(client, Vec::new()).await.unwrap()
     }
 
-    /// Says Hello and hears Welcome.
-    pub(crate) async fn attached(person: Person, held: Vec<v1::ReplicaId>) -> Result<Self, Status> {
-        Self::greeted(person, v1::Hello { held, ..Default::default() }).await
+    /// Opens a stream, sends `Hello` and waits for `Welcome`.
+    pub(crate) async fn attach(client: Client, held: Vec<v1::ReplicaId>) -> Result<Self, Status> {
+        Self::handshake(client, v1::Hello { held, ..Default::default() }).await
     }
 
-    async fn greeted(mut person: Person, hello: v1::Hello) -> Result<Self, Status> {
-        let (to, messages) = mpsc::channel(16);
+    async fn handshake(mut client: Client, hello: v1::Hello) -> Result<Self, Status> {
+        let (sender, messages) = mpsc::channel(16);
         let hello = v1::Hello { capabilities: Some(capabilities()), ..hello };
         let message = Some(Out::Hello(hello));
-        to.send(v1::WorkerMessage { message }).await.unwrap();
-        let from = person.work.attach(ReceiverStream::new(messages)).await?.into_inner();
+        sender.send(v1::WorkerMessage { message }).await.unwrap();
+        let receiver = client.work.attach(ReceiverStream::new(messages)).await?.into_inner();
         let (manifests, ended) = Default::default();
         let mut worker =
-            Self { person, host: 0, return_ms: 0, to, from, batch: 0, manifests, ended };
+            Self { client, host: 0, return_ms: 0, sender, receiver, batch: 0, manifests, ended };
         match worker.next().await? {
             Some(In::Welcome(welcome)) => {
                 worker.host = welcome.host;
                 worker.return_ms = welcome.return_ms;
             }
-            other => panic!("no welcome but {other:?}"),
+            other => panic!("expected welcome, got {other:?}"),
         }
         Ok(worker)
     }
 
-    /// Comes back with units that it chose itself.
-    pub(crate) async fn claiming(self, grid: &Grid, claim: v1::Claim) -> Self {
-        self.reconnected(grid, v1::Hello { claims: vec![claim], ..Default::default() }).await
+    /// Reconnects and claims self-assigned units.
+    pub(crate) async fn reconnect_with_claim(self, grid: &Grid, claim: v1::Claim) -> Self {
+        self.reconnect(grid, v1::Hello { claims: vec![claim], ..Default::default() }).await
     }
 
-    /// What came of a claim.
+    /// Waits for the reply to a claim.
     pub(crate) async fn claimed(&mut self) -> v1::Claimed {
         match self.next().await.unwrap() {
             Some(In::Claimed(claimed)) => claimed,
-            other => panic!("no answer to the claim but {other:?}"),
+            other => panic!("expected answer to the claim, got {other:?}"),
         }
     }
 
-    /// Computes whatever it gets until it is told to stop.
-    pub(crate) async fn computes(mut self, stop: CancellationToken) -> Self {
+    /// Reports success for every lease until `stop` is cancelled.
+    pub(crate) async fn compute_until(mut self, stop: CancellationToken) -> Self {
         self.want(4).await;
         loop {
             let message = tokio::select! {
@@ -86,40 +86,40 @@ impl Worker {
             };
             match message {
                 In::Leases(leases) => {
-                    self.learn(&leases);
-                    let answer = |lease: &v1::Lease| success(lease.replica.unwrap(), b"x");
+                    self.record_manifests(&leases);
+                    let report_for = |lease: &v1::Lease| success(lease.replica.unwrap(), b"x");
                     self.batch += 1;
-                    let batch = self.signed(leases.leases.iter().map(answer).collect());
-                    self.say(Out::Reports(batch)).await;
+                    let batch = self.signed(leases.leases.iter().map(report_for).collect());
+                    self.send(Out::Reports(batch)).await;
                     self.want(4).await;
                 }
-                In::Acknowledged(told) => assert_eq!(told.refused, []),
+                In::Acknowledged(reply) => assert_eq!(reply.refused, []),
                 _ => {}
             }
         }
     }
 
-    /// Comes back with the leases that it still holds.
-    pub(crate) async fn reattached(self, grid: &Grid, held: Vec<v1::ReplicaId>) -> Self {
-        self.reconnected(grid, v1::Hello { held, ..Default::default() }).await
+    /// Reconnects and lists the leases that it still holds.
+    pub(crate) async fn reattach(self, grid: &Grid, held: Vec<v1::ReplicaId>) -> Self {
+        self.reconnect(grid, v1::Hello { held, ..Default::default() }).await
     }
 
     /// Drops the connection and attaches on a new one.
-    async fn reconnected(self, grid: &Grid, hello: v1::Hello) -> Self {
-        let person = Person::new(grid, self.person.identity.clone()).await;
+    async fn reconnect(self, grid: &Grid, hello: v1::Hello) -> Self {
+        let client = Client::new(grid, self.client.identity.clone()).await;
         let manifests = self.manifests.clone();
         drop(self);
-        Self { manifests, ..Self::greeted(person, hello).await.unwrap() }
+        Self { manifests, ..Self::handshake(client, hello).await.unwrap() }
     }
 
-    pub(crate) async fn say(&mut self, message: Out) {
-        self.to.send(v1::WorkerMessage { message: Some(message) }).await.unwrap();
+    pub(crate) async fn send(&mut self, message: Out) {
+        self.sender.send(v1::WorkerMessage { message: Some(message) }).await.unwrap();
     }
 
-    /// The next message but those that a job has ended: they come at any time.
+    /// Receives the next message, skipping `JobEnded` and `Notices`, which can arrive at any time.
     pub(crate) async fn next(&mut self) -> Result<Option<In>, Status> {
         loop {
-            match self.from.message().await?.and_then(|message| message.message) {
+            match self.receiver.message().await?.and_then(|message| message.message) {
                 Some(In::Ended(v1::JobEnded { job })) => self.ended.push_back(job),
                 Some(In::Notices(_)) => {}
                 other => return Ok(other),
@@ -127,12 +127,12 @@ impl Worker {
         }
     }
 
-    /// The next job of which it is told that it has ended.
+    /// Waits for the next `JobEnded` notification.
     pub(crate) async fn ended_job(&mut self) -> u64 {
         while self.ended.is_empty() {
-            match self.from.message().await.unwrap().and_then(|message| message.message) {
+            match self.receiver.message().await.unwrap().and_then(|message| message.message) {
                 Some(In::Ended(v1::JobEnded { job })) => self.ended.push_back(job),
-                other => panic!("no end of a job but {other:?}"),
+                other => panic!("expected end of a job, got {other:?}"),
             }
         }
         self.ended.pop_front().unwrap()
@@ -141,81 +141,80 @@ impl Worker {
     /// The texts of the next notices.
     pub(crate) async fn notices(&mut self) -> Vec<String> {
         loop {
-            let said =
-                tokio::time::timeout(std::time::Duration::from_secs(120), self.from.message())
+            let received =
+                tokio::time::timeout(std::time::Duration::from_secs(120), self.receiver.message())
                     .await;
-            if let Some(In::Notices(told)) = said.unwrap().unwrap().unwrap().message {
-                return told.notices.into_iter().map(|notice| notice.text).collect();
+            if let Some(In::Notices(reply)) = received.unwrap().unwrap().unwrap().message {
+                return reply.notices.into_iter().map(|notice| notice.text).collect();
             }
         }
     }
 
     pub(crate) async fn want(&mut self, leases: u32) {
-        self.say(Out::Want(v1::Want { leases, outlook: None, slots: None })).await;
+        self.send(Out::Want(v1::Want { leases, outlook: None, slots: None })).await;
     }
 
-    /// Leases, as soon as they come.
+    /// Waits for the next batch of leases.
     pub(crate) async fn leases(&mut self) -> v1::Leases {
         match self.next().await.unwrap() {
             Some(In::Leases(leases)) => {
-                self.learn(&leases);
+                self.record_manifests(&leases);
                 leases
             }
-            other => panic!("no leases but {other:?}"),
+            other => panic!("expected leases, got {other:?}"),
         }
     }
 
-    /// Takes up which jobs leases are of.
-    fn learn(&mut self, leases: &v1::Leases) {
+    fn record_manifests(&mut self, leases: &v1::Leases) {
         let digest = |job: &v1::LeasedJob| Digest(job.manifest[..].try_into().unwrap());
         self.manifests.extend(leases.jobs.iter().map(|job| (job.job, digest(job))));
     }
 
-    /// Knows a job's manifest from elsewhere.
-    pub(crate) fn knows(&mut self, job: u64, manifest: Digest) {
+    /// Records the manifest digest of a job that was not leased.
+    pub(crate) fn add_manifest(&mut self, job: u64, manifest: Digest) {
         self.manifests.insert(job, manifest);
     }
 
-    /// Wants up to `count` leases and waits for them.
+    /// Requests up to `count` leases and waits for them.
     pub(crate) async fn replicas(&mut self, count: u32) -> Vec<v1::ReplicaId> {
         self.want(count).await;
         self.leases().await.leases.iter().map(|lease| lease.replica.unwrap()).collect()
     }
 
-    /// Wants one lease and waits for it.
+    /// Requests one lease and waits for it.
     pub(crate) async fn lease(&mut self) -> v1::ReplicaId {
         self.replicas(1).await[0]
     }
 
-    /// States in reports what they say, and signs them. What is broken stays so.
+    /// Adds a statement to each report and signs the batch. Malformed reports stay unchanged.
     pub(crate) fn signed(&self, mut reports: Vec<v1::Report>) -> v1::Reports {
         for report in &mut reports {
             let job = report.replica.map_or(0, |replica| replica.job);
             let manifest = self.manifests.get(&job).copied().unwrap_or(Digest([0; 32]));
-            drop(statement::state(report, &manifest));
+            drop(statement::attach(report, &manifest));
         }
         let mut batch = v1::Reports { batch: self.batch, reports, signature: Bytes::new() };
-        statement::sign(&self.person.identity, &mut batch);
+        statement::sign(&self.client.identity, &mut batch);
         batch
     }
 
     pub(crate) async fn report(&mut self, reports: Vec<v1::Report>) -> Vec<v1::RefusedReport> {
         self.batch += 1;
         let batch = self.signed(reports);
-        self.hand_in(batch).await
+        self.send_batch(batch).await
     }
 
-    /// Sends a batch as it is.
-    pub(crate) async fn hand_in(&mut self, reports: v1::Reports) -> Vec<v1::RefusedReport> {
+    /// Sends a batch unchanged, and returns the refused reports.
+    pub(crate) async fn send_batch(&mut self, reports: v1::Reports) -> Vec<v1::RefusedReport> {
         let batch = reports.batch;
-        self.say(Out::Reports(reports)).await;
+        self.send(Out::Reports(reports)).await;
         match self.next().await.unwrap() {
-            Some(In::Acknowledged(told)) if told.batch == batch => told.refused,
-            other => panic!("no acknowledgement but {other:?}"),
+            Some(In::Acknowledged(reply)) if reply.batch == batch => reply.refused,
+            other => panic!("expected acknowledgement, got {other:?}"),
         }
     }
 
-    /// Whether the coordinator has decided everything said so far, and sent nothing else.
+    /// Whether the coordinator has handled all messages so far without sending anything.
     pub(crate) async fn is_silent(&mut self) -> bool {
         self.report(Vec::new()).await.is_empty()
     }

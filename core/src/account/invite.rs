@@ -5,28 +5,29 @@ use std::fmt;
 use crate::base::digest::Digest;
 use crate::base::time::Timestamp;
 
-/// The right to join. Only the digest of its secret is kept, so a stolen store admits nobody.
+/// The right to join. Only the secret's digest is stored, so a stolen database reveals no invite.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Invite {
     /// The digest of the secret.
     pub token: Digest,
-    /// What it makes of its bearer.
+    /// The role that the invite grants.
     pub role: Role,
-    /// How many may still use it.
+    /// The number of remaining uses.
     pub uses_left: u32,
-    /// Until when.
+    /// The expiry time.
     pub expires_at: Timestamp,
 }
 
-/// What an invite makes of its bearer.
+/// The role that an invite grants.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Role {
     /// A host.
     Host {
-        /// The volunteer to whom all hosts with this invite belong; `None`: each is its own.
+        /// The volunteer who owns all hosts with this invite. If `None`, each host is a new
+        /// volunteer.
         volunteer: Option<String>,
     },
-    /// Someone who may submit jobs.
+    /// A scientist, who may submit jobs.
     Scientist,
 }
 

@@ -5,27 +5,27 @@ use crate::base::size::Size;
 /// A scientist's share of processor time, and their optional resource limits.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Quota {
-    /// How much processor time they get beside others who have work: 2 gets twice what 1 gets. 0 to [`SHARE_MAX`](crate::schedule::share::SHARE_MAX); with 0
-    /// they are served when nobody else has anything.
+    /// The relative share of CPU time, 0 to [`SHARE_MAX`](crate::schedule::share::SHARE_MAX): 2
+    /// gets twice as much as 1, and 0 is served only when no other scientist has work.
     pub share: u32,
-    /// How many of their jobs may be open.
+    /// The maximum number of open jobs.
     pub jobs_max: Option<u32>,
-    /// How many of their units may be under way: begun by somebody, and without a result.
+    /// The maximum number of units that have started and have no result yet.
     pub units_max: Option<u32>,
-    /// How many bytes [their jobs may hold](crate::job::Job::stored_bytes) together.
+    /// The maximum total [size](crate::job::Job::stored_bytes) of the scientist's jobs, in bytes.
     pub stored_bytes_max: Option<u64>,
 }
 
-/// One thing that the operator changes. No bound is `None`.
+/// A change to one field of a quota. `None` removes the limit.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Change {
-    /// Of [`Quota::share`].
+    /// Sets [`Quota::share`].
     Share(u32),
-    /// Of [`Quota::jobs_max`].
+    /// Sets [`Quota::jobs_max`].
     JobsMax(Option<u32>),
-    /// Of [`Quota::units_max`].
+    /// Sets [`Quota::units_max`].
     UnitsMax(Option<u32>),
-    /// Of [`Quota::stored_bytes_max`].
+    /// Sets [`Quota::stored_bytes_max`].
     StoredBytesMax(Option<u64>),
 }
 
@@ -35,36 +35,36 @@ impl Default for Quota {
     }
 }
 
-/// A scientist has as much as they may. The text says who, how much that is, and what to do.
+/// A submission exceeds the scientist's quota.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Reached {
-    /// No other job is taken.
+    /// The limit on open jobs is reached.
     #[error(
-        "open jobs of {name}: {open}, and there may be {max}; wait until one ends, cancel one, or ask the \
-         coordinator's owner for more"
+        "{name} has reached the limit of open jobs ({open} of {max}); wait for a job to end, \
+         cancel one, or ask the operator for a higher quota"
     )]
     Jobs {
         /// The scientist.
         name: String,
-        /// How many there are.
+        /// The number of open jobs.
         open: u64,
-        /// How many there may be.
+        /// The limit.
         max: u32,
     },
-    /// A job that brings so much is not taken.
+    /// The job would exceed the storage limit.
     #[error(
-        "stored for the jobs of {name}: {}, and there may be {}; this one needs {} more, so ask the coordinator's \
-         owner for room",
+        "the jobs of {name} use {} of a {} storage quota, and this job needs {} more; delete a \
+         job, or ask the operator for a higher quota",
         Size(*.held), Size(*.max), Size(*.needed)
     )]
     Stored {
         /// The scientist.
         name: String,
-        /// What their jobs hold.
+        /// The bytes that the scientist's jobs occupy.
         held: u64,
-        /// What they may hold.
+        /// The limit, in bytes.
         max: u64,
-        /// What the job would add.
+        /// The bytes that the job would add.
         needed: u64,
     },
 }
@@ -74,19 +74,19 @@ mod tests {
     use super::*;
 
     #[test]
-    fn who_has_reached_a_bound_is_told_whose_it_is_and_what_to_do() {
+    fn quota_errors_name_scientist_limit_and_remedy() {
         let name = || "Ada".to_owned();
         let (held, max) = (49 << 30, 50 << 30);
         for (reached, text) in [
             (
                 Reached::Jobs { name: name(), open: 1, max: 1 },
-                "open jobs of Ada: 1, and there may be 1; wait until one ends, cancel one, or ask the \
-                 coordinator's owner for more",
+                "Ada has reached the limit of open jobs (1 of 1); wait for a job to end, \
+                 cancel one, or ask the operator for a higher quota",
             ),
             (
                 Reached::Stored { name: name(), held, max, needed: 2 << 30 },
-                "stored for the jobs of Ada: 49 GiB, and there may be 50 GiB; this one needs 2 GiB more, so ask the \
-                 coordinator's owner for room",
+                "the jobs of Ada use 49 GiB of a 50 GiB storage quota, and this job needs 2 GiB \
+                 more; delete a job, or ask the operator for a higher quota",
             ),
         ] {
             assert_eq!(reached.to_string(), text);

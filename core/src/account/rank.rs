@@ -2,14 +2,14 @@
 
 use std::fmt;
 
-/// What somebody may do who helps to run a grid. Each rank includes those before it.
+/// An administrative role. Each role includes the rights of those before it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Rank {
-    /// See machines, scientists, invites and what was decided.
+    /// May view hosts, scientists, invites and the audit log.
     Look,
-    /// Decide about them, and about anybody's jobs.
+    /// May also manage hosts, scientists, invites and all jobs.
     Operate,
-    /// Decide who helps to run the grid, and read anybody's results.
+    /// May also assign roles and read all results.
     Own,
 }
 

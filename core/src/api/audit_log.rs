@@ -5,55 +5,56 @@ use crate::account::quota::Change;
 use crate::api::command::{Adjust, Allot, Appoint, Command, Pardon, Revoke};
 use crate::base::digest::Digest;
 use crate::base::key::Key;
+use crate::base::plural::counted;
 use crate::base::time::Timestamp;
 
-/// So much of its id tells an invite from the others of a grid.
-const LETTERS: usize = 8;
+/// Number of characters of an invite's id that are shown, enough to identify it within a grid.
+const SHORT_ID_CHARS: usize = 8;
 
 /// One action of an administrator.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct AuditLogEntry {
-    /// Its place among all of them, from 1.
+    /// The entry's sequence number, starting at 1.
     pub number: u64,
-    /// When.
+    /// The time of the action.
     pub at: Timestamp,
-    /// Who: a scientist's key, or the coordinator's own.
+    /// The administrator's key: a scientist's, or the coordinator's own.
     pub by: Key,
-    /// What, beginning with a verb, such as `cancelled job 3`.
+    /// A description that starts with a verb, such as `cancelled job 3`.
     pub what: String,
-    /// The scientist whom it is about, if there is one.
+    /// The scientist affected by the action, if any.
     pub scientist: Option<Key>,
 }
 
-/// What a command does, and to which scientist. Names of volunteers and reasons are left out: they are kept with the host,
-/// which may be forgotten.
+/// Returns a command's description and the scientist it affects. Volunteer names and reasons are
+/// omitted: they are stored with the host, so that they can be erased.
 #[must_use]
 pub fn describe(command: &Command) -> (String, Option<Key>) {
-    let what = match command {
-        Command::Invite(invite) => invited(invite),
+    let description = match command {
+        Command::Invite(invite) => describe_invite(invite),
         Command::Cancel(cancel) => format!("cancelled job {}", cancel.job),
-        Command::Retry(retry) => format!("had failed units of job {} computed again", retry.job),
-        Command::Adjust(adjust) => adjusted(adjust),
+        Command::Retry(retry) => format!("retried the failed units of job {}", retry.job),
+        Command::Adjust(adjust) => describe_adjustment(adjust),
         Command::Delete(delete) => format!("deleted job {}", delete.job),
-        Command::Pardon(Pardon { host, reason: _ }) => format!("gave host {host} work again"),
+        Command::Pardon(Pardon { host, reason: _ }) => format!("pardoned host {host}"),
         Command::Allot(Allot { scientist, changes }) => {
-            return (allotted(changes), Some(*scientist));
+            return (describe_quota_changes(changes), Some(*scientist));
         }
         Command::Appoint(Appoint { scientist, rank }) => {
-            let what = match rank {
-                Some(rank) => format!("gave the role `{rank}`"),
-                None => "took the role back".to_owned(),
+            let description = match rank {
+                Some(rank) => format!("granted the role `{rank}`"),
+                None => "removed the administrative role".to_owned(),
             };
-            return (what, Some(*scientist));
+            return (description, Some(*scientist));
         }
         Command::Pause(true) => "paused the grid".to_owned(),
-        Command::Pause(false) => "ended the grid's pause".to_owned(),
-        Command::Revoke(Revoke::Invite(token)) => format!("revoked invite {}", short(token)),
+        Command::Pause(false) => "resumed the grid".to_owned(),
+        Command::Revoke(Revoke::Invite(token)) => format!("revoked invite {}", short_id(token)),
         Command::Revoke(Revoke::Scientist(scientist)) => {
             return ("revoked the right to submit jobs".to_owned(), Some(*scientist));
         }
         Command::Revoke(Revoke::Host { host, reason: _ }) => format!("revoked host {host}"),
-        // Nobody is asked to decide these in a name of their own.
+        // These commands are never wrapped in `Administer`.
         Command::Enrol(_)
         | Command::Admit(_)
         | Command::Submit(_)
@@ -74,48 +75,45 @@ pub fn describe(command: &Command) -> (String, Option<Key>) {
         | Command::Expire
         | Command::Assimilate(_)
         | Command::Forget(_)
-        | Command::Administer(_) => "did what hosts, scientists or the coordinator do".to_owned(),
+        | Command::Administer(_) => "ran a non-administrative command".to_owned(),
     };
-    (what, None)
+    (description, None)
 }
 
-fn short(id: &Digest) -> String {
-    id.to_string().chars().take(LETTERS).collect()
+fn short_id(id: &Digest) -> String {
+    id.to_string().chars().take(SHORT_ID_CHARS).collect()
 }
 
-fn invited(invite: &Invite) -> String {
-    let uses = match invite.uses_left {
-        1 => "once".to_owned(),
-        uses => format!("{uses} times"),
-    };
-    let whom = match &invite.role {
+fn describe_invite(invite: &Invite) -> String {
+    let role = match &invite.role {
         Role::Scientist => "a scientist",
         Role::Host { .. } => "a worker",
     };
-    format!("made invite {} for {whom}, to be used {uses}", short(&invite.token))
+    let uses = counted(invite.uses_left as usize, "use");
+    format!("created invite {} for {role}, valid for {uses}", short_id(&invite.token))
 }
 
-fn allotted(changes: &[Change]) -> String {
-    let bound = |name, max: Option<u64>| match max {
-        Some(max) => format!("at most {max} {name}"),
-        None => format!("any number of {name}"),
+fn describe_quota_changes(changes: &[Change]) -> String {
+    let limit = |name, max: Option<u64>| match max {
+        Some(max) => format!("maximum {name} {max}"),
+        None => format!("unlimited {name}"),
     };
     let changes = changes.iter().map(|change| match *change {
-        Change::Share(share) => format!("a share of {share}"),
-        Change::JobsMax(max) => bound("open jobs", max.map(Into::into)),
-        Change::UnitsMax(max) => bound("units under way", max.map(Into::into)),
-        Change::StoredBytesMax(max) => bound("stored bytes", max),
+        Change::Share(share) => format!("share {share}"),
+        Change::JobsMax(max) => limit("open jobs", max.map(Into::into)),
+        Change::UnitsMax(max) => limit("units in progress", max.map(Into::into)),
+        Change::StoredBytesMax(max) => limit("stored bytes", max),
     });
-    format!("gave {}", changes.collect::<Vec<_>>().join(", "))
+    format!("changed the quota: {}", changes.collect::<Vec<_>>().join(", "))
 }
 
-fn adjusted(adjust: &Adjust) -> String {
+fn describe_adjustment(adjust: &Adjust) -> String {
     let job = adjust.job;
     let verb = |is_held| if is_held { "held" } else { "released" };
     let changes = [
         adjust.is_held.map(|is_held| format!("{} job {job}", verb(is_held))),
         adjust.priority.map(|priority| format!("set the priority of job {job} to {priority}")),
-        adjust.deadline_ms.map(|deadline| format!("set the deadline of job {job} to {deadline}")),
+        adjust.deadline_ms.map(|time| format!("set the deadline per unit of job {job} to {time}")),
     ];
     changes.into_iter().flatten().collect::<Vec<_>>().join(", ")
 }

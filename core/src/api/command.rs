@@ -1,4 +1,5 @@
-//! All commands of the engine. One `match` over [`Command`] shows what the system can do.
+//! The commands that the engine accepts. Signatures and administrative rights are checked by the
+//! engine's driver (the coordinator) before it sends a command.
 
 use crate::account::invite::Invite;
 use crate::account::quota::Change;
@@ -20,260 +21,263 @@ use crate::trust::commitment::Salt;
 use crate::trust::statement::{Class, Proof};
 use crate::unit::replica::{CheckpointRef, Output, Usage, answer};
 
-/// Something to decide. Each has its file in [`engine`](crate::engine).
+/// A request to the [`engine`](crate::engine).
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Command {
-    /// Lets somebody join.
+    /// Creates an invite.
     Invite(Invite),
-    /// A host joins, or says hello again.
+    /// Registers a host, or updates a registered one when it reconnects.
     Enrol(Enrol),
-    /// A scientist joins.
+    /// Registers a scientist.
     Admit(Admit),
-    /// A scientist hands in a job.
+    /// Submits a job.
     Submit(Box<Submit>),
     /// Submits a job that reuses the results of an earlier one.
     Extend(Box<Extend>),
     /// Copies the next batch of reused results.
     CopyResults(CopyResults),
-    /// Makes one workflow of submitted jobs.
+    /// Groups submitted jobs into a workflow.
     DefineWorkflow(DefineWorkflow),
     /// Discards a job's temporary outputs, if it and its readers are complete.
     Discard(JobId),
     /// Holds or releases a job, or changes its priority or deadline.
     Adjust(Adjust),
-    /// A host is connected, or computes more or less than it did. Nothing of it is stored.
+    /// Announces that a host has connected, or that its number of slots has changed. Not stored.
     Come(Presence),
-    /// A host is not connected any more.
+    /// Announces that a host has disconnected.
     Go(HostId),
-    /// Somebody asks what is to be expected of a job. Nothing is changed.
+    /// Forecasts a job's remaining time. Read-only.
     Foresee(JobId),
-    /// A host asks for work.
+    /// Requests leases for a host.
     Request(Request),
-    /// A host asks for units that it chose itself while there was no coordinator.
+    /// Requests leases for units that a host assigned to itself during a coordinator outage.
     Claim(Claim),
-    /// A host is still computing.
+    /// Extends a host's leases.
     Renew(Renew),
-    /// A host ends leases.
+    /// Reports replicas that have ended.
     Report(Report),
-    /// Does what is due by now: expires leases, takes units of cancelled jobs back, tells of units
-    /// whose pause is over.
+    /// Runs the timed work that is due, such as expiring leases, cancelling the units of cancelled
+    /// jobs, and announcing units whose backoff has ended.
     Expire,
-    /// The outputs of these units are in the job's hands. At most
+    /// Marks validated units as done, once their job has their outputs. Takes at most
     /// [`BATCH_MAX`](crate::base::limits::BATCH_MAX) units.
     Assimilate(Vec<UnitId>),
-    /// A scientist takes a job back.
+    /// Cancels a job.
     Cancel(Cancel),
-    /// A scientist has those units computed again that have no outputs.
+    /// Retries a job's failed and cancelled units.
     Retry(Retry),
-    /// A scientist deletes a job that has ended.
+    /// Deletes a job that has ended.
     Delete(Delete),
-    /// Records what retention needs to know about a job.
+    /// Updates a job's retention state.
     MarkExpiry(JobId, ExpiryMark),
-    /// These done units have lost outputs and are to be recomputed. Replaces the last list, is not
+    /// Sets the list of done units to recompute because their outputs were lost. The list is not
     /// stored, and has at most [`REPAIR_BATCH`](crate::base::limits::REPAIR_BATCH) units.
     Repair(Vec<UnitId>),
-    /// The operator lets a suspended host on again.
+    /// Reinstates a suspended or revoked host.
     Pardon(Pardon),
-    /// A host wants to be forgotten.
+    /// Erases a host's personal data.
     Forget(Forget),
-    /// The operator says what a scientist may have.
+    /// Changes a scientist's quota.
     Allot(Allot),
-    /// The owner says who helps to run the grid.
+    /// Grants or removes a scientist's administrative role.
     Appoint(Appoint),
-    /// Whoever runs the grid takes a right back.
+    /// Revokes an invite, a scientist or a host.
     Revoke(Revoke),
-    /// The operator lets hosts finish, and gives out no more work, or gives it out again. Nothing of it is stored.
+    /// Pauses (`true`) or resumes the grid. While paused, it grants no new leases. Not stored.
     Pause(bool),
-    /// Any of those that are for whoever runs the grid, in somebody's name: it is written down.
+    /// Runs an administrative command and records it in the audit log.
     Administer(Box<Administer>),
-    /// Lists the hosts that jobs can count on. Nothing is changed.
+    /// Lists the connected hosts and those that are likely to return. Read-only.
     Roster,
 }
 
 /// A change of a job's [`Expiry`](crate::job::Expiry).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ExpiryMark {
-    /// All results were fetched of the job that ended at this time.
+    /// All results were fetched. Holds the time at which the job ended.
     Fetched(Timestamp),
-    /// Its deletion is announced for this time, or no longer.
+    /// The job's deletion was announced for this time. `None` withdraws the announcement.
     Announced(Option<Timestamp>),
 }
 
-/// A host joins, or says hello again: the same key is always the same host.
+/// Registers a host, or updates the host that already has this key.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Enrol {
-    /// The key that it proved to have.
+    /// The host's authenticated key.
     pub key: Key,
-    /// What it calls itself.
+    /// The name that the host chose.
     pub nickname: String,
-    /// From which public block it says so; none on the operator's own networks.
+    /// The public address block of the connection; `None` on the operator's own networks.
     pub block: Option<AddressBlock>,
-    /// What it has to offer now.
+    /// The host's current capabilities.
     pub capabilities: Capabilities,
     /// The digest of its invite's secret; not needed by a host that is already enrolled.
     pub token: Option<Digest>,
-    /// The host whose folder was copied to this machine, as that one's key says: it vouches for a host of the same volunteer.
+    /// The key of the host whose data folder was copied to this machine. That key vouches for the
+    /// new host, which joins under the same volunteer.
     pub copied_from: Option<Key>,
 }
 
-/// A scientist joins. The same key again uses no invite up, and changes the name at most.
+/// Registers a scientist. If the key is already registered, only the name is updated, and the
+/// invite is not used.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Admit {
-    /// The key that they proved to have.
+    /// The scientist's authenticated key.
     pub key: Key,
-    /// What they call themselves.
+    /// The name that the scientist chose.
     pub name: String,
     /// The digest of the invite's secret.
     pub token: Digest,
 }
 
-/// A scientist hands in a job. The same manifest again finds the job that it became.
+/// Submits a job. Submitting the same manifest again returns the existing job.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Submit {
-    /// The description.
+    /// The job's manifest.
     pub manifest: Manifest,
-    /// The digest of its encoding.
+    /// The digest of the encoded manifest.
     pub digest: Digest,
-    /// Who hands it in.
+    /// The scientist's key.
     pub submitter: Key,
-    /// Their signature, which the shell has verified.
+    /// The scientist's signature, already verified by the driver.
     pub signature: Signature,
-    /// How many bytes the manifest has, with the blobs that it names, each once. The shell has measured them.
+    /// The total size of the manifest and of the distinct blobs it names, measured by the driver.
     pub stored_bytes: u64,
 }
 
-/// A host asks for work.
+/// Requests leases for a host.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Request {
-    /// Who asks.
+    /// The requesting host.
     pub host: HostId,
-    /// For how many leases, 1 to [`BATCH_MAX`](crate::base::limits::BATCH_MAX).
+    /// The number of leases requested, from 1 to [`BATCH_MAX`](crate::base::limits::BATCH_MAX).
     pub count: u16,
-    /// From which public block it asks; none on the operator's own networks.
+    /// The public address block of the connection; `None` on the operator's own networks.
     pub block: Option<AddressBlock>,
-    /// What it expects of itself: it gets units that it is likely to end in time.
+    /// The host's expected availability, used to choose units that it can finish in time.
     pub outlook: AvailabilityForecast,
 }
 
-/// A host asks for units that it chose itself, and has computed, while there was no coordinator.
+/// Requests leases for self-assigned units that a host computed during a coordinator outage.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Claim {
-    /// Who asks.
+    /// The claiming host.
     pub host: HostId,
-    /// From which public block; none on the operator's own networks.
+    /// The public address block of the connection; `None` on the operator's own networks.
     pub block: Option<AddressBlock>,
-    /// Of which job.
+    /// The job that the units belong to.
     pub job: JobId,
-    /// Which units, each with its answer, sealed. At most [`BATCH_MAX`](crate::base::limits::BATCH_MAX).
+    /// Each unit's index and the commitment to its result. At most
+    /// [`BATCH_MAX`](crate::base::limits::BATCH_MAX) entries.
     pub units: Vec<(u32, Digest)>,
 }
 
-/// A host is still computing.
+/// Extends a host's leases.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Renew {
-    /// Who says so.
+    /// The host that holds the leases.
     pub host: HostId,
-    /// What it computes, at most [`BATCH_MAX`](crate::base::limits::BATCH_MAX).
+    /// The leases to renew, at most [`BATCH_MAX`](crate::base::limits::BATCH_MAX).
     pub renewals: Vec<Renewal>,
 }
 
 /// One lease to be renewed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Renewal {
-    /// What is computed.
+    /// The leased replica.
     pub replica: ReplicaId,
-    /// How far it is, in millionths.
+    /// The replica's progress, in parts per million.
     pub progress_ppm: u32,
     /// A new checkpoint, if there is one and its blob has been uploaded.
     pub checkpoint: Option<CheckpointRef>,
 }
 
-/// A host ends leases.
+/// Reports replicas that have ended.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Report {
-    /// Who reports.
+    /// The reporting host.
     pub host: HostId,
-    /// What became of them, at most [`BATCH_MAX`](crate::base::limits::BATCH_MAX).
+    /// One report per replica, at most [`BATCH_MAX`](crate::base::limits::BATCH_MAX).
     pub reports: Vec<ReplicaReport>,
 }
 
-/// What became of one replica.
+/// The report of one replica.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ReplicaReport {
-    /// Which one.
+    /// The replica that ended.
     pub replica: ReplicaId,
-    /// How it ended.
+    /// How the replica ended.
     pub outcome: Outcome,
-    /// That the host signed its answer; the shell has verified it. Where identities are not at stake,
-    /// as in a simulation, nobody signs.
+    /// The host's signature on the result, already verified by the driver. Simulations omit it.
     pub signed: Option<Box<Signed>>,
-    /// Opens what was [sealed](crate::unit::replica::Replica::sealed), if the host chose the unit itself.
+    /// For a self-assigned unit, the salt that opens the host's
+    /// [commitment](crate::unit::replica::Replica::sealed).
     pub salt: Option<Box<Salt>>,
 }
 
-/// That a host signed its answer.
+/// A host's signature on a result.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Signed {
-    /// The [question](crate::job::manifest::dependency::question) that it says it answered.
+    /// The signed [digest of the manifest and inputs](crate::job::manifest::dependency::question).
     pub manifest: Digest,
-    /// The signature, and the way from the statement to it.
+    /// The signature, and the proof that it covers this result.
     pub proof: Proof,
 }
 
 impl ReplicaReport {
-    /// A report that nobody signed.
+    /// Creates a report without a signature.
     #[must_use]
     pub fn unsigned(replica: ReplicaId, outcome: Outcome) -> Self {
         Self { replica, outcome, signed: None, salt: None }
     }
 }
 
-/// How a replica ended, as its host tells it.
+/// How a replica ended, according to its host.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Outcome {
-    /// The program ended well.
+    /// The program succeeded.
     Success {
-        /// What it wrote, in any order.
+        /// The program's outputs, in any order.
         outputs: Vec<Output>,
-        /// What it took.
+        /// The resources used.
         usage: Usage,
     },
-    /// The program failed, and would fail anywhere.
+    /// The program failed, and would fail on any host.
     AppError {
-        /// The digest of how it failed, equal on every machine.
+        /// The digest of the failure, equal on every host.
         error: Digest,
-        /// How it failed, in the program's own words.
+        /// The program's error message.
         message: String,
-        /// What it took.
+        /// The resources used.
         usage: Usage,
     },
-    /// The machine failed; another one may not.
+    /// The host failed. The unit may succeed on another host.
     HostError {
-        /// How it failed.
+        /// The host's error message.
         message: String,
     },
-    /// The host gave it up.
+    /// The host abandoned the replica.
     Aborted,
-    /// The host gave it back before it had begun it: it may get the unit again.
+    /// The host returned the replica without starting it, and may get the unit again.
     Returned,
-    /// To a lease with a [`Replay`](crate::host::lease::Replay): the run goes on after so many steps. A run
-    /// that ended there or before is told as what it ended with.
+    /// For a lease with a [`Replay`](crate::host::lease::Replay): the program was still running at
+    /// the requested step. If it had ended by then, the host reports that outcome instead.
     Replayed {
-        /// The hash of its state.
+        /// The hash of the program's state at that step.
         state_hash: Digest,
-        /// The state, if it was wanted and its blob has been uploaded.
+        /// The state itself, if it was requested and its blob has been uploaded.
         state: Option<CheckpointRef>,
     },
 }
 
 impl Outcome {
-    /// The machine-dependent limit that the program reached, if it did. Such an outcome is no vote.
+    /// The machine-dependent limit that the program reached, if any. Such an outcome is not a vote.
     #[must_use]
     pub fn machine_limit(&self) -> Option<MachineLimit> {
         if let Self::AppError { error, .. } = self { MachineLimit::of(error) } else { None }
     }
 
-    /// What it says, if it is an answer.
+    /// The value by which results are compared, or `None` if this outcome has no result.
     #[must_use]
     pub fn class(&self) -> Option<Class> {
         match self {
@@ -288,94 +292,93 @@ impl Outcome {
     }
 }
 
-/// A scientist takes a job back.
+/// Cancels a job.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Cancel {
-    /// Which one.
+    /// The job to cancel.
     pub job: JobId,
-    /// Who asks: only the submitter may.
+    /// The caller, who must be the job's submitter.
     pub by: Key,
 }
 
-/// A scientist has the units of a job computed again that failed or were cancelled; the others stay.
+/// Retries a job's failed and cancelled units. Other units keep their results.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Retry {
-    /// Which job.
+    /// The job to retry.
     pub job: JobId,
-    /// Who asks: only the submitter may.
+    /// The caller, who must be the job's submitter.
     pub by: Key,
-    /// Higher limits for the failed units, which the shell has checked against the manifest.
+    /// Higher limits for the failed units, already checked against the manifest by the driver.
     pub raised: RaisedLimits,
 }
 
-/// A scientist deletes a job that has ended, with its results.
+/// Deletes a job that has ended, with its results.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Delete {
-    /// Which job.
+    /// The job to delete.
     pub job: JobId,
-    /// Who asks: only the submitter may.
+    /// The caller, who must be the job's submitter.
     pub by: Key,
 }
 
-/// The operator lets a suspended host on again. That it is the operator who asks, the shell has checked.
+/// Reinstates a suspended or revoked host. Reserved for the operator.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Pardon {
-    /// Whom.
+    /// The host to reinstate.
     pub host: HostId,
-    /// Why, 1 to [`REASON_BYTES_MAX`](crate::base::limits::REASON_BYTES_MAX) bytes without control
-    /// characters.
+    /// The reason: 1 to [`REASON_BYTES_MAX`](crate::base::limits::REASON_BYTES_MAX) bytes, without
+    /// control characters.
     pub reason: String,
 }
 
-/// A host wants to be forgotten, for good. Again changes nothing.
+/// Permanently erases a host's personal data, at its own request. Idempotent.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Forget {
-    /// The key that it proved to have.
+    /// The host's authenticated key.
     pub key: Key,
 }
 
-/// The operator says what a scientist may have. That it is the operator who asks, the shell has checked.
+/// Changes a scientist's quota. Reserved for the operator.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Allot {
-    /// Who.
+    /// The scientist's key.
     pub scientist: Key,
-    /// What is different from now on, 1 to [`BATCH_MAX`](crate::base::limits::BATCH_MAX) changes; the rest stays.
+    /// From 1 to [`BATCH_MAX`](crate::base::limits::BATCH_MAX) changes. Other limits are unchanged.
     pub changes: Vec<Change>,
 }
 
-/// The owner says who helps to run the grid. That it is the owner who asks, the shell has checked; so it has of the
-/// following.
+/// Grants or removes a scientist's administrative role. Reserved for the grid's owner.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Appoint {
-    /// Who.
+    /// The scientist's key.
     pub scientist: Key,
-    /// What they may do from now on; nothing if `None`.
+    /// The new role, or `None` to remove it.
     pub rank: Option<Rank>,
 }
 
-/// Whoever runs the grid takes a right back. Again changes nothing.
+/// Revokes an invite, a scientist or a host. Reserved for administrators, and idempotent.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Revoke {
-    /// Nobody joins any more by the invite whose secret has this digest.
+    /// Invalidates the invite whose secret has this digest.
     Invite(Digest),
-    /// The scientist submits no more jobs, and does not help to run the grid. Their jobs go on. Another invite lets them join
-    /// again.
+    /// Removes a scientist's administrative role and right to submit jobs. Their existing jobs
+    /// continue, and a new invite lets them rejoin.
     Scientist(Key),
-    /// The host gets no more work, until it is pardoned.
+    /// Denies a host further work until it is pardoned.
     Host {
-        /// Which one.
+        /// The host to revoke.
         host: HostId,
-        /// Why, as for [`Pardon::reason`].
+        /// The reason, with the same limits as [`Pardon::reason`].
         reason: String,
     },
 }
 
-/// Somebody who helps to run the grid decides something.
+/// An administrative command, with its author for the audit log.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Administer {
-    /// Who.
+    /// The administrator's key.
     pub by: Key,
-    /// What.
+    /// The command to run.
     pub command: Command,
 }
 
@@ -389,12 +392,12 @@ pub struct Extend {
     pub source: JobId,
 }
 
-/// Changes how a job is scheduled. `None` leaves a setting as it is.
+/// Changes how a job is scheduled. `None` leaves a setting unchanged.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Adjust {
-    /// Which job.
+    /// The job to change.
     pub job: JobId,
-    /// Who asks: only the submitter may.
+    /// The caller, who must be the job's submitter.
     pub by: Key,
     /// Whether the job is on hold.
     pub is_held: Option<bool>,

@@ -1,70 +1,71 @@
-//! Side effects that the engine asks its shell to perform after a commit.
+//! Side effects that the engine's driver performs after a commit.
 
 use crate::base::id::{HostId, JobId, ReplicaId, UnitId};
 use crate::base::time::Timestamp;
 
-/// Something to do after the commit. Every effect is idempotent, and one that is lost in a crash
-/// comes again from [`Engine::recover`](crate::engine::Engine::recover) or is only a hint.
+/// An idempotent action to perform after the commit. An effect that is lost in a crash is either
+/// only a hint, or is derived again by [`Engine::recover`](crate::engine::Engine::recover).
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Effect {
-    /// A hint: hosts that wait for work may ask again.
+    /// Hint: a job has new work for waiting hosts.
     WorkReady {
         /// The job that has work.
         job: JobId,
-        /// About how many leases there are.
+        /// The approximate number of leases available.
         count: u32,
     },
-    /// A hint: it is the turn of this host, which should ask for work although it may have some.
+    /// Hint: a host should request work even if it is busy, usually because an audit or a dispute
+    /// question is assigned to it.
     Turn {
-        /// The host.
+        /// The host to prompt.
         host: HostId,
     },
-    /// A hint: this host, which got as much as it was to have, may have more of what it wished for.
+    /// Hint: a host whose last request was cut short may now get more leases.
     Refill {
-        /// The host.
+        /// The host whose request should be repeated.
         host: HostId,
     },
-    /// Hand the canonical outputs of these units to their job, then say so by `Assimilate`.
+    /// Give the canonical outputs of these units to their job, then send `Command::Assimilate`.
     Assimilate {
         /// At most [`BATCH_MAX`](crate::base::limits::BATCH_MAX) units.
         units: Vec<UnitId>,
     },
-    /// A hint: the host should stop these replicas. If it never hears, its next renewal says it.
+    /// Hint: a host should stop these replicas. Otherwise it finds out at its next renewal.
     Abort {
-        /// The host.
+        /// The host that held the leases.
         host: HostId,
-        /// The replicas, whose leases it has lost.
+        /// The replicas whose leases have ended.
         replicas: Vec<ReplicaId>,
     },
-    /// A hint: the host should give those of these replicas back that it has not begun.
+    /// Hint: a host should return any of these replicas that it has not started.
     CallBack {
-        /// The host.
+        /// The host that holds the leases.
         host: HostId,
-        /// The replicas.
+        /// The recalled replicas.
         replicas: Vec<ReplicaId>,
     },
-    /// The host is forgotten: end its stream. Should it go on, whatever it says is refused.
+    /// Close the stream of a host whose data was erased. Its further commands are refused anyway.
     Dismiss {
-        /// The host.
+        /// The erased host.
         host: HostId,
     },
-    /// A hint: the host gave wrong answers, and gets no work for a while, or never again.
+    /// Hint: a host was suspended for reporting wrong results.
     Suspended {
-        /// The host.
+        /// The suspended host.
         host: HostId,
-        /// Until when, if it seems to be faulty.
+        /// The end of the suspension, or `None` if it is permanent.
         until: Option<Timestamp>,
     },
-    /// A hint: somebody who watches the job may look again.
+    /// Hint: a job's status has changed, so its watchers should reload it.
     JobChanged {
-        /// The job.
+        /// The changed job.
         job: JobId,
     },
-    /// A hint: the job has ended, so whoever has its description need not prepare for more of it.
+    /// Hint: a job has ended, so workers can stop preparing for more of its units.
     JobEnded {
-        /// The job.
+        /// The job that ended.
         job: JobId,
     },
-    /// Say `Expire` at this time. A later one of these that is earlier comes on top.
+    /// Send `Command::Expire` at this time, in addition to any that is already scheduled.
     ExpireAt(Timestamp),
 }

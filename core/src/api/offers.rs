@@ -1,17 +1,17 @@
 //! The queue of hosts that wait for work, which the coordinator and the simulator share.
 //!
-//! New work is offered to as many hosts as it takes, the longest waiting first. A host passes on
-//! what it cannot use. Work that nobody takes must not cost a request of every host, so there are
-//! three tiers:
+//! New work is offered to as many hosts as needed, longest waiting first. Whatever a host cannot
+//! use passes to the next one. Work that no host can take must not trigger a request from every
+//! host, so the queue has three tiers:
 //!
-//! | tier | hosts | offers | otherwise |
+//! | tier | hosts | offers received | other wakeups |
 //! |---|---|---|---|
 //! | idle | have a free slot | all | |
 //! | backed off | declined an offer in a long queue | a few tries per offer | poll, with backoff |
-//! | busy | could only prefetch | the tries that are left | are called when a slot is free |
+//! | busy | could only prefetch | the remaining tries | notified when a slot is free |
 //!
-//! So an offer costs a bounded number of requests, apart from those of idle hosts. Each of these
-//! backs off when it declines, and soon asks at most twice in [`DECLINED_MAX`].
+//! An offer therefore causes a bounded number of requests, plus those of idle hosts. An idle host
+//! backs off when it declines, and soon makes at most two requests per [`DECLINED_MAX`].
 
 use std::collections::BTreeMap;
 
@@ -19,7 +19,7 @@ use crate::api::poll_backoff::{self, PollBackoff};
 use crate::api::reply::Leased;
 use crate::base::time::Span;
 
-/// Up to so many hosts with free slots, none backs off.
+/// Hosts back off only if at least this many others are waiting with free slots.
 const SHORT_QUEUE: usize = 16;
 
 /// How many hosts that are backed off or busy may decline one offer.
@@ -29,24 +29,24 @@ const TRIES: u8 = 8;
 const DECLINED_MIN: Span = Span::seconds(1);
 const DECLINED_MAX: Span = Span::seconds(30);
 
-/// Work that a host may ask for now.
+/// A notice that work is available.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Offer {
-    /// About how many leases.
-    pub share: u32,
-    /// Only hosts with an earlier ticket may get it, so none gets it twice.
-    before: u64,
+    /// The approximate number of leases on offer.
+    pub leases: u32,
+    /// Only hosts with an earlier ticket receive the offer, so that no host receives it twice.
+    cutoff: u64,
     tries: u8,
 }
 
 impl Offer {
     /// Wakes one host, and is not passed on.
-    pub const FOR_ONE: Self = Self { share: 0, before: 0, tries: 0 };
+    pub const FOR_ONE: Self = Self { leases: 0, cutoff: 0, tries: 0 };
 
-    /// What is left after a host has taken `leases`.
+    /// The remainder of the offer after a host has taken `leases`.
     #[must_use]
     pub fn minus(self, leases: u32) -> Self {
-        Self { share: self.share.saturating_sub(leases), ..self }
+        Self { leases: self.leases.saturating_sub(leases), ..self }
     }
 }
 
@@ -63,20 +63,21 @@ pub struct Miss {
     /// The queue's [epoch](OfferQueue::epoch) when the request was made.
     pub epoch: u64,
     /// Whether there may be work that no offer will announce.
-    pub has_unseen: bool,
+    pub needs_polling: bool,
     /// Whether all slots of the host have work.
     pub is_busy: bool,
 }
 
 impl Miss {
-    /// From the engine's reply.
+    /// Describes the miss that `reply` reports.
     #[must_use]
     pub fn new(epoch: u64, reply: &Leased) -> Self {
-        Self { epoch, has_unseen: poll_backoff::is_some_left(reply.idle), is_busy: reply.is_busy }
+        let needs_polling = poll_backoff::needs_polling(reply.idle);
+        Self { epoch, needs_polling, is_busy: reply.is_busy }
     }
 }
 
-/// One host's place in the queue, and its misses since its last lease.
+/// A host's position in the queue, and its misses since its last lease.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Waiter {
     ticket: Option<(Tier, u64)>,
@@ -86,13 +87,13 @@ pub struct Waiter {
 }
 
 impl Waiter {
-    /// The host got a lease.
+    /// Resets the backoff after the host got a lease.
     pub fn reset(&mut self) {
         *self = Self { ticket: self.ticket, ..Self::default() };
     }
 }
 
-/// Waiting hosts, each with how many leases it would take.
+/// The waiting hosts, each with the number of leases it wants.
 #[derive(Debug)]
 pub struct OfferQueue<H> {
     tiers: [BTreeMap<u64, (H, u32)>; 3],
@@ -107,26 +108,26 @@ impl<H> Default for OfferQueue<H> {
 }
 
 impl<H> OfferQueue<H> {
-    /// How many offers there have been.
+    /// The number of offers made so far.
     #[must_use]
     pub fn epoch(&self) -> u64 {
         self.epoch
     }
 
-    /// New work, for the hosts that wait now.
-    pub fn offer(&mut self, share: u32) -> Offer {
+    /// Creates an offer of this many leases for the hosts that are waiting now.
+    pub fn offer(&mut self, leases: u32) -> Offer {
         self.epoch += 1;
-        Offer { share, before: self.next_ticket, tries: TRIES }
+        Offer { leases, cutoff: self.next_ticket, tries: TRIES }
     }
 
-    /// Queues a host after a miss. Returns how soon it must ask again, even without an offer.
-    pub fn join(&mut self, waiter: &mut Waiter, host: H, want: u32, miss: Miss) -> Option<Span> {
+    /// Queues a host after a miss. Returns the delay after which it must poll, if it must.
+    pub fn join(&mut self, waiter: &mut Waiter, host: H, demand: u32, miss: Miss) -> Option<Span> {
         self.leave(waiter);
-        let (tier, ask_in) = self.classify(waiter, miss);
+        let (tier, poll_delay) = self.classify(waiter, miss);
         waiter.ticket = Some((tier, self.next_ticket));
-        self.tiers[tier as usize].insert(self.next_ticket, (host, want));
+        self.tiers[tier as usize].insert(self.next_ticket, (host, demand));
         self.next_ticket += 1;
-        ask_in
+        poll_delay
     }
 
     fn classify(&self, waiter: &mut Waiter, miss: Miss) -> (Tier, Option<Span>) {
@@ -141,31 +142,31 @@ impl<H> OfferQueue<H> {
             waiter.declines = waiter.declines.saturating_add(1);
             return (Tier::BackedOff, Some(wait));
         }
-        // An offer that was made during the request has passed this host by.
-        if miss.has_unseen || miss.epoch != self.epoch {
-            return (Tier::Idle, Some(waiter.retries.missed().unwrap_or(Span::ZERO)));
+        // The host missed any offer that was made while its request was in flight.
+        if miss.needs_polling || miss.epoch != self.epoch {
+            return (Tier::Idle, Some(waiter.retries.next_delay().unwrap_or(Span::ZERO)));
         }
-        waiter.retries.ends();
+        waiter.retries.reset();
         (Tier::Idle, None)
     }
 
-    /// Takes a host out, if it is queued.
+    /// Removes a host, if it is queued.
     pub fn leave(&mut self, waiter: &mut Waiter) {
         if let Some((tier, ticket)) = waiter.ticket.take() {
             self.tiers[tier as usize].remove(&ticket);
         }
     }
 
-    /// Takes out the next host for an offer. Returns it with its part, and the rest of the offer.
+    /// Dequeues the next host for an offer. Returns the host, its part of the offer, and the rest.
     pub fn next(&mut self, offer: Offer) -> Option<(H, Offer, Offer)> {
-        let open = if offer.tries > 0 { self.tiers.len() } else { 1 };
-        let tiers = self.tiers.iter_mut().take(open).enumerate();
-        let mut firsts = tiers.filter_map(|(tier, hosts)| Some((tier, hosts.first_entry()?)));
-        let (tier, first) = firsts.find(|(_, it)| offer.share > 0 && *it.key() < offer.before)?;
-        let (host, want) = first.remove();
+        let tier_count = if offer.tries > 0 { self.tiers.len() } else { 1 };
+        let tiers = self.tiers.iter_mut().take(tier_count).enumerate();
+        let mut heads = tiers.filter_map(|(tier, hosts)| Some((tier, hosts.first_entry()?)));
+        let (tier, head) = heads.find(|(_, it)| offer.leases > 0 && *it.key() < offer.cutoff)?;
+        let (host, demand) = head.remove();
         let tries = offer.tries - u8::from(tier != Tier::Idle as usize);
-        let part = Offer { share: want.min(offer.share), tries, ..offer };
-        Some((host, part, offer.minus(part.share)))
+        let part = Offer { leases: demand.min(offer.leases), tries, ..offer };
+        Some((host, part, offer.minus(part.leases)))
     }
 }
 
@@ -189,11 +190,12 @@ mod tests {
         }
 
         fn miss(&mut self, host: usize) -> Option<Span> {
-            let miss = Miss { epoch: self.queue.epoch(), has_unseen: false, is_busy: self.is_busy };
+            let miss =
+                Miss { epoch: self.queue.epoch(), needs_polling: false, is_busy: self.is_busy };
             self.queue.join(&mut self.waiters[host], host, 1, miss)
         }
 
-        /// Offers one lease. Returns each asked host's time to its next poll.
+        /// Offers one lease, which every host declines. Returns each receiver's poll delay.
         fn decline(&mut self) -> Vec<Option<Span>> {
             let (mut offer, mut polls) = (self.queue.offer(1), Vec::new());
             while let Some((host, part, _)) = self.queue.next(offer) {
@@ -237,11 +239,11 @@ mod tests {
     fn large_offer_reaches_all_backed_off_hosts() {
         let mut hosts = Hosts::new(100, false);
         hosts.decline();
-        let (mut offer, mut reached) = (hosts.queue.offer(500), 0);
+        let (mut offer, mut receivers) = (hosts.queue.offer(500), 0);
         while let Some((_, _, rest)) = hosts.queue.next(offer) {
-            (offer, reached) = (rest, reached + 1);
+            (offer, receivers) = (rest, receivers + 1);
         }
-        assert_eq!((reached, offer.share), (100, 400));
+        assert_eq!((receivers, offer.leases), (100, 400));
     }
 
     #[test]

@@ -6,18 +6,19 @@
 use crate::api::reply::Idle;
 use crate::base::time::Span;
 
-/// The first wait.
-const WAIT_MIN: Span = Span(10);
+/// The base of the exponential delay.
+const DELAY_BASE: Span = Span(10);
 
-/// The longest wait. A host on probation is left out of most work for hours; but in a small grid others wait for it
-/// to be believed, and a longer wait kept disputes there from being settled for minutes.
-const WAIT_MAX: Span = Span::seconds(30);
+/// The longest delay. A host on probation gets little work for hours, but a small grid may need it
+/// to become trusted; with a longer delay, disputes there stayed unresolved for minutes.
+const DELAY_MAX: Span = Span::seconds(30);
 
-/// Whether a request that got nothing leaves something to look for: there was more than one request looks at, or what
-/// there was is not yet for this host. Whatever else comes is called out.
+/// Whether a host that got no lease for this reason must poll: the search was cut short, or there
+/// is work that the host may not take yet. In all other cases, new work is announced.
 #[must_use]
-pub fn is_some_left(idle: Option<Idle>) -> bool {
+pub fn needs_polling(idle: Option<Idle>) -> bool {
     match idle {
+        // `Bounded` means that the quota of started units is reached.
         Some(Idle::NotAllSeen | Idle::OnProbation | Idle::Bounded) => true,
         None
         | Some(
@@ -35,21 +36,24 @@ pub fn is_some_left(idle: Option<Idle>) -> bool {
     }
 }
 
+#[doc(hidden)]
+pub use needs_polling as is_some_left;
+
 /// Counts a host's consecutive empty lease requests.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct PollBackoff(u32);
 
 impl PollBackoff {
-    /// It got something, or there is nothing to look for.
-    pub fn ends(&mut self) {
+    /// Resets the count, after the host got a lease or no longer needs to poll.
+    pub fn reset(&mut self) {
         self.0 = 0;
     }
 
-    /// It looked in vain: how long it waits before it looks again; `None` if it is to do so at once.
-    pub fn missed(&mut self) -> Option<Span> {
-        let wait = (self.0 > 0).then(|| WAIT_MIN.doubled(self.0, WAIT_MAX));
+    /// Records an empty request. Returns the delay before the next one, or `None` for no delay.
+    pub fn next_delay(&mut self) -> Option<Span> {
+        let delay = (self.0 > 0).then(|| DELAY_BASE.doubled(self.0, DELAY_MAX));
         self.0 = self.0.saturating_add(1);
-        wait
+        delay
     }
 }
 
@@ -58,23 +62,23 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_first_look_is_at_once_and_none_is_later_than_was_waited_before() {
-        let mut looking = PollBackoff::default();
-        let waits: Vec<Option<Span>> = (0..20).map(|_| looking.missed()).collect();
-        assert_eq!(waits[..3], [None, Some(Span(20)), Some(Span(40))]);
-        assert_eq!(waits.last(), Some(&Some(WAIT_MAX)));
-        let mut waited = Span(20);
-        for wait in waits.into_iter().flatten().skip(1) {
-            assert!(wait <= Span(waited.0 + 20), "{wait} after {waited}");
-            waited = waited.plus(wait);
+    fn first_retry_is_immediate_and_delays_stay_within_the_elapsed_time() {
+        let mut backoff = PollBackoff::default();
+        let delays: Vec<Option<Span>> = (0..20).map(|_| backoff.next_delay()).collect();
+        assert_eq!(delays[..3], [None, Some(Span(20)), Some(Span(40))]);
+        assert_eq!(delays.last(), Some(&Some(DELAY_MAX)));
+        let mut elapsed = Span(20);
+        for delay in delays.into_iter().flatten().skip(1) {
+            assert!(delay <= Span(elapsed.0 + 20), "{delay} after {elapsed}");
+            elapsed = elapsed.plus(delay);
         }
     }
 
     #[test]
-    fn who_got_something_begins_anew() {
-        let mut looking = PollBackoff::default();
-        assert_eq!((looking.missed(), looking.missed()), (None, Some(Span(20))));
-        looking.ends();
-        assert_eq!(looking.missed(), None);
+    fn reset_restarts_the_backoff() {
+        let mut backoff = PollBackoff::default();
+        assert_eq!((backoff.next_delay(), backoff.next_delay()), (None, Some(Span(20))));
+        backoff.reset();
+        assert_eq!(backoff.next_delay(), None);
     }
 }

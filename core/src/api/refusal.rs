@@ -5,62 +5,61 @@ pub use crate::account::quota::Reached;
 use crate::base::digest::Digest;
 use crate::base::id::{HostId, JobId, ReplicaId, UnitId};
 use crate::base::key::Key;
+use crate::base::plural::units;
 use crate::base::time::Span;
 use crate::job::requirement::{Kind, Misfit};
 use crate::unit::replica::OutputError;
 
-/// What was wrong, where, and what the limit is. The text is meant for the person at the other end.
+/// The reason why a command was refused. The message is shown to the caller.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Refusal {
-    /// There is no such host.
-    #[error("there is no host {0}")]
+    /// No host has this id.
+    #[error("host {0} does not exist")]
     UnknownHost(HostId),
-    /// There is no such job.
-    #[error("there is no job {0}")]
+    /// No job has this id.
+    #[error("job {0} does not exist")]
     UnknownJob(JobId),
     /// The job was deleted.
-    #[error("job {0} was deleted, with its results")]
+    #[error("job {0} and its results were deleted")]
     Deleted(JobId),
-    /// The job is still computed.
-    #[error("job {0} has not ended: cancel it first")]
+    /// The job is still running.
+    #[error("job {0} is still running; cancel it first")]
     NotEnded(JobId),
     /// The job has nothing left to schedule.
     #[error("job {0} has ended: it has no units left to schedule")]
     Ended(JobId),
-    /// A job is copying results.
-    #[error("job {job} is still copying results from job {from}: try again when that is done")]
+    /// A job is still copying the results that it reuses.
+    #[error("job {job} is still copying results from job {from}; try again when that is done")]
     StillCopying {
         /// The receiving job.
         job: JobId,
-        /// The source.
+        /// The source job.
         from: JobId,
     },
     /// The results of a job with a confidence are audited when it finishes.
-    #[error("job {0} has a confidence and has not finished, so its results are not audited yet")]
+    #[error("the results of job {0} are not audited yet; wait until it finishes to reuse them")]
     NotAudited(JobId),
     /// A manifest reads a job that does not exist.
     #[error(
-        "it reads the outputs of a job that was deleted or never submitted (manifest {0}): submit \
-         that job again"
+        "this job reads the outputs of a job that was deleted or never submitted (the checksum of \
+         its description is {0}); submit that job first"
     )]
     UnknownSource(Digest),
-    /// A manifest describes the job that it reads wrongly.
-    #[error("it reads job {job} as if that had {assumed} units, but it has {units_total}")]
+    /// A manifest assumes the wrong number of units for a job that it reads.
+    #[error("this job expects job {job} to have {}, but it has {units_total}", units(*assumed))]
     SourceUnits {
         /// The job that is read.
         job: JobId,
-        /// How many units the dependency assumes.
+        /// The number of units that the dependency assumes.
         assumed: u32,
-        /// How many there are.
+        /// The actual number of units.
         units_total: u32,
     },
     /// The inputs of a dependent unit are unknown when it is submitted.
-    #[error("units that read other units cannot be reused")]
+    #[error("results cannot be reused if either job uses other units' outputs as inputs")]
     DependentReuse,
     /// Another job needs this one.
-    #[error(
-        "job {job} is needed by job {by}, which reads it or has it as a stage: delete job {by} first"
-    )]
+    #[error("job {job} is an input or a stage of job {by}; delete job {by} first")]
     Needed {
         /// The job that was to be deleted.
         job: JobId,
@@ -68,141 +67,143 @@ pub enum Refusal {
         by: JobId,
     },
     /// The job has no such unit.
-    #[error("there is no unit {unit}; the job has {units_total} units, from 0")]
+    #[error("unit {unit} does not exist: the job has {}, numbered from 0", units(*units_total))]
     UnknownUnit {
-        /// The unit.
+        /// The requested unit.
         unit: UnitId,
-        /// How many there are.
+        /// The number of units in the job.
         units_total: u32,
     },
-    /// The host was never given this replica.
-    #[error("no lease on replica {0} was ever given")]
+    /// The replica was never leased.
+    #[error("replica {0} was never assigned to a host")]
     UnknownLease(ReplicaId),
     /// The replica belongs to another host.
-    #[error("replica {replica} was not leased to host {host}")]
+    #[error("replica {replica} was not assigned to host {host}")]
     WrongHost {
         /// The replica.
         replica: ReplicaId,
-        /// The host that asks.
+        /// The host that sent the command.
         host: HostId,
     },
-    /// The lease has ended, and the work goes on or ended without it.
-    #[error("the lease on replica {0} has ended; drop it")]
+    /// The lease has ended and cannot be restored.
+    #[error("replica {0} is no longer assigned to this host, so its result is not accepted")]
     LeaseExpired(ReplicaId),
-    /// The replica was reported before, differently.
-    #[error("replica {0} was already reported with another outcome; the first one counts")]
+    /// The replica was already reported with a different outcome.
+    #[error("replica {0} was already reported with a different outcome; the first report counts")]
     ReportedDifferently(ReplicaId),
-    /// The whole unit was asked for, not a state on the way.
-    #[error("replica {0} is to be computed to its end; a state on the way is no answer")]
+    /// An intermediate state was reported for a lease that requires a full run.
+    #[error("replica {0} must run to its end, but the host reported only a partial run")]
     NoReplay(ReplicaId),
-    /// The state that was handed over is not the one that was told of.
-    #[error("the state handed over with replica {0} is not of the step that was asked about")]
+    /// The uploaded state does not match the requested step or the reported hash.
+    #[error("the checkpoint uploaded for replica {0} is damaged or was saved at the wrong step")]
     OtherState(ReplicaId),
-    /// The host had chosen the unit itself, and its answer is not the one that it had then.
-    #[error("replica {0}: the answer is not the one that was sealed; the host had another one")]
+    /// The result of a self-assigned unit does not match the host's commitment.
+    #[error("the result of replica {0} differs from the one that its host announced earlier")]
     NotAsSealed(ReplicaId),
-    /// Hosts do not choose units of such a job themselves.
+    /// The job does not allow self-assigned units.
     #[error(
-        "job {0} names a quorum and no confidence: its units are given out by the coordinator only"
+        "job {0} does not set `confidence`, so it does not accept units that hosts started on \
+         their own while the coordinator was unreachable"
     )]
     NotSelfChosen(JobId),
-    /// Whoever is not believed does not choose.
-    #[error("host {host} has no standing in job {job} by now: units are chosen for it")]
+    /// The host may not assign units to itself: it is not trusted, or too few other hosts are.
+    #[error(
+        "job {job} does not accept the units that host {host} started while the coordinator was \
+         unreachable: the host is on probation, or the grid has too few trusted hosts"
+    )]
     NoStanding {
-        /// The host.
+        /// The claiming host.
         host: HostId,
         /// The job.
         job: JobId,
     },
-    /// The host lacks something.
-    #[error("job {job} does not fit this host: {misfit}")]
+    /// The host does not meet the job's requirements.
+    #[error("job {job} cannot run on this host: {misfit}")]
     Misfit {
         /// The job.
         job: JobId,
-        /// What it lacks.
+        /// The unmet requirement.
         misfit: Misfit,
     },
-    /// The answer is to another job's unit.
-    #[error(
-        "replica {replica} was reported as of manifest {manifest}, which is another job's; drop it"
-    )]
+    /// The result was signed for a different manifest.
+    #[error("replica {replica} was computed for another job (description checksum {manifest})")]
     OtherManifest {
         /// The replica.
         replica: ReplicaId,
         /// The manifest that its host signed.
         manifest: Digest,
     },
-    /// The host gave wrong answers.
+    /// The host is suspended for reporting wrong results.
     #[error(
-        "host {host} is suspended: {invalid} of its answers differed from what others agreed on; {}",
-        again(*.rest)
+        "host {host} is suspended because {invalid} of its results disagreed with other hosts; {}",
+        suspension_length(*.rest)
     )]
     HostSuspended {
         /// The host.
         host: HostId,
-        /// How many of its answers were invalid.
+        /// The number of its invalid results.
         invalid: u32,
-        /// For how long; for good if `None`.
+        /// The remaining time of the suspension, or `None` if it is permanent.
         rest: Option<Span>,
     },
-    /// The operator gives the host no more work.
-    #[error("host {host} gets no more work; the grid's operator says why: {reason}")]
+    /// The operator has revoked the host.
+    #[error("host {host} was revoked by the grid's operator: {reason}")]
     HostRevoked {
         /// The host.
         host: HostId,
-        /// The operator's words.
+        /// The operator's reason.
         reason: String,
     },
-    /// The host is forgotten, as its owner asked.
+    /// The host's data was erased.
     #[error(
-        "host {0} is forgotten, as its owner asked: this machine can join again only as a new host, with \
-         another key and an invite"
+        "host {0} was erased at its owner's request; to join again, this machine needs a new key \
+         and an invite"
     )]
     HostForgotten(HostId),
     /// No host has this key.
-    #[error("no host with the key {0} ever enrolled here, so nothing is kept of it")]
+    #[error("no host with the key {0} has joined this grid, so no data is stored about it")]
     NeverEnrolled(Key),
-    /// The host gets work.
-    #[error("host {0} gets work: there is nothing to pardon")]
+    /// The host is active, so it cannot be pardoned.
+    #[error("host {0} is neither suspended nor revoked, so it needs no pardon")]
     NotSuspended(HostId),
     /// A batch is empty or too large.
     #[error("{what} has {count} items; it must have between 1 and {max}")]
     BatchSize {
-        /// The batch.
+        /// The name of the batch.
         what: &'static str,
-        /// How many items it has.
+        /// The actual number of items.
         count: usize,
-        /// How many it may have.
+        /// The maximum number of items.
         max: usize,
     },
-    /// A text is empty, too long or holds control characters.
-    #[error("{field} must have between 1 and {max} bytes and no control characters")]
+    /// A text field is empty, too long or contains control characters.
+    #[error("{field} must be 1 to {max} bytes long and contain no control characters")]
     Text {
-        /// The field.
+        /// The name of the field.
         field: &'static str,
-        /// How long it may be.
+        /// The maximum length, in bytes.
         max: usize,
     },
-    /// A number is out of its bounds.
+    /// A number is out of range.
     #[error("{field} is {value}; it must be between {min} and {max}")]
     OutOfBounds {
-        /// The field.
+        /// The name of the field.
         field: &'static str,
-        /// What it is.
+        /// The rejected value.
         value: u64,
-        /// The least that is allowed.
+        /// The smallest allowed value.
         min: u64,
-        /// The most that is allowed.
+        /// The largest allowed value.
         max: u64,
     },
-    /// An output cannot be taken.
-    #[error("output {name:?} of replica {replica}: {error}")]
+    /// An output is invalid.
+    #[error("invalid output {name:?} of replica {replica}: {error}")]
     Output {
         /// The replica.
         replica: ReplicaId,
-        /// The output.
+        /// The output's name.
         name: String,
-        /// What is wrong with it.
+        /// The reason why it is invalid.
         error: OutputError,
     },
     /// Two outputs of a replica have the same name.
@@ -210,81 +211,80 @@ pub enum Refusal {
     OutputTwice {
         /// The replica.
         replica: ReplicaId,
-        /// The output.
+        /// The duplicate name.
         name: String,
     },
-    /// A checkpoint of a program that has none.
-    #[error("replica {replica} is of a {kind} program, which has no checkpoints")]
+    /// A checkpoint was reported for a program that does not support them.
+    #[error("replica {replica} runs a {kind} program, which does not support checkpoints")]
     NoCheckpoints {
         /// The replica.
         replica: ReplicaId,
         /// The program's kind.
         kind: Kind,
     },
-    /// An invite is needed.
-    #[error("an invite is needed to join; ask the coordinator's owner for one")]
+    /// The host has no invite, and enrolment is not open.
+    #[error("an invite is needed to join; ask the grid's operator for one")]
     InviteNeeded,
-    /// There is no such invite.
-    #[error("this invite is not known here")]
+    /// No invite has this token.
+    #[error("the coordinator does not recognise this invite")]
     UnknownInvite,
-    /// The invite's time is over.
+    /// The invite has expired.
     #[error("this invite has expired; ask for a new one")]
     InviteExpired,
-    /// The invite was used as often as it may be.
-    #[error("this invite was used up; ask for a new one")]
+    /// The invite has no uses left.
+    #[error("this invite has no uses left; ask for a new one")]
     InviteUsedUp,
-    /// The invite is for something else.
-    #[error("this invite is for a {0}")]
+    /// The invite is for a different role.
+    #[error("wrong kind of invite: this invite is for a {0}")]
     InviteForOther(Role),
-    /// The submitter was never admitted.
+    /// The submitter is not a registered scientist, or was revoked.
     #[error("key {0} may not submit jobs; ask for a scientist's invite")]
     NotAdmitted(Key),
-    /// Only the submitter may do this.
-    #[error("job {0} was submitted by somebody else")]
+    /// The caller did not submit the job.
+    #[error("job {0} belongs to another scientist")]
     NotSubmitter(JobId),
-    /// The confidence takes more volunteers than there are.
+    /// The job's confidence requires more volunteers than are available.
     #[error(
-        "confidence: the job needs answers of {needed} different volunteers to each of its first \
-         units, and hosts of {present} are here{}; invite more, or ask for less",
-        in_blocks(*.present, *.volunteers)
+        "the requested confidence needs {needed} different volunteers to compute each of the first \
+         units, but the grid has {present}{}; invite more volunteers, or lower the confidence",
+        shared_block_note(*.present, *.volunteers)
     )]
     TooFewVolunteers {
-        /// How many it takes.
+        /// The number of volunteers required.
         needed: usize,
-        /// How many were seen lately, of whom those in one address block count as one.
+        /// The number of recently seen volunteers, counting each address block only once.
         present: usize,
-        /// How many they are by name.
+        /// The number of recently seen volunteers, regardless of address blocks.
         volunteers: usize,
     },
     /// No scientist has this key.
-    #[error("no scientist has the key {0}: `manyhands scientists` lists them")]
+    #[error("no scientist has the key {0}; run `manyhands scientists` to list them")]
     UnknownScientist(Key),
-    /// The scientist has as much as they may.
+    /// The scientist has reached a quota.
     #[error("{0}")]
     Reached(Reached),
     /// Too many jobs are open.
-    #[error("{max} jobs are open, the most there may be; wait until one ends")]
+    #[error("the grid has reached its limit of {max} open jobs; wait until one ends")]
     TooManyJobs {
-        /// How many there may be.
+        /// The maximum number of open jobs.
         max: usize,
     },
 }
 
-/// Why there are fewer volunteers than names.
-fn in_blocks(present: usize, volunteers: usize) -> String {
+/// Explains why fewer volunteers count than have joined, if that is the case.
+fn shared_block_note(present: usize, volunteers: usize) -> String {
     if volunteers <= present {
         return String::new();
     }
     format!(
-        ", because {volunteers} volunteers share public address blocks, and each block counts as one \
-         unless the coordinator lists it in `own_networks`"
+        " ({volunteers} volunteers share public address blocks, and each block counts once unless \
+         it is listed in the coordinator's `own_networks`)"
     )
 }
 
-/// When a suspended host may try again.
-fn again(rest: Option<Span>) -> String {
-    rest.map_or_else(
-        || "it gets no more work".to_owned(),
-        |rest| format!("it seems to be faulty, and may try again in {rest}"),
+fn suspension_length(remaining: Option<Span>) -> String {
+    remaining.map_or_else(
+        || "the suspension is permanent".to_owned(),
+        |remaining| format!("the host may be faulty, and can try again in {remaining}"),
     )
 }

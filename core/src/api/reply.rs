@@ -10,225 +10,215 @@ use crate::job::raised_limits::RaisedLimits;
 use crate::schedule::forecast::Forecast;
 use crate::unit::replica::CheckpointRef;
 
-/// The answer to a command. A refused command changed nothing.
+/// The reply to a command.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Reply {
-    /// To any command.
+    /// Any command can be refused. It then changes nothing.
     Refused(Refusal),
-    /// To `Invite`.
+    /// Reply to `Invite`.
     Invited,
-    /// To `Enrol`.
+    /// Reply to `Enrol`.
     Enrolled {
-        /// Who the host is.
+        /// The host's id.
         host: HostId,
-        /// Who lends it.
+        /// The host's owner.
         volunteer: VolunteerId,
     },
-    /// To `Admit`.
+    /// Reply to `Admit`.
     Admitted,
-    /// To `Submit` and `Extend`.
+    /// Reply to `Submit` and `Extend`.
     Submitted {
-        /// What the manifest became.
+        /// The job's id.
         job: JobId,
-        /// Whether it is new; the same manifest was handed in before if not.
+        /// False if the same manifest had been submitted before.
         is_new: bool,
     },
-    /// To `Come`, `Go`, `Pause`, `MarkExpiry`, `Repair` and `Discard`.
+    /// Acknowledges `Come`, `Go`, `Pause`, `MarkExpiry`, `Repair` and `Discard`.
     Noted,
-    /// To `DefineWorkflow`: the job whose number is the workflow's.
+    /// Reply to `DefineWorkflow`: the job whose id identifies the workflow.
     WorkflowDefined(JobId),
-    /// To `Foresee`.
+    /// Reply to `Foresee`.
     Foreseen(Forecast),
-    /// To `Request`.
+    /// Reply to `Request`.
     Leased(Leased),
-    /// To `Claim`.
+    /// Reply to `Claim`.
     Claimed(Claimed),
-    /// To `Renew`: one entry for each renewal, in the same order.
+    /// Reply to `Renew`: one entry per renewal, in the same order.
     Renewed(Vec<Renewed>),
-    /// To `Report`: one entry for each report, in the same order.
+    /// Reply to `Report`: one entry per report, in the same order.
     Reported(Vec<Reported>),
-    /// To `Expire`.
+    /// Reply to `Expire`.
     Expired {
-        /// How many leases ended.
+        /// The number of leases that expired.
         leases: usize,
     },
-    /// To `Assimilate`: one entry for each unit, in the same order.
+    /// Reply to `Assimilate`: one entry per unit, in the same order.
     Assimilated(Vec<Assimilated>),
-    /// To `Cancel`.
+    /// Reply to `Cancel`.
     Cancelling {
-        /// Whether the job was still open; it had ended or was being cancelled already if not.
+        /// False if the job had already ended or was already being cancelled.
         is_new: bool,
     },
-    /// To `Retry`.
+    /// Reply to `Retry`.
     Retrying {
-        /// How many units are computed again; none, if none has failed or was cancelled.
+        /// The number of failed and cancelled units that will be recomputed.
         units: u32,
     },
-    /// To `Adjust`.
+    /// Reply to `Adjust`.
     Adjusted,
-    /// To `CopyResults`.
+    /// Reply to `CopyResults`.
     Copied,
-    /// To `Delete`.
+    /// Reply to `Delete`.
     Deleted,
-    /// To `Pardon`.
+    /// Reply to `Pardon`.
     Pardoned,
-    /// To `Forget`.
+    /// Reply to `Forget`.
     Forgotten {
-        /// Which host it was.
+        /// The erased host.
         host: HostId,
-        /// Whether it was known until now; it was forgotten before if not.
+        /// False if the host had already been erased.
         is_new: bool,
     },
-    /// To `Allot`: what holds now.
+    /// Reply to `Allot`: the scientist's new quota.
     Allotted(Quota),
-    /// To `Appoint`.
+    /// Reply to `Appoint`.
     Appointed,
-    /// To `Revoke`.
+    /// Reply to `Revoke`.
     Revoked,
-    /// To `Roster`.
+    /// Reply to `Roster`.
     Roster(Roster),
 }
 
-/// The hosts that jobs can count on.
+/// The hosts that are expected to be available for work.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Roster {
-    /// All that are connected.
+    /// All connected hosts.
     pub connected: Vec<HostId>,
-    /// The absent workers that are likeliest to return.
+    /// The disconnected workers that are most likely to return.
     pub absent: Vec<HostId>,
 }
 
-/// What a host got.
+/// The result of a lease request.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Leased {
-    /// The leases, of different units.
+    /// The granted leases, each for a different unit.
     pub leases: Vec<LeaseGrant>,
-    /// The manifest of each job among them.
+    /// The manifest digest of each job in `leases`.
     pub manifests: Vec<(JobId, Digest)>,
-    /// Why there are none, if there are none.
+    /// The reason why `leases` is empty, if it is.
     pub idle: Option<Idle>,
-    /// Whether the host has all that it is to have for now, and is told when it may ask for more.
+    /// Whether the host's prefetch queue is full. It is notified when it can request more.
     pub is_served: bool,
-    /// Whether all its slots have work. It is told when one is free.
+    /// Whether all of the host's slots have work. It is notified when one becomes free.
     pub is_busy: bool,
 }
 
-/// What a host got of what it had chosen itself.
+/// The result of a claim for self-assigned units.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Claimed {
-    /// Leases of units that nobody had before, and those that the host got for the same answers when it asked
-    /// before.
+    /// The new leases, and those that an earlier claim for the same results already granted.
     pub leased: Leased,
-    /// Units that others have, or that are not to be given: their answers are for nothing.
+    /// Units that are leased to others or unavailable. The host should discard their results.
     pub taken: Vec<UnitId>,
 }
 
-/// One lease, as the host gets it. What is to be computed follows from the job's manifest.
+/// A lease, as sent to its host. The host derives the unit's parameters from the job's manifest.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct LeaseGrant {
-    /// What to compute.
+    /// The replica to compute.
     pub replica: ReplicaId,
-    /// Until when, unless renewed.
+    /// The time at which the lease expires unless it is renewed.
     pub deadline_at: Timestamp,
-    /// Until when at the latest.
+    /// The time beyond which the lease cannot be renewed.
     pub hard_deadline_at: Timestamp,
-    /// Where to go on from, if somebody else began.
+    /// The checkpoint to resume from, if any.
     pub resume_from: Option<CheckpointRef>,
-    /// Where to stop, if only the state there is asked for.
+    /// For a dispute question: the step at which to stop and report the state.
     pub replay: Option<Replay>,
     /// Limits that replace the manifest's.
     pub raised: RaisedLimits,
-    /// Of a dependent unit: the digest of the inputs from its predecessors.
+    /// For a dependent unit: the digest of the inputs from its predecessors.
     pub inputs: Option<Digest>,
 }
 
-/// Why a host gets no work.
+/// The reason why a host gets no work.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Idle {
-    /// The host already holds as many leases as it may.
-    #[error("it already holds {held} leases, the most there may be")]
+    /// The host holds the maximum number of leases.
+    #[error("the host already has {held} units assigned, which is the maximum")]
     LeasesFull {
-        /// How many it holds.
+        /// The number of leases that it holds.
         held: usize,
     },
-    /// It has enough to do for the next seconds.
-    #[error("it has enough to do for now")]
+    /// The host has enough work queued for the next few seconds.
+    #[error("the host has enough work for now")]
     Served,
-    /// The operator gives nothing out for a while.
-    #[error(
-        "the grid is paused by its operator: what is begun is finished, and nothing new is given out"
-    )]
+    /// The operator has paused the grid.
+    #[error("the operator has paused the grid; running units finish, but no new ones start")]
     Paused,
     /// No job is open.
     #[error("no job is open")]
     NoJobs,
     /// Every open job is [paused](crate::job::Job::is_paused).
-    #[error("the open jobs are on hold")]
+    #[error("all open jobs are on hold")]
     Held,
-    /// Open jobs need more than the host offers.
-    #[error("no open job fits it; of the first one, {0}")]
+    /// The host does not meet the requirements of any open job.
+    #[error("no open job can run on the host; for example, one job cannot because {0}")]
     NothingFits(crate::job::requirement::Misfit),
-    /// What it answers is only compared until now, and others compute enough of that.
-    #[error(
-        "it is on probation: until enough of its answers were compared, it gets a small part of the \
-         work"
-    )]
+    /// The host is on probation, and hosts on probation already have their share of the work.
+    #[error("the host is on probation, and gets little work until more of its results are checked")]
     OnProbation,
-    /// By what it says of itself it is there too seldom to end a unit in time.
+    /// The host's reported availability is too low to finish a unit in time.
     #[error(
-        "units take longer than this machine is usually there for: before their deadline, or, of programs that \
-         cannot be resumed, at a stretch"
+        "the host is not online long enough to finish a unit by its deadline, or to finish it \
+         without a break if the program cannot resume"
     )]
     TooLong,
-    /// It is backing off.
-    #[error("its last units ended in errors, and it pauses before it tries again")]
+    /// The host is backing off after errors.
+    #[error("the host's last units ended in errors, so it is waiting before it tries again")]
     Backoff,
-    /// What is left is being computed, or waits for other volunteers.
-    #[error("every unit left is being computed, or waits for another volunteer or a later try")]
+    /// No remaining unit is available to this host.
+    #[error("all remaining units are running, need a different volunteer, or await a retry")]
     NothingLeft,
-    /// Jobs are open, and their scientists have as much stored as they may.
-    #[error(
-        "the open jobs are of scientists who have as much stored as they may: no unit of them is given out for now"
-    )]
+    /// The scientists of all open jobs have exceeded their storage quota.
+    #[error("all open jobs belong to scientists who have exceeded their storage quota")]
     StorageFull,
-    /// Their scientists have as many units under way as they may.
-    #[error(
-        "scientists have as many units under way as the coordinator's owner lets them: others follow as these end"
-    )]
+    /// The scientists have reached their quota of units in progress.
+    #[error("the jobs' owners have reached their quota of units in progress; some must finish")]
     Bounded,
-    /// The units that were looked at wait for other volunteers, and there are more than one request
-    /// looks at. Another request looks elsewhere, so the host is to ask again.
-    #[error("the first of many units left wait for other volunteers; others are looked at next")]
+    /// The search stopped before it had examined all units. The host should repeat its request,
+    /// which examines different ones.
+    #[error("no suitable unit was found yet; the search continues with the next request")]
     NotAllSeen,
 }
 
-/// What became of one renewal.
+/// The result of one renewal.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Renewed {
-    /// The lease goes on.
+    /// The lease was extended to this time.
     Until(Timestamp),
-    /// It was not renewed, because of this: the host should drop the replica.
+    /// The renewal was refused, and the host should discard the replica.
     Lost(Refusal),
 }
 
-/// What became of one report.
+/// The result of one report.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Reported {
-    /// It counts.
+    /// The report was recorded.
     Accepted,
-    /// The same was reported before: nothing changed, and the host may forget it.
+    /// The same report was already recorded. The host can delete it.
     Duplicate,
-    /// It does not count, now or later: the host may forget it.
+    /// The report was refused permanently. The host can delete it.
     Refused(Refusal),
 }
 
-/// What became of one unit to assimilate.
+/// The result of assimilating one unit.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Assimilated {
-    /// It is done now.
+    /// The unit is now done.
     Done,
-    /// It was done before.
+    /// The unit was already done.
     AlreadyDone,
-    /// It has no canonical replica.
+    /// The unit has no canonical replica.
     NotValidated(UnitId),
 }

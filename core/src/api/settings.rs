@@ -2,37 +2,41 @@
 
 use crate::base::time::Span;
 
-/// How much of what they ask for hosts get.
+/// The policy for how many of its requested leases a host gets.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum Handing {
-    /// What they compute in the next seconds. What they have not begun may be called back, and the last units of slow and
-    /// silent hosts are given to idle ones, too.
+pub enum LeaseSizing {
+    /// A host gets a few seconds of work ahead. Unstarted units may be recalled, and the last units
+    /// of slow or unresponsive hosts are duplicated on idle ones.
     #[default]
     Metered,
-    /// All of it, and it stays theirs until it ends or its lease does: other grids' way, to compare with.
+    /// A host gets all requested leases, and keeps them until they end. Other grids work this way,
+    /// so it serves as a baseline for comparisons.
     AsAsked,
 }
 
-/// Knobs of the engine. They are not stored: each start may bring others.
+#[doc(hidden)]
+pub use LeaseSizing as Handing;
+
+/// The engine's settings. They are not stored, so they can change with each restart.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Settings {
     /// Whether a host may join without an invite.
     pub open_enrolment: bool,
-    /// Invalid verdicts by quorums after which a host is suspended, at least 1. With a
-    /// [confidence](crate::job::policy::Policy::confidence) the first one does it.
+    /// The number of invalid results that suspends a host, at least 1. In a job with a
+    /// [confidence](crate::job::policy::Policy::confidence), the first one suspends it.
     pub invalid_max: u32,
-    /// How long a host that seems to be faulty is suspended; thirty times as long each time.
+    /// The length of a faulty host's first suspension. Each further one is thirty times as long.
     pub rest_base: Span,
-    /// The longest such time.
+    /// The maximum length of a temporary suspension.
     pub rest_max: Span,
-    /// The pause before a failed unit is tried again; doubled for each further failure.
+    /// The delay before a unit is retried after a failure. It doubles with each further failure.
     pub backoff_base: Span,
-    /// The longest such pause.
+    /// The maximum retry delay.
     pub backoff_max: Span,
-    /// Leases are at least so long, whatever a job says: hosts renew them no more often.
+    /// The minimum lease length, which overrides the job's and limits how often hosts renew.
     pub lease_min: Span,
-    /// How much of what they ask for hosts get.
-    pub handing: Handing,
+    /// The policy for how many of its requested leases a host gets.
+    pub handing: LeaseSizing,
 }
 
 impl Default for Settings {
@@ -45,7 +49,7 @@ impl Default for Settings {
             backoff_base: Span::seconds(1),
             backoff_max: Span::minutes(5),
             lease_min: Span::ZERO,
-            handing: Handing::Metered,
+            handing: LeaseSizing::Metered,
         }
     }
 }

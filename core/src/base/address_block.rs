@@ -1,4 +1,4 @@
-//! Public address blocks, the network's view of which hosts stand in one place.
+//! Public address blocks, which group hosts by network location.
 //!
 //! Identities are free, but rented machines have neighbouring addresses. So the hosts of one block
 //! count as one volunteer wherever independent volunteers are required: see
@@ -7,8 +7,8 @@
 use std::fmt;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 
-/// A public block, of a size that one site gets: an IPv4 /24 or an IPv6 /48. It names a place, not a
-/// machine; the rest of the address is not kept.
+/// A public block of the size that one site gets: an IPv4 /24 or an IPv6 /48. The rest of the
+/// address is not stored, so a block does not identify a machine.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum AddressBlock {
     /// The first 24 bits of an IPv4 address.
@@ -18,44 +18,44 @@ pub enum AddressBlock {
 }
 
 impl AddressBlock {
-    /// The block of an address from which somebody was heard.
+    /// The block that contains `address`.
     ///
-    /// None for addresses that the Internet does not route: private (RFC 1918), shared by a carrier's
-    /// customers (RFC 6598), link-local, loopback and unique local (RFC 4193) ones. Whoever comes
-    /// from there is on the operator's own network. An IPv4 address inside an IPv6 one, mapped or of
-    /// 6to4 (RFC 3056), counts as itself, for each of them has a whole /48.
+    /// Returns `None` for addresses that the Internet does not route, which belong to the
+    /// operator's networks: private (RFC 1918), carrier-grade NAT (RFC 6598), link-local, loopback
+    /// and unique local (RFC 4193). Mapped and 6to4 (RFC 3056) addresses count as the IPv4 address
+    /// that they embed, because 6to4 gives every IPv4 address a whole /48.
     #[must_use]
     pub fn of(address: IpAddr) -> Option<Self> {
         match address.to_canonical() {
-            IpAddr::V4(address) => Self::of_v4(address),
-            IpAddr::V6(address) => Self::of_v6(address),
+            IpAddr::V4(address) => Self::from_v4(address),
+            IpAddr::V6(address) => Self::from_v6(address),
         }
     }
 
-    fn of_v4(address: Ipv4Addr) -> Option<Self> {
+    fn from_v4(address: Ipv4Addr) -> Option<Self> {
         let [a, b, c, _] = address.octets();
         let is_shared = a == 100 && (64..128).contains(&b);
-        let is_own = address.is_private()
+        let is_local = address.is_private()
             || address.is_loopback()
             || address.is_link_local()
             || address.is_unspecified()
             || is_shared;
-        (!is_own).then_some(Self::V4([a, b, c]))
+        (!is_local).then_some(Self::V4([a, b, c]))
     }
 
-    fn of_v6(address: Ipv6Addr) -> Option<Self> {
-        let is_own = address.is_loopback()
+    fn from_v6(address: Ipv6Addr) -> Option<Self> {
+        let is_local = address.is_loopback()
             || address.is_unspecified()
             || address.is_unique_local()
             || address.is_unicast_link_local();
         let [a, b, c, d, e, f, ..] = address.octets();
         if (a, b) == (0x20, 0x02) {
-            return Self::of_v4(Ipv4Addr::new(c, d, e, f));
+            return Self::from_v4(Ipv4Addr::new(c, d, e, f));
         }
-        (!is_own).then_some(Self::V6([a, b, c, d, e, f]))
+        (!is_local).then_some(Self::V6([a, b, c, d, e, f]))
     }
 
-    /// The bytes that its addresses begin with: 3 or 6.
+    /// The prefix: 3 bytes for IPv4, or 6 for IPv6.
     #[must_use]
     pub fn as_bytes(&self) -> &[u8] {
         match self {
@@ -64,7 +64,7 @@ impl AddressBlock {
         }
     }
 
-    /// The block whose addresses begin with these bytes, if they are 3 or 6.
+    /// The block with this prefix, which must have 3 or 6 bytes.
     #[must_use]
     pub fn from_bytes(bytes: &[u8]) -> Option<Self> {
         let v4 = bytes.try_into().ok().map(Self::V4);
@@ -73,13 +73,13 @@ impl AddressBlock {
 }
 
 impl fmt::Display for AddressBlock {
-    fn fmt(&self, to: &mut fmt::Formatter<'_>) -> fmt::Result {
+    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
         match *self {
-            Self::V4([a, b, c]) => write!(to, "{}/24", Ipv4Addr::new(a, b, c, 0)),
+            Self::V4([a, b, c]) => write!(out, "{}/24", Ipv4Addr::new(a, b, c, 0)),
             Self::V6([a, b, c, d, e, f]) => {
                 let group = |high, low| u16::from_be_bytes([high, low]);
                 let first = Ipv6Addr::new(group(a, b), group(c, d), group(e, f), 0, 0, 0, 0, 0);
-                write!(to, "{first}/48")
+                write!(out, "{first}/48")
             }
         }
     }
@@ -103,10 +103,10 @@ mod tests {
         assert_eq!(block("2002:c633:6407:9::1").as_deref(), Some("198.51.100.0/24"));
     }
 
-    /// First and last address of each range, and the neighbours that are public again.
+    /// Checks the first and last address of each range, and the adjacent public addresses.
     #[test]
-    fn the_operators_own_networks_are_no_blocks() {
-        for own in [
+    fn unroutable_addresses_have_no_block() {
+        for local in [
             "10.0.0.0",
             "10.255.255.255",
             "172.16.0.0",
@@ -129,7 +129,7 @@ mod tests {
             "::ffff:10.1.2.3",
             "2002:0a01:0203::1",
         ] {
-            assert_eq!(block(own), None, "{own}");
+            assert_eq!(block(local), None, "{local}");
         }
         for public in [
             "9.255.255.255",
@@ -165,7 +165,8 @@ mod tests {
         fn ipv6_addresses_share_a_block_if_their_first_six_bytes_are_equal(
             site in any::<[u8; 6]>(), rest in any::<[u8; 10]>(), other in any::<[u8; 10]>(),
         ) {
-            // The first ten bytes of mapped and local addresses are 0, so the sixteen say which they are.
+            // With a zero prefix, the remaining bytes decide whether the address is mapped or
+            // local.
             prop_assume!(site != [0; 6]);
             let of = |rest: [u8; 10]| {
                 let mut bytes = [0; 16];
@@ -177,10 +178,10 @@ mod tests {
         }
 
         #[test]
-        fn bytes_and_blocks_are_the_same(bytes in prop::collection::vec(any::<u8>(), 0..9)) {
-            let found = AddressBlock::from_bytes(&bytes);
-            prop_assert_eq!(found.is_some(), bytes.len() == 3 || bytes.len() == 6);
-            if let Some(block) = found {
+        fn prefix_bytes_round_trip(bytes in prop::collection::vec(any::<u8>(), 0..9)) {
+            let parsed = AddressBlock::from_bytes(&bytes);
+            prop_assert_eq!(parsed.is_some(), bytes.len() == 3 || bytes.len() == 6);
+            if let Some(block) = parsed {
                 prop_assert_eq!(block.as_bytes(), &bytes[..]);
             }
         }

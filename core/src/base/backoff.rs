@@ -4,16 +4,16 @@ use rand_core::Rng;
 
 use crate::base::time::Span;
 
-/// The pause after the `failures`-th failure in a row: `base` doubled for each one after the first,
-/// at most `cap`, and then shortened by chance to between half of that and all of it, so that what
-/// failed together is not tried again together.
+/// The delay after `failures` consecutive failures: `base`, doubled for each failure after the
+/// first, up to `cap`. Jitter scales it to 50–100 %, so that simultaneous failures do not retry
+/// together.
 pub fn pause(base: Span, cap: Span, failures: u32, rng: &mut impl Rng) -> Span {
     let longest = base.doubled(failures.saturating_sub(1), cap);
     let half = longest.0 / 2;
     Span(longest.0 - below(half.saturating_add(1), rng))
 }
 
-/// A number from 0 to `bound - 1`, each about as likely as any other; 0 if `bound` is 0.
+/// A nearly uniform random number from 0 to `bound - 1`; 0 if `bound` is 0.
 pub fn below(bound: u64, rng: &mut impl Rng) -> u64 {
     let scaled = u128::from(rng.next_u64()) * u128::from(bound);
     u64::try_from(scaled >> 64).unwrap_or(0)
@@ -39,10 +39,10 @@ mod tests {
     }
 
     #[test]
-    fn numbers_by_chance_stay_below_their_bound() {
+    fn random_numbers_stay_below_bound() {
         let mut rng = ChaCha8Rng::seed_from_u64(2);
-        let drawn: Vec<u64> = (0..200).map(|_| below(3, &mut rng)).collect();
-        assert!((0..3).all(|n| drawn.contains(&n)) && drawn.iter().all(|n| *n < 3));
+        let samples: Vec<u64> = (0..200).map(|_| below(3, &mut rng)).collect();
+        assert!((0..3).all(|n| samples.contains(&n)) && samples.iter().all(|n| *n < 3));
         assert_eq!(below(0, &mut rng), 0);
     }
 }

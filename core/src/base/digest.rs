@@ -1,9 +1,9 @@
-//! BLAKE3 digests, which identify blobs and answers.
+//! BLAKE3 digests, which identify blobs and results.
 
 use std::fmt;
 use std::str::FromStr;
 
-/// A BLAKE3 hash: the name of a blob, an answer or an error. Shown as 64 hexadecimal digits.
+/// A BLAKE3 hash that identifies a blob, result or error. Displayed as 64 hexadecimal digits.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Digest(pub [u8; 32]);
 
@@ -43,7 +43,7 @@ impl FromStr for Digest {
 
 /// The text is not a digest.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("a digest is written as 64 hexadecimal digits")]
+#[error("a checksum must consist of 64 hexadecimal digits")]
 pub struct ParseDigestError;
 
 #[cfg(test)]

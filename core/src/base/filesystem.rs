@@ -1,7 +1,7 @@
 //! Recognises network file systems.
 
-/// File systems of other machines, with the numbers by which Linux knows them (statfs(2), `linux/magic.h`).
-const OF_NETWORKS: [(u32, &str); 14] = [
+/// The magic numbers of network file systems on Linux (statfs(2), `linux/magic.h`).
+const NETWORK_FILE_SYSTEMS: [(u32, &str); 14] = [
     (0x6969, "NFS"),
     (0x517b, "SMB"),
     (0xff53_4d42, "SMB"),
@@ -18,11 +18,11 @@ const OF_NETWORKS: [(u32, &str); 14] = [
     (0x7461_636f, "OCFS2"),
 ];
 
-/// The name of a file system that other machines may change at the same time. A database with a write-ahead log is safe on
-/// none of them (<https://sqlite.org/wal.html>).
+/// The name of the network file system with this magic number, if any. A database with a
+/// write-ahead log is unsafe on all of them (<https://sqlite.org/wal.html>).
 #[must_use]
 pub fn network_file_system(number: u32) -> Option<&'static str> {
-    OF_NETWORKS.iter().find(|(known, _)| *known == number).map(|(_, name)| *name)
+    NETWORK_FILE_SYSTEMS.iter().find(|(magic, _)| *magic == number).map(|(_, name)| *name)
 }
 
 #[cfg(test)]
@@ -30,7 +30,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_disk_of_this_machine_is_none_of_a_network() {
+    fn only_network_file_systems_are_recognised() {
         let (ext4, btrfs, tmpfs) = (0xef53, 0x9123_683e, 0x0102_1994);
         assert_eq!([ext4, btrfs, tmpfs].map(network_file_system), [None; 3]);
         assert_eq!(network_file_system(0x6969), Some("NFS"));

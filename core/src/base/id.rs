@@ -1,9 +1,9 @@
-//! Row identifiers, each with a type of its own.
+//! Row identifiers, each with a distinct type.
 
 use std::fmt;
 use std::str::FromStr;
 
-/// A number with a type of its own, shown as the plain number.
+/// Defines numeric id newtypes that display as plain numbers.
 macro_rules! numbered {
     ($($(#[$doc:meta])* $name:ident;)*) => {$(
         $(#[$doc])*
@@ -35,7 +35,7 @@ numbered! {
     VolunteerId;
 }
 
-/// A work unit: a job and a position in its grid, from 0. Shown as `3/17`.
+/// A work unit: a job and the unit's index in it, from 0. Shown as `3/17`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct UnitId {
     /// The job.
@@ -68,7 +68,7 @@ impl UnitId {
         ReplicaId { unit: self, number }
     }
 
-    /// The least id above this one, whether or not there is such a unit.
+    /// The next id in sort order, whether or not that unit exists.
     #[must_use]
     pub fn after(self) -> Self {
         match self.index.checked_add(1) {
@@ -106,15 +106,15 @@ impl FromStr for ReplicaId {
     }
 }
 
-/// The text does not name what was expected.
+/// The text is not a valid id.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("expected {expected}")]
 pub struct ParseIdError {
-    /// What would have been right, with an example.
+    /// The expected format, with an example.
     pub expected: &'static str,
 }
 
-/// Digits only: the standard parser also takes a leading `+`, which no id is ever shown with.
+/// Parses digits only; the standard parser would also accept a leading `+`.
 fn number<N: FromStr>(text: &str) -> Option<N> {
     text.bytes().all(|b| b.is_ascii_digit()).then(|| text.parse().ok())?
 }
@@ -125,8 +125,8 @@ fn unit(text: &str) -> Option<UnitId> {
 }
 
 fn replica(text: &str) -> Option<ReplicaId> {
-    let (of, number_) = text.split_once('.')?;
-    Some(unit(of)?.replica(number(number_)?))
+    let (unit_text, number_text) = text.split_once('.')?;
+    Some(unit(unit_text)?.replica(number(number_text)?))
 }
 
 #[cfg(test)]
@@ -134,7 +134,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn ids_are_read_as_they_are_shown() {
+    fn ids_round_trip_through_text() {
         let replica = JobId(3).unit(17).replica(2);
         assert_eq!(replica.to_string(), "3/17.2");
         assert_eq!("3/17.2".parse(), Ok(replica));
@@ -143,7 +143,7 @@ mod tests {
     }
 
     #[test]
-    fn anything_else_is_refused() {
+    fn malformed_ids_are_refused() {
         for text in ["", "3", "3/", "/17", "+3/17", "3/-1", "3/17.2", "3/4294967296", "a/b"] {
             assert!(text.parse::<UnitId>().is_err(), "{text}");
         }

@@ -5,8 +5,8 @@ use std::str::FromStr;
 
 /// An Ed25519 public key as plain bytes: the identity of a host or a scientist.
 ///
-/// The core compares keys and stores them. That the other side holds the private half was proved
-/// to the shell, by the connection or by a signature, before a command is made of it.
+/// The core only compares and stores keys. The caller verifies ownership of the private key,
+/// through the connection or a signature, before it issues a command.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Key(pub [u8; 32]);
 
@@ -40,10 +40,11 @@ impl FromStr for Key {
 
 /// The text is not a key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("a key is written as 64 hexadecimal digits")]
+#[error("a key must consist of 64 hexadecimal digits")]
 pub struct ParseKeyError;
 
-/// An Ed25519 signature as plain bytes, verified by the shell and kept for anyone to verify again.
+/// An Ed25519 signature as plain bytes. The caller verifies it; it is stored for later
+/// verification.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Signature(pub [u8; 64]);
 

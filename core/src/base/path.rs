@@ -4,16 +4,16 @@ use std::path::PathBuf;
 
 use crate::base::limits::PATH_BYTES_MAX;
 
-/// A path that cannot be taken.
+/// Why a path is invalid.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum PathError {
-    /// It is empty or too long.
-    #[error("a path of {bytes} bytes; it must have between 1 and {PATH_BYTES_MAX}")]
+    /// The path is empty or too long.
+    #[error("the path is {bytes} bytes long; it must be 1 to {PATH_BYTES_MAX} bytes")]
     Length {
-        /// How long it is.
+        /// The path's length.
         bytes: usize,
     },
-    /// It would leave its folder, or means different things on different systems.
+    /// The path would escape its folder, or is not portable.
     #[error("{path:?} is not a plain relative path; use parts such as a/b.txt, without `..`")]
     Unsafe {
         /// The path as it was written.
@@ -21,11 +21,11 @@ pub enum PathError {
     },
 }
 
-/// Checks that `path` stays inside its folder on every system: parts separated by `/`, none empty
-/// or only dots, no control characters and none that some system reads as a separator or a drive.
+/// Checks that `path` stays inside its folder on every system: its components are separated by `/`,
+/// are not empty or only dots, and contain no control characters, `\` or `:`.
 ///
 /// # Errors
-/// What is wrong with it.
+/// The path is empty, too long or unsafe.
 pub fn check(path: &str) -> Result<(), PathError> {
     if path.is_empty() || path.len() > PATH_BYTES_MAX {
         return Err(PathError::Length { bytes: path.len() });
@@ -38,7 +38,7 @@ pub fn check(path: &str) -> Result<(), PathError> {
     Err(PathError::Unsafe { path: path.to_owned() })
 }
 
-/// A path that begins with `~` as shells read it: where nobody wrote it for a shell, or it stands behind `=`, it comes as it is.
+/// Expands a leading `~`, for paths that no shell has expanded, as in files or after `=`.
 #[must_use]
 pub fn at_home(path: PathBuf, home: Option<PathBuf>) -> PathBuf {
     match (path.strip_prefix("~"), home) {
@@ -52,18 +52,18 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_tilde_is_the_home_folder() {
-        let at = |path: &str| at_home(path.into(), Some("/home/ada".into()));
-        for (path, found) in
+    fn leading_tilde_expands_to_home() {
+        let expand = |path: &str| at_home(path.into(), Some("/home/ada".into()));
+        for (path, expected) in
             [("~/grid", "/home/ada/grid"), ("~bob/grid", "~bob/grid"), ("a/~", "a/~"), ("/~", "/~")]
         {
-            assert_eq!(at(path), PathBuf::from(found));
+            assert_eq!(expand(path), PathBuf::from(expected));
         }
         assert_eq!(at_home("~/grid".into(), None), PathBuf::from("~/grid"));
     }
 
     #[test]
-    fn plain_paths_are_taken() {
+    fn plain_paths_are_accepted() {
         for path in ["a", "hits.csv", "a/b/c.txt", ".hidden", "with space", "ünï"] {
             assert_eq!(check(path), Ok(()), "{path}");
         }

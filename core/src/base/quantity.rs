@@ -1,28 +1,29 @@
 //! Parses and prints sizes and durations for job files, settings and the command line.
 //!
-//! A number and a unit, with or without a space between them: `64 MiB`, `1.5 GB`, `90min`. A span may have several, as in
-//! `1 h 30 min`. Units of sizes are read in capitals or not; those with an `i` are powers of 1,024.
+//! A quantity is a number and a unit, with an optional space: `64 MiB`, `1.5 GB`, `90min`.
+//! Durations may have several parts: `1 h 30 min`. Size units ignore case; those with `i` are
+//! powers of 1,024.
 
 use crate::base::time::Span;
 
-/// Digits after the point that count.
+/// The maximum number of decimal places.
 const DECIMALS_MAX: usize = 9;
 
-/// Why a text is no quantity.
+/// Why a quantity cannot be parsed.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum QuantityError {
-    /// Not a number where one is to be.
+    /// The number is missing or malformed.
     #[error("`{0}` is not {1}: write a number and a unit, such as {2}")]
     Number(String, &'static str, &'static str),
     /// An unknown or missing unit.
-    #[error("`{0}` has no unit that is known here: use one of {1}")]
+    #[error("`{0}` has a missing or unknown unit: use one of {1}")]
     Unit(String, &'static str),
-    /// More than fits.
-    #[error("`{0}` is more than can be counted")]
+    /// The value overflows.
+    #[error("`{0}` is too large")]
     TooLarge(String),
 }
 
-/// Something that is measured: what it is called, an example, its units in words, and those that are understood.
+/// A kind of quantity: its description for error messages, and the factor of each unit.
 struct Kind {
     name: &'static str,
     example: &'static str,
@@ -51,7 +52,7 @@ const SIZE: Kind = Kind {
 };
 
 const SPAN: Kind = Kind {
-    name: "a span of time",
+    name: "a duration",
     example: "\"30 s\" or \"1 day\"",
     units: "ms, s, min, h, days, weeks",
     factor: |unit| {
@@ -67,23 +68,23 @@ const SPAN: Kind = Kind {
     },
 };
 
-/// Reads a number of bytes, such as `64 MiB`.
+/// Parses a size, such as `64 MiB`.
 ///
 /// # Errors
-/// [`QuantityError`]: it is none, or more than fits.
+/// The text is malformed, or the value overflows.
 pub fn size(text: &str) -> Result<u64, QuantityError> {
-    let (bytes, rest) = SIZE.first(text, text.trim())?;
+    let (bytes, rest) = SIZE.parse_term(text, text.trim())?;
     if rest.is_empty() { Ok(bytes) } else { Err(SIZE.unknown_unit(text)) }
 }
 
-/// Reads a span of time, such as `30 s`, `1 day` or `1 h 30 min`.
+/// Parses a duration, such as `30 s`, `1 day` or `1 h 30 min`.
 ///
 /// # Errors
-/// [`QuantityError`]: it is none, or more than fits.
+/// The text is malformed, or the value overflows.
 pub fn span(text: &str) -> Result<Span, QuantityError> {
-    let (mut sum, mut rest) = SPAN.first(text, text.trim())?;
+    let (mut sum, mut rest) = SPAN.parse_term(text, text.trim())?;
     while !rest.is_empty() {
-        let (more, after) = SPAN.first(text, rest)?;
+        let (more, after) = SPAN.parse_term(text, rest)?;
         sum = sum.checked_add(more).ok_or_else(|| QuantityError::TooLarge(text.to_owned()))?;
         rest = after;
     }
@@ -96,7 +97,7 @@ pub fn exact_size(bytes: u64) -> String {
     SIZE.exact(bytes, &["TiB", "TB", "GiB", "GB", "MiB", "MB", "KiB", "kB"], "B")
 }
 
-/// Formats a span of time without rounding.
+/// Formats a duration without rounding.
 #[must_use]
 pub fn exact_span(span: Span) -> String {
     let days = if span == Span::hours(24) { "day" } else { "days" };
@@ -114,15 +115,16 @@ impl Kind {
         format!("{} {unit}", value / factor)
     }
 
-    /// The first number with its unit in `rest`, and what follows. `text` is all of it, for whoever wrote it.
-    fn first<'a>(&self, text: &str, rest: &'a str) -> Result<(u64, &'a str), QuantityError> {
+    /// Parses one number and unit from `rest`, and returns the remainder. Errors quote all of
+    /// `text`.
+    fn parse_term<'a>(&self, text: &str, rest: &'a str) -> Result<(u64, &'a str), QuantityError> {
         let is_number = |c: char| c.is_ascii_digit() || c == '.';
         let (number, rest) = rest.split_at(rest.find(|c| !is_number(c)).unwrap_or(rest.len()));
         let (whole, part) = number.split_once('.').unwrap_or((number, ""));
-        let is_whole =
+        let is_digits =
             |digits: &str| !digits.is_empty() && digits.bytes().all(|b| b.is_ascii_digit());
-        let is_decimal = !number.contains('.') || is_whole(part) && part.len() <= DECIMALS_MAX;
-        if !is_whole(whole) || !is_decimal {
+        let is_decimal = !number.contains('.') || is_digits(part) && part.len() <= DECIMALS_MAX;
+        if !is_digits(whole) || !is_decimal {
             return Err(QuantityError::Number(text.to_owned(), self.name, self.example));
         }
         let rest = rest.trim_start();
@@ -131,7 +133,7 @@ impl Kind {
         let factor = (self.factor)(unit).ok_or_else(|| self.unknown_unit(text))?;
         let too_large = || QuantityError::TooLarge(text.to_owned());
         let whole: u64 = whole.parse().ok().ok_or_else(too_large)?;
-        // Ten digits at most, so that neither overflows.
+        // The fraction has at most `DECIMALS_MAX` digits, so this cannot overflow.
         let part =
             part.parse::<u128>().unwrap_or(0) * u128::from(factor) / 10_u128.pow(digits(part));
         let all = u128::from(whole) * u128::from(factor) + part;
@@ -152,7 +154,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn sizes_are_read_as_people_write_them() {
+    fn parses_sizes() {
         for (text, bytes) in [
             ("0 B", 0),
             ("1023B", 1_023),
@@ -169,7 +171,7 @@ mod tests {
     }
 
     #[test]
-    fn spans_are_read_as_people_write_them() {
+    fn parses_durations() {
         for (text, ms) in [
             ("250 ms", 250),
             ("30 s", 30_000),
@@ -186,7 +188,7 @@ mod tests {
     }
 
     #[test]
-    fn a_wrong_quantity_says_what_is_right() {
+    fn errors_explain_expected_format() {
         for (text, part) in [
             ("", "not a size: write a number and a unit, such as \"64 MiB\""),
             ("MiB", "not a size"),
@@ -198,17 +200,17 @@ mod tests {
             ("64", "one of B, kB"),
             ("64 M", "one of B, kB"),
             ("1 GiB 2 MiB", "one of B, kB"),
-            ("99999999999999999999 B", "more than can be counted"),
-            ("99999999999 TiB", "more than can be counted"),
+            ("99999999999999999999 B", "too large"),
+            ("99999999999 TiB", "too large"),
         ] {
             let error = size(text).unwrap_err().to_string();
             assert!(error.contains(part), "{text}: {error}");
         }
         for (text, part) in [
             ("3 fortnights", "ms, s, min, h, days, weeks"),
-            ("1 h and a half", "not a span of time"),
-            ("soon", "not a span of time"),
-            ("99999999999999 weeks 1 s", "more than can be counted"),
+            ("1 h and a half", "not a duration"),
+            ("soon", "not a duration"),
+            ("99999999999999 weeks 1 s", "too large"),
         ] {
             let error = span(text).unwrap_err().to_string();
             assert!(error.contains(part), "{text}: {error}");

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-/// A number of bytes, shown in a unit that a person would choose: `1023 B`, `64 MiB`, `1.5 GiB`.
+/// A number of bytes, displayed in a readable unit: `1023 B`, `64 MiB`, `1.5 GiB`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Size(pub u64);
 
@@ -12,7 +12,7 @@ impl fmt::Display for Size {
         if self.0 < 1_024 {
             return write!(f, "{} B", self.0);
         }
-        // Tenths, so that no float is needed and 1.5 GiB reads as such.
+        // Counts tenths, to print one decimal place without floating point.
         let mut tenths = u128::from(self.0) * 10 / 1_024;
         let mut unit = 0;
         while tenths >= 10 * 1_024 && unit + 1 < UNITS.len() {
@@ -32,11 +32,11 @@ mod tests {
     use super::*;
 
     #[test]
-    fn sizes_are_shown_in_a_unit_that_a_person_would_choose() {
-        let shown = [0, 1_023, 2_000, 64 << 20, 1_536 << 20, 50_000_000_000, u64::MAX];
-        let shown = shown.map(|bytes| Size(bytes).to_string());
+    fn sizes_display_in_readable_units() {
+        let texts = [0, 1_023, 2_000, 64 << 20, 1_536 << 20, 50_000_000_000, u64::MAX];
+        let texts = texts.map(|bytes| Size(bytes).to_string());
         let expected =
             ["0 B", "1023 B", "1.9 KiB", "64 MiB", "1.5 GiB", "46.5 GiB", "16777215 TiB"];
-        assert_eq!(shown, expected);
+        assert_eq!(texts, expected);
     }
 }

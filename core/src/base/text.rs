@@ -1,13 +1,13 @@
 //! Decodes text files in the encodings that editors write, and finds control codes.
 
-/// Quotation marks of word processors, which no settings file knows.
-const WORD_QUOTES: [char; 8] = ['“', '”', '„', '«', '»', '‘', '’', '‚'];
+/// Typographic quotation marks, which TOML does not accept.
+const TYPOGRAPHIC_QUOTES: [char; 8] = ['“', '”', '„', '«', '»', '‘', '’', '‚'];
 
-/// Spaces that look like ordinary ones, as web pages and word processors have them.
-const ODD_SPACES: [char; 5] = ['\u{a0}', '\u{2007}', '\u{202f}', '\u{3000}', '\u{feff}'];
+/// Characters that look like ordinary spaces, often pasted from web pages or word processors.
+const LOOKALIKE_SPACES: [char; 5] = ['\u{a0}', '\u{2007}', '\u{202f}', '\u{3000}', '\u{feff}'];
 
-/// What a parser calls the values that it expects, and how people do.
-const KINDS: [(&str, &str); 8] = [
+/// The parser's type names, with descriptions for users.
+const TYPE_DESCRIPTIONS: [(&str, &str); 8] = [
     ("u8", "a whole number from 0 to 255"),
     ("u16", "a whole number from 0 to 65,535"),
     ("u32", "a whole number from 0 to 4,294,967,295"),
@@ -15,21 +15,21 @@ const KINDS: [(&str, &str); 8] = [
     ("i64", "a whole number"),
     ("f64", "a number"),
     ("a boolean", "true or false"),
-    ("a string", "a text in quotation marks"),
+    ("a string", "a string in quotation marks"),
 ];
 
-/// Bytes that are no text.
+/// The bytes are not valid UTF-8 or UTF-16.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("this is not text from byte {at} on: save it as UTF-8")]
+#[error("invalid text encoding at byte {at}: save the file as UTF-8")]
 pub struct NotText {
-    /// The first byte that is none.
+    /// The offset of the first invalid byte.
     pub at: usize,
 }
 
-/// The text of a file: UTF-8 with or without a mark at its beginning, or UTF-16 with one. Its lines may end as on any system.
+/// Decodes UTF-8, or UTF-16 with a byte order mark. Accepts the line endings of any system.
 ///
 /// # Errors
-/// [`NotText`]: it is neither.
+/// The bytes are not valid in either encoding.
 pub fn decode(bytes: Vec<u8>) -> Result<String, NotText> {
     let text = match bytes.as_slice() {
         [0xef, 0xbb, 0xbf, text @ ..] => utf8(text.to_vec(), 3),
@@ -37,7 +37,7 @@ pub fn decode(bytes: Vec<u8>) -> Result<String, NotText> {
         [0xfe, 0xff, text @ ..] => utf16(text, u16::from_be_bytes),
         _ => utf8(bytes, 0),
     }?;
-    // Old programs for the Mac end lines with this alone.
+    // Classic Mac OS programs end lines with a lone carriage return.
     Ok(if text.contains('\n') { text } else { text.replace('\r', "\n") })
 }
 
@@ -48,59 +48,58 @@ pub fn is_control(character: char) -> bool {
     character.is_control() || matches!(character, '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}')
 }
 
-fn utf8(text: Vec<u8>, mark: usize) -> Result<String, NotText> {
-    String::from_utf8(text).map_err(|error| NotText { at: mark + error.utf8_error().valid_up_to() })
+fn utf8(text: Vec<u8>, bom: usize) -> Result<String, NotText> {
+    String::from_utf8(text).map_err(|error| NotText { at: bom + error.utf8_error().valid_up_to() })
 }
 
 fn utf16(text: &[u8], unit: fn([u8; 2]) -> u16) -> Result<String, NotText> {
     let (pairs, rest) = text.as_chunks();
-    let mut read = 0;
+    let mut units_read = 0;
     let units = pairs.iter().map(|pair| unit(*pair));
     let decoded = char::decode_utf16(units).map(|character| {
         let character = character.ok()?;
-        read += character.len_utf16();
+        units_read += character.len_utf16();
         Some(character)
     });
     let decoded: Option<String> = decoded.collect();
-    decoded.filter(|_| rest.is_empty()).ok_or(NotText { at: 2 + 2 * read })
+    decoded.filter(|_| rest.is_empty()).ok_or(NotText { at: 2 + 2 * units_read })
 }
 
-/// What a parser says of the line at byte `at` of `text`, in words for people, and with what it cannot know: the quotes there
-/// are those of a word processor.
+/// Rewrites a parser's error at byte `at` of `text` for users, and diagnoses common copy-and-paste
+/// mistakes such as typographic quotes.
 #[must_use]
 pub fn explained(message: &str, text: &str, at: usize) -> String {
     let before = text.get(..at).unwrap_or(text);
     let line = text.lines().nth(before.matches('\n').count()).unwrap_or_default();
-    if let Some(quote) = line.chars().find(|character| WORD_QUOTES.contains(character)) {
-        return format!("`{quote}` is a quotation mark of a word processor: write \" instead");
+    if let Some(quote) = line.chars().find(|character| TYPOGRAPHIC_QUOTES.contains(character)) {
+        return format!("`{quote}` is a typographic quotation mark: use \" instead");
     }
-    // Within quotation marks it is a part of the text.
-    if line.split('"').step_by(2).any(|outside| outside.contains(ODD_SPACES)) {
-        return "one of the spaces in this line is a no-break space: write an ordinary one"
-            .to_owned();
+    // Inside a string, these characters are valid.
+    if line.split('"').step_by(2).any(|outside| outside.contains(LOOKALIKE_SPACES)) {
+        return "this line contains a no-break space: replace it with an ordinary space".to_owned();
     }
     if line.starts_with("```") {
-        return "``` only marks where a text begins and ends: remove these lines".to_owned();
+        return "``` is a Markdown code fence: remove these lines".to_owned();
     }
     if line.contains('\\') && (message.contains("escape") || message.contains("unicode")) {
         return "within \"…\", a backslash begins an escape: write a path with / or within '…'"
             .to_owned();
     }
-    in_words(message)
+    describe_expected_type(message)
 }
 
-/// The same message, with the kind of value that is expected as people call it.
-fn in_words(message: &str) -> String {
+/// Replaces the expected type's name in `message` by a description.
+fn describe_expected_type(message: &str) -> String {
     let Some((found, expected)) = message.rsplit_once(", expected ") else {
         return message.to_owned();
     };
-    match KINDS.iter().find(|(kind, _)| *kind == expected) {
-        Some((_, words))
-            if found.starts_with("invalid type: string") && *words != "true or false" =>
+    match TYPE_DESCRIPTIONS.iter().find(|(kind, _)| *kind == expected) {
+        Some((_, description))
+            if found.starts_with("invalid type: string") && *description != "true or false" =>
         {
-            format!("{words}, without quotation marks, is expected")
+            format!("expected {description}, without quotation marks")
         }
-        Some((_, words)) => format!("{found}, expected {words}"),
+        Some((_, description)) => format!("{found}, expected {description}"),
         None => message.to_owned(),
     }
 }
@@ -110,11 +109,11 @@ mod tests {
     use super::*;
 
     #[test]
-    fn text_is_read_however_it_was_saved() {
+    fn decodes_utf8_utf16_and_old_line_endings() {
         let text = "name = \"größe 😀\"\r\n";
         let units: Vec<u16> = text.encode_utf16().collect();
-        let wide = |mark: [u8; 2], bytes: fn(u16) -> [u8; 2]| {
-            mark.into_iter().chain(units.iter().flat_map(|unit| bytes(*unit))).collect()
+        let wide = |bom: [u8; 2], bytes: fn(u16) -> [u8; 2]| {
+            bom.into_iter().chain(units.iter().flat_map(|unit| bytes(*unit))).collect()
         };
         for bytes in [
             text.as_bytes().to_vec(),
@@ -128,7 +127,7 @@ mod tests {
     }
 
     #[test]
-    fn other_bytes_are_refused_with_their_place() {
+    fn invalid_bytes_are_refused_with_offset() {
         for (bytes, at) in [
             (&b"ab\xfc"[..], 2),
             (b"\xef\xbb\xbfab\xfc", 5),
@@ -142,24 +141,24 @@ mod tests {
     #[test]
     fn quotes_of_word_processors_are_explained() {
         let text = "a = 1\nname = “x”\n";
-        let told = explained("invalid string", text, 13);
-        assert_eq!(told, "`“` is a quotation mark of a word processor: write \" instead");
+        let explanation = explained("invalid string", text, 13);
+        assert_eq!(explanation, "`“` is a typographic quotation mark: use \" instead");
         assert_eq!(explained("invalid string", text, 4), "invalid string");
     }
 
     #[test]
-    fn what_was_copied_from_a_page_is_explained() {
+    fn copy_and_paste_mistakes_are_explained() {
         assert!(explained("key with no value", "```toml\na = 1\n```", 0).contains("remove"));
         assert!(explained("missing opening quote", "a\u{a0}= 1", 2).contains("no-break space"));
     }
 
     #[test]
-    fn kinds_of_values_are_called_as_people_do() {
-        let told = |message| explained(message, "size = 1", 0);
-        let quoted = "a whole number from 0 to 255, without quotation marks, is expected";
-        assert_eq!(told("invalid type: string \"2\", expected u8"), quoted);
-        let bare = "invalid type: integer `5`, expected a text in quotation marks";
-        assert_eq!(told("invalid type: integer `5`, expected a string"), bare);
-        assert_eq!(told("x, expected `=`"), "x, expected `=`");
+    fn type_names_are_replaced_by_descriptions() {
+        let explanation = |message| explained(message, "size = 1", 0);
+        let quoted = "expected a whole number from 0 to 255, without quotation marks";
+        assert_eq!(explanation("invalid type: string \"2\", expected u8"), quoted);
+        let bare = "invalid type: integer `5`, expected a string in quotation marks";
+        assert_eq!(explanation("invalid type: integer `5`, expected a string"), bare);
+        assert_eq!(explanation("x, expected `=`"), "x, expected `=`");
     }
 }

@@ -11,19 +11,19 @@ pub struct Timestamp(pub u64);
 pub struct Span(pub u64);
 
 impl Timestamp {
-    /// The instant `span` later; the last instant there is, if that is past it.
+    /// Adds `span`, saturating on overflow.
     #[must_use]
     pub fn plus(self, span: Span) -> Self {
         Self(self.0.saturating_add(span.0))
     }
 
-    /// The instant `span` before; the first instant there is, if that is before it.
+    /// Subtracts `span`, saturating at the epoch.
     #[must_use]
     pub fn minus(self, span: Span) -> Self {
         Self(self.0.saturating_sub(span.0))
     }
 
-    /// How long after `earlier` this is; zero if it is before.
+    /// The time since `earlier`, or zero if `earlier` is later.
     #[must_use]
     pub fn since(self, earlier: Self) -> Span {
         Span(self.0.saturating_sub(earlier.0))
@@ -31,10 +31,10 @@ impl Timestamp {
 }
 
 impl Span {
-    /// No time at all.
+    /// The zero duration.
     pub const ZERO: Self = Self(0);
 
-    /// As one says it: `5 h 12 min`, `3 h`, `40 min`, `12 s`; rounded down.
+    /// Formats as `5 h 12 min`, `3 h`, `40 min` or `12 s`, rounded down.
     #[must_use]
     pub fn in_words(self) -> String {
         let seconds = self.0 / 1_000;
@@ -47,37 +47,37 @@ impl Span {
         }
     }
 
-    /// So many seconds.
+    /// A span of `n` seconds.
     #[must_use]
     pub const fn seconds(n: u32) -> Self {
         Self(n as u64 * 1_000)
     }
 
-    /// So many minutes.
+    /// A span of `n` minutes.
     #[must_use]
     pub const fn minutes(n: u32) -> Self {
         Self(n as u64 * 60_000)
     }
 
-    /// So many hours.
+    /// A span of `n` hours.
     #[must_use]
     pub const fn hours(n: u32) -> Self {
         Self(n as u64 * 3_600_000)
     }
 
-    /// Both spans, one after the other; the longest there is, if that is longer.
+    /// Adds `other`, saturating on overflow.
     #[must_use]
     pub const fn plus(self, other: Self) -> Self {
         Self(self.0.saturating_add(other.0))
     }
 
-    /// What is left of it after `other`; nothing, if that is longer.
+    /// Subtracts `other`, saturating at zero.
     #[must_use]
     pub const fn minus(self, other: Self) -> Self {
         Self(self.0.saturating_sub(other.0))
     }
 
-    /// This span `n` times; `None` if that is longer than can be counted.
+    /// Multiplies by `n`; `None` on overflow.
     #[must_use]
     pub fn checked_mul(self, n: u64) -> Option<Self> {
         self.0.checked_mul(n).map(Self)
@@ -92,7 +92,7 @@ impl Span {
 }
 
 impl fmt::Display for Span {
-    /// In the largest unit that still says something: `850 ms`, `42 s`, `7 min`, `30 h`, `9 d`.
+    /// Uses a single, coarse unit: `850 ms`, `42 s`, `7 min`, `30 h`, `9 d`.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         const SECOND: u64 = 1_000;
         const MINUTE: u64 = 60 * SECOND;
@@ -113,7 +113,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn arithmetic_stops_at_its_bounds() {
+    fn arithmetic_saturates() {
         assert_eq!(Timestamp(u64::MAX).plus(Span(1)), Timestamp(u64::MAX));
         assert_eq!(Timestamp(1).since(Timestamp(2)), Span::ZERO);
         assert_eq!(Span(u64::MAX).checked_mul(2), None);
@@ -124,9 +124,9 @@ mod tests {
     }
 
     #[test]
-    fn spans_are_shown_in_a_unit_that_a_person_would_choose() {
-        let shown =
+    fn spans_display_in_readable_units() {
+        let texts =
             [850, 42_000, 420_000, 7_200_000, 9 * 86_400_000].map(|ms| Span(ms).to_string());
-        assert_eq!(shown, ["850 ms", "42 s", "7 min", "2 h", "9 d"]);
+        assert_eq!(texts, ["850 ms", "42 s", "7 min", "2 h", "9 d"]);
     }
 }

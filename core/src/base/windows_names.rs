@@ -1,35 +1,35 @@
-//! Maps the names of a program's files to names that Windows allows and tells apart.
+//! Maps the names of a program's files to names that are valid and distinct on Windows.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-/// The names given out below one folder.
+/// The names that were assigned below one folder.
 #[derive(Debug, Default)]
 pub struct WindowsNames {
     /// For each original path, of a folder or a file, its path on Windows.
-    given: BTreeMap<String, String>,
-    /// Those paths, in upper case.
-    taken: BTreeSet<String>,
+    assigned: BTreeMap<String, String>,
+    /// The assigned paths, in upper case.
+    used_uppercase: BTreeSet<String>,
 }
 
 impl WindowsNames {
-    /// The path on Windows for a relative path with `/`. What Windows refuses becomes `%XX`. A name
+    /// Maps a relative, `/`-separated path. Characters that Windows forbids become `%XX`. A name
     /// that differs from an earlier one only in case gets `~2`, `~3`, … before its extension.
     pub fn get(&mut self, path: &str) -> String {
-        if let Some(known) = self.given.get(path) {
-            return known.clone();
+        if let Some(existing) = self.assigned.get(path) {
+            return existing.clone();
         }
         let (folder, name) = match path.rsplit_once('/') {
             Some((folder, name)) => (self.get(folder) + "/", escape(name)),
             None => (String::new(), escape(path)),
         };
         let (stem, extension) = name.split_at(name.rfind('.').unwrap_or(name.len()));
-        let (mut found, mut number) = (format!("{folder}{name}"), 1_u64);
-        while !self.taken.insert(found.to_uppercase()) {
+        let (mut candidate, mut number) = (format!("{folder}{name}"), 1_u64);
+        while !self.used_uppercase.insert(candidate.to_uppercase()) {
             number += 1;
-            found = format!("{folder}{stem}~{number}{extension}");
+            candidate = format!("{folder}{stem}~{number}{extension}");
         }
-        self.given.insert(path.to_owned(), found.clone());
-        found
+        self.assigned.insert(path.to_owned(), candidate.clone());
+        candidate
     }
 }
 

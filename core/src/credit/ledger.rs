@@ -1,66 +1,65 @@
 //! The credit ledger: a hash chain of grants and revocations.
 //!
-//! Rows are only appended. Each carries a hash over the hash before it and its own bytes, so that
-//! whoever knows the last hash notices if any row was changed, dropped, added or moved. A grant that
-//! turns out to be for nothing is taken back by another row; nothing is ever erased.
+//! The ledger is append-only. Each row hashes its content and the previous row's hash, so the last
+//! hash reveals any changed, dropped, added or moved row. An invalid grant is revoked by a new row.
 
 mod replay;
 
 use std::fmt;
+
+pub use replay::{Account, Replay, RowError};
 
 use crate::base::digest::Digest;
 use crate::base::id::{HostId, ReplicaId, VolunteerId};
 use crate::base::time::Timestamp;
 use crate::credit::MicroCredits;
 
-pub use replay::{Account, Replay, RowError};
-
-/// What the hash of a row is for. A new layout of rows gets a new name.
+/// The hash domain. Change it if the row layout changes.
 const CHAIN: &str = "manyhands 2026 row of the ledger v1";
 
-/// What a row does.
+/// Whether a row grants or revokes credit.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Kind {
     /// The host gets the amount.
     Grant,
-    /// What the host got for this replica is taken back.
+    /// The host's grant for this replica is revoked.
     TakeBack,
 }
 
-/// What a row says.
+/// The content of a ledger row.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Entry {
-    /// What it does.
+    /// Grant or revocation.
     pub kind: Kind,
-    /// For what.
+    /// The replica that earned the credit.
     pub replica: ReplicaId,
-    /// To which host, or from which.
+    /// The host that gains or loses the credit.
     pub host: HostId,
-    /// Who lends it.
+    /// The host's owner.
     pub volunteer: VolunteerId,
-    /// How much.
+    /// The amount of credit.
     pub amount: MicroCredits,
-    /// When.
+    /// The time of the entry.
     pub at: Timestamp,
 }
 
-/// An entry in its place.
+/// An entry with its sequence number and chain hash.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct LedgerRow {
-    /// Its number, from 1 without gaps.
+    /// The sequence number, from 1 without gaps.
     pub seq: u64,
-    /// What it says.
+    /// The row's content.
     pub entry: Entry,
-    /// Names this row and all before it.
+    /// The hash over this row and all earlier rows.
     pub chain: Digest,
 }
 
-/// Where a ledger ends: this names all of it.
+/// The end of a ledger, which identifies its entire content.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Head {
-    /// How many rows it has.
+    /// The number of rows.
     pub rows: u64,
-    /// The chain of the last one.
+    /// The chain hash of the last row.
     pub chain: Digest,
 }
 
@@ -68,17 +67,17 @@ impl Head {
     /// The head of a ledger without rows.
     pub const EMPTY: Self = Self { rows: 0, chain: Digest([0; 32]) };
 
-    /// The row that an entry becomes; the head is then that row's.
+    /// Builds the next row from `entry`, and advances the head to it.
     pub fn append(&mut self, entry: Entry) -> LedgerRow {
         self.rows = self.rows.saturating_add(1);
         self.chain = chain(&self.chain, self.rows, &entry);
         LedgerRow { seq: self.rows, entry, chain: self.chain }
     }
 
-    /// Goes on to `row`, if it is the next one.
+    /// Verifies that `row` is the next row, and advances the head to it.
     ///
     /// # Errors
-    /// When its number or its hash is another; the head then stays.
+    /// The row's number or hash is wrong. The head is unchanged.
     pub fn follow(&mut self, row: &LedgerRow) -> Result<(), BrokenChain> {
         let mut next = *self;
         let expected = next.append(row.entry);
@@ -96,21 +95,21 @@ impl Head {
 /// A row that does not follow the one before it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum BrokenChain {
-    /// It has another number.
-    #[error("it has number {found} where {expected} is next: rows are missing or were moved")]
+    /// The sequence number is wrong.
+    #[error("expected row {expected} but found row {found}: rows are missing or were moved")]
     Seq {
-        /// Its number.
+        /// The row's number.
         found: u64,
-        /// The next number.
+        /// The expected number.
         expected: u64,
     },
-    /// It has another hash.
-    #[error("its chain is not the hash of this row and all before it: it was changed")]
+    /// The chain hash is wrong.
+    #[error("the chain hash does not match: this row or an earlier one was changed")]
     Hash,
 }
 
-/// BLAKE3 over the hash before, the number and every field, each in its full width, lowest byte
-/// first: as no field can borrow bytes of another, different rows have different bytes.
+/// BLAKE3 over the previous hash, the sequence number and all fields. The fields are little-endian
+/// and of fixed width, so different rows have different encodings.
 fn chain(before: &Digest, seq: u64, entry: &Entry) -> Digest {
     let Entry { kind, replica, host, volunteer, amount, at } = entry;
     let kind = match kind {

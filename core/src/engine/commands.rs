@@ -1,4 +1,4 @@
-//! Commands, one a file. Each has the same shape: `load` reads, `decide` says what follows.
+//! One module per command. In each, `load` reads from the store and `decide` computes the writes.
 
 pub(super) mod adjust;
 pub(super) mod administer;
@@ -12,14 +12,14 @@ pub(super) mod copy;
 pub(super) mod define;
 pub(super) mod delete;
 pub(super) mod discard;
+pub(super) mod disconnect;
 pub(super) mod enrol;
 pub(super) mod expire;
 pub(super) mod expiry;
 pub(super) mod extend;
-pub(super) mod foresee;
+pub(super) mod forecast;
 pub(super) mod forget;
 pub(super) mod invite;
-pub(super) mod leave;
 pub(super) mod pardon;
 pub(super) mod pause;
 pub(super) mod recover;

@@ -1,4 +1,4 @@
-//! Whom to believe: audits, comparisons, disputes, and what a catch takes back.
+//! Verification: audits, probation, disputes, and rechecking the results of caught hosts.
 
 pub(super) mod audit;
 pub(super) mod compare;

@@ -1,9 +1,9 @@
-//! The life of a unit: what a change of one of its replicas means.
+//! A unit's lifecycle: the consequences of a change to one of its replicas.
 
 pub(super) mod advance;
-pub(super) mod asking;
 pub(super) mod blame;
 pub(super) mod dispute;
+pub(super) mod dispute_questions;
 pub(super) mod equivocation;
 pub(super) mod late;
 pub(super) mod payment;

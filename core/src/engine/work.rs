@@ -1,4 +1,4 @@
-//! Who gets which unit, and who checks it.
+//! Scheduling: decides which host computes each unit, and which host audits it.
 
 pub(super) mod balance;
 pub(super) mod draw;

@@ -1,7 +1,7 @@
-//! Brings dependent units into line with their predecessors, after every command.
+//! Propagates each command's changes to dependent units.
 //!
-//! One command reads a bounded number of units for this. What is left goes to a stored queue, which
-//! `Expire` works off. Every update is idempotent. `WORKFLOWS.md` describes the design.
+//! One command reads a bounded number of units for this. The remaining updates go to a stored
+//! queue, which `Expire` drains. Every update is idempotent. `WORKFLOWS.md` describes the design.
 
 mod evaluate;
 mod pass;
@@ -9,19 +9,19 @@ mod scan;
 mod temporary;
 
 use self::pass::Pass;
-use crate::base::id::UnitId;
 use crate::base::limits::UPDATE_BATCH;
-use crate::engine::ground::context::{Change, Context};
+use crate::engine::state::context::{Change, Context};
 use crate::job::workflow::{Scope, Update};
 use crate::store::{Store, StoreError, Write};
 
-/// Follows the changes of a command whose writes are applied, and with `resumes` the stored queue.
+/// Propagates the changes of a command whose writes have been applied. With `drain_stored`, it also
+/// processes the stored queue.
 pub(super) fn propagate(
     store: &dyn Store,
-    resumes: bool,
+    drain_stored: bool,
     cx: &mut Context<'_>,
 ) -> Result<Vec<Write>, StoreError> {
-    let stored = if resumes { store.updates(UPDATE_BATCH)? } else { Vec::new() };
+    let stored = if drain_stored { store.updates(UPDATE_BATCH)? } else { Vec::new() };
     if stored.is_empty() && cx.changes.is_empty() {
         return Ok(Vec::new());
     }
@@ -37,7 +37,7 @@ pub(super) fn propagate(
     pass.finish(cx)
 }
 
-/// Works on an update until it is done or the budget is used up. Returns what is left of it.
+/// Runs an update until it is done or the read budget is spent. Returns the unfinished part.
 fn run(
     pass: &mut Pass<'_>,
     update: Update,
@@ -48,15 +48,7 @@ fn run(
         return Ok(None);
     }
     match update.scope {
-        Scope::Dependents { of, is_changed, dependency, nth } => {
-            let rest = dependents(pass, update, (of, is_changed), (dependency, nth), cx)?;
-            return Ok(rest.map(|(dependency, nth)| Scope::Dependents {
-                of,
-                is_changed,
-                dependency,
-                nth,
-            }));
-        }
+        Scope::Dependents { .. } => return evaluate_dependents(pass, update, cx),
         Scope::Units { from, until } => {
             for index in from..until {
                 if pass.is_spent() {
@@ -74,21 +66,25 @@ fn run(
     Ok(None)
 }
 
-/// Evaluates the units of one job that read the unit `of`. Returns where to continue.
-fn dependents(
+/// Runs a [`Scope::Dependents`] update: evaluates one job's units that read a given unit. Returns
+/// the unfinished part.
+fn evaluate_dependents(
     pass: &mut Pass<'_>,
     update: Update,
-    (of, is_changed): (UnitId, bool),
-    (first, mut nth): (u32, u32),
     cx: &mut Context<'_>,
-) -> Result<Option<(u32, u32)>, StoreError> {
+) -> Result<Option<Scope>, StoreError> {
+    let Scope::Dependents { of: source, is_changed, dependency: first, mut nth } = update.scope
+    else {
+        return Ok(None);
+    };
     let links = pass.links(update.job)?;
     let cause = if is_changed { evaluate::Cause::Changed } else { evaluate::Cause::Confirmed };
     let dependencies = (0_u32..).zip(&links.jobs).skip(first as usize);
-    for (dependency, _) in dependencies.filter(|(_, job)| **job == of.job) {
-        while let Some(index) = links.dependencies.dependent(dependency as usize, of.index, nth) {
+    for (dependency, _) in dependencies.filter(|(_, job)| **job == source.job) {
+        while let Some(index) = links.dependencies.dependent(dependency as usize, source.index, nth)
+        {
             if pass.is_spent() {
-                return Ok(Some((dependency, nth)));
+                return Ok(Some(Scope::Dependents { of: source, is_changed, dependency, nth }));
             }
             evaluate::unit(pass, update.job.unit(index), cause, cx)?;
             nth += 1;

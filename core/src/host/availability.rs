@@ -2,32 +2,33 @@
 
 use crate::base::time::Span;
 
-/// All of the time, in millionths.
+/// An availability of 100 %, in millionths.
 pub const ALWAYS_PPM: u32 = 1_000_000;
 
-/// Who is there so much of the time is as good as always there: what it takes on is never judged by its length.
+/// From this availability on, a host counts as always online and may get units of any length.
 const NEARLY_ALWAYS_PPM: u32 = 900_000;
 
 /// A worker's forecast of its machine's availability. It is not verified: a host that overstates it
 /// loses leases, and one that understates it gets less work.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct AvailabilityForecast {
-    /// How much of the time it computes, in millionths.
+    /// The share of time during which the machine computes, in millionths.
     pub available_ppm: u32,
-    /// How long it will compute before it is switched off, as likely as not; none if that is not known.
+    /// The median time until the machine is switched off; `None` if unknown.
     pub stretch: Option<Span>,
 }
 
 impl AvailabilityForecast {
-    /// Of a machine that is always there, or says nothing.
+    /// The forecast for a machine that is always online, or that sends no forecast.
     pub const ALWAYS: Self = Self { available_ppm: ALWAYS_PPM, stretch: None };
 
-    /// Whether it is so different from an earlier one that it is worth saying: by a tenth of all time, or a
-    /// quarter of the stretch.
+    /// Whether this differs enough from `earlier` to be reported: by 10 percentage points of
+    /// availability, or by a quarter of `stretch`.
     #[must_use]
-    pub fn is_news_after(&self, earlier: &Self) -> bool {
-        let is_other_share = self.available_ppm.abs_diff(earlier.available_ppm) > ALWAYS_PPM / 10;
-        is_other_share
+    pub fn differs_from(&self, earlier: &Self) -> bool {
+        let has_share_changed =
+            self.available_ppm.abs_diff(earlier.available_ppm) > ALWAYS_PPM / 10;
+        has_share_changed
             || match (self.stretch, earlier.stretch) {
                 (None, None) => false,
                 (Some(Span(now)), Some(Span(before))) => now.abs_diff(before) > before / 4,
@@ -35,17 +36,17 @@ impl AvailabilityForecast {
             }
     }
 
-    /// Whether it is likely to end a run that takes `run` of its time before `within` has passed. One that
-    /// cannot be resumed has to end before the machine is switched off, too.
+    /// Whether the host is likely to finish a run of this length within `time_limit`. A run that
+    /// cannot be resumed must also finish before the machine is switched off.
     #[must_use]
-    pub fn can_end(&self, run: Span, within: Span, is_resumable: bool) -> bool {
+    pub fn can_end(&self, run: Span, time_limit: Span, is_resumable: bool) -> bool {
         if self.available_ppm >= NEARLY_ALWAYS_PPM && self.stretch.is_none() {
             return true;
         }
-        let takes = u128::from(run.0) * u128::from(ALWAYS_PPM);
-        let has = u128::from(within.0) * u128::from(self.available_ppm.min(ALWAYS_PPM));
-        let is_whole = self.stretch.is_none_or(|stretch| run <= stretch);
-        takes <= has && (is_resumable || is_whole)
+        let needed = u128::from(run.0) * u128::from(ALWAYS_PPM);
+        let available = u128::from(time_limit.0) * u128::from(self.available_ppm.min(ALWAYS_PPM));
+        let fits_one_session = self.stretch.is_none_or(|stretch| run <= stretch);
+        needed <= available && (is_resumable || fits_one_session)
     }
 }
 
@@ -54,36 +55,36 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_run_has_to_fit_into_the_time_that_the_machine_is_there() {
+    fn run_must_fit_available_time() {
         let half = AvailabilityForecast { available_ppm: 500_000, stretch: None };
         let day = Span::hours(24);
         assert!(half.can_end(Span::hours(12), day, false));
         assert!(!half.can_end(Span::hours(13), day, true));
         assert!(
             AvailabilityForecast::ALWAYS.can_end(Span::hours(25), day, false),
-            "its deadline judges it"
+            "only the deadline limits an always-online host"
         );
         let never = AvailabilityForecast { available_ppm: 0, stretch: None };
         assert!(!never.can_end(Span(1), day, true));
     }
 
     #[test]
-    fn small_differences_are_no_news() {
-        let outlook = |available_ppm, minutes| AvailabilityForecast {
+    fn small_changes_are_not_reported() {
+        let forecast = |available_ppm, minutes| AvailabilityForecast {
             available_ppm,
             stretch: Some(Span::minutes(minutes)),
         };
-        let before = outlook(500_000, 100);
-        assert!(!outlook(590_000, 125).is_news_after(&before));
-        assert!(outlook(601_000, 100).is_news_after(&before));
-        assert!(outlook(500_000, 126).is_news_after(&before));
-        assert!(outlook(500_000, 74).is_news_after(&before));
-        assert!(before.is_news_after(&AvailabilityForecast::ALWAYS));
-        assert!(!AvailabilityForecast::ALWAYS.is_news_after(&AvailabilityForecast::ALWAYS));
+        let before = forecast(500_000, 100);
+        assert!(!forecast(590_000, 125).differs_from(&before));
+        assert!(forecast(601_000, 100).differs_from(&before));
+        assert!(forecast(500_000, 126).differs_from(&before));
+        assert!(forecast(500_000, 74).differs_from(&before));
+        assert!(before.differs_from(&AvailabilityForecast::ALWAYS));
+        assert!(!AvailabilityForecast::ALWAYS.differs_from(&AvailabilityForecast::ALWAYS));
     }
 
     #[test]
-    fn what_cannot_be_resumed_has_to_fit_into_one_stretch() {
+    fn non_resumable_run_must_fit_one_session() {
         let mornings =
             AvailabilityForecast { available_ppm: 200_000, stretch: Some(Span::hours(3)) };
         let week = Span::hours(7 * 24);

@@ -1,6 +1,6 @@
 //! A host's recent errors, and the backoff that follows from them.
 //!
-//! Backoff is per job: a host that has no room for one job's input goes on computing other jobs.
+//! Backoff is per job: a host without disk space for one job's input still computes other jobs.
 
 use std::collections::BTreeMap;
 
@@ -8,10 +8,10 @@ use crate::base::id::JobId;
 use crate::base::limits::JOBS_OPEN_MAX;
 use crate::base::time::{Span, Timestamp};
 
-/// How much of an error's text is kept with the host.
+/// Error messages are truncated to this many characters.
 const MESSAGE_CHARS_MAX: usize = 400;
 
-/// A backoff that ended so long ago is dropped with the host's next answer to any job.
+/// A backoff that ended this long ago is dropped with the host's next result in any job.
 const STALE: Span = Span::hours(1);
 
 /// The errors that a host has not yet recovered from.
@@ -21,7 +21,7 @@ pub struct HostErrors {
     pub message: String,
     /// When it was reported.
     pub reported_at: Timestamp,
-    /// The jobs in which the host has not answered since an error, at most [`JOBS_OPEN_MAX`].
+    /// The jobs in which the host has had no result since an error; at most [`JOBS_OPEN_MAX`].
     pub jobs: BTreeMap<JobId, Backoff>,
 }
 
@@ -34,19 +34,25 @@ pub struct Backoff {
     pub retry_at: Timestamp,
 }
 
+/// The first and the longest pause of an exponential backoff.
+pub(crate) struct Pauses {
+    pub(crate) base: Span,
+    pub(crate) max: Span,
+}
+
 impl HostErrors {
     /// The state after another error. The first error causes no pause; later pauses double.
-    pub(crate) fn after(
+    pub(crate) fn with_error(
         before: Option<Box<Self>>,
         job: JobId,
         message: &str,
-        (pause_base, pause_max): (Span, Span),
+        pauses: &Pauses,
         now: Timestamp,
     ) -> Self {
         let mut jobs = before.map(|errors| errors.jobs).unwrap_or_default();
         let backoff = jobs.entry(job).or_insert(Backoff { attempts: 0, retry_at: now });
         if backoff.retry_at <= now {
-            let pause = |doublings| pause_base.doubled(doublings, pause_max);
+            let pause = |doublings| pauses.base.doubled(doublings, pauses.max);
             backoff.retry_at = now.plus(backoff.attempts.checked_sub(1).map_or(Span::ZERO, pause));
             backoff.attempts = backoff.attempts.saturating_add(1);
         }
@@ -57,13 +63,13 @@ impl HostErrors {
         Self { message: one_line(message), reported_at: now, jobs }
     }
 
-    /// Ends the backoff in a job after an answer. Returns whether no errors are left.
+    /// Ends the backoff in a job after a result. Returns whether no errors are left.
     pub(crate) fn recover(&mut self, job: JobId, now: Timestamp) -> bool {
         self.jobs.retain(|other, backoff| *other != job && now.since(backoff.retry_at) < STALE);
         self.jobs.is_empty()
     }
 
-    /// Allows one attempt at once, when the host reconnects: it may have been repaired.
+    /// Allows an immediate attempt when the host reconnects, since it may have been repaired.
     pub(crate) fn retry_now(&mut self, now: Timestamp) {
         self.jobs.values_mut().for_each(|backoff| backoff.retry_at = backoff.retry_at.min(now));
     }

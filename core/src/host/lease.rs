@@ -4,22 +4,21 @@ use crate::base::id::ReplicaId;
 use crate::base::time::Timestamp;
 use crate::job::policy::Policy;
 
-/// One lease. It is kept in the row of the host that holds it, so that a heartbeat for a hundred
-/// replicas writes one row.
+/// A lease. It is stored in its host's row, so that a heartbeat for many replicas writes one row.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Lease {
-    /// What the host computes.
+    /// The leased replica.
     pub replica: ReplicaId,
-    /// When it ends unless it is renewed.
+    /// When the lease expires unless it is renewed.
     pub deadline_at: Timestamp,
-    /// When it ends however often it is renewed.
+    /// The deadline that renewals cannot extend.
     pub hard_deadline_at: Timestamp,
-    /// How far the host says it is, in millionths.
+    /// The progress that the host reported, in millionths.
     pub progress_ppm: u32,
 }
 
 impl Lease {
-    /// A lease given at `now`.
+    /// Creates a lease that starts at `now`.
     #[must_use]
     pub fn new(replica: ReplicaId, policy: &Policy, now: Timestamp) -> Self {
         let hard_deadline_at = now.plus(policy.deadline_ms);
@@ -27,7 +26,7 @@ impl Lease {
         Self { replica, deadline_at, hard_deadline_at, progress_ppm: 0 }
     }
 
-    /// Moves the deadline, but never past the hard one.
+    /// Extends the deadline, up to the hard deadline.
     pub fn renew(&mut self, policy: &Policy, now: Timestamp) {
         self.deadline_at = now.plus(policy.lease_ms).min(self.hard_deadline_at);
     }
@@ -39,11 +38,11 @@ impl Lease {
     }
 }
 
-/// A lease that asks only how a step program's run stands: run until there and stop.
+/// Tells a host to run a step program up to a given step and report its state, for a dispute.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Replay {
-    /// After how many steps.
+    /// The number of steps to run.
     pub until_step: u64,
-    /// Whether the state there is wanted, too, as a checkpoint.
+    /// Whether to upload that state as a checkpoint.
     pub keep_state: bool,
 }

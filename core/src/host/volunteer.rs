@@ -3,12 +3,12 @@
 use crate::base::id::VolunteerId;
 use crate::base::time::Timestamp;
 
-/// A person who lends one host or many. What they earned is the sum of what their hosts did.
+/// The owner of one or more hosts. A volunteer's credit is the sum over those hosts.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Volunteer {
-    /// Their number.
+    /// The id.
     pub id: VolunteerId,
-    /// The name that their invites carry; `None` if their only host joined without one.
+    /// The name in the volunteer's invites; `None` if the invite had no name.
     pub name: Option<String>,
     /// When their first host enrolled.
     pub joined_at: Timestamp,

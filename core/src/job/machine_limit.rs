@@ -6,7 +6,8 @@
 
 use crate::base::digest::Digest;
 
-/// A machine-dependent limit.
+/// A machine-dependent limit. Never change the `Display` texts: they are hashed into
+/// [`digest`](Self::digest), stored as host errors, and compared across releases.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum MachineLimit {
     /// The job's `limits.cpu`.

@@ -1,8 +1,7 @@
-//! The description of a job: a pure value that says what every one of its units is.
+//! A job's manifest: an immutable value that defines all of its units.
 //!
-//! A [`Draft`] is what somebody wrote; a [`Manifest`] is one that was checked. Its units are never
-//! listed: unit `i` is computed from the manifest by anyone who holds it, so a job of ten million
-//! units is as small as its grid is simple.
+//! A [`Draft`] is unchecked, and a [`Manifest`] is validated. Units are computed from their index
+//! instead of being listed, so a manifest of ten million units can be small.
 
 pub mod artefact;
 pub mod axis;
@@ -10,8 +9,8 @@ mod check;
 pub mod dependency;
 pub mod draft;
 pub mod error;
-pub mod kept;
 pub(crate) mod matching;
+pub mod output_pattern;
 pub mod profile;
 mod seed;
 pub mod table;
@@ -23,18 +22,20 @@ pub use axis::{Axis, Values};
 pub use dependency::{Dependencies, Dependency};
 pub use draft::Draft;
 pub use error::ManifestError;
+#[doc(hidden)]
+pub use output_pattern as kept;
 pub use table::Table;
 pub use template::Template;
 pub use unit::{UnitSpec, unit_seed};
 
 use crate::base::digest::Digest;
-use crate::base::limits::{COMPILE_BYTES_A_BYTE, MEMORY_BYTES_MAX};
+use crate::base::limits::{COMPILE_BYTES_PER_BYTE, MEMORY_BYTES_MAX};
 use crate::job::file_axis::FileAxis;
 use crate::job::private::{InputKey, JobSecret};
 use crate::job::requirement::Requirement;
 use crate::job::shape::Shape;
 
-/// A description of a job that was checked: every unit of it can be computed.
+/// A validated job description, from which every unit can be derived.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Manifest {
     draft: Draft,
@@ -50,7 +51,7 @@ impl Manifest {
     /// Checks a draft.
     ///
     /// # Errors
-    /// The first field that is wrong, with what was found and what is allowed.
+    /// Names the first invalid field, its value and the allowed values.
     pub fn new(draft: Draft) -> Result<Self, ManifestError> {
         check::plain_fields(&draft)?;
         let units_total = check::grid(&draft.axes)?;
@@ -88,22 +89,19 @@ impl Manifest {
         &self.dependencies
     }
 
-    /// The files that are named one by one, as inputs of all units or of the first generation.
+    /// The files that are not on an axis: inputs of all units, or of the first generation.
     pub fn fixed_files(&self) -> impl Iterator<Item = &Artefact> {
-        let own = self.draft.inputs.iter().map(|input| &input.source).chain(&self.draft.stdin);
+        let sources = self.draft.inputs.iter().map(|input| &input.source).chain(&self.draft.stdin);
         let firsts = self.dependencies.list().iter().filter_map(Dependency::first);
-        own.chain(firsts).filter_map(|source| match source {
+        sources.chain(firsts).filter_map(|source| match source {
             Source::Fixed(file) => Some(file),
             Source::Axis(_) => None,
         })
     }
 
-    /// All files that the manifest names, but for the program.
+    /// All files that the manifest refers to, except the program.
     pub fn files(&self) -> impl Iterator<Item = &Artefact> {
-        self.fixed_files().chain(self.draft.axes.iter().flat_map(|axis| match &axis.values {
-            Values::Files(files) => files.as_slice(),
-            Values::List(_) | Values::Range { .. } | Values::Table(_) => &[],
-        }))
+        self.fixed_files().chain(self.draft.axes.iter().flat_map(|axis| axis.values.files()))
     }
 
     /// Sets the job's seed; see [`unit_seed`](Self::unit_seed).
@@ -119,7 +117,8 @@ impl Manifest {
     }
 
     /// Sets whether browser tabs may compute the job. Only the coordinator needs to know, so this
-    /// is submitted beside the encoding: the digest stays, and released workers can read it.
+    /// is not part of the encoded manifest: the digest is unchanged, and older workers can still
+    /// decode it.
     #[must_use]
     pub fn with_browsers(self, allows_browsers: bool) -> Self {
         Self { allows_browsers, ..self }
@@ -153,44 +152,44 @@ impl Manifest {
         self
     }
 
-    /// What was written.
+    /// The draft from which the manifest was built.
     #[must_use]
     pub fn draft(&self) -> &Draft {
         &self.draft
     }
 
-    /// How many units there are, 1 to [`UNITS_MAX`](crate::base::limits::UNITS_MAX).
+    /// The number of units, 1 to [`UNITS_MAX`](crate::base::limits::UNITS_MAX).
     #[must_use]
     pub fn units_total(&self) -> u32 {
         self.units_total
     }
 
-    /// What every unit needs of a host.
+    /// The requirements that a host must meet.
     #[must_use]
     pub fn requirement(&self) -> Requirement {
         let AppVersion { kind, memory_bytes_max, profile, module_bytes, .. } = self.draft.app;
-        // Jobs of the first profile go on to need what they did.
-        let compiling = match profile::has_working_folder(profile) {
-            true => module_bytes.saturating_mul(COMPILE_BYTES_A_BYTE),
+        // Jobs of the first profile keep the memory requirement with which they were released.
+        let compile_bytes = match profile::has_working_folder(profile) {
+            true => module_bytes.saturating_mul(COMPILE_BYTES_PER_BYTE),
             false => 0,
         };
-        let memory_bytes_max = memory_bytes_max.max(compiling).min(MEMORY_BYTES_MAX);
+        let memory_bytes_max = memory_bytes_max.max(compile_bytes).min(MEMORY_BYTES_MAX);
         Requirement { kind, memory_bytes_max, profile }
     }
 
-    /// How long the axes of the grid are.
+    /// The lengths of the grid's axes.
     #[must_use]
     pub fn shape(&self) -> Shape {
         Shape::new(self.lengths())
     }
 
     fn lengths(&self) -> impl Iterator<Item = u32> {
-        // Their product is a number of units, which is far smaller.
+        // The product of the lengths is the number of units, so each length fits.
         self.draft.axes.iter().map(|axis| u32::try_from(axis.values.count()).unwrap_or(u32::MAX))
     }
 
-    /// Which units read the same file, if files are on an axis and more than one unit reads each. Of several such axes,
-    /// the one with the largest files.
+    /// The axis of input files that several units share, if any. If there are several such axes,
+    /// returns the axis with the largest files.
     #[must_use]
     pub fn file_axis(&self) -> Option<FileAxis> {
         self.draft.file_axis(self.units_total)
@@ -203,35 +202,35 @@ impl Manifest {
         unit.iter().flat_map(UnitSpec::salts).map(|salt| secret.key(&salt)).collect()
     }
 
-    /// What unit `index` is, without the inputs from its predecessors; `None` if there is no such
-    /// unit.
+    /// The specification of unit `index`, without inputs from predecessors; `None` if out of range.
     #[must_use]
     pub fn unit(&self, index: u32) -> Option<UnitSpec> {
         let Self { draft, args, env, dependencies, .. } = self;
         (index < self.units_total).then(|| unit::spec(draft, args, env, dependencies, index))
     }
 
-    /// The first unit that has these values, by the names of axes and columns.
+    /// Finds the first unit with these `(name, value)` parameters.
     ///
     /// # Errors
     /// The first name and value that no unit has.
-    pub fn find<'a>(&self, wanted: &'a [(String, String)]) -> Result<u32, &'a (String, String)> {
-        unit::find(&self.draft.axes, wanted)
+    pub fn find<'a>(&self, values: &'a [(String, String)]) -> Result<u32, &'a (String, String)> {
+        unit::find(&self.draft.axes, values)
     }
 
-    /// Whether the job keeps the file that a program wrote at `path`, below `/out` or in its working folder.
+    /// Whether the job's outputs include the file that a program wrote at `path`, below `/out` or
+    /// in its working folder.
     #[must_use]
     pub fn keeps(&self, path: &str) -> bool {
-        self.draft.outputs.iter().any(|written| self.stands_for(written, path))
+        self.draft.outputs.iter().any(|pattern| self.pattern_matches(pattern, path))
     }
 
-    /// Whether `written`, one of `outputs`, stands for the file at `path`.
+    /// Whether `pattern`, an entry of `outputs`, matches the file at `path`.
     #[must_use]
-    pub fn stands_for(&self, written: &str, path: &str) -> bool {
+    pub fn pattern_matches(&self, pattern: &str, path: &str) -> bool {
         if profile::has_working_folder(self.draft.app.profile) {
-            kept::stands_for(written, path)
+            output_pattern::matches(pattern, path)
         } else {
-            written == path
+            pattern == path
         }
     }
 }

@@ -2,27 +2,25 @@
 
 use crate::base::digest::Digest;
 
-/// In which order the units of a job are begun: as they are numbered, or in one that follows from a
-/// secret of the coordinator, so that a host can neither foresee which units it gets nor see from
-/// its number that a unit was begun before.
+/// The order in which a job's units start: by index, or shuffled with a coordinator's secret. Hosts
+/// then cannot predict their units, or tell from an index that a unit was already computed.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Order(
-    /// The secret; none is the order of the numbers.
+    /// The secret; `None` for index order.
     pub Option<u64>,
 );
 
-/// Rounds of the network. Four make a permutation that looks random to whoever sees only parts of
-/// it (Luby and Rackoff, *How to construct pseudorandom permutations from pseudorandom functions*,
-/// 1988).
+/// Feistel rounds. Four give a pseudorandom permutation (Luby and Rackoff, *How to construct
+/// pseudorandom permutations from pseudorandom functions*, 1988).
 const ROUNDS: u8 = 4;
 
 impl Order {
-    /// The index of the `nth` unit of `total` that is begun; `nth` must be below `total`.
+    /// The index of the `nth` unit to start; `nth` must be below `total`.
     #[must_use]
     pub fn index(self, nth: u32, total: u32) -> u32 {
         let Some(secret) = self.0 else { return nth };
-        // A permutation of the numbers of an even count of bits, of which at least a quarter are
-        // below the total: whatever is not is permuted again, until it is.
+        // Cycle walking: permute within an even number of bits until the value is below `total`,
+        // which at least a quarter of all values are.
         let bits = u32::BITS - total.saturating_sub(1).leading_zeros();
         let half_bits = bits.div_ceil(2).max(1);
         let mut index = permuted(nth, half_bits, secret);
@@ -59,7 +57,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_unit_comes_once() {
+    fn order_is_a_permutation() {
         for total in [1, 2, 3, 4, 5, 63, 64, 65, 1_000, 4_097] {
             for secret in [None, Some(0), Some(1), Some(u64::MAX)] {
                 let order = Order(secret);
@@ -71,7 +69,7 @@ mod tests {
     }
 
     #[test]
-    fn the_largest_job_has_an_order() {
+    fn indices_of_largest_job_stay_in_range() {
         let total = crate::base::limits::UNITS_MAX;
         let order = Order(Some(5));
         assert!([0, 1, total / 2, total - 1].iter().all(|nth| order.index(*nth, total) < total));
@@ -79,9 +77,9 @@ mod tests {
 
     #[test]
     fn secrets_make_different_orders() {
-        let begin = |secret| [0, 1, 2, 3, 4].map(|nth| Order(secret).index(nth, 1_000));
-        assert_eq!(begin(None), [0, 1, 2, 3, 4]);
-        assert_ne!(begin(Some(1)), begin(Some(2)));
-        assert_ne!(begin(Some(1)), begin(None));
+        let first_units = |secret| [0, 1, 2, 3, 4].map(|nth| Order(secret).index(nth, 1_000));
+        assert_eq!(first_units(None), [0, 1, 2, 3, 4]);
+        assert_ne!(first_units(Some(1)), first_units(Some(2)));
+        assert_ne!(first_units(Some(1)), first_units(None));
     }
 }

@@ -1,16 +1,14 @@
 //! Maps the outputs of units to file names.
 //!
-//! A sweep whose units keep at most one file is laid out flat, `017-result.txt`, because a folder
-//! for each single file only hides it. Units that keep several files get a folder each,
-//! `017/hits.csv`, because their files belong together. Numbers have as many digits as the largest,
-//! so that any listing is in the order of units. Standard output counts as a file of its own only
-//! where a program printed something.
+//! If units save at most one file, the layout is flat: `017-result.txt`. Otherwise each unit gets a
+//! folder: `017/hits.csv`. Numbers are zero-padded, so listings sort by unit. Standard output
+//! becomes a file only if it is not empty.
 
 use crate::base::text::is_control;
-use crate::job::manifest::kept::is_pattern;
+use crate::job::manifest::output_pattern::is_pattern;
 use crate::job::manifest::{Axis, Manifest};
 
-/// The table of all units, beside their files.
+/// The name of the index file, a table of all units.
 pub const INDEX_FILE: &str = "results.csv";
 
 /// The outcome in that table of an output that is damaged or missing at the coordinator.
@@ -27,7 +25,7 @@ pub struct Layout {
 }
 
 impl Layout {
-    /// The layout of a job: it depends on nothing but the manifest.
+    /// The layout of a job: it depends only on the manifest.
     #[must_use]
     pub fn of(manifest: &Manifest) -> Self {
         let outputs = &manifest.draft().outputs;
@@ -40,18 +38,18 @@ impl Layout {
         Self { flat, digits: last.to_string().len() }
     }
 
-    /// The path below the job's folder for output `name` of a unit. `name` was checked to be a
-    /// plain relative path when it came off the wire.
+    /// The path of a unit's output, relative to the job's folder. `name` must already be validated
+    /// as a plain relative path.
     #[must_use]
     pub fn path(&self, unit: u32, name: &str) -> String {
         let separator = if self.flat { '-' } else { '/' };
         format!("{unit:0digits$}{separator}{name}", digits = self.digits)
     }
 
-    /// The layout in a few words.
+    /// Describes the layout for users.
     #[must_use]
     pub fn describe(&self) -> &'static str {
-        if self.flat { "one file a unit, named UNIT-NAME" } else { "one folder a unit" }
+        if self.flat { "one file per unit, named UNIT-NAME" } else { "one folder per unit" }
     }
 }
 
@@ -63,15 +61,16 @@ pub fn titles(manifest: &Manifest) -> Vec<&str> {
     ["unit"].into_iter().chain(axes).chain(after).collect()
 }
 
-/// The outcome of a failed unit. The reason may quote the program, and tables get printed.
+/// The outcome of a failed unit. Control characters are replaced, as the reason may quote the
+/// program.
 #[doc(hidden)]
 #[must_use]
 pub fn failed_outcome(reason: &str) -> String {
     format!("failed: {}", reason.replace(|c| is_control(c) && c != '\n', "\u{fffd}"))
 }
 
-/// A cell in which a spreadsheet finds no formula: it gets an apostrophe where one would begin.
-/// Numbers stay as they are. Some spreadsheets also start a cell after a semicolon.
+/// Prevents spreadsheet formula injection by prefixing an apostrophe; numbers are unchanged. Some
+/// spreadsheets also start a new cell after a semicolon.
 #[doc(hidden)]
 #[must_use]
 pub fn guard_formulas(cell: &str) -> String {
@@ -86,17 +85,17 @@ pub fn unguard_formulas(cell: &str) -> String {
 }
 
 fn map_formulas(cell: &str, change: impl Fn(&str) -> String) -> String {
-    let is_whole = !cell.contains(';');
+    let is_single_part = !cell.contains(';');
     let parts = cell.split(';').enumerate().map(|(at, part)| {
         let bare = part.trim_start_matches('\'').trim();
-        let is_number = (at > 0 || is_whole) && bare.parse::<f64>().is_ok();
+        let is_number = (at > 0 || is_single_part) && bare.parse::<f64>().is_ok();
         let is_formula = bare.starts_with(['=', '+', '-', '@']) && !is_number;
         if is_formula { change(part) } else { part.to_owned() }
     });
     parts.collect::<Vec<_>>().join(";")
 }
 
-/// One line of a comma-separated table (RFC 4180), without its end.
+/// One line of a comma-separated table (RFC 4180), without the line ending.
 #[must_use]
 pub fn csv_line(fields: &[&str]) -> String {
     let fields: Vec<String> = fields.iter().map(|field| csv_field(field)).collect();

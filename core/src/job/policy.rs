@@ -9,28 +9,27 @@ use crate::base::quantity::{exact_size, exact_span};
 use crate::base::time::Span;
 use crate::trust::{Confidence, ConfidenceError};
 
-/// How sure the scientist wants to be, and how much one unit may cost. Part of the manifest.
+/// A job's verification settings and per-unit limits. Part of the manifest.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Policy {
-    /// How sure the answers are to be. Without it, a quorum decides.
+    /// The requested error bound. Without it, a quorum decides.
     pub confidence: Option<Confidence>,
-    /// Replicas of different volunteers that must agree, 1 to [`QUORUM_MAX`]. Of no meaning with a
-    /// confidence.
+    /// The number of volunteers that must agree, 1 to [`QUORUM_MAX`]. Ignored with a confidence.
     pub quorum: u8,
-    /// Replicas that may be started for one unit before it fails, `quorum` to [`REPLICAS_MAX`]. With
-    /// a confidence, only those that are lost count.
+    /// The number of replicas after which a unit fails, `quorum` to [`REPLICAS_MAX`].
+    /// With a confidence, only lost replicas count.
     pub replicas_max: u8,
-    /// From lease to report, renewals or not; at most [`DEADLINE_MS_MAX`].
+    /// The time from lease to report, regardless of renewals; at most [`DEADLINE_MS_MAX`].
     pub deadline_ms: Span,
     /// How long a lease lasts without being renewed, [`LEASE_MS_MIN`] to `deadline_ms`.
     pub lease_ms: Span,
-    /// CPU time of one replica, at least 1.
+    /// The maximum CPU time of a replica, at least 1.
     pub cpu_ms_max: Span,
-    /// All outputs of one replica together, 1 to [`OUTPUT_BYTES_MAX`].
+    /// The maximum total size of a replica's outputs, 1 to [`OUTPUT_BYTES_MAX`].
     pub output_bytes_max: u64,
-    /// The log of one replica, at most [`LOG_BYTES_MAX`].
+    /// The maximum size of a replica's log, at most [`LOG_BYTES_MAX`].
     pub log_bytes_max: u64,
-    /// Orders the jobs of one scientist: those of higher priority are served first, equal ones in turn.
+    /// Orders one scientist's jobs: higher priorities first, and equal ones round-robin.
     pub priority: u8,
 }
 
@@ -51,10 +50,10 @@ impl Default for Policy {
 }
 
 impl Policy {
-    /// Checks every bound.
+    /// Checks that every setting is in range.
     ///
     /// # Errors
-    /// The first knob that is out of its bounds, with the bounds.
+    /// The first setting that is out of range.
     pub fn check(&self) -> Result<(), PolicyError> {
         self.confidence.as_ref().map_or(Ok(()), Confidence::check)?;
         within("quorum", self.quorum.into(), 1, QUORUM_MAX.into())?;
@@ -81,16 +80,16 @@ impl From<ConfidenceError> for PolicyError {
     }
 }
 
-/// A knob is out of its bounds.
+/// A policy setting is out of range.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub struct PolicyError {
-    /// The knob.
+    /// The setting's name.
     pub field: &'static str,
-    /// What was asked for.
+    /// The requested value.
     pub value: u64,
-    /// The least that is allowed.
+    /// The minimum.
     pub min: u64,
-    /// The most that is allowed.
+    /// The maximum.
     pub max: u64,
 }
 
@@ -125,7 +124,7 @@ mod tests {
     }
 
     #[test]
-    fn the_error_names_the_knob_and_its_bounds() {
+    fn error_names_setting_and_range() {
         let policy = Policy { quorum: 3, replicas_max: 2, ..Policy::default() };
         let error = policy.check().unwrap_err();
         assert_eq!(

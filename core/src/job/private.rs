@@ -1,12 +1,12 @@
 //! Encryption of private inputs, which only the hosts that compute with them can read.
 //!
-//! Blobs are named by their digest and pass through many hands. A private one travels and lies on disks as
-//! ciphertext only, and that is what its digest names, so that whoever passes it on can verify it and not read it.
-//! The key of each blob comes with the lease of a unit that reads it, and opens no other one.
+//! A private blob is transferred and stored only as ciphertext, and its digest covers the
+//! ciphertext, so peers can verify it but not read it. Each blob has its own key, which is sent
+//! with the lease of a unit that reads it.
 //!
-//! Invariant: a job's secret and a blob's key are known to the submitter and the coordinator; a blob's key
-//! also to hosts that were leased a unit which reads it. The manifest, which every such host reads, has only
-//! salts, and a commitment by which the coordinator knows the right secret.
+//! Invariant: only the submitter and the coordinator know a job's secret. A blob's key is also
+//! known to hosts that leased a unit that reads it. The manifest contains only the salts, and a
+//! commitment with which the coordinator verifies the secret.
 //!
 //! ```text
 //! salt       = first 16 bytes of keyed-BLAKE3(derive(secret, "salt"), digest of the plaintext)
@@ -14,28 +14,28 @@
 //! ciphertext = plaintext xor ChaCha20(key, nonce 0)            RFC 8439, 64-bit counter
 //! ```
 //!
-//! A key is the key of one plaintext, so its nonce never meets another. Nothing authenticates a ciphertext
-//! but its digest, which the submitter signed. The same file in two jobs of one submitter has one ciphertext:
-//! who sees both knows that they are equal, and caches hold it once.
+//! Each key encrypts one plaintext, so the fixed nonce is safe. A ciphertext is authenticated only
+//! by its digest, which the submitter signed. The same file in two jobs of one submitter has the
+//! same ciphertext: observers can see that they are equal, and caches store it once.
 
 use std::fmt;
 
 use crate::base::digest::Digest;
 
-/// Tells apart the plaintexts under one secret; no secret itself.
+/// A public value that distinguishes the plaintexts under one secret.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Salt(pub [u8; 16]);
 
-/// From which the keys of all private inputs of a job follow.
+/// The secret from which the keys of a job's private inputs are derived.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub struct JobSecret(pub [u8; 32]);
 
-/// Opens one blob.
+/// The key of one private blob.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub struct InputKey(pub [u8; 32]);
 
 impl JobSecret {
-    /// What a manifest says of its secret, so that a wrong one is known.
+    /// The hash of the secret that the manifest carries, so that a wrong secret is detected.
     #[must_use]
     pub fn commitment(&self) -> Digest {
         Digest(blake3::derive_key("manyhands 2026 commitment to a job's secret v1", &self.0))
@@ -91,7 +91,7 @@ mod tests {
 
     #[test]
     fn debug_hides_secrets() {
-        let shown = format!("{SECRET:?} {:?}", InputKey([7; 32]));
-        assert_eq!(shown, "JobSecret(..) InputKey(..)");
+        let text = format!("{SECRET:?} {:?}", InputKey([7; 32]));
+        assert_eq!(text, "JobSecret(..) InputKey(..)");
     }
 }

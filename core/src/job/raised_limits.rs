@@ -1,5 +1,5 @@
-//! Limits that `retry` raised for single units. They travel with the lease and leave the manifest
-//! as it is, so the unit keeps its random numbers and the job its finished results.
+//! Limits that `retry` raised for single units. They are sent with the lease and do not change the
+//! manifest, so the unit's seed and the job's finished results stay valid.
 
 use crate::base::limits::{DEADLINE_MS_MAX, MEMORY_BYTES_MAX};
 use crate::base::quantity::{exact_size, exact_span};
@@ -16,9 +16,9 @@ pub struct RaisedLimits {
     pub cpu_ms: Option<Span>,
 }
 
-/// A limit is below the job's, or above what any job may have.
+/// A raised limit is below the job's limit, or above the global maximum.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("`{option}` is {value}; it must be between the job's {min} and {max}")]
+#[error("`{option}` is {value}; it must be between {min} (the job's limit) and {max}")]
 pub struct RaiseError {
     option: &'static str,
     value: String,
@@ -33,7 +33,7 @@ impl RaisedLimits {
         self == Self::default()
     }
 
-    /// These limits, and the earlier ones where these name none.
+    /// Fills each unset limit from `earlier`.
     #[must_use]
     pub fn or(self, earlier: Self) -> Self {
         Self {
@@ -42,20 +42,20 @@ impl RaisedLimits {
         }
     }
 
-    /// Checks that they lower no limit of the job and stay within bounds.
+    /// Checks that each limit is between the job's limit and the global maximum.
     ///
     /// # Errors
-    /// The first limit that does not.
+    /// The first limit that is out of range.
     pub fn check(self, job: &Draft) -> Result<(), RaiseError> {
         let memory = [job.app.memory_bytes_max, MEMORY_BYTES_MAX];
         within("--memory", self.memory_bytes, memory, exact_size)?;
         within("--cpu", self.cpu_ms, [job.policy.cpu_ms_max, DEADLINE_MS_MAX], exact_span)
     }
 
-    /// Whether a host can apply them.
+    /// Checks that a host can apply these limits.
     ///
     /// # Errors
-    /// What the host lacks.
+    /// The first requirement that the host does not meet.
     pub fn fits(self, host: &Capabilities) -> Result<(), Misfit> {
         match self.memory_bytes {
             _ if !self.is_empty() && !host.applies_raised_limits => Err(Misfit::RaisedLimits),

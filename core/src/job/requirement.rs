@@ -5,13 +5,13 @@ use std::fmt;
 
 use crate::base::size::Size;
 
-/// The operating system of every tab. A coordinator sets it, and refuses it from other workers.
+/// The `os` value of browser tabs. The coordinator sets it, and rejects it from other workers.
 pub const BROWSER_OS: &str = "browser";
 
 /// How a guest program is run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Kind {
-    /// Any WASI program: started once, runs to its end, starts again if the machine goes away.
+    /// A WASI program that runs once from start to end, and restarts if it is interrupted.
     Command,
     /// A program made of steps: it can be checkpointed after each and moved to another machine.
     Step,
@@ -26,25 +26,25 @@ impl fmt::Display for Kind {
     }
 }
 
-/// What every unit of a job needs of a host.
+/// The requirements that a host must meet to run a job's units.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Requirement {
     /// How the program is run.
     pub kind: Kind,
     /// Memory that the host must be able to reserve.
     pub memory_bytes_max: u64,
-    /// The number of the determinism profile under which equal inputs give equal bytes.
+    /// The number of the sandbox profile that the job needs.
     pub profile: u32,
 }
 
-/// What a host has to offer. It says so when it enrols, and again each time it connects.
+/// A host's resources and features, which it reports on enrolment and on every connection.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Capabilities {
-    /// Replicas that it can run side by side, at least 1; none of a host that is forgotten.
+    /// The number of replicas that it can run in parallel; at least 1, or 0 for a forgotten host.
     pub slots: u16,
-    /// Memory that it lends to one slot.
+    /// Memory that it provides to one slot.
     pub memory_bytes: u64,
-    /// Determinism profiles that its engine implements.
+    /// Sandbox profiles that its engine implements.
     pub profiles: BTreeSet<u32>,
     /// Instruction set, such as `x86_64`; audits may ask for another one.
     pub isa: String,
@@ -59,27 +59,31 @@ pub struct Capabilities {
 /// Why a host cannot run a unit.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Misfit {
-    /// The unit wants more memory than the host lends.
-    #[error("it needs {} of memory and a slot has {}", Size(*needed_bytes), Size(*offered_bytes))]
+    /// The unit needs more memory than the host provides.
+    #[error(
+        "it needs {} of memory, but the host offers {} per unit",
+        Size(*needed_bytes),
+        Size(*offered_bytes)
+    )]
     Memory {
-        /// What the unit needs.
+        /// The memory that the unit needs.
         needed_bytes: u64,
-        /// What the host lends to one slot.
+        /// The memory that the host provides to one slot.
         offered_bytes: u64,
     },
     /// The host's engine does not implement the profile.
-    #[error("it needs determinism profile {needed}, which this worker's version does not offer")]
+    #[error("it needs sandbox profile {needed}, which this worker's version does not support")]
     Profile {
         /// The profile that the unit needs.
         needed: u32,
     },
     /// The worker would ignore the unit's raised limits.
-    #[error("its limits were raised, which needs a newer worker")]
+    #[error("it was retried with higher limits, which this worker's version does not support")]
     RaisedLimits,
-    /// The host is a browser tab, and the job is not open to it.
+    /// The host is a browser tab, and the job excludes tabs.
     #[error(
-        "browser tabs get no private inputs, very large files, units that need their trust, jobs \
-         with `browsers = false`, or jobs that read any of these"
+        "the host is a browser tab, and this job (or a job whose outputs it reads) has private \
+         inputs, has very large files, sets `browsers = false` or needs trusted hosts"
     )]
     Browser,
 }
@@ -91,7 +95,8 @@ impl Capabilities {
         self.os == BROWSER_OS
     }
 
-    /// What is left of those of a host that is forgotten: with what it computed, and nothing that would get it work.
+    /// The capabilities of a forgotten host: only the fields that receipts need, so that it gets no
+    /// work.
     pub(crate) fn forgotten(isa: String, version: String) -> Self {
         let (profiles, os) = (BTreeSet::new(), String::new());
         Self { slots: 0, memory_bytes: 0, profiles, isa, os, version, applies_raised_limits: false }
@@ -102,7 +107,7 @@ impl Requirement {
     /// Whether a host with these capabilities can run the unit.
     ///
     /// # Errors
-    /// The first thing that is missing.
+    /// The first requirement that the host does not meet.
     pub fn fits(&self, host: &Capabilities) -> Result<(), Misfit> {
         if !host.profiles.contains(&self.profile) {
             return Err(Misfit::Profile { needed: self.profile });

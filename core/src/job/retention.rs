@@ -9,27 +9,27 @@ use crate::base::size::Size;
 use crate::base::time::{Span, Timestamp};
 use crate::job::Job;
 
-/// What the owner of a coordinator lets jobs keep after their end. By default everything, for ever.
+/// Limits on the storage of ended jobs. By default, jobs are retained forever.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Retention {
-    /// For how long.
+    /// How long a job is retained after it ends.
     pub span: Option<Span>,
-    /// How much all jobs may hold together before those leave that ended first.
+    /// The total size of all jobs above which the oldest ended jobs are deleted.
     pub bytes_max: Option<u64>,
 }
 
-/// A job as far as it matters here.
+/// The facts about a job that retention depends on.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Held {
-    /// Which.
+    /// The job's id.
     pub job: JobId,
-    /// When it ended, if it has and no other job needs it.
+    /// When the job ended; `None` if it is unfinished or another job needs it.
     pub ended_at: Option<Timestamp>,
-    /// What it holds.
+    /// The job's stored size.
     pub bytes: u64,
 }
 
-/// What is to happen to a job now.
+/// A retention action for one job.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Action {
     /// Announce its deletion for this time, or withdraw the announcement.
@@ -46,29 +46,28 @@ impl From<&Job> for Held {
 }
 
 impl Retention {
-    /// When a job is deleted that ended then, if nothing makes it leave before.
+    /// When a job that ended at `ended_at` reaches the age limit.
     #[must_use]
     pub fn until(&self, ended_at: Timestamp) -> Option<Timestamp> {
         self.span.map(|span| ended_at.plus(span))
     }
 
-    /// The jobs that leave now, those that ended first at the beginning. Jobs that have not ended never leave, however much
-    /// they hold.
+    /// The jobs to delete now, earliest end first. Unfinished jobs are never deleted.
     #[must_use]
     pub fn surplus(&self, mut jobs: Vec<Held>, now: Timestamp) -> Vec<JobId> {
         let mut held = jobs.iter().fold(0_u64, |sum, job| sum.saturating_add(job.bytes));
         jobs.sort_unstable_by_key(|job| (job.ended_at, job.job));
         let ended = jobs.into_iter().filter_map(|job| Some((job, job.ended_at?)));
-        let leaves = |(job, ended_at): &(Held, Timestamp)| {
+        let should_delete = |(job, ended_at): &(Held, Timestamp)| {
             let is_old = self.until(*ended_at).is_some_and(|until| until <= now);
-            let is_too_much = self.bytes_max.is_some_and(|max| held > max);
+            let is_over_size = self.bytes_max.is_some_and(|max| held > max);
             held = held.saturating_sub(job.bytes);
-            is_old || is_too_much
+            is_old || is_over_size
         };
-        ended.take_while(leaves).map(|(job, _)| job.job).collect()
+        ended.take_while(should_delete).map(|(job, _)| job.job).collect()
     }
 
-    /// What to do with these jobs, which must be all that are not deleted.
+    /// Plans the retention actions. `jobs` must contain every job that is not deleted.
     #[must_use]
     pub fn plan(&self, jobs: &[Job], grace: Span, now: Timestamp) -> Vec<(JobId, Action)> {
         let surplus_at = |at| -> BTreeSet<JobId> {
@@ -98,7 +97,7 @@ impl Retention {
         announced_for(job, grace).or_else(|| by_age.map(|at| at.max(now.plus(grace))))
     }
 
-    /// Whether it matters that the job's results have not been fetched.
+    /// Whether a retention limit is set and the job has unfetched results.
     #[must_use]
     pub fn awaits_fetch(&self, job: &Job) -> bool {
         *self != Self::default() && has_unfetched_results(job)
@@ -112,7 +111,7 @@ impl Retention {
         }
         let by_time = self.kept_until(job, grace, now).map(|at| format!("in {}", at.since(now)));
         let by_size = self.bytes_max.filter(|_| announced_for(job, grace).is_none());
-        let by_size = by_size.map(|max| format!("{grace} after all jobs exceed {}", Size(max)));
+        let by_size = by_size.map(|max| format!("{grace} after job storage exceeds {}", Size(max)));
         let when: Vec<String> = by_time.into_iter().chain(by_size).collect();
         let (id, when) = (job.id, when.join(", or "));
         Some(format!("the results of job {id} have not been fetched, and will be deleted {when}"))
@@ -136,7 +135,7 @@ mod tests {
 
     const DAY: Span = Span::hours(24);
 
-    fn held(job: u64, ended_at: Option<u64>, bytes: u64) -> Held {
+    fn info(job: u64, ended_at: Option<u64>, bytes: u64) -> Held {
         let ended_at = ended_at.map(|days| Timestamp(days * DAY.0));
         Held { job: JobId(job), ended_at, bytes }
     }
@@ -147,9 +146,9 @@ mod tests {
     }
 
     #[test]
-    fn old_jobs_leave_and_others_stay() {
+    fn only_jobs_past_age_limit_are_deleted() {
         let jobs =
-            [held(1, Some(9), 5), held(2, Some(3), 5), held(3, None, 5), held(4, Some(2), 5)];
+            [info(1, Some(9), 5), info(2, Some(3), 5), info(3, None, 5), info(4, Some(2), 5)];
         let week = Retention { span: Some(Span(7 * DAY.0)), bytes_max: None };
         assert_eq!(surplus(week, &jobs), [4, 2]);
         assert_eq!(surplus(Retention::default(), &jobs), [0_u64; 0]);
@@ -185,7 +184,7 @@ mod tests {
     }
 
     #[test]
-    fn age_limit_is_announced_ahead_and_kept() {
+    fn deletion_by_age_is_announced_and_happens_on_time() {
         let (retention, mut job) =
             (Retention { span: Some(Span(9 * DAY.0)), bytes_max: None }, finished());
         assert_eq!(action(retention, &job, 7), None);
@@ -195,7 +194,7 @@ mod tests {
     }
 
     #[test]
-    fn fetch_and_announcement_count_only_for_the_end_that_they_followed() {
+    fn reopening_resets_fetch_and_announcement() {
         let (retention, mut job) = (Retention { span: None, bytes_max: Some(99) }, finished());
         (job.expiry.fetched_end, job.expiry.announced_for) = (job.ended_at, Some(day(3)));
         assert_eq!(action(retention, &job, 1), Some(Action::Delete));
@@ -204,14 +203,14 @@ mod tests {
     }
 
     #[test]
-    fn the_first_to_end_make_room() {
+    fn size_limit_deletes_earliest_ended_first() {
         let jobs =
-            [held(1, Some(9), 50), held(2, Some(3), 30), held(3, None, 40), held(4, Some(5), 1)];
+            [info(1, Some(9), 50), info(2, Some(3), 30), info(3, None, 40), info(4, Some(5), 1)];
         let within = |max| surplus(Retention { span: None, bytes_max: Some(max) }, &jobs);
         assert_eq!(within(121), [0_u64; 0]);
         assert_eq!(within(120), [2]);
         assert_eq!(within(90), [2, 4]);
-        // What is still computed stays.
+        // The unfinished job is retained.
         assert_eq!(within(10), [2, 4, 1]);
     }
 }

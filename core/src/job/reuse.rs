@@ -11,34 +11,34 @@ use crate::job::manifest::matching::{GridMap, parameter_names};
 use crate::job::manifest::{Draft, Manifest, Source, UnitSpec};
 use crate::job::policy::Policy;
 
-/// The most units that are searched for one batch.
+/// The maximum number of units that are searched for one batch.
 const SEARCHED_MAX: u32 = 50_000;
 
 /// Why no result of the source job is valid for the new job. Keys are those of the job file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Mismatch {
-    /// Something that every unit sees has changed.
-    #[error("`{0}` differs, so the units are different computations")]
+    /// A setting that affects every unit has changed.
+    #[error("`{0}` differs between the two jobs, so their results may differ too")]
     Key(&'static str),
     /// The sweeps have different parameters.
     #[error("the names of the axes or table columns differ; only their values may change")]
     Parameters,
     /// A program can observe its memory limit.
     #[error(
-        "`memory` differs, which a program can observe; keep it at {}, and use `manyhands retry \
-         --memory` for units that need more",
+        "`memory` differs, which can change a program's results; keep it at {}, and use `manyhands \
+         retry --memory` for units that need more",
         Size(*.0)
     )]
     Memory(u64),
     /// A dependent unit's inputs are unknown when it is submitted.
-    #[error("units that read other units cannot be reused; unchanged stages are never recomputed")]
+    #[error("the results of units that read other units' outputs cannot be reused")]
     Dependent,
     /// The source's results may exceed the new limit.
-    #[error("`limits.output` is lower than in that job")]
+    #[error("`limits.output` is lower than in the job whose results would be reused")]
     OutputLimit,
     /// The source's results were checked less strictly, or in another way.
     #[error(
-        "its results were not checked with this `quorum.size` or `confidence`, or a stricter one"
+        "the old job was not checked as strictly as this `quorum.size` or `confidence` requires"
     )]
     Assurance,
 }
@@ -129,13 +129,13 @@ impl ReuseMap {
     /// The source's unit with the same parameters, arguments, environment and input files.
     #[must_use]
     pub fn source_of(&self, index: u32) -> Option<u32> {
-        let found = self.grid.find(&self.source.draft().axes, &self.target.draft().axes, index)?;
-        let (old, new) = (self.source.unit(found)?, self.target.unit(index)?);
+        let other = self.grid.find(&self.source.draft().axes, &self.target.draft().axes, index)?;
+        let (old, new) = (self.source.unit(other)?, self.target.unit(index)?);
         let is_same = old.args == new.args && old.env == new.env && files(&old).eq(files(&new));
-        is_same.then_some(found)
+        is_same.then_some(other)
     }
 
-    /// The next batch of `job`, which is the target.
+    /// The next batch of results to copy into `job`.
     #[must_use]
     pub fn batch(&self, job: JobId, from: ReuseCursor) -> CopyResults {
         let end = self.target.units_total().min(from.next.saturating_add(SEARCHED_MAX));
@@ -146,7 +146,7 @@ impl ReuseMap {
     }
 }
 
-/// A batch of results to copy. The engine stores no manifests, so the shell computes each batch
+/// A batch of results to copy. The engine stores no manifests, so the caller computes each batch
 /// with a [`ReuseMap`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct CopyResults {

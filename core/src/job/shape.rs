@@ -2,16 +2,17 @@
 
 use crate::base::limits::AXES_MAX;
 
-/// The lengths of a grid's axes, those of one value left out, the slowest first. Their product is the number of units.
+/// The lengths of a grid's axes, slowest first, omitting axes of length 1. Their product is the
+/// number of units.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Shape([u32; AXES_MAX]);
 
 /// One axis of a job's parameter grid.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct GridAxis {
-    /// So many units follow each other with the same value.
+    /// The number of consecutive units with the same value.
     pub stride: u32,
-    /// So many values there are.
+    /// The number of values.
     pub count: u32,
 }
 
@@ -21,7 +22,7 @@ impl Shape {
     pub fn new(lengths: impl IntoIterator<Item = u32>) -> Self {
         let mut shape = Self::default();
         let long = lengths.into_iter().filter(|length| *length > 1);
-        shape.0.iter_mut().zip(long).for_each(|(kept, length)| *kept = length);
+        shape.0.iter_mut().zip(long).for_each(|(slot, length)| *slot = length);
         shape
     }
 
@@ -33,32 +34,32 @@ impl Shape {
     /// The axes, the fastest first.
     pub fn axes(&self) -> impl Iterator<Item = GridAxis> {
         self.lengths().rev().scan(1_u32, |stride, count| {
-            let place = GridAxis { stride: *stride, count };
+            let axis = GridAxis { stride: *stride, count };
             *stride = stride.saturating_mul(count);
-            Some(place)
+            Some(axis)
         })
     }
 }
 
-/// All units whose value on an axis is one of some that follow each other.
+/// The units whose position on one axis lies in a range.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Band {
     /// The axis.
     pub place: GridAxis,
-    /// The first of the values.
+    /// The start of the range.
     pub from: u32,
-    /// The first one behind them.
+    /// The exclusive end of the range.
     pub to: u32,
 }
 
 impl Band {
-    /// How many units it has, in a job of so many.
+    /// The number of units in the band, in a job of `units_total` units.
     #[must_use]
     pub fn units(self, units_total: u32) -> u32 {
         units_total / self.place.count.max(1) * (self.to - self.from)
     }
 
-    /// The index of its `nth` unit; `None` if it is past the largest number.
+    /// The index of the band's `nth` unit; `None` on overflow.
     #[must_use]
     pub fn unit(self, nth: u32) -> Option<u32> {
         let GridAxis { stride, count } = self.place;
@@ -69,7 +70,7 @@ impl Band {
 }
 
 impl GridAxis {
-    /// Which value a unit has.
+    /// The position of unit `index` on this axis.
     #[must_use]
     pub fn value(self, index: u32) -> u32 {
         index / self.stride.max(1) % self.count.max(1)
@@ -91,10 +92,10 @@ mod tests {
 
     #[test]
     fn a_band_has_all_units_with_its_values() {
-        for place in Shape::new([4, 3, 5]).axes() {
-            let band = Band { place, from: 1, to: 3 };
+        for axis in Shape::new([4, 3, 5]).axes() {
+            let band = Band { place: axis, from: 1, to: 3 };
             let units: Vec<u32> = (0..band.units(60)).filter_map(|nth| band.unit(nth)).collect();
-            let is_in = |index: &u32| (1..3).contains(&place.value(*index));
+            let is_in = |index: &u32| (1..3).contains(&axis.value(*index));
             assert_eq!(units, (0..60).filter(is_in).collect::<Vec<_>>());
         }
     }

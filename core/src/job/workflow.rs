@@ -15,7 +15,7 @@ pub struct WorkflowState {
     pub sources: Vec<JobId>,
     /// The jobs that read it, except deleted ones.
     pub readers: Vec<JobId>,
-    /// Whether it is the newest stage of a workflow, which then has its number.
+    /// Whether it is the newest stage of a workflow. The workflow then has this job's id.
     pub is_workflow: bool,
     /// That workflow's other stages, in ascending order.
     pub stages: Vec<JobId>,
@@ -23,15 +23,15 @@ pub struct WorkflowState {
     pub member_of: Vec<JobId>,
     /// Patterns of the outputs that are discarded once their readers have finished.
     pub temporary: Vec<String>,
-    /// The first unit whose outputs no later unit of the workflow reads. They are never temporary.
+    /// From this unit index on, outputs have no readers in the workflow and are never temporary.
     pub temporary_until: u32,
     /// Whether the temporary outputs of all its units have been discarded.
     pub is_discarded: bool,
-    /// The number of queued [`Update`]s of its units. It does not finish before them.
+    /// The number of queued [`Update`]s of its units. The job cannot finish until they are done.
     pub updates: u32,
 }
 
-/// Makes one workflow of submitted jobs.
+/// The command that groups submitted jobs into a workflow.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct DefineWorkflow {
     /// The submitter of the jobs.
@@ -40,7 +40,7 @@ pub struct DefineWorkflow {
     pub stages: Vec<(JobId, Vec<String>)>,
 }
 
-/// A dependent job's edges. They never change and may be large, so they have a row of their own.
+/// A dependent job's edges. They never change and may be large, so they have a separate row.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Links {
     /// The dependencies of its manifest.
@@ -49,34 +49,34 @@ pub struct Links {
     pub jobs: Vec<JobId>,
 }
 
-/// An entry of the queue of work on dependent units that did not fit into one command.
+/// Queued work on dependent units that was too large for one command.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Update {
     /// The job whose units are updated.
     pub job: JobId,
-    /// Which units, and how far it has come.
+    /// The affected units, and the progress through them.
     pub scope: Scope,
 }
 
-/// What an [`Update`] covers.
+/// The operation and the units of an [`Update`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Scope {
     /// Evaluates the units that read one unit.
     Dependents {
-        /// That unit.
+        /// The predecessor unit.
         of: UnitId,
         /// Whether its result is new or withdrawn, and not just confirmed.
         is_changed: bool,
-        /// The first dependency that is left.
+        /// The next dependency to process.
         dependency: u32,
-        /// The first of that dependency's units that is left.
+        /// The next of that dependency's units to process.
         nth: u32,
     },
     /// Evaluates a range of units.
     Units {
-        /// The first one.
+        /// The first unit index.
         from: u32,
-        /// The first one after them.
+        /// The exclusive end of the range.
         until: u32,
     },
     /// Recomputes the discarded inputs of this unit, which has to be computed again.
@@ -88,7 +88,7 @@ pub enum Scope {
 }
 
 impl Update {
-    /// Whether its job must stay open until it is done.
+    /// Whether the job must stay open until this update is done.
     #[must_use]
     pub fn delays_end(&self) -> bool {
         !matches!(self.scope, Scope::Discard(_))

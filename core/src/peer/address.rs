@@ -1,45 +1,44 @@
-//! Where a peer may be dialled, and how near that is.
+//! Dialable peer addresses, and their scope (loopback, private or public).
 
 use std::fmt;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 
-/// Lowest port that is ever dialled. Below it live services that were there before any grid, and a
-/// list of addresses must not become a weapon against them.
+/// Lowest port that is dialled. Lower ports host system services, which a list of peer addresses
+/// must not be able to target.
 pub const PORT_MIN: u16 = 1_024;
 
-/// How far away an address can be. Of two, the greater is farther.
+/// The scope of an address, ordered from nearest to farthest.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Reach {
-    /// Loopback: another process of this machine.
+    /// Loopback.
     Machine,
-    /// Private: one site's network, or a carrier's customers.
+    /// A private network or carrier-grade NAT.
     Site,
     /// Public.
     World,
 }
 
 impl Reach {
-    /// How far away `ip` is; none for what is no place of one machine, or of one that is never meant:
-    /// multicast, link-local (cloud machines find their secrets at 169.254.169.254), translated,
-    /// tunnelled and reserved addresses.
+    /// Classifies `ip`. Returns `None` for multicast, link-local (such as the cloud metadata
+    /// service at 169.254.169.254), translated, tunnelled and reserved addresses.
     ///
-    /// Addresses set aside for documentation count as public: nobody is there to be harmed.
+    /// Documentation addresses count as public, since dialling them harms no host.
     #[must_use]
     pub fn of(ip: IpAddr) -> Option<Self> {
         match ip {
-            IpAddr::V4(ip) => Self::of_v4(ip),
-            IpAddr::V6(ip) => Self::of_v6(ip),
+            IpAddr::V4(ip) => Self::classify_v4(ip),
+            IpAddr::V6(ip) => Self::classify_v6(ip),
         }
     }
 
-    fn of_v4(ip: Ipv4Addr) -> Option<Self> {
+    fn classify_v4(ip: Ipv4Addr) -> Option<Self> {
         match ip.octets() {
             [127, ..] => Some(Self::Machine),
             [10, ..] | [172, 16..=31, ..] | [192, 168, ..] | [100, 64..=127, ..] => {
                 Some(Self::Site)
             }
-            // This network; link-local; protocol assignments; 6to4 relays; benchmarks; multicast and
-            // reserved (RFC 6890).
+            // This network; link-local; protocol assignments; 6to4 relays; benchmarks; multicast
+            // and reserved (RFC 6890).
             [0, ..]
             | [169, 254, ..]
             | [192, 0, 0, _]
@@ -50,29 +49,28 @@ impl Reach {
         }
     }
 
-    fn of_v6(ip: Ipv6Addr) -> Option<Self> {
+    fn classify_v6(ip: Ipv6Addr) -> Option<Self> {
         match ip.segments() {
             [0, 0, 0, 0, 0, 0, 0, 1] => Some(Self::Machine),
             [0xfc00..=0xfdff, ..] => Some(Self::Site),
-            // Teredo, benchmarks, ORCHID and the like (2001::/23), and 6to4: an IPv4 address hides there.
+            // Teredo, benchmarks, ORCHID etc. (2001::/23) and 6to4, which can embed IPv4 addresses.
             [0x2001, 0..=0x01ff, ..] | [0x2002, ..] => None,
             [0x2000..=0x3fff, ..] => Some(Self::World),
             _ => None,
         }
     }
 
-    /// How far away the other end of a link is. One at an address that no peer has is as far as any.
+    /// The scope of a connection's remote address. Undialable addresses count as public.
     #[must_use]
     pub fn of_link(remote: IpAddr) -> Self {
         Self::of(remote.to_canonical()).unwrap_or(Self::World)
     }
 }
 
-/// The machines that one site or one rented rack has: an IPv4 /24 or an IPv6 /48. Limits are per subnet,
-/// because addresses of one subnet cost an attacker little more than one of them.
+/// An IPv4 /24 or IPv6 /48, roughly one site or rack. Limits apply per subnet, because more
+/// addresses in the same subnet cost an attacker little.
 ///
-/// Unlike a [party's](crate::peer) public block, a private network is one, too: it is a matter of how
-/// many, not of whose.
+/// Private networks have subnets too, unlike the `AddressBlock`s that group hosts for voting.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Subnet {
     /// The first 24 bits of an IPv4 address.
@@ -82,7 +80,7 @@ pub enum Subnet {
 }
 
 impl Subnet {
-    /// Where `ip` is.
+    /// The subnet that contains `ip`.
     #[must_use]
     pub fn of(ip: IpAddr) -> Self {
         match ip.to_canonical() {
@@ -98,8 +96,8 @@ impl Subnet {
     }
 }
 
-/// An IP address and a port that may be dialled. There are no host names here: what a name means
-/// could change between the check and the dial.
+/// A dialable IP address and port. Host names are excluded, because they could resolve differently
+/// between the check and the dial.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct PeerAddress {
     ip: IpAddr,
@@ -107,22 +105,23 @@ pub struct PeerAddress {
     reach: Reach,
 }
 
-/// Why nobody is dialled there.
+/// Why an address must not be dialled.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum AddressError {
     /// See [`PORT_MIN`].
-    #[error("port {0} is below {PORT_MIN}")]
+    #[error("peer port {0} is not allowed: it must be at least {PORT_MIN}")]
     Port(u16),
     /// See [`Reach::of`].
-    #[error("{0} is not an address of one machine that others can reach")]
+    #[error("{0} is not a routable unicast address")]
     Nowhere(IpAddr),
 }
 
 impl PeerAddress {
-    /// An address that a peer says it has.
+    /// Validates an address that a peer advertises.
     ///
     /// # Errors
-    /// When it must not be dialled. An IPv4 address written as an IPv6 one is no other way to say it.
+    /// If the port is too low or the address is not dialable. IPv4-mapped IPv6 addresses are
+    /// rejected, so that each address has one form.
     pub fn new(ip: IpAddr, port: u16) -> Result<Self, AddressError> {
         if port < PORT_MIN {
             return Err(AddressError::Port(port));
@@ -143,25 +142,25 @@ impl PeerAddress {
         self.port
     }
 
-    /// How far away it is.
+    /// The address's scope.
     #[must_use]
     pub fn reach(&self) -> Reach {
         self.reach
     }
 
-    /// Where it is.
+    /// The subnet that contains the address.
     #[must_use]
     pub fn subnet(&self) -> Subnet {
         Subnet::of(self.ip)
     }
 
-    /// As sockets take it.
+    /// Converts to a socket address.
     #[must_use]
     pub fn socket_addr(&self) -> SocketAddr {
         SocketAddr::new(self.ip, self.port)
     }
 
-    /// Adds it to what is being signed. The first byte says how many follow.
+    /// Feeds the address into a digest, prefixed with the IP address's length.
     pub(super) fn hash_into(&self, hasher: &mut blake3::Hasher) {
         match self.ip {
             IpAddr::V4(ip) => hasher.update(&[4]).update(&ip.octets()),
@@ -172,14 +171,14 @@ impl PeerAddress {
 }
 
 impl fmt::Display for PeerAddress {
-    fn fmt(&self, to: &mut fmt::Formatter<'_>) -> fmt::Result {
-        self.socket_addr().fmt(to)
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.socket_addr().fmt(f)
     }
 }
 
 impl fmt::Debug for PeerAddress {
-    fn fmt(&self, to: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(to, "PeerAddress({self})")
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "PeerAddress({self})")
     }
 }
 
@@ -193,70 +192,40 @@ mod tests {
         Reach::of(ip.parse().unwrap())
     }
 
-    /// First and last of each range, and the neighbours that are public again.
+    /// Checks the first and last address of each range, and the adjacent public ones.
     #[test]
-    fn every_range_has_its_reach() {
+    fn classifies_address_ranges() {
         for ip in ["127.0.0.1", "127.255.255.255", "::1"] {
             assert_eq!(reach(ip), Some(Reach::Machine), "{ip}");
         }
-        for ip in [
-            "10.0.0.0",
-            "10.255.255.255",
-            "172.16.0.0",
-            "172.31.255.255",
-            "192.168.0.0",
-            "192.168.255.255",
-            "100.64.0.0",
-            "100.127.255.255",
-            "fc00::",
-            "fdff:ffff::1",
-        ] {
+        let private = [
+            ["10.0.0.0", "10.255.255.255"],
+            ["172.16.0.0", "172.31.255.255"],
+            ["192.168.0.0", "192.168.255.255"],
+            ["100.64.0.0", "100.127.255.255"],
+            ["fc00::", "fdff:ffff::1"],
+        ];
+        for ip in private.as_flattened() {
             assert_eq!(reach(ip), Some(Reach::Site), "{ip}");
         }
-        for ip in [
-            "9.255.255.255",
-            "11.0.0.0",
-            "172.15.255.255",
-            "172.32.0.0",
-            "192.167.255.255",
-            "192.169.0.0",
-            "100.63.255.255",
-            "100.128.0.0",
-            "198.51.100.7",
-            "198.20.0.0",
-            "223.255.255.255",
-            "2001:200::1",
-            "2001:db8::1",
-            "2003::1",
-            "3fff:ffff::1",
-        ] {
+        let public = [
+            ["9.255.255.255", "11.0.0.0", "172.15.255.255", "172.32.0.0", "192.167.255.255"],
+            ["192.169.0.0", "100.63.255.255", "100.128.0.0", "198.51.100.7", "198.20.0.0"],
+            ["223.255.255.255", "2001:200::1", "2001:db8::1", "2003::1", "3fff:ffff::1"],
+        ];
+        for ip in public.as_flattened() {
             assert_eq!(reach(ip), Some(Reach::World), "{ip}");
         }
     }
 
     #[test]
-    fn what_no_peer_has_is_never_dialled() {
-        for ip in [
-            "0.0.0.0",
-            "169.254.169.254",
-            "192.0.0.8",
-            "192.88.99.1",
-            "198.18.0.1",
-            "224.0.0.251",
-            "255.255.255.255",
-            "240.0.0.1",
-            "::",
-            "::ffff:198.51.100.7",
-            "::198.51.100.7",
-            "64:ff9b::c633:6407",
-            "2001::1",
-            "2001:1ff::1",
-            "2002:c633:6407::1",
-            "4000::1",
-            "fe80::1",
-            "fec0::1",
-            "ff02::fb",
-        ] {
+    fn rejects_reserved_addresses_and_low_ports() {
+        let v4 = ["0.0.0.0", "169.254.169.254", "192.0.0.8", "192.88.99.1", "198.18.0.1"];
+        let multicast = ["224.0.0.251", "255.255.255.255", "ff02::fb"];
+        let reserved = ["240.0.0.1", "::", "4000::1", "fe80::1", "fec0::1"];
+        let translated = ["::ffff:198.51.100.7", "::198.51.100.7", "64:ff9b::c633:6407"];
+        let tunnelled = ["2001::1", "2001:1ff::1", "2002:c633:6407::1"];
+        for ip in [&v4[..], &multicast, &reserved, &translated, &tunnelled].concat() {
             let ip: IpAddr = ip.parse().unwrap();
             assert_eq!(PeerAddress::new(ip, 7_777), Err(AddressError::Nowhere(ip)), "{ip}");
         }
@@ -267,13 +236,13 @@ mod tests {
         assert!(PeerAddress::new(ip, 1_024).is_ok());
     }
 
-    /// What a listener of both families sees of an IPv4 caller is that caller.
+    /// A dual-stack listener reports IPv4 callers as IPv4-mapped addresses.
     #[test]
-    fn links_are_as_far_as_their_other_end() {
-        let of_link = |ip: &str| Reach::of_link(ip.parse().unwrap());
-        assert_eq!(of_link("::ffff:127.0.0.1"), Reach::Machine);
-        assert_eq!(of_link("::ffff:10.1.2.3"), Reach::Site);
-        assert_eq!(of_link("fe80::1"), Reach::World);
+    fn link_reach_follows_the_remote_address() {
+        let link_reach = |ip: &str| Reach::of_link(ip.parse().unwrap());
+        assert_eq!(link_reach("::ffff:127.0.0.1"), Reach::Machine);
+        assert_eq!(link_reach("::ffff:10.1.2.3"), Reach::Site);
+        assert_eq!(link_reach("fe80::1"), Reach::World);
         let subnet = |ip: &str| Subnet::of(ip.parse().unwrap());
         assert_eq!(subnet("::ffff:198.51.100.7"), Subnet::V4([198, 51, 100]));
     }
@@ -284,7 +253,7 @@ mod tests {
             a in any::<[u8; 16]>(), b in any::<[u8; 16]>(),
         ) {
             let [v6_a, v6_b] = [a, b].map(|octets| IpAddr::V6(Ipv6Addr::from(octets)));
-            prop_assume!(v6_a.is_ipv6() && v6_a.to_canonical() == v6_a && v6_b.to_canonical() == v6_b);
+            prop_assume!(v6_a.to_canonical() == v6_a && v6_b.to_canonical() == v6_b);
             prop_assert_eq!(Subnet::of(v6_a) == Subnet::of(v6_b), a[..6] == b[..6]);
             let [v4_a, v4_b] = [&a, &b].map(|it| IpAddr::from([it[0], it[1], it[2], it[3]]));
             prop_assert_eq!(Subnet::of(v4_a) == Subnet::of(v4_b), a[..3] == b[..3]);

@@ -1,75 +1,78 @@
-//! Whom to dial for one blob: those who were named as taking part in its swarm.
+//! Dial candidates for one blob's swarm.
 //!
-//! The coordinator names some, the host knows some itself, and peers name others when they are asked. What peers
-//! name fills at most half of the room, and what one peer names at most a sixteenth, so that nobody who
-//! names hosts without end keeps out those whom others name. Whether anybody is dialled at all, and where,
-//! decides [`Table`](super::Table).
+//! Candidates come from the coordinator, from the host's own table, or as referrals from peers.
+//! Referrals fill at most half of the list, and a single peer's referrals at most a sixteenth, so
+//! that a flood cannot displace the other candidates. [`Table`](super::Table) decides whether and
+//! where a candidate is dialled.
 
 use std::collections::BTreeMap;
 
+#[doc(hidden)]
+pub use self::{REFERRALS_MAX as HEARSAY_MAX, REFERRALS_PER_PEER_MAX as TELLER_MAX};
 use crate::base::key::Key;
 use crate::base::time::{Span, Timestamp};
 
-/// Most hosts that are remembered as taking part in a blob's swarm,
+/// Maximum candidates per blob.
 pub const CANDIDATES_MAX: usize = 256;
-/// of them by the word of peers,
-pub const HEARSAY_MAX: usize = CANDIDATES_MAX / 2;
-/// and by the word of one peer.
-pub const TELLER_MAX: usize = CANDIDATES_MAX / 16;
-/// Whoever was dialled is not dialled again before this.
+/// Maximum candidates referred by peers.
+pub const REFERRALS_MAX: usize = CANDIDATES_MAX / 2;
+/// Maximum candidates referred by a single peer.
+pub const REFERRALS_PER_PEER_MAX: usize = CANDIDATES_MAX / 16;
+/// Minimum interval between dials to the same candidate.
 pub const DIAL_AGAIN: Span = Span::seconds(30);
 
 #[derive(Clone, Copy, Debug)]
 struct Candidate {
-    /// The peer that named it; none if this host knows it by itself, or from a coordinator.
-    teller: Option<Key>,
+    /// The referring peer; `None` if the candidate came from a coordinator or this host's table.
+    referrer: Option<Key>,
     dialled_at: Option<Timestamp>,
 }
 
-/// Those who may take part in one blob's swarm.
+/// The hosts that may be members of one blob's swarm.
 #[derive(Clone, Debug, Default)]
 pub struct Candidates(BTreeMap<Key, Candidate>);
 
 impl Candidates {
-    /// This host knows somebody itself, or a coordinator names it. It may be dialled at once, also if it was before.
-    pub fn known(&mut self, key: Key) {
+    /// Adds a candidate from a coordinator or this host's table. It is due immediately, even if it
+    /// was dialled before.
+    pub fn add_trusted(&mut self, key: Key) {
         if self.0.len() >= CANDIDATES_MAX && !self.0.contains_key(&key) {
-            let hearsay = self.0.iter().find(|(_, candidate)| candidate.teller.is_some());
-            let Some(leaving) = hearsay.map(|(key, _)| *key) else { return };
-            self.0.remove(&leaving);
+            let referred = self.0.iter().find(|(_, candidate)| candidate.referrer.is_some());
+            let Some(evicted) = referred.map(|(key, _)| *key) else { return };
+            self.0.remove(&evicted);
         }
-        self.0.insert(key, Candidate { teller: None, dialled_at: None });
+        self.0.insert(key, Candidate { referrer: None, dialled_at: None });
     }
 
-    /// A peer names somebody. Whoever is here already stays as it is.
-    pub fn told(&mut self, key: Key, teller: Key) {
-        let hearsay = || self.0.values().filter_map(|candidate| candidate.teller);
+    /// Adds a candidate that a peer referred. An existing entry is left unchanged.
+    pub fn add_referral(&mut self, key: Key, referrer: Key) {
+        let referred = || self.0.values().filter_map(|candidate| candidate.referrer);
         let is_full = self.0.len() >= CANDIDATES_MAX
-            || hearsay().count() >= HEARSAY_MAX
-            || hearsay().filter(|by| *by == teller).count() >= TELLER_MAX;
+            || referred().count() >= REFERRALS_MAX
+            || referred().filter(|by| *by == referrer).count() >= REFERRALS_PER_PEER_MAX;
         if !is_full {
-            let new = Candidate { teller: Some(teller), dialled_at: None };
+            let new = Candidate { referrer: Some(referrer), dialled_at: None };
             self.0.entry(key).or_insert(new);
         }
     }
 
-    /// A dial to somebody begins.
+    /// Records the start of a dial.
     pub fn dialled(&mut self, key: &Key, now: Timestamp) {
         if let Some(candidate) = self.0.get_mut(key) {
             candidate.dialled_at = Some(now);
         }
     }
 
-    /// Whom to dial now. Whoever needs nothing any more, as it `is_whole`, tries each only once.
-    pub fn due(&self, is_whole: bool, now: Timestamp) -> impl Iterator<Item = &Key> {
+    /// The candidates to dial now. Once the blob `is_complete`, no candidate is redialled.
+    pub fn due(&self, is_complete: bool, now: Timestamp) -> impl Iterator<Item = &Key> {
         let is_due = move |candidate: &Candidate| match candidate.dialled_at {
             None => true,
-            Some(at) => !is_whole && now.since(at) >= DIAL_AGAIN,
+            Some(at) => !is_complete && now.since(at) >= DIAL_AGAIN,
         };
         self.0.iter().filter(move |(_, candidate)| is_due(candidate)).map(|(key, _)| key)
     }
 
-    /// Whether there is nobody.
+    /// Whether there are no candidates.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.0.is_empty()
@@ -93,38 +96,38 @@ mod tests {
     }
 
     #[test]
-    fn who_names_hosts_without_end_fills_a_sixteenth_and_all_peers_a_half() {
+    fn referrals_are_limited_per_peer_and_in_total() {
         let mut candidates = Candidates::default();
-        (1_000..2_000).for_each(|host| candidates.told(key(host), key(1)));
-        assert_eq!(due(&candidates).len(), TELLER_MAX);
-        candidates.told(key(5_000), key(2));
-        assert_eq!(due(&candidates).len(), TELLER_MAX + 1);
-        for teller in 3..100 {
-            (0..50).for_each(|host| candidates.told(key(10_000 + 50 * teller + host), key(teller)));
+        (1_000..2_000).for_each(|host| candidates.add_referral(key(host), key(1)));
+        assert_eq!(due(&candidates).len(), REFERRALS_PER_PEER_MAX);
+        candidates.add_referral(key(5_000), key(2));
+        assert_eq!(due(&candidates).len(), REFERRALS_PER_PEER_MAX + 1);
+        for peer in 3..100 {
+            (0..50).for_each(|host| candidates.add_referral(key(10_000 * peer + host), key(peer)));
         }
-        assert_eq!(due(&candidates).len(), HEARSAY_MAX);
-        // The coordinator's word finds room, at the cost of hearsay if need be.
-        (100_000..100_000 + CANDIDATES_MAX).for_each(|host| candidates.known(key(host)));
+        assert_eq!(due(&candidates).len(), REFERRALS_MAX);
+        // The coordinator's candidates evict referrals if necessary.
+        (1_000_000..1_000_000 + CANDIDATES_MAX).for_each(|host| candidates.add_trusted(key(host)));
         assert_eq!(due(&candidates).len(), CANDIDATES_MAX);
-        assert!(due(&candidates).iter().all(|it| *it >= key(100_000)));
-        candidates.known(key(1));
-        candidates.told(key(2), key(1));
+        assert!(due(&candidates).iter().all(|it| *it >= key(1_000_000)));
+        candidates.add_trusted(key(1));
+        candidates.add_referral(key(2), key(1));
         assert_eq!(due(&candidates).len(), CANDIDATES_MAX);
     }
 
     #[test]
-    fn nobody_is_dialled_again_and_again_because_peers_name_it() {
+    fn repeated_referral_does_not_cause_a_redial() {
         let mut candidates = Candidates::default();
-        candidates.told(key(9), key(1));
+        candidates.add_referral(key(9), key(1));
         candidates.dialled(&key(9), NOW);
-        candidates.told(key(9), key(2));
+        candidates.add_referral(key(9), key(2));
         assert_eq!(due(&candidates), []);
         let later = NOW.plus(DIAL_AGAIN);
         assert_eq!(candidates.due(false, later).count(), 1);
-        // Who has all of the blob needs nobody.
+        // A host with the complete blob does not redial.
         assert_eq!(candidates.due(true, later).count(), 0);
-        // A coordinator says that it is there now.
-        candidates.known(key(9));
+        // A mention by the coordinator makes the candidate due again.
+        candidates.add_trusted(key(9));
         assert_eq!(due(&candidates), [key(9)]);
     }
 }

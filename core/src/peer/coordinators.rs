@@ -1,4 +1,4 @@
-//! Where a project's coordinators are: what its key signs, and any peer may carry.
+//! The coordinator record: a project's signed list of coordinators, which any peer may relay.
 
 use std::collections::BTreeSet;
 
@@ -7,27 +7,27 @@ use crate::base::digest::Digest;
 use crate::base::key::{Key, Signature};
 use crate::base::time::{Span, Timestamp};
 
-/// Most coordinators of a project.
+/// Maximum coordinators per project.
 pub const COORDINATORS_MAX: usize = 8;
-/// Most addresses of a coordinator.
+/// Maximum addresses per coordinator.
 pub const COORDINATOR_ADDRESSES_MAX: usize = 4;
 /// Longest address: a host name of 253 bytes, a colon and a port.
 pub const COORDINATOR_ADDRESS_BYTES_MAX: usize = 259;
-/// Longest time from signing a coordinator record to its end. The key may be kept offline, so this is
-/// much longer than for peers.
+/// Maximum lifetime of a coordinator record. It is much longer than a peer record's, because the
+/// project's key may be stored offline.
 pub const COORDINATOR_LIFE_MAX: Span = Span::hours(400 * 24);
 
-/// One coordinator.
+/// A coordinator's key and addresses.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct CoordinatorAt {
-    /// The key that it must prove.
+    /// The key that the coordinator must authenticate with.
     pub key: Key,
-    /// Where it listens, as `host:port`, the best one first. It may be a name, and any port: whoever
-    /// has the project's key may send its hosts wherever it likes.
+    /// `host:port` addresses in order of preference. Host names and all ports are allowed, since
+    /// the holder of the project's key may direct its hosts anywhere.
     pub addresses: Vec<String>,
 }
 
-/// All coordinators of a project, by the word of the project's key.
+/// The list of a project's coordinators, which the project's key signs.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct CoordinatorRecord {
     project: Key,
@@ -36,45 +36,45 @@ pub struct CoordinatorRecord {
     expires_at: Timestamp,
 }
 
-/// Why something is no coordinator record, or none that counts now.
+/// Why a coordinator record is malformed or rejected.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum CoordinatorsError {
-    /// None, or too many.
-    #[error("coordinators: has {0} items where 1 to {COORDINATORS_MAX} are allowed")]
+    /// The record has no coordinators, or too many.
+    #[error("the list of coordinators has {0} entries; it must have 1 to {COORDINATORS_MAX}")]
     Coordinators(usize),
-    /// One has none, or too many.
-    #[error("addresses: has {0} items where 1 to {COORDINATOR_ADDRESSES_MAX} are allowed")]
+    /// A coordinator has no addresses, or too many.
+    #[error("a coordinator has {0} addresses; it must have 1 to {COORDINATOR_ADDRESSES_MAX}")]
     Addresses(usize),
-    /// One is empty or too long.
-    #[error("addresses: has {0} bytes where 1 to {COORDINATOR_ADDRESS_BYTES_MAX} are allowed")]
+    /// An address is empty or too long.
+    #[error("an address is {0} bytes long; it must be 1 to {COORDINATOR_ADDRESS_BYTES_MAX} bytes")]
     AddressBytes(usize),
-    /// There is one way to write a list of coordinators.
-    #[error("coordinators: are not in ascending order of their keys, each once")]
+    /// The coordinators are not in canonical order.
+    #[error("the list of coordinators must be sorted by key, without duplicates")]
     Order,
-    /// Another project's coordinators have nothing to say here.
-    #[error("project: is another one")]
+    /// The record belongs to another project.
+    #[error("the list of coordinators belongs to a different project")]
     Project,
-    /// Its end has come.
-    #[error("expires_at: is {0} in the past")]
+    /// The record has expired.
+    #[error("the list of coordinators expired {0} ago")]
     Expired(Span),
-    /// It would be believed long after its coordinators have gone.
-    #[error("expires_at: is {0} ahead where at most {COORDINATOR_LIFE_MAX} is allowed")]
+    /// The expiry is too far in the future.
+    #[error("the list of coordinators expires in {0}; the maximum is {COORDINATOR_LIFE_MAX}")]
     LivesTooLong(Span),
-    /// A newer one is known, or another one of the same number.
-    #[error("seq: is {seq} where {known} is known")]
+    /// A different record with the same or a higher sequence number is stored.
+    #[error("version {seq} of the list of coordinators is not newer than stored version {known}")]
     Replayed {
-        /// Of the newest record that is known.
+        /// The stored record's sequence number.
         known: u64,
-        /// Of this one.
+        /// The rejected record's sequence number.
         seq: u64,
     },
 }
 
 impl CoordinatorRecord {
-    /// A record, if it is written as one is.
+    /// Validates and creates a record.
     ///
     /// # Errors
-    /// [`CoordinatorsError`]: the first rule that it breaks.
+    /// If a list is empty, too long or unsorted, or an address has an invalid length.
     pub fn new(
         project: Key,
         coordinators: Vec<CoordinatorAt>,
@@ -99,7 +99,7 @@ impl CoordinatorRecord {
         Ok(Self { project, coordinators, seq, expires_at })
     }
 
-    /// The project, whose key signs it.
+    /// The project's key, which signs the record.
     #[must_use]
     pub fn project(&self) -> &Key {
         &self.project
@@ -111,23 +111,23 @@ impl CoordinatorRecord {
         &self.coordinators
     }
 
-    /// Which of the project's records it is: the highest stands.
+    /// The sequence number. The highest wins.
     #[must_use]
     pub fn seq(&self) -> u64 {
         self.seq
     }
 
-    /// When it ends.
+    /// The expiry time.
     #[must_use]
     pub fn expires_at(&self) -> Timestamp {
         self.expires_at
     }
 
-    /// What the project's key signs. Every list and text is preceded by its length.
+    /// The digest that the project's key signs. Lists and strings are length-prefixed.
     #[must_use]
     pub fn digest(&self) -> Digest {
         let mut hasher = blake3::Hasher::new();
-        let length = |of: usize| (of as u64).to_le_bytes();
+        let length = |len: usize| (len as u64).to_le_bytes();
         hasher.update(b"manyhands coordinators v1\0");
         hasher.update(self.project.as_bytes());
         hasher.update(&length(self.coordinators.len()));
@@ -156,16 +156,16 @@ impl CoordinatorRecord {
     }
 }
 
-/// A coordinator record with the project's signature, which was checked.
+/// A coordinator record whose signature has been verified.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SignedCoordinators {
-    /// What the project says.
+    /// The signed content.
     pub record: CoordinatorRecord,
-    /// Its signature of [`CoordinatorRecord::digest`].
+    /// The project's signature of [`CoordinatorRecord::digest`].
     pub signature: Signature,
 }
 
-/// Where a host believes the coordinators of its project to be.
+/// Stores the newest coordinator record that a host has accepted for its project.
 #[derive(Clone, Debug)]
 pub struct Coordinators {
     project: Key,
@@ -173,79 +173,81 @@ pub struct Coordinators {
 }
 
 impl Coordinators {
-    /// Nothing was heard yet.
+    /// Starts without a record.
     #[must_use]
     pub fn new(project: Key) -> Self {
         Self { project, newest: None }
     }
 
-    /// What was known before, as this machine's own disk has it.
+    /// Restores a record from local storage, without checking its expiry.
     #[must_use]
-    pub fn restored(kept: SignedCoordinators) -> Self {
-        Self { project: *kept.record.project(), newest: Some(kept) }
+    pub fn restored(stored: SignedCoordinators) -> Self {
+        Self { project: *stored.record.project(), newest: Some(stored) }
     }
 
-    /// Whose word counts.
+    /// The project's key.
     #[must_use]
     pub fn project(&self) -> &Key {
         &self.project
     }
 
-    /// The newest record, also one that counts no more.
+    /// The newest record, even if it has expired.
     #[must_use]
     pub fn record(&self) -> Option<&SignedCoordinators> {
         self.newest.as_ref()
     }
 
-    /// A record was heard, from anybody. True if it is news, to be written down and passed on.
+    /// Processes a record from any source. Returns `true` if it is new, and so should be stored and
+    /// relayed.
     ///
-    /// The number never goes back, not even when what is known has expired: whoever wants hosts to
-    /// believe an old place again must have the key.
+    /// The sequence number never decreases, even after expiry, so replaying an old record cannot
+    /// redirect hosts.
     ///
     /// # Errors
-    /// Why it is not believed. What was known stays.
-    pub fn hear(
+    /// If the record is rejected. The stored record is unchanged.
+    pub fn insert_record(
         &mut self,
-        heard: SignedCoordinators,
+        incoming: SignedCoordinators,
         now: Timestamp,
     ) -> Result<bool, CoordinatorsError> {
-        heard.record.check(&self.project, now)?;
+        incoming.record.check(&self.project, now)?;
         if let Some(known) = &self.newest {
-            if known.record == heard.record {
+            if known.record == incoming.record {
                 return Ok(false);
             }
-            let (known, seq) = (known.record.seq, heard.record.seq);
+            let (known, seq) = (known.record.seq, incoming.record.seq);
             if seq <= known {
                 return Err(CoordinatorsError::Replayed { known, seq });
             }
         }
-        self.newest = Some(heard);
+        self.newest = Some(incoming);
         Ok(true)
     }
 
-    /// The newest record, to be passed on while it counts.
+    /// The newest record, unless it has expired.
     #[must_use]
     pub fn newest(&self, now: Timestamp) -> Option<&SignedCoordinators> {
         self.newest.as_ref().filter(|it| it.record.check(&self.project, now).is_ok())
     }
 
-    /// What to tell somebody who asks for records of `project` above the number `seq`.
+    /// The response to a request for a record of `project` that is newer than `seq`.
     #[must_use]
     pub fn newer(&self, project: &Key, seq: u64, now: Timestamp) -> Option<&SignedCoordinators> {
         let newest = self.newest(now).filter(|it| it.record.project() == project);
         newest.filter(|it| it.record.seq() > seq)
     }
 
-    /// The coordinators to try. Those of a record that has expired are better than none.
+    /// The coordinators to dial, even if their record has expired.
     #[must_use]
     pub fn known(&self) -> &[CoordinatorAt] {
         self.newest.as_ref().map_or(&[], |it| it.record.coordinators())
     }
 
-    /// Their keys, for [`Table::set_coordinators`](super::Table::set_coordinators); none of a record
-    /// that has expired, because a key that the project no longer names must not vouch for anybody.
+    /// The trusted keys, for [`Table::set_coordinators`](super::Table::set_coordinators). Empty
+    /// once the record has expired, because a key that the project may have dropped must not verify
+    /// peers.
     #[must_use]
-    pub fn believed(&self, now: Timestamp) -> BTreeSet<Key> {
+    pub fn trusted_keys(&self, now: Timestamp) -> BTreeSet<Key> {
         let newest = self.newest(now).map(|it| it.record.coordinators());
         newest.unwrap_or_default().iter().map(|it| it.key).collect()
     }

@@ -1,13 +1,12 @@
-//! News pass from peer to peer: which blobs are new, so that hosts fetch them before they are needed, and
-//! hear of a project's work while its coordinator is away.
+//! Gossip of *news*: signed announcements of new blobs. Hosts can use them to prefetch, and to
+//! learn of work during a coordinator outage.
 //!
-//! Like Usenet's IHAVE and SENDME, a host offers its neighbours the ids of what it knows, and sends what
-//! they want. So the news itself reaches a host about once, whatever the number of its
-//! neighbours; to be quicker, each host sends it unasked to a few of them. A new neighbour is offered all
-//! that is still news, which is how two halves of a swarm that were apart come together again.
+//! As with Usenet's IHAVE and SENDME, a host offers ids to its neighbours and sends the items that
+//! they request, so each item arrives about once. To cut latency, it also pushes each item to a few
+//! neighbours. A new neighbour is offered all unexpired items, which heals partitions.
 //!
-//! Nothing here is believed: the shell hands in only news that a coordinator signed whom the project's
-//! key names, and asks [`Gossip::knows`] before it checks a signature.
+//! The driver must pass in only news signed by one of the project's coordinators. It should call
+//! [`Gossip::knows`] first, to avoid verifying duplicates.
 //!
 //! No worker uses this module. It remains because it was released.
 
@@ -17,52 +16,50 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use rand_core::Rng;
 
+pub use self::message::{Event, Message, NEWS_BLOBS_MAX, NEWS_LIFE, News, NewsError};
 use crate::base::backoff::below;
 use crate::base::digest::Digest;
 use crate::base::key::Key;
 use crate::base::time::{Span, Timestamp};
 
-pub use self::message::{Event, Message, NEWS_BLOBS_MAX, NEWS_LIFE, News, NewsError};
-
-/// Most news that is remembered.
+/// Maximum news items stored.
 pub const NEWS_MAX: usize = 256;
-/// Most ids of one message.
+/// Maximum ids in one message.
 pub const IDS_MAX: usize = 64;
-/// Most neighbours that news is passed to.
+/// Maximum neighbours to gossip with.
 pub const GOSSIPS_MAX: usize = 32;
-/// To so many neighbours a host sends news unasked.
+/// Default number of neighbours to which news is pushed without a request.
 pub const UNASKED: usize = 1;
-/// Who was asked for news and has not sent it by then is not waited for.
+/// Timeout of a request for news.
 pub const WANT_MAX: Span = Span::seconds(1);
-/// Most neighbours that are remembered as having what is wanted.
+/// Maximum fallback sources stored per request.
 const OFFERS_MAX: usize = 4;
 
-/// Something to send.
+/// An outgoing message.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Send {
-    /// To whom.
+    /// The recipient.
     pub to: Key,
-    /// What.
+    /// The message.
     pub message: Message,
 }
 
-/// News that others have and this host has asked for.
+/// An unanswered request for a news item.
 #[derive(Clone, Debug)]
-struct Wanted {
-    asked: Key,
+struct Request {
+    peer: Key,
     since: Timestamp,
-    /// Who else has it, the first to say so first.
+    /// Other neighbours that offered the item, earliest first.
     others: Vec<Key>,
 }
 
-/// One host's part in passing on news.
+/// One host's gossip state.
 #[derive(Clone, Debug)]
 pub struct Gossip {
-    unasked: usize,
+    push_fanout: usize,
     news: BTreeMap<Digest, News>,
-    wanted: BTreeMap<Digest, Wanted>,
-    /// What each neighbour has, as it said or was sent, of the news that this host knows: so it is
-    /// bounded by that.
+    pending: BTreeMap<Digest, Request>,
+    /// For each neighbour, the ids that it is known to have. Always a subset of `news`.
     neighbours: BTreeMap<Key, BTreeSet<Digest>>,
 }
 
@@ -73,48 +70,49 @@ impl Default for Gossip {
 }
 
 impl Gossip {
-    /// A host that sends news unasked to so many neighbours.
+    /// Creates a host that pushes news to `push_fanout` neighbours.
     #[must_use]
-    pub fn new(unasked: usize) -> Self {
+    pub fn new(push_fanout: usize) -> Self {
         Self {
-            unasked,
+            push_fanout,
             news: BTreeMap::new(),
-            wanted: BTreeMap::new(),
+            pending: BTreeMap::new(),
             neighbours: BTreeMap::new(),
         }
     }
 
-    /// Whether it is known: then nothing is to be checked or handed in.
+    /// Whether the item is already stored, so that it need not be verified again.
     #[must_use]
     pub fn knows(&self, id: &Digest) -> bool {
         self.news.contains_key(id)
     }
 
-    /// All that is known and still news.
+    /// The stored news items.
     pub fn news(&self) -> impl Iterator<Item = &News> {
         self.news.values()
     }
 
-    /// Something happened. Returns what to send.
+    /// Applies an event, and returns the messages to send.
     pub fn handle(&mut self, event: Event, now: Timestamp, rng: &mut impl Rng) -> Vec<Send> {
         match event {
-            Event::Joined(key) => self.joined(key),
+            Event::Joined(key) => self.on_joined(key),
             Event::Left(key) => {
                 self.neighbours.remove(&key);
-                self.asked_in_vain(now, |wanted| wanted.asked == key)
+                self.retry_requests(now, |pending| pending.peer == key)
             }
-            Event::Found(news) => self.learned(&news, None, now, rng),
+            Event::Found(news) => self.on_news(&news, None, now, rng),
+            // `Heard` delivers a message from a neighbour.
             Event::Heard { from, message } => match message {
                 _ if !self.neighbours.contains_key(&from) => Vec::new(),
-                Message::Offer(ids) => self.offered(from, ids, now),
-                Message::Want(ids) => self.wants(from, ids),
-                Message::Tell(news) => self.learned(&news, Some(from), now, rng),
+                Message::Offer(ids) => self.on_offer(from, ids, now),
+                Message::Want(ids) => self.on_want(from, ids),
+                Message::Tell(news) => self.on_news(&news, Some(from), now, rng), // `Tell`: send
             },
         }
     }
 
-    /// Time has passed: forgets what is no longer news, and asks others for what did not come. To be
-    /// called about once in [`WANT_MAX`].
+    /// Drops expired news, and retries requests that timed out. Call it about once per
+    /// [`WANT_MAX`].
     pub fn tick(&mut self, now: Timestamp) -> Vec<Send> {
         let before = self.news.len();
         self.news.retain(|_, news| news.is_news(now));
@@ -122,10 +120,10 @@ impl Gossip {
             let news = &self.news;
             self.neighbours.values_mut().for_each(|has| has.retain(|id| news.contains_key(id)));
         }
-        self.asked_in_vain(now, |wanted| now.since(wanted.since) >= WANT_MAX)
+        self.retry_requests(now, |pending| now.since(pending.since) >= WANT_MAX)
     }
 
-    fn joined(&mut self, key: Key) -> Vec<Send> {
+    fn on_joined(&mut self, key: Key) -> Vec<Send> {
         if self.neighbours.len() >= GOSSIPS_MAX || self.neighbours.contains_key(&key) {
             return Vec::new();
         }
@@ -135,34 +133,34 @@ impl Gossip {
         offers.map(|message| Send { to: key, message }).collect()
     }
 
-    fn offered(&mut self, from: Key, ids: Vec<Digest>, now: Timestamp) -> Vec<Send> {
+    fn on_offer(&mut self, from: Key, ids: Vec<Digest>, now: Timestamp) -> Vec<Send> {
         let mut missing = Vec::new();
         for id in ids.into_iter().take(IDS_MAX) {
             if self.knows(&id) {
-                self.has(from, id);
-            } else if let Some(wanted) = self.wanted.get_mut(&id) {
-                let is_noted = wanted.asked == from || wanted.others.contains(&from);
-                if !is_noted && wanted.others.len() < OFFERS_MAX {
-                    wanted.others.push(from);
+                self.mark_known(from, id);
+            } else if let Some(pending) = self.pending.get_mut(&id) {
+                let is_recorded = pending.peer == from || pending.others.contains(&from);
+                if !is_recorded && pending.others.len() < OFFERS_MAX {
+                    pending.others.push(from);
                 }
-            } else if self.wanted.len() < NEWS_MAX && self.may_ask(&from) {
-                self.wanted.insert(id, Wanted { asked: from, since: now, others: Vec::new() });
+            } else if self.pending.len() < NEWS_MAX && self.has_request_capacity(&from) {
+                self.pending.insert(id, Request { peer: from, since: now, others: Vec::new() });
                 missing.push(id);
             }
         }
         want(from, &missing)
     }
 
-    /// One neighbour alone cannot use up what may be wanted at a time.
-    fn may_ask(&self, key: &Key) -> bool {
-        self.wanted.values().filter(|wanted| wanted.asked == *key).count() < IDS_MAX
+    /// Prevents one neighbour from using up all pending requests.
+    fn has_request_capacity(&self, key: &Key) -> bool {
+        self.pending.values().filter(|pending| pending.peer == *key).count() < IDS_MAX
     }
 
-    fn wants(&mut self, from: Key, ids: Vec<Digest>) -> Vec<Send> {
+    fn on_want(&mut self, from: Key, ids: Vec<Digest>) -> Vec<Send> {
         let mut sends = Vec::new();
         for id in ids.into_iter().take(IDS_MAX) {
             let Some(news) = self.news.get(&id) else { continue };
-            // Once each: nobody can make a host send the same for ever.
+            // Each item is sent to a neighbour only once, so repeated requests cost nothing.
             if self.neighbours.get_mut(&from).is_some_and(|it| it.insert(id)) {
                 sends.push(Send { to: from, message: Message::Tell(Box::new(news.clone())) });
             }
@@ -170,7 +168,7 @@ impl Gossip {
         sends
     }
 
-    fn learned(
+    fn on_news(
         &mut self,
         news: &News,
         from: Option<Key>,
@@ -178,35 +176,35 @@ impl Gossip {
         rng: &mut impl Rng,
     ) -> Vec<Send> {
         let id = news.id();
-        self.wanted.remove(&id);
+        self.pending.remove(&id);
         let is_new = !self.knows(&id) && news.is_news(now);
         if is_new {
-            self.make_room();
+            self.evict_oldest_if_full();
             self.news.insert(id, news.clone());
         }
         if let Some(from) = from {
-            self.has(from, id);
+            self.mark_known(from, id);
         }
         if !is_new {
             return Vec::new();
         }
         let mut others: Vec<Key> = {
-            let without = self.neighbours.iter().filter(|(_, has)| !has.contains(&id));
-            without.map(|(key, _)| *key).collect()
+            let lacking = self.neighbours.iter().filter(|(_, has)| !has.contains(&id));
+            lacking.map(|(key, _)| *key).collect()
         };
         let mut sends = Vec::new();
-        for _ in 0..self.unasked.min(others.len()) {
+        for _ in 0..self.push_fanout.min(others.len()) {
             let at = usize::try_from(below(others.len() as u64, rng)).unwrap_or(0);
             let to = others.swap_remove(at);
-            self.has(to, id);
+            self.mark_known(to, id);
             sends.push(Send { to, message: Message::Tell(Box::new(news.clone())) });
         }
         sends.extend(others.into_iter().map(|to| Send { to, message: Message::Offer(vec![id]) }));
         sends
     }
 
-    /// What is known to both needs no offer.
-    fn has(&mut self, key: Key, id: Digest) {
+    /// Records that a neighbour has an item, so that it is not offered.
+    fn mark_known(&mut self, key: Key, id: Digest) {
         if self.knows(&id)
             && let Some(has) = self.neighbours.get_mut(&key)
         {
@@ -214,8 +212,7 @@ impl Gossip {
         }
     }
 
-    /// The oldest news leaves for newer one.
-    fn make_room(&mut self) {
+    fn evict_oldest_if_full(&mut self) {
         if self.news.len() < NEWS_MAX {
             return;
         }
@@ -228,24 +225,29 @@ impl Gossip {
         }
     }
 
-    /// Asks the next who has it for what was asked for in vain.
-    fn asked_in_vain(&mut self, now: Timestamp, is: impl Fn(&Wanted) -> bool) -> Vec<Send> {
-        let late = self.wanted.iter().filter(|(_, wanted)| is(wanted)).map(|(id, _)| *id);
+    /// Sends each failed request to the next neighbour that offered the item.
+    fn retry_requests(
+        &mut self,
+        now: Timestamp,
+        has_failed: impl Fn(&Request) -> bool,
+    ) -> Vec<Send> {
+        let late =
+            self.pending.iter().filter(|(_, pending)| has_failed(pending)).map(|(id, _)| *id);
         let late: Vec<Digest> = late.collect();
-        let mut asks: BTreeMap<Key, Vec<Digest>> = BTreeMap::new();
-        let here: BTreeSet<Key> = self.neighbours.keys().copied().collect();
+        let mut requests: BTreeMap<Key, Vec<Digest>> = BTreeMap::new();
+        let connected: BTreeSet<Key> = self.neighbours.keys().copied().collect();
         for id in late {
-            let Some(wanted) = self.wanted.get_mut(&id) else { continue };
-            wanted.others.retain(|key| here.contains(key));
-            if wanted.others.is_empty() {
-                self.wanted.remove(&id);
+            let Some(pending) = self.pending.get_mut(&id) else { continue };
+            pending.others.retain(|key| connected.contains(key));
+            if pending.others.is_empty() {
+                self.pending.remove(&id);
                 continue;
             }
-            let next = wanted.others.remove(0);
-            (wanted.asked, wanted.since) = (next, now);
-            asks.entry(next).or_default().push(id);
+            let next = pending.others.remove(0);
+            (pending.peer, pending.since) = (next, now);
+            requests.entry(next).or_default().push(id);
         }
-        asks.into_iter().flat_map(|(to, ids)| want(to, &ids)).collect()
+        requests.into_iter().flat_map(|(to, ids)| want(to, &ids)).collect()
     }
 }
 

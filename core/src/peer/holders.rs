@@ -1,30 +1,34 @@
-//! Who has which blob, by their own word: what a tracker is asked, and what a peer knows of its swarms.
+//! Tracks which hosts claim to hold which blobs. Both the tracker and peers use it.
 
 use std::collections::{BTreeMap, BTreeSet};
 
+#[doc(hidden)]
+pub use self::ClaimError as NoRoom;
 use super::address::Subnet;
 use crate::base::digest::Digest;
 use crate::base::key::Key;
 use crate::base::time::{Span, Timestamp};
 
-/// Most holders of one blob that are known,
+/// Maximum holders stored per blob.
 pub const HOLDERS_MAX: usize = 64;
-/// and of these in one public subnet.
+/// Maximum holders per blob in one public subnet.
 pub const HOLDERS_SUBNET_MAX: usize = 8;
-/// A holder that does not say so again is forgotten after so long.
+/// A claim expires after this time unless it is renewed.
 pub const HOLDER_LIFE: Span = Span::minutes(15);
 
-/// Why a claim is not kept.
+/// Why a claim was rejected.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum NoRoom {
-    /// Nobody may make a tracker remember blobs without end.
-    #[error("as many blobs are tracked as can be")]
+pub enum ClaimError {
+    /// The limit of tracked blobs is reached.
+    #[error("the coordinator cannot track any more files for sharing between workers")]
     Blobs,
-    /// There are enough.
-    #[error("{HOLDERS_MAX} holders of this blob are known")]
+    /// The blob has [`HOLDERS_MAX`] holders.
+    #[error("{HOLDERS_MAX} workers already offer this file, so no more are listed")]
     Holders,
-    /// There are enough of one place.
-    #[error("{HOLDERS_SUBNET_MAX} holders of this blob in one subnet are known")]
+    /// The blob has [`HOLDERS_SUBNET_MAX`] holders in the claimant's subnet.
+    #[error(
+        "the limit of {HOLDERS_SUBNET_MAX} workers in one subnet offering this file is reached"
+    )]
     Subnet,
 }
 
@@ -42,47 +46,48 @@ pub struct Holders {
 }
 
 impl Holders {
-    /// Nobody holds anything yet. At most `blobs_max` blobs will be remembered.
+    /// Creates an empty index for up to `blobs_max` blobs.
     #[must_use]
     pub fn new(blobs_max: usize) -> Self {
         Self { blobs_max, blobs: BTreeMap::new() }
     }
 
-    /// A host says that it takes part in the swarm of a blob. That it may, as one who was leased a unit
-    /// that needs or makes the blob, the caller has checked. Hosts of private networks have no
-    /// `subnet`.
+    /// Records or renews a host's claim to be in a blob's swarm. The caller must have checked that
+    /// the host was leased a unit that reads or writes the blob. `subnet` is `None` on private
+    /// networks.
     ///
     /// # Errors
-    /// When there are enough others.
+    /// If a limit is reached.
     pub fn claim(
         &mut self,
         blob: Digest,
         key: Key,
         subnet: Option<Subnet>,
         now: Timestamp,
-    ) -> Result<(), NoRoom> {
+    ) -> Result<(), ClaimError> {
         if !self.blobs.contains_key(&blob) && self.blobs.len() >= self.blobs_max {
             self.forget(now);
             if self.blobs.len() >= self.blobs_max {
-                return Err(NoRoom::Blobs);
+                return Err(ClaimError::Blobs);
             }
         }
         let claims = self.blobs.entry(blob).or_default();
         claims.retain(|_, claim| is_fresh(*claim, now));
         if !claims.contains_key(&key) {
-            let near = claims.values().filter(|it| subnet.is_some() && it.subnet == subnet).count();
+            let in_subnet =
+                claims.values().filter(|it| subnet.is_some() && it.subnet == subnet).count();
             if claims.len() >= HOLDERS_MAX {
-                return Err(NoRoom::Holders);
+                return Err(ClaimError::Holders);
             }
-            if near >= HOLDERS_SUBNET_MAX {
-                return Err(NoRoom::Subnet);
+            if in_subnet >= HOLDERS_SUBNET_MAX {
+                return Err(ClaimError::Subnet);
             }
         }
         claims.insert(key, Claim { subnet, at: now });
         Ok(())
     }
 
-    /// A host has gone, or no longer has it.
+    /// Removes a host's claim to one blob.
     pub fn withdraw(&mut self, blob: &Digest, key: &Key) {
         let Some(claims) = self.blobs.get_mut(blob) else { return };
         claims.remove(key);
@@ -91,7 +96,7 @@ impl Holders {
         }
     }
 
-    /// A host has gone, with all that it holds.
+    /// Removes all claims of a host.
     pub fn leave(&mut self, key: &Key) {
         self.blobs.retain(|_, claims| {
             claims.remove(key);
@@ -99,7 +104,7 @@ impl Holders {
         });
     }
 
-    /// Who holds a blob.
+    /// The hosts with an unexpired claim to the blob.
     #[must_use]
     pub fn of(&self, blob: &Digest, now: Timestamp) -> BTreeSet<Key> {
         let claims = self.blobs.get(blob).into_iter().flatten();
@@ -111,13 +116,13 @@ impl Holders {
         self.blobs.iter().filter(|(_, claims)| claims.contains_key(key)).map(|(blob, _)| blob)
     }
 
-    /// How many blobs are remembered.
+    /// The number of tracked blobs.
     #[must_use]
     pub fn blobs(&self) -> usize {
         self.blobs.len()
     }
 
-    /// Forgets whoever has not said so again.
+    /// Removes expired claims.
     pub fn forget(&mut self, now: Timestamp) {
         self.blobs.retain(|_, claims| {
             claims.retain(|_, claim| is_fresh(*claim, now));
@@ -141,10 +146,7 @@ mod tests {
     }
 
     fn key(number: u16) -> Key {
-        let [high, low] = number.to_be_bytes();
-        let mut bytes = [0; 32];
-        (bytes[0], bytes[1]) = (high, low);
-        Key(bytes)
+        Key(Digest::of(&number.to_be_bytes()).0)
     }
 
     fn subnet(number: u8) -> Option<Subnet> {
@@ -152,7 +154,7 @@ mod tests {
     }
 
     #[test]
-    fn a_holder_is_known_until_it_stops_saying_so() {
+    fn holder_expires_unless_renewed() {
         let mut holders = Holders::new(8);
         holders.claim(blob(1), key(1), subnet(1), NOW).unwrap();
         holders.claim(blob(1), key(2), subnet(2), NOW.plus(Span::minutes(10))).unwrap();
@@ -165,28 +167,28 @@ mod tests {
         assert_eq!(holders.blobs(), 0);
     }
 
-    /// An attacker with one subnet takes an eighth of the places, and what it says it holds is verified
-    /// piece by piece anyway.
+    /// An attacker with one subnet gets an eighth of the entries. False claims are harmless, since
+    /// each piece is verified.
     #[test]
-    fn a_crowd_of_one_subnet_leaves_room_for_others() {
+    fn one_subnet_cannot_fill_all_entries() {
         let mut holders = Holders::new(8);
-        let crowd = (0..1_000).filter(|n| holders.claim(blob(1), key(*n), subnet(1), NOW).is_ok());
-        assert_eq!(crowd.count(), HOLDERS_SUBNET_MAX);
-        assert_eq!(holders.claim(blob(1), key(2_000), subnet(1), NOW), Err(NoRoom::Subnet));
+        let flood = (0..1_000).filter(|n| holders.claim(blob(1), key(*n), subnet(1), NOW).is_ok());
+        assert_eq!(flood.count(), HOLDERS_SUBNET_MAX);
+        assert_eq!(holders.claim(blob(1), key(2_000), subnet(1), NOW), Err(ClaimError::Subnet));
         assert_eq!(holders.claim(blob(1), key(2_000), subnet(2), NOW), Ok(()));
-        // The same host may say so as often as it likes, and machines of a lab are counted singly.
+        // Renewals always succeed, and hosts on private networks have no subnet limit.
         assert_eq!(holders.claim(blob(1), key(0), subnet(1), NOW), Ok(()));
-        let lab = (3_000..4_000).filter(|n| holders.claim(blob(1), key(*n), None, NOW).is_ok());
-        assert_eq!(lab.count(), HOLDERS_MAX - HOLDERS_SUBNET_MAX - 1);
-        assert_eq!(holders.claim(blob(1), key(5_000), None, NOW), Err(NoRoom::Holders));
+        let lan = (3_000..4_000).filter(|n| holders.claim(blob(1), key(*n), None, NOW).is_ok());
+        assert_eq!(lan.count(), HOLDERS_MAX - HOLDERS_SUBNET_MAX - 1);
+        assert_eq!(holders.claim(blob(1), key(5_000), None, NOW), Err(ClaimError::Holders));
     }
 
     #[test]
-    fn blobs_that_nobody_holds_any_longer_make_room() {
+    fn expired_blobs_free_capacity() {
         let mut holders = Holders::new(2);
         holders.claim(blob(1), key(1), None, NOW).unwrap();
         holders.claim(blob(2), key(1), None, NOW).unwrap();
-        assert_eq!(holders.claim(blob(3), key(1), None, NOW), Err(NoRoom::Blobs));
+        assert_eq!(holders.claim(blob(3), key(1), None, NOW), Err(ClaimError::Blobs));
         let later = NOW.plus(HOLDER_LIFE).plus(Span(1));
         assert_eq!(holders.claim(blob(3), key(1), None, later), Ok(()));
         assert_eq!(holders.blobs(), 1);

@@ -1,4 +1,4 @@
-//! What a peer says of itself, and what others say who were there.
+//! Peer records, and *witnesses*: signatures of other hosts that have reached the peer.
 
 use super::address::{PeerAddress, Reach};
 use super::{ADDRESSES_MAX, RECORD_LIFE_MAX, SKEW_MAX, VISIT_LIFE_MAX, WITNESSES_MAX};
@@ -6,10 +6,10 @@ use crate::base::digest::Digest;
 use crate::base::key::{Key, Signature};
 use crate::base::time::Timestamp;
 
-/// Where one host of a project takes calls, by its own word.
+/// The addresses at which a host claims to accept connections.
 ///
-/// All addresses have one [`Reach`]: what is private has no business outside, and a signature cannot be
-/// cut in two. A host that takes calls from inside and from outside signs two records.
+/// All addresses have the same [`Reach`], because a signed record cannot be split to hide the
+/// private ones. A host with both private and public addresses signs two records.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Record {
     project: Key,
@@ -20,40 +20,40 @@ pub struct Record {
     expires_at: Timestamp,
 }
 
-/// Why something is no record, or none that counts now.
+/// Why a record is malformed or rejected.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum RecordError {
-    /// None, or too many.
-    #[error("addresses: has {0} items where 1 to {ADDRESSES_MAX} are allowed")]
+    /// The record has no addresses, or too many.
+    #[error("a peer announced {0} addresses; it must announce 1 to {ADDRESSES_MAX}")]
     Addresses(usize),
-    /// There is one way to write a list of addresses.
-    #[error("addresses: are not in ascending order, each once")]
+    /// The addresses are not in canonical order.
+    #[error("a peer's addresses must be sorted, without duplicates")]
     Order,
-    /// See [`Record`].
-    #[error("addresses: are partly public and partly not; sign two records")]
+    /// The addresses differ in their [`Reach`].
+    #[error("a peer cannot announce a mix of public, private and loopback addresses")]
     Mixed,
-    /// Too many counter-signatures.
-    #[error("witnesses: has {0} items where at most {WITNESSES_MAX} are allowed")]
+    /// The record has too many witnesses.
+    #[error("a peer sent {0} confirmations of its addresses; the limit is {WITNESSES_MAX}")]
     Witnesses(usize),
-    /// One of another address, of the peer itself, or one twice.
-    #[error("witnesses: are not of this record's addresses, by others, each once")]
+    /// A witness is duplicated, out of order, the peer itself, or for an unlisted address.
+    #[error("a peer sent an invalid list of the hosts that confirmed its addresses")]
     Witness,
-    /// A peer of one project is none of another.
-    #[error("project: is another one")]
+    /// The record belongs to another project.
+    #[error("the peer belongs to a different project")]
     Project,
-    /// Nobody listens to it any longer.
-    #[error("expires_at: is {} in the past", .0)]
+    /// The record has expired.
+    #[error("the addresses that a peer announced expired {} ago", .0)]
     Expired(crate::base::time::Span),
-    /// It would be believed long after its peer has gone.
-    #[error("expires_at: is {} ahead where at most {RECORD_LIFE_MAX} is allowed", .0)]
+    /// The expiry is too far in the future.
+    #[error("a peer's addresses claim to be valid for {}; the limit is {RECORD_LIFE_MAX}", .0)]
     LivesTooLong(crate::base::time::Span),
 }
 
 impl Record {
-    /// A record, if it is written as one is.
+    /// Validates and creates a record.
     ///
     /// # Errors
-    /// [`RecordError`]: the first rule that it breaks.
+    /// If `addresses` is empty, too long, unsorted or of mixed reach.
     pub fn new(
         project: Key,
         key: Key,
@@ -72,10 +72,10 @@ impl Record {
         Ok(Self { project, key, addresses, reach, seq, expires_at })
     }
 
-    /// Whether it counts for a host of `project` at `now`. Clocks may be apart by [`SKEW_MAX`].
+    /// Checks that the record is valid for `project` at `now`, tolerating [`SKEW_MAX`].
     ///
     /// # Errors
-    /// [`RecordError`]: why it does not.
+    /// If the project differs, or the expiry is past or too far ahead.
     pub fn check(&self, project: &Key, now: Timestamp) -> Result<(), RecordError> {
         if self.project != *project {
             return Err(RecordError::Project);
@@ -90,49 +90,50 @@ impl Record {
         Ok(())
     }
 
-    /// Whether it has ended, even by a clock that is late.
+    /// Whether the record has expired, allowing for clock skew.
     #[must_use]
     pub fn has_expired(&self, now: Timestamp) -> bool {
         now > self.expires_at.plus(SKEW_MAX)
     }
 
-    /// The project.
+    /// The project's key.
     #[must_use]
     pub fn project(&self) -> &Key {
         &self.project
     }
 
-    /// Whose it is.
+    /// The peer's key.
     #[must_use]
     pub fn key(&self) -> &Key {
         &self.key
     }
 
-    /// Where it takes calls, in ascending order.
+    /// The peer's addresses, in ascending order.
     #[must_use]
     pub fn addresses(&self) -> &[PeerAddress] {
         &self.addresses
     }
 
-    /// How far all of its addresses are.
+    /// The scope that all addresses share.
     #[must_use]
     pub fn reach(&self) -> Reach {
         self.reach
     }
 
-    /// Which of its peer's records it is: the highest stands.
+    /// The sequence number. The highest wins.
     #[must_use]
     pub fn seq(&self) -> u64 {
         self.seq
     }
 
-    /// When it ends.
+    /// The expiry time.
     #[must_use]
     pub fn expires_at(&self) -> Timestamp {
         self.expires_at
     }
 
-    /// What the peer signs. Every field has its length or one length, so no two records have the same.
+    /// The digest that the peer signs. Fields are fixed-size or length-prefixed, so the encoding is
+    /// unambiguous.
     #[must_use]
     pub fn digest(&self) -> Digest {
         let mut hasher = blake3::Hasher::new();
@@ -147,21 +148,21 @@ impl Record {
     }
 }
 
-/// Somebody dialled a peer at an address, and the peer answered with its key.
+/// A successful dial: the peer authenticated with its key at an address.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Visit {
-    /// Of which project both are.
+    /// The project of both hosts.
     pub project: Key,
-    /// Who answered.
+    /// The key of the dialled peer.
     pub key: Key,
-    /// Where.
+    /// The dialled address.
     pub address: PeerAddress,
-    /// When.
+    /// The time of the dial.
     pub seen_at: Timestamp,
 }
 
 impl Visit {
-    /// What the visitor signs.
+    /// The digest that the dialling host signs.
     #[must_use]
     pub fn digest(&self) -> Digest {
         let mut hasher = blake3::Hasher::new();
@@ -174,21 +175,21 @@ impl Visit {
     }
 }
 
-/// A visit, signed by the visitor. Whose signatures count, each host decides for itself.
+/// A [`Visit`] signed by the dialling host. Each host decides which witnesses it trusts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Witness {
-    /// The visitor.
+    /// The dialling host's key.
     pub by: Key,
-    /// Where the peer answered.
+    /// The dialled address.
     pub address: PeerAddress,
-    /// When.
+    /// The time of the dial.
     pub seen_at: Timestamp,
-    /// The visitor's, of [`Visit::digest`].
+    /// The dialling host's signature of [`Visit::digest`].
     pub signature: Signature,
 }
 
 impl Witness {
-    /// Whether the visit was lately, whoever made it.
+    /// Whether the visit is recent enough to be valid. Does not check who signed it.
     #[must_use]
     pub fn is_fresh(&self, now: Timestamp) -> bool {
         self.seen_at <= now.plus(SKEW_MAX)
@@ -196,7 +197,7 @@ impl Witness {
     }
 }
 
-/// A record with its peer's signature, and signatures of those who were there. All of them were checked.
+/// A record with its peer's signature and its witnesses. All signatures have been verified.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SignedRecord {
     record: Record,
@@ -205,10 +206,10 @@ pub struct SignedRecord {
 }
 
 impl SignedRecord {
-    /// Puts a record together with its signatures.
+    /// Combines a record with its signatures.
     ///
     /// # Errors
-    /// When there are too many witnesses, or some that have no business here.
+    /// If there are too many witnesses, or one is invalid for this record.
     pub fn new(
         record: Record,
         signature: Signature,
@@ -218,17 +219,17 @@ impl SignedRecord {
             return Err(RecordError::Witnesses(witnesses.len()));
         }
         let order = |witness: &Witness| (witness.address, witness.by);
-        let is_once = witnesses.is_sorted_by(|a, b| order(a) < order(b));
+        let is_sorted = witnesses.is_sorted_by(|a, b| order(a) < order(b));
         let is_foreign = |witness: &Witness| {
             witness.by == record.key || !record.addresses.contains(&witness.address)
         };
-        if !is_once || witnesses.iter().any(is_foreign) {
+        if !is_sorted || witnesses.iter().any(is_foreign) {
             return Err(RecordError::Witness);
         }
         Ok(Self { record, signature, witnesses })
     }
 
-    /// What the peer says.
+    /// The signed content.
     #[must_use]
     pub fn record(&self) -> &Record {
         &self.record
@@ -240,7 +241,7 @@ impl SignedRecord {
         &self.signature
     }
 
-    /// Who was there, in the order of addresses and keys.
+    /// The witnesses, sorted by address and key.
     #[must_use]
     pub fn witnesses(&self) -> &[Witness] {
         &self.witnesses
@@ -257,25 +258,25 @@ impl SignedRecord {
         }
     }
 
-    /// The record alone, and its witnesses.
-    pub(super) fn stripped(mut self) -> (Self, Vec<Witness>) {
+    /// Separates the record from its witnesses.
+    pub(super) fn split_witnesses(mut self) -> (Self, Vec<Witness>) {
         let witnesses = std::mem::take(&mut self.witnesses);
         (self, witnesses)
     }
 
-    /// Takes the witnesses of another copy, of whom `counts` is true; each visitor's last visit of an
-    /// address stands. One that counts is never displaced by one that came later; those that no longer
-    /// count go. Witnesses of addresses that the record has not are left out.
-    pub(super) fn join(&mut self, others: &[Witness], counts: impl Fn(&Witness) -> bool) {
-        self.witnesses.retain(&counts);
-        for other in others.iter().filter(|other| counts(other)) {
+    /// Merges in the `others` that pass `is_accepted`, keeping the latest visit per witness and
+    /// address. Existing witnesses are dropped only if they fail `is_accepted`, never to free
+    /// space. Witnesses of unlisted addresses are ignored.
+    pub(super) fn merge(&mut self, others: &[Witness], is_accepted: impl Fn(&Witness) -> bool) {
+        self.witnesses.retain(&is_accepted);
+        for other in others.iter().filter(|other| is_accepted(other)) {
             let order = |witness: &Witness| (witness.address, witness.by);
             match self.witnesses.binary_search_by_key(&order(other), order) {
                 Ok(at) if self.witnesses[at].seen_at < other.seen_at => self.witnesses[at] = *other,
                 Ok(_) => {}
                 Err(at) => {
-                    let is_here = self.record.addresses.contains(&other.address);
-                    if is_here
+                    let is_listed = self.record.addresses.contains(&other.address);
+                    if is_listed
                         && other.by != self.record.key
                         && self.witnesses.len() < WITNESSES_MAX
                     {

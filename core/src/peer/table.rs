@@ -1,68 +1,68 @@
-//! The peers that a host knows: what it keeps of all that it hears.
+//! A host's bounded table of known peers. A peer is *tried* once this host has dialled it
+//! successfully; tried peers are protected from eviction.
 
+mod admission;
 mod capacity;
-mod choice;
+mod dialling;
 mod entry;
-mod hearing;
-mod memory;
-mod pace;
+mod persistence;
+mod rate_limit;
 mod share;
 mod view;
 
 use std::collections::{BTreeMap, BTreeSet};
 
+pub use self::admission::{Heard, Rejection};
+pub use self::capacity::{
+    COORDINATOR_MAX, LAN_IP_MAX, LAN_MAX, PEERS_MAX, SOURCE_MAX, SUBNET_MAX, TRIED_MAX,
+};
 use self::entry::Entry;
-use self::pace::Pace;
+pub use self::entry::Source;
+pub use self::persistence::Remembered;
+use self::rate_limit::DialLimiter;
+pub use self::share::Asker;
+pub use self::view::{PeerInfo, Provenance};
+#[doc(hidden)]
+pub use self::{PeerInfo as Acquaintance, Provenance as Why, Rejection as Unheard};
 use super::address::{PeerAddress, Reach};
 use super::record::{SignedRecord, Witness};
 use crate::base::key::Key;
 use crate::base::time::Timestamp;
 
-pub use self::capacity::{
-    COORDINATOR_MAX, LAN_IP_MAX, LAN_MAX, PEERS_MAX, SOURCE_MAX, SUBNET_MAX, TRIED_MAX,
-};
-pub use self::entry::Source;
-pub use self::hearing::{Heard, Unheard};
-pub use self::memory::Remembered;
-pub use self::share::Asker;
-pub use self::view::{Acquaintance, Why};
-
-/// A peer as somebody who takes calls from so far away. One that does from inside its site and from
-/// outside has two of them.
+/// Identifies a table entry. A peer with both private and public addresses has two.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Name {
-    /// Its key.
+    /// The peer's key.
     pub key: Key,
-    /// How far its addresses are.
+    /// The scope of the entry's addresses.
     pub reach: Reach,
 }
 
-/// Somebody to dial. Only this key may answer.
+/// A peer to dial. The connection must authenticate with the peer's key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Dial {
-    /// Whom.
+    /// The table entry.
     pub name: Name,
-    /// Where.
+    /// The address to dial.
     pub address: PeerAddress,
 }
 
-/// The peers that one host of one project knows. Its size is bounded, whatever it is told: see
-/// `PEERS.md`.
+/// The peers that a host knows in one project. Its size is bounded for any input; see `PEERS.md`.
 #[derive(Clone, Debug)]
 pub struct Table {
-    own: Key,
+    own_key: Key,
     project: Key,
     coordinators: BTreeSet<Key>,
     entries: BTreeMap<Name, Entry>,
-    pace: Pace,
+    limiter: DialLimiter,
 }
 
 impl Table {
-    /// Nobody is known yet to the host with the key `own`.
+    /// Creates an empty table for the host with `own_key`.
     #[must_use]
-    pub fn new(own: Key, project: Key) -> Self {
+    pub fn new(own_key: Key, project: Key) -> Self {
         let (coordinators, entries) = (BTreeSet::new(), BTreeMap::new());
-        Self { own, project, coordinators, entries, pace: Pace::default() }
+        Self { own_key, project, coordinators, entries, limiter: DialLimiter::default() }
     }
 
     /// The project's key.
@@ -71,41 +71,41 @@ impl Table {
         self.project
     }
 
-    /// The project turns out to have this key. What peers said as those of another one counts no more; that they have answered,
-    /// or were sighted, does.
+    /// Changes the project's key, dropping the records signed for the old one. Peers that were
+    /// connected to or announced on the LAN remain.
     pub fn set_project(&mut self, project: Key) {
         if self.project != project {
             self.project = project;
             self.entries.retain(|_, entry| {
                 entry.record = None;
-                !entry.has_nothing()
+                !entry.has_no_address()
             });
         }
     }
 
-    /// Whose word counts alone: the coordinators that the project's key names.
+    /// Sets the coordinators. One witness from any of them suffices to verify an address.
     pub fn set_coordinators(&mut self, coordinators: BTreeSet<Key>) {
         self.coordinators = coordinators;
     }
 
-    /// Forgets whoever has not been heard of for too long.
+    /// Removes expired entries.
     pub fn forget(&mut self, now: Timestamp) {
-        self.entries.retain(|_, entry| !entry.is_over(now));
+        self.entries.retain(|_, entry| !entry.is_expired(now));
     }
 
-    /// How many peers are known.
+    /// The number of entries.
     #[must_use]
     pub fn len(&self) -> usize {
         self.entries.len()
     }
 
-    /// Whether nobody is known.
+    /// Whether the table has no entries.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.entries.is_empty()
     }
 
-    /// Whom this host was linked to: others that are likely to be there.
+    /// The keys of all tried peers except coordinators.
     #[must_use]
     pub fn tried_keys(&self) -> BTreeSet<Key> {
         let tried = self.entries.iter().filter(|(_, entry)| entry.is_tried);
@@ -113,50 +113,48 @@ impl Table {
         peers.filter(|key| !self.coordinators.contains(key)).collect()
     }
 
-    /// The newest record of a peer that is known.
+    /// The newest stored record of a peer.
     #[must_use]
     pub fn record(&self, name: &Name) -> Option<&SignedRecord> {
         self.entries.get(name)?.record.as_ref()
     }
 
-    /// Whether a witness says anything to this host: it was there lately, and is a coordinator, this
-    /// host, or a peer that this host has been linked to and keeps.
-    fn counts(&self, witness: &Witness, now: Timestamp) -> bool {
-        witness.is_fresh(now)
-            && (self.is_believed(&witness.by) || self.tried(&witness.by).is_some())
+    /// Whether a witness is fresh, and signed by a coordinator, this host or a tried peer.
+    fn accepts_witness(&self, witness: &Witness, now: Timestamp) -> bool {
+        witness.is_fresh(now) && (self.is_trusted(&witness.by) || self.tried(&witness.by).is_some())
     }
 
-    /// Whose word is enough.
-    fn is_believed(&self, key: &Key) -> bool {
-        *key == self.own || self.coordinators.contains(key)
+    /// Whether a single witness by this key verifies an address.
+    fn is_trusted(&self, key: &Key) -> bool {
+        *key == self.own_key || self.coordinators.contains(key)
     }
 
-    /// What is kept of a peer that has answered.
+    /// The peer's entry, if it is tried.
     fn tried(&self, key: &Key) -> Option<&Entry> {
         let from = Name { key: *key, reach: Reach::Machine };
         let to = Name { key: *key, reach: Reach::World };
         self.entries.range(from..=to).map(|(_, entry)| entry).find(|entry| entry.is_tried)
     }
 
-    /// Whether a peer is known to answer at an address of its record: a coordinator says so, or this
-    /// host was there, or two peers were that this host was linked to, of different subnets where that
-    /// means different places.
-    fn is_vouched(&self, of: &SignedRecord, address: PeerAddress, now: Timestamp) -> bool {
+    /// Whether an address has a witness from a coordinator or this host, or from two tried peers.
+    /// For a public address, those two must be in different subnets.
+    fn is_verified(&self, record: &SignedRecord, address: PeerAddress, now: Timestamp) -> bool {
         let mut keys = BTreeSet::new();
         let mut subnets = BTreeSet::new();
-        for witness in of.witnesses().iter().filter(|it| it.address == address && it.is_fresh(now))
+        for witness in
+            record.witnesses().iter().filter(|it| it.address == address && it.is_fresh(now))
         {
-            if self.is_believed(&witness.by) {
+            if self.is_trusted(&witness.by) {
                 return true;
             }
-            let Some(linked) = self.tried(&witness.by).and_then(|entry| entry.linked) else {
+            let Some(last_dial) = self.tried(&witness.by).and_then(|entry| entry.last_dial) else {
                 continue;
             };
             keys.insert(witness.by);
-            subnets.insert(linked.address.subnet());
+            subnets.insert(last_dial.address.subnet());
         }
-        let voices = if address.reach() == Reach::World { subnets.len() } else { keys.len() };
-        voices >= 2
+        let independent = if address.reach() == Reach::World { subnets.len() } else { keys.len() };
+        independent >= 2
     }
 }
 

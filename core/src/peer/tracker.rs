@@ -1,8 +1,8 @@
-//! What a coordinator knows of where its hosts take calls, and whom it tells.
+//! The coordinator's registry of the addresses at which hosts accept peer connections.
 //!
-//! Hosts register their records. The coordinator dials back, but only to the IP address from which the
-//! host itself calls: so nobody can aim it at somebody else. What it was answered by it counter-signs,
-//! and only that it tells others.
+//! Hosts register their records. The coordinator dials back only the IP address of the host's own
+//! connection, so it cannot be aimed at a third party. It signs a witness for each address that
+//! answers, and shares only witnessed records.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
@@ -11,105 +11,103 @@ use std::ops::RangeInclusive;
 use rand_core::Rng;
 
 use super::address::{PeerAddress, Reach, Subnet};
-use super::answer::chosen;
-use super::holders::{Holders, NoRoom};
+use super::holders::{ClaimError, Holders};
 use super::record::{RecordError, SignedRecord, Witness};
+use super::sample::sample_records;
 use super::table::{Asker, Name};
 use crate::base::digest::Digest;
 use crate::base::key::Key;
 use crate::base::time::{Span, Timestamp};
 
-/// A peer is dialled back at most once in so long, whatever it registers.
-const VISIT_PAUSE: Span = Span::minutes(1);
-/// A visit that is older than this is repeated when the peer registers again, long before it stops
-/// counting.
-const VISIT_AGAIN: Span = Span::hours(8);
+/// Minimum interval between dial-backs to a peer, however often it registers.
+const DIAL_BACK_INTERVAL_MIN: Span = Span::minutes(1);
+/// A registration renews witnesses older than this, well before they expire.
+const WITNESS_RENEWAL_AGE: Span = Span::hours(8);
 
-/// Why a record is not registered.
+/// Why a registration was rejected.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Unregistered {
-    /// It does not count here or now.
+    /// The record is expired or otherwise invalid.
     #[error(transparent)]
     Record(#[from] RecordError),
-    /// A host registers itself and nobody else.
-    #[error("key: is not the caller's")]
+    /// The record is not the caller's own.
+    #[error("a host can register only its own addresses for file sharing")]
     Other,
-    /// See [`Table::hear`](super::Table::hear).
-    #[error("addresses: are nearer than the call comes from")]
+    /// A remote host tried to register a private or loopback address.
+    #[error("a remote host cannot register private or loopback addresses")]
     TooNear,
-    /// A newer one is registered, or another one of the same number.
-    #[error("seq: is {seq} where {known} is registered")]
+    /// A different record with the same or a higher sequence number is registered.
+    #[error("version {seq} of a peer's addresses is not newer than stored version {known}")]
     Replayed {
-        /// Of the newest record that is known.
+        /// The registered record's sequence number.
         known: u64,
-        /// Of this one.
+        /// The rejected record's sequence number.
         seq: u64,
     },
-    /// There are as many as can be.
-    #[error("as many peers are registered as can be; try again later")]
+    /// The tracker is at capacity.
+    #[error("the coordinator has reached its limit of file-sharing workers; try again later")]
     Full,
 }
 
 #[derive(Clone, Debug)]
-struct Registered {
+struct Registration {
     record: SignedRecord,
-    visited_at: Option<Timestamp>,
+    dialled_back_at: Option<Timestamp>,
 }
 
-impl Registered {
-    /// Where it was answered lately, if its record still counts.
-    fn seen_at(&self, now: Timestamp) -> Option<PeerAddress> {
-        let seen = self.record.witnesses().iter().find(|it| it.is_fresh(now));
-        seen.filter(|_| !self.record.record().has_expired(now)).map(|witness| witness.address)
+impl Registration {
+    /// An address with a fresh witness, unless the record has expired.
+    fn verified_address(&self, now: Timestamp) -> Option<PeerAddress> {
+        let witnesses = self.record.witnesses().iter().find(|it| it.is_fresh(now));
+        witnesses.filter(|_| !self.record.record().has_expired(now)).map(|witness| witness.address)
     }
 }
 
 /// The registered peers of one project.
 #[derive(Clone, Debug)]
 pub struct Tracker {
-    own: Key,
+    own_key: Key,
     project: Key,
     peers_max: usize,
-    peers: BTreeMap<Name, Registered>,
+    peers: BTreeMap<Name, Registration>,
     holders: Holders,
 }
 
 impl Tracker {
-    /// Nobody is registered yet with the coordinator of the key `own`. It will know at most so many
-    /// peers, and the holders of at most so many blobs.
+    /// Creates an empty tracker for the coordinator with `own_key`, limited to `peers_max` records
+    /// and the holders of `blobs_max` blobs.
     #[must_use]
-    pub fn new(own: Key, project: Key, peers_max: usize, blobs_max: usize) -> Self {
+    pub fn new(own_key: Key, project: Key, peers_max: usize, blobs_max: usize) -> Self {
         let (peers, holders) = (BTreeMap::new(), Holders::new(blobs_max));
-        Self { own, project, peers_max, peers, holders }
+        Self { own_key, project, peers_max, peers, holders }
     }
 
-    /// The host that calls from `link` says where it takes calls. Its signature is checked. Returns the
-    /// addresses to dial back to now: each that answers with the host's key is to be
-    /// [witnessed](Self::witness).
+    /// Registers the verified record of a host connected from `remote_ip`. Returns the addresses to
+    /// dial back now. Call [`Self::witness`] for each that authenticates with the host's key.
     ///
     /// # Errors
-    /// Why it is not registered. What was known stays.
+    /// If the record is rejected. Any earlier registration is unchanged.
     pub fn register(
         &mut self,
         caller: &Key,
-        heard: SignedRecord,
-        link: IpAddr,
+        incoming: SignedRecord,
+        remote_ip: IpAddr,
         now: Timestamp,
     ) -> Result<Vec<PeerAddress>, Unregistered> {
-        let record = heard.record();
+        let record = incoming.record();
         record.check(&self.project, now)?;
         if record.key() != caller {
             return Err(Unregistered::Other);
         }
-        if record.reach() < Reach::of_link(link) {
+        if record.reach() < Reach::of_link(remote_ip) {
             return Err(Unregistered::TooNear);
         }
         let name = Name { key: *caller, reach: record.reach() };
         let known = self.peers.get(&name);
-        let said = known.map(|known| known.record.record());
-        let is_same = said == Some(record);
-        if let Some(said) = said.filter(|said| !is_same && record.seq() <= said.seq()) {
-            return Err(Unregistered::Replayed { known: said.seq(), seq: record.seq() });
+        let stored = known.map(|known| known.record.record());
+        let is_same = stored == Some(record);
+        if let Some(stored) = stored.filter(|stored| !is_same && record.seq() <= stored.seq()) {
+            return Err(Unregistered::Replayed { known: stored.seq(), seq: record.seq() });
         }
         let is_new = known.is_none();
         if is_new && self.peers.len() >= self.peers_max {
@@ -119,133 +117,136 @@ impl Tracker {
             }
         }
         let known = self.peers.get(&name);
-        // Only what this coordinator saw itself is worth telling; what others say it need not keep.
-        let seen = known.map(|known| known.record.witnesses().to_vec()).unwrap_or_default();
-        let visited_at = known.and_then(|known| known.visited_at);
-        let (mut record, _others) = heard.stripped();
-        record.join(&seen, |witness| witness.is_fresh(now));
-        let due = due(&record, link, visited_at, now);
-        let visited_at = if due.is_empty() { visited_at } else { Some(now) };
-        self.peers.insert(name, Registered { record, visited_at });
+        // Only this coordinator's own witnesses are stored.
+        let witnesses = known.map(|known| known.record.witnesses().to_vec()).unwrap_or_default();
+        let dialled_back_at = known.and_then(|known| known.dialled_back_at);
+        let (mut record, _others) = incoming.split_witnesses();
+        record.merge(&witnesses, |witness| witness.is_fresh(now));
+        let due = addresses_to_dial(&record, remote_ip, dialled_back_at, now);
+        let dialled_back_at = if due.is_empty() { dialled_back_at } else { Some(now) };
+        self.peers.insert(name, Registration { record, dialled_back_at });
         Ok(due)
     }
 
-    /// The peer answered at this address of its record.
+    /// Records a successful dial-back.
     pub fn witness(&mut self, name: &Name, witness: Witness, now: Timestamp) {
-        let own = self.own;
+        let own_key = self.own_key;
         if let Some(peer) = self.peers.get_mut(name) {
-            peer.record.join(&[witness], |it| it.by == own && it.is_fresh(now));
+            peer.record.merge(&[witness], |it| it.by == own_key && it.is_fresh(now));
         }
     }
 
-    /// What is registered of a peer.
+    /// A peer's registered record.
     #[must_use]
     pub fn record(&self, name: &Name) -> Option<&SignedRecord> {
         self.peers.get(name).map(|peer| &peer.record)
     }
 
-    /// A host holds a blob of a unit that it was leased: the caller has checked that.
+    /// Records that a host holds a blob. The caller must have checked that the blob belongs to a
+    /// unit leased to the host.
     ///
     /// # Errors
-    /// When there are enough others.
+    /// If a limit on holders or blobs is reached.
     pub fn claim(
         &mut self,
         blob: Digest,
         key: Key,
-        link: IpAddr,
+        remote_ip: IpAddr,
         now: Timestamp,
-    ) -> Result<(), NoRoom> {
-        let is_public = Reach::of_link(link) == Reach::World;
-        self.holders.claim(blob, key, is_public.then(|| Subnet::of(link)), now)
+    ) -> Result<(), ClaimError> {
+        let is_public = Reach::of_link(remote_ip) == Reach::World;
+        self.holders.claim(blob, key, is_public.then(|| Subnet::of(remote_ip)), now)
     }
 
-    /// A few peers that hold a blob of a unit that the asker was leased: the caller has checked that.
+    /// A sample of a blob's holders. The caller must have checked that the blob belongs to a unit
+    /// leased to `requester`.
     #[must_use]
     pub fn share(
         &self,
-        asker: Asker,
+        requester: Asker,
         blob: &Digest,
         now: Timestamp,
         rng: &mut impl Rng,
     ) -> Vec<SignedRecord> {
-        self.name(asker, &self.holders.of(blob, now), now, rng)
+        self.name(requester, &self.holders.of(blob, now), now, rng)
     }
 
-    /// A few of these hosts, where this coordinator was answered by them.
+    /// A sample of the records of those `hosts` that this coordinator has reached.
     #[must_use]
     pub fn name(
         &self,
-        asker: Asker,
+        requester: Asker,
         hosts: &BTreeSet<Key>,
         now: Timestamp,
         rng: &mut impl Rng,
     ) -> Vec<SignedRecord> {
-        let near = |key: Key| {
-            let (from, to) = (Name { key, reach: asker.reach }, Name { key, reach: Reach::World });
+        let visible_records = |key: Key| {
+            let [from, to] = [requester.reach, Reach::World].map(|reach| Name { key, reach });
             self.peers.range(from..=to).map(|(_, peer)| peer)
         };
-        let others = hosts.iter().copied().filter(|key| *key != asker.key);
-        let seen = others.flat_map(near);
-        chosen(seen.filter_map(|peer| Some((peer.seen_at(now)?, &peer.record))).collect(), rng)
+        let others = hosts.iter().copied().filter(|key| *key != requester.key);
+        let visible = others.flat_map(visible_records);
+        let reached = visible.filter_map(|peer| Some((peer.verified_address(now)?, &peer.record)));
+        sample_records(reached.collect(), rng)
     }
 
-    /// Whether a host has answered this coordinator lately, so that others may dial it.
+    /// Whether a dial-back recently succeeded, so that peers may dial the host.
     #[must_use]
     pub fn is_reachable(&self, key: Key, now: Timestamp) -> bool {
-        self.peers.range(names(key)).any(|(_, peer)| peer.seen_at(now).is_some())
+        self.peers.range(entry_range(key)).any(|(_, peer)| peer.verified_address(now).is_some())
     }
 
-    /// Where a host said that it takes calls.
+    /// A host's registered addresses.
     #[must_use]
     pub fn addresses(&self, key: Key) -> BTreeSet<PeerAddress> {
-        let records = self.peers.range(names(key)).map(|(_, peer)| peer.record.record());
+        let records = self.peers.range(entry_range(key)).map(|(_, peer)| peer.record.record());
         records.flat_map(|record| record.addresses().iter().copied()).collect()
     }
 
-    /// Forgets a host at once, and what it holds.
+    /// Removes a host's records and blob claims.
     pub fn leave(&mut self, key: Key) {
         self.peers.retain(|name, _| name.key != key);
         self.holders.leave(&key);
     }
 
-    /// Forgets records that have expired, and holders that were not heard again.
+    /// Removes expired records and blob claims.
     pub fn forget(&mut self, now: Timestamp) {
         self.peers.retain(|_, peer| !peer.record.record().has_expired(now));
         self.holders.forget(now);
     }
 
-    /// How many records are registered.
+    /// The number of registered records.
     #[must_use]
     pub fn len(&self) -> usize {
         self.peers.len()
     }
 
-    /// Whether nobody is registered.
+    /// Whether no record is registered.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.peers.is_empty()
     }
 }
 
-/// All names of a host.
-fn names(key: Key) -> RangeInclusive<Name> {
+/// The range of a host's entries, one per address scope.
+fn entry_range(key: Key) -> RangeInclusive<Name> {
     Name { key, reach: Reach::Machine }..=Name { key, reach: Reach::World }
 }
 
-/// Where to dial back to now: addresses of the caller itself, that were not seen lately.
-fn due(
+/// The record's addresses that have the caller's IP address and no recent witness.
+fn addresses_to_dial(
     record: &SignedRecord,
-    link: IpAddr,
-    visited_at: Option<Timestamp>,
+    remote_ip: IpAddr,
+    dialled_back_at: Option<Timestamp>,
     now: Timestamp,
 ) -> Vec<PeerAddress> {
-    if visited_at.is_some_and(|at| now.since(at) < VISIT_PAUSE) {
+    if dialled_back_at.is_some_and(|at| now.since(at) < DIAL_BACK_INTERVAL_MIN) {
         return Vec::new();
     }
     let is_due = |address: &&PeerAddress| {
-        let seen = record.witnesses().iter().filter(|witness| witness.address == **address);
-        address.ip() == link.to_canonical()
-            && seen.into_iter().all(|witness| now.since(witness.seen_at) >= VISIT_AGAIN)
+        let witnesses = record.witnesses().iter().filter(|witness| witness.address == **address);
+        address.ip() == remote_ip.to_canonical()
+            && witnesses.into_iter().all(|it| now.since(it.seen_at) >= WITNESS_RENEWAL_AGE)
     };
     record.record().addresses().iter().filter(is_due).copied().collect()
 }

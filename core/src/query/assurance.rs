@@ -1,55 +1,60 @@
-//! What follows from how a job's units were checked, and under which assumptions.
+//! The guarantee that a job's verification gives, and the assumptions behind it.
 
 use crate::job::policy::Policy;
 use crate::trust::{Confidence, Reached};
 
-/// What a receipt claims, and what has to be so for it to hold.
+/// A receipt's claim, and the assumptions under which it holds.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Assurance {
-    /// Equal answers of different volunteers that every done unit rests on at least.
+    /// The minimum number of different volunteers that agree on each done unit's result.
     pub quorum: u8,
-    /// What follows, in a sentence.
+    /// The guarantee, as a sentence.
     pub claim: String,
-    /// What has to be so.
+    /// The assumptions, each as a sentence.
     pub assumptions: Vec<String>,
 }
 
 impl Assurance {
-    /// What follows from how a job was checked: from its audits, if it had a confidence.
+    /// Derives the guarantee from the job's audits if it has a confidence, or else from its quorum.
     #[must_use]
-    pub fn of(policy: &Policy, reached: Option<&Reached>) -> Self {
+    pub fn new(policy: &Policy, reached: Option<&Reached>) -> Self {
         match reached {
-            Some(reached) => Self::of_audits(reached),
-            None => Self::of_quorum(policy.quorum),
+            Some(reached) => Self::from_audits(reached),
+            None => Self::from_quorum(policy.quorum),
         }
     }
 
-    fn of_audits(reached: &Reached) -> Self {
+    #[doc(hidden)]
+    pub fn of(policy: &Policy, reached: Option<&Reached>) -> Self {
+        Self::new(policy, reached)
+    }
+
+    fn from_audits(reached: &Reached) -> Self {
         let Confidence { hostile_ppm, colluding_ppm, .. } = reached.confidence;
         let hostile = Confidence::percent(hostile_ppm);
         let colluding = Confidence::percent(colluding_ppm);
         let mut assumptions = common_assumptions();
         assumptions.extend([
-            format!("hosts that lie or are faulty did at most {hostile} of the work"),
-            format!("hosts that tell the same lies did at most {colluding} of the work"),
-            "nobody but the coordinator could foresee its choices by chance".to_owned(),
+            format!("dishonest or faulty hosts did at most {hostile} of the work"),
+            format!("colluding hosts did at most {colluding} of the work"),
+            "no host could predict the coordinator's random choices".to_owned(),
         ]);
         Self { quorum: 1, claim: reached.to_string(), assumptions }
     }
 
-    fn of_quorum(quorum: u8) -> Self {
+    fn from_quorum(quorum: u8) -> Self {
         let claim = match quorum {
-            1 => "each unit rests on one answer, which nobody checked".to_owned(),
+            1 => "each unit has a single, unchecked result".to_owned(),
             n => format!(
-                "each done unit rests on equal answers of {n} different volunteers; a wrong one \
-                 would need {n} of them to give the same wrong answer"
+                "{n} different volunteers agreed on the result of each done unit, so a wrong \
+                 result would require all {n} to report it"
             ),
         };
         let mut assumptions = common_assumptions();
         if quorum > 1 {
             assumptions.extend([
-                format!("no {quorum} volunteers told the same lie about a unit together"),
-                "volunteers are different people, not one under several names".to_owned(),
+                format!("no {quorum} volunteers colluded on a wrong result for the same unit"),
+                "each volunteer is a different person".to_owned(),
             ]);
         }
         Self { quorum, claim, assumptions }
@@ -58,7 +63,7 @@ impl Assurance {
 
 fn common_assumptions() -> Vec<String> {
     vec![
-        "the coordinator recorded what it was told and followed its own rules".to_owned(),
-        "the program gives the same bytes on every machine".to_owned(),
+        "the coordinator recorded reports faithfully and followed its own rules".to_owned(),
+        "the program produces identical output on every machine".to_owned(),
     ]
 }

@@ -5,19 +5,19 @@ use crate::host::Host;
 use crate::host::volunteer::Volunteer;
 use crate::store::{Store, StoreError};
 
-/// The data stored about a host, except its answers (in the rows of their units) and its credit
-/// (in the ledger).
+/// The data stored about a host, except its results (in the rows of their units) and its credit (in
+/// the ledger).
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct DataExport {
-    /// Its row.
+    /// The host's row.
     pub host: Host,
-    /// Who lends it.
+    /// The host's owner.
     pub volunteer: Volunteer,
-    /// Whether there is a proof that it contradicted itself.
+    /// Whether there is proof that the host contradicted itself.
     pub has_contradicted: bool,
 }
 
-/// Reads what is kept of the host with this key, if there ever was one.
+/// Reads the data stored about the host with this key, if it exists.
 pub(super) fn read(store: &dyn Store, key: &Key) -> Result<Option<DataExport>, StoreError> {
     let Some(host) = store.host_by_key(key)? else { return Ok(None) };
     let missing = || StoreError::Missing { what: format!("volunteer {}", host.volunteer) };

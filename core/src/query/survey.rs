@@ -1,5 +1,5 @@
-//! What only reading every unit of a job tells. It is done unit by unit, in any number of goes, and
-//! needs memory for hosts, not for units.
+//! Statistics that require reading every unit of a job. They are collected incrementally, and
+//! memory use grows with the number of hosts, not of units.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -12,60 +12,60 @@ use crate::unit::replica::{Replica, Verdict};
 use crate::unit::results::{Results, UnitInputs, is_kept};
 use crate::unit::{UnitState, WorkUnit};
 
-/// A job as far as its units were read. Its numbers agree with each other even if the job moved on
-/// meanwhile, since each unit is looked at once.
+/// Statistics of the units that were added so far. Each unit is read once, so the numbers are
+/// consistent with each other even if the job changes meanwhile.
 #[derive(Clone, Debug, Default)]
 pub struct Survey {
-    /// Units by state; `waiting` are those that no host was ever given.
+    /// The number of units in each state. Units that were never leased count as `waiting`.
     pub counts: Counts,
-    /// Replicas by what became of them.
+    /// The number of replicas by outcome.
     pub tally: Tally,
-    /// How many units have so many replicas.
+    /// A histogram of units by their number of replicas.
     pub copies: BTreeMap<u16, u32>,
-    /// How many units with outputs have so many replicas that agree, each of another volunteer.
+    /// A histogram of units with outputs by the number of different volunteers that agree on them.
     pub agreeing: BTreeMap<u16, u32>,
-    /// Hosts that gave an answer which a quorum judged.
-    pub voices: BTreeMap<HostId, Voice>,
-    /// Of each host, how many answers rest on its word first of all, and how those were tested.
+    /// The verdicts of each host that has any.
+    pub voices: BTreeMap<HostId, HostVerdicts>,
+    /// For each host, the number of accepted results that it reported first, and their audits.
     pub parts: BTreeMap<HostId, HostJobStats>,
-    /// The outputs.
+    /// The canonical outputs.
     pub results: Results,
-    /// The inputs from which the dependent units computed them.
+    /// The inputs from which dependent units computed their outputs.
     pub inputs: UnitInputs,
-    /// What disputes about the units came to. They are rows of their own, which whoever surveys reads too.
+    /// A summary of the job's disputes. These are separate rows, so the caller must fill this in.
     pub disputes: Disputes,
     /// Reused results, by the job that computed them. The other fields include them.
     pub reused: BTreeMap<JobId, Reused>,
 }
 
-/// What a job reuses from one other job.
+/// The results that a job reuses from one other job.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Reused {
-    /// Units.
+    /// The number of reused units.
     pub units: u32,
-    /// Their valid replicas.
+    /// The number of their valid replicas.
     pub valid: u32,
 }
 
-/// What one host contributed.
+/// The verdicts on one host's replicas in a job.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Voice {
-    /// Who lends it.
+pub struct HostVerdicts {
+    /// The host's owner.
     pub volunteer: VolunteerId,
-    /// Its replicas that agree with a quorum.
+    /// The number of replicas that agree with the canonical result.
     pub valid: u32,
-    /// Its replicas that differ from one.
+    /// The number of replicas that differ from it.
     pub invalid: u32,
 }
 
 impl Survey {
-    /// A survey of a job with so many units, of which none was read yet.
+    /// Starts an empty survey of a job with `units_total` units.
     #[must_use]
     pub fn new(units_total: u32) -> Self {
         Self { counts: Counts { waiting: units_total, ..Counts::default() }, ..Self::default() }
     }
 
-    /// Adds the next unit that has a row. They must come in the order of their indexes.
+    /// Adds a stored unit. Units must be added in index order.
     pub fn add(&mut self, unit: &WorkUnit) {
         self.counts.waiting = self.counts.waiting.saturating_sub(1);
         *match &unit.state {
@@ -79,24 +79,24 @@ impl Survey {
         if unit.is_waiting() {
             return;
         }
-        *self.copies.entry(number(unit.copies().count())).or_default() += 1;
+        *self.copies.entry(saturating_u16(unit.attempts().count())).or_default() += 1;
         self.tally.reopened = self.tally.reopened.saturating_add(unit.reopened.into());
-        unit.copies().for_each(|replica| self.hear(replica));
-        if let Some(host) = unit.believed() {
-            let part =
+        unit.attempts().for_each(|replica| self.add_replica(replica));
+        if let Some(host) = unit.attributed_host() {
+            let stats =
                 self.parts.entry(host).or_insert_with(|| HostJobStats::new(unit.id.job, host));
-            *part = part.with(unit.test);
+            *stats = stats.with(unit.test);
         }
         if let Some(canonical) = unit.canonical() {
             let is_valid = |replica: &&Replica| replica.verdict() == Some(Verdict::Valid);
-            // A volunteer's withdrawn answer and the one that replaced it count once.
-            let volunteers = unit.copies().filter(is_valid).map(|replica| replica.volunteer);
+            // A volunteer's withdrawn result and its replacement count once.
+            let volunteers = unit.attempts().filter(is_valid).map(|replica| replica.volunteer);
             let agreeing = volunteers.collect::<BTreeSet<_>>().len();
-            *self.agreeing.entry(number(agreeing)).or_default() += 1;
+            *self.agreeing.entry(saturating_u16(agreeing)).or_default() += 1;
             if let Some(origin) = unit.reused_from {
                 let reused = self.reused.entry(origin.job).or_default();
                 reused.units += 1;
-                reused.valid += u32::from(number(agreeing));
+                reused.valid += u32::from(saturating_u16(agreeing));
             }
             if let Some(inputs) = unit.inputs() {
                 self.inputs.add(unit.id.index, &inputs);
@@ -107,30 +107,28 @@ impl Survey {
         }
     }
 
-    fn hear(&mut self, replica: &Replica) {
+    fn add_replica(&mut self, replica: &Replica) {
         self.tally.leased = self.tally.leased.saturating_add(1);
-        let (sum, is_valid) = match replica.verdict() {
+        let (counter, is_valid) = match replica.verdict() {
             Some(Verdict::Valid) => (&mut self.tally.valid, true),
             Some(Verdict::Invalid) => (&mut self.tally.invalid, false),
             Some(Verdict::Inconclusive) | None => return,
         };
-        *sum = sum.saturating_add(1);
-        let none = Voice { volunteer: replica.volunteer, valid: 0, invalid: 0 };
-        let voice = self.voices.entry(replica.host).or_insert(none);
-        let sum = if is_valid { &mut voice.valid } else { &mut voice.invalid };
-        *sum = sum.saturating_add(1);
+        *counter = counter.saturating_add(1);
+        let empty = HostVerdicts { volunteer: replica.volunteer, valid: 0, invalid: 0 };
+        let verdicts = self.voices.entry(replica.host).or_insert(empty);
+        let counter = if is_valid { &mut verdicts.valid } else { &mut verdicts.invalid };
+        *counter = counter.saturating_add(1);
     }
-}
 
-impl Survey {
-    /// What the audits reached of what was asked for.
+    /// The error bound that the audits achieved for the requested confidence.
     #[must_use]
     pub fn reached(&self, confidence: Confidence) -> Reached {
-        let reached = self.parts.values().fold(Reached::nothing(confidence), Reached::and);
-        reached.with_reused(!self.reused.is_empty())
+        let bound = self.parts.values().fold(Reached::nothing(confidence), Reached::and);
+        bound.with_reused(!self.reused.is_empty())
     }
 }
 
-fn number(count: usize) -> u16 {
+fn saturating_u16(count: usize) -> u16 {
     u16::try_from(count).unwrap_or(u16::MAX)
 }

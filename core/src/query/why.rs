@@ -1,30 +1,29 @@
-//! One sentence on why something does not move.
+//! Builds the text of `manyhands why`: one sentence on why a job, unit or host is not progressing.
 
 use super::candidates::Candidates;
-use super::listed::job;
-use super::{Disputes, disputed, has_unstarted, workflow};
+use super::jobs::load_job;
+use super::{Disputes, dispute_text, has_unstarted, quota_wait, workflow};
 use crate::api::refusal::Refusal;
 use crate::api::reply::{Idle, Roster};
 use crate::base::id::{HostId, JobId, UnitId};
 use crate::base::limits::{JOBS_OPEN_MAX, LEASES_PER_HOST_MAX};
-use crate::base::plural::{counted, units};
+use crate::base::plural::{counted, listed, units};
 use crate::base::time::{Span, Timestamp};
 use crate::host::errors::one_line;
 use crate::host::{Decided, Host};
 use crate::job::order::Order;
 use crate::job::{Job, JobState};
-use crate::query::bounded;
 use crate::schedule::forecast::Wait;
 use crate::store::{Store, StoreError};
 use crate::unit::eligibility::Eligibility;
 use crate::unit::replica::{Replica, ReplicaState};
 use crate::unit::{UnitState, WorkUnit};
 
-/// Ready units that are looked at, to find one for a host: of one job, and of all together.
-const LOOKED_AT_MAX: usize = 256;
-const LOOKED_AT_SUM_MAX: usize = 4_096;
+/// Maximum ready units examined to find one for a host: per job, and over all jobs.
+const SCAN_PER_JOB_MAX: usize = 256;
+const SCAN_TOTAL_MAX: usize = 4_096;
 
-/// What one may wonder about.
+/// The subject of a `why` query.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Subject {
     /// Why a job has not ended.
@@ -35,44 +34,44 @@ pub enum Subject {
     Host(HostId),
 }
 
-/// What was found, or why there is nothing to be found.
-type Found<T> = Result<Result<T, Refusal>, StoreError>;
+/// An explanation, or a refusal if the subject does not exist.
+type Explanation = Result<Result<String, Refusal>, StoreError>;
 
 pub(super) fn explain(
     store: &dyn Store,
     subject: Subject,
     roster: Option<&Roster>,
     now: Timestamp,
-) -> Found<String> {
+) -> Explanation {
     match subject {
-        Subject::Job(id) => match job(store, id)? {
-            Ok(job) => Ok(Ok(explain_job(&job) + &disputes(store, id)?)),
+        Subject::Job(id) => match load_job(store, id)? {
+            Ok(job) => Ok(Ok(explain_job(&job) + &dispute_summary(store, id)?)),
             Err(refusal) => Ok(Err(refusal)),
         },
         Subject::Unit(id) => explain_unit(store, roster, id, now),
         Subject::Host(id) => match store.host(id)? {
             Some(host) => {
-                let found = disputed::of_host(store, &host)?;
-                Ok(Ok(explain_host(store, &host, now)? + &last_error(&host, now) + &found))
+                let findings = dispute_text::describe_host(store, &host)?;
+                Ok(Ok(explain_host(store, &host, now)? + &last_error(&host, now) + &findings))
             }
             None => Ok(Err(Refusal::UnknownHost(id))),
         },
     }
 }
 
-/// The error that a host has not recovered from, if there is one.
+/// A clause about the error that a host has not recovered from, or an empty string.
 fn last_error(host: &Host, now: Timestamp) -> String {
     let Some(errors) = &host.errors else { return String::new() };
-    let next = match errors.retry_at().since(now) {
+    let retry = match errors.retry_at().since(now) {
         Span::ZERO => String::new(),
-        pause => format!("; its next attempt is in {pause}"),
+        delay => format!("; it will retry in {delay}"),
     };
-    format!("{next}; its last error, {} ago: {}", now.since(errors.reported_at), errors.message)
+    format!("{retry}; last error, {} ago: {}", now.since(errors.reported_at), errors.message)
 }
 
-/// What disputes came to, if there were any.
-fn disputes(store: &dyn Store, job: JobId) -> Result<String, StoreError> {
-    let disputes = Disputes::of(store, job)?;
+/// A clause that summarises a job's disputes, or an empty string if there were none.
+fn dispute_summary(store: &dyn Store, job: JobId) -> Result<String, StoreError> {
+    let disputes = Disputes::load(store, job)?;
     Ok(if disputes.settled > 0 { format!("; {disputes}") } else { String::new() })
 }
 
@@ -83,22 +82,21 @@ fn explain_job(job: &Job) -> String {
         JobState::Finished => format!("job {id} has finished: {done} done, {failed} failed"),
         JobState::Cancelled => format!("job {id} was cancelled with {done} done"),
         JobState::Cancelling { .. } => {
-            format!("job {id} is being cancelled: {} are to be taken back", units(counts.open))
+            format!("job {id} is being cancelled: {} left to stop", units(counts.open))
         }
         JobState::Retrying { .. } => {
-            format!("job {id} is being opened again for the units that have no outputs")
+            format!("job {id} is being reopened to retry its failed and cancelled units")
         }
         JobState::Settling(_) => {
-            format!("job {id} has all its answers; which of them are audited is being drawn")
+            format!("job {id} has all its results; the coordinator is choosing which to audit")
         }
         JobState::Open => {
-            let begun = counts.open + counts.validated;
+            let started = counts.open + counts.validated;
             let (waiting, ended) = (counts.waiting, counts.ended());
-            let awaited =
-                if job.workflow.is_dependent { "their inputs or a host" } else { "a host" };
+            let needs = if job.workflow.is_dependent { "inputs or a host" } else { "a host" };
             format!(
-                "job {id} goes on: of {}, {waiting} wait for {awaited}, {begun} have begun, \
-                 {ended} have ended",
+                "job {id} is running: of {}, {waiting} waiting for {needs}, {started} in progress, \
+                 {ended} ended",
                 units(job.units_total),
             )
         }
@@ -110,8 +108,8 @@ fn explain_unit(
     roster: Option<&Roster>,
     id: UnitId,
     now: Timestamp,
-) -> Found<String> {
-    let job = match job(store, id.job)? {
+) -> Explanation {
+    let job = match load_job(store, id.job)? {
         Ok(job) => job,
         Err(refusal) => return Ok(Err(refusal)),
     };
@@ -128,45 +126,46 @@ fn explain_unit(
         return workflow::explain_blocked(store, id).map(Ok);
     }
     let unit = unit.filter(|unit| !unit.is_waiting());
-    let wants_host = unit.as_ref().is_none_or(|it| it.ready_at.is_some() || it.turn.is_some());
-    if let Some(wait) = Wait::of_paused(&job).filter(|_| wants_host) {
-        return Ok(Ok(format!("unit {id} waits for its job; {wait}")));
+    // `turn` is the unit's audit assignment.
+    let needs_host = unit.as_ref().is_none_or(|it| it.ready_at.is_some() || it.turn.is_some());
+    if let Some(wait) = Wait::for_paused_job(&job).filter(|_| needs_host) {
+        return Ok(Ok(format!("unit {id} is waiting: {wait}")));
     }
     Ok(Ok(match unit {
-        None => explain_fresh(store, roster, &job, id)?,
+        None => explain_unstarted(store, roster, &job, id)?,
         Some(unit) => {
             let dispute = store.dispute(id)?;
-            let found = dispute.as_ref().map(disputed::found).unwrap_or_default();
-            match dispute.and_then(|dispute| dispute.under_way) {
-                Some(under_way) => disputed::under_way(id, &under_way) + &found,
-                None => explain_begun(store, roster, &job, &unit, now)? + &chosen(&unit) + &found,
-            }
+            let findings = dispute.as_ref().map(|it| dispute_text::describe_findings(it, None));
+            let status = match dispute.and_then(|dispute| dispute.under_way) {
+                Some(active) => dispute_text::describe_active(id, &active),
+                None => explain_started(store, roster, &job, &unit, now)? + &self_assignment(&unit),
+            };
+            status + &findings.unwrap_or_default()
         }
     }))
 }
 
-fn explain_fresh(
+fn explain_unstarted(
     store: &dyn Store,
     roster: Option<&Roster>,
     job: &Job,
     id: UnitId,
 ) -> Result<String, StoreError> {
     let Some(next) = job.fresh_next() else {
-        return Ok(format!("unit {id} was cancelled before any host had it"));
+        return Ok(format!("unit {id} was cancelled before it started"));
     };
     let hosts = Candidates::count(store, roster, job, None)?;
-    // Where the order is secret, how many come before is secret, too.
-    // Where units go to hosts for their files, none is behind another.
-    let place = match (job.order, job.file_axis) {
+    // A position would reveal a secret order, and is meaningless if units are assigned by file.
+    let position = match (job.order, job.file_axis) {
         (Order(None), None) if !job.workflow.is_dependent => {
             format!(", behind {}", units(id.index.saturating_sub(next)))
         }
         (Order(_), _) => String::new(),
     };
-    Ok(format!("unit {id} waits for its first host{place}; {hosts}"))
+    Ok(format!("unit {id} is waiting for its first host{position}; {hosts}"))
 }
 
-fn explain_begun(
+fn explain_started(
     store: &dyn Store,
     roster: Option<&Roster>,
     job: &Job,
@@ -175,18 +174,17 @@ fn explain_begun(
 ) -> Result<String, StoreError> {
     let id = unit.id;
     Ok(match &unit.state {
-        UnitState::Blocked | UnitState::Released => explain_fresh(store, roster, job, id)?,
+        UnitState::Blocked | UnitState::Released => explain_unstarted(store, roster, job, id)?,
         UnitState::Open => explain_open(store, roster, job, unit, now)?,
         UnitState::Validated { canonical } | UnitState::Done { canonical } => {
             let canonical = unit.replica_id(*canonical);
-            match job.policy.confidence {
-                None => {
-                    format!("unit {id} needs no host: a quorum agrees with replica {canonical}")
-                }
-                Some(_) => format!("unit {id} needs no host: replica {canonical} is believed"),
-            }
+            let reason = match job.policy.confidence {
+                None => "was confirmed by a quorum",
+                Some(_) => "was accepted from a trusted host",
+            };
+            format!("unit {id} needs no host: replica {canonical} {reason}")
         }
-        UnitState::Failed { reason } => format!("unit {id} gets no more hosts: {reason}"),
+        UnitState::Failed { reason } => format!("unit {id} has failed: {reason}"),
         UnitState::Cancelled => format!("unit {id} was cancelled with its job"),
     })
 }
@@ -199,59 +197,52 @@ fn explain_open(
     now: Timestamp,
 ) -> Result<String, StoreError> {
     let id = unit.id;
-    let leased: Vec<String> = unit.leased().map(|replica| replica.host.to_string()).collect();
-    let computed_by = leased.join(" and ");
-    if job.state != JobState::Open {
-        return Ok(format!("unit {id} is being taken back: its job was cancelled"));
+    if matches!(job.state, JobState::Cancelling { .. } | JobState::Cancelled) {
+        return Ok(format!("unit {id} is being stopped because its job was cancelled"));
     }
-    if let Some(turn) = unit.turn {
-        return Ok(match turn.host {
-            Some(host) => {
-                let rest = turn.draw_at.since(now);
-                format!(
-                    "unit {id} waits for host {host}, which was drawn to check it, for {rest} more"
-                )
-            }
-            None => format!("unit {id} waits until a host is drawn to check it"),
+    if let Some(audit) = unit.turn {
+        let timeout = audit.draw_at.since(now);
+        return Ok(match audit.host {
+            Some(host) => format!("unit {id} awaits an audit by host {host}, due in {timeout}"),
+            None => format!("unit {id} is waiting for an auditor to be chosen"),
         });
     }
     Ok(match unit.ready_at {
-        None => format!("unit {id} has its hosts: {computed_by} compute it"),
+        None => {
+            let hosts: Vec<HostId> = unit.leased().map(|replica| replica.host).collect();
+            format!("unit {id} is running on {}", listed("host", &hosts))
+        }
         Some(at) if at > now => {
-            let after = unit
-                .replicas
-                .iter()
-                .rev()
-                .find_map(loss)
-                .map_or_else(|| "a loss".to_owned(), one_line);
-            format!("unit {id} pauses for {} after {after}", at.since(now))
+            let cause = unit.replicas.iter().rev().find_map(loss_reason);
+            let cause = cause.map_or_else(|| "a replica was lost".to_owned(), one_line);
+            format!("unit {id} will be retried in {}; last attempt: {cause}", at.since(now))
         }
         Some(_) => {
             let hosts = Candidates::count(store, roster, job, Some(unit))?;
             let errors =
-                unit.copies().filter_map(|it| Some((it.leased_at, it.host, it.host_error()?)));
+                unit.attempts().filter_map(|it| Some((it.leased_at, it.host, it.host_error()?)));
             let error = errors.max().map_or_else(String::new, |(_, host, message)| {
-                format!("; on host {host} it ended without an answer: {}", one_line(message))
+                format!("; last error, on host {host}: {}", one_line(message))
             });
-            format!("unit {id} wants another volunteer's replica; {hosts}{error}")
+            format!("unit {id} needs a replica from another volunteer; {hosts}{error}")
         }
     })
 }
 
-/// Whose own choice it was, if it was somebody's.
-fn chosen(unit: &WorkUnit) -> String {
-    let chosen = unit.replicas.iter().find(|replica| replica.sealed.is_some());
-    let said = |replica: &Replica| {
-        format!("; host {} chose it itself, while the coordinator was away", replica.host)
-    };
-    chosen.map(said).unwrap_or_default()
+/// A clause naming the host that assigned the unit to itself, or an empty string.
+fn self_assignment(unit: &WorkUnit) -> String {
+    // `sealed` is the commitment hash of a self-assigned replica.
+    let replica = unit.replicas.iter().find(|replica| replica.sealed.is_some());
+    replica.map_or_else(String::new, |replica| {
+        format!("; host {} chose this unit itself during a coordinator outage", replica.host)
+    })
 }
 
-fn loss(replica: &Replica) -> Option<&str> {
+fn loss_reason(replica: &Replica) -> Option<&str> {
     match &replica.state {
         ReplicaState::HostError { message } => Some(message),
-        ReplicaState::Expired => Some("a host that did not report in time"),
-        ReplicaState::Aborted => Some("a replica that was given up"),
+        ReplicaState::Expired => Some("the host did not report in time"),
+        ReplicaState::Aborted => Some("the replica was aborted"),
         ReplicaState::Leased
         | ReplicaState::Success { .. }
         | ReplicaState::AppError { .. }
@@ -262,15 +253,15 @@ fn loss(replica: &Replica) -> Option<&str> {
 fn explain_host(store: &dyn Store, host: &Host, now: Timestamp) -> Result<String, StoreError> {
     let Host { id, counters, leases, .. } = host;
     if host.is_forgotten() {
-        return Ok(format!("host {id} gets no work: it is forgotten, as its owner asked"));
+        return Ok(format!("host {id} gets no work: it was erased at its owner's request"));
     }
     if let Some(Decided { reason, .. }) = host.revoked.as_deref() {
-        return Ok(format!("host {id} gets no work: it was revoked: {reason}"));
+        return Ok(format!("host {id} gets no work: the operator revoked it ({reason})"));
     }
     if host.is_suspended() {
         let invalid = counters.invalid;
         return Ok(format!(
-            "host {id} gets no work: {invalid} of its answers differed from a quorum's"
+            "host {id} is suspended: {invalid} of its results disagreed with other hosts"
         ));
     }
     if leases.len() >= LEASES_PER_HOST_MAX {
@@ -278,26 +269,27 @@ fn explain_host(store: &dyn Store, host: &Host, now: Timestamp) -> Result<String
         return Ok(format!("host {id} gets no more work: {idle}"));
     }
     if !leases.is_empty() {
-        return Ok(format!("host {id} has work: it holds {}", counted(leases.len(), "lease")));
+        return Ok(format!("host {id} has work: {} assigned", counted(leases.len(), "unit")));
     }
-    let seen = now.since(host.seen_at);
-    let pardoned = host.pardoned.as_deref().map_or_else(String::new, |pardoned| {
-        let Decided { at, reason } = pardoned;
+    let absence = now.since(host.seen_at);
+    let pardon = host.pardoned.as_deref().map_or_else(String::new, |pardon| {
+        let Decided { at, reason } = pardon;
         format!("; it was pardoned {} ago: {reason}", now.since(*at))
     });
-    Ok(match idle(store, host, now)? {
-        Some(idle) => format!("host {id} gets no work: {idle}{pardoned}"),
-        None => {
-            format!("host {id} would get work if it asked; it was last seen {seen} ago{pardoned}")
-        }
+    Ok(match idle_reason(store, host, now)? {
+        Some(idle) => format!("host {id} gets no work: {idle}{pardon}"),
+        None => format!(
+            "host {id} will get work when it next asks (a paused or stopped worker does not \
+             ask); last seen {absence} ago{pardon}"
+        ),
     })
 }
 
-/// Why the host would get nothing if it asked now; `None` if it would get something.
-fn idle(store: &dyn Store, host: &Host, now: Timestamp) -> Result<Option<Idle>, StoreError> {
+/// The reason why a request from the host would get no work now, or `None` if it would get some.
+fn idle_reason(store: &dyn Store, host: &Host, now: Timestamp) -> Result<Option<Idle>, StoreError> {
     let mut idle = Idle::NoJobs;
     let jobs = store.jobs_open(JOBS_OPEN_MAX)?;
-    let limit = (LOOKED_AT_SUM_MAX / jobs.len().max(1)).clamp(1, LOOKED_AT_MAX);
+    let limit = (SCAN_TOTAL_MAX / jobs.len().max(1)).clamp(1, SCAN_PER_JOB_MAX);
     for job in &jobs {
         match host.fits(job) {
             _ if job.is_paused() => {}
@@ -305,13 +297,13 @@ fn idle(store: &dyn Store, host: &Host, now: Timestamp) -> Result<Option<Idle>, 
             Err(_) => {}
             Ok(()) if host.paused_until(job.id, now).is_some() => idle = Idle::Backoff,
             Ok(()) => {
-                let bound = bounded(store, job, &jobs)?;
-                if matches!(bound, Some(Wait::Stored { .. })) {
+                let wait = quota_wait(store, job, &jobs)?;
+                if matches!(wait, Some(Wait::Stored { .. })) {
                     idle = Idle::StorageFull;
                     continue;
                 }
                 let ready = store.units_ready(job.id, now, 0, limit)?;
-                let has_fresh = has_unstarted(store, job)? && bound.is_none();
+                let has_fresh = has_unstarted(store, job)? && wait.is_none();
                 if has_fresh
                     || ready.iter().any(|unit| unit.eligibility(host) != Eligibility::Barred)
                 {
@@ -319,8 +311,9 @@ fn idle(store: &dyn Store, host: &Host, now: Timestamp) -> Result<Option<Idle>, 
                 }
                 let misfit =
                     ready.iter().find_map(|it| it.raised_limits().fits(&host.capabilities).err());
-                let left = misfit.map_or(Idle::NothingLeft, Idle::NothingFits);
-                idle = if bound.is_some() { Idle::Bounded } else { left };
+                let reason = misfit.map_or(Idle::NothingLeft, Idle::NothingFits);
+                // `Bounded` means that the quota of started units is reached.
+                idle = if wait.is_some() { Idle::Bounded } else { reason };
             }
         }
     }

@@ -7,7 +7,7 @@ use crate::store::{Store, StoreError};
 use crate::unit::UnitState;
 use crate::unit::replica::Output;
 
-/// What an input costs in a page beside its inline bytes.
+/// The size that each input adds to a page, in addition to its inline bytes.
 const INPUT_OVERHEAD_BYTES: usize = 320;
 
 /// Consecutive inputs of a dependent unit.
@@ -15,15 +15,15 @@ const INPUT_OVERHEAD_BYTES: usize = 320;
 pub struct InputsPage {
     /// The predecessors' outputs.
     pub inputs: Vec<Output>,
-    /// An upper bound of their size on the wire.
+    /// An upper bound on their encoded size.
     pub bytes: usize,
-    /// Whether the unit has no more.
+    /// Whether this is the unit's last page.
     pub is_last: bool,
 }
 
-/// The inputs that a unit takes from its predecessors, from number `from` on, until they exceed
-/// `bytes_max`. `None` if one is unavailable. The caller must compare them with the lease's digest,
-/// since a predecessor may have changed.
+/// Reads a unit's inputs from its predecessors, starting at input `from`, until the page reaches
+/// `bytes_max`. Returns `None` if an input is unavailable. The caller must compare the inputs with
+/// the lease's digest, since a predecessor may have changed.
 ///
 /// # Errors
 /// If the store fails.
@@ -50,7 +50,7 @@ pub fn inputs(
     Ok(Some(InputsPage { is_last: true, ..page }))
 }
 
-/// Whether the job has a unit that only lacks its first host.
+/// Whether the job has a unit that is ready for its first lease.
 ///
 /// # Errors
 /// If the store fails.
@@ -59,59 +59,59 @@ pub fn has_unstarted(store: &dyn Store, job: &Job) -> Result<bool, StoreError> {
         && (!job.workflow.is_dependent || !store.units_released(job.id, 1)?.is_empty()))
 }
 
-/// The stages of the workflow that has this job's number, each after those that it reads, so the
-/// job itself comes last. A job that is no workflow is its only stage.
+/// The stages of the workflow identified by this job, in dependency order, so the job itself comes
+/// last. A job that is not a workflow is its own only stage.
 ///
 /// # Errors
 /// If the store fails.
 pub fn stages(store: &dyn Store, job: &Job) -> Result<Vec<Job>, StoreError> {
-    // In this order, a stage that has ended is never followed by one that has not heard of it.
+    // Sources are read before their readers, so a reader's row reflects its source's end.
     let ids = job.workflow.stages.iter().chain([&job.id]);
     ids.filter_map(|id| store.job(*id).transpose()).collect()
 }
 
-/// The stages that end with a workflow, newest first: the workflow's own job, and the stages that
-/// are no workflows themselves and that no other job needs. Only other jobs that `counts`
-/// accepts are considered.
+/// The stages that belong only to this workflow, newest first: the workflow's own job, and the
+/// stages that are not workflows themselves and that no other job needs. Other jobs are considered
+/// only if `filter` accepts them.
 ///
 /// # Errors
 /// If the store fails.
 pub fn own_stages(
     store: &dyn Store,
     job: &Job,
-    counts: impl Fn(&Job) -> bool,
+    filter: impl Fn(&Job) -> bool,
 ) -> Result<Vec<Job>, StoreError> {
-    let mut own: Vec<Job> = Vec::new();
+    let mut owned: Vec<Job> = Vec::new();
     for stage in stages(store, job)?.into_iter().rev() {
         let state = &stage.workflow;
-        let mut is_needed = stage.id != job.id && state.is_workflow && counts(&stage);
+        let mut is_needed = stage.id != job.id && state.is_workflow && filter(&stage);
         for other in state.readers.iter().chain(&state.member_of).filter(|_| stage.id != job.id) {
-            let is_other = own.iter().all(|it| it.id != *other);
-            is_needed = is_needed || (is_other && store.job(*other)?.is_some_and(|it| counts(&it)));
+            let is_other = owned.iter().all(|it| it.id != *other);
+            is_needed = is_needed || (is_other && store.job(*other)?.is_some_and(|it| filter(&it)));
         }
         if !is_needed {
-            own.push(stage);
+            owned.push(stage);
         }
     }
-    Ok(own)
+    Ok(owned)
 }
 
-/// Since when nothing has needed the job's temporary outputs, if it still has any.
+/// The time since which the job's temporary outputs have been unused, if it still has any.
 ///
 /// # Errors
 /// If the store fails.
 pub fn temporary_since(store: &dyn Store, job: &Job) -> Result<Option<Timestamp>, StoreError> {
     let state = &job.workflow;
-    let end = |job: &Job| job.ended_at.filter(|_| job.is_complete());
-    let mut since = end(job).filter(|_| state.temporary_until > 0 && !state.is_discarded);
+    let completed_at = |job: &Job| job.ended_at.filter(|_| job.is_complete());
+    let mut since = completed_at(job).filter(|_| state.temporary_until > 0 && !state.is_discarded);
     for reader in &state.readers {
         let Some(latest) = since else { break };
-        since = store.job(*reader)?.as_ref().and_then(end).map(|at| at.max(latest));
+        since = store.job(*reader)?.as_ref().and_then(completed_at).map(|at| at.max(latest));
     }
     Ok(since)
 }
 
-/// The first job that this one reads and that has not ended.
+/// The first job that this job reads and that has not ended.
 ///
 /// # Errors
 /// If the store fails.
@@ -124,15 +124,15 @@ pub fn awaited_source(store: &dyn Store, job: &Job) -> Result<Option<JobId>, Sto
     Ok(None)
 }
 
-/// Why a blocked unit has no host.
+/// Explains what a blocked unit is waiting for.
 pub(super) fn explain_blocked(store: &dyn Store, id: UnitId) -> Result<String, StoreError> {
     if let Some(links) = store.links(id.job)? {
         for input in links.dependencies.predecessors(id.index) {
             let source = links.jobs[input.dependency].unit(input.unit);
             if !store.unit(source)?.is_some_and(|it| matches!(it.state, UnitState::Done { .. })) {
-                return Ok(format!("unit {id} waits for the result of unit {source}"));
+                return Ok(format!("unit {id} is waiting for the result of unit {source}"));
             }
         }
     }
-    Ok(format!("unit {id} waits for the results of its predecessors to be confirmed"))
+    Ok(format!("unit {id} is waiting until its inputs from other units are verified"))
 }

@@ -1,4 +1,4 @@
-//! Forecasts a job's remaining time, or says what blocks it.
+//! A job's forecast: its estimated remaining time, or the reason why it is blocked.
 
 use std::fmt;
 
@@ -9,140 +9,140 @@ use crate::base::time::Span;
 use crate::job::Job;
 use crate::job::requirement::Misfit;
 
-/// What is to be expected of an open job.
+/// The forecast for an open job.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Forecast {
-    /// How long it is likely to take still, if that is known and it waits for nothing.
+    /// The estimated remaining time, if it is known and the job is not blocked.
     pub left: Option<Span>,
-    /// What it waits for.
+    /// The reason why the job is blocked, if it is.
     pub waits: Option<Wait>,
 }
 
-/// Why a job does not move, as far as machines are the reason.
+/// The reason why a job is not making progress.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Wait {
     /// The job is on hold.
-    #[error("it is on hold: running units finish, and the rest wait for `manyhands release {0}`")]
+    #[error("the job is on hold; running units finish, and `manyhands release {0}` resumes it")]
     Held(JobId),
     /// Results are being copied from this job.
-    #[error("it is copying the results that it reuses from job {0}")]
+    #[error("the job is copying reused results from job {0}")]
     Reusing(JobId),
-    /// Its remaining units need results of this job.
-    #[error("it waits for results of job {0}")]
+    /// The remaining units need results of this job.
+    #[error("waiting for results of job {0}")]
     Source(JobId),
-    /// The operator gives nothing out for a while.
-    #[error("the grid is paused by its operator: what is begun is finished, and the rest waits")]
+    /// The operator has paused the grid.
+    #[error("the operator has paused the grid; running units finish, but no new ones start")]
     Paused,
-    /// Nobody has joined.
-    #[error("it waits for a first machine: none has joined yet (`manyhands invite`)")]
+    /// No host has joined.
+    #[error("waiting for a host: none has joined yet; create an invite with `manyhands invite`")]
     NoHost,
-    /// Nobody who joined has what it needs.
-    #[error("it waits for another kind of machine: none that joined can run it; {0}")]
+    /// No host meets the job's requirements.
+    #[error("waiting for a host that can run the job: {0}")]
     Misfit(Misfit),
     /// Fewer volunteers have joined than must agree.
     #[error(
-        "it waits for another volunteer: answers of {needed} different ones must agree, and {} that can compute it {} joined",
-        counted(*joined, "volunteer"), if *joined == 1 { "has" } else { "have" }
+        "waiting for more volunteers: {needed} must agree on each result, but only {joined} can \
+         run the job"
     )]
     Volunteers {
-        /// How many must agree.
+        /// The number of volunteers that must agree.
         needed: usize,
-        /// How many there are.
+        /// The number of independent volunteers that can run the job.
         joined: usize,
     },
-    /// Enough volunteers have joined, but they count as fewer parties.
+    /// Enough volunteers have joined, but too many of them share an address block.
     #[error(
-        "it waits for a volunteer on another network: {volunteers} volunteers count as {parties}, \
+        "waiting for a volunteer on another network: {volunteers} volunteers count as {parties} \
          because they share a public address block, as machines behind one NAT do; if that network \
          is yours, add it to the coordinator's `own_networks`"
     )]
     SharedNetwork {
-        /// How many volunteers can compute it.
+        /// The number of volunteers that can run the job.
         volunteers: usize,
-        /// How many parties they are.
+        /// The number of those that are independent of each other.
         parties: usize,
     },
-    /// It needs hosts that report errors.
+    /// The hosts that the job needs keep reporting errors.
     #[error(
-    "it waits for {} with errors, retrying automatically; host {host} reports: {message}",
-    counted(*failing, "machine")
-)]
+        "waiting for {} to recover from errors (retrying automatically); host {host} reports: \
+         {message}",
+        counted(*failing, "host")
+    )]
     HostErrors {
-        /// How many hosts have not recovered from an error in this job.
+        /// The number of hosts that have not recovered from an error in this job.
         failing: usize,
-        /// The one with the latest error.
+        /// The host with the latest error.
         host: HostId,
-        /// That error.
+        /// That host's error message.
         message: String,
     },
-    /// There are enough for its quorum, but no volunteer has two votes.
+    /// There are enough volunteers for the quorum, but none is eligible for the remaining units.
     #[error(
-        "it waits for another volunteer: all {joined} that can compute it have answered its open \
-         units or reached a limit on them, and nobody votes twice"
+        "waiting for another volunteer: every volunteer who can run the job ({joined} in total) \
+         has already computed, or hit a resource limit on, each unit that still needs a result"
     )]
     Newcomer {
-        /// How many there are.
+        /// The number of independent volunteers that can run the job.
         joined: usize,
     },
-    /// The operator bounds what its scientist has under way.
-    #[error(
-        "it waits for other units of its scientist to end: {begun} are under way, and there may be {max}"
-    )]
+    /// The scientist has reached their quota of units in progress.
+    #[error("waiting for units to finish: the job's owner has {begun} in progress (quota: {max})")]
     Units {
-        /// How many are begun.
+        /// The number of units in progress.
         begun: u32,
-        /// How many may be.
+        /// The quota.
         max: u32,
     },
-    /// The operator bounds what its scientist has stored, and results came to more.
+    /// The scientist has exceeded their storage quota.
     #[error(
-        "no further unit is handed out: its scientist has {} stored and may have {}; ask the coordinator's owner for more",
+        "waiting for storage: the scientist uses {}, over the quota of {}; ask the grid's \
+         operator for a higher quota",
         Size(*held), Size(*max)
     )]
     Stored {
-        /// How much there is.
+        /// The bytes stored.
         held: u64,
-        /// How much there may be.
+        /// The quota, in bytes.
         max: u64,
     },
-    /// Those who could compute it do not, for now.
+    /// The hosts that could continue the job are paused or disconnected.
     #[error(
-        "it waits for machines that are not there now: of {} that can compute it, {resting} paused by their owners and {away} \
-         not connected",
-        counted(*able, "machine")
+        "waiting for hosts to become available: {} can run the job ({resting} paused, \
+         {away} disconnected)",
+        counted(*able, "host")
     )]
     Away {
-        /// Machines that can compute it.
+        /// The number of hosts that can run the job.
         able: usize,
-        /// Of these, how many rest.
+        /// The number of those that their owners have paused.
         resting: usize,
-        /// How many are not connected.
+        /// The number of those that are disconnected.
         away: usize,
     },
 }
 
 impl fmt::Display for Forecast {
-    /// What may follow a sentence about the job.
+    /// Formats a clause to append to a sentence about the job.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match (&self.waits, self.left) {
             (Some(wait), _) => write!(f, "; {wait}"),
-            (None, Some(left)) => write!(f, "; it is likely to take {left} more"),
+            (None, Some(remaining)) => write!(f, "; about {remaining} remaining"),
             (None, None) => Ok(()),
         }
     }
 }
 
 impl Wait {
-    /// Why the job is [paused](Job::is_paused), if it is.
+    /// The reason why the job is [paused](Job::is_paused), if it is.
     #[must_use]
-    pub fn of_paused(job: &Job) -> Option<Self> {
+    pub fn for_paused_job(job: &Job) -> Option<Self> {
         let reusing = job.reusing.map(|cursor| Self::Reusing(cursor.source));
         job.held_at.map(|_| Self::Held(job.id)).or(reusing)
     }
 
-    /// Whether the job can never end as things are: somebody else has to join.
+    /// Whether the job cannot finish until another host joins.
     #[must_use]
-    pub fn is_for_good(&self) -> bool {
+    pub fn needs_new_host(&self) -> bool {
         match self {
             Self::NoHost
             | Self::Misfit(_)

@@ -1,7 +1,10 @@
 //! Tracks which hosts are connected and when their leases are expected to end.
 //!
 //! This state only guides scheduling, so it is not stored. After a restart, hosts announce
-//! themselves again and leases are read from their rows.
+//! themselves again and their leases are read from the store.
+//!
+//! It also times the *rebalancing scans* that move work from busy to idle hosts
+//! (`engine/work/balance.rs`).
 
 mod absent;
 mod tracked_host;
@@ -10,159 +13,162 @@ mod wakeups;
 use std::collections::{BTreeMap, BTreeSet};
 
 use self::absent::Absent;
+#[doc(hidden)]
+pub use self::tracked_host::PREFETCH as STOCK;
+pub use self::tracked_host::{Capacity, PREFETCH, PendingReplica, Presence};
 use self::tracked_host::{LeaseCounts, TrackedHost};
-pub use self::tracked_host::{PendingReplica, Presence, STOCK};
 use self::wakeups::Wakeups;
 use crate::base::id::{HostId, JobId, ReplicaId};
 use crate::base::time::{Span, Timestamp};
 use crate::host::Host;
 use crate::host::availability::AvailabilityForecast;
 
-/// Idle hosts that one look takes into account.
-const LOOKED_AT_MAX: usize = 256;
+/// Maximum number of idle hosts that one scan considers.
+const IDLE_HOSTS_MAX: usize = 256;
 
-/// Lease holders that one look takes into account. The next look continues after them.
+/// Maximum number of lease holders that one scan considers. The next scan continues after them.
 const WINDOW: usize = 1_024;
 
-/// Absent workers that a decision takes into account.
+/// Maximum number of absent workers that a decision considers.
 const ABSENT_MAX: usize = 1_000;
 
-/// Looks at what hosts hold are at least so far apart.
-const LOOKS_APART: Span = Span(100);
+/// Minimum time between two scans.
+const SCAN_INTERVAL_MIN: Span = Span(100);
 
-/// Looks in vain become rarer, from one to the other of these.
-const LOOK_AGAIN: (Span, Span) = (Span::seconds(1), Span::seconds(30));
+/// The delay after a scan. It doubles, up to the maximum, while scans find nothing.
+const SCAN_BACKOFF_BASE: Span = Span::seconds(1);
+const SCAN_BACKOFF_MAX: Span = Span::seconds(30);
 
 /// All hosts that are connected or hold a lease, and the workers that may return.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct HostTracker {
     members: BTreeMap<HostId, TrackedHost>,
-    /// Those with slots for which there was nothing.
+    /// Hosts with free slots that their last request could not fill.
     idle: BTreeSet<HostId>,
-    /// Those with a lease.
+    /// Hosts that hold a lease.
     holders: BTreeSet<HostId>,
-    /// Where among those the next look starts.
+    /// The holder at which the next scan starts.
     window_from: Option<HostId>,
     leases: LeaseCounts,
     absent: Absent,
-    /// Slots of all that are here.
+    /// The total slots of all connected hosts.
     slots: u32,
-    looked_at: Option<Timestamp>,
-    /// How many looks were in vain since there was one that was not.
-    looks_in_vain: u32,
-    looks_at: Option<Timestamp>,
-    /// When the engine started. No host could be heard before that.
+    last_scan_at: Option<Timestamp>,
+    /// The number of consecutive passes over all holders that found nothing.
+    empty_passes: u32,
+    next_scan_at: Option<Timestamp>,
+    /// The engine's start time. No host could connect before it.
     started_at: Option<Timestamp>,
     pub(crate) wakeups: Wakeups,
 }
 
 impl HostTracker {
-    /// The hosts of an engine that starts now.
-    pub(crate) fn starting(now: Timestamp) -> Self {
+    /// Creates an empty tracker for an engine that starts at `now`.
+    pub(crate) fn new(now: Timestamp) -> Self {
         Self { started_at: Some(now), ..Self::default() }
     }
 
-    /// A host is here, with so many slots.
-    pub fn comes(&mut self, presence: Presence, now: Timestamp) {
-        self.change(presence.host, now, |member, _| member.comes(presence, now));
+    /// Records that a host has connected, or that its number of slots has changed.
+    pub fn connect(&mut self, presence: Presence, now: Timestamp) {
+        self.update(presence.host, now, |member, _| member.connect(presence, now));
     }
 
-    /// A host is not here any more.
-    pub fn goes(&mut self, host: HostId, now: Timestamp) {
+    /// Records that a host has disconnected.
+    pub fn disconnect(&mut self, host: HostId, now: Timestamp) {
         if self.members.contains_key(&host) {
-            self.change(host, now, |member, _| member.goes(now));
+            self.update(host, now, |member, _| member.disconnect(now));
         }
     }
 
-    /// A host was leased something that is likely to take it so long.
-    pub fn leased(&mut self, host: &Host, replica: ReplicaId, run: Span, now: Timestamp) {
+    /// Records a new lease with the estimated run time `run`.
+    pub fn add_lease(&mut self, host: &Host, replica: ReplicaId, run: Span, now: Timestamp) {
         let slots = host.capabilities.slots;
-        self.change(host.id, now, |member, leases| {
-            member.meet(slots, now);
-            member.take(replica, run, leases);
+        self.update(host.id, now, |member, leases| {
+            member.ensure_connected(slots, now);
+            member.add_lease(replica, run, leases);
         });
     }
 
-    /// A host asked, and so many of its slots got nothing; whether these are more than before.
-    pub fn lacks(&mut self, host: &Host, slots: usize, now: Timestamp) -> bool {
-        let (usual, slots) = (host.capabilities.slots, u16::try_from(slots).unwrap_or(u16::MAX));
-        self.change(host.id, now, |member, _| {
-            member.meet(usual, now);
-            std::mem::replace(&mut member.lacks, slots) < slots
+    /// Records how many of a host's slots its request left empty. Returns whether that number grew.
+    pub fn set_idle_slots(&mut self, host: &Host, slots: usize, now: Timestamp) -> bool {
+        let slots = u16::try_from(slots).unwrap_or(u16::MAX);
+        self.update(host.id, now, |member, _| {
+            member.ensure_connected(host.capabilities.slots, now);
+            std::mem::replace(&mut member.idle_slots, slots) < slots
         })
     }
 
-    /// A host got what it may have now. It is to be told when one of its slots has nothing to do, or less than this is in store.
-    pub fn serve(&mut self, host: HostId, until: Span) {
+    /// Requests a refill once the host has a free slot, or less queued work than `threshold`.
+    pub fn set_refill_threshold(&mut self, host: HostId, threshold: Span) {
         if let Some(member) = self.members.get_mut(&host) {
-            member.served_until = Some(until);
+            member.refill_threshold = Some(threshold);
         }
     }
 
-    /// Takes up which leases a host holds; whether it was served and may have more now.
-    pub fn keep(&mut self, host: &Host, now: Timestamp) -> bool {
+    /// Updates a host's tracked leases from its row. Returns whether it is now due for a refill.
+    pub fn sync_leases(&mut self, host: &Host, now: Timestamp) -> bool {
         let member = self.members.get(&host.id);
         let is_tracked = member.is_some() || !host.leases.is_empty();
-        if !member.is_some_and(|member| member.is_here) {
+        if !member.is_some_and(|member| member.is_connected) {
             self.absent.insert(host);
         }
-        is_tracked && self.change(host.id, now, |member, leases| member.keep(host, now, leases))
+        is_tracked && self.update(host.id, now, |member, leases| member.sync(host, now, leases))
     }
 
-    fn change<T>(
+    fn update<T>(
         &mut self,
         host: HostId,
         now: Timestamp,
         change: impl FnOnce(&mut TrackedHost, &mut LeaseCounts) -> T,
     ) -> T {
-        let member = self.members.entry(host).or_insert_with(|| TrackedHost::unmet(now));
-        let (slots, was_here) = (member.present_slots(), member.is_here);
-        let (was_idle, was_holder) = (member.lacks > 0, member.holds());
-        let changed = change(member, &mut self.leases);
-        member.begin(now);
-        self.slots = self.slots - u32::from(slots) + u32::from(member.present_slots());
-        mark(&mut self.idle, host, was_idle, member.lacks > 0);
-        mark(&mut self.holders, host, was_holder, member.holds());
-        if member.is_here && !was_here {
+        let member = self.members.entry(host).or_insert_with(|| TrackedHost::new(now));
+        let (slots, was_connected) = (member.active_slots(), member.is_connected);
+        let (was_idle, was_holder) = (member.idle_slots > 0, member.has_leases());
+        let result = change(member, &mut self.leases);
+        member.start_queued(now);
+        self.slots = self.slots - u32::from(slots) + u32::from(member.active_slots());
+        update_membership(&mut self.idle, host, was_idle, member.idle_slots > 0);
+        update_membership(&mut self.holders, host, was_holder, member.has_leases());
+        if member.is_connected && !was_connected {
             self.absent.remove(host);
         }
-        if member.is_forgettable() {
+        if member.is_unused() {
             self.members.remove(&host);
         }
-        changed
+        result
     }
 
-    /// Slots of all that are here, at least one.
+    /// The total slots of all connected hosts, or 1 if there are none.
     #[must_use]
     pub fn slots(&self) -> usize {
         self.slots.max(1) as usize
     }
 
-    /// How many slots a host has, how many of them have nothing to do, and how much work waits behind the others.
+    /// The host's slots and queued work.
     #[must_use]
-    pub fn room(&self, host: &Host) -> (usize, usize, Span) {
-        let usual = host.capabilities.slots;
-        let unmet = (usize::from(usual), usize::from(usual), Span::ZERO);
-        self.members.get(&host.id).map_or(unmet, |member| member.room(usual))
+    pub fn capacity(&self, host: &Host) -> Capacity {
+        let slots = usize::from(host.capabilities.slots);
+        let untracked = Capacity { slots, free_slots: slots, queued: Span::ZERO };
+        self.members.get(&host.id).map_or(untracked, |it| it.capacity(host.capabilities.slots))
     }
 
-    /// Whether the host is here and computes, or would.
+    /// Whether the host is connected and not paused.
     #[must_use]
     pub fn is_working(&self, host: HostId) -> bool {
-        self.members.get(&host).is_some_and(|member| member.present_slots() > 0)
+        self.members.get(&host).is_some_and(|member| member.active_slots() > 0)
     }
 
-    /// The hosts that are here and compute, or would.
+    /// The hosts that are connected and not paused.
     pub(crate) fn working(&self) -> impl Iterator<Item = HostId> {
-        self.members.iter().filter(|(_, member)| member.present_slots() > 0).map(|(host, _)| *host)
+        self.members.iter().filter(|(_, member)| member.active_slots() > 0).map(|(host, _)| *host)
     }
 
-    /// The hosts that are connected, also those at rest.
+    /// The connected hosts, including paused ones.
     pub(crate) fn connected(&self) -> impl Iterator<Item = HostId> {
-        self.members.iter().filter(|(_, member)| member.is_here).map(|(host, _)| *host)
+        self.members.iter().filter(|(_, member)| member.is_connected).map(|(host, _)| *host)
     }
 
-    /// The absent workers that are likeliest to return.
+    /// The absent workers that are most likely to return.
     pub(crate) fn absent(&self) -> impl Iterator<Item = HostId> {
         self.absent.iter().take(ABSENT_MAX)
     }
@@ -172,7 +178,7 @@ impl HostTracker {
         self.absent.iter().len() > ABSENT_MAX
     }
 
-    /// The hosts that a job can count on: the connected ones, and then the absent ones.
+    /// The hosts that are expected to be available: first the connected ones, then the absent ones.
     pub(crate) fn roster(&self) -> impl Iterator<Item = HostId> {
         self.connected().chain(self.absent())
     }
@@ -182,138 +188,137 @@ impl HostTracker {
         self.leases.contains(job)
     }
 
-    /// Whether the host is likely to come when it is called. An idle host is silent, so its
-    /// `seen_at` alone does not tell.
+    /// Whether the host is likely to respond to an assignment. An idle host sends no messages, so
+    /// its `seen_at` alone is not enough to tell.
     pub(crate) fn is_expected(&self, host: &Host, lease: Span, now: Timestamp) -> bool {
-        self.is_working(host.id) || host.was_seen_lately(lease, now)
+        self.is_working(host.id) || host.was_seen_recently(lease, now)
     }
 
-    /// For how long the host has been disconnected and silent while the engine ran.
+    /// The time for which the host has been disconnected and silent while the engine was running.
     pub(crate) fn absence(&self, host: &Host, now: Timestamp) -> Span {
-        if self.is_working(host.id) || self.is_resting(host.id) {
+        if self.is_working(host.id) || self.is_paused(host.id) {
             return Span::ZERO;
         }
         now.since(self.started_at.map_or(host.seen_at, |at| at.max(host.seen_at)))
     }
 
-    /// What the host expected of itself when it last asked for work.
-    pub(crate) fn outlook(&self, host: HostId) -> AvailabilityForecast {
-        self.members.get(&host).map_or(AvailabilityForecast::ALWAYS, |member| member.outlook)
+    /// The availability that the host reported in its last lease request.
+    pub(crate) fn availability(&self, host: HostId) -> AvailabilityForecast {
+        self.members.get(&host).map_or(AvailabilityForecast::ALWAYS, |member| member.availability)
     }
 
-    pub(crate) fn set_outlook(&mut self, host: HostId, outlook: AvailabilityForecast) {
+    pub(crate) fn set_availability(&mut self, host: HostId, availability: AvailabilityForecast) {
         if let Some(member) = self.members.get_mut(&host) {
-            member.outlook = outlook;
+            member.availability = availability;
         }
     }
 
-    /// Whether the host is connected, and computes nothing by its owner's will.
+    /// Whether the host is connected, but paused by its owner.
     #[must_use]
-    pub fn is_resting(&self, host: HostId) -> bool {
-        self.members.get(&host).is_some_and(TrackedHost::is_resting)
+    pub fn is_paused(&self, host: HostId) -> bool {
+        self.members.get(&host).is_some_and(TrackedHost::is_paused)
     }
 
-    /// When what hosts hold is to be looked at, since others idle.
+    /// The time of the next rebalancing scan, if one is scheduled.
     #[must_use]
-    pub fn looks_at(&self) -> Option<Timestamp> {
-        self.looks_at
+    pub fn rebalance_at(&self) -> Option<Timestamp> {
+        self.next_scan_at
     }
 
-    /// Another host idles; says when what others hold is looked at.
-    pub fn look_soon(&mut self, now: Timestamp) -> Timestamp {
-        let soon = self.looked_at.map_or(now, |at| at.plus(LOOKS_APART)).max(now);
-        let at = self.looks_at.map_or(soon, |planned| planned.min(soon));
-        self.looks_at = Some(at);
+    /// Schedules a rebalancing scan as early as allowed, and returns its time.
+    pub fn schedule_rebalance(&mut self, now: Timestamp) -> Timestamp {
+        let earliest = self.last_scan_at.map_or(now, |at| at.plus(SCAN_INTERVAL_MIN)).max(now);
+        let at = self.next_scan_at.map_or(earliest, |planned| planned.min(earliest));
+        self.next_scan_at = Some(at);
         at
     }
 
-    /// What hosts hold was looked at. It is again after a while, as long as others idle.
-    pub fn looked(&mut self, has_found: bool, now: Timestamp) {
-        let next = self.holders_from_window().nth(WINDOW);
-        self.window_from = next;
-        let in_vain = self.looks_in_vain.saturating_add(next.is_none().into());
-        self.looks_in_vain = if has_found { 0 } else { in_vain };
-        let (first, last) = LOOK_AGAIN;
-        let again =
-            now.plus(next.map_or_else(|| first.doubled(self.looks_in_vain, last), |_| first));
-        let is_any = !self.idle.is_empty() && !self.holders.is_empty();
-        (self.looked_at, self.looks_at) = (Some(now), is_any.then_some(again));
+    /// Records a finished scan, and schedules another if there are still idle hosts and leases.
+    pub fn finish_rebalance(&mut self, has_moved_work: bool, now: Timestamp) {
+        let next_holder = self.holders_from_window().nth(WINDOW);
+        let is_pass_complete = next_holder.is_none();
+        self.window_from = next_holder;
+        let empty_passes = self.empty_passes.saturating_add(is_pass_complete.into());
+        self.empty_passes = if has_moved_work { 0 } else { empty_passes };
+        let backoff = SCAN_BACKOFF_BASE.doubled(self.empty_passes, SCAN_BACKOFF_MAX);
+        let next_at = now.plus(if is_pass_complete { backoff } else { SCAN_BACKOFF_BASE });
+        let is_needed = !self.idle.is_empty() && !self.holders.is_empty();
+        (self.last_scan_at, self.next_scan_at) = (Some(now), is_needed.then_some(next_at));
     }
 
     fn holders_from_window(&self) -> impl Iterator<Item = HostId> {
         self.holders.range(self.window_from.unwrap_or(HostId(0))..).copied()
     }
 
-    /// The lease holders of the next look.
+    /// The lease holders that the next scan covers.
     fn window(&self) -> impl Iterator<Item = (HostId, &TrackedHost)> {
         let hosts = self.holders_from_window().take(WINDOW);
         hosts.filter_map(|host| Some((host, self.members.get(&host)?)))
     }
 
-    /// Hosts with slots for which there was nothing, each with how many.
+    /// The idle hosts, each with its number of empty slots.
     pub fn idle(&self) -> impl Iterator<Item = (HostId, usize)> {
         let idle = self.idle.iter().filter_map(|host| Some((*host, self.members.get(host)?)));
-        idle.map(|(host, member)| (host, member.lacks.into())).take(LOOKED_AT_MAX)
+        idle.map(|(host, member)| (host, member.idle_slots.into())).take(IDLE_HOSTS_MAX)
     }
 
-    /// What hosts that would give it back have not begun: of those first that have most of it in store, and of each the last first.
+    /// The unstarted replicas that can be recalled from their hosts, latest expected finish first.
     #[must_use]
-    pub fn in_store(&self, now: Timestamp) -> Vec<PendingReplica> {
-        let able =
-            self.window().filter(|(_, member)| member.has_stock() && member.may_be_called(now));
-        let mut waiting: Vec<PendingReplica> =
-            able.flat_map(|(host, member)| member.in_store(host, now)).collect();
-        waiting.sort_by_key(|awaited| std::cmp::Reverse(awaited.left));
-        waiting
+    pub fn recallable(&self, now: Timestamp) -> Vec<PendingReplica> {
+        let hosts = self.window().filter(|(_, it)| it.has_queued() && it.may_recall(now));
+        let mut replicas: Vec<PendingReplica> =
+            hosts.flat_map(|(host, member)| member.unstarted(host, now)).collect();
+        replicas.sort_by_key(|pending| std::cmp::Reverse(pending.left));
+        replicas
     }
 
-    /// A host was called to give something back: it is not called again before it had time to.
-    pub fn called(&mut self, host: HostId, now: Timestamp) {
+    /// Records a recall, so that the host has time to respond before the next one.
+    pub fn record_recall(&mut self, host: HostId, now: Timestamp) {
         if let Some(member) = self.members.get_mut(&host) {
-            member.called_at = Some(now);
+            member.recalled_at = Some(now);
         }
     }
 
-    /// The `most` replicas of the next look that are likely to take longest, the longest first.
+    /// Up to `limit` replicas of the next scan with the most remaining time, longest first.
     #[must_use]
-    pub fn slowest(&self, now: Timestamp, most: usize) -> Vec<PendingReplica> {
-        let all = self.window().flat_map(|(host, member)| member.held(host, now));
+    pub fn slowest(&self, now: Timestamp, limit: usize) -> Vec<PendingReplica> {
+        let replicas = self.window().flat_map(|(host, member)| member.pending(host, now));
         let mut slowest: Vec<PendingReplica> = Vec::new();
-        for awaited in all {
-            let at = slowest.partition_point(|other| other.left >= awaited.left);
-            if at < most {
-                slowest.insert(at, awaited);
-                slowest.truncate(most);
+        for pending in replicas {
+            let at = slowest.partition_point(|other| other.left >= pending.left);
+            if at < limit {
+                slowest.insert(at, pending);
+                slowest.truncate(limit);
             }
         }
         slowest
     }
 
-    /// How long the longest replica of a job is likely to take still of those that are computed.
+    /// The longest estimated remaining time among a job's leased replicas.
     #[must_use]
     pub fn longest(&self, job: JobId, now: Timestamp) -> Option<Span> {
-        let all = self.members.iter().flat_map(|(host, member)| member.held(*host, now));
-        all.filter(|held| held.replica.unit.job == job).map(|held| held.left).max()
+        let replicas = self.members.iter().flat_map(|(host, member)| member.pending(*host, now));
+        replicas.filter(|pending| pending.replica.unit.job == job).map(|pending| pending.left).max()
     }
 
     /// The hosts that hold a lease of the job.
     pub fn holders(&self, job: JobId, now: Timestamp) -> BTreeSet<HostId> {
-        let all = self.members.iter().flat_map(|(host, member)| member.held(*host, now));
-        all.filter(|held| held.replica.unit.job == job).map(|held| held.host).collect()
+        let replicas = self.members.iter().flat_map(|(host, member)| member.pending(*host, now));
+        replicas.filter(|it| it.replica.unit.job == job).map(|it| it.host).collect()
     }
 
-    /// How long a replica is likely to take still.
+    /// A replica's estimated remaining time.
     #[must_use]
-    pub fn left(&self, host: HostId, replica: ReplicaId, now: Timestamp) -> Option<Span> {
-        let mut held = self.members.get(&host)?.held(host, now);
-        held.find(|awaited| awaited.replica == replica).map(|awaited| awaited.left)
+    pub fn time_left(&self, host: HostId, replica: ReplicaId, now: Timestamp) -> Option<Span> {
+        let mut replicas = self.members.get(&host)?.pending(host, now);
+        replicas.find(|pending| pending.replica == replica).map(|pending| pending.left)
     }
 }
 
-fn mark(set: &mut BTreeSet<HostId>, host: HostId, was_in: bool, is_in: bool) {
-    if is_in && !was_in {
+fn update_membership(set: &mut BTreeSet<HostId>, host: HostId, was_member: bool, is_member: bool) {
+    if is_member && !was_member {
         set.insert(host);
-    } else if was_in && !is_in {
+    } else if was_member && !is_member {
         set.remove(&host);
     }
 }

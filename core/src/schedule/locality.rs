@@ -1,47 +1,47 @@
-//! Locality scheduling: remembers which hosts have which input files.
+//! Locality scheduling: tracks which hosts have which input files.
 //!
-//! It only helps to choose who gets a fresh unit. So it is kept in memory, and a restart or a bound may forget any
-//! of it: whatever is forgotten is found again from the rows of units, or given in the order of the job.
-//! `engine/LOCALITY.md` says what follows from it, and what must not.
+//! This state only guides the choice of unstarted units, so it lives in bounded memory. Lost
+//! entries are rediscovered from the unit rows, or the units are leased in job order instead. See
+//! `engine/LOCALITY.md` for the invariants.
 
 use std::collections::{BTreeMap, VecDeque};
 
 use crate::base::id::{HostId, JobId, UnitId};
 use crate::base::limits::JOBS_OPEN_MAX;
 
-/// Files of all jobs that one host is known to have.
+/// Maximum number of files tracked per host, over all jobs.
 pub const FILES_PER_HOST_MAX: usize = 16;
 
-/// Released units for which one host is known to have the input.
+/// Maximum number of successors tracked per host: released units whose input it has computed.
 const SUCCESSORS_PER_HOST_MAX: usize = 64;
 
-/// Hosts of which something is known.
+/// Maximum number of hosts tracked.
 const HOSTS_MAX: usize = 65_536;
 
-/// Files of all jobs of which is known where to look for units that nobody had.
+/// Maximum number of files with a cursor, over all jobs.
 const FILES_MAX: usize = 131_072;
 
-/// A file of a job: its place on the axis.
+/// A job and the index of one of its input files.
 type File = (JobId, u32);
 
-/// What is known of hosts and files.
+/// The input files that hosts have, and each file's next unstarted unit.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Locality {
-    /// What each host was leased, the newest last.
+    /// The files of the units leased to each host, newest last.
     hosts: BTreeMap<HostId, Vec<File>>,
-    /// The released units whose input each host has computed, the newest last.
+    /// The released units whose input each host has computed, newest last.
     successors: BTreeMap<HostId, VecDeque<UnitId>>,
-    /// From which of a file's units on to look for one that nobody had.
-    nexts: BTreeMap<File, u32>,
-    /// The file that the next host without one is given.
-    turns: BTreeMap<JobId, u32>,
+    /// For each file, the position among its units at which the search for unstarted ones resumes.
+    cursors: BTreeMap<File, u32>,
+    /// For each job, the next file in round-robin order.
+    round_robin: BTreeMap<JobId, u32>,
 }
 
 impl Locality {
-    /// Takes up that the host was leased a unit that reads this file.
-    pub fn note(&mut self, host: HostId, job: JobId, file: u32) {
+    /// Records that the host was leased a unit that reads this file.
+    pub fn record_file(&mut self, host: HostId, job: JobId, file: u32) {
         let files = self.hosts.entry(host).or_default();
-        files.retain(|known| *known != (job, file));
+        files.retain(|entry| *entry != (job, file));
         files.push((job, file));
         if files.len() > FILES_PER_HOST_MAX {
             files.remove(0);
@@ -51,14 +51,14 @@ impl Locality {
         }
     }
 
-    /// Takes everything away that is known of the host.
+    /// Removes all entries of the host.
     pub fn forget(&mut self, host: HostId) {
         self.hosts.remove(&host);
         self.successors.remove(&host);
     }
 
     /// Records that the host has computed the largest input of a released unit.
-    pub fn note_successor(&mut self, host: HostId, unit: UnitId) {
+    pub fn record_successor(&mut self, host: HostId, unit: UnitId) {
         let units = self.successors.entry(host).or_default();
         if !units.contains(&unit) {
             units.push_back(unit);
@@ -74,7 +74,7 @@ impl Locality {
     /// Records that the unit has started.
     pub fn forget_successor(&mut self, host: HostId, unit: UnitId) {
         if let Some(units) = self.successors.get_mut(&host) {
-            units.retain(|known| *known != unit);
+            units.retain(|entry| *entry != unit);
         }
     }
 
@@ -87,35 +87,35 @@ impl Locality {
         indexes
     }
 
-    /// The files of the job that the host was leased, the newest first.
+    /// The job's files that the host was leased units of, newest first.
     #[must_use]
     pub fn files(&self, host: HostId, job: JobId) -> Vec<u32> {
         let files = self.hosts.get(&host).into_iter().flatten().rev();
-        files.filter(|(of, _)| *of == job).map(|(_, file)| *file).collect()
+        files.filter(|(file_job, _)| *file_job == job).map(|(_, file)| *file).collect()
     }
 
-    /// From which of the file's units on to look for one that nobody had.
+    /// The position among the file's units at which to resume the search for unstarted ones.
     #[must_use]
     pub fn next_unit(&self, job: JobId, file: u32) -> u32 {
-        self.nexts.get(&(job, file)).copied().unwrap_or(0)
+        self.cursors.get(&(job, file)).copied().unwrap_or(0)
     }
 
-    /// Takes up that those before the `nth` unit of the file need not be looked at any more.
-    pub fn note_next(&mut self, job: JobId, file: u32, nth: u32) {
-        let known = self.nexts.entry((job, file)).or_default();
-        *known = nth.max(*known);
-        if self.nexts.len() > FILES_MAX {
-            self.nexts.pop_first();
+    /// Records that the file's units before position `nth` need not be examined again.
+    pub fn advance_cursor(&mut self, job: JobId, file: u32, nth: u32) {
+        let entry = self.cursors.entry((job, file)).or_default();
+        *entry = nth.max(*entry);
+        if self.cursors.len() > FILES_MAX {
+            self.cursors.pop_first();
         }
     }
 
-    /// The next of so many files in turn, around in a circle.
+    /// Returns the job's next file in round-robin order, out of `files`.
     pub fn next_file(&mut self, job: JobId, files: u32) -> u32 {
-        let turn = self.turns.entry(job).or_default();
-        let file = *turn % files.max(1);
-        *turn = (file + 1) % files.max(1);
-        if self.turns.len() > JOBS_OPEN_MAX {
-            self.turns.pop_first();
+        let next = self.round_robin.entry(job).or_default();
+        let file = *next % files.max(1);
+        *next = (file + 1) % files.max(1);
+        if self.round_robin.len() > JOBS_OPEN_MAX {
+            self.round_robin.pop_first();
         }
         file
     }
@@ -128,11 +128,11 @@ mod tests {
     const JOB: JobId = JobId(7);
 
     #[test]
-    fn the_newest_files_of_a_host_are_known() {
+    fn only_the_newest_files_of_a_host_are_tracked() {
         let mut locality = Locality::default();
         let host = HostId(1);
-        locality.note(host, JobId(6), 99);
-        (0..20).chain([10]).for_each(|file| locality.note(host, JOB, file));
+        locality.record_file(host, JobId(6), 99);
+        (0..20).chain([10]).for_each(|file| locality.record_file(host, JOB, file));
         let files = locality.files(host, JOB);
         assert_eq!(files.len(), FILES_PER_HOST_MAX);
         assert_eq!(files[..3], [10, 19, 18]);
@@ -141,32 +141,31 @@ mod tests {
     }
 
     #[test]
-    fn nothing_grows_without_end() {
+    fn oldest_entries_are_evicted_at_the_limits() {
         let mut locality = Locality::default();
         for n in 0..=HOSTS_MAX as u64 {
-            locality.note(HostId(n), JOB, 0);
+            locality.record_file(HostId(n), JOB, 0);
         }
-        assert_eq!(
-            (locality.files(HostId(0), JOB), locality.files(HostId(1), JOB)),
-            (vec![], vec![0])
-        );
+        assert_eq!(locality.files(HostId(0), JOB), []);
+        assert_eq!(locality.files(HostId(1), JOB), [0]);
         for n in 0..=u32::try_from(FILES_MAX).unwrap() {
-            locality.note_next(JOB, n, 5);
+            locality.advance_cursor(JOB, n, 5);
         }
         assert_eq!((locality.next_unit(JOB, 0), locality.next_unit(JOB, 1)), (0, 5));
         for n in 0..=JOBS_OPEN_MAX as u64 {
             locality.next_file(JobId(n), 3);
         }
-        assert_eq!((locality.next_file(JobId(1), 3), locality.turns.len()), (1, JOBS_OPEN_MAX));
+        assert_eq!(locality.next_file(JobId(1), 3), 1);
+        assert_eq!(locality.round_robin.len(), JOBS_OPEN_MAX);
     }
 
     #[test]
-    fn nobody_looks_back_and_turns_go_round() {
+    fn cursor_never_moves_back_and_round_robin_wraps() {
         let mut locality = Locality::default();
-        locality.note_next(JOB, 3, 5);
-        locality.note_next(JOB, 3, 2);
+        locality.advance_cursor(JOB, 3, 5);
+        locality.advance_cursor(JOB, 3, 2);
         assert_eq!(locality.next_unit(JOB, 3), 5);
-        let turns: Vec<u32> = (0..5).map(|_| locality.next_file(JOB, 2)).collect();
-        assert_eq!(turns, [0, 1, 0, 1, 0]);
+        let files: Vec<u32> = (0..5).map(|_| locality.next_file(JOB, 2)).collect();
+        assert_eq!(files, [0, 1, 0, 1, 0]);
     }
 }

@@ -1,16 +1,17 @@
 //! Stride scheduling (Waldspurger and Weihl, 1995) for several slots and units of unknown length. A
 //! worker uses it to share its slots among projects.
 //!
-//! Each project has a *pass*: the time that it got, divided by its share. The one with the least pass is
-//! next. So over time each gets time in proportion to its share, whatever its units take.
+//! Each project has a *pass*: the CPU time it has received, divided by its share. The project with
+//! the lowest pass runs next. Over time, each one receives time in proportion to its share,
+//! regardless of the length of its units.
 //!
-//! - A unit is charged when it begins, by what units of its project usually take, and what it took in truth
-//!   corrects that. Otherwise all slots that are free at once would go to one project.
-//! - A project whose units are still being fetched is passed over and keeps its turn.
-//! - A project that had no work at all begins where the others are when it has some: what it could not use
-//!   is not owed to it, or it would have the machine for itself for days.
+//! - A unit is charged its estimated time when it starts, and the charge is corrected when it ends.
+//!   Otherwise all slots that become free together would go to one project.
+//! - A project whose units are still downloading is skipped, and keeps its pass.
+//! - A project that had no work resumes level with the others. If it could catch up on the unused
+//!   time, it would monopolise the machine for days.
 //!
-//! A coordinator shares its hosts among scientists in the same way: see [`schedule`](crate::schedule).
+//! The coordinator uses it too, to share hosts among scientists ([`schedule`](crate::schedule)).
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -20,18 +21,18 @@ mod slots;
 
 pub use self::slots::slots_for;
 
-/// Largest share. A share is a weight: 2 gets twice what 1 gets.
+/// The largest share. A share is a weight: a share of 2 gets twice the time of a share of 1.
 pub const SHARE_MAX: u32 = 1_000_000;
 
-/// Passes are counted in parts of a millisecond, so that large shares do not round to nothing.
-const PARTS: u128 = SHARE_MAX as u128;
+/// Passes are in milliseconds times this, so that dividing by a large share does not round to 0.
+const PASS_SCALE: u128 = SHARE_MAX as u128;
 
-/// What projects got, and are to get.
+/// The share and pass of each project.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Shares<P> {
     projects: BTreeMap<P, Account>,
-    /// The least pass of those that had work when that was looked at last: nobody begins before it.
-    front: u128,
+    /// The lowest pass among the active projects at the last update. New projects start here.
+    base_pass: u128,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -42,13 +43,13 @@ struct Account {
 }
 
 impl Account {
-    /// How far so much time takes its pass.
+    /// The amount by which `time` advances the pass.
     fn stride(&self, time: Span) -> u128 {
-        u128::from(time.0) * PARTS / u128::from(self.share.max(1))
+        u128::from(time.0) * PASS_SCALE / u128::from(self.share.max(1))
     }
 }
 
-/// What a unit that runs was charged for so far.
+/// The time for which a running unit has been charged so far.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Charge(pub Span);
 
@@ -61,23 +62,23 @@ pub struct QueuePosition {
 
 impl<P: Ord + Clone> Default for Shares<P> {
     fn default() -> Self {
-        Self { projects: BTreeMap::new(), front: 0 }
+        Self { projects: BTreeMap::new(), base_pass: 0 }
     }
 }
 
 impl<P: Ord + Clone> Shares<P> {
-    /// Gives a project a share, 0 to [`SHARE_MAX`]; with 0 it is served when no other one has anything to run.
-    /// Before, it got so much more than it was to get, as [`ahead`](Self::ahead) said.
+    /// Adds or replaces a project, with a share from 0 to [`SHARE_MAX`]. With a share of 0, it runs
+    /// only when no other project can. `ahead` restores an earlier value of [`ahead`](Self::ahead).
     pub fn set(&mut self, project: P, share: u32, ahead: Span) {
         let share = share.min(SHARE_MAX);
         let account = Account { share, pass: 0, has_work: false };
-        let pass = self.front.saturating_add(account.stride(ahead));
+        let pass = self.base_pass.saturating_add(account.stride(ahead));
         self.projects.insert(project, Account { pass, ..account });
     }
 
-    /// Gives a project another share from now on, or its first one. What it got so far stays as it was counted, unless it
-    /// had no share: then it got what nobody else wanted.
-    pub fn weigh(&mut self, project: &P, share: u32) {
+    /// Changes a project's share, or adds the project. Its pass is preserved, unless its share was
+    /// 0: it then used only spare time, which is not counted against it.
+    pub fn set_share(&mut self, project: &P, share: u32) {
         match self.projects.get_mut(project) {
             Some(account) if account.share > 0 || share == 0 => {
                 account.share = share.min(SHARE_MAX);
@@ -86,43 +87,43 @@ impl<P: Ord + Clone> Shares<P> {
         }
     }
 
-    /// Takes up which projects have any work here, fetched or not.
-    pub fn look(&mut self, with_work: &BTreeSet<P>) {
-        let had = |(project, account): &(&P, &Account)| {
-            account.has_work && account.share > 0 && with_work.contains(*project)
+    /// Updates the set of projects that have work, whether or not it is downloaded yet.
+    pub fn set_active(&mut self, active: &BTreeSet<P>) {
+        let stays_active = |(project, account): &(&P, &Account)| {
+            account.has_work && account.share > 0 && active.contains(*project)
         };
-        let least = self.projects.iter().filter(had).map(|(_, account)| account.pass).min();
-        self.front = self.front.max(least.unwrap_or(0));
+        let lowest = self.projects.iter().filter(stays_active).map(|(_, it)| it.pass).min();
+        self.base_pass = self.base_pass.max(lowest.unwrap_or(0));
         for (project, account) in &mut self.projects {
-            let has_work = with_work.contains(project);
+            let has_work = active.contains(project);
             if has_work && !account.has_work {
-                account.pass = account.pass.max(self.front);
+                account.pass = account.pass.max(self.base_pass);
             }
             account.has_work = has_work;
         }
     }
 
-    /// The one of those with something to run whose turn it is; equals in their order.
+    /// The project among `ready` that should run next. Ties go to the smallest project.
     pub fn next(&self, ready: impl IntoIterator<Item = P>) -> Option<P> {
-        let known = ready.into_iter().filter_map(|project| Some((self.place(&project)?, project)));
-        known.min().map(|(_, project)| project)
+        let positions = ready.into_iter().filter_map(|it| Some((self.position(&it)?, it)));
+        positions.min().map(|(_, project)| project)
     }
 
-    /// Where a project is in line: the least is next.
+    /// A project's position in the stride order. The lowest position runs next.
     #[must_use]
-    pub fn place(&self, project: &P) -> Option<QueuePosition> {
+    pub fn position(&self, project: &P) -> Option<QueuePosition> {
         let account = self.projects.get(project)?;
         Some(QueuePosition { has_no_share: account.share == 0, pass: account.pass })
     }
 
-    /// A unit of a project begins, and is expected to take so long.
+    /// Charges a project for a starting unit with the estimated run time `expected`.
     pub fn begin(&mut self, project: &P, expected: Span) -> Charge {
         let mut charge = Charge::default();
         self.charge(project, &mut charge, expected);
         charge
     }
 
-    /// A unit has taken more time so far than it was charged for.
+    /// Raises a running unit's charge to `used`, if it has exceeded its charge so far.
     pub fn charge(&mut self, project: &P, charge: &mut Charge, used: Span) {
         if let Some(account) = self.projects.get_mut(project)
             && used > charge.0
@@ -132,7 +133,7 @@ impl<P: Ord + Clone> Shares<P> {
         }
     }
 
-    /// A unit has ended, or was stopped, and took so long in truth.
+    /// Corrects the charge of a unit that has ended or was stopped to its actual time, `used`.
     pub fn end(&mut self, project: &P, mut charge: Charge, used: Span) {
         self.charge(project, &mut charge, used);
         if let Some(account) = self.projects.get_mut(project) {
@@ -140,13 +141,13 @@ impl<P: Ord + Clone> Shares<P> {
         }
     }
 
-    /// How much time a project got beyond what was its due, beside the one that is furthest behind: what is to
-    /// be remembered of it.
+    /// The time by which a project is ahead of the one with the lowest pass. Persist this across
+    /// restarts, and pass it to [`set`](Self::set).
     #[must_use]
     pub fn ahead(&self, project: &P) -> Span {
         let Some(account) = self.projects.get(project) else { return Span::ZERO };
-        let strides = account.pass.saturating_sub(self.front) * u128::from(account.share.max(1));
-        Span(u64::try_from(strides / PARTS).unwrap_or(u64::MAX))
+        let lead = account.pass.saturating_sub(self.base_pass) * u128::from(account.share.max(1));
+        Span(u64::try_from(lead / PASS_SCALE).unwrap_or(u64::MAX))
     }
 }
 

@@ -1,7 +1,7 @@
 //! Invariants of a whole store, checked independently of the code that maintains them.
 //!
-//! [`check`] looks at one moment; [`check_step`] compares two, for what must never be undone. Both
-//! read everything: they are for tests and simulation.
+//! [`check`] examines one state. [`check_step`] compares two, to find changes to final values. Both
+//! read the entire store, so they are only for tests and simulation.
 
 mod dispute;
 mod host;
@@ -16,9 +16,8 @@ mod workflow;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-pub use self::violation::Violation;
-
 use self::snapshot::{Snapshot, read};
+pub use self::violation::Violation;
 use self::violation::{broken, ensure};
 use crate::base::id::{HostId, ReplicaId};
 use crate::job::policy::Policy;
@@ -28,10 +27,10 @@ use crate::unit::dispute::Dispute;
 use crate::unit::replica::ReplicaState;
 use crate::unit::{UnitState, WorkUnit};
 
-/// Checks everything that must hold at any moment between two commands.
+/// Checks the invariants that hold between any two commands.
 ///
 /// # Errors
-/// The first thing that does not hold.
+/// The first violated invariant.
 pub fn check(store: &dyn Store) -> Result<(), Violation> {
     let snapshot = read(store)?;
     for unit in snapshot.units.iter().filter(|unit| unit.reused_from.is_none()) {
@@ -47,7 +46,7 @@ pub fn check(store: &dyn Store) -> Result<(), Violation> {
         check_ahead(job, snapshot.units.iter().filter(|unit| unit.id.job == job.id))?;
     }
     for unit in &snapshot.units {
-        unit::check_vouchers(unit, &snapshot.jobs[&unit.id.job], &snapshot.hosts)?;
+        unit::check_voters(unit, &snapshot.jobs[&unit.id.job], &snapshot.hosts)?;
     }
     snapshot.hosts.values().try_for_each(host::check)?;
     job_stats::check(store, &snapshot.units, &snapshot.jobs)?;
@@ -58,10 +57,10 @@ pub fn check(store: &dyn Store) -> Result<(), Violation> {
     ledger::check(store, &snapshot)
 }
 
-/// Checks that what `before` held as final is still so in `after`.
+/// Checks that values that were final in `before` are unchanged in `after`.
 ///
 /// # Errors
-/// The first thing that was undone.
+/// The first violated invariant.
 pub fn check_step(before: &dyn Store, after: &dyn Store) -> Result<(), Violation> {
     let (before, after) = (read(before)?, read(after)?);
     let units: BTreeMap<_, _> = after.units.iter().map(|unit| (unit.id, unit)).collect();
@@ -70,7 +69,7 @@ pub fn check_step(before: &dyn Store, after: &dyn Store) -> Result<(), Violation
         let new = new.ok_or_else(|| broken(format_args!("unit {} has vanished", old.id)))?;
         let is_discarded = old.reused_from.is_some() && new.reopened > old.reopened;
         if !is_discarded {
-            unit::check_step(old, new, (&after.jobs[&old.id.job], &after.hosts))?;
+            unit::check_step(old, new, &after.jobs[&old.id.job], &after.hosts)?;
         }
     }
     before.hosts.values().try_for_each(|old| host::check_step(old, &after.hosts))?;
@@ -80,34 +79,34 @@ pub fn check_step(before: &dyn Store, after: &dyn Store) -> Result<(), Violation
     for (id, old) in before.jobs.iter().filter(|(_, job)| job.is_ended()) {
         let new = after.jobs.get(id);
         let is_reopened = new.is_some_and(|new| new.tally.reopened > old.tally.reopened);
-        let is_same = new.is_some_and(|new| is_as_before(old, new));
+        let is_same = new.is_some_and(|new| is_unchanged(old, new));
         let has_failed = old.counts.failed > 0 || old.counts.cancelled > 0;
         let is_retried = has_failed
             && new.is_some_and(|new| new.ended_at.is_none_or(|at| Some(at) > old.ended_at));
         let is_deleted = new.is_some_and(|new| new.deleted_at.is_some());
-        // Its units follow their predecessors, which `workflow` checks.
-        let follows =
+        // Dependent units change with their predecessors; the `workflow` module checks them.
+        let is_in_workflow =
             new.is_some_and(|new| new.workflow.is_dependent || new.workflow.temporary_until > 0);
-        ensure(
-            is_same || is_reopened || is_retried || is_deleted || follows,
-            format_args!("job {id} changed after its end"),
+        ensure!(
+            is_same || is_reopened || is_retried || is_deleted || is_in_workflow,
+            "job {id} changed after its end"
         )?;
     }
     Ok(())
 }
 
-/// Whether an ended job is as it was, but for replicas without a vote: they may be compared, handed
-/// back or leased for a repair after its end.
-fn is_as_before(old: &Job, new: &Job) -> bool {
+/// Whether an ended job is unchanged, except for replicas without a vote: those may still be
+/// compared, returned or leased for a repair.
+fn is_unchanged(old: &Job, new: &Job) -> bool {
     let Job { tally: Tally { leased, compared, valid, invalid, .. }, stored_bytes, expiry, .. } =
         *new;
-    let may_be_later =
+    let is_monotonic =
         valid >= old.tally.valid && invalid >= old.tally.invalid && compared <= old.tally.compared;
     let tally = Tally { leased, compared, valid, invalid, ..old.tally };
     // These may be adjusted for a retry.
     let Policy { priority, deadline_ms, lease_ms, .. } = new.policy;
     let policy = Policy { priority, deadline_ms, lease_ms, ..old.policy };
-    may_be_later
+    is_monotonic
         && stored_bytes >= old.stored_bytes
         && *new
             == Job {
@@ -120,68 +119,64 @@ fn is_as_before(old: &Job, new: &Job) -> bool {
             }
 }
 
-/// The counts of a job are those of its units, and each unit is counted once.
+/// A job's counts match its units, and each unit is counted once.
 fn check_counts<'a>(job: &Job, units: impl Iterator<Item = &'a WorkUnit>) -> Result<(), Violation> {
     let mut rows = 0_u32;
-    let mut found = Counts { waiting: job.counts.waiting, ..Counts::default() };
+    let mut actual = Counts { waiting: job.counts.waiting, ..Counts::default() };
     for unit in units {
         rows += u32::from(!unit.is_waiting());
         match unit.state {
             UnitState::Blocked | UnitState::Released => {}
-            UnitState::Open => found.open += 1,
-            UnitState::Validated { .. } => found.validated += 1,
-            UnitState::Done { .. } => found.done += 1,
-            UnitState::Failed { .. } => found.failed += 1,
-            UnitState::Cancelled => found.cancelled += 1,
+            UnitState::Open => actual.open += 1,
+            UnitState::Validated { .. } => actual.validated += 1,
+            UnitState::Done { .. } => actual.done += 1,
+            UnitState::Failed { .. } => actual.failed += 1,
+            UnitState::Cancelled => actual.cancelled += 1,
         }
     }
-    let never_begun = job.units_total - rows;
+    let never_started = job.units_total - rows;
     match job.state {
         JobState::Open | JobState::Settling(_) | JobState::Finished => {
-            ensure(job.counts.waiting == never_begun, format_args!("job {}: waiting", job.id))?;
+            ensure!(job.counts.waiting == never_started, "job {}: wrong waiting count", job.id)?;
         }
-        JobState::Cancelling { .. } | JobState::Cancelled => found.cancelled += never_begun,
-        // Before that it was cancelled, or it was not.
+        JobState::Cancelling { .. } | JobState::Cancelled => actual.cancelled += never_started,
+        // The job may or may not have been cancelled before the retry.
         JobState::Retrying { .. } => {
-            found.cancelled += never_begun.saturating_sub(job.counts.waiting);
+            actual.cancelled += never_started.saturating_sub(job.counts.waiting);
         }
     }
-    ensure(
-        found == job.counts,
-        format_args!("job {} counts {:?} and has {found:?}", job.id, job.counts),
-    )?;
-    ensure(found.total() == job.units_total, format_args!("job {}: the sum of units", job.id))
+    ensure!(actual == job.counts, "job {} counts {:?} and has {actual:?}", job.id, job.counts)?;
+    ensure!(actual.total() == job.units_total, "job {}: wrong unit total", job.id)
 }
 
-/// As many units as are counted were begun ahead of the order.
+/// `begun_ahead` equals the number of units that started ahead of the order.
 fn check_ahead<'a>(job: &Job, units: impl Iterator<Item = &'a WorkUnit>) -> Result<(), Violation> {
     if job.begun_ahead == 0 {
-        // That each other one is in the order follows from the counts, and `begin` from its rows.
+        // `check_counts` already compares the number of started units with the rows.
         return Ok(());
     }
-    let begun = 0..job.order_at();
-    let begun: BTreeSet<u32> = begun.map(|nth| job.order.index(nth, job.units_total)).collect();
-    let ahead = units.filter(|unit| !begun.contains(&unit.id.index)).count();
+    let started = 0..job.order_at();
+    let started: BTreeSet<u32> = started.map(|nth| job.order.index(nth, job.units_total)).collect();
+    let ahead = units.filter(|unit| !started.contains(&unit.id.index)).count();
     let is_counted = usize::try_from(job.begun_ahead) == Ok(ahead);
-    let is_settled = !job.is_taken_back() && job.sweep_next().is_none();
-    ensure(is_counted || !is_settled, format_args!("job {}: {ahead} units ahead", job.id))
+    let is_settled = !job.is_cancelled() && job.sweep_next().is_none();
+    ensure!(is_counted || !is_settled, "job {}: {ahead} units ahead", job.id)
 }
 
-/// A job has ended exactly if all its units have, and no audits are owed.
+/// A job has ended if and only if all its units have ended and no audits are outstanding.
 fn check_end(job: &Job) -> Result<(), Violation> {
     if job.deleted_at.is_some() {
-        return ensure(job.is_taken_back(), format_args!("job {} was deleted and goes on", job.id));
+        return ensure!(job.is_cancelled(), "job {} is deleted but active", job.id);
     }
     let has_ended = job.counts.ended() == job.units_total;
-    let goes_on = matches!(job.state, JobState::Settling(_) | JobState::Retrying { .. })
+    let is_continuing = matches!(job.state, JobState::Settling(_) | JobState::Retrying { .. })
         || (job.state == JobState::Open && job.workflow.updates > 0);
-    let has_ended = has_ended && !goes_on;
-    ensure(job.is_ended() == has_ended, format_args!("job {}: its end", job.id))?;
-    ensure(job.ended_at.is_some() == has_ended, format_args!("job {}: ended_at", job.id))
+    let has_ended = has_ended && !is_continuing;
+    ensure!(job.is_ended() == has_ended, "job {}: wrong end state", job.id)?;
+    ensure!(job.ended_at.is_some() == has_ended, "job {}: wrong ended_at", job.id)
 }
 
-/// The leases in the hosts' rows are the leased replicas in the units' rows and the questions in those
-/// of disputes.
+/// The hosts' leases are exactly the leased replicas and the leased questions of disputes.
 fn check_leases(snapshot: &Snapshot) -> Result<(), Violation> {
     let mut leased: BTreeMap<ReplicaId, HostId> = BTreeMap::new();
     for unit in &snapshot.units {
@@ -192,8 +187,8 @@ fn check_leases(snapshot: &Snapshot) -> Result<(), Violation> {
     let mut held: BTreeMap<ReplicaId, HostId> = BTreeMap::new();
     for host in snapshot.hosts.values() {
         let is_sorted = host.leases.is_sorted_by(|a, b| a.replica < b.replica);
-        ensure(is_sorted, format_args!("host {}: the order of its leases", host.id))?;
+        ensure!(is_sorted, "host {}: leases are not sorted", host.id)?;
         held.extend(host.leases.iter().map(|lease| (lease.replica, host.id)));
     }
-    ensure(leased == held, format_args!("leased replicas {leased:?}, leases held {held:?}"))
+    ensure!(leased == held, "leased replicas {leased:?}, leases held {held:?}")
 }

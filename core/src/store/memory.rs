@@ -1,8 +1,8 @@
 //! A store in memory, for tests and for simulation: ordered maps, and the indexes that its reads
 //! need.
 //!
-//! A simulation holds a hundred thousand hosts and millions of units, so their rows have no room
-//! for more than they hold, and what many rows say alike is kept once.
+//! A simulation holds 100,000 hosts and millions of units, so rows have no spare capacity, and
+//! values that many rows share are interned.
 
 mod disputes;
 mod queries;
@@ -29,8 +29,7 @@ use crate::trust::job_stats::HostJobStats;
 use crate::trust::statement::Equivocation;
 use crate::unit::{UnitState, WorkUnit};
 
-/// Everything that is remembered, in ordered maps. A clone is a snapshot; it shares the rows that do
-/// not change afterwards.
+/// A store of ordered maps. A clone is a snapshot that shares unchanged rows.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct MemoryStore {
     jobs: BTreeMap<JobId, Job>,
@@ -45,26 +44,26 @@ pub struct MemoryStore {
     units_by_ready_at: BTreeSet<(Timestamp, UnitId)>,
     units_released: BTreeSet<UnitId>,
     units_validated: BTreeSet<UnitId>,
-    units_by_turn: BTreeSet<(HostId, UnitId)>,
+    units_by_auditor: BTreeSet<(HostId, UnitId)>,
     units_by_draw_at: BTreeSet<(Timestamp, UnitId)>,
     hosts: BTreeMap<HostId, Arc<Host>>,
-    /// By the first bytes of their keys: few share those.
+    /// Keyed by a prefix of the host's key, which rarely collides.
     hosts_by_key: BTreeSet<(u64, HostId)>,
     hosts_by_deadline_at: BTreeSet<(Timestamp, HostId)>,
     hosts_by_compared: BTreeSet<(u32, HostId)>,
-    /// All that hosts ever had to offer, each once.
+    /// The interned capabilities of all hosts.
     capabilities: BTreeSet<Arc<Capabilities>>,
-    parts: BTreeMap<(JobId, HostId), HostJobStats>,
+    job_stats: BTreeMap<(JobId, HostId), HostJobStats>,
     /// Boxed, because nodes of a map that only grows at its end are half empty.
     volunteers: BTreeMap<VolunteerId, Box<Volunteer>>,
     volunteers_by_name: BTreeMap<String, VolunteerId>,
     invites: BTreeMap<Digest, Invite>,
     accounts: BTreeMap<Key, Account>,
     ledger: Vec<LedgerRow>,
-    vouched: BTreeSet<(HostId, UnitId)>,
+    votes: BTreeSet<(HostId, UnitId)>,
     disputes: Disputes,
     evidence: BTreeMap<HostId, Equivocation>,
-    acts: BTreeMap<u64, AuditLogEntry>,
+    audit_log: BTreeMap<u64, AuditLogEntry>,
 }
 
 impl MemoryStore {
@@ -74,30 +73,15 @@ impl MemoryStore {
         Self::default()
     }
 
-    fn turns(&self, host: HostId) -> impl Iterator<Item = UnitId> {
-        let turns = self.units_by_turn.range((host, JobId(0).unit(0))..);
-        turns.take_while(move |(other, _)| *other == host).map(|(_, unit)| *unit)
+    fn assigned_units(&self, host: HostId) -> impl Iterator<Item = UnitId> {
+        let assigned_units = self.units_by_auditor.range((host, JobId(0).unit(0))..);
+        assigned_units.take_while(move |(other, _)| *other == host).map(|(_, unit)| *unit)
     }
 
     fn all_jobs(&self, ids: &BTreeSet<JobId>, limit: usize) -> Vec<Job> {
         ids.iter().filter_map(|id| self.jobs.get(id)).take(limit).cloned().collect()
     }
-}
 
-fn first_bytes(key: &Key) -> u64 {
-    let [a, b, c, d, e, f, g, h, ..] = key.0;
-    u64::from_be_bytes([a, b, c, d, e, f, g, h])
-}
-
-/// The least key of `units_by_ready_at` whose time is after `at`.
-fn first_after(at: Timestamp) -> (Timestamp, UnitId) {
-    (Timestamp(at.0.saturating_add(1)), JobId(0).unit(0))
-}
-
-#[cfg(test)]
-mod tests;
-
-impl MemoryStore {
     fn write(&mut self, write: Write) {
         match write {
             Write::PutJob(job) => self.put_job(*job),
@@ -126,19 +110,19 @@ impl MemoryStore {
             Write::PutAccount(account) => {
                 self.accounts.insert(account.key, account);
             }
-            Write::PutPart(part) => {
-                self.parts.insert((part.job, part.host), part);
+            Write::PutPart(stats) => {
+                self.job_stats.insert((stats.job, stats.host), stats);
             }
             Write::PutDispute(dispute) => self.disputes.put(*dispute),
             Write::AppendLedger(row) => self.ledger.push(row),
             Write::Vouch { host, unit } => {
-                self.vouched.insert((host, unit));
+                self.votes.insert((host, unit));
             }
-            Write::KeepAct(act) => {
-                self.acts.insert(act.number, act);
+            Write::KeepAct(entry) => {
+                self.audit_log.insert(entry.number, entry);
             }
-            Write::KeepEvidence { host, of } => {
-                self.evidence.entry(host).or_insert(*of);
+            Write::KeepEvidence { host, of: evidence } => {
+                self.evidence.entry(host).or_insert(*evidence);
             }
         }
     }
@@ -174,13 +158,14 @@ impl MemoryStore {
             self.units_ready.insert(unit.id, ready_at);
             self.units_by_ready_at.insert((ready_at, unit.id));
         }
-        if let Some(turn) = self.units.get(&unit.id).and_then(|unit| unit.turn) {
-            self.units_by_draw_at.remove(&(turn.draw_at, unit.id));
-            turn.host.map(|host| self.units_by_turn.remove(&(host, unit.id)));
+        // `turn` is the unit's audit assignment.
+        if let Some(audit) = self.units.get(&unit.id).and_then(|unit| unit.turn) {
+            self.units_by_draw_at.remove(&(audit.draw_at, unit.id));
+            audit.host.map(|host| self.units_by_auditor.remove(&(host, unit.id)));
         }
-        if let Some(turn) = unit.turn {
-            self.units_by_draw_at.insert((turn.draw_at, unit.id));
-            turn.host.map(|host| self.units_by_turn.insert((host, unit.id)));
+        if let Some(audit) = unit.turn {
+            self.units_by_draw_at.insert((audit.draw_at, unit.id));
+            audit.host.map(|host| self.units_by_auditor.insert((host, unit.id)));
         }
         if matches!(unit.state, UnitState::Validated { .. }) {
             self.units_validated.insert(unit.id);
@@ -197,9 +182,9 @@ impl MemoryStore {
 
     fn put_host(&mut self, mut host: Host) {
         host.leases.shrink_to_fit();
-        host.capabilities = self.shared(host.capabilities);
+        host.capabilities = self.intern(host.capabilities);
         let (id, key, deadline_at) = (host.id, host.key, host.next_deadline_at());
-        let compared = host.standing.compared;
+        let compared = host.standing.compared; // `standing`: trust record
         let old = self.hosts.insert(id, Arc::new(host));
         let old_deadline_at = old.as_ref().and_then(|old| old.next_deadline_at());
         if let Some(at) = old_deadline_at.filter(|at| Some(*at) != deadline_at) {
@@ -220,12 +205,24 @@ impl MemoryStore {
         }
     }
 
-    /// The one copy of what a host offers.
-    fn shared(&mut self, offered: Arc<Capabilities>) -> Arc<Capabilities> {
-        if let Some(known) = self.capabilities.get(&offered) {
-            return Arc::clone(known);
+    fn intern(&mut self, capabilities: Arc<Capabilities>) -> Arc<Capabilities> {
+        if let Some(interned) = self.capabilities.get(&capabilities) {
+            return Arc::clone(interned);
         }
-        self.capabilities.insert(Arc::clone(&offered));
-        offered
+        self.capabilities.insert(Arc::clone(&capabilities));
+        capabilities
     }
 }
+
+fn first_bytes(key: &Key) -> u64 {
+    let [a, b, c, d, e, f, g, h, ..] = key.0;
+    u64::from_be_bytes([a, b, c, d, e, f, g, h])
+}
+
+/// The least key of `units_by_ready_at` whose time is after `at`.
+fn first_after(at: Timestamp) -> (Timestamp, UnitId) {
+    (Timestamp(at.0.saturating_add(1)), JobId(0).unit(0))
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,143 +1,143 @@
-//! What goes into an exchange, and what comes out.
+//! The inputs and outputs of an [`Exchange`](super::Exchange).
 
 use super::message::Message;
 
-/// A neighbour: one link to one peer, numbered by the shell, never used again.
+/// Identifies one connection to a peer. The driver assigns ids and never reuses them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct PeerId(pub u64);
 
-/// What a neighbour is, as its key says.
+/// A neighbour's role, determined by its key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Role {
-    /// A host like others.
+    /// An ordinary host.
     Peer,
-    /// The coordinator, which had the blob first. It sends pieces that nobody asked for.
+    /// The coordinator, which has the complete blob and pushes pieces without a request.
     Origin,
 }
 
-/// Something that happened to the shell.
+/// An input from the driver.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Event {
-    /// There is a link to a peer that takes part in this blob's swarm.
+    /// A member of this blob's swarm connected.
     Joined {
         /// The new neighbour.
         peer: PeerId,
-        /// What it is.
+        /// The neighbour's role.
         role: Role,
     },
-    /// A link has ended.
+    /// A neighbour disconnected.
     Left(PeerId),
-    /// A neighbour has said something.
+    /// A neighbour sent a message.
     Heard {
-        /// Who.
+        /// The sender.
         peer: PeerId,
-        /// What.
+        /// The message.
         message: Message,
     },
-    /// A part of a piece has come, not verified. Keep it only if
-    /// [`Exchange::expects`](super::Exchange::expects) it now.
+    /// An unverified part of a piece arrived. Store it only if
+    /// [`Exchange::expects`](super::Exchange::expects) returns `true` afterwards.
     Part {
-        /// From whom.
+        /// The sender.
         from: PeerId,
-        /// Of which piece.
+        /// The piece's index.
         piece: u32,
-        /// Whether it is the piece's beginning.
+        /// Whether this is the piece's first part.
         is_first: bool,
     },
     /// A piece is complete, verified against the blob's digest, and stored.
     Arrived {
-        /// From whom.
+        /// The sender.
         from: PeerId,
-        /// Which.
+        /// The piece's index.
         piece: u32,
     },
     /// A piece did not match the blob's digest.
     Corrupt {
-        /// From whom: all of it, so there is no doubt.
+        /// The sender of the entire piece, which is therefore certainly at fault.
         from: PeerId,
-        /// Which.
+        /// The piece's index.
         piece: u32,
     },
-    /// The transport took a part of a piece that is being uploaded.
+    /// The transport accepted a part of an upload.
     Sent {
-        /// To whom.
+        /// The recipient.
         to: PeerId,
-        /// Of which piece.
+        /// The piece's index.
         piece: u32,
     },
-    /// A neighbour says that another one sends bytes that do not match. That may be a lie.
+    /// A neighbour accuses another of sending corrupt data. The accusation may be false.
     Accused {
-        /// Who says so.
+        /// The accuser.
         by: PeerId,
-        /// Of whom.
+        /// The accused.
         peer: PeerId,
     },
-    /// Time has passed: once each [`TICK`](super::TICK).
+    /// The timer fired, once per [`TICK`](super::TICK).
     Tick,
 }
 
-/// Something for the shell to do.
+/// An action for the driver.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Effect {
-    /// Say something to a neighbour.
+    /// Send a message to a neighbour.
     Tell {
-        /// To whom.
+        /// The recipient.
         peer: PeerId,
-        /// What.
+        /// The message.
         message: Message,
     },
-    /// Send a piece, in parts, after what is already under way.
+    /// Send a piece in parts, after the uploads already queued.
     Upload {
-        /// To whom.
+        /// The recipient.
         to: PeerId,
-        /// Which.
+        /// The piece's index.
         piece: u32,
     },
-    /// Send no more of this piece.
+    /// Stop uploading a piece.
     Stop {
-        /// To whom.
+        /// The recipient.
         to: PeerId,
-        /// Which.
+        /// The piece's index.
         piece: u32,
     },
-    /// End the link. The neighbour is already forgotten here.
+    /// Close the connection. The exchange has already removed the neighbour.
     Drop {
-        /// To whom.
+        /// The neighbour.
         peer: PeerId,
-        /// Why.
+        /// The reason.
         fault: Fault,
     },
     /// Look for more neighbours.
     Seek,
-    /// All pieces are here.
+    /// The blob is complete.
     Finished,
 }
 
-/// Why a link was ended.
+/// Why a neighbour was disconnected.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, thiserror::Error)]
 pub enum Fault {
-    /// It sent bytes that do not match the blob's digest.
-    #[error("piece {piece} does not match the digest")]
+    /// The peer sent data that does not match the blob's digest.
+    #[error("the peer sent damaged data for part {piece} of the file")]
     Corrupt {
-        /// The piece.
+        /// The piece's index.
         piece: u32,
     },
-    /// It said what no honest peer says.
-    #[error("it said what makes no sense")]
+    /// The peer violated the protocol.
+    #[error("the peer sent an invalid message")]
     Nonsense,
-    /// It said too much that helps nobody.
-    #[error("it said too much")]
+    /// The peer sent too many requests or redundant messages.
+    #[error("the peer exceeded the message rate limit")]
     Flood,
-    /// It moved no byte for too long.
-    #[error("it stalled")]
+    /// A transfer made no progress for too long.
+    #[error("the transfer stalled")]
     Stalled,
-    /// There are as many neighbours as there may be; this one did nothing wrong.
-    #[error("there is no place")]
+    /// The neighbour limit is reached. The peer is not at fault.
+    #[error("the limit of peer connections was reached")]
     Full,
 }
 
 impl Fault {
-    /// Whether the peer is to be named to the coordinator, and not dialled again.
+    /// Whether to report the peer to the coordinator and never dial it again.
     #[must_use]
     pub fn is_blamed(self) -> bool {
         match self {

@@ -1,9 +1,9 @@
-//! One host's part in one blob's swarm.
+//! The state of one host in one blob's swarm. The child modules handle the events.
 
 mod fetch;
 mod handle;
-mod hear;
 mod membership;
+mod receive;
 mod serve;
 mod tick;
 
@@ -11,53 +11,52 @@ use std::collections::BTreeMap;
 
 use rand_core::Rng;
 
-use super::deal::Deal;
 use super::event::{Effect, Event, Fault, PeerId, Role};
 use super::geometry::Geometry;
 use super::message::Message;
 use super::neighbour::Neighbour;
 use super::pieces::Pieces;
+use super::super_seed::SuperSeeder;
 use super::{UPLOADS_MAX, WANTS_MAX};
 use crate::base::time::Timestamp;
 
-/// What a host knows and does about one blob. See `SWARM.md`.
+/// One host's state machine for downloading and uploading one blob. See `SWARM.md`.
 #[derive(Debug)]
 pub struct Exchange {
     geometry: Geometry,
     held: Pieces,
-    /// Missing pieces that are on their way from at least one neighbour.
-    busy: Pieces,
-    /// Missing pieces that are on their way from two.
-    doubled: Pieces,
+    /// Missing pieces in flight from at least one neighbour.
+    in_flight: Pieces,
+    /// Missing pieces in flight from two neighbours.
+    duplicated: Pieces,
     neighbours: BTreeMap<PeerId, Neighbour>,
-    /// How many ordinary neighbours say that they have each piece.
+    /// For each piece, the number of unaccused peers that advertise it.
     holders: Vec<u16>,
     uploads_max: usize,
-    /// Whether anything that is asked for is sent now.
-    is_giving: bool,
-    /// Only an origin deals.
-    deal: Option<Deal>,
-    /// Since when nothing has been on its way.
+    uploads_enabled: bool,
+    /// `Some` only on the origin.
+    seeder: Option<SuperSeeder>,
+    /// The time since which no piece has been in flight.
     idle_since: Option<Timestamp>,
-    /// Nobody but an origin has anything that is missing here.
-    is_stranded: bool,
-    sought_at: Option<Timestamp>,
+    /// Whether no peer offers a missing piece, so that the origin is the fallback.
+    needs_fallback: bool,
+    last_seek_at: Option<Timestamp>,
 }
 
-/// How much an exchange keeps in mind, for tests and metrics.
+/// The size of an exchange's state, for tests and metrics.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Load {
-    /// Neighbours.
+    /// Connected neighbours.
     pub neighbours: usize,
-    /// Pieces on their way here.
+    /// Incoming pieces in flight.
     pub fetches: usize,
-    /// Pieces that neighbours wait for.
+    /// Outgoing pieces, queued or being uploaded.
     pub requests: usize,
-    /// Of those, pieces that are being sent.
+    /// Outgoing pieces being uploaded.
     pub uploads: usize,
 }
 
-/// When it is, the chance there is, and what is to be done.
+/// The context of one event: the time, the random generator and the resulting effects.
 struct Cx<'a, R: Rng> {
     now: Timestamp,
     rng: &'a mut R,
@@ -65,99 +64,104 @@ struct Cx<'a, R: Rng> {
 }
 
 impl<R: Rng> Cx<'_, R> {
-    fn tell(&mut self, peer: PeerId, message: Message) {
-        self.effects.push(Effect::Tell { peer, message });
+    fn send(&mut self, peer: PeerId, message: Message) {
+        self.effects.push(Effect::Tell { peer, message }); // `Tell`: sends a message
     }
 }
 
-/// What a neighbour did wrong, if anything.
-type Judged = Result<(), Fault>;
+/// `Err` if a neighbour misbehaved.
+type PeerResult = Result<(), Fault>;
 
 impl Exchange {
-    /// The part of a host that holds these pieces: none at first, some after a restart, or all.
+    /// Creates the exchange of a host that already holds the pieces in `held`.
     #[must_use]
     pub fn peer(geometry: Geometry, held: Pieces) -> Self {
         let pieces = geometry.pieces();
-        debug_assert_eq!(held.count(), pieces, "a set of other pieces");
+        debug_assert_eq!(held.count(), pieces, "the set does not match the blob's piece count");
         Self {
             geometry,
             held,
-            busy: Pieces::none(pieces),
-            doubled: Pieces::none(pieces),
+            in_flight: Pieces::none(pieces),
+            duplicated: Pieces::none(pieces),
             neighbours: BTreeMap::new(),
             holders: vec![0; super::pieces::index(pieces)],
             uploads_max: UPLOADS_MAX,
-            is_giving: true,
-            deal: None,
+            uploads_enabled: true,
+            seeder: None,
             idle_since: None,
-            is_stranded: false,
-            sought_at: None,
+            needs_fallback: false,
+            last_seek_at: None,
         }
     }
 
-    /// The part of the coordinator, which has the blob and wants to send it once.
+    /// Creates the exchange of the origin, which holds the complete blob.
     #[must_use]
     pub fn origin(geometry: Geometry) -> Self {
-        let deal = Some(Deal::new(geometry));
-        Self { deal, ..Self::peer(geometry, Pieces::all(geometry.pieces())) }
+        let seeder = Some(SuperSeeder::new(geometry));
+        Self { seeder, ..Self::peer(geometry, Pieces::all(geometry.pieces())) }
     }
 
-    /// How many bytes an origin may send without being asked as the last resort. More than one copy
-    /// buys time where the peers' own uplinks are slow.
+    /// Sets how many bytes an origin may send, not counting fallback requests. More than one
+    /// copy speeds up distribution if the peers' uplinks are slow.
     pub fn set_budget(&mut self, bytes: u64) {
-        if let Some(deal) = &mut self.deal {
-            deal.set_budget(bytes);
+        if let Some(seeder) = &mut self.seeder {
+            seeder.budget_bytes = bytes;
         }
     }
 
-    /// Whether others get what they ask for from now on, or are refused at once. What is on its way goes on.
-    pub fn set_giving(&mut self, is_giving: bool) {
-        self.is_giving = is_giving;
+    /// Sets whether requests are served or refused immediately. Running uploads continue.
+    pub fn set_uploads_enabled(&mut self, uploads_enabled: bool) {
+        self.uploads_enabled = uploads_enabled;
     }
 
-    /// How many pieces may be on their way to others at once.
+    #[doc(hidden)]
+    pub fn set_giving(&mut self, is_enabled: bool) {
+        self.set_uploads_enabled(is_enabled);
+    }
+
+    /// Sets the limit on concurrent piece uploads.
     pub fn set_uploads_max(&mut self, uploads_max: usize) {
         self.uploads_max = uploads_max;
     }
 
-    /// The blob's cut.
+    /// How the blob is divided into pieces.
     #[must_use]
     pub fn geometry(&self) -> Geometry {
         self.geometry
     }
 
-    /// The pieces that are here.
+    /// The pieces that this host holds.
     #[must_use]
     pub fn held(&self) -> &Pieces {
         &self.held
     }
 
-    /// Whether a part of this piece from this neighbour is to be kept.
+    /// Whether to store a part of this piece from this neighbour.
     #[must_use]
     pub fn expects(&self, from: PeerId, piece: u32) -> bool {
-        let is_of = |neighbour: &Neighbour| neighbour.fetches.iter().any(|f| f.piece == piece);
-        self.neighbours.get(&from).is_some_and(is_of)
+        let has_fetch = |neighbour: &Neighbour| neighbour.fetches.iter().any(|f| f.piece == piece);
+        self.neighbours.get(&from).is_some_and(has_fetch)
     }
 
-    /// Whether this is the part of the blob's origin.
+    /// Whether this host is the blob's origin.
     #[must_use]
     pub fn is_origin(&self) -> bool {
-        self.deal.is_some()
+        self.seeder.is_some()
     }
 
-    /// Bytes that an origin has begun to send; 0 for others.
+    /// Total size of the uploads that an origin has started; 0 on other hosts.
     #[must_use]
     pub fn origin_bytes(&self) -> u64 {
-        self.deal.as_ref().map_or(0, Deal::sent_bytes)
+        self.seeder.as_ref().map_or(0, |seeder| seeder.sent_bytes)
     }
 
-    /// How many pieces a neighbour says that it holds.
+    /// The number of pieces that a neighbour advertises.
     #[must_use]
     pub fn held_by(&self, peer: PeerId) -> u32 {
-        self.neighbours.get(&peer).map_or(0, |neighbour| neighbour.has.len())
+        self.neighbours.get(&peer).map_or(0, |neighbour| neighbour.advertised.len())
     }
 
-    /// How much is kept in mind.
+    /// The current size of the exchange's state.
     #[must_use]
     pub fn load(&self) -> Load {
         let mut load = Load { neighbours: self.neighbours.len(), ..Load::default() };

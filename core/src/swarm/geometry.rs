@@ -1,42 +1,42 @@
-//! How a blob is cut: groups are what is verified, pieces are what is asked for.
+//! How a blob is divided: a *piece* is the unit of request, a *group* the unit of verification.
 
 use std::ops::Range;
 
-/// What is verified at once: the smallest range of a blob that can be checked against its digest.
+/// The smallest range of a blob that can be verified against its digest.
 pub const GROUP_BYTES: u64 = 16 * 1_024;
 /// Smallest piece.
 pub const PIECE_BYTES_MIN: u64 = 64 * 1_024;
 /// Largest piece.
 pub const PIECE_BYTES_MAX: u64 = 1_024 * 1_024;
-/// A blob has about so many pieces, if the bounds of a piece allow.
-const PIECES_AIM: u64 = 256;
-/// Most pieces of a blob.
+/// Target number of pieces, subject to the limits on piece size.
+const PIECES_TARGET: u64 = 256;
+/// Maximum pieces per blob.
 pub const PIECES_MAX: u32 = 65_536;
-/// Largest blob that a swarm passes on.
+/// Largest blob that a swarm can transfer.
 pub const BLOB_BYTES_MAX: u64 = PIECES_MAX as u64 * PIECE_BYTES_MAX;
 
-/// The cut of a blob of some size. All hosts cut a blob alike, since only its size decides.
+/// A blob's division into pieces. It depends only on the size, so all hosts agree on it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Geometry {
     size_bytes: u64,
 }
 
-/// The blob cannot be passed on in pieces.
+/// The blob is empty or too large for a swarm.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("a blob of {size_bytes} bytes is not for a swarm: from 1 to {BLOB_BYTES_MAX} are")]
+#[error("workers can share files of 1 to {BLOB_BYTES_MAX} bytes, but this one has {size_bytes}")]
 pub struct GeometryError {
-    /// Its size.
+    /// The blob's size.
     pub size_bytes: u64,
 }
 
 impl Geometry {
-    /// The cut of a blob of `size_bytes`.
+    /// The geometry of a blob of `size_bytes`.
     ///
     /// # Errors
-    /// If it is empty, or larger than [`BLOB_BYTES_MAX`].
+    /// If the blob is empty, or larger than [`BLOB_BYTES_MAX`].
     pub fn new(size_bytes: u64) -> Result<Self, GeometryError> {
-        let is_possible = (1..=BLOB_BYTES_MAX).contains(&size_bytes);
-        if is_possible { Ok(Self { size_bytes }) } else { Err(GeometryError { size_bytes }) }
+        let is_valid = (1..=BLOB_BYTES_MAX).contains(&size_bytes);
+        if is_valid { Ok(Self { size_bytes }) } else { Err(GeometryError { size_bytes }) }
     }
 
     /// The blob's size.
@@ -45,22 +45,22 @@ impl Geometry {
         self.size_bytes
     }
 
-    /// The size of each piece but the last: the largest power of two that makes at least 256 pieces,
-    /// within [`PIECE_BYTES_MIN`] and [`PIECE_BYTES_MAX`].
+    /// The size of each piece but the last: the largest power of two that makes at least 256
+    /// pieces, within [`PIECE_BYTES_MIN`] and [`PIECE_BYTES_MAX`].
     #[must_use]
     pub fn piece_bytes(self) -> u64 {
-        let wished = (self.size_bytes / PIECES_AIM).max(1);
-        (1 << wished.ilog2()).clamp(PIECE_BYTES_MIN, PIECE_BYTES_MAX)
+        let target_bytes = (self.size_bytes / PIECES_TARGET).max(1);
+        (1 << target_bytes.ilog2()).clamp(PIECE_BYTES_MIN, PIECE_BYTES_MAX)
     }
 
-    /// How many pieces there are: from 1 to [`PIECES_MAX`].
+    /// The number of pieces, from 1 to [`PIECES_MAX`].
     #[must_use]
     pub fn pieces(self) -> u32 {
         let pieces = self.size_bytes.div_ceil(self.piece_bytes());
         u32::try_from(pieces).unwrap_or(PIECES_MAX)
     }
 
-    /// Where in the blob a piece is; nothing if there is no such piece.
+    /// A piece's byte range; `None` if the index is out of range.
     #[must_use]
     pub fn range(self, piece: u32) -> Option<Range<u64>> {
         let begin = u64::from(piece) * self.piece_bytes();
@@ -82,7 +82,7 @@ mod tests {
     const MIB: u64 = 1_024 * 1_024;
 
     #[test]
-    fn blobs_are_cut_into_about_256_pieces_within_the_bounds_of_a_piece() {
+    fn blobs_have_about_256_pieces() {
         let check = |size_bytes: u64, piece_bytes: u64, pieces: u32| {
             let geometry = Geometry::new(size_bytes).unwrap();
             assert_eq!((geometry.piece_bytes(), geometry.pieces()), (piece_bytes, pieces));
@@ -102,7 +102,7 @@ mod tests {
     }
 
     #[test]
-    fn what_cannot_be_cut_is_refused() {
+    fn empty_and_oversized_blobs_are_rejected() {
         for size_bytes in [0, BLOB_BYTES_MAX + 1, u64::MAX] {
             assert_eq!(Geometry::new(size_bytes), Err(GeometryError { size_bytes }));
         }

@@ -1,25 +1,24 @@
-//! What neighbours say to each other about a blob.
+//! Control messages between neighbours in a swarm.
 
 use super::pieces::Pieces;
 
-/// One message beside the pieces themselves. It comes from a stranger until proved otherwise: the
-/// shell bounds its size, [`Exchange`](super::Exchange) everything else.
+/// An untrusted control message. The driver limits its size, and [`Exchange`](super::Exchange)
+/// validates its content.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Message {
-    /// All that the sender holds: its first word, if it holds anything that it shows.
+    /// All pieces that the sender holds. Sent first, if it has any to advertise.
     Holds(Pieces),
-    /// The sender now holds these too, at most [`HAVE_MAX`](super::HAVE_MAX). Whoever was sending it
-    /// one of them has thereby finished.
+    /// Up to [`HAVE_MAX`](super::HAVE_MAX) newly held pieces. Also acknowledges their uploads.
     Have(Vec<u32>),
-    /// Send me this piece.
+    /// Requests a piece.
     Want {
-        /// Which.
+        /// The piece's index.
         piece: u32,
-        /// Nobody else whom the sender can reach has had anything for it for a while.
+        /// Marks a fallback request, sent when no peer has offered a missing piece for a while.
         is_stranded: bool,
     },
-    /// I no longer want this piece.
+    /// Cancels the request for a piece.
     Cancel(u32),
-    /// You will not get this piece from me now; or, after a cancellation, no more of it.
+    /// Refuses a request, or confirms that no more parts follow a cancellation.
     Refuse(u32),
 }

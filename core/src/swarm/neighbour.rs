@@ -1,82 +1,81 @@
-//! What is known of one neighbour. All of it is bounded, whatever the neighbour does.
+//! Per-neighbour state. Its size is bounded regardless of the neighbour's behaviour.
 
-use super::allowance::Allowance;
 use super::event::{PeerId, Role};
 use super::pieces::Pieces;
-use super::{REST, REST_MAX, UPLOADS_EACH_MAX};
+use super::token_bucket::TokenBucket;
+use super::{BACKOFF, BACKOFF_MAX, UPLOADS_EACH_MAX};
 use crate::base::time::Timestamp;
 
-/// A piece on its way from a neighbour to here.
+/// An incoming piece.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Fetch {
     pub(super) piece: u32,
-    /// When it was asked for, or last moved.
+    /// The time of the request or of the last progress.
     pub(super) since: Timestamp,
-    /// Whether any part of it has come.
-    pub(super) has_begun: bool,
+    /// Whether any part has arrived.
+    pub(super) has_started: bool,
     pub(super) kind: Kind,
 }
 
-/// A piece that goes, or is to go, from here to a neighbour.
+/// An outgoing piece, queued or being uploaded.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Request {
     pub(super) piece: u32,
     pub(super) kind: Kind,
-    /// When its upload began, or last moved; nothing while it waits.
+    /// The time of the upload's start or last progress; `None` while it is queued.
     pub(super) sending_since: Option<Timestamp>,
 }
 
-/// Why a piece is on its way.
+/// Why a piece is transferred.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Kind {
-    /// It was asked for.
-    Wanted,
-    /// It was asked for by somebody for whom nobody else has anything.
-    Stranded,
-    /// The origin deals it.
-    Dealt,
+    /// An ordinary request.
+    Requested,
+    /// A fallback request from a host that cannot get any missing piece from a peer.
+    Fallback,
+    /// An unrequested push from the origin.
+    Pushed,
 }
 
-/// One neighbour.
 #[derive(Debug)]
 pub(super) struct Neighbour {
     pub(super) role: Role,
-    /// What it says that it holds.
-    pub(super) has: Pieces,
-    /// At most `WANTS_MAX`, and as many dealt ones as an origin may have under way.
+    /// The pieces that the neighbour advertises.
+    pub(super) advertised: Pieces,
+    /// Up to `WANTS_MAX` requested and `PUSHES_MAX` pushed pieces.
     pub(super) fetches: Vec<Fetch>,
-    /// At most `WANTS_MAX`, and `DEALS_MAX` dealt ones.
+    /// Up to `WANTS_MAX` requested and `PUSHES_MAX` pushed pieces.
     pub(super) requests: Vec<Request>,
-    /// How many pieces were dealt to it.
-    pub(super) dealt: u32,
-    /// So many others say that it sends bytes that do not match.
+    /// The number of pieces pushed to this neighbour so far.
+    pub(super) pushed: u32,
+    /// The number of neighbours that accuse this one of sending corrupt data.
     pub(super) accusers: usize,
-    /// Of whom it said so, as far as it is heard.
+    /// The neighbours that this one has accused, up to `ACCUSATIONS_MAX`.
     pub(super) accused: Vec<PeerId>,
-    /// Parts that may still come of pieces that are no longer wanted.
+    /// Parts of cancelled pieces that may still arrive.
     pub(super) late_parts: u64,
-    /// What it may still say that helps nobody.
-    pub(super) allowance: Allowance,
-    /// It is not asked for anything before this.
-    rests_until: Timestamp,
-    /// Rests since it last delivered.
-    rests: u32,
+    /// Limits redundant messages.
+    pub(super) token_bucket: TokenBucket,
+    /// No piece is requested from this neighbour before this time.
+    backoff_until: Timestamp,
+    /// Backoffs since the last delivered piece.
+    backoffs: u32,
 }
 
 impl Neighbour {
     pub(super) fn new(role: Role, pieces: u32, now: Timestamp) -> Self {
         Self {
             role,
-            has: Pieces::none(pieces),
+            advertised: Pieces::none(pieces),
             fetches: Vec::new(),
             requests: Vec::new(),
-            dealt: 0,
+            pushed: 0,
             accusers: 0,
             accused: Vec::new(),
             late_parts: 0,
-            allowance: Allowance::new(now),
-            rests_until: now,
-            rests: 0,
+            token_bucket: TokenBucket::new(now),
+            backoff_until: now,
+            backoffs: 0,
         }
     }
 
@@ -89,43 +88,41 @@ impl Neighbour {
         Some(self.fetches.swap_remove(at))
     }
 
-    /// Pieces asked of it and not yet here.
-    pub(super) fn wants(&self) -> usize {
-        self.fetches.iter().filter(|fetch| fetch.kind != Kind::Dealt).count()
+    pub(super) fn pending_requests(&self) -> usize {
+        self.fetches.iter().filter(|fetch| fetch.kind != Kind::Pushed).count()
     }
 
     pub(super) fn take_request(&mut self, piece: u32) -> Option<Request> {
         let at = self.requests.iter().position(|request| request.piece == piece)?;
-        // In order, so that what waits longer stays in front.
+        // Preserve the order, so that the oldest request is served first.
         Some(self.requests.remove(at))
     }
 
-    /// Pieces on their way to it.
+    /// The number of running uploads to this neighbour.
     pub(super) fn uploads(&self) -> usize {
         self.requests.iter().filter(|request| request.sending_since.is_some()).count()
     }
 
-    /// Whether one piece more may be sent to it now.
-    pub(super) fn has_place(&self) -> bool {
+    pub(super) fn has_upload_slot(&self) -> bool {
         self.uploads() < UPLOADS_EACH_MAX
     }
 
-    /// Of its requests, those of its own making, or those that were dealt.
-    pub(super) fn requested(&self, is_dealt: bool) -> usize {
-        self.requests.iter().filter(|r| (r.kind == Kind::Dealt) == is_dealt).count()
+    /// The number of running pushes to this neighbour.
+    pub(super) fn pushes(&self) -> usize {
+        self.requests.iter().filter(|request| request.kind == Kind::Pushed).count()
     }
 
-    /// It is left alone for a while, twice as long each time until it delivers.
-    pub(super) fn rest(&mut self, now: Timestamp) {
-        self.rests_until = now.plus(REST.doubled(self.rests, REST_MAX));
-        self.rests = self.rests.saturating_add(1);
+    /// Suspends requests to this neighbour. The delay doubles until it delivers a piece.
+    pub(super) fn back_off(&mut self, now: Timestamp) {
+        self.backoff_until = now.plus(BACKOFF.doubled(self.backoffs, BACKOFF_MAX));
+        self.backoffs = self.backoffs.saturating_add(1);
     }
 
-    pub(super) fn delivered(&mut self) {
-        self.rests = 0;
+    pub(super) fn reset_backoff(&mut self) {
+        self.backoffs = 0;
     }
 
-    pub(super) fn is_resting(&self, now: Timestamp) -> bool {
-        now < self.rests_until
+    pub(super) fn is_backing_off(&self, now: Timestamp) -> bool {
+        now < self.backoff_until
     }
 }

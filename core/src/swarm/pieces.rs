@@ -1,49 +1,48 @@
 //! A set of a blob's pieces, one bit each.
 
-/// Bits of a word.
-const WORD: usize = 64;
+const WORD_BITS: usize = 64;
 
-/// A set of pieces of a blob that has a certain number of them.
+/// A bitmap of a blob's pieces.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Pieces {
-    /// How many pieces the blob has.
+    /// The blob's total number of pieces.
     count: u32,
-    /// How many are in the set.
+    /// The number of pieces in the set.
     len: u32,
     words: Vec<u64>,
 }
 
-/// The bytes are not a set of so many pieces.
+/// Why a serialised bitmap is invalid.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum PiecesError {
     /// Too few or too many bytes.
-    #[error("{found} bytes for a set of {count} pieces: it takes {}", .count.div_ceil(8))]
+    #[error("a peer's list of {count} file parts has {found} bytes, not {}", .count.div_ceil(8))]
     Length {
-        /// Pieces of the blob.
+        /// The blob's number of pieces.
         count: u32,
-        /// Bytes that came.
+        /// The number of bytes received.
         found: usize,
     },
-    /// Bits that stand for no piece.
-    #[error("the set names pieces after the last of {count}")]
+    /// Padding bits after the last piece are set.
+    #[error("a peer offered a part beyond the end of a file that has {count} parts")]
     Spare {
-        /// Pieces of the blob.
+        /// The blob's number of pieces.
         count: u32,
     },
 }
 
 impl Pieces {
-    /// No piece of `count`.
+    /// The empty set, for a blob of `count` pieces.
     #[must_use]
     pub fn none(count: u32) -> Self {
-        Self { count, len: 0, words: vec![0; index(count).div_ceil(WORD)] }
+        Self { count, len: 0, words: vec![0; index(count).div_ceil(WORD_BITS)] }
     }
 
-    /// All pieces of `count`.
+    /// The full set, for a blob of `count` pieces.
     #[must_use]
     pub fn all(count: u32) -> Self {
-        let mut words = vec![u64::MAX; index(count).div_ceil(WORD)];
-        let spare = words.len() * WORD - index(count);
+        let mut words = vec![u64::MAX; index(count).div_ceil(WORD_BITS)];
+        let spare = words.len() * WORD_BITS - index(count);
         if let Some(last) = words.last_mut() {
             *last >>= spare;
         }
@@ -53,16 +52,16 @@ impl Pieces {
     /// Reads a set as [`to_bytes`](Self::to_bytes) writes it.
     ///
     /// # Errors
-    /// If it is of another length, or has a bit where there is no piece.
+    /// If the length is wrong, or a padding bit is set.
     pub fn from_bytes(count: u32, bytes: &[u8]) -> Result<Self, PiecesError> {
         if bytes.len() != index(count).div_ceil(8) {
             return Err(PiecesError::Length { count, found: bytes.len() });
         }
         let mut words = Self::none(count).words;
         for (word, chunk) in words.iter_mut().zip(bytes.chunks(8)) {
-            let mut whole = [0; 8];
-            whole[..chunk.len()].copy_from_slice(chunk);
-            *word = u64::from_le_bytes(whole);
+            let mut padded = [0; 8];
+            padded[..chunk.len()].copy_from_slice(chunk);
+            *word = u64::from_le_bytes(padded);
         }
         let all = Self::all(count);
         if words.iter().zip(&all.words).any(|(word, valid)| word & !valid != 0) {
@@ -79,13 +78,13 @@ impl Pieces {
         bytes.take(index(self.count).div_ceil(8)).collect()
     }
 
-    /// How many pieces the blob has.
+    /// The blob's total number of pieces.
     #[must_use]
     pub fn count(&self) -> u32 {
         self.count
     }
 
-    /// How many pieces are in the set.
+    /// The number of pieces in the set.
     #[must_use]
     pub fn len(&self) -> u32 {
         self.len
@@ -106,30 +105,30 @@ impl Pieces {
     /// Whether this piece is in the set.
     #[must_use]
     pub fn contains(&self, piece: u32) -> bool {
-        let (word, bit) = place(piece);
+        let (word, bit) = bit_position(piece);
         self.words.get(word).is_some_and(|word| word & bit != 0)
     }
 
-    /// Puts a piece into the set; false if it was there, or if there is no such piece.
+    /// Adds a piece. Returns `false` if it was present or is out of range.
     pub fn insert(&mut self, piece: u32) -> bool {
         let is_new = piece < self.count && !self.contains(piece);
         if is_new {
-            let (word, bit) = place(piece);
+            let (word, bit) = bit_position(piece);
             self.words[word] |= bit;
             self.len += 1;
         }
         is_new
     }
 
-    /// Takes a piece out of the set; false if it was not there.
+    /// Removes a piece. Returns `false` if it was absent.
     pub fn remove(&mut self, piece: u32) -> bool {
-        let was_there = self.contains(piece);
-        if was_there {
-            let (word, bit) = place(piece);
+        let was_present = self.contains(piece);
+        if was_present {
+            let (word, bit) = bit_position(piece);
             self.words[word] &= !bit;
             self.len -= 1;
         }
-        was_there
+        was_present
     }
 
     /// The pieces of the set, in order.
@@ -144,16 +143,16 @@ impl Pieces {
         ones(words.map(|((word, a), b)| word & !a & !b))
     }
 
-    /// How many pieces are in both sets.
+    /// The size of the intersection.
     #[must_use]
     pub fn in_common(&self, other: &Self) -> u32 {
         self.words.iter().zip(&other.words).map(|(a, b)| (a & b).count_ones()).sum()
     }
 }
 
-/// The places of the ones in a row of words.
+/// The indices of the set bits.
 fn ones(words: impl Iterator<Item = u64>) -> impl Iterator<Item = u32> {
-    (0_u32..).step_by(WORD).zip(words).flat_map(|(first, mut word)| {
+    (0_u32..).step_by(WORD_BITS).zip(words).flat_map(|(first, mut word)| {
         std::iter::from_fn(move || {
             let at = (word != 0).then(|| word.trailing_zeros())?;
             word &= word - 1;
@@ -162,11 +161,11 @@ fn ones(words: impl Iterator<Item = u64>) -> impl Iterator<Item = u32> {
     })
 }
 
-fn place(piece: u32) -> (usize, u64) {
-    (index(piece) / WORD, 1 << (index(piece) % WORD))
+fn bit_position(piece: u32) -> (usize, u64) {
+    (index(piece) / WORD_BITS, 1 << (index(piece) % WORD_BITS))
 }
 
-/// A piece's number as a place in memory.
+/// Converts a piece number to a slice index.
 pub(super) fn index(piece: u32) -> usize {
     usize::try_from(piece).unwrap_or(usize::MAX)
 }
@@ -185,18 +184,18 @@ mod tests {
 
     proptest! {
         #[test]
-        fn a_set_knows_what_was_put_into_it(count in 1_u32..300, pieces: Vec<u32>) {
-            let mine = set(count, &pieces);
-            let mut expected: Vec<u32> = pieces.into_iter().filter(|piece| *piece < count).collect();
+        fn set_contains_inserted_pieces(count in 1_u32..300, pieces: Vec<u32>) {
+            let actual = set(count, &pieces);
+            let mut expected: Vec<u32> = pieces.into_iter().filter(|it| *it < count).collect();
             expected.sort_unstable();
             expected.dedup();
-            prop_assert_eq!(mine.iter().collect::<Vec<_>>(), expected.clone());
-            prop_assert_eq!(mine.len() as usize, expected.len());
-            prop_assert_eq!(Pieces::from_bytes(count, &mine.to_bytes()), Ok(mine));
+            prop_assert_eq!(actual.iter().collect::<Vec<_>>(), expected.clone());
+            prop_assert_eq!(actual.len() as usize, expected.len());
+            prop_assert_eq!(Pieces::from_bytes(count, &actual.to_bytes()), Ok(actual));
         }
 
         #[test]
-        fn a_difference_holds_what_the_others_lack(
+        fn without_computes_the_difference(
             a in prop::collection::vec(0_u32..130, 0..99),
             b in prop::collection::vec(0_u32..130, 0..99),
         ) {
@@ -208,7 +207,7 @@ mod tests {
         }
 
         #[test]
-        fn no_bytes_make_a_set_that_is_written_otherwise(count in 0_u32..90, bytes: Vec<u8>) {
+        fn parsed_bytes_round_trip(count in 0_u32..90, bytes: Vec<u8>) {
             if let Ok(set) = Pieces::from_bytes(count, &bytes) {
                 prop_assert_eq!(set.to_bytes(), bytes);
             }
@@ -216,7 +215,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_set_of_so_many_pieces_is_refused() {
+    fn malformed_bitmap_is_rejected() {
         let length = PiecesError::Length { count: 9, found: 1 };
         assert_eq!(Pieces::from_bytes(9, &[255]), Err(length));
         assert_eq!(Pieces::from_bytes(9, &[255, 2]), Err(PiecesError::Spare { count: 9 }));
@@ -225,7 +224,7 @@ mod tests {
     }
 
     #[test]
-    fn a_piece_that_is_not_there_is_in_no_set() {
+    fn out_of_range_piece_is_never_contained() {
         let mut all = Pieces::all(64);
         assert!(!all.insert(64) && !all.contains(64) && !all.remove(u32::MAX));
         assert!(all.remove(63) && !all.remove(63) && !all.is_full());

@@ -1,5 +1,5 @@
-//! Which of two parties is wrong about a run of a step program: the first step about which they differ
-//! is found by halving, and only that step is judged.
+//! Bisection of a dispute: finds the first step at which two parties' runs of a step program
+//! differ, so that judges (other volunteers' hosts) recompute only that step.
 //!
 //! `BISECTION.md` states what this proves, and what it does not.
 
@@ -7,75 +7,73 @@ use super::dispute::{Opinion, opinion};
 use crate::base::digest::Digest;
 use crate::trust::statement::Class;
 
-/// How a run stands after so many calls of the step function. Every honest machine says the same.
+/// The state of a run after a given number of steps. All honest hosts report the same value.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Moment {
-    /// It goes on, from a state with this hash.
+    /// The run continues from the state with this hash.
     Running(Digest),
-    /// It has ended, in this call or before, with this answer.
+    /// The run ended with this result, at this step or earlier.
     Ended(Class),
 }
 
-/// What a party stands for.
+/// A party's claim about the disputed run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Claim {
-    /// The answer that is disputed.
+    /// The result that is disputed.
     pub class: Class,
-    /// After so many calls the run has ended, it says; at least 1.
+    /// The number of steps after which the party claims that the run ended; at least 1.
     pub ended_by: u64,
-    /// A state that it told of while it computed, such as a checkpoint's: after how many calls, and
-    /// its hash.
+    /// The step and hash of a state that the party reported earlier, such as a checkpoint.
     pub told: Option<(u64, Digest)>,
 }
 
-/// What is known of a party's word in the end.
+/// The outcome of a dispute for one party.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Finding {
-    /// Nothing was found against it. That does not make it right.
+    /// The party was not proved wrong. This does not prove it right.
     Stands,
-    /// It did not answer in time.
+    /// The party did not respond in time.
     Silent,
-    /// It said what cannot be true together.
+    /// The party's responses contradict each other or its claim.
     Contradicted,
-    /// The judges found something else than it said.
+    /// The judges computed a different state or result.
     Refuted,
 }
 
-/// What to do next.
+/// The next action in a dispute.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Next {
-    /// Ask both parties how the run stands after so many calls.
+    /// Ask both parties for the run's state.
     Ask {
-        /// So many.
+        /// The number of steps after which the state is requested.
         calls: u64,
     },
-    /// Ask judges how the run stands after so many calls, one more than both parties agree about.
+    /// Ask judges for the state one step after the last agreed state.
     Judge {
-        /// The hash of the state that both parties named, from which judges go on; none if they
-        /// begin at the beginning.
+        /// The hash of the agreed state; `None` if the judges start from the beginning.
         from: Option<Digest>,
-        /// So many.
+        /// The number of steps after which the state is requested.
         calls: u64,
     },
 }
 
-/// A dispute between two parties under way.
+/// The search state of a dispute between two parties.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Bisection {
-    /// What the parties stand for.
+    /// The two parties' claims.
     pub claims: [Claim; 2],
-    /// After so many calls both name the same state.
+    /// The last step count at which both parties reported the same state.
     pub agreed_at: u64,
-    /// That state; none at the beginning, where the manifest names it.
+    /// The hash of that state; `None` at step 0, where the manifest defines the state.
     pub agreed: Option<Digest>,
-    /// After so many calls, more than `agreed_at`, they differ.
+    /// The first step count at which the parties are known to differ; above `agreed_at`.
     pub differ_at: u64,
-    /// What each says of that moment. Who was not asked claims to end later.
+    /// Each party's response for `differ_at`; `None` if it was not asked and claims to end later.
     pub said: [Option<Moment>; 2],
 }
 
 impl Bisection {
-    /// Opens the dispute between two claims; none if both give the same answer.
+    /// Opens a dispute between two claims. Returns `None` if their results are equal.
     #[must_use]
     pub fn open(claims: [Claim; 2]) -> Option<Self> {
         let [first, second] = claims;
@@ -83,40 +81,40 @@ impl Bisection {
             return None;
         }
         let differ_at = first.ended_by.min(second.ended_by).max(1);
-        let said =
+        let responses =
             claims.map(|claim| (claim.ended_by <= differ_at).then_some(Moment::Ended(claim.class)));
-        Some(Self { claims, agreed_at: 0, agreed: None, differ_at, said })
+        Some(Self { claims, agreed_at: 0, agreed: None, differ_at, said: responses })
     }
 
-    /// What to do next.
+    /// The next action.
     #[must_use]
     pub fn next(&self) -> Next {
-        let between = self.differ_at - self.agreed_at;
-        if between > 1 {
-            return Next::Ask { calls: self.agreed_at + between / 2 };
+        let gap = self.differ_at - self.agreed_at;
+        if gap > 1 {
+            return Next::Ask { calls: self.agreed_at + gap / 2 };
         }
         Next::Judge { from: self.agreed, calls: self.differ_at }
     }
 
-    /// Takes the parties' words for the moment that [`next`](Self::next) asks about, `None` for a party
-    /// that did not give one in time. Says what was found, if that ends the dispute.
-    pub fn told(&mut self, answers: [Option<Moment>; 2]) -> Option<[Finding; 2]> {
+    /// Records the parties' responses for the step that [`next`](Self::next) requested; `None` is a
+    /// timeout. Returns the findings if this ends the dispute.
+    pub fn record_responses(&mut self, responses: [Option<Moment>; 2]) -> Option<[Finding; 2]> {
         let Next::Ask { calls } = self.next() else { return None };
-        let findings = [0, 1].map(|party| self.weigh(party, calls, answers[party]));
+        let findings = [0, 1].map(|party| self.check_response(party, calls, responses[party]));
         if findings != [Finding::Stands; 2] {
             return Some(findings);
         }
-        match answers {
+        match responses {
             [Some(Moment::Running(first)), Some(Moment::Running(second))] if first == second => {
                 (self.agreed_at, self.agreed) = (calls, Some(first));
             }
-            _ => (self.differ_at, self.said) = (calls, answers),
+            _ => (self.differ_at, self.said) = (calls, responses),
         }
         None
     }
 
-    /// Takes the judges' words, each of another volunteer, for the moment that [`next`](Self::next)
-    /// asks about. Says what was found once one of them leads by `lead`; until then, more are needed.
+    /// Returns the findings once one of the judges' responses leads by `lead`, or `None` if more
+    /// judges are needed. Each response must come from a different volunteer.
     #[must_use]
     pub fn judged(
         &self,
@@ -126,7 +124,7 @@ impl Bisection {
         let Opinion::Settled(moment) = opinion(judges, lead) else { return None };
         Some([0, 1].map(|party| {
             let agrees = match (self.said[party], moment) {
-                (Some(said), _) => said == moment,
+                (Some(response), _) => response == moment,
                 (None, Moment::Ended(class)) => class == self.claims[party].class,
                 (None, Moment::Running(_)) => true,
             };
@@ -134,7 +132,7 @@ impl Bisection {
         }))
     }
 
-    /// How many more judges are needed at least, after these words.
+    /// The minimum number of further judges that are needed after these responses.
     #[must_use]
     pub fn judges_missing(judges: &[Moment], lead: u8) -> usize {
         match opinion(judges.iter().copied(), lead) {
@@ -144,21 +142,21 @@ impl Bisection {
         }
     }
 
-    /// Whether a party may say this of a moment before that about which they differ.
-    fn weigh(&self, party: usize, calls: u64, answer: Option<Moment>) -> Finding {
+    /// Checks that a party's response for a step before `differ_at` is consistent with its claim.
+    fn check_response(&self, party: usize, calls: u64, response: Option<Moment>) -> Finding {
         let claim = &self.claims[party];
-        let fits = match answer {
+        let is_consistent = match response {
             None => return Finding::Silent,
             Some(Moment::Running(state)) => {
-                claim.told.is_none_or(|(at, told)| at != calls || told == state)
+                claim.told.is_none_or(|(at, hash)| at != calls || hash == state)
             }
             Some(Moment::Ended(class)) => {
                 let ran_later = matches!(self.said[party], Some(Moment::Running(_)));
-                let told_later = claim.told.is_some_and(|(at, _)| at >= calls);
-                class == claim.class && !ran_later && !told_later
+                let checkpointed_later = claim.told.is_some_and(|(at, _)| at >= calls);
+                class == claim.class && !ran_later && !checkpointed_later
             }
         };
-        if fits { Finding::Stands } else { Finding::Contradicted }
+        if is_consistent { Finding::Stands } else { Finding::Contradicted }
     }
 }
 

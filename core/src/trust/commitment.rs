@@ -1,41 +1,41 @@
-//! Hash commitments: a host proves that it has an answer before it reveals the answer.
+//! Hash commitments: a host proves that it has a result before it reveals the result.
 
 use crate::base::digest::Digest;
 use crate::base::key::Key;
 use crate::trust::statement::Class;
 
-/// What keeps a sealed answer from being guessed: random bytes.
+/// Random bytes that prevent guessing a committed result.
 pub type Salt = [u8; 32];
 
-/// That a host has an answer to a unit, without the answer: whoever sees it can neither take the answer over nor
-/// be told another one later. The host signs [`Commitment::digest`].
+/// Binds a host to its result for a unit without revealing it: an observer cannot copy the result,
+/// and the host cannot change it later. The host signs [`Commitment::digest`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Commitment {
-    /// The job, by its manifest.
+    /// The digest of the job's manifest.
     pub manifest: Digest,
-    /// The unit's index there.
+    /// The unit's index in the job.
     pub unit: u32,
-    /// Who has the answer.
+    /// The key of the committing host.
     pub host: Key,
-    /// The answer and the salt, hashed.
+    /// The hash of the result and the salt.
     pub sealed: Digest,
 }
 
 impl Commitment {
-    /// Commits `host` to an answer. The salt is the host's secret until it shows the answer; without it, whoever has
-    /// few answers to choose from could try them all.
+    /// Commits `host` to a result. The host keeps the salt secret until it reveals the result;
+    /// otherwise an observer could try all likely results.
     #[must_use]
     pub fn new(manifest: Digest, unit: u32, host: Key, class: Class, salt: &Salt) -> Self {
         Self { manifest, unit, host, sealed: seal(&manifest, unit, &host, class, salt) }
     }
 
-    /// Whether this is the answer that it was made for.
+    /// Whether the commitment was created from this result and salt.
     #[must_use]
     pub fn opens_to(&self, class: Class, salt: &Salt) -> bool {
         seal(&self.manifest, self.unit, &self.host, class, salt) == self.sealed
     }
 
-    /// What the host signs.
+    /// The digest that the host signs.
     #[must_use]
     pub fn digest(&self) -> Digest {
         let mut hasher = blake3::Hasher::new();

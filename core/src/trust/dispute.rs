@@ -1,42 +1,41 @@
-//! How answers that differ are settled: by the lead of one over each other.
+//! Settles differing results by vote: a result wins when it leads all others by a fixed margin.
 
-/// How the voices on one unit stand.
+/// The state of the vote on one unit.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Opinion<C> {
-    /// Nobody has said anything.
+    /// There are no votes.
     Silent,
-    /// All say the same.
+    /// All votes agree, but there are fewer than the required lead.
     Agreed(C),
-    /// They differ, and no answer is far enough ahead.
+    /// The votes differ, and no result has the required lead.
     Split {
-        /// How many more voices the first of the largest needs, if all of them are for it.
+        /// The number of further votes that the leading result needs.
         missing: usize,
     },
-    /// They differ or were many, and one answer is far enough ahead of each other one.
+    /// This result has the required lead over every other.
     Settled(C),
 }
 
-/// Counts voices, each of another volunteer. An answer is settled when it has `lead` more of them
-/// than each other one. Few voices that agree are no dispute; whether they suffice is the asker's
-/// question.
-pub fn opinion<C: Copy + PartialEq>(voices: impl IntoIterator<Item = C>, lead: u8) -> Opinion<C> {
+/// Counts votes, each from a different volunteer. A result is settled when it has `lead` more votes
+/// than every other. The caller decides whether fewer, unanimous votes are enough.
+pub fn opinion<C: Copy + PartialEq>(votes: impl IntoIterator<Item = C>, lead: u8) -> Opinion<C> {
     let mut counts: Vec<(C, usize)> = Vec::new();
-    for voice in voices {
-        match counts.iter_mut().find(|(class, _)| *class == voice) {
+    for vote in votes {
+        match counts.iter_mut().find(|(class, _)| *class == vote) {
             Some((_, count)) => *count += 1,
-            None => counts.push((voice, 1)),
+            None => counts.push((vote, 1)),
         }
     }
-    let Some(&(first, most)) = counts.iter().rev().max_by_key(|(_, count)| *count) else {
+    let Some(&(leader, leader_votes)) = counts.iter().rev().max_by_key(|(_, count)| *count) else {
         return Opinion::Silent;
     };
-    let rivals = counts.iter().filter(|(class, _)| *class != first);
-    let next = rivals.map(|(_, count)| *count).max().unwrap_or(0);
-    let missing = (next + usize::from(lead)).saturating_sub(most);
+    let rivals = counts.iter().filter(|(class, _)| *class != leader);
+    let runner_up_votes = rivals.map(|(_, count)| *count).max().unwrap_or(0);
+    let missing = (runner_up_votes + usize::from(lead)).saturating_sub(leader_votes);
     if missing == 0 {
-        return Opinion::Settled(first);
+        return Opinion::Settled(leader);
     }
-    if next == 0 { Opinion::Agreed(first) } else { Opinion::Split { missing } }
+    if runner_up_votes == 0 { Opinion::Agreed(leader) } else { Opinion::Split { missing } }
 }
 
 #[cfg(test)]
@@ -44,7 +43,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_answer_that_leads_by_enough_stands() {
+    fn result_with_required_lead_is_settled() {
         assert_eq!(opinion::<char>([], 2), Opinion::Silent);
         assert_eq!(opinion("a".chars(), 2), Opinion::Agreed('a'));
         assert_eq!(opinion("aa".chars(), 2), Opinion::Settled('a'));

@@ -4,7 +4,7 @@ use std::fmt;
 
 use super::Confidence;
 
-/// Thousand-millionths as `1e-3` or `9.13e-4`: rounded up after three digits, unless that is exact.
+/// Formats parts per billion as `1e-3` or `9.13e-4`, rounded up to three digits.
 #[must_use]
 pub fn scientific(ppb: u64) -> String {
     if ppb == 0 {
@@ -15,16 +15,16 @@ pub fn scientific(ppb: u64) -> String {
         digits = digits.div_ceil(10);
         exponent += 1;
     }
-    written(digits, exponent)
+    format_exponent(digits, exponent)
 }
 
-/// Thousand-millionths as [`scientific`], with all their digits.
-fn exactly(ppb: u32) -> String {
-    if ppb == 0 { "0".to_owned() } else { written(ppb.into(), -9) }
+/// Like [`scientific`], but without rounding.
+fn scientific_exact(ppb: u32) -> String {
+    if ppb == 0 { "0".to_owned() } else { format_exponent(ppb.into(), -9) }
 }
 
-/// `digits * 10^exponent`, with one digit before the point and no zeros at the end.
-fn written(digits: u64, mut exponent: i32) -> String {
+/// Formats `digits * 10^exponent` with one digit before the point and no trailing zeros.
+fn format_exponent(digits: u64, mut exponent: i32) -> String {
     let text = digits.to_string();
     let (first, rest) = text.split_at(1);
     exponent += i32::try_from(rest.len()).unwrap_or(0);
@@ -54,9 +54,9 @@ impl Confidence {
 }
 
 impl fmt::Display for Confidence {
-    /// As it is written in a job file.
+    /// Uses the syntax of a job file.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (error, hostile) = (exactly(self.error_ppb), Self::percent(self.hostile_ppm));
+        let (error, hostile) = (scientific_exact(self.error_ppb), Self::percent(self.hostile_ppm));
         match self.colluding_ppm {
             0 => write!(f, "{error} against {hostile} lying"),
             all if all == self.hostile_ppm => write!(f, "{error} against {hostile} colluding"),
@@ -73,7 +73,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn shares_are_written_as_people_do() {
+    fn formats_error_rates_and_percentages() {
         let check = |ppb, expected| assert_eq!(scientific(ppb), expected);
         check(0, "0");
         check(1, "1e-9");

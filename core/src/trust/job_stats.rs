@@ -1,38 +1,40 @@
-//! Counts of one host's answers in one job, from which its audits follow.
+//! Counts one host's results in one job, which determine how many audits it needs.
 
 use crate::base::counter;
 use crate::base::id::{HostId, JobId};
 
-/// How the answer to a unit is tested. It is the coordinator's secret until the answer is given.
+/// How a unit's result is verified. The coordinator keeps this secret until the result is reported.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Test {
-    /// One host of standing is believed.
+    /// The result of one trusted host is accepted.
     #[default]
     None,
-    /// A newcomer denied the answer, a voice for it was lost, or the host had chosen the unit itself: a second
-    /// host is asked. It is no
-    /// audit, or accomplices could use up each other's audits on true answers.
+    /// A second host recomputes the unit, because a host on probation contradicted the result, a
+    /// vote was lost, or the unit was self-assigned. This does not count as an audit; otherwise
+    /// accomplices could use up each other's audits on correct results.
     Second,
-    /// Chance has chosen it as soon as it was there: a second host is asked. It is found early who lies
-    /// much, but whoever is caught at once may begin anew at little cost, so it is no audit either.
+    /// The result was randomly chosen for recomputation when it was reported. This catches frequent
+    /// liars early. It does not count as an audit, because a liar who is caught early can rejoin
+    /// cheaply.
     Sample,
-    /// It is one of those that the host owed when all units had an answer: a second host is asked.
+    /// The result was randomly chosen for recomputation after all units had a result.
     Audit,
-    /// Nobody had standing yet: an answer must lead each other one.
+    /// Too few hosts were trusted, so the result must win a vote.
     Vote,
 }
 
 impl Test {
-    /// Whether it was decided on as soon as the answer was there, or before. Of such answers no audits are drawn.
+    /// Whether the check was chosen at or before report time. Such results are not drawn for
+    /// audits.
     #[must_use]
-    pub fn is_at_once(self) -> bool {
+    pub fn is_immediate(self) -> bool {
         match self {
             Self::None | Self::Second | Self::Audit => false,
             Self::Sample | Self::Vote => true,
         }
     }
 
-    /// Whether chance has chosen the answer.
+    /// Whether the result was chosen for its check at random.
     #[must_use]
     pub fn is_by_chance(self) -> bool {
         match self {
@@ -41,7 +43,7 @@ impl Test {
         }
     }
 
-    /// Whether the answer is among those of which audits are still to be drawn.
+    /// Whether the result can still be drawn for an audit.
     #[must_use]
     pub fn may_be_audited(self) -> bool {
         match self {
@@ -50,8 +52,8 @@ impl Test {
         }
     }
 
-    /// What is left of it for whoever is believed next, because the first word for the answer was lost. An audit was
-    /// not drawn among *their* answers.
+    /// The check that applies when the first vote is lost and the result passes to another host. An
+    /// audit becomes a sample, because it was not drawn from that host's results.
     #[must_use]
     pub fn inherited(self) -> Self {
         match self {
@@ -61,52 +63,52 @@ impl Test {
     }
 }
 
-/// Counts of the answers in one job that rest on one host. They are derived from the job's units,
-/// and stored to avoid recounting.
+/// Counts of the accepted results in one job that are attributed to one host. They are derived from
+/// the job's units, and stored to avoid recounting.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct HostJobStats {
     /// The job.
     pub job: JobId,
     /// The host.
     pub host: HostId,
-    /// Units whose answer [rests](crate::unit::WorkUnit::believed) on its word.
+    /// Units whose result is [attributed](crate::unit::WorkUnit::attributed_host) to the host.
     pub believed: u32,
-    /// Of those, units that chance had chosen as soon as they had an answer, or that were voted on.
+    /// How many of those units were sampled at report time or voted on.
     pub sampled: u32,
-    /// Of the others, units that are among the audits which were owed.
+    /// How many of the unsampled units were audited.
     pub audited: u32,
 }
 
 impl HostJobStats {
-    /// Of a host that has not answered yet.
+    /// Zero counts.
     #[must_use]
     pub fn new(job: JobId, host: HostId) -> Self {
         Self { job, host, believed: 0, sampled: 0, audited: 0 }
     }
 
-    /// Answers of which audits are drawn, or were.
+    /// The number of unsampled results, from which audits are drawn.
     #[must_use]
-    pub fn alone(&self) -> u32 {
+    pub fn unsampled(&self) -> u32 {
         counter::minus(self.believed, self.sampled)
     }
 
-    /// The same with one more answer, which was tested so.
+    /// Adds a result that was verified by `test`.
     #[must_use]
     pub fn with(self, test: Test) -> Self {
-        self.counted(test, u32::saturating_add)
+        self.adjust(test, u32::saturating_add)
     }
 
-    /// The same without one that was tested so.
+    /// Removes a result that was verified by `test`.
     #[must_use]
     pub fn without(self, test: Test) -> Self {
-        self.counted(test, counter::minus)
+        self.adjust(test, counter::minus)
     }
 
-    fn counted(self, test: Test, count: impl Fn(u32, u32) -> u32) -> Self {
+    fn adjust(self, test: Test, operation: impl Fn(u32, u32) -> u32) -> Self {
         Self {
-            believed: count(self.believed, 1),
-            sampled: count(self.sampled, u32::from(test.is_at_once())),
-            audited: count(self.audited, u32::from(test == Test::Audit)),
+            believed: operation(self.believed, 1),
+            sampled: operation(self.sampled, u32::from(test.is_immediate())),
+            audited: operation(self.audited, u32::from(test == Test::Audit)),
             ..self
         }
     }

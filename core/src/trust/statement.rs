@@ -1,57 +1,55 @@
 //! Signed statements of results, which a host cannot repudiate.
 //!
-//! A statement says how one replica ended. A host signs the root of a hash tree over the statements of
-//! a batch; what is kept with each replica is that signature and the path from the statement to the root.
-//! Two statements of one key that answer the same question differently prove, to anybody and without
-//! the coordinator, that this key is not to be trusted.
+//! A statement records one replica's result. A host signs the root of a hash tree over a batch of
+//! statements, and each replica stores the signature and its path to the root. Two statements by
+//! one key with different results for one unit prove to anyone, without the coordinator, that the
+//! key cannot be trusted.
 //!
-//! The core makes and follows paths. Whether the signature of the root is the key's is for the shell to
-//! check, as everywhere.
+//! The core builds and follows paths. The caller must verify the signature of the root.
 
 mod tree;
+
+pub use tree::{Path, paths, root};
 
 use crate::base::digest::Digest;
 use crate::base::id::ReplicaId;
 use crate::base::key::{Key, Signature};
 
-pub use tree::{Path, paths, root};
-
-/// What an answer says. Replicas of one class agree.
+/// The comparable form of a result. Replicas agree if their classes are equal.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Class {
-    /// The program ended well.
+    /// The program succeeded.
     Outputs {
-        /// The digest of what it wrote.
+        /// The digest of the outputs.
         answer: Digest,
-        /// What it counted on the way.
+        /// The work count.
         work: u64,
     },
     /// The program failed.
     Error {
-        /// The digest of how it failed.
+        /// The digest of the failure.
         error: Digest,
-        /// What it counted on the way.
+        /// The work count.
         work: u64,
     },
 }
 
-/// What a host says of one replica.
+/// A host's statement of one replica's result.
 ///
-/// The manifest's digest and the unit's index name the question in full: program, arguments, inputs and
-/// seed follow from them. So a coordinator that gives one number to two jobs cannot make an honest host
-/// contradict itself.
+/// The manifest's digest and the unit's index determine the program, arguments, inputs and seed. A
+/// coordinator that reuses a job id therefore cannot make an honest host contradict itself.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Statement {
     /// The digest of the job's manifest. For a dependent unit it also covers the inputs: see
     /// [`question`](crate::job::manifest::dependency::question).
     pub manifest: Digest,
-    /// The replica, by the coordinator's numbers.
+    /// The replica's id, as assigned by the coordinator.
     pub replica: ReplicaId,
-    /// The answer.
+    /// The result.
     pub class: Class,
 }
 
-/// That a statement is among those of a signed batch.
+/// Proof that a statement is part of a signed batch.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Proof {
     /// The host's signature of the root.
@@ -60,28 +58,28 @@ pub struct Proof {
     pub path: Path,
 }
 
-/// A statement with all that it takes to check who made it.
+/// A statement with everything that is needed to verify its author.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SignedStatement {
-    /// Whose it is said to be.
+    /// The key of the claimed author.
     pub key: Key,
-    /// What is said.
+    /// The statement.
     pub statement: Statement,
-    /// That it was signed.
+    /// The signature and the path to the signed root.
     pub proof: Proof,
 }
 
 /// Two statements that no honest host would both make. See [`equivocation`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Equivocation {
-    /// The one that counted.
+    /// The statement that counted as the host's vote.
     pub first: SignedStatement,
-    /// The one that came after it.
+    /// The later, contradicting statement.
     pub second: SignedStatement,
 }
 
 impl Statement {
-    /// Its hash: a leaf of the tree.
+    /// The statement's hash, which is a leaf of the tree.
     #[must_use]
     pub fn digest(&self) -> Digest {
         let (tag, answer, work) = match self.class {
@@ -102,24 +100,25 @@ impl Statement {
 }
 
 impl SignedStatement {
-    /// What the signature in its proof must be a signature of.
+    /// The root hash that the proof's signature must cover.
     #[must_use]
     pub fn root(&self) -> Digest {
         self.proof.path.root(self.statement.digest())
     }
 }
 
-/// Whether the two statements contradict each other: made with one key, on the same unit of the same
-/// manifest, with different answers. That both signatures are the key's must be checked beside it.
+/// Checks that two statements contradict each other: same key, manifest and unit, but different
+/// results. The caller must verify both signatures.
 ///
 /// # Errors
-/// Why they prove nothing.
+/// The statements do not contradict each other.
 pub fn equivocation(a: &SignedStatement, b: &SignedStatement) -> Result<(), NoContradiction> {
     if a.key != b.key {
         return Err(NoContradiction::Keys);
     }
-    let question = |of: &SignedStatement| (of.statement.manifest, of.statement.replica.unit.index);
-    if question(a) != question(b) {
+    let computation =
+        |it: &SignedStatement| (it.statement.manifest, it.statement.replica.unit.index);
+    if computation(a) != computation(b) {
         return Err(NoContradiction::Questions);
     }
     if a.statement.class == b.statement.class {
@@ -131,14 +130,14 @@ pub fn equivocation(a: &SignedStatement, b: &SignedStatement) -> Result<(), NoCo
 /// Why two statements prove nothing.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum NoContradiction {
-    /// Two hosts may differ.
-    #[error("they are of two keys")]
+    /// The statements have different keys.
+    #[error("the statements were signed with different keys")]
     Keys,
-    /// Two questions may have two answers.
-    #[error("they are about different units, or units of different manifests")]
+    /// The statements are about different units.
+    #[error("the statements are about different units or different jobs")]
     Questions,
-    /// There is nothing wrong with repeating oneself.
-    #[error("they say the same")]
+    /// The statements have the same result.
+    #[error("the statements report the same result")]
     Answers,
 }
 
@@ -162,34 +161,34 @@ mod tests {
     }
 
     #[test]
-    fn every_part_of_a_statement_is_in_its_digest() {
-        let one = statement(1, 2, 3, 4);
-        let Class::Outputs { answer, work } = one.class else { panic!() };
+    fn digest_covers_every_field() {
+        let original = statement(1, 2, 3, 4);
+        let Class::Outputs { answer, work } = original.class else { panic!() };
         let others = [
-            Statement { manifest: Digest::of(b"other"), ..one },
+            Statement { manifest: Digest::of(b"other"), ..original },
             statement(9, 2, 3, 4),
             statement(1, 9, 3, 4),
             statement(1, 2, 9, 4),
             statement(1, 2, 3, 9),
-            Statement { class: Class::Outputs { answer: Digest::of(b"43"), work }, ..one },
-            Statement { class: Class::Error { error: answer, work }, ..one },
+            Statement { class: Class::Outputs { answer: Digest::of(b"43"), work }, ..original },
+            Statement { class: Class::Error { error: answer, work }, ..original },
         ];
         for other in others {
-            assert_ne!(other.digest(), one.digest(), "{other:?}");
+            assert_ne!(other.digest(), original.digest(), "{other:?}");
         }
     }
 
-    /// The numbers of job and replica are the coordinator's; what it asked is not.
+    /// The coordinator chooses job ids and replica numbers, so they must not affect the outcome.
     #[test]
-    fn only_different_answers_of_one_key_to_one_question_contradict() {
-        let one = signed(1, statement(1, 2, 3, 4));
-        let check = |other: &SignedStatement| equivocation(&one, other);
+    fn contradiction_needs_same_key_and_unit_but_different_results() {
+        let original = signed(1, statement(1, 2, 3, 4));
+        let check = |other: &SignedStatement| equivocation(&original, other);
         assert_eq!(check(&signed(1, statement(7, 2, 0, 5))), Ok(()));
-        assert_eq!(check(&one), Err(NoContradiction::Answers));
+        assert_eq!(check(&original), Err(NoContradiction::Answers));
         assert_eq!(check(&signed(1, statement(7, 2, 0, 4))), Err(NoContradiction::Answers));
         assert_eq!(check(&signed(2, statement(1, 2, 3, 5))), Err(NoContradiction::Keys));
         assert_eq!(check(&signed(1, statement(1, 3, 3, 5))), Err(NoContradiction::Questions));
-        let elsewhere = Statement { manifest: Digest::of(b"x"), ..statement(1, 2, 3, 5) };
-        assert_eq!(check(&signed(1, elsewhere)), Err(NoContradiction::Questions));
+        let other_manifest = Statement { manifest: Digest::of(b"x"), ..statement(1, 2, 3, 5) };
+        assert_eq!(check(&signed(1, other_manifest)), Err(NoContradiction::Questions));
     }
 }

@@ -1,4 +1,4 @@
-//! What a unit records about its inputs and its result, for the units that depend on each other.
+//! A unit's inputs and result, as workflows track them for dependent units.
 
 use std::borrow::Cow;
 use std::collections::BTreeSet;
@@ -31,8 +31,8 @@ impl WorkUnit {
     /// standard output.
     #[must_use]
     pub fn output(&self, name: &str) -> Option<Cow<'_, Output>> {
-        let found = self.result()?.outputs().iter().find(|output| output.name == name);
-        found
+        let stored = self.result()?.outputs().iter().find(|output| output.name == name);
+        stored
             .map(Cow::Borrowed)
             .or_else(|| (name == STDOUT).then(|| Cow::Owned(Output::inline(STDOUT, Vec::new()))))
     }
@@ -43,7 +43,7 @@ impl WorkUnit {
         self.dataflow.as_ref().map_or(&[], |it| &it.discarded)
     }
 
-    /// Whether it is counted as waiting, like a unit without a row.
+    /// Whether the unit counts as waiting, like a unit without a row.
     #[must_use]
     pub fn is_waiting(&self) -> bool {
         matches!(self.state, UnitState::Blocked | UnitState::Released)
@@ -53,12 +53,12 @@ impl WorkUnit {
     #[must_use]
     pub fn discarded_bytes(&self) -> u64 {
         let outputs = self.replicas.iter().flat_map(Replica::outputs);
-        let (gone, kept): (Vec<&Output>, Vec<_>) =
+        let (dead, live): (Vec<&Output>, Vec<_>) =
             outputs.partition(|it| self.discarded().contains(&it.name));
         let blobs = |outputs: Vec<&Output>| -> BTreeSet<(Digest, u64)> {
             outputs.into_iter().map(|it| (it.digest, it.bytes)).collect()
         };
-        blobs(gone).difference(&blobs(kept)).map(|(_, bytes)| *bytes).fold(0, u64::saturating_add)
+        blobs(dead).difference(&blobs(live)).map(|(_, bytes)| *bytes).fold(0, u64::saturating_add)
     }
 
     /// Changes its [`Dataflow`], which takes no space while it is empty.
@@ -68,8 +68,8 @@ impl WorkUnit {
         self.dataflow = (dataflow != Dataflow::default()).then(|| Box::new(dataflow));
     }
 
-    /// Remembers the result, before the unit leaves its end.
-    pub(crate) fn keep_result(&mut self) {
+    /// Records the current result before the unit is reopened.
+    pub(crate) fn save_previous_result(&mut self) {
         if let UnitState::Done { canonical } = self.state {
             self.edit_dataflow(|it| it.previous = Some(canonical));
         }

@@ -1,4 +1,5 @@
-//! Stored state of the disputes about one unit of a step program. See `trust/BISECTION.md`.
+//! Stored state of the disputes about one unit of a step program. A *question* asks a party or a
+//! judge for the run's state after a given step. See `trust/BISECTION.md`.
 
 use crate::base::id::{HostId, ReplicaId, UnitId, VolunteerId};
 use crate::base::limits::QUESTIONS_FROM;
@@ -6,82 +7,82 @@ use crate::base::time::Timestamp;
 use crate::trust::bisect::{Bisection, Finding, Moment};
 use crate::unit::replica::CheckpointRef;
 
-/// The disputes about one unit, one after the other. There is a row from the first one on.
+/// The successive disputes about one unit. The row is created with the first dispute.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Dispute {
     /// The unit.
     pub unit: UnitId,
-    /// How many questions were asked about it: each is a lease with a number of its own.
+    /// The number of questions so far. Each is a lease with its own replica number.
     pub asked: u16,
-    /// The one that goes on.
+    /// The active dispute, if any.
     pub under_way: Option<UnderWay>,
-    /// Those that ended, the oldest first; at most [`DISPUTES_MAX`](crate::base::limits::DISPUTES_MAX).
+    /// Past disputes, oldest first; at most [`DISPUTES_MAX`](crate::base::limits::DISPUTES_MAX).
     pub ended: Vec<Ended>,
 }
 
-/// A dispute that goes on.
+/// An active dispute.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct UnderWay {
-    /// Whose answers differ.
+    /// The two hosts whose results differ.
     pub parties: [Party; 2],
-    /// How far it is.
+    /// The search state.
     pub bisection: Bisection,
-    /// Moments about which both were asked.
+    /// The number of bisection rounds so far.
     pub rounds: u16,
-    /// When it is given up, so that nobody can hold the unit up by it.
+    /// When the dispute is abandoned, so that it cannot block the unit indefinitely.
     pub until: Timestamp,
-    /// When judges are to be drawn, if some are.
+    /// When to draw judges, if more are needed.
     pub draw_at: Option<Timestamp>,
-    /// How many draws found too few.
+    /// The number of draws that found too few judges.
     pub draws: u32,
-    /// What is asked now: of both parties, in their order, or of every judge so far.
+    /// The current questions: one per party, in order, or one per judge so far.
     pub questions: Vec<Question>,
 }
 
-/// One of two whose answers differ.
+/// One of the two sides of a dispute.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Party {
     /// The number of its replica.
     pub replica: u16,
     /// Its host.
     pub host: HostId,
-    /// The state that it handed over of the last moment about which both agreed.
+    /// The checkpoint that the party uploaded for the last agreed step.
     pub state: Option<CheckpointRef>,
 }
 
-/// How one host is asked how the run stands after some calls.
+/// A request to one host for the run's state after a given step.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Question {
-    /// Of its lease: [`QUESTIONS_FROM`] and more, where no replica has its number.
+    /// The lease's replica number. It is at least [`QUESTIONS_FROM`], so no replica shares it.
     pub number: u16,
-    /// Who is asked.
+    /// The questioned host.
     pub host: HostId,
-    /// Who lends that host.
+    /// The host's owner.
     pub volunteer: VolunteerId,
-    /// How often it was given back unanswered.
+    /// How often the host returned the question unanswered.
     pub tries: u8,
-    /// How far it is.
+    /// The question's progress.
     pub stage: Stage,
 }
 
-/// How far a question is.
+/// The progress of a question.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Stage {
-    /// The host is called, and may come for it until then.
+    /// The host was notified, and has not leased the question yet.
     Called {
-        /// Until then.
+        /// The deadline for leasing it.
         until: Timestamp,
     },
-    /// The host has a lease for it. Until when is written in the host's row.
+    /// The host holds a lease. The deadline is in the host's row.
     Leased,
-    /// The host said this.
+    /// The host responded.
     Answered {
-        /// How the run stands.
+        /// The reported state of the run.
         moment: Moment,
-        /// The state there, if it was handed over.
+        /// The checkpoint of that state, if the host uploaded one.
         state: Option<CheckpointRef>,
     },
-    /// The host said nothing in time.
+    /// The host did not respond in time.
     Unanswered,
 }
 
@@ -90,42 +91,42 @@ pub enum Stage {
 pub struct Ended {
     /// The parties' hosts.
     pub hosts: [HostId; 2],
-    /// What was found of each. If both stand, it was given up.
+    /// The finding for each party. Both are `Stands` if the dispute was abandoned.
     pub findings: [Finding; 2],
-    /// The call about which they differed in the end, counted from 1.
+    /// The first step at which the parties were known to differ, counted from 1.
     pub call: u64,
-    /// Moments about which both were asked.
+    /// The number of bisection rounds.
     pub rounds: u16,
-    /// Who judged, and said what was found.
+    /// The judges who supported the ruling.
     pub judges: Vec<HostId>,
     /// When it ended.
     pub ended_at: Timestamp,
 }
 
 impl Dispute {
-    /// Nobody has disputed anything about the unit.
+    /// An empty record for a unit.
     #[must_use]
     pub fn new(unit: UnitId) -> Self {
         Self { unit, asked: 0, under_way: None, ended: Vec::new() }
     }
 
-    /// When something is to be done about it that no host does.
+    /// The next deadline or draw of judges.
     #[must_use]
     pub fn due_at(&self) -> Option<Timestamp> {
-        let under_way = self.under_way.as_ref()?;
-        let called = under_way.questions.iter().filter_map(|question| match question.stage {
+        let active = self.under_way.as_ref()?;
+        let deadlines = active.questions.iter().filter_map(|question| match question.stage {
             Stage::Called { until } => Some(until),
             Stage::Leased | Stage::Answered { .. } | Stage::Unanswered => None,
         });
-        called.chain(under_way.draw_at).chain([under_way.until]).min()
+        deadlines.chain(active.draw_at).chain([active.until]).min()
     }
 
-    /// Questions of now.
+    /// The questions of the active dispute.
     pub fn questions(&self) -> impl Iterator<Item = &Question> {
-        self.under_way.iter().flat_map(|under_way| &under_way.questions)
+        self.under_way.iter().flat_map(|active| &active.questions)
     }
 
-    /// The hosts that are called for a question and have not come.
+    /// The hosts that were notified of a question and have not leased it.
     pub fn called(&self) -> impl Iterator<Item = HostId> {
         self.questions().filter(|question| question.is_called()).map(|question| question.host)
     }
@@ -136,9 +137,9 @@ impl Dispute {
         leased.map(|question| (self.unit.replica(question.number), question.host))
     }
 
-    /// States that were handed over and may still be gone on from.
+    /// The uploaded checkpoints from which a replay may still resume.
     pub fn states(&self) -> impl Iterator<Item = &CheckpointRef> {
-        let parties = self.under_way.iter().flat_map(|under_way| &under_way.parties);
+        let parties = self.under_way.iter().flat_map(|active| &active.parties);
         let agreed = parties.filter_map(|party| party.state.as_ref());
         agreed.chain(self.questions().filter_map(|question| match &question.stage {
             Stage::Answered { state, .. } => state.as_ref(),
@@ -155,7 +156,7 @@ impl Dispute {
 }
 
 impl Ended {
-    /// Whether it was given up, and neither party was found wrong.
+    /// Whether the dispute was abandoned without proving either party wrong.
     #[must_use]
     pub fn found_nothing(&self) -> bool {
         self.findings == [Finding::Stands; 2]
@@ -163,18 +164,17 @@ impl Ended {
 }
 
 impl UnderWay {
-    /// The question with this number, to be changed.
     pub(crate) fn question_mut(&mut self, number: u16) -> Option<&mut Question> {
         self.questions.iter_mut().find(|question| question.number == number)
     }
 
-    /// What the hosts said who are asked now, in their order.
+    /// The responses to the current questions, in order.
     #[must_use]
-    pub fn words(&self) -> Vec<Option<Moment>> {
-        self.questions.iter().map(Question::word).collect()
+    pub fn responses(&self) -> Vec<Option<Moment>> {
+        self.questions.iter().map(Question::response).collect()
     }
 
-    /// Whether somebody is still to say something.
+    /// Whether any response is outstanding.
     #[must_use]
     pub fn is_awaited(&self) -> bool {
         self.questions.iter().any(Question::is_awaited)
@@ -182,16 +182,16 @@ impl UnderWay {
 }
 
 impl Question {
-    /// What was said.
+    /// The host's response, if any.
     #[must_use]
-    pub fn word(&self) -> Option<Moment> {
+    pub fn response(&self) -> Option<Moment> {
         match self.stage {
             Stage::Answered { moment, .. } => Some(moment),
             Stage::Called { .. } | Stage::Leased | Stage::Unanswered => None,
         }
     }
 
-    /// Whether an answer may still come.
+    /// Whether the response is outstanding.
     #[must_use]
     pub fn is_awaited(&self) -> bool {
         match self.stage {
@@ -201,14 +201,11 @@ impl Question {
     }
 
     fn is_called(&self) -> bool {
-        match self.stage {
-            Stage::Called { .. } => true,
-            Stage::Leased | Stage::Answered { .. } | Stage::Unanswered => false,
-        }
+        matches!(self.stage, Stage::Called { .. })
     }
 }
 
-/// Whether a lease with this number is a question of a dispute, and no replica.
+/// Whether this id belongs to a dispute's question instead of a replica.
 #[must_use]
 pub fn is_question(replica: ReplicaId) -> bool {
     replica.number >= QUESTIONS_FROM

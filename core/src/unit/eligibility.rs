@@ -1,5 +1,5 @@
-//! Who may get a replica of a unit: one vote per party, but any number of attempts.
-//! `engine/QUORUM.md` says why this is safe.
+//! Decides which hosts may get a replica of a unit: each [`Party`] has one vote (`is_voice`), but
+//! any number of attempts. `engine/QUORUM.md` explains why this is safe.
 
 use crate::host::{Host, browser};
 use crate::job::Job;
@@ -8,17 +8,17 @@ use crate::unit::WorkUnit;
 use crate::unit::party::Party;
 use crate::unit::replica::{Failure, Replica, ReplicaState};
 
-/// Whether a host may get a replica of a unit, the most preferred first.
+/// A host's eligibility for a replica of a unit, from most to least preferred.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Eligibility {
-    /// Its party never had the unit.
+    /// The host's party has never had the unit.
     New,
-    /// Its party's replicas expired or were handed back.
+    /// Its party's replicas expired or were returned.
     Interrupted,
-    /// It had a host error on the unit.
+    /// The host had an error on this unit.
     Errored,
-    /// Its party contributed to an answer that is not that party's own vote: the answer is shared
-    /// with another party, or does not count. A new replica replaces it.
+    /// The party contributed to a result that has no vote, or that it shares with another party. A
+    /// new replica would replace that result.
     LastResort,
     /// Its party has voted or holds a lease, or the host cannot run the unit within its limits.
     Barred,
@@ -35,21 +35,22 @@ impl WorkUnit {
         self.chains_of(host.party()).map(after).max().unwrap_or(Eligibility::New)
     }
 
-    /// What follows for a host from one chain that its party contributed to.
+    /// The eligibility that results from one chain to which the host's party contributed.
     fn eligibility_after(&self, last: &Replica, host: &Host) -> Eligibility {
-        let is_own = last.host == host.id;
+        let is_same_host = last.host == host.id;
         match last.state {
             ReplicaState::Leased => Eligibility::Barred,
             ReplicaState::Success { .. } | ReplicaState::AppError { .. } => {
-                let is_void = !last.is_voice || (is_own && last.life != host.standing.life);
-                if is_void || self.is_shared(last) {
+                // `life` is the host's trust epoch.
+                let is_earlier_epoch = is_same_host && last.life != host.standing.life;
+                if !last.is_voice || is_earlier_epoch || self.is_shared(last) {
                     Eligibility::LastResort
                 } else {
                     Eligibility::Barred
                 }
             }
-            _ if is_own && last.failure == Some(Failure::Limit) => Eligibility::Barred,
-            ReplicaState::HostError { .. } if is_own => Eligibility::Errored,
+            _ if is_same_host && last.failure == Some(Failure::Limit) => Eligibility::Barred,
+            ReplicaState::HostError { .. } if is_same_host => Eligibility::Errored,
             ReplicaState::HostError { .. }
             | ReplicaState::Aborted
             | ReplicaState::Expired
@@ -59,52 +60,52 @@ impl WorkUnit {
 
     /// The replicas in the chain of `member`, in order.
     pub fn chain(&self, member: &Replica) -> impl Iterator<Item = &Replica> {
-        self.copies().filter(|replica| replica.chain == member.chain)
+        self.attempts().filter(|replica| replica.chain == member.chain)
     }
 
     /// Whether more than one party contributed to the chain of `member`.
     #[must_use]
     pub fn is_shared(&self, member: &Replica) -> bool {
-        self.chain(member).any(|replica| !replica.party().is_one_with(member.party()))
+        self.chain(member).any(|replica| !replica.party().is_same_party(member.party()))
     }
 
     /// The last replica of each chain that the party contributed to, possibly more than once.
     pub fn chains_of(&self, party: Party) -> impl Iterator<Item = &Replica> {
-        let own = self.copies().filter(move |replica| replica.party().is_one_with(party));
-        own.filter_map(|replica| self.chain(replica).last())
+        let replicas = self.attempts().filter(move |replica| replica.party().is_same_party(party));
+        replicas.filter_map(|replica| self.chain(replica).last())
     }
 
-    /// The leases and answers that have a party in common with the chain of a lost replica. While
-    /// there are any, that chain must not go on: the party would have two votes.
+    /// The leases and results that have a party in common with the chain of a lost replica. If any
+    /// exist, the chain must not be continued, because the party would have two votes.
     pub fn conflicts<'a>(&'a self, lost: &'a Replica) -> impl Iterator<Item = &'a Replica> {
         let chains = self.chain(lost).flat_map(|replica| self.chains_of(replica.party()));
         chains.filter(|last| !last.is_lost())
     }
 
-    /// Takes the vote from the answers that a party contributed to, before it gets a new replica.
+    /// Removes the votes of the results that a party contributed to, before it gets a new replica.
     /// They are still compared, and paid if they agree.
     pub(crate) fn withdraw_votes(&mut self, party: Party) {
         let votes = self.chains_of(party).filter(|last| last.is_voice && last.class().is_some());
         let numbers: Vec<u16> = votes.map(|last| last.number).collect();
         let replicas = self.replicas.iter_mut();
-        replicas.filter(|it| numbers.contains(&it.number)).for_each(Replica::comes_late);
+        replicas.filter(|it| numbers.contains(&it.number)).for_each(Replica::remove_vote);
     }
 
-    /// Takes the vote from replicas that may still answer, when the next vote is to come from a
-    /// drawn host. Otherwise an accomplice's late answer could take the place of an audit.
+    /// Removes the votes of replicas that may still report, when the next vote must come from a
+    /// drawn host. Otherwise an accomplice's late result could replace an audit.
     pub(crate) fn reserve_votes_for_draw(&mut self) {
         let votes = self.current_mut().iter_mut().filter(|replica| replica.is_voice);
         votes
             .filter(|it| matches!(it.state, ReplicaState::Leased | ReplicaState::Expired))
-            .for_each(Replica::comes_late);
+            .for_each(Replica::remove_vote);
     }
 }
 
 impl Host {
-    /// Whether it can compute units of the job, and may.
+    /// Checks that the host is able and allowed to compute the job's units.
     ///
     /// # Errors
-    /// The first thing that is missing.
+    /// The first requirement that the host does not meet.
     pub fn fits(&self, job: &Job) -> Result<(), Misfit> {
         let is_anonymous = self.block == Some(browser::ANONYMOUS);
         if self.capabilities.is_browser() && !job.admits_browser(is_anonymous) {

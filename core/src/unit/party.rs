@@ -7,20 +7,20 @@ use crate::base::id::{HostId, VolunteerId};
 use crate::host::Host;
 use crate::unit::replica::Replica;
 
-/// Who stands behind a voice, as far as a coordinator can see. Where different people are wanted, for
-/// a quorum, an audit, a dispute or a comparison, no two voices are of one party.
+/// The volunteer and address block behind a vote. Quorums, audits, disputes and comparisons never
+/// count two votes from one party.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Party {
-    /// Who lends the host.
+    /// The host's owner.
     pub volunteer: VolunteerId,
-    /// From which public block it came; none on the operator's own networks, which are no party.
+    /// The host's public address block; `None` on private networks, which do not link hosts.
     pub block: Option<AddressBlock>,
 }
 
 impl Party {
-    /// Whether both count as one: the same volunteer, or the same block.
+    /// Whether both count as one voter, because they share a volunteer or an address block.
     #[must_use]
-    pub fn is_one_with(self, other: Self) -> bool {
+    pub fn is_same_party(self, other: Self) -> bool {
         self.volunteer == other.volunteer || self.shares_block_with(other)
     }
 
@@ -32,7 +32,7 @@ impl Party {
 }
 
 impl Host {
-    /// Who stands behind what it will say from where it is now.
+    /// The host's party at its current address.
     #[must_use]
     pub fn party(&self) -> Party {
         Party { volunteer: self.volunteer, block: self.block }
@@ -40,43 +40,42 @@ impl Host {
 }
 
 impl Replica {
-    /// Who stood behind it when it was leased. A host that has moved since is another party for new
-    /// voices, and the same for this one, or moving would make two of one.
+    /// The host's party at lease time. It stays fixed if the host moves; otherwise one host could
+    /// cast two votes by changing its address.
     #[must_use]
     pub fn party(&self) -> Party {
         Party { volunteer: self.volunteer, block: self.block }
     }
 }
 
-/// How many different parties a set of hosts can be at most: no more than it has volunteers, and no
-/// more than it has places. A place is a block, or a host that is in none.
+/// An upper bound on the number of parties among a set of hosts: the smaller of the numbers of
+/// volunteers and of locations. A location is an address block, or a host without one.
 ///
-/// Which volunteer has a host in which block does not matter: whoever has so many names and so many
-/// blocks can arrange them.
+/// Which volunteer has hosts in which block is ignored, since an attacker can choose that freely.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Parties {
     volunteers: BTreeSet<VolunteerId>,
     blocks: BTreeSet<AddressBlock>,
-    elsewhere: BTreeSet<HostId>,
+    private_hosts: BTreeSet<HostId>,
 }
 
 impl Parties {
-    /// One host more.
+    /// Adds a host.
     pub fn add(&mut self, host: &Host) {
         self.volunteers.insert(host.volunteer);
         match host.block {
             Some(block) => self.blocks.insert(block),
-            None => self.elsewhere.insert(host.id),
+            None => self.private_hosts.insert(host.id),
         };
     }
 
-    /// How many parties there are.
+    /// The number of parties.
     #[must_use]
     pub fn count(&self) -> usize {
-        self.volunteers.len().min(self.blocks.len() + self.elsewhere.len())
+        self.volunteers.len().min(self.blocks.len() + self.private_hosts.len())
     }
 
-    /// How many volunteers there are, wherever they are.
+    /// The number of volunteers, regardless of location.
     #[must_use]
     pub fn volunteers(&self) -> usize {
         self.volunteers.len()
@@ -94,10 +93,10 @@ mod tests {
     }
 
     #[test]
-    fn a_volunteer_or_a_block_makes_one_party_and_an_own_network_makes_none() {
-        let check = |a: Party, b: Party, is_one| {
-            assert_eq!(a.is_one_with(b), is_one, "{a:?} {b:?}");
-            assert_eq!(b.is_one_with(a), is_one, "{b:?} {a:?}");
+    fn hosts_share_party_by_volunteer_or_public_block() {
+        let check = |a: Party, b: Party, is_same_party| {
+            assert_eq!(a.is_same_party(b), is_same_party, "{a:?} {b:?}");
+            assert_eq!(b.is_same_party(a), is_same_party, "{b:?} {a:?}");
         };
         check(party(1, Some(1)), party(1, Some(2)), true);
         check(party(1, Some(1)), party(1, None), true);
@@ -108,7 +107,7 @@ mod tests {
     }
 
     #[test]
-    fn there_are_no_more_parties_than_volunteers_or_places() {
+    fn party_count_is_limited_by_volunteers_and_locations() {
         let mut parties = Parties::default();
         let mut add = |id, volunteer, block| {
             let Party { volunteer, block } = party(volunteer, block);

@@ -1,4 +1,5 @@
-//! One copy of a work unit for one host, and its outcome.
+//! Replicas: one host's attempt at a unit, and its outcome. A *chain* is a sequence of replicas
+//! that each resume from the previous one's checkpoint.
 
 use crate::base::address_block::AddressBlock;
 use crate::base::digest::Digest;
@@ -8,49 +9,50 @@ use crate::base::path;
 use crate::base::time::Timestamp;
 use crate::trust::statement::{Class, Proof};
 
-/// A copy of a work unit meant for one host.
+/// One host's attempt at a unit.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Replica {
     /// Its position among the unit's replicas.
     pub number: u16,
     /// The host that computes it.
     pub host: HostId,
-    /// Who lends that host.
+    /// The host's owner.
     pub volunteer: VolunteerId,
-    /// From which public block the host got it; none on the operator's own networks.
+    /// The host's public address block at lease time; `None` on private networks.
     pub block: Option<AddressBlock>,
-    /// In which life the host got it: [`Standing::life`](crate::host::Standing::life).
+    /// The host's [epoch](crate::host::Standing::life) at lease time.
     pub life: u32,
-    /// Whether its answer counts. That of a newcomer, or one that comes after another one stands, is only compared.
+    /// Whether the result counts as a vote. Late results and those on probation are only compared.
     pub is_voice: bool,
-    /// Whether its unit does not wait for it any more: its host is slow or silent, or an answer stands already.
+    /// Whether the unit stopped waiting for it: the host is slow or silent, or a result was
+    /// accepted.
     pub is_overtaken: bool,
-    /// The number of the first replica of its chain: its own, unless it has a lineage.
+    /// The number of the first replica in this replica's chain.
     pub chain: u16,
-    /// The volunteers of other hosts whose work it continues, first to last. Empty if all of the
-    /// work is its own host's.
+    /// The volunteers of the other hosts whose checkpoints this replica continues, oldest first.
+    /// Empty if its own host did all the work.
     pub lineage: Vec<VolunteerId>,
-    /// When the host got it.
+    /// When the replica was leased.
     pub leased_at: Timestamp,
     /// The checkpoint from which it started. Boxed, because few replicas have one.
     pub resumed_from: Option<Box<CheckpointRef>>,
     /// The furthest checkpoint of its chain that is known to the coordinator.
     pub checkpoint: Option<Box<CheckpointRef>>,
-    /// Of a replica that the host chose itself: its answer, sealed, as it was before the coordinator knew of
-    /// it. See [`Commitment`](crate::trust::commitment::Commitment). Boxed, because few replicas have one.
+    /// For a self-assigned unit, the host's [`Commitment`](crate::trust::commitment::Commitment) to
+    /// its result, created before the coordinator saw it. Boxed, because few replicas have one.
     pub sealed: Option<Box<Digest>>,
-    /// Whether it has credit: a grant for it that was not taken back.
+    /// Whether the replica has an unrevoked grant of credit.
     pub is_paid: bool,
-    /// That its host signed its answer.
+    /// Proof that the host signed the result.
     pub signed: Option<Box<Proof>>,
-    /// Why its loss counts against the unit's limit of replicas, if it does.
+    /// Set if the replica was lost in a way that counts against the unit's replica limit.
     pub failure: Option<Failure>,
-    /// What became of it.
+    /// The replica's state or outcome.
     pub state: ReplicaState,
 }
 
-/// A loss that may be the unit's fault. Shutdowns, outages and errors of a host that was already
-/// failing are not.
+/// A loss that may be the unit's fault. This excludes shutdowns, outages, and errors of a host that
+/// was already failing.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Failure {
     /// A party's first host error on the unit, from a host that worked until then.
@@ -61,51 +63,51 @@ pub enum Failure {
     Deadline,
 }
 
-/// What became of a replica. Only `Leased`, `Returned`, and `Expired` by a late report or renewal, are ever
-/// left.
+/// A replica's state. All states are final except `Leased`, `Returned` and, after a late report or
+/// renewal, `Expired`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ReplicaState {
-    /// The host computes it. Until when is written in the host's row.
+    /// The host is computing it. The deadline is in the host's row.
     Leased,
-    /// The program ended well.
+    /// The program succeeded.
     Success {
-        /// What it wrote, sorted by name.
+        /// The outputs, sorted by name.
         outputs: Vec<Output>,
-        /// The digest of what it wrote: what a quorum compares, with the work.
+        /// The digest of the outputs. Votes compare this and the work count.
         answer: Digest,
-        /// What it took.
+        /// The resources used.
         usage: Usage,
-        /// What the quorum says of it.
+        /// Whether the result matches the accepted one.
         verdict: Verdict,
     },
     /// The program failed, and would fail anywhere.
     AppError {
-        /// The digest of how it failed: what a quorum compares, with the work.
+        /// The digest of the failure. Votes compare this and the work count.
         error: Digest,
-        /// How it failed, in the program's own words.
+        /// The program's error message.
         message: String,
-        /// What it took.
+        /// The resources used.
         usage: Usage,
-        /// What the quorum says of it.
+        /// Whether the result matches the accepted one.
         verdict: Verdict,
     },
-    /// The machine failed; another one may not.
+    /// The host failed; another host may succeed.
     HostError {
-        /// How it failed.
+        /// The host's error message.
         message: String,
     },
-    /// Given up by the host, or taken back by the coordinator.
+    /// Abandoned by the host, or cancelled by the coordinator.
     Aborted,
     /// Not reported and not renewed in time.
     Expired,
-    /// Given back before it was begun, as if its host never had it. Its number is free for the next replica.
+    /// Returned unstarted, as if it was never leased. The next replica can reuse its number.
     Returned,
 }
 
-/// What a quorum says of an answer.
+/// How a result compares with the accepted one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Verdict {
-    /// Nothing yet, or never: the unit ended without it.
+    /// Not compared yet, or the unit ended without it.
     Inconclusive,
     /// It agrees with the quorum.
     Valid,
@@ -113,34 +115,33 @@ pub enum Verdict {
     Invalid,
 }
 
-/// What a replica took.
+/// The resources that a replica used.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Usage {
     /// CPU time.
     pub cpu_ms: u64,
-    /// Time on the clock, pauses included.
+    /// Wall-clock time, including pauses.
     pub wall_ms: u64,
-    /// Most memory at any moment.
+    /// Peak memory use.
     pub memory_bytes_peak: u64,
-    /// Work that the program counted. It is the only field that depends on the unit alone: replicas that
-    /// differ in it do not agree.
+    /// The work count. It is the only field that depends on the unit alone, so replicas with
+    /// different counts disagree.
     pub work: u64,
-    /// Calls of a step program's step function that came back, at most
-    /// [`STEPS_MAX`](crate::base::limits::STEPS_MAX); 0 of a command. The host's word: a
-    /// [dispute](crate::unit::dispute) finds out whether it is true.
+    /// Completed steps, at most [`STEPS_MAX`](crate::base::limits::STEPS_MAX); 0 for a command.
+    /// Only a [dispute](crate::unit::dispute) verifies this number.
     pub steps: u64,
 }
 
 /// The resumable state of a replica of a step program, as a blob.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct CheckpointRef {
-    /// The blob's name.
+    /// The blob's digest.
     pub digest: Digest,
     /// How many steps were taken.
     pub step: u64,
     /// The blob's size.
     pub bytes: u64,
-    /// The hash of the program's state, which any machine finds after the same steps.
+    /// The hash of the program's state, which is equal on all machines after the same steps.
     pub state_hash: Digest,
 }
 
@@ -149,70 +150,56 @@ pub struct CheckpointRef {
 pub struct Output {
     /// Its path under `/out`, or `stdout`.
     pub name: String,
-    /// Its name by content.
+    /// The digest of the content.
     pub digest: Digest,
-    /// Its size.
+    /// The size in bytes.
     pub bytes: u64,
-    /// The bytes themselves, if they are few; else they are a blob.
+    /// The content of a small output. Larger outputs are stored as blobs.
     pub inline: Option<Vec<u8>>,
 }
 
 impl Replica {
-    /// What it says, if it has an answer.
+    fn result(&self) -> Option<(Class, Usage, Verdict)> {
+        match self.state {
+            ReplicaState::Success { answer, usage, verdict, .. } => {
+                Some((Class::Outputs { answer, work: usage.work }, usage, verdict))
+            }
+            ReplicaState::AppError { error, usage, verdict, .. } => {
+                Some((Class::Error { error, work: usage.work }, usage, verdict))
+            }
+            ReplicaState::Leased
+            | ReplicaState::HostError { .. }
+            | ReplicaState::Aborted
+            | ReplicaState::Expired
+            | ReplicaState::Returned => None,
+        }
+    }
+
+    /// The comparable form of the result, if there is one.
     #[must_use]
     pub fn class(&self) -> Option<Class> {
-        match &self.state {
-            ReplicaState::Success { answer, usage, .. } => {
-                Some(Class::Outputs { answer: *answer, work: usage.work })
-            }
-            ReplicaState::AppError { error, usage, .. } => {
-                Some(Class::Error { error: *error, work: usage.work })
-            }
-            ReplicaState::Leased
-            | ReplicaState::HostError { .. }
-            | ReplicaState::Aborted
-            | ReplicaState::Expired
-            | ReplicaState::Returned => None,
-        }
+        self.result().map(|(class, ..)| class)
     }
 
-    /// What the quorum says of it, if it has an answer.
+    /// The verdict on the result, if there is one.
     #[must_use]
     pub fn verdict(&self) -> Option<Verdict> {
-        match &self.state {
-            ReplicaState::Success { verdict, .. } | ReplicaState::AppError { verdict, .. } => {
-                Some(*verdict)
-            }
-            ReplicaState::Leased
-            | ReplicaState::HostError { .. }
-            | ReplicaState::Aborted
-            | ReplicaState::Expired
-            | ReplicaState::Returned => None,
-        }
+        self.result().map(|(.., verdict)| verdict)
     }
 
-    /// What it took, if it has an answer.
+    /// The resources used, if the replica has a result.
     #[must_use]
     pub fn usage(&self) -> Option<Usage> {
-        match &self.state {
-            ReplicaState::Success { usage, .. } | ReplicaState::AppError { usage, .. } => {
-                Some(*usage)
-            }
-            ReplicaState::Leased
-            | ReplicaState::HostError { .. }
-            | ReplicaState::Aborted
-            | ReplicaState::Expired
-            | ReplicaState::Returned => None,
-        }
+        self.result().map(|(_, usage, _)| usage)
     }
 
-    /// What it wrote; nothing unless the program ended well.
+    /// The outputs; empty unless the program succeeded.
     #[must_use]
     pub fn outputs(&self) -> &[Output] {
         if let ReplicaState::Success { outputs, .. } = &self.state { outputs } else { &[] }
     }
 
-    /// Whether its stored outputs still match its answer, and inline bytes their digests.
+    /// Whether its stored outputs still match its result, and inline bytes their digests.
     #[must_use]
     pub fn has_intact_outputs(&self) -> bool {
         let ReplicaState::Success { outputs, answer: recorded, .. } = &self.state else {
@@ -221,19 +208,19 @@ impl Replica {
         answer(outputs) == *recorded && outputs.iter().all(|output| output.check().is_ok())
     }
 
-    /// How the program failed, if it did.
+    /// The program's error message, if it failed.
     #[must_use]
     pub fn app_error(&self) -> Option<&str> {
         if let ReplicaState::AppError { message, .. } = &self.state { Some(message) } else { None }
     }
 
-    /// How the machine failed, if it did.
+    /// The host's error message, if it failed.
     #[must_use]
     pub fn host_error(&self) -> Option<&str> {
         if let ReplicaState::HostError { message } = &self.state { Some(message) } else { None }
     }
 
-    /// Whether it ended without an answer, by nobody's verdict.
+    /// Whether the replica ended without a result: it failed on the host, was aborted or expired.
     #[must_use]
     pub fn is_lost(&self) -> bool {
         match &self.state {
@@ -245,16 +232,16 @@ impl Replica {
         }
     }
 
-    /// Its host gives it back and has not begun it: nothing is left of it but a number that is free.
-    pub(crate) fn give_back(&mut self) {
+    /// Marks the replica as returned unstarted, which frees its number.
+    pub(crate) fn return_unstarted(&mut self) {
         self.state = ReplicaState::Returned;
         (self.is_voice, self.is_overtaken) = (false, false);
         (self.chain, self.lineage) = (self.number, Vec::new());
         (self.resumed_from, self.checkpoint) = (None, None);
     }
 
-    /// An answer stands without this one, which its host still computes or has computed: it will only be compared.
-    pub(crate) fn comes_late(&mut self) {
+    /// Removes the replica's vote. Its result will only be compared.
+    pub(crate) fn remove_vote(&mut self) {
         (self.is_voice, self.is_overtaken) = (false, true);
     }
 
@@ -264,7 +251,7 @@ impl Replica {
         self.state == ReplicaState::Returned
     }
 
-    /// Writes what the quorum says into an answer.
+    /// Sets the verdict, if the replica has a result.
     pub(crate) fn set_verdict(&mut self, new: Verdict) {
         match &mut self.state {
             ReplicaState::Success { verdict, .. } | ReplicaState::AppError { verdict, .. } => {
@@ -280,7 +267,7 @@ impl Replica {
 }
 
 impl Output {
-    /// An output that travels inside its report.
+    /// An output that is sent inline in its report.
     #[must_use]
     pub fn inline(name: &str, content: Vec<u8>) -> Self {
         let bytes = content.len() as u64;
@@ -293,10 +280,10 @@ impl Output {
         Self { name: name.to_owned(), digest, bytes, inline: None }
     }
 
-    /// Checks that the name is safe to be a file's, and that inline bytes are what they claim.
+    /// Checks that the name is a safe path, and that inline bytes match their digest and size.
     ///
     /// # Errors
-    /// What is wrong with it.
+    /// The name is unsafe, or the inline bytes are too large or do not match.
     pub fn check(&self) -> Result<(), OutputError> {
         path::check(&self.name)?;
         let Some(content) = &self.inline else { return Ok(()) };
@@ -310,25 +297,25 @@ impl Output {
     }
 }
 
-/// An output that cannot be taken.
+/// Why an output is invalid.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum OutputError {
-    /// The name is no path that is safe to write.
+    /// The name is not a safe relative path.
     #[error(transparent)]
     Name(#[from] path::PathError),
-    /// Too large to travel inside a report.
-    #[error("{bytes} inline bytes are more than {INLINE_BYTES_MAX}; upload it as a blob")]
+    /// The output is too large to be sent inline.
+    #[error("an output of {bytes} bytes is too large for a report (limit: {INLINE_BYTES_MAX})")]
     Inline {
-        /// How many bytes it has.
+        /// The number of bytes.
         bytes: usize,
     },
-    /// The bytes are not those that the digest names.
-    #[error("the inline bytes do not match their digest and size")]
+    /// The bytes do not match the digest and size.
+    #[error("the output in the report is damaged: its checksum or size is wrong")]
     Digest,
 }
 
-/// The answer of a successful replica: the BLAKE3 hash of its sorted outputs' names, digests and
-/// sizes. Whether an output travelled inline or as a blob makes no difference.
+/// The result of a successful replica: the BLAKE3 hash of its sorted outputs' names, digests and
+/// sizes. Inline outputs and blobs hash the same.
 #[must_use]
 pub fn answer(outputs: &[Output]) -> Digest {
     let mut sorted: Vec<&Output> = outputs.iter().collect();

@@ -1,19 +1,19 @@
 //! One digest over all outputs of a job, to verify fetched files.
 
 use crate::base::digest::Digest;
-pub use crate::job::manifest::kept::STDOUT;
+pub use crate::job::manifest::output_pattern::STDOUT;
 use crate::unit::replica::Output;
 
-/// What the digest is for. Another layout gets another name.
+/// The hash domain. Change it if the hashed layout changes.
 const CONTEXT: &str = "manyhands 2026 outputs of a job v1";
 
-/// Whether an output becomes a file: an empty standard output is every silent program's, and does not.
+/// Whether an output is saved as a file. Only an empty standard output is omitted.
 #[must_use]
 pub fn is_kept(output: &Output) -> bool {
     output.name != STDOUT || output.bytes > 0
 }
 
-/// A digest over files in the order of units, and of names in each unit. It holds one file at a time.
+/// Incrementally hashes a job's output files, ordered by unit and then by name.
 #[derive(Clone, Debug)]
 pub struct Results {
     hasher: blake3::Hasher,
@@ -21,14 +21,14 @@ pub struct Results {
     bytes: u64,
 }
 
-/// What all outputs of a job are.
+/// A summary of all outputs of a job.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ResultsDigest {
-    /// Names them all.
+    /// The digest over all files.
     pub digest: Digest,
-    /// How many files they are.
+    /// The number of files.
     pub files: u64,
-    /// How many bytes.
+    /// Their total size.
     pub bytes: u64,
 }
 
@@ -39,8 +39,8 @@ impl Default for Results {
 }
 
 impl Results {
-    /// Adds the next file: the unit's index, the length of its name, the name, the digest of its
-    /// content, and how long that is, numbers with their lowest byte first.
+    /// Hashes the next file: unit index, name length, name, content digest and size. Numbers are
+    /// little-endian.
     pub fn add(&mut self, unit: u32, name: &str, content: &Digest, bytes: u64) {
         self.hasher.update(&unit.to_le_bytes());
         self.hasher.update(&(name.len() as u64).to_le_bytes());
@@ -51,7 +51,7 @@ impl Results {
         self.bytes = self.bytes.saturating_add(bytes);
     }
 
-    /// What was added until now.
+    /// The summary of the files added so far.
     #[must_use]
     pub fn digest(&self) -> ResultsDigest {
         let digest = Digest(self.hasher.finalize().into());
@@ -84,7 +84,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_part_of_every_file_counts_and_so_does_their_order() {
+    fn digest_covers_every_field_and_file_order() {
         let (x, y) = (Digest::of(b"x"), Digest::of(b"y"));
         let digest = |files: &[(u32, &str, Digest, u64)]| {
             let mut results = Results::default();
@@ -108,10 +108,10 @@ mod tests {
     }
 
     #[test]
-    fn only_an_empty_standard_output_is_no_file() {
-        let kept = |name, content: &[u8]| is_kept(&Output::inline(name, content.to_vec()));
+    fn only_empty_stdout_is_omitted() {
+        let is_saved = |name, content: &[u8]| is_kept(&Output::inline(name, content.to_vec()));
         assert_eq!(
-            [kept("stdout", b""), kept("stdout", b"x"), kept("a", b"")],
+            [is_saved("stdout", b""), is_saved("stdout", b"x"), is_saved("a", b"")],
             [false, true, true]
         );
     }

@@ -1,4 +1,4 @@
-//! State transitions of a unit when its replicas change.
+//! State transitions of a unit when its replicas change. A unit's `turn` is its audit assignment.
 
 use crate::base::plural::hosts;
 use crate::base::time::Timestamp;
@@ -10,41 +10,40 @@ use crate::unit::replica::{Failure, Replica, ReplicaState, Verdict};
 use crate::unit::validate::{Agreement, Rule, agreement};
 use crate::unit::{AuditAssignment, FailReason, UnitState, WorkUnit};
 
-/// Where a unit went.
+/// The outcome of advancing a unit.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Transition {
-    /// It goes on waiting for the replicas that are leased, or had ended before.
+    /// The unit is waiting for leased replicas, or had already ended.
     Waits,
-    /// It wants at least one more replica, of whoever asks first.
+    /// The unit needs another replica, from any eligible host.
     Wants {
-        /// From then on: its `ready_at`.
+        /// The unit's `ready_at`.
         from: Timestamp,
     },
-    /// It wants at least one more replica, of a host that is drawn by lot.
+    /// The unit needs another replica, from a randomly drawn host.
     WantsByTurn {
-        /// When it is drawn.
+        /// When to draw the host.
         draw_at: Timestamp,
     },
-    /// Its outputs stand.
+    /// A result with outputs was accepted.
     Validated(Settlement),
-    /// It has no outputs and gets no more tries.
+    /// The unit has failed, and gets no more replicas.
     Failed(Settlement),
 }
 
-/// What the end of a unit means for its replicas, by number.
+/// The numbers of a finished unit's replicas, grouped by outcome.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Settlement {
-    /// Those that agree with what stands.
+    /// Replicas that match the accepted result.
     pub valid: Vec<u16>,
-    /// Those that differ from it.
+    /// Replicas that differ from it.
     pub invalid: Vec<u16>,
-    /// Those that were leased still: nobody waits for them, but whoever has begun may end, and is paid for an answer
-    /// that agrees.
+    /// Replicas that were still leased. They may finish, and earn credit if they match.
     pub late: Vec<u16>,
 }
 
-/// Moves an open unit on after its replicas changed. If it wants another replica and did not
-/// before, it does so from `retry_at` on. Only replicas that `counts` accepts have a voice.
+/// Advances an open unit after its replicas changed. If it newly needs a replica, it becomes ready
+/// at `retry_at`. Only replicas that `counts` accepts have a vote.
 pub fn advance(
     unit: &mut WorkUnit,
     policy: &Policy,
@@ -55,47 +54,47 @@ pub fn advance(
         return Transition::Waits;
     }
     let rule = Rule::of(policy);
-    let (missing, answers) = match agreement(unit, rule, &counts) {
+    let (missing, results) = match agreement(unit, rule, &counts) {
         Agreement::Reached(class) => return settle(unit, class, counts),
         Agreement::Missing { replicas, answers } => (replicas, answers),
     };
     if missing > 0 && unit.may_have_more(policy) {
-        return want(unit, rule, answers, retry_at);
+        return reoffer(unit, rule, results, retry_at);
     }
     (unit.ready_at, unit.turn) = (None, None);
     if missing == 0 || unit.leased().next().is_some() {
         return Transition::Waits;
     }
-    give_up(unit, answers);
+    give_up(unit, results);
     Transition::Failed(Settlement::default())
 }
 
-/// Fails an open unit that has no leases and so many different answers.
-pub(crate) fn give_up(unit: &mut WorkUnit, answers: usize) {
-    unit.state = UnitState::Failed { reason: give_up_reason(unit, answers) };
+/// Fails an open unit that has no leases. `results` is its number of distinct results.
+pub(crate) fn give_up(unit: &mut WorkUnit, results: usize) {
+    unit.state = UnitState::Failed { reason: give_up_reason(unit, results) };
     (unit.ready_at, unit.turn) = (None, None);
     unit.drop_inline_outputs();
 }
 
-/// Whoever checks an answer is drawn by lot; who gives the first one, or has one voice of many, may
-/// be whoever asks.
-fn want(unit: &mut WorkUnit, rule: Rule, answers: usize, retry_at: Timestamp) -> Transition {
-    let is_check = answers > 0 || unit.reopened > 0;
-    let is_by_turn = match rule {
+/// Offers the unit again. A result is checked by a randomly drawn host; first replicas and open
+/// votes go to any eligible host.
+fn reoffer(unit: &mut WorkUnit, rule: Rule, results: usize, retry_at: Timestamp) -> Transition {
+    let is_check = results > 0 || unit.reopened > 0;
+    let needs_draw = match rule {
         Rule::Quorum(_) => false,
         Rule::Trust(_) => is_check && unit.test != Test::Vote,
     };
-    if is_by_turn {
+    if needs_draw {
         unit.ready_at = None;
-        let turn = AuditAssignment { host: None, draw_at: retry_at, draws: 0 };
-        return Transition::WantsByTurn { draw_at: unit.turn.get_or_insert(turn).draw_at };
+        let audit = AuditAssignment { host: None, draw_at: retry_at, draws: 0 };
+        return Transition::WantsByTurn { draw_at: unit.turn.get_or_insert(audit).draw_at };
     }
     unit.turn = None;
     Transition::Wants { from: *unit.ready_at.get_or_insert(retry_at) }
 }
 
-/// The answer that would stand now, if one would. Only replicas that `counts` accepts have a voice.
-pub fn standing(
+/// The result that the votes currently support, if any. Only replicas that `counts` accepts vote.
+pub fn supported_result(
     unit: &WorkUnit,
     policy: &Policy,
     counts: impl Fn(&Replica) -> bool,
@@ -106,34 +105,36 @@ pub fn standing(
     }
 }
 
-/// Whether what stands for a unit still does so rightly. Only replicas that `counts` accepts have a
-/// voice.
-pub fn stands(unit: &WorkUnit, policy: &Policy, counts: impl Fn(&Replica) -> bool) -> bool {
+/// Whether the accepted result still has enough votes. Only replicas that `counts` accepts vote.
+pub fn is_supported(unit: &WorkUnit, policy: &Policy, counts: impl Fn(&Replica) -> bool) -> bool {
     let class = unit.first_valid().and_then(Replica::class);
-    class.is_some() && standing(unit, policy, counts) == class
+    class.is_some() && supported_result(unit, policy, counts) == class
 }
 
-/// Opens a unit again that had an answer; returns the verdicts that are taken back, by number.
+#[doc(hidden)]
+pub use {is_supported as stands, supported_result as standing};
+
+/// Reopens a unit that had a result. Returns the withdrawn verdicts by replica number.
 pub fn reopen(unit: &mut WorkUnit) -> Vec<(u16, Verdict)> {
-    unit.keep_result();
+    unit.save_previous_result();
     unit.state = UnitState::Open;
     (unit.ready_at, unit.turn) = (None, None);
-    let mut taken_back = Vec::new();
+    let mut withdrawn = Vec::new();
     for replica in unit.current_mut() {
-        taken_back.extend(replica.verdict().map(|verdict| (replica.number, verdict)));
+        withdrawn.extend(replica.verdict().map(|verdict| (replica.number, verdict)));
         replica.set_verdict(Verdict::Inconclusive);
     }
-    taken_back
+    withdrawn
 }
 
-/// Takes an open unit back; returns the numbers of the replicas that were leased.
+/// Cancels an open unit. Returns the numbers of the aborted replicas.
 pub fn cancel(unit: &mut WorkUnit) -> Vec<u16> {
     let aborted = end(unit, UnitState::Cancelled, |replica| replica.state = ReplicaState::Aborted);
     unit.drop_inline_outputs();
     aborted
 }
 
-/// Begins a unit anew that has ended without outputs; returns the numbers of the replicas that were leased still.
+/// Restarts a unit that ended without outputs. Returns the numbers of the aborted replicas.
 pub fn retry(unit: &mut WorkUnit, now: Timestamp) -> Vec<u16> {
     let mut aborted = Vec::new();
     for replica in unit.current_mut().iter_mut().filter(|it| it.state == ReplicaState::Leased) {
@@ -156,10 +157,10 @@ pub fn block(unit: &mut WorkUnit) -> Vec<u16> {
 
 fn settle(unit: &mut WorkUnit, class: Class, counts: impl Fn(&Replica) -> bool) -> Transition {
     let mut settlement = Settlement::default();
-    // Answers that are only compared get their verdicts with the voices.
+    // Results without a vote get a verdict too.
     for replica in unit.current_mut().iter_mut().filter(|replica| counts(replica)) {
-        let Some(own) = replica.class() else { continue };
-        if own == class {
+        let Some(replica_class) = replica.class() else { continue };
+        if replica_class == class {
             replica.set_verdict(Verdict::Valid);
             settlement.valid.push(replica.number);
         } else {
@@ -172,32 +173,33 @@ fn settle(unit: &mut WorkUnit, class: Class, counts: impl Fn(&Replica) -> bool) 
     let message = unit.replica(canonical).and_then(Replica::app_error).map(str::to_owned);
     if let Some(message) = message {
         let failed = UnitState::Failed { reason: FailReason::App { message } };
-        settlement.late = end(unit, failed, Replica::comes_late);
+        settlement.late = end(unit, failed, Replica::remove_vote);
         unit.drop_inline_outputs();
         return Transition::Failed(settlement);
     }
-    settlement.late = end(unit, UnitState::Validated { canonical }, Replica::comes_late);
+    settlement.late = end(unit, UnitState::Validated { canonical }, Replica::remove_vote);
     Transition::Validated(settlement)
 }
 
-/// Ends the unit, and does this with the voices that were leased still; returns their numbers.
-fn end(unit: &mut WorkUnit, state: UnitState, mut with: impl FnMut(&mut Replica)) -> Vec<u16> {
+/// Ends the unit, applies `on_leased` to its leased voting replicas, and returns their numbers.
+fn end(unit: &mut WorkUnit, state: UnitState, mut on_leased: impl FnMut(&mut Replica)) -> Vec<u16> {
     unit.state = state;
     (unit.ready_at, unit.turn) = (None, None);
-    let voices = unit.current_mut().iter_mut().filter(|replica| replica.is_voice);
-    let leased = voices.filter(|replica| replica.state == ReplicaState::Leased);
+    // `is_voice` is set if the replica counts as a vote.
+    let voters = unit.current_mut().iter_mut().filter(|replica| replica.is_voice);
+    let leased = voters.filter(|replica| replica.state == ReplicaState::Leased);
     leased
         .map(|replica| {
-            with(replica);
+            on_leased(replica);
             replica.number
         })
         .collect()
 }
 
-fn give_up_reason(unit: &WorkUnit, answers: usize) -> FailReason {
-    let replicas = u16::try_from(unit.copies().count()).unwrap_or(u16::MAX);
-    if answers > 1 {
-        let answers = u16::try_from(answers).unwrap_or(u16::MAX);
+fn give_up_reason(unit: &WorkUnit, results: usize) -> FailReason {
+    let replicas = u16::try_from(unit.attempts().count()).unwrap_or(u16::MAX);
+    if results > 1 {
+        let answers = u16::try_from(results).unwrap_or(u16::MAX);
         return FailReason::NoAgreement { replicas, answers };
     }
     if let Some(limit) = unit.failed_by(Failure::Limit).find_map(Replica::host_error) {

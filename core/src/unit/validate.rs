@@ -1,4 +1,4 @@
-//! Chooses the accepted answer to a unit. `engine/QUORUM.md` and `trust/TRUST.md` explain why this
+//! Chooses a unit's accepted result. `engine/QUORUM.md` and `trust/TRUST.md` explain why this
 //! is safe.
 
 use std::collections::BTreeMap;
@@ -11,27 +11,26 @@ use crate::trust::statement::Class;
 use crate::unit::WorkUnit;
 use crate::unit::replica::{Replica, ReplicaState};
 
-/// By which rule an answer stands.
+/// The rule by which a result is accepted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Rule {
-    /// So many voices must be equal.
+    /// This many votes must agree.
     Quorum(u8),
-    /// As many must be as the [test](Test) of the unit says, and if voices differ, one answer must
-    /// lead.
+    /// The unit's [`Test`] sets the number of votes. If they differ, one result must have the lead.
     Trust(Plan),
 }
 
-/// How far the answers to a unit agree.
+/// Whether a unit's votes support a result.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Agreement {
-    /// This one stands.
+    /// This result is accepted.
     Reached(Class),
-    /// None does yet.
+    /// No result has enough votes yet.
     Missing {
-        /// How many more replicas must be started, if all that are leased now and not
-        /// [overtaken](Replica::is_overtaken) agree with the largest class.
+        /// The number of replicas that must still be started, assuming that all leased replicas
+        /// that are not [overtaken](Replica::is_overtaken) agree with the leading result.
         replicas: usize,
-        /// How many different answers there are.
+        /// The number of different results.
         answers: usize,
     },
 }
@@ -46,38 +45,37 @@ impl Rule {
             .map_or(Self::Quorum(policy.quorum), |confidence| Self::Trust(Plan::new(confidence)))
     }
 
-    /// The least number of equal voices with which an answer to this unit stands.
+    /// The minimum number of equal votes that a result for this unit needs.
     #[must_use]
-    pub fn voices_min(&self, unit: &WorkUnit) -> usize {
+    pub fn votes_min(&self, unit: &WorkUnit) -> usize {
         match self {
             Self::Quorum(quorum) => usize::from(*quorum),
             Self::Trust(plan) => match unit.test {
                 Test::None => 1,
-                Test::Second | Test::Sample | Test::Audit => 2,
+                Test::Second | Test::Sample | Test::Audit => 2, // `Second`: a recheck
                 Test::Vote => usize::from(plan.lead),
             },
         }
     }
 }
 
-/// Counts the voices of a unit's replicas, if `counts` accepts them.
+/// Counts the votes of a unit's replicas, if `counts` accepts them.
 ///
-/// A *chain* has one vote, however many replicas continued it: they share their checkpoints. If two
-/// classes reach the quorum together, which a quorum of less than half of the votes allows, the one
-/// that was leased first stands.
+/// A *chain* of replicas that resumed from each other's checkpoints has one vote. If two results
+/// both reach a small quorum, the result that was leased first is accepted.
 pub fn agreement(unit: &WorkUnit, rule: Rule, counts: impl Fn(&Replica) -> bool) -> Agreement {
     let mut votes: BTreeMap<u16, Class> = BTreeMap::new();
-    for replica in unit.voices().filter(|replica| counts(replica)) {
-        // Only the last replica of a chain has an answer.
+    for replica in unit.voters().filter(|replica| counts(replica)) {
+        // Only the last replica of a chain has a result.
         votes.extend(replica.class().map(|class| (replica.chain, class)));
     }
-    let voices_min = rule.voices_min(unit);
+    let votes_min = rule.votes_min(unit);
     let (reached, missing) = match rule {
-        Rule::Quorum(_) => quorum(&votes, voices_min),
+        Rule::Quorum(_) => quorum(&votes, votes_min),
         Rule::Trust(plan) => match opinion(votes.values().copied(), plan.lead) {
-            Opinion::Silent => (None, voices_min),
-            Opinion::Agreed(class) if votes.len() >= voices_min => (Some(class), 0),
-            Opinion::Agreed(_) => (None, voices_min - votes.len()),
+            Opinion::Silent => (None, votes_min), // no votes
+            Opinion::Agreed(class) if votes.len() >= votes_min => (Some(class), 0),
+            Opinion::Agreed(_) => (None, votes_min - votes.len()),
             Opinion::Split { missing } => (None, missing),
             Opinion::Settled(class) => (Some(class), 0),
         },
@@ -85,15 +83,15 @@ pub fn agreement(unit: &WorkUnit, rule: Rule, counts: impl Fn(&Replica) -> bool)
     if let Some(class) = reached {
         return Agreement::Reached(class);
     }
-    let awaited = |r: &&Replica| r.state == ReplicaState::Leased && !r.is_overtaken;
-    let leased = unit.voices().filter(awaited).count();
-    let mut answers: Vec<Class> = votes.into_values().collect();
-    answers.sort_unstable();
-    answers.dedup();
-    Agreement::Missing { replicas: missing.saturating_sub(leased), answers: answers.len() }
+    let is_awaited = |r: &&Replica| r.state == ReplicaState::Leased && !r.is_overtaken;
+    let leased = unit.voters().filter(is_awaited).count();
+    let mut results: Vec<Class> = votes.into_values().collect();
+    results.sort_unstable();
+    results.dedup();
+    Agreement::Missing { replicas: missing.saturating_sub(leased), answers: results.len() }
 }
 
-/// The class that has the quorum, or how many voices the largest one lacks.
+/// The result that has a quorum, if any, and the number of votes that the leading result lacks.
 fn quorum(votes: &BTreeMap<u16, Class>, quorum: usize) -> (Option<Class>, usize) {
     let mut sizes: BTreeMap<Class, (usize, u16)> = BTreeMap::new();
     for (chain, class) in votes {

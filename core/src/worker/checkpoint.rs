@@ -1,18 +1,17 @@
-//! When to save a step program, and when a saved state is worth the coordinator's while.
+//! Decides when to checkpoint a step program, and when to upload a checkpoint.
 
 use crate::base::time::Span;
 
-/// Saving never takes more than one part in so many of the run time.
-const SAVING_SHARE: u64 = 20;
+/// The run time between checkpoints is at least this multiple of a checkpoint's duration.
+const RUN_TO_SAVE_RATIO: u64 = 20;
 
-/// An upload must protect so many times the work that the transfer takes.
-const UPLOAD_SHARE: u64 = 10;
+/// The run time that an upload protects must be at least this multiple of its transfer time.
+const WORK_TO_UPLOAD_RATIO: u64 = 10;
 
-/// The upload speed that is assumed, in bytes per millisecond: about one megabyte a second, which
-/// most lines reach.
+/// Assumed upload speed in bytes per millisecond. Most connections reach 1 MB/s.
 pub(crate) const BYTES_PER_MS: u64 = 1_000;
 
-/// How often a step program is saved on the host's disk.
+/// The schedule for checkpointing a step program to local disk.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Cadence {
     interval: Span,
@@ -27,35 +26,34 @@ impl Default for Cadence {
 }
 
 impl Cadence {
-    /// Every `interval`, unless saving takes too long for that.
+    /// Checkpoints every `interval`, or less often if checkpoints are slow.
     #[must_use]
     pub fn new(interval: Span) -> Self {
         Self { interval, last_cost: Span::ZERO }
     }
 
-    /// Notes how long the last save took.
+    /// Records how long the last checkpoint took.
     pub fn saved(&mut self, cost: Span) {
         self.last_cost = cost;
     }
 
-    /// Whether to save after this step, if the program has run for `since_last` since the last save
-    /// or its start.
+    /// Whether to checkpoint now, given the run time since the last checkpoint or the start.
     #[must_use]
     pub fn is_due(&self, since_last: Span) -> bool {
-        let affordable = self.last_cost.0.saturating_mul(SAVING_SHARE);
-        since_last.0 >= self.interval.0.max(affordable)
+        let cost_limit_ms = self.last_cost.0.saturating_mul(RUN_TO_SAVE_RATIO);
+        since_last.0 >= self.interval.0.max(cost_limit_ms)
     }
 }
 
-/// Whether to upload a checkpoint of `bytes` that protects `unprotected` of run time, so that
-/// another host may go on if this one goes away. While it runs on, that is a bet; when the host is
-/// about to stop (`is_leaving`), it is certain to be used, and worth as much time as it saves.
+/// Whether to upload a checkpoint of `bytes` that covers `unprotected` run time, so that another
+/// host can resume from it. The threshold is high while the unit keeps running here, since the
+/// upload may never be used. If the host `is_leaving`, any net time saving is enough.
 #[must_use]
 pub fn is_worth_uploading(bytes: u64, unprotected: Span, is_leaving: bool) -> bool {
     let transfer_ms = bytes.div_ceil(BYTES_PER_MS);
-    let share = if is_leaving { 1 } else { UPLOAD_SHARE };
-    let least = if is_leaving { Span::seconds(5) } else { Span::minutes(5) };
-    unprotected.0 >= transfer_ms.saturating_mul(share).max(least.0)
+    let ratio = if is_leaving { 1 } else { WORK_TO_UPLOAD_RATIO };
+    let minimum = if is_leaving { Span::seconds(5) } else { Span::minutes(5) };
+    unprotected.0 >= transfer_ms.saturating_mul(ratio).max(minimum.0)
 }
 
 #[cfg(test)]
@@ -63,7 +61,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn saves_come_at_the_interval_unless_they_are_dear() {
+    fn expensive_saves_lengthen_the_interval() {
         let mut cadence = Cadence::default();
         assert!(!cadence.is_due(Span(29_999)));
         assert!(cadence.is_due(Span(30_000)));
@@ -82,7 +80,7 @@ mod tests {
     }
 
     #[test]
-    fn a_leaving_host_uploads_what_saves_more_than_it_takes() {
+    fn leaving_host_uploads_if_the_saved_work_exceeds_the_transfer() {
         assert!(!is_worth_uploading(1_000, Span(4_999), true));
         assert!(is_worth_uploading(1_000, Span(5_000), true));
         assert!(!is_worth_uploading(64_000_000, Span::seconds(63), true));

@@ -1,23 +1,23 @@
-//! When this machine computes, how much, and why not more: the volunteer wins every conflict.
+//! The governor decides how much this machine may compute, and records why it does not compute
+//! more. The volunteer's needs always take priority.
 //!
 //! ```text
 //! Readings (sensors) ─┐
-//! Moment (clocks)    ─┼─► Governor::tick ─► Decision ─► the worker's shell obeys
-//! Wish (the owner)   ─┘         │
-//!                               └─► Tally: where each second of each day went
+//! Moment (clocks)    ─┼─► Governor::tick ─► Decision ─► enforced by the worker
+//! ControlCommand     ─┘         │
+//!                               └─► Tally: time accounting per day
 //! ```
 //!
-//! Invariants first, then the reasons for them: `GOVERNOR.md`.
+//! See `GOVERNOR.md` for the invariants and the design.
 //!
-//! - [`reading`] is what is known of the machine, [`hours`] civil time, [`limits`] how much may be used,
-//!   [`rule`] the language of exceptions, [`defaults`] the rules that hold unless the owner says otherwise.
-//! - `cause` finds all that keeps programs from running, `calm` keeps the machine from flapping,
-//!   `budget` counts bytes.
-//! - [`reason`], [`tally`] and `explain` say why, and sum it up.
+//! Its inputs are sensor values ([`reading`]), local time ([`hours`]), the owner's [`limits`] and
+//! rules ([`rule`], [`defaults`]). `cause` collects the active restrictions, `debouncer` prevents
+//! flapping, and `budget` counts bytes. [`reason`], [`tally`] and `explain` report the outcome.
 
 mod budget;
-mod calm;
 mod cause;
+mod command;
+mod debouncer;
 mod decision;
 pub mod defaults;
 mod explain;
@@ -27,310 +27,311 @@ pub mod reading;
 pub mod reason;
 pub mod rule;
 pub mod tally;
-mod wish;
-
-pub use self::budget::Spent;
-pub use self::cause::yielded_to;
-pub use self::decision::{Decision, Memory, Stop};
-pub use self::wish::Wish;
 
 use self::budget::Budget;
-use self::calm::{Amount, Calm};
-use self::cause::{Cause, Situation, Yielded};
+pub use self::budget::Spent;
+pub use self::cause::yielded_to;
+use self::cause::{Cause, Inputs, YieldedCores};
+pub use self::command::ControlCommand;
+use self::command::TimedCommand;
+use self::debouncer::{Capacity, Debouncer};
+pub use self::decision::{Decision, Memory, Stop};
 use self::hours::LocalTime;
 use self::limits::{Limits, Machine};
 use self::reading::{Fact, Gauge, Readings};
 use self::reason::Reason;
 use self::rule::{Action, Rule, Watch};
 use self::tally::{Exchanged, Tally, Use};
-use self::wish::Wished;
+#[doc(hidden)]
+pub use self::{ControlCommand as Wish, WorkerState as Doing};
 use super::energy::{Busy, CORE_POWER, Energy, Power};
 use crate::base::time::Span;
 
-/// If the governor was not asked for so long, the machine slept.
+/// A longer gap between ticks means that the machine was asleep.
 pub const GAP_MAX: Span = Span::minutes(2);
 
-/// When something is.
+/// The current time on both clocks.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Moment {
-    /// Since the worker's start, by a clock that nobody sets; it goes on while the machine sleeps.
+    /// Monotonic time since the worker started, including time asleep.
     pub uptime: Span,
-    /// What the clock on the wall shows.
+    /// Local wall-clock time.
     pub local: LocalTime,
 }
 
-/// What the worker has done since it last asked.
+/// What the worker has been doing since the last tick.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Doing {
-    /// So many programs ran.
+pub enum WorkerState {
+    /// This many programs were running.
     Computing(u32),
-    /// None did. If it might have, this is why.
+    /// No program was running. The reason applies unless the governor itself forbade computing.
     Waiting(Reason),
 }
 
-/// Decides, and counts what came of it. See the module.
+/// Decides how much the machine may compute, and accounts for its time. See the module's docs.
 #[derive(Clone, Debug)]
 pub struct Governor {
     limits: Limits,
     machine: Machine,
     watch: Watch,
-    wished: Wished,
+    command: TimedCommand,
     budget: Budget,
-    /// Bytes that were moved since the last tick.
+    /// Network bytes since the last tick.
     moved_bytes: u64,
-    /// Of them, what was exchanged with other workers.
+    /// The peer-to-peer part of `moved_bytes`.
     exchanged: Exchanged,
     core_power: Power,
-    yielded: Yielded,
-    calm: Calm,
-    /// Since when nothing may run.
+    yielded: YieldedCores,
+    debouncer: Debouncer,
+    /// The uptime at which the current pause began.
     paused_at: Option<Span>,
-    /// What it was asked with last, and what it said.
-    last: Option<Last>,
+    last: Option<LastTick>,
     tally: Tally,
 }
 
 #[derive(Clone, Debug)]
-struct Last {
+struct LastTick {
     moment: Moment,
     readings: Readings,
     decision: Decision,
-    /// Whether the decision's reason is gone, and is only waited after.
-    is_over: bool,
+    /// Whether the cause has cleared, so that only the resume delay still restricts.
+    is_cleared: bool,
 }
 
 impl Governor {
-    /// A governor of `machine`, who goes by `limits` and `rules` and goes on with the `tally` of earlier
-    /// processes.
+    /// Creates a governor that continues the `tally` of earlier processes.
     #[must_use]
     pub fn new(machine: Machine, limits: Limits, rules: Vec<Rule>, tally: Tally) -> Self {
         Self {
             limits,
             machine,
             watch: Watch::new(rules),
-            wished: Wished::default(),
+            command: TimedCommand::default(),
             budget: Budget::default(),
             moved_bytes: 0,
             exchanged: Exchanged::default(),
             core_power: CORE_POWER,
-            yielded: Yielded::default(),
-            calm: Calm::default(),
+            yielded: YieldedCores::default(),
+            debouncer: Debouncer::default(),
             paused_at: None,
             last: None,
             tally,
         }
     }
 
-    /// Goes by other limits and rules from the next tick on. They are the owner's word, so nothing is waited after.
+    /// Replaces the limits and rules from the next tick on. As an explicit action of the owner,
+    /// this also ends any resume delay.
     pub fn adopt(&mut self, limits: Limits, rules: Vec<Rule>) {
         (self.limits, self.watch) = (limits, Watch::new(rules));
-        self.calm.end();
+        self.debouncer.cancel();
     }
 
-    /// Takes up what the owner knows a busy core to draw.
+    /// Sets the assumed power draw of a busy core.
     pub fn set_core_power(&mut self, power: Power) {
         self.core_power = power;
     }
 
-    /// Takes up what the owner wants; the next tick obeys.
-    pub fn wish(&mut self, wish: Wish, uptime: Span) {
-        self.wished = Wished::new(wish, uptime);
-        if wish == Wish::Resume {
-            self.calm.end();
+    /// Sets the owner's command, which applies from the next tick on.
+    pub fn set_command(&mut self, command: ControlCommand, uptime: Span) {
+        self.command = TimedCommand::new(command, uptime);
+        if command == ControlCommand::Resume {
+            self.debouncer.cancel();
         }
     }
 
-    /// What the owner wants now; of a snooze, what is left of it.
+    /// The command in effect. For a snooze, it holds the remaining time.
     #[must_use]
-    pub fn wished(&self, uptime: Span) -> Wish {
-        self.wished.now(uptime)
+    pub fn command(&self, uptime: Span) -> ControlCommand {
+        self.command.current(uptime)
     }
 
-    /// Goes on with the day's budgets where an earlier process stopped. To be said before the first tick.
+    /// Restores the daily budget usage of an earlier process. Call it before the first tick.
     pub fn recall(&mut self, spent: Spent) {
-        self.budget = Budget::recall(spent);
+        self.budget = Budget::restore(spent);
     }
 
-    /// What was spent of the day's budgets; none before the first tick.
+    /// Today's budget usage; `None` before the first tick.
     #[must_use]
     pub fn spent(&self) -> Option<Spent> {
         self.budget.spent()
     }
 
-    /// Takes up that so many bytes were sent or received.
+    /// Records bytes sent or received.
     pub fn moved(&mut self, bytes: u64) {
         self.moved_bytes = self.moved_bytes.saturating_add(bytes);
     }
 
-    /// Takes up what of the moved bytes was exchanged with other workers.
+    /// Records peer-to-peer traffic. These bytes must also be passed to [`Self::moved`].
     pub fn exchanged(&mut self, exchanged: Exchanged) {
         self.exchanged = self.exchanged.plus(exchanged);
     }
 
-    /// Takes up that so many bytes were written to disk.
+    /// Records bytes written to disk.
     pub fn wrote(&mut self, bytes: u64) {
-        self.budget.wrote(bytes);
+        self.budget.add_written(bytes);
     }
 
-    /// Counts the time since the last tick as what the worker did in it, and decides what it does now.
-    /// To be asked about once a second.
-    pub fn tick(&mut self, now: Moment, readings: &Readings, doing: &Doing) -> Decision {
-        self.account(now, doing);
-        let readings = self.with_use(readings);
-        self.watch.look(now.uptime, now.local, &readings);
-        self.budget_of_today(now);
-        self.yielded.follow(now.uptime, readings.gauge(&Gauge::LoadOfOthers));
-        let (decision, is_over) = self.decide(now.uptime, &readings);
-        self.last = Some(Last { moment: now, readings, decision: decision.clone(), is_over });
+    /// Records the time since the last tick according to `state`, and makes a new decision. Call it
+    /// about once a second.
+    pub fn tick(&mut self, now: Moment, readings: &Readings, state: &WorkerState) -> Decision {
+        self.account(now, state);
+        let readings = self.add_in_use_fact(readings);
+        self.watch.evaluate(now.uptime, now.local, &readings);
+        self.update_budget(now);
+        self.yielded.update(now.uptime, readings.gauge(&Gauge::LoadOfOthers));
+        let (decision, is_cleared) = self.decide(now.uptime, &readings);
+        self.last =
+            Some(LastTick { moment: now, readings, decision: decision.clone(), is_cleared });
         decision
     }
 
-    /// Bytes moved today, and how many may be.
+    /// Today's network bytes, and the daily limit.
     #[must_use]
     pub fn network_today(&self) -> (u64, Option<u64>) {
-        (self.budget.moved_bytes(), self.limits.network_day_bytes)
+        (self.budget.moved_bytes, self.limits.network_day_bytes)
     }
 
-    /// Where the time went.
+    /// The time accounting per day.
     #[must_use]
     pub const fn tally(&self) -> &Tally {
         &self.tally
     }
 
-    /// The rules, and which of them hold.
+    /// The rules and their current state.
     #[must_use]
     pub const fn watch(&self) -> &Watch {
         &self.watch
     }
 
-    /// What is to be done, and whether the reason for it is gone already.
+    /// Returns the decision, and whether its cause has already cleared.
     fn decide(&mut self, uptime: Span, readings: &Readings) -> (Decision, bool) {
-        let wish = self.wished.now(uptime);
-        let has_written_all =
-            self.limits.disk_day_bytes.is_some_and(|it| self.budget.written_bytes() >= it);
-        let situation = Situation {
+        let command = self.command.current(uptime);
+        let is_disk_budget_spent =
+            self.limits.disk_day_bytes.is_some_and(|it| self.budget.written_bytes >= it);
+        let inputs = Inputs {
             limits: &self.limits,
             machine: self.machine,
-            wish,
+            command,
             watch: &self.watch,
             in_use: cause::in_use(&self.limits, readings),
             is_falling_asleep: readings.fact(&Fact::FallingAsleep) == Some(true),
             yielded: self.yielded,
-            has_written_all,
+            is_disk_budget_spent,
         };
-        let (everything, causes) = (situation.everything(), situation.causes());
-        let wanted = causes.iter().fold(everything, |least, cause| least.and(cause.leaves));
-        let wait = cause::wait(&causes, decisive(wanted, everything, &causes));
-        let granted = self.calm.grant(uptime, wanted, wait);
+        let (unrestricted, causes) = (inputs.unrestricted(), inputs.causes());
+        let target = causes.iter().fold(unrestricted, |min, cause| min.min(cause.allowed));
+        let delay = cause::resume_delay(&causes, binding_cause(target, unrestricted, &causes));
+        let granted = self.debouncer.grant(uptime, target, delay);
         self.paused_at = if granted.slots > 0 { None } else { self.paused_at.or(Some(uptime)) };
         let no_network = self.no_network();
-        let now = decisive(granted, everything, &causes).map(|cause| cause.reason.clone());
-        let is_over = now.is_none();
+        let reason = binding_cause(granted, unrestricted, &causes).map(|it| it.reason.clone());
+        let is_cleared = reason.is_none();
         let decision = Decision {
             slots: granted.slots,
             cpu_percent: granted.cpu_percent,
-            stop: stop(&causes),
+            stop: stop_mode(&causes),
             memory: self.memory(uptime, &causes),
-            fetches: granted.slots > 0 && no_network.is_none() && wish != Wish::Finish,
+            fetches: granted.slots > 0 && no_network.is_none() && command != ControlCommand::Finish,
             no_network,
-            no_downloads: has_written_all,
-            reason: if granted == everything && granted.slots > 0 {
+            no_downloads: is_disk_budget_spent,
+            reason: if granted == unrestricted && granted.slots > 0 {
                 None
             } else {
-                now.or_else(|| self.reason_before())
+                reason.or_else(|| self.previous_reason())
             },
         };
-        (decision, is_over)
+        (decision, is_cleared)
     }
 
-    fn reason_before(&self) -> Option<Reason> {
+    fn previous_reason(&self) -> Option<Reason> {
         self.last.as_ref().and_then(|last| last.decision.reason.clone())
     }
 
     fn memory(&self, uptime: Span, causes: &[Cause]) -> Memory {
-        let lasted = self.paused_at.map(|since| uptime.minus(since));
-        let is_long = lasted.is_some_and(|lasted| lasted >= self.limits.memory_after);
-        let is_needed = causes.iter().any(|cause| cause.is_about_memory);
+        let elapsed = self.paused_at.map(|since| uptime.minus(since));
+        let is_long = elapsed.is_some_and(|elapsed| elapsed >= self.limits.memory_after);
+        let is_needed = causes.iter().any(|cause| cause.needs_memory);
         match (is_needed, is_long) {
-            (true, _) => Memory::OfAll,
-            (false, true) => Memory::OfSaved,
+            (true, _) => Memory::OfAll,       // frees all programs
+            (false, true) => Memory::OfSaved, // frees checkpointed programs
             (false, false) => Memory::Kept,
         }
     }
 
     fn no_network(&self) -> Option<Reason> {
-        let takes_network = |action| matches!(action, Action::NoNetwork);
-        let spent = self.limits.network_day_bytes.is_some_and(|it| self.budget.moved_bytes() >= it);
-        let rule = self.watch.first(takes_network).map(Reason::of);
+        let blocks_network = |action| matches!(action, Action::NoNetwork);
+        let spent = self.limits.network_day_bytes.is_some_and(|it| self.budget.moved_bytes >= it);
+        let rule = self.watch.first(blocks_network).map(Reason::from_rule);
         rule.or_else(|| spent.then_some(Reason::NetworkBudget))
     }
 
-    /// The readings, with the fact that follows from them.
-    fn with_use(&self, readings: &Readings) -> Readings {
+    /// Adds [`Fact::InUse`], derived from the idle time.
+    fn add_in_use_fact(&self, readings: &Readings) -> Readings {
         let mut readings = readings.clone();
         if readings.gauge(&Gauge::Idle).is_some() {
             let is_in_use = cause::in_use(&self.limits, &readings).is_some();
-            readings.state(Fact::InUse, is_in_use);
+            readings.set_fact(Fact::InUse, is_in_use);
         }
         readings
     }
 
-    /// Counts bytes that were moved, for the day's budget and for its history.
-    fn budget_of_today(&mut self, now: Moment) {
+    /// Adds the network bytes to today's budget and tally.
+    fn update_budget(&mut self, now: Moment) {
         let (today, bytes) = (now.local.day, std::mem::take(&mut self.moved_bytes));
-        self.budget.look(now.uptime, now.local);
-        self.budget.moved(bytes);
+        self.budget.roll_over(now.uptime, now.local);
+        self.budget.add_transferred(bytes);
         self.tally.note_cost(today, Energy(0), bytes);
         self.tally.note_exchanged(today, std::mem::take(&mut self.exchanged));
     }
 
-    fn account(&mut self, now: Moment, doing: &Doing) {
-        let Some(Last { moment, decision, readings, .. }) = &self.last else { return };
+    fn account(&mut self, now: Moment, state: &WorkerState) {
+        let Some(LastTick { moment, decision, readings, .. }) = &self.last else { return };
         let elapsed = now.uptime.minus(moment.uptime);
-        let (used, cores) = match doing {
+        let (used, cores) = match state {
             _ if elapsed > GAP_MAX => (Use::Waited(Reason::Asleep), 0),
-            Doing::Computing(slots) => (Use::Donated, u64::from(*slots)),
-            Doing::Waiting(reason) => (Use::Waited(waited_for(reason, decision)), 0),
+            WorkerState::Computing(slots) => (Use::Donated, u64::from(*slots)),
+            WorkerState::Waiting(reason) => (Use::Waited(wait_reason(reason, decision)), 0),
         };
         let share = u64::from(decision.cpu_percent);
         let core_time = Span(elapsed.0.saturating_mul(cores).saturating_mul(share) / 100);
-        let shown = |gauge| readings.gauge(gauge).and_then(|value| u64::try_from(value).ok());
-        let others = shown(&Gauge::LoadOfOthers).unwrap_or(0);
+        let gauge_value = |gauge| readings.gauge(gauge).and_then(|value| u64::try_from(value).ok());
+        let others = gauge_value(&Gauge::LoadOfOthers).unwrap_or(0);
         let busy = Busy { ours: cores.saturating_mul(share) * 10, others };
-        let power = busy.power(shown(&Gauge::Power).map(Power), self.core_power);
+        let power = busy.power(gauge_value(&Gauge::Power).map(Power), self.core_power);
         self.tally.note(now.local, elapsed, &used, core_time);
         self.tally.note_cost(now.local.day, power.over(elapsed), 0);
     }
 }
 
-/// Why nothing ran while `decision` held, where the worker would name `reason` if it had been free.
-fn waited_for(reason: &Reason, decision: &Decision) -> Reason {
+/// The reason to record for idle time. A restriction in `decision` overrides the worker's `reason`.
+fn wait_reason(reason: &Reason, decision: &Decision) -> Reason {
     let is_without_work = matches!(reason, Reason::NoWork | Reason::Fetching);
-    let forbidden = if decision.slots == 0 {
+    let restriction = if decision.slots == 0 {
         decision.reason.as_ref()
     } else if is_without_work {
-        // Who may not download has nothing to compute for that reason.
+        // The worker lacks work because it may not download.
         decision.no_network.as_ref()
     } else {
         None
     };
-    forbidden.unwrap_or(reason).clone()
+    restriction.unwrap_or(reason).clone()
 }
 
-/// As gently as the least gentle cause allows.
-fn stop(causes: &[Cause]) -> Stop {
+/// Programs stop immediately if any cause is urgent.
+fn stop_mode(causes: &[Cause]) -> Stop {
+    // `Saved` allows time for a checkpoint before stopping.
     if causes.iter().any(|cause| cause.is_urgent) { Stop::AtOnce } else { Stop::Saved }
 }
 
-/// The first cause that leaves no more than `amount`; none, if there is no such cause (any more).
-fn decisive(amount: Amount, everything: Amount, causes: &[Cause]) -> Option<&Cause> {
-    let takes_slots = amount.slots < everything.slots || amount.slots == 0;
+/// The first cause that allows no more than `amount`; `None` if it has cleared.
+fn binding_cause(amount: Capacity, unrestricted: Capacity, causes: &[Cause]) -> Option<&Cause> {
+    let limits_slots = amount.slots < unrestricted.slots || amount.slots == 0;
     causes.iter().find(|cause| {
-        let leaves = cause.leaves.and(everything);
-        if takes_slots {
-            leaves.slots <= amount.slots
+        let allowed = cause.allowed.min(unrestricted);
+        if limits_slots {
+            allowed.slots <= amount.slots
         } else {
-            leaves.cpu_percent <= amount.cpu_percent
+            allowed.cpu_percent <= amount.cpu_percent
         }
     })
 }

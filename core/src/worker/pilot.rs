@@ -1,17 +1,17 @@
-//! A pilot: a worker that a cluster's scheduler starts on a machine for a while, and that ends by itself when
-//! there is nothing to compute, so that the machine goes to whoever waits for it.
+//! Idle tracking for a *pilot*: a worker that a cluster's batch scheduler starts, and that exits
+//! when it has no work, to free the machine.
 
 use crate::base::time::Span;
 
-/// For how long there has been nothing to compute.
+/// Measures how long the worker has been without work.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Idleness {
     since: Option<Span>,
 }
 
 impl Idleness {
-    /// Takes up whether there is nothing to compute now; says for how long there has not been anything.
-    /// `uptime` is of a clock that nobody sets.
+    /// Records whether the worker is idle now, and returns for how long it has been. `uptime` must
+    /// be monotonic.
     pub fn look(&mut self, is_idle: bool, uptime: Span) -> Span {
         if !is_idle {
             self.since = None;
@@ -26,10 +26,10 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_idleness_without_a_break_counts() {
+    fn idle_time_resets_on_activity() {
         let mut idleness = Idleness::default();
-        let looks = [(true, 7), (true, 9), (false, 10), (true, 12), (true, 20)];
-        let lasted = looks.map(|(is_idle, s)| idleness.look(is_idle, Span::seconds(s)));
-        assert_eq!(lasted, [0, 2, 0, 0, 8].map(Span::seconds));
+        let samples = [(true, 7), (true, 9), (false, 10), (true, 12), (true, 20)];
+        let idle_times = samples.map(|(is_idle, s)| idleness.look(is_idle, Span::seconds(s)));
+        assert_eq!(idle_times, [0, 2, 0, 0, 8].map(Span::seconds));
     }
 }

@@ -7,7 +7,7 @@
 //! 1. It calls `set_conditions` and `choose_units`.
 //! 2. It performs what `poll_action` returns, until that is `None`.
 //! 3. It calls `start_run` for each free slot.
-//! 4. It sends what `poll_message` returns, while the stream has room.
+//! 4. It sends what `poll_message` returns, while the stream has capacity.
 //!
 //! The process may die between any two actions; [`Protocol::new`] continues from the spool.
 

@@ -1,32 +1,34 @@
 //! Checkpoints that a worker keeps after their lease has ended, in case it gets the unit again.
 //!
-//! Votes must be independent. A checkpoint that continues another host's may therefore be resumed
-//! only under a lease that continues the same computation. One that this host computed from the
-//! first step may be resumed under any lease.
+//! Votes must be independent. A checkpoint that builds on another host's checkpoint may therefore
+//! be resumed only under a lease that continues the same computation. A checkpoint that this host
+//! computed from the first step may be resumed under any lease.
 
 use crate::api::reply::LeaseGrant;
 use crate::base::digest::Digest;
 use crate::unit::replica::CheckpointRef;
 
-/// Checkpoints that are retained at most; the oldest is dropped first.
+/// Maximum retained checkpoints; the oldest is dropped first.
 const RETAINED_MAX: usize = 256;
 
-/// A unit by its question and its index. Unlike a job number, this survives a restore.
+/// The digest of a unit's manifest and dependent inputs, and the unit's index. Unlike a job number,
+/// this survives a restore from a backup.
 pub type UnitKey = (Digest, u32);
 
 /// The last checkpoint of an ended lease.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Retained {
-    /// Its unit.
+    /// The unit that the checkpoint belongs to.
     pub unit: UnitKey,
     /// The checkpoint.
     pub checkpoint: CheckpointRef,
-    /// Checkpoints of which a lease must name one. Empty if the whole history is this host's.
+    /// A lease must resume from one of these checkpoints. Empty if this host computed every step.
     pub lineage: Vec<Digest>,
 }
 
 impl Retained {
-    /// What to retain of a lease under which `uploaded` were uploaded; nothing of a replay.
+    /// Describes a lease's last checkpoint, given the digests `uploaded` under that lease. Returns
+    /// `None` for a replay.
     #[must_use]
     pub fn new(
         manifest: Digest,
@@ -46,7 +48,7 @@ impl Retained {
 pub struct RetainedCheckpoints(Vec<Retained>);
 
 impl RetainedCheckpoints {
-    /// Replaces the unit's checkpoint. Returns the unit that was dropped to make room, if any.
+    /// Replaces the unit's checkpoint. Returns the unit that was evicted, if any.
     pub fn insert(&mut self, retained: Retained) -> Option<UnitKey> {
         self.remove(retained.unit);
         self.0.push(retained);
@@ -105,7 +107,7 @@ mod tests {
         }
     }
 
-    /// Step 9 of a lease under which step 5 was uploaded.
+    /// Retains the checkpoint at step 9 of a lease that uploaded its checkpoint at step 5.
     fn retained(grant: &LeaseGrant) -> RetainedCheckpoints {
         let retained = Retained::new(MANIFEST, grant, checkpoint(9), &[checkpoint(5).digest]);
         RetainedCheckpoints(retained.into_iter().collect())
@@ -131,7 +133,7 @@ mod tests {
     }
 
     #[test]
-    fn oldest_checkpoint_is_dropped_at_the_bound() {
+    fn oldest_checkpoint_is_dropped_at_the_limit() {
         let mut all = retained(&grant(None));
         let first = all.0[0].clone();
         let others = (100..)

@@ -11,7 +11,7 @@ use crate::base::time::{Span, Timestamp};
 /// A report expires after this time.
 const REPORT_AGE_MAX: Span = Span::seconds(5);
 
-/// What the user of a session does.
+/// User activity in one session.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Activity {
     /// Time since the last input.
@@ -22,10 +22,10 @@ pub struct Activity {
 
 impl Activity {
     /// A machine at its login screen.
-    const NOBODY: Self = Self { idle: Span::hours(24 * 365), is_full_screen: false };
+    const NO_USER: Self = Self { idle: Span::hours(24 * 365), is_full_screen: false };
     const PRESENT: Self = Self { idle: Span::ZERO, is_full_screen: false };
 
-    fn and(self, other: Self) -> Self {
+    fn merge(self, other: Self) -> Self {
         let is_full_screen = self.is_full_screen || other.is_full_screen;
         Self { idle: self.idle.min(other.idle), is_full_screen }
     }
@@ -43,17 +43,17 @@ impl SessionReports {
     }
 
     /// The activity of the whole machine. `active` lists the sessions with a connected user, if the
-    /// system tells. Without that list and without reports, the activity is unknown.
+    /// system provides that. Without that list and without reports, the activity is unknown.
     #[must_use]
     pub fn combined(&self, active: Option<&[u32]>, now: Timestamp) -> Option<Activity> {
         let is_fresh = |at: &Timestamp| now.since(*at) <= REPORT_AGE_MAX;
         let has_report = |session| self.0.get(session).is_some_and(|(at, _)| is_fresh(at));
         let unreported = active.map(|sessions| match sessions.iter().all(has_report) {
-            true => Activity::NOBODY,
+            true => Activity::NO_USER,
             false => Activity::PRESENT,
         });
         let reported = self.0.values().filter(|(at, _)| is_fresh(at)).map(|(_, it)| *it);
-        reported.chain(unreported).reduce(Activity::and)
+        reported.chain(unreported).reduce(Activity::merge)
     }
 }
 
@@ -70,7 +70,7 @@ mod tests {
     #[test]
     fn login_screen_is_idle_and_missing_session_list_is_unknown() {
         let reports = SessionReports::default();
-        assert_eq!(reports.combined(Some(&[]), NOW), Some(Activity::NOBODY));
+        assert_eq!(reports.combined(Some(&[]), NOW), Some(Activity::NO_USER));
         assert_eq!(reports.combined(None, NOW), None);
     }
 
@@ -92,6 +92,6 @@ mod tests {
         assert_eq!(reports.combined(Some(&[2]), NOW), Some(idle(0)), "another user took over");
         let later = NOW.plus(Span::seconds(6));
         assert_eq!(reports.combined(Some(&[1]), later), Some(idle(0)), "the reporter was killed");
-        assert_eq!(reports.combined(Some(&[]), later), Some(Activity::NOBODY), "logged off");
+        assert_eq!(reports.combined(Some(&[]), later), Some(Activity::NO_USER), "logged off");
     }
 }

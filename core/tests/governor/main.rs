@@ -1,7 +1,7 @@
-//! The governor from outside: stories of single days, any order of anything, and a month of a machine.
-#![expect(clippy::unwrap_used, reason = "in a test, what is not there is a failure")]
+//! Black-box tests of the governor: scenarios, property tests and a simulated month.
+#![expect(clippy::unwrap_used, reason = "a panic fails the test")]
 
-mod home;
+mod fixture;
 mod month;
 mod properties;
-mod stories;
+mod scenarios;

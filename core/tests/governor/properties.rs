@@ -1,14 +1,14 @@
-//! Any order of anything: sensors that come, go and lie, clocks that jump, an owner who changes their mind.
-//! What is forbidden is found out here in another, plainer way than the governor does.
+//! Property tests over random sensor values, sensor failures, clock changes and commands. An
+//! independent, simpler oracle determines what is forbidden.
 
 use manyhands_core::base::time::Span;
 use manyhands_core::worker::governor::hours::Day;
 use manyhands_core::worker::governor::reading::{Fact, Gauge};
 use manyhands_core::worker::governor::reason::Reason;
-use manyhands_core::worker::governor::{Decision, GAP_MAX, Wish};
+use manyhands_core::worker::governor::{ControlCommand, Decision, GAP_MAX};
 use proptest::prelude::*;
 
-use crate::home::{Home, MACHINE};
+use crate::fixture::{Fixture, MACHINE};
 
 const RULES: [(&str, &str); 7] = [
     ("heat", "when temperature > 80 pause until < 70"),
@@ -20,19 +20,19 @@ const RULES: [(&str, &str); 7] = [
     ("metered", "when metered no network"),
 ];
 
-/// The longest that it may take until everything runs that may.
+/// The maximum time until computing fully resumes.
 const RESUMED_AFTER: Span = Span::minutes(10);
 
 #[derive(Clone, Copy, Debug)]
 enum Step {
-    Pass { seconds: u32 },
+    Advance { seconds: u32 },
     Sleep { minutes: u32 },
     SetClock { days: i32, minutes: u32 },
-    Touch,
-    Show { gauge: u8, value: i64 },
-    State { fact: u8, holds: bool },
-    Silence { gauge: u8 },
-    Say { wish: u8 },
+    UserInput,
+    SetGauge { gauge: u8, value: i64 },
+    SetFact { fact: u8, holds: bool },
+    DropSensor { gauge: u8 },
+    Command { number: u8 },
 }
 
 fn gauge(number: u8) -> Gauge {
@@ -52,179 +52,179 @@ fn fact(number: u8) -> Fact {
     }
 }
 
-fn wish(number: u8) -> Wish {
+fn command(number: u8) -> ControlCommand {
     match number % 5 {
-        0 => Wish::Pause,
-        1 => Wish::Snooze(Span::minutes(3)),
-        2 => Wish::Finish,
-        _ => Wish::Resume,
+        0 => ControlCommand::Pause,
+        1 => ControlCommand::Snooze(Span::minutes(3)),
+        2 => ControlCommand::Finish,
+        _ => ControlCommand::Resume,
     }
 }
 
 fn step() -> impl Strategy<Value = Step> {
     prop_oneof![
-        8 => (1..200_u32).prop_map(|seconds| Step::Pass { seconds }),
+        8 => (1..200_u32).prop_map(|seconds| Step::Advance { seconds }),
         1 => (3..900_u32).prop_map(|minutes| Step::Sleep { minutes }),
         1 => (-400..400_i32, 0..1_440_u32)
             .prop_map(|(days, minutes)| Step::SetClock { days, minutes }),
-        3 => Just(Step::Touch),
+        3 => Just(Step::UserInput),
         8 => (any::<u8>(), -5_000..110_000_i64)
-            .prop_map(|(gauge, value)| Step::Show { gauge, value }),
-        4 => (any::<u8>(), any::<bool>()).prop_map(|(fact, holds)| Step::State { fact, holds }),
-        2 => any::<u8>().prop_map(|gauge| Step::Silence { gauge }),
-        2 => any::<u8>().prop_map(|wish| Step::Say { wish }),
+            .prop_map(|(gauge, value)| Step::SetGauge { gauge, value }),
+        4 => (any::<u8>(), any::<bool>()).prop_map(|(fact, holds)| Step::SetFact { fact, holds }),
+        2 => any::<u8>().prop_map(|gauge| Step::DropSensor { gauge }),
+        2 => any::<u8>().prop_map(|number| Step::Command { number }),
     ]
 }
 
-/// What was said by hand, as the test remembers it.
-#[derive(Clone, Copy)]
-struct Said {
-    wish: Wish,
+/// The owner's last command, as the oracle tracks it.
+#[derive(Clone, Copy, Default)]
+struct LastCommand {
+    command: ControlCommand,
     at: Span,
 }
 
-/// How many programs may run at most, by what is known and beyond its threshold right now.
-fn slots_max(home: &Home, said: Said) -> u32 {
-    let readings = &home.readings;
+/// The oracle: the maximum slots that the current readings allow, ignoring hysteresis.
+fn slots_max(host: &Fixture, last: LastCommand) -> u32 {
+    let readings = &host.readings;
     let above = |gauge: Gauge, limit: i64| readings.gauge(&gauge).is_some_and(|it| it > limit);
     let below = |gauge: Gauge, limit: i64| readings.gauge(&gauge).is_some_and(|it| it < limit);
-    let is = |fact: Fact| readings.fact(&fact) == Some(true);
-    let hour = home.now.local.of_day.0 / 3_600_000;
+    let holds = |fact: Fact| readings.fact(&fact) == Some(true);
+    let hour = host.now.local.of_day.0 / 3_600_000;
     let is_in_use = readings.gauge(&Gauge::Idle).is_none_or(|idle| idle < 180_000);
-    let is_paused = match said.wish {
-        Wish::Pause => true,
-        Wish::Snooze(span) => home.now.uptime < said.at.plus(span),
-        Wish::Resume | Wish::Finish => false,
+    let is_paused = match last.command {
+        ControlCommand::Pause => true,
+        ControlCommand::Snooze(span) => host.now.uptime < last.at.plus(span),
+        ControlCommand::Resume | ControlCommand::Finish => false,
     };
     let is_forbidden = is_paused
         || is_in_use
         || above(Gauge::Temperature, 80_000)
-        || (is(Fact::OnBattery) && below(Gauge::Battery, 50_000))
-        || is(Fact::Program("blender".into()))
+        || (holds(Fact::OnBattery) && below(Gauge::Battery, 50_000))
+        || holds(Fact::Program("blender".into()))
         || !(6..22).contains(&hour);
     if is_forbidden {
         return 0;
     }
     let load = readings.gauge(&Gauge::LoadOfOthers).unwrap_or(0).max(0);
-    // The governor rounds: a quarter of a core at most is not yielded.
+    // The governor rounds the load up from three quarters of a core.
     let left = MACHINE.cores.saturating_sub(u32::try_from((load + 250) / 1_000).unwrap());
     if above(Gauge::CpuPressure, 20_000) { left.min(1) } else { left }
 }
 
-/// Counts how often it went up after it had gone down.
+/// Asserts that the number of slots does not flap.
 #[derive(Default)]
-struct Turns {
+struct FlapChecker {
     before: u32,
-    /// When, and how long it is to stay so.
-    fell: Option<(Span, Span)>,
-    said: bool,
+    /// The time of the last decrease, and the minimum delay after it.
+    last_decrease: Option<(Span, Span)>,
+    was_resumed: bool,
 }
 
-impl Turns {
-    /// Fails if it went up again less than 30 s after it went down, or 2 s where that was for other programs, and the owner
-    /// did not say so since.
-    fn look(&mut self, decision: &Decision, uptime: Span) {
+impl FlapChecker {
+    /// Fails if the slots increase within 30 s of a decrease (2 s if load caused it), unless the
+    /// owner resumed the worker.
+    fn observe(&mut self, decision: &Decision, uptime: Span) {
         if decision.slots < self.before {
             let is_load = decision.reason == Some(Reason::Load);
-            let least = Span::seconds(if is_load { 2 } else { 30 });
-            (self.fell, self.said) = (Some((uptime, least)), false);
+            let min_delay = Span::seconds(if is_load { 2 } else { 30 });
+            (self.last_decrease, self.was_resumed) = (Some((uptime, min_delay)), false);
         }
         if decision.slots > self.before
-            && let Some((fell_at, least)) = self.fell
+            && let Some((fell_at, min_delay)) = self.last_decrease
         {
-            let calm = uptime.minus(fell_at);
-            assert!(self.said || calm >= least, "up again after {calm}");
+            let delay = uptime.minus(fell_at);
+            assert!(self.was_resumed || delay >= min_delay, "slots increased after only {delay}");
         }
         self.before = decision.slots;
     }
 }
 
-fn check(home: &Home, said: Said, decision: &Decision) {
-    let most = slots_max(home, said);
-    assert!(decision.slots <= most, "{} run where {most} may: {decision:?}", decision.slots);
-    let is_less = decision.slots < MACHINE.slots || decision.cpu_percent < 100;
-    assert_eq!(is_less, decision.reason.is_some(), "{decision:?}");
-    if home.readings.fact(&Fact::Metered) == Some(true) || said.wish == Wish::Finish {
+fn check(host: &Fixture, last: LastCommand, decision: &Decision) {
+    let allowed = slots_max(host, last);
+    assert!(decision.slots <= allowed, "{} slots exceed {allowed}: {decision:?}", decision.slots);
+    let is_limited = decision.slots < MACHINE.slots || decision.cpu_percent < 100;
+    assert_eq!(is_limited, decision.reason.is_some(), "{decision:?}");
+    if host.readings.fact(&Fact::Metered) == Some(true) || last.command == ControlCommand::Finish {
         assert!(!decision.fetches);
     }
-    let [hour, day] = [home.now.local.of_day.0 / 3_600_000, home.now.local.day.of_week() as u64];
+    let [hour, day] = [host.now.local.of_day.0 / 3_600_000, host.now.local.day.of_week() as u64];
     if day < 5 && (9..17).contains(&hour) {
         assert!(decision.cpu_percent <= 50);
     }
 }
 
-fn take(home: &mut Home, said: &mut Said, turns: &mut Turns, step: &Step) {
+fn apply_step(host: &mut Fixture, last: &mut LastCommand, flaps: &mut FlapChecker, step: &Step) {
     match *step {
-        Step::Pass { seconds } => {
+        Step::Advance { seconds } => {
             for _ in 0..seconds {
-                let decision = home.pass(Span::seconds(1));
-                check(home, *said, &decision);
-                turns.look(&decision, home.now.uptime);
+                let decision = host.run_for(Span::seconds(1));
+                check(host, *last, &decision);
+                flaps.observe(&decision, host.now.uptime);
             }
         }
-        Step::Sleep { minutes } => home.advance(Span::minutes(minutes)),
+        Step::Sleep { minutes } => host.advance(Span::minutes(minutes)),
         Step::SetClock { days, minutes } => {
-            home.now.local.day = Day(home.now.local.day.0 + days);
-            home.now.local.of_day = Span::minutes(minutes);
+            host.now.local.day = Day(host.now.local.day.0 + days);
+            host.now.local.of_day = Span::minutes(minutes);
         }
-        Step::Touch => home.readings.untouched_for(Span::ZERO),
-        Step::Show { gauge: number, value } => home.readings.show(gauge(number), value),
-        Step::State { fact: number, holds } => home.readings.state(fact(number), holds),
-        Step::Silence { gauge: number } => {
-            let idle = home.readings.gauge(&Gauge::Idle);
-            let kept: Vec<(Gauge, i64)> = (0..4)
-                .filter(|kept| *kept != number % 4)
-                .filter_map(|kept| Some((gauge(kept), home.readings.gauge(&gauge(kept))?)))
+        Step::UserInput => host.readings.untouched_for(Span::ZERO),
+        Step::SetGauge { gauge: number, value } => host.readings.set_gauge(gauge(number), value),
+        Step::SetFact { fact: number, holds } => host.readings.set_fact(fact(number), holds),
+        Step::DropSensor { gauge: number } => {
+            let idle = host.readings.gauge(&Gauge::Idle);
+            let remaining: Vec<(Gauge, i64)> = (0..4)
+                .filter(|other| *other != number % 4)
+                .filter_map(|other| Some((gauge(other), host.readings.gauge(&gauge(other))?)))
                 .chain(idle.map(|idle| (Gauge::Idle, idle)))
                 .collect();
-            home.readings = Default::default();
-            kept.into_iter().for_each(|(gauge, value)| home.readings.show(gauge, value));
+            host.readings = Default::default();
+            remaining.into_iter().for_each(|(gauge, value)| host.readings.set_gauge(gauge, value));
         }
-        Step::Say { wish: number } => {
-            *said = Said { wish: wish(number), at: home.now.uptime };
-            home.governor.wish(said.wish, home.now.uptime);
-            turns.said |= said.wish == Wish::Resume;
+        Step::Command { number } => {
+            *last = LastCommand { command: command(number), at: host.now.uptime };
+            host.governor.set_command(last.command, host.now.uptime);
+            flaps.was_resumed |= last.command == ControlCommand::Resume;
         }
     }
-    let decision = home.tick();
-    check(home, *said, &decision);
-    turns.look(&decision, home.now.uptime);
+    let decision = host.tick();
+    check(host, *last, &decision);
+    flaps.observe(&decision, host.now.uptime);
 }
 
-/// Everything allows everything.
-fn calm_down(home: &mut Home) {
-    home.readings = Default::default();
-    home.readings.untouched_for(Span::hours(9));
-    home.readings.show(Gauge::Temperature, 40_000);
-    home.readings.show(Gauge::Battery, 100_000);
-    home.readings.show(Gauge::CpuPressure, 0);
-    home.readings.show(Gauge::LoadOfOthers, 0);
-    (0..3).for_each(|number| home.readings.state(fact(number), false));
+/// Sets readings and a time at which no rule is active.
+fn clear_restrictions(host: &mut Fixture) {
+    host.readings = Default::default();
+    host.readings.untouched_for(Span::hours(9));
+    host.readings.set_gauge(Gauge::Temperature, 40_000);
+    host.readings.set_gauge(Gauge::Battery, 100_000);
+    host.readings.set_gauge(Gauge::CpuPressure, 0);
+    host.readings.set_gauge(Gauge::LoadOfOthers, 0);
+    (0..3).for_each(|number| host.readings.set_fact(fact(number), false));
     // A Saturday morning.
-    home.now.local.day = Day(9);
-    home.now.local.of_day = Span::hours(7);
+    host.now.local.day = Day(9);
+    host.now.local.of_day = Span::hours(7);
 }
 
 proptest! {
     #![proptest_config(ProptestConfig { cases: 96, ..ProptestConfig::default() })]
 
     #[test]
-    fn nothing_forbidden_runs_and_all_that_is_allowed_runs_again(
+    fn restrictions_are_obeyed_and_work_resumes(
         steps in prop::collection::vec(step(), 1..60),
     ) {
-        let mut home = Home::new(&RULES);
-        home.advance(Span::hours(6));
-        let mut said = Said { wish: Wish::Resume, at: Span::ZERO };
-        let mut turns = Turns::default();
+        let mut host = Fixture::new(&RULES);
+        host.advance(Span::hours(6));
+        let mut last = LastCommand::default();
+        let mut flaps = FlapChecker::default();
         for step in steps {
-            take(&mut home, &mut said, &mut turns, &step);
+            apply_step(&mut host, &mut last, &mut flaps, &step);
         }
 
-        if matches!(said.wish, Wish::Pause | Wish::Finish) {
-            home.governor.wish(Wish::Resume, home.now.uptime);
+        if matches!(last.command, ControlCommand::Pause | ControlCommand::Finish) {
+            host.governor.set_command(ControlCommand::Resume, host.now.uptime);
         }
-        calm_down(&mut home);
-        let decision = home.pass(RESUMED_AFTER);
+        clear_restrictions(&mut host);
+        let decision = host.run_for(RESUMED_AFTER);
         prop_assert_eq!(decision.slots, MACHINE.slots);
         prop_assert_eq!((decision.reason, decision.no_network), (None, None));
         prop_assert!(decision.fetches);
@@ -232,9 +232,9 @@ proptest! {
 
     #[test]
     fn every_millisecond_is_counted_once(steps in prop::collection::vec(step(), 1..60)) {
-        let mut home = Home::new(&RULES);
-        home.tick();
-        let (begun_at, mut said) = (home.now.uptime, Said { wish: Wish::Resume, at: Span::ZERO });
+        let mut host = Fixture::new(&RULES);
+        host.tick();
+        let (started_at, mut last) = (host.now.uptime, LastCommand::default());
         let mut slept = 0;
         for step in steps {
             if let Step::Sleep { minutes } = step
@@ -242,11 +242,11 @@ proptest! {
             {
                 slept += Span::minutes(minutes).0;
             }
-            take(&mut home, &mut said, &mut Turns::default(), &step);
+            apply_step(&mut host, &mut last, &mut FlapChecker::default(), &step);
         }
-        let tally = home.governor.tally();
+        let tally = host.governor.tally();
         let all: u64 = tally.days().map(|(_, day)| day.total().0).sum();
-        prop_assert_eq!(Span(all), home.now.uptime.minus(begun_at));
+        prop_assert_eq!(Span(all), host.now.uptime.minus(started_at));
         let donated: u64 = tally.days().map(|(_, day)| day.donated().0).sum();
         prop_assert!(donated + slept <= all);
     }

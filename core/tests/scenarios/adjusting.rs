@@ -11,16 +11,16 @@ use manyhands_core::base::time::Span;
 use manyhands_core::job::JobState;
 use manyhands_core::job::policy::Policy;
 
-use crate::grid::{Grid, SCIENTIST, confident, quorum_of, success};
-use crate::quarrel::Quarrel;
-use crate::reopening::everybody_answers;
+use crate::dispute_fixture::DisputeFixture;
+use crate::grid::{Grid, SCIENTIST, confidence_policy, quorum_of, success};
+use crate::reopening::compute_all;
 
 fn unchanged(job: JobId) -> Adjust {
     Adjust { job, by: SCIENTIST, is_held: None, priority: None, deadline_ms: None }
 }
 
 fn adjust(grid: &mut Grid, adjust: Adjust) {
-    assert_eq!(grid.tell(Command::Adjust(adjust)), Reply::Adjusted);
+    assert_eq!(grid.send(Command::Adjust(adjust)), Reply::Adjusted);
 }
 
 fn set_held(grid: &mut Grid, job: JobId, is_held: bool) {
@@ -28,7 +28,7 @@ fn set_held(grid: &mut Grid, job: JobId, is_held: bool) {
 }
 
 #[test]
-fn held_job_accepts_running_replicas_and_hands_out_nothing() {
+fn held_job_accepts_reports_but_grants_no_leases() {
     let mut grid = Grid::new();
     let (job, host, other) = (grid.job(3, quorum_of(2)), grid.host(), grid.host());
     let running = grid.lease_one(host).replica;
@@ -36,42 +36,42 @@ fn held_job_accepts_running_replicas_and_hands_out_nothing() {
     assert!(grid.take_effects().contains(&Effect::CallBack { host, replicas: vec![running] }));
     grid.restart();
     assert!(matches!(grid.renew(host, running, None), Renewed::Until(_)));
-    grid.answer(host, running, "truth");
+    grid.succeed(host, running, "truth");
     grid.wait(Span::hours(30 * 24));
-    assert_eq!(grid.request(other, 9).idle, Some(Idle::Held));
+    assert_eq!(grid.request(other, 9).idle, Some(Idle::Held)); // `Held`: all jobs are paused
 
     grid.take_effects();
     set_held(&mut grid, job, false);
     assert!(grid.take_effects().contains(&Effect::WorkReady { job, count: 6 }));
-    everybody_answers(&mut grid, &[host, other], &success("truth"));
+    compute_all(&mut grid, &[host, other], &success("truth"));
     grid.assimilate();
     let row = grid.job_row(job);
     assert_eq!((row.state, row.tally.leased), (JobState::Finished, 6));
 }
 
 #[test]
-fn audit_waits_for_the_release() {
+fn audit_waits_until_the_job_is_released() {
     for auditor_asks in [false, true] {
         let mut grid = Grid::new();
-        let hosts = [(); 12].map(|()| grid.host_of_standing(50));
-        let job = grid.job(1, confident());
-        everybody_answers(&mut grid, &hosts[..1], &success("truth"));
+        let hosts = [(); 12].map(|()| grid.trusted_host(50));
+        let job = grid.job(1, confidence_policy());
+        compute_all(&mut grid, &hosts[..1], &success("truth"));
         grid.wait(Span(1));
-        let turn = |grid: &Grid| grid.unit_row(job.unit(0)).turn.unwrap();
-        let drawn = turn(&grid);
+        let audit = |grid: &Grid| grid.unit_row(job.unit(0)).turn.unwrap(); // `turn`: audit
+        let assignment = audit(&grid);
         set_held(&mut grid, job, true);
         if auditor_asks {
-            assert_eq!(grid.lease(drawn.host.unwrap(), 1), []);
-            assert_eq!(turn(&grid).host, None);
+            assert_eq!(grid.lease(assignment.host.unwrap(), 1), []);
+            assert_eq!(audit(&grid).host, None);
         }
         grid.wait(Span::hours(5));
-        assert_eq!((turn(&grid).host, turn(&grid).draws), (None, drawn.draws));
+        assert_eq!((audit(&grid).host, audit(&grid).draws), (None, assignment.draws));
 
         set_held(&mut grid, job, false);
         hosts.iter().for_each(|host| assert_eq!(grid.lease(*host, 1), []));
         grid.wait(Span::minutes(5));
-        let auditor = turn(&grid).host.unwrap();
-        everybody_answers(&mut grid, &[auditor], &success("truth"));
+        let auditor = audit(&grid).host.unwrap();
+        compute_all(&mut grid, &[auditor], &success("truth"));
         grid.assimilate();
         grid.wait(Span(1));
         assert_eq!(grid.job_row(job).state, JobState::Finished);
@@ -80,28 +80,28 @@ fn audit_waits_for_the_release() {
 
 #[test]
 fn dispute_is_settled_during_a_hold() {
-    let mut quarrel = Quarrel::begin();
-    set_held(&mut quarrel.grid, quarrel.job, true);
-    quarrel.bisect();
-    for judge in quarrel.judges() {
-        quarrel.answer_truly(judge);
+    let mut fixture = DisputeFixture::start();
+    set_held(&mut fixture.grid, fixture.job, true);
+    fixture.bisect();
+    for judge in fixture.judges() {
+        fixture.replay_honestly(judge);
     }
-    quarrel.grid.wait(Span::hours(1));
-    assert!(quarrel.grid.host_row(quarrel.liar).standing.life > 0);
-    assert!(quarrel.grid.host_row(quarrel.honest).has_standing(50));
+    fixture.grid.wait(Span::hours(1));
+    assert!(fixture.grid.host_row(fixture.liar).standing.life > 0); // `life`: trust epoch
+    assert!(fixture.grid.host_row(fixture.honest).is_trusted(50));
 }
 
 #[test]
 fn held_job_counts_against_the_unit_quota_only_while_it_runs() {
     let mut grid = Grid::new();
     let changes = vec![Change::UnitsMax(Some(1))];
-    grid.tell(Command::Allot(Allot { scientist: SCIENTIST, changes }));
+    grid.send(Command::Allot(Allot { scientist: SCIENTIST, changes })); // `Allot`: changes a quota
     let (held, host) = (grid.job(2, quorum_of(2)), grid.host());
     let running = grid.lease_one(host).replica;
     set_held(&mut grid, held, true);
     let urgent = grid.job(2, quorum_of(2));
     assert_eq!(grid.lease(host, 1), []);
-    grid.answer(host, running, "truth");
+    grid.succeed(host, running, "truth");
     assert_eq!(grid.lease_one(host).replica.unit.job, urgent);
 }
 
@@ -135,13 +135,13 @@ fn invalid_adjustments_are_refused() {
     let mut grid = Grid::new();
     let job = grid.job(1, quorum_of(1));
     let hold = Adjust { is_held: Some(true), ..unchanged(job) };
-    let foreign = grid.tell(Command::Adjust(Adjust { by: Key([8; 32]), ..hold }));
+    let foreign = grid.send(Command::Adjust(Adjust { by: Key([8; 32]), ..hold }));
     assert_eq!(foreign, Reply::Refused(Refusal::NotSubmitter(job)));
-    let short = grid.tell(Command::Adjust(Adjust { deadline_ms: Some(Span(1)), ..hold }));
+    let short = grid.send(Command::Adjust(Adjust { deadline_ms: Some(Span(1)), ..hold }));
     assert!(matches!(short, Reply::Refused(Refusal::OutOfBounds { .. })));
     adjust(&mut grid, hold);
     grid.cancel(job);
     assert_eq!(grid.job_row(job).held_at, None);
-    assert_eq!(grid.tell(Command::Adjust(hold)), Reply::Refused(Refusal::Ended(job)));
+    assert_eq!(grid.send(Command::Adjust(hold)), Reply::Refused(Refusal::Ended(job)));
     adjust(&mut grid, Adjust { priority: Some(1), ..unchanged(job) });
 }

@@ -1,4 +1,4 @@
-//! Browser tabs: what they may compute, what their votes count, and what a closed one leaves behind.
+//! Browser tabs: which units they get, how their votes count, and what happens when they close.
 
 use manyhands_core::api::command::{Command, Enrol};
 use manyhands_core::api::refusal::Refusal;
@@ -12,7 +12,7 @@ use manyhands_core::job::private::Salt;
 use manyhands_core::job::requirement::BROWSER_OS;
 use manyhands_core::unit::UnitState;
 
-use crate::grid::{Grid, confident, draft, host_error, quorum_of, submission};
+use crate::grid::{Grid, confidence_policy, draft, host_error, quorum_of, submission};
 
 #[test]
 fn anonymous_tabs_have_one_vote_together() {
@@ -31,7 +31,7 @@ fn tab_gets_no_unit_that_needs_trust_or_has_private_or_huge_inputs() {
     let mut grid = Grid::new();
     let (tab, workers) = (grid.tab(), [(); 20].map(|()| grid.host()));
     grid.job(1, quorum_of(1));
-    grid.job(1, confident());
+    grid.job(1, confidence_policy());
     let public =
         Artefact { name: "input".to_owned(), digest: Digest::of(b"input"), bytes: 5, salt: None };
     let unfit = [
@@ -42,7 +42,7 @@ fn tab_gets_no_unit_that_needs_trust_or_has_private_or_huge_inputs() {
         let mut draft = draft(&format!("unfit-{number}"), 1, quorum_of(2));
         draft.secret = file.salt.map(|_| Digest::of(b"secret"));
         draft.stdin = Some(Source::Fixed(file));
-        assert!(matches!(grid.tell(submission(draft)), Reply::Submitted { .. }));
+        assert!(matches!(grid.send(submission(draft)), Reply::Submitted { .. }));
     }
     assert_eq!(grid.lease(tab, 4), []);
     assert_eq!(grid.lease(workers[0], 4).len(), 4);
@@ -56,7 +56,7 @@ fn closed_and_failing_tabs_never_fail_a_unit() {
         let tab = grid.tab();
         let replica = grid.lease_one(tab).replica;
         if number % 2 == 0 {
-            grid.tell(Command::Go(tab));
+            grid.send(Command::Go(tab)); // `Go`: the host disconnects
             grid.wait(CLOSED_GRACE);
         } else {
             grid.report(tab, replica, host_error("out of stack"));
@@ -78,6 +78,6 @@ fn key_of_a_tab_does_not_replace_an_invite() {
     enrol.capabilities.os = "linux".to_owned();
     let copy = Enrol { copied_from: Some(enrol.key), ..grid.enrolment(None) };
     for enrol in [enrol, copy] {
-        assert_eq!(grid.tell(Command::Enrol(enrol)), Reply::Refused(Refusal::InviteNeeded));
+        assert_eq!(grid.send(Command::Enrol(enrol)), Reply::Refused(Refusal::InviteNeeded));
     }
 }

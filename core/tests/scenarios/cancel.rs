@@ -1,4 +1,4 @@
-//! Jobs that are taken back.
+//! Cancelling jobs.
 
 use manyhands_core::api::command::{Cancel, Command};
 use manyhands_core::api::refusal::Refusal;
@@ -9,14 +9,14 @@ use manyhands_core::job::{Counts, JobState};
 
 use crate::grid::{Grid, quorum_of, success};
 
-/// Nothing more is handed out, what runs is taken back, what is validated is still delivered.
+/// No new leases are granted, running replicas are aborted, and validated units are delivered.
 #[test]
-fn a_cancelled_job_ends_with_what_it_has() {
+fn cancelled_job_keeps_its_validated_results() {
     let mut grid = Grid::new();
     let job = grid.job(10, quorum_of(1));
     let host = grid.host();
     let replicas = grid.lease(host, 3);
-    grid.answer(host, replicas[0], "0");
+    grid.succeed(host, replicas[0], "0");
     assert_eq!(grid.cancel(job), Reply::Cancelling { is_new: true });
     assert_eq!(grid.cancel(job), Reply::Cancelling { is_new: false });
     assert_eq!(grid.request(host, 1).idle, Some(Idle::NoJobs));
@@ -36,9 +36,8 @@ fn a_cancelled_job_ends_with_what_it_has() {
     assert_eq!(grid.cancel(job), Reply::Cancelling { is_new: false });
 }
 
-/// A job that nobody has begun is gone at once.
 #[test]
-fn a_job_that_nobody_began_is_cancelled_at_once() {
+fn unstarted_job_is_cancelled_immediately() {
     let mut grid = Grid::new();
     let job = grid.job(1_000_000, quorum_of(2));
     grid.cancel(job);
@@ -46,9 +45,8 @@ fn a_job_that_nobody_began_is_cancelled_at_once() {
     assert_eq!(grid.job_row(job).counts.cancelled, 1_000_000);
 }
 
-/// A large job is taken back some units at a time, and a crash in between does no harm.
 #[test]
-fn a_large_job_is_taken_back_piece_by_piece() {
+fn large_job_is_cancelled_in_batches_across_a_restart() {
     let mut grid = Grid::new();
     let job = grid.job(5_000, quorum_of(1));
     for _ in 0..3 {
@@ -56,7 +54,7 @@ fn a_large_job_is_taken_back_piece_by_piece() {
         assert_eq!(grid.lease(host, 1_000).len(), 1_000);
     }
     grid.cancel(job);
-    assert_eq!(grid.tell(Command::Expire), Reply::Expired { leases: 0 });
+    assert_eq!(grid.send(Command::Expire), Reply::Expired { leases: 0 });
     assert_eq!(grid.job_row(job).counts.open, 2_000);
     grid.restart();
     grid.wait(Span(0));
@@ -64,12 +62,11 @@ fn a_large_job_is_taken_back_piece_by_piece() {
     grid.take_aborts();
 }
 
-/// Only its submitter may cancel a job.
 #[test]
-fn nobody_else_may_cancel_a_job() {
+fn only_the_submitter_can_cancel_a_job() {
     let mut grid = Grid::new();
     let job = grid.job(1, quorum_of(1));
-    let reply = grid.tell(Command::Cancel(Cancel { job, by: Key([8; 32]) }));
+    let reply = grid.send(Command::Cancel(Cancel { job, by: Key([8; 32]) }));
     assert_eq!(reply, Reply::Refused(Refusal::NotSubmitter(job)));
     assert_eq!(grid.job_row(job).state, JobState::Open);
 }

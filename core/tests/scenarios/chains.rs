@@ -1,4 +1,5 @@
-//! Step programs that go on from somebody else's checkpoint.
+//! Resuming from another host's checkpoint. Replicas that are linked by checkpoints form a chain,
+//! which has a single vote.
 
 use manyhands_core::api::command::Outcome;
 use manyhands_core::api::refusal::Refusal;
@@ -11,9 +12,9 @@ use manyhands_core::unit::replica::Verdict;
 
 use crate::grid::{Grid, checkpoint, quorum_of, success};
 
-/// A host goes away; another volunteer goes on where it was, and both have one vote together.
+/// A host disappears and another volunteer resumes its replica. The two share one vote.
 #[test]
-fn a_lost_replica_is_continued_from_its_checkpoint() {
+fn lost_replica_resumes_from_its_checkpoint() {
     let mut grid = Grid::new();
     let job = grid.job(1, quorum_of(2));
     let (alice, bob, carol) = (grid.host(), grid.host(), grid.host());
@@ -28,32 +29,31 @@ fn a_lost_replica_is_continued_from_its_checkpoint() {
     assert_eq!(replica.chain, 0);
     assert_eq!(replica.lineage, [grid.host_row(alice).volunteer]);
 
-    // Alice's machine wakes up with the whole answer, but her chain's vote has moved on to Bob.
+    // Alice reports late, but her chain's vote has passed to Bob.
     let refused = Reported::Refused(Refusal::LeaseExpired(lost));
     assert_eq!(grid.report(alice, lost, success("42")), refused);
-    grid.answer(bob, continued.replica, "42");
+    grid.succeed(bob, continued.replica, "42");
     assert_eq!(grid.assimilate(), [], "one chain is no quorum");
 
     let fresh = grid.lease_one(carol);
-    assert_eq!(fresh.resume_from, None, "a second chain begins from nothing");
-    grid.answer(carol, fresh.replica, "42");
+    assert_eq!(fresh.resume_from, None, "a second chain starts from scratch");
+    grid.succeed(carol, fresh.replica, "42");
     assert_eq!(grid.assimilate(), [job.unit(0)]);
 }
 
-/// A liar's checkpoint spoils the chain that the liar had anyway, and no other; whoever went on
-/// from it in good faith is not blamed.
+/// The honest host that resumes from the forged checkpoint is not penalised.
 #[test]
-fn a_false_checkpoint_spoils_one_chain() {
+fn forged_checkpoint_corrupts_only_its_own_chain() {
     let mut grid = Grid::new();
     let job = grid.job(1, quorum_of(2));
-    let liar = grid.host_of("mallory");
+    let liar = grid.volunteer_host("mallory");
     let lost = grid.lease_one(liar).replica;
     grid.renew(liar, lost, Some(checkpoint(99)));
     grid.wait(Span::minutes(11));
     grid.take_aborts();
 
     let [honest, others @ ..] = [grid.host(), grid.host(), grid.host()];
-    grid.compute(honest, "spoilt");
+    grid.compute(honest, "corrupt");
     for host in others {
         grid.compute(host, "42");
     }
@@ -64,9 +64,9 @@ fn a_false_checkpoint_spoils_one_chain() {
     assert_eq!(grid.host_row(liar).counters.expired, 1);
 }
 
-/// The one that took it over is lost as well: the next goes on from the furthest checkpoint.
+/// Each host resumes from the furthest checkpoint of the previous one.
 #[test]
-fn a_chain_goes_on_through_many_hands() {
+fn chain_continues_across_many_hosts() {
     let mut grid = Grid::new();
     let job = grid.job(1, quorum_of(1));
     for step in [10, 20, 30] {
@@ -75,7 +75,7 @@ fn a_chain_goes_on_through_many_hands() {
         let before = (step > 10).then(|| checkpoint(step - 10));
         assert_eq!(lease.resume_from, before);
         grid.renew(host, lease.replica, Some(checkpoint(step)));
-        // A heartbeat that was held up brings an older one; it changes nothing.
+        // A delayed renewal with an older checkpoint is ignored.
         grid.renew(host, lease.replica, Some(checkpoint(5)));
         grid.wait(Span::hours(1));
         assert_eq!(grid.take_aborts().len(), 1);
@@ -84,14 +84,13 @@ fn a_chain_goes_on_through_many_hands() {
     let lease = grid.lease_one(last);
     assert_eq!(lease.resume_from, Some(checkpoint(30)));
     assert_eq!(grid.unit_row(job.unit(0)).replicas[3].lineage.len(), 3);
-    grid.answer(last, lease.replica, "42");
+    grid.succeed(last, lease.replica, "42");
     assert_eq!(grid.assimilate(), [job.unit(0)]);
 }
 
-/// What a liar left behind loses its worth with the liar: nobody goes on from it, and who did
-/// already has no vote.
+/// Its checkpoints are no longer used, and replicas that resumed from them lose their vote.
 #[test]
-fn a_suspended_host_takes_its_chains_with_it() {
+fn suspending_a_host_invalidates_its_chains() {
     let mut grid = Grid::new();
     let job = grid.job(2, quorum_of(2));
     let (liar, honest, partner) = (grid.host(), grid.host(), grid.host());
@@ -101,30 +100,30 @@ fn a_suspended_host_takes_its_chains_with_it() {
     }
     let continued = grid.lease_one(honest);
     assert_eq!(continued.resume_from, Some(checkpoint(99)));
-    grid.answer(honest, continued.replica, "spoilt");
+    grid.succeed(honest, continued.replica, "corrupt");
     suspend(&mut grid, liar);
 
     let leases = grid.request(partner, 2).leases;
     assert!(leases.iter().all(|lease| lease.resume_from.is_none()), "{leases:?}");
     assert_eq!(leases[0].replica.unit, continued.replica.unit);
-    grid.answer(partner, leases[0].replica, "spoilt");
+    grid.succeed(partner, leases[0].replica, "corrupt");
     assert_eq!(grid.assimilate(), [], "the liar's chain has no vote");
 
     let last = grid.host();
-    grid.compute_up_to(last, 2, "spoilt");
+    grid.compute_up_to(last, 2, "corrupt");
     assert_eq!(grid.assimilate(), [job.unit(0)]);
     let verdict = grid.unit_row(job.unit(0)).replicas[1].verdict();
     assert_eq!(verdict, Some(Verdict::Inconclusive));
     assert_eq!(grid.host_row(honest).counters, Counters::default());
 }
 
-/// Lets a host lie until it is caught.
+/// Gets `liar` suspended by outvoting it on three units.
 fn suspend(grid: &mut Grid, liar: HostId) {
     let job = grid.job(3, Policy { priority: 1, ..quorum_of(2) });
     for (host, text) in [(liar, "lie"), (grid.host(), "truth"), (grid.host(), "truth")] {
         for replica in grid.lease(host, 3) {
             assert_eq!(replica.unit.job, job);
-            grid.answer(host, replica, text);
+            grid.succeed(host, replica, text);
         }
     }
     assert_eq!(grid.assimilate().len(), 3);

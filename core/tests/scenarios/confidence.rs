@@ -1,5 +1,6 @@
-//! Jobs with a confidence: who is believed, who is compared, who audits whom, and what follows from
-//! a lie.
+//! Jobs with a confidence: probation, audits, and the consequences of a wrong result.
+//!
+//! A host becomes trusted once enough of its results have matched those of other hosts.
 
 use manyhands_core::api::command::{Command, Outcome, ReplicaReport, Report};
 use manyhands_core::api::effect::Effect;
@@ -15,51 +16,56 @@ use manyhands_core::trust::job_stats::Test;
 use manyhands_core::unit::UnitState;
 use manyhands_core::unit::replica::{ReplicaState, Verdict};
 
-use crate::grid::{CONFIDENCE, Grid, confident, draft, submission, success};
+use crate::grid::{CONFIDENCE, Grid, confidence_policy, draft, submission, success};
 
 fn plan() -> Plan {
     Plan::new(&CONFIDENCE)
 }
 
-/// What hosts say: the truth, unless they are among the liars.
-pub(crate) struct Crowd {
+/// A group of hosts. Those in `liars` report a wrong result, and the others the correct one.
+pub(crate) struct HostGroup {
     hosts: Vec<HostId>,
     liars: Vec<HostId>,
 }
 
-impl Crowd {
-    fn of(grid: &mut Grid, count: usize) -> Self {
+impl HostGroup {
+    fn new(grid: &mut Grid, count: usize) -> Self {
         Self { hosts: (0..count).map(|_| grid.host()).collect(), liars: Vec::new() }
     }
 
-    /// A crowd all of whom have standing.
-    pub(crate) fn founded(grid: &mut Grid) -> Self {
-        let crowd = Self::of(grid, plan().founders() as usize + 4);
-        let job = grid.job(80, confident());
-        crowd.work_until_done(grid, job, 4);
-        let of_standing = |host: &&HostId| grid.host_row(**host).has_standing(plan().probation);
-        assert!(crowd.hosts.iter().filter(of_standing).count() >= plan().founders() as usize);
-        crowd
+    /// Creates enough hosts to bootstrap the grid, and runs a job until they are trusted.
+    pub(crate) fn bootstrapped(grid: &mut Grid) -> Self {
+        let group = Self::new(grid, plan().founders() as usize + 4);
+        let job = grid.job(80, confidence_policy());
+        group.work_until_done(grid, job, 4);
+        let is_trusted = |host: &&HostId| grid.host_row(**host).is_trusted(plan().probation);
+        assert!(group.hosts.iter().filter(is_trusted).count() >= plan().founders() as usize);
+        group
     }
 
     fn answer(&self, grid: &mut Grid, host: HostId, replica: ReplicaId) -> Reported {
         grid.report(host, replica, success(self.text(host)))
     }
 
+    fn compute(&self, grid: &mut Grid, host: HostId) {
+        let replica = grid.lease_one(host).replica;
+        self.answer(grid, host, replica);
+    }
+
     fn text(&self, host: HostId) -> &'static str {
         if self.liars.contains(&host) { "lie" } else { "truth" }
     }
 
-    /// Everybody takes and answers up to `count` units, once.
+    /// Each host leases and reports up to `count` units. Returns the number of reports.
     fn work(&self, grid: &mut Grid, count: u16) -> usize {
-        let mut answered = 0;
+        let mut reported = 0;
         for host in &self.hosts {
-            let reply = grid.tell(grid.wish(*host, count));
+            let reply = grid.send(grid.request_command(*host, count));
             let Reply::Leased(leased) = reply else { continue };
             if leased.leases.is_empty() {
                 continue;
             }
-            answered += leased.leases.len();
+            reported += leased.leases.len();
             let report = |lease: &LeaseGrant| ReplicaReport {
                 replica: lease.replica,
                 outcome: success(self.text(*host)),
@@ -67,12 +73,12 @@ impl Crowd {
                 salt: None,
             };
             let reports = leased.leases.iter().map(report).collect();
-            grid.tell(Command::Report(Report { host: *host, reports }));
+            grid.send(Command::Report(Report { host: *host, reports }));
         }
         grid.assimilate();
         grid.wait(Span::seconds(1));
         grid.take_aborts();
-        answered
+        reported
     }
 
     pub(crate) fn work_until_done(&self, grid: &mut Grid, job: JobId, count: u16) {
@@ -81,7 +87,7 @@ impl Crowd {
                 return;
             }
             if self.work(grid, count) == 0 {
-                // Somebody is waited for who does not come.
+                // The engine is waiting for an absent host.
                 grid.wait(Span::minutes(1));
                 grid.take_aborts();
             }
@@ -90,99 +96,98 @@ impl Crowd {
     }
 }
 
-/// Whoever answers first is not believed while nobody has standing.
+/// Without trusted hosts, a result needs a lead of two votes.
 #[test]
-fn at_the_beginning_an_answer_must_lead() {
+fn new_grid_decides_by_vote() {
     let mut grid = Grid::new();
-    let crowd = Crowd::of(&mut grid, 4);
-    let job = grid.job(1, confident());
-    for (count, host) in crowd.hosts.iter().take(2).enumerate() {
+    let group = HostGroup::new(&mut grid, 4);
+    let job = grid.job(1, confidence_policy());
+    for (count, host) in group.hosts.iter().take(2).enumerate() {
         let replica = grid.lease_one(*host).replica;
         assert_eq!(grid.unit_row(replica.unit).state, UnitState::Open, "after {count}");
-        crowd.answer(&mut grid, *host, replica);
+        group.answer(&mut grid, *host, replica);
     }
     let unit = grid.unit_row(job.unit(0));
     assert_eq!((unit.test, unit.replicas.len()), (Test::Vote, 2));
     assert_eq!(unit.state, UnitState::Validated { canonical: 0 });
-    assert_eq!(grid.host_row(crowd.hosts[0]).standing.compared, 1);
+    assert_eq!(grid.host_row(group.hosts[0]).standing.compared, 1);
     grid.assimilate();
-    assert_eq!(grid.lease(crowd.hosts[2], 1), []);
+    assert_eq!(grid.lease(group.hosts[2], 1), []);
 }
 
-/// With standing, one copy is enough for most units, and every host is audited as often as the plan
-/// says; the job ends when no audit is owed.
+/// One replica suffices for most units. The job ends when all planned audits are done.
 #[test]
-fn hosts_of_standing_are_believed_and_audited() {
+fn results_of_trusted_hosts_are_accepted_and_audited() {
     let mut grid = Grid::new();
-    let crowd = Crowd::founded(&mut grid);
-    let job = grid.job(120, confident());
-    crowd.work_until_done(&mut grid, job, 4);
+    let group = HostGroup::bootstrapped(&mut grid);
+    let job = grid.job(120, confidence_policy());
+    group.work_until_done(&mut grid, job, 4);
     let row = grid.job_row(job);
     assert_eq!((row.counts.done, row.tally.invalid, row.tally.reopened), (120, 0, 0));
-    let parts = grid.store.parts(job, HostId(0), 99).unwrap();
-    assert!(parts.iter().all(|part| plan().audits_owed(part) == 0), "{parts:?}");
-    assert!(parts.iter().all(|part| part.audited > 0), "{parts:?}");
-    let copies = row.tally.leased;
-    assert!((120 + 12 * 4..=120 + 12 * 4 * 2).contains(&copies), "{copies} copies");
+    let stats = grid.store.parts(job, HostId(0), 99).unwrap();
+    assert!(stats.iter().all(|it| plan().audits_owed(it) == 0), "{stats:?}");
+    assert!(stats.iter().all(|it| it.audited > 0), "{stats:?}");
+    let replicas = row.tally.leased;
+    assert!((120 + 12 * 4..=120 + 12 * 4 * 2).contains(&replicas), "{replicas} replicas");
 }
 
-/// Nobody learns from what is checked on the way whether a lie will be found: the audits that are owed are drawn
-/// when there is nothing left to begin anew with.
+/// Final audits are chosen last, so that hosts cannot predict whether a lie would be detected.
 #[test]
-fn no_audit_is_drawn_while_the_job_lacks_answers() {
+fn final_audits_start_only_after_all_units() {
     let mut grid = Grid::new();
-    let crowd = Crowd::founded(&mut grid);
-    let job = grid.job(300, confident());
-    let answered = |grid: &Grid| grid.store.parts(job, HostId(0), 99).unwrap();
+    let group = HostGroup::bootstrapped(&mut grid);
+    let job = grid.job(300, confidence_policy());
+    let job_stats = |grid: &Grid| grid.store.parts(job, HostId(0), 99).unwrap();
     while grid.job_row(job).counts.waiting > 0 {
-        crowd.work(&mut grid, 4);
-        assert!(answered(&grid).iter().all(|part| part.audited == 0), "{:?}", answered(&grid));
+        group.work(&mut grid, 4);
+        assert!(job_stats(&grid).iter().all(|it| it.audited == 0), "{:?}", job_stats(&grid));
     }
-    let sampled: u32 = answered(&grid).iter().map(|part| part.sampled).sum();
-    crowd.work_until_done(&mut grid, job, 4);
-    let parts = answered(&grid);
-    let audited: u32 = parts.iter().map(|part| part.audited).sum();
-    assert_eq!(audited, plan().audits * u32::try_from(parts.len()).unwrap());
+    let sampled: u32 = job_stats(&grid).iter().map(|it| it.sampled).sum();
+    group.work_until_done(&mut grid, job, 4);
+    let stats = job_stats(&grid);
+    let audited: u32 = stats.iter().map(|it| it.audited).sum();
+    assert_eq!(audited, plan().audits * u32::try_from(stats.len()).unwrap());
     assert!((audited / 8..audited).contains(&sampled), "{sampled} sampled, {audited} audited");
 }
 
-/// Which answer is checked cannot be seen in advance, and the auditor is drawn: nobody else gets
-/// the unit, however often they ask, and the lot falls again if the auditor does not come.
+/// Hosts cannot predict which result is audited. Only the chosen auditor can lease the unit, and
+/// another is chosen if it does not show up.
 #[test]
-fn auditors_are_drawn_by_lot() {
+fn auditors_are_chosen_randomly() {
     let mut grid = Grid::new();
-    let crowd = Crowd::founded(&mut grid);
-    let job = grid.job(120, confident());
+    let group = HostGroup::bootstrapped(&mut grid);
+    let job = grid.job(120, confidence_policy());
     let mut audited = None;
     while audited.is_none() {
-        let host = crowd.hosts[0];
+        let host = group.hosts[0];
         let replica = grid.lease_one(host).replica;
         assert_eq!(grid.unit_row(replica.unit).test, Test::None);
-        crowd.answer(&mut grid, host, replica);
+        group.answer(&mut grid, host, replica);
         let unit = grid.unit_row(replica.unit);
         audited = (unit.state == UnitState::Open).then_some(unit);
         grid.assimilate();
     }
     let unit = audited.unwrap();
     assert_eq!(unit.test, Test::Sample);
+    // `turn` is the unit's audit assignment.
     assert_eq!((unit.ready_at, unit.turn.map(|turn| turn.host)), (None, Some(None)));
-    // Those who ask before the lot has fallen get something else.
-    for host in &crowd.hosts {
+    // Hosts that request work before the auditor is chosen get other units.
+    for host in &group.hosts {
         assert!(grid.lease(*host, 5).iter().all(|replica| replica.unit != unit.id));
     }
     grid.wait(Span(1));
-    let drawn = grid.auditor(unit.id).unwrap();
-    assert!(grid.take_effects().contains(&Effect::Turn { host: drawn }));
-    assert_ne!(drawn, crowd.hosts[0]);
-    for host in crowd.hosts.iter().filter(|host| **host != drawn) {
+    let auditor = grid.auditor(unit.id).unwrap();
+    assert!(grid.take_effects().contains(&Effect::Turn { host: auditor })); // `Turn`: a prompt
+    assert_ne!(auditor, group.hosts[0]);
+    for host in group.hosts.iter().filter(|host| **host != auditor) {
         assert!(grid.lease(*host, 5).iter().all(|replica| replica.unit != unit.id));
     }
     grid.wait(Span::minutes(11));
     let next = grid.auditor(unit.id);
-    assert_ne!(next, Some(drawn), "the lot fell again");
-    let next = next.expect("hosts that asked lately");
-    assert!(grid.lease(next, 1).contains(&unit.id.replica(1)), "the turn comes first");
-    crowd.answer(&mut grid, next, unit.id.replica(1));
+    assert_ne!(next, Some(auditor), "a new auditor was chosen");
+    let next = next.expect("other hosts are active");
+    assert!(grid.lease(next, 1).contains(&unit.id.replica(1)), "the audit comes first");
+    group.answer(&mut grid, next, unit.id.replica(1));
     assert_eq!(grid.unit_row(unit.id).state, UnitState::Validated { canonical: 0 });
     grid.assimilate();
     grid.cancel(job);
@@ -191,219 +196,217 @@ fn auditors_are_drawn_by_lot() {
 }
 
 #[test]
-fn an_accomplices_late_answer_is_no_audit() {
+fn late_result_of_an_accomplice_does_not_count_as_audit() {
     let mut grid = Grid::new();
-    let hosts: [_; 8] = std::array::from_fn(|_| grid.host_of_standing(plan().probation));
-    let unit = grid.job(1, confident()).unit(0);
+    let hosts: [_; 8] = std::array::from_fn(|_| grid.trusted_host(plan().probation));
+    let unit = grid.job(1, confidence_policy()).unit(0);
     let expired = grid.lease_one(hosts[0]).replica;
     grid.wait(Span::minutes(11));
     grid.take_aborts();
     grid.compute(hosts[1], "lie");
     grid.wait(Span(1));
-    let drawn = grid.auditor(unit).expect("the only answer of a job is checked");
-    assert!(hosts[2..].contains(&drawn));
-    grid.answer(hosts[0], expired, "lie");
+    let auditor = grid.auditor(unit).expect("a job's only result is audited");
+    assert!(hosts[2..].contains(&auditor));
+    grid.succeed(hosts[0], expired, "lie");
     let row = grid.unit_row(unit);
-    assert_eq!((row.state, grid.auditor(unit)), (UnitState::Open, Some(drawn)));
+    assert_eq!((row.state, grid.auditor(unit)), (UnitState::Open, Some(auditor)));
     assert!(row.replicas[1].outputs()[0].inline.is_some(), "an open unit keeps its outputs");
 }
 
 #[test]
-fn an_auditor_that_drops_a_unit_is_drawn_again_only_after_all_others() {
+fn auditor_that_aborts_is_chosen_again_only_after_all_others() {
     let mut grid = Grid::new();
-    let hosts: [_; 8] = std::array::from_fn(|_| grid.host_of_standing(plan().probation));
-    let unit = grid.job(1, confident()).unit(0);
+    let hosts: [_; 8] = std::array::from_fn(|_| grid.trusted_host(plan().probation));
+    let unit = grid.job(1, confidence_policy()).unit(0);
     grid.compute(hosts[0], "truth");
-    let mut drawn = [(); 8].map(|()| {
+    let mut auditor = [(); 8].map(|()| {
         grid.wait(Span::seconds(10));
         let host = grid.auditor(unit).unwrap();
         let replica = grid.lease_one(host).replica;
         grid.report(host, replica, Outcome::Aborted);
         host
     });
-    drawn[..7].sort();
-    assert_eq!(drawn[..7], hosts[1..]);
-    assert_ne!(drawn[7], hosts[0]);
+    auditor[..7].sort();
+    assert_eq!(auditor[..7], hosts[1..]);
+    assert_ne!(auditor[7], hosts[0]);
 }
 
-/// A newcomer computes what others have answered, in the dark about it, until ten answers agreed.
+/// A newcomer unknowingly recomputes finished units until ten of its results have matched.
 #[test]
-fn newcomers_are_compared_and_not_believed() {
+fn results_on_probation_are_compared_but_do_not_vote() {
     let mut grid = Grid::new();
-    let mut crowd = Crowd::founded(&mut grid);
+    let mut group = HostGroup::bootstrapped(&mut grid);
     let newcomer = grid.host();
-    let job = grid.job(150, confident());
+    let job = grid.job(150, confidence_policy());
     let leased = grid.request(newcomer, 5);
     assert_eq!((leased.leases.len(), leased.idle), (0, Some(Idle::OnProbation)));
     for _ in 0..3 {
-        crowd.work(&mut grid, 4);
+        group.work(&mut grid, 4);
     }
     let compared: Vec<ReplicaId> = grid.lease(newcomer, 5);
     assert!(!compared.is_empty());
     for replica in &compared {
         let unit = grid.unit_row(replica.unit);
         assert!(unit.canonical().is_some() && unit.test != Test::Second);
-        assert_eq!(crowd.answer(&mut grid, newcomer, *replica), Reported::Accepted);
+        assert_eq!(group.answer(&mut grid, newcomer, *replica), Reported::Accepted);
         let unit = grid.unit_row(replica.unit);
-        let own = unit.replica(replica.number).unwrap();
-        assert_eq!((own.is_voice, own.verdict()), (false, Some(Verdict::Valid)));
-        assert!(own.is_paid);
+        let compared_replica = unit.replica(replica.number).unwrap();
+        assert_eq!(
+            (compared_replica.is_voice, compared_replica.verdict()), // `is_voice`: has a vote
+            (false, Some(Verdict::Valid))
+        );
+        assert!(compared_replica.is_paid);
     }
     assert_eq!(grid.host_row(newcomer).standing.compared as usize, compared.len());
-    crowd.hosts.push(newcomer);
-    crowd.work_until_done(&mut grid, job, 4);
-    assert!(grid.host_row(newcomer).has_standing(plan().probation));
+    group.hosts.push(newcomer);
+    group.work_until_done(&mut grid, job, 4);
+    assert!(grid.host_row(newcomer).is_trusted(plan().probation));
     let row = grid.job_row(job);
     assert!(row.tally.compared * 10 <= row.tally.leased + 10 * 16, "{:?}", row.tally);
 }
 
-/// A liar of standing is caught by an audit: nothing rests on the liar's word any more, and the host
-/// may begin anew after a rest.
+/// An audit catches a trusted liar. Its units are recomputed, and it returns to probation after a
+/// suspension.
 #[test]
-fn a_lone_lie_costs_all_standing() {
+fn failed_audit_resets_a_hosts_trust() {
     let mut grid = Grid::new();
-    let mut crowd = Crowd::founded(&mut grid);
-    let liar = crowd.hosts[3];
-    crowd.liars.push(liar);
-    let job = grid.job(120, confident());
-    crowd.work_until_done(&mut grid, job, 4);
+    let mut group = HostGroup::bootstrapped(&mut grid);
+    let liar = group.hosts[3];
+    group.liars.push(liar);
+    let job = grid.job(120, confidence_policy());
+    group.work_until_done(&mut grid, job, 4);
     let row = grid.host_row(liar);
-    assert_eq!((row.standing.life, row.standing.compared), (1, 0));
+    assert_eq!((row.standing.life, row.standing.compared), (1, 0)); // `life`: trust epoch
     assert!(!row.is_active());
     for index in 0..120 {
         let unit = grid.unit_row(job.unit(index));
         assert_eq!(unit.canonical().unwrap().outputs()[0].inline, Some(b"truth".to_vec()));
     }
     assert!(grid.job_row(job).tally.reopened > 0);
-    let Reply::Refused(Refusal::HostSuspended { rest, .. }) = grid.tell(grid.wish(liar, 1)) else {
+    let Reply::Refused(Refusal::HostSuspended { rest, .. }) =
+        grid.send(grid.request_command(liar, 1))
+    else {
         panic!("a suspended host got work")
     };
     assert!(rest.is_some_and(|rest| rest <= Span::hours(24)));
     grid.wait(Span::hours(24));
     assert_eq!(grid.host_row(liar).state, HostState::Active);
-    grid.job(5, confident());
+    grid.job(5, confidence_policy());
     assert_eq!(grid.request(liar, 1).idle, Some(Idle::OnProbation));
 }
 
-/// Two who tell the same lie are no faults: they are out for good.
+/// Identical wrong results cannot be independent faults.
 #[test]
-fn liars_who_agree_are_banned() {
+fn colluding_hosts_are_banned() {
     let mut grid = Grid::new();
-    let mut crowd = Crowd::of(&mut grid, 6);
-    crowd.liars = vec![crowd.hosts[0], crowd.hosts[2]];
-    let job = grid.job(1, confident());
-    for host in crowd.hosts.clone() {
-        let replica = grid.lease_one(host).replica;
-        crowd.answer(&mut grid, host, replica);
+    let mut group = HostGroup::new(&mut grid, 6);
+    group.liars = vec![group.hosts[0], group.hosts[2]];
+    let job = grid.job(1, confidence_policy());
+    for host in group.hosts.clone() {
+        group.compute(&mut grid, host);
     }
     assert_eq!(grid.assimilate(), [job.unit(0)]);
-    for liar in &crowd.liars {
+    for liar in &group.liars {
         let state = grid.host_row(*liar).state;
         assert!(matches!(state, HostState::Suspended { until: None, .. }), "{state:?}");
     }
     grid.wait(Span::hours(24 * 365));
-    assert!(!grid.host_row(crowd.liars[0]).is_active());
+    assert!(!grid.host_row(group.liars[0]).is_active());
 }
 
-/// An honest newcomer who denies a lie that was believed has it tested, and is not blamed.
+/// A newcomer that contradicts an accepted lie triggers a recheck, and is not penalised.
 #[test]
-fn a_newcomer_uncovers_a_lie() {
+fn newcomer_exposes_an_accepted_lie() {
     let mut grid = Grid::new();
-    let mut crowd = Crowd::founded(&mut grid);
-    let liar = crowd.hosts[0];
-    crowd.liars.push(liar);
-    let job = grid.job(120, confident());
-    // The liar answers until one answer is believed.
-    let mut told = None;
-    while told.is_none() {
+    let mut group = HostGroup::bootstrapped(&mut grid);
+    let liar = group.hosts[0];
+    group.liars.push(liar);
+    let job = grid.job(120, confidence_policy());
+    // The liar reports until one of its results is accepted without an audit.
+    let mut lied_unit = None;
+    while lied_unit.is_none() {
         let replica = grid.lease_one(liar).replica;
-        crowd.answer(&mut grid, liar, replica);
-        told = (grid.unit_row(replica.unit).state != UnitState::Open).then_some(replica.unit);
+        group.answer(&mut grid, liar, replica);
+        lied_unit = (grid.unit_row(replica.unit).state != UnitState::Open).then_some(replica.unit);
         grid.assimilate();
     }
-    let told = told.unwrap();
+    let lied_unit = lied_unit.unwrap();
     let newcomer = grid.host();
-    let met = (0..200).find_map(|_| {
+    let replica_of_lie = (0..200).find_map(|_| {
         let leased = grid.lease(newcomer, 5);
-        leased.into_iter().find(|replica| replica.unit == told)
+        leased.into_iter().find(|replica| replica.unit == lied_unit)
     });
-    let Some(replica) = met else {
+    let Some(replica) = replica_of_lie else {
         grid.cancel(job);
-        return assert_eq!(grid.job_row(job).tally.compared, 0, "it was the only one to be had");
+        return assert_eq!(grid.job_row(job).tally.compared, 0, "no other unit was available");
     };
-    crowd.answer(&mut grid, newcomer, replica);
-    let unit = grid.unit_row(told);
+    group.answer(&mut grid, newcomer, replica);
+    let unit = grid.unit_row(lied_unit);
     assert_eq!((unit.state.clone(), unit.test), (UnitState::Open, Test::Second));
     assert!(grid.host_row(newcomer).is_active());
-    crowd.hosts.push(newcomer);
-    crowd.work_until_done(&mut grid, job, 4);
-    let verdicts = grid.unit_row(told);
+    group.hosts.push(newcomer);
+    group.work_until_done(&mut grid, job, 4);
+    let verdicts = grid.unit_row(lied_unit);
     assert_eq!(verdicts.replica(replica.number).unwrap().verdict(), Some(Verdict::Valid));
     assert_eq!(grid.host_row(liar).standing.life, 1);
     assert_eq!(grid.host_row(newcomer).standing.life, 0);
 }
 
-/// A ring that owns a vote has an honest host suspended. When the ring is caught, the honest one is
-/// let on.
+/// Colluders outvote an honest host, whose suspension is lifted once they are caught.
 #[test]
-fn whoever_was_outvoted_by_liars_is_let_on() {
+fn host_outvoted_by_colluders_is_reinstated() {
     let mut grid = Grid::new();
-    let ring = Crowd::of(&mut grid, 3);
-    let ring = Crowd { liars: ring.hosts.clone(), ..ring };
-    let honest = Crowd::of(&mut grid, 9);
-    let job = grid.job(1, confident());
+    let colluders = HostGroup::new(&mut grid, 3);
+    let colluders = HostGroup { liars: colluders.hosts.clone(), ..colluders };
+    let honest = HostGroup::new(&mut grid, 9);
+    let job = grid.job(1, confidence_policy());
     let alice = honest.hosts[0];
-    let replica = grid.lease_one(alice).replica;
-    honest.answer(&mut grid, alice, replica);
-    for liar in &ring.hosts {
-        let replica = grid.lease_one(*liar).replica;
-        ring.answer(&mut grid, *liar, replica);
+    honest.compute(&mut grid, alice);
+    for liar in &colluders.hosts {
+        colluders.compute(&mut grid, *liar);
     }
     assert_eq!(grid.unit_row(job.unit(0)).state, UnitState::Validated { canonical: 1 });
     assert!(!grid.host_row(alice).is_active());
     grid.assimilate();
-    // Elsewhere the ring is outvoted.
-    let other = grid.job(1, confident());
-    let truth = grid.lease_one(honest.hosts[1]).replica;
-    honest.answer(&mut grid, honest.hosts[1], truth);
-    for liar in &ring.hosts[..2] {
-        let lie = grid.lease_one(*liar).replica;
-        ring.answer(&mut grid, *liar, lie);
+    // The colluders are outvoted in another job.
+    let other = grid.job(1, confidence_policy());
+    honest.compute(&mut grid, honest.hosts[1]);
+    for liar in &colluders.hosts[..2] {
+        colluders.compute(&mut grid, *liar);
     }
     for _ in 0..3 {
         honest.work(&mut grid, 1);
     }
     assert_eq!(grid.job_row(other).state, JobState::Finished);
-    let everybody = Crowd { hosts: [honest.hosts.clone(), ring.hosts.clone()].concat(), ..ring };
-    everybody.work_until_done(&mut grid, job, 1);
-    let said = grid.unit_row(job.unit(0)).canonical().unwrap().outputs()[0].inline.clone();
-    assert_eq!(said, Some(b"truth".to_vec()), "Alice was right");
+    let all_hosts =
+        HostGroup { hosts: [honest.hosts.clone(), colluders.hosts.clone()].concat(), ..colluders };
+    all_hosts.work_until_done(&mut grid, job, 1);
+    let output = grid.unit_row(job.unit(0)).canonical().unwrap().outputs()[0].inline.clone();
+    assert_eq!(output, Some(b"truth".to_vec()), "Alice was right");
     assert_eq!(grid.host_row(alice).state, HostState::Active);
 }
 
-/// What cannot be given is said at once, and changes nothing.
 #[test]
-fn a_confidence_that_the_hosts_cannot_give_is_refused() {
+fn confidence_is_refused_with_too_few_volunteers() {
     let mut grid = Grid::new();
-    Crowd::of(&mut grid, 1);
-    let refused = grid.tell(submission(draft("too sure", 5, confident())));
+    HostGroup::new(&mut grid, 1);
+    let refused = grid.send(submission(draft("too sure", 5, confidence_policy())));
     let refusal = Refusal::TooFewVolunteers { needed: 2, present: 1, volunteers: 1 };
     assert_eq!(refused, Reply::Refused(refusal));
-    Crowd::of(&mut grid, 1);
-    grid.job(5, confident());
+    HostGroup::new(&mut grid, 1);
+    grid.job(5, confidence_policy());
 }
 
-/// A crash between the answers and the audits loses none of both.
 #[test]
-fn audits_that_are_owed_survive_a_restart() {
+fn pending_audits_survive_a_restart() {
     let mut grid = Grid::new();
-    let crowd = Crowd::founded(&mut grid);
-    let job = grid.job(60, confident());
+    let group = HostGroup::bootstrapped(&mut grid);
+    let job = grid.job(60, confidence_policy());
     for _ in 0..1_000 {
         if grid.job_row(job).state == JobState::Finished {
             break;
         }
-        crowd.work(&mut grid, 3);
+        group.work(&mut grid, 3);
         grid.restart();
     }
     assert_eq!(grid.job_row(job).counts.done, 60);

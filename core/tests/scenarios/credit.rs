@@ -1,4 +1,4 @@
-//! What work earns.
+//! Credit for valid and invalid replicas, and limits on the claimed work count.
 
 use manyhands_core::api::refusal::Refusal;
 use manyhands_core::api::reply::Reported;
@@ -10,6 +10,7 @@ use manyhands_core::query::{Answer, Query};
 use manyhands_core::unit::replica::Usage;
 
 use crate::grid::{Grid, quorum_of, success_with};
+use crate::reopening::credit;
 
 const CREDIT: u64 = WORK_PER_MICRO_CREDIT;
 
@@ -20,14 +21,9 @@ fn report(grid: &mut Grid, host: HostId, text: &str, cpu_ms: u64, work: u64) -> 
     replica
 }
 
-fn earned<const N: usize>(grid: &mut Grid, hosts: [HostId; N]) -> [u64; N] {
-    hosts.map(|host| grid.host_row(host).credit.0)
-}
-
-/// Every valid replica earns what its work is worth, however long its host took; an invalid one earns
-/// nothing.
+/// Credit depends on the work count, not on CPU time. An invalid replica earns nothing.
 #[test]
-fn valid_replicas_earn_their_work() {
+fn valid_replicas_earn_credit_for_their_work_count() {
     let mut grid = Grid::new();
     let job = grid.job(1, quorum_of(2));
     let hosts = [grid.host(), grid.host(), grid.host()];
@@ -45,14 +41,13 @@ fn valid_replicas_earn_their_work() {
     };
     let mut head = Head::EMPTY;
     let rows = [entry(0, hosts[0]), entry(2, hosts[2])].map(|entry| head.append(entry)).to_vec();
-    assert_eq!(grid.ask(&Query::Ledger { skip: 0, limit: 10 }), Answer::Ledger(rows));
-    assert_eq!(earned(&mut grid, hosts), [1_000, 0, 1_000]);
+    assert_eq!(grid.query(&Query::Ledger { skip: 0, limit: 10 }), Answer::Ledger(rows));
+    assert_eq!(credit(&grid, hosts), [1_000, 0, 1_000]);
 }
 
-/// Mallory's answer is right, but she says that it was ten times the work. So she agrees with nobody, and
-/// earns nothing.
+/// Mallory's output is correct, but her tenfold work count makes her result differ from the others.
 #[test]
-fn a_host_that_inflates_its_work_has_no_quorum() {
+fn inflated_work_count_is_invalid() {
     let mut grid = Grid::new();
     let job = grid.job(1, quorum_of(2));
     let [mallory, alice, bob] = [grid.host(), grid.host(), grid.host()];
@@ -61,13 +56,13 @@ fn a_host_that_inflates_its_work_has_no_quorum() {
     assert!(grid.unit_row(job.unit(0)).canonical().is_none());
     report(&mut grid, bob, "42", 1_000, 1_000 * CREDIT);
     grid.assimilate();
-    assert_eq!(earned(&mut grid, [mallory, alice, bob]), [0, 1_000, 1_000]);
+    assert_eq!(credit(&grid, [mallory, alice, bob]), [0, 1_000, 1_000]);
     assert_eq!(grid.host_row(mallory).counters.invalid, 1);
 }
 
-/// The same answer with another count is another report.
+/// The same output with a different work count is a conflicting report.
 #[test]
-fn a_report_cannot_be_sent_again_with_more_work() {
+fn report_cannot_be_sent_again_with_more_work() {
     let mut grid = Grid::new();
     grid.job(1, quorum_of(2));
     let host = grid.host();
@@ -81,14 +76,14 @@ fn a_report_cannot_be_sent_again_with_more_work() {
     }
 }
 
-/// A unit that nobody else computes bears no check, so its claim is bounded by the time that the job allows.
+/// With a quorum of 1 the work count is unchecked, so the job's CPU time limit caps the credit.
 #[test]
-fn claims_are_bounded_by_the_policy() {
+fn credit_is_capped_by_the_cpu_limit() {
     let mut grid = Grid::new();
     let cpu_ms_max = Span(5_000);
     grid.job(1, manyhands_core::job::policy::Policy { cpu_ms_max, ..quorum_of(1) });
     let host = grid.host();
     report(&mut grid, host, "42", 1, u64::MAX);
     grid.assimilate();
-    assert_eq!(earned(&mut grid, [host]), [5_000 * MICRO_CREDITS_PER_MS_MAX]);
+    assert_eq!(credit(&grid, [host]), [5_000 * MICRO_CREDITS_PER_MS_MAX]);
 }

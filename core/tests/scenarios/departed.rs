@@ -1,4 +1,5 @@
-//! Closed tabs and finished pilots do not hide the hosts that remain.
+//! Many departed hosts must not hide the remaining ones. Closed browser tabs and pilots
+//! (short-lived workers that run as batch jobs) leave such hosts behind.
 
 use manyhands_core::api::command::Command;
 use manyhands_core::api::reply::Reply;
@@ -13,11 +14,11 @@ use manyhands_core::schedule::host_tracker::Presence;
 use manyhands_core::store::{Store as _, Write};
 use manyhands_core::trust::Plan;
 
-use crate::grid::{CONFIDENCE, Grid, confident, quorum_of};
+use crate::grid::{CONFIDENCE, Grid, confidence_policy, quorum_of};
 
-/// Stores copies of a host, as if so many had joined and left.
-fn depart(grid: &mut Grid, like: HostId, count: u64) {
-    let (model, last) = (grid.host_row(like), grid.store.last_ids().unwrap().host);
+/// Stores `count` clones of a host, as if they had joined and left.
+fn add_departed_hosts(grid: &mut Grid, template: HostId, count: u64) {
+    let (model, last) = (grid.host_row(template), grid.store.last_ids().unwrap().host);
     let copy = |id: u64| Host {
         id: HostId(id),
         key: Key(Digest::of(&id.to_le_bytes()).0),
@@ -29,12 +30,13 @@ fn depart(grid: &mut Grid, like: HostId, count: u64) {
 }
 
 fn connect(grid: &mut Grid, host: HostId) -> HostId {
-    grid.tell(Command::Come(Presence { host, slots: 1, gives_back: false }));
+    // `gives_back` is set if the host returns recalled leases.
+    grid.send(Command::Come(Presence { host, slots: 1, gives_back: false })); // `Come`: connect
     host
 }
 
 fn why(grid: &mut Grid, subject: Subject) -> String {
-    let Reply::Roster(roster) = grid.tell(Command::Roster) else { panic!() };
+    let Reply::Roster(roster) = grid.send(Command::Roster) else { panic!() };
     match query::explain(&grid.store, subject, Some(&roster), grid.now).unwrap() {
         Answer::Why(sentence) => sentence,
         other => panic!("{other:?}"),
@@ -45,49 +47,50 @@ fn why(grid: &mut Grid, subject: Subject) -> String {
 fn workers_that_join_after_closed_tabs_are_counted() {
     let mut grid = Grid::new();
     let tab = grid.tab();
-    depart(&mut grid, tab, 10_500);
+    add_departed_hosts(&mut grid, tab, 10_500);
     let workers = [(); 3].map(|()| grid.host());
-    let job = grid.job(1, confident());
-    let Reply::Foreseen(forecast) = grid.tell(Command::Foresee(job)) else { panic!() };
+    let job = grid.job(1, confidence_policy());
+    let Reply::Foreseen(forecast) = grid.send(Command::Foresee(job)) else { panic!() };
+    // `able` hosts can run the job, `resting` ones are paused, and `away` ones are disconnected.
     assert_eq!(forecast.waits, Some(Wait::Away { able: 3, resting: 0, away: 3 }));
-    assert!(grid.why(Subject::Unit(job.unit(0))).contains("; 3 hosts may have it"));
+    assert!(grid.why(Subject::Unit(job.unit(0))).contains("; 3 eligible hosts"));
     assert!(why(&mut grid, Subject::Unit(job.unit(0))).ends_with("but none is connected"));
 
     connect(&mut grid, workers[2]);
     let open_to_tabs = grid.job(1, quorum_of(2));
-    assert!(why(&mut grid, Subject::Unit(open_to_tabs.unit(0))).contains("; 1 host may have it"));
+    assert!(why(&mut grid, Subject::Unit(open_to_tabs.unit(0))).contains("; 1 eligible host"));
 }
 
 #[test]
-fn long_standing_member_ranks_before_finished_pilots() {
+fn long_term_host_ranks_before_finished_pilots() {
     let mut grid = Grid::new();
     let member = grid.host();
     grid.wait(Span::hours(30 * 24));
     grid.request(member, 1);
-    grid.tell(Command::Go(member));
+    grid.send(Command::Go(member)); // `Go`: the host disconnects
     grid.wait(Span::hours(48));
     let pilot = grid.host();
-    depart(&mut grid, pilot, 1_500);
-    let Reply::Roster(roster) = grid.tell(Command::Roster) else { panic!() };
+    add_departed_hosts(&mut grid, pilot, 1_500);
+    let Reply::Roster(roster) = grid.send(Command::Roster) else { panic!() };
     assert_eq!((roster.absent[0], roster.absent.len()), (member, 1_000));
 
     connect(&mut grid, member);
-    let Reply::Roster(roster) = grid.tell(Command::Roster) else { panic!() };
+    let Reply::Roster(roster) = grid.send(Command::Roster) else { panic!() };
     assert!(roster.connected == [member] && !roster.absent.contains(&member));
 }
 
 #[test]
-fn auditor_is_drawn_at_once_among_finished_pilots() {
+fn finished_pilots_do_not_delay_choosing_an_auditor() {
     let (mut grid, plan) = (Grid::new(), Plan::new(&CONFIDENCE));
-    let pilot = grid.host_of_standing(plan.probation);
-    depart(&mut grid, pilot, 3_000);
+    let pilot = grid.trusted_host(plan.probation);
+    add_departed_hosts(&mut grid, pilot, 3_000);
     grid.wait(Span::hours(8 * 24));
     let join = |_| {
-        let host = grid.host_of_standing(plan.probation);
+        let host = grid.trusted_host(plan.probation);
         connect(&mut grid, host)
     };
     let workers: Vec<HostId> = (0..plan.founders() + 2).map(join).collect();
-    let job = grid.job(1, confident());
+    let job = grid.job(1, confidence_policy());
     grid.compute(workers[0], "42");
     grid.wait(Span(0));
     assert!(grid.auditor(job.unit(0)).is_some_and(|host| workers[1..].contains(&host)));

@@ -1,4 +1,4 @@
-//! An engine that computes wrongly on all its machines is named, by `why` and by the receipt.
+//! `why` and the receipt identify a WebAssembly engine that computes wrongly on several hosts.
 
 use std::sync::Arc;
 
@@ -6,41 +6,40 @@ use manyhands_core::query::{Answer, BrokenEngine, Disputes, Query, Subject};
 use manyhands_core::store::{Store, Write};
 use manyhands_core::unit::dispute::{Dispute, Ended};
 
+use crate::dispute_fixture::DisputeFixture;
 use crate::grid::quorum_of;
-use crate::quarrel::Quarrel;
 
-/// Two machines of different volunteers that share an engine are refuted by others with another one: it
-/// is the engine that is named.
+/// Two volunteers' hosts share an engine, and are both refuted by hosts with a different one.
 #[test]
-fn an_engine_that_many_share_is_named() {
-    let mut quarrel = Quarrel::begin();
-    let liar = quarrel.liar;
-    quarrel.bisect();
-    for judge in quarrel.judges() {
-        quarrel.answer_truly(judge);
+fn engine_shared_by_refuted_hosts_is_reported() {
+    let mut fixture = DisputeFixture::start();
+    let liar = fixture.liar;
+    fixture.bisect();
+    for judge in fixture.judges() {
+        fixture.replay_honestly(judge);
     }
-    let by_judges = quarrel.ended();
-    let other = quarrel.grid.host_of_standing(50);
+    let by_judges = fixture.ended();
+    let other = fixture.grid.trusted_host(50);
     let elsewhere = Dispute {
-        ended: vec![Ended { hosts: [quarrel.honest, other], ..by_judges }],
-        ..Dispute::new(quarrel.job.unit(1))
+        ended: vec![Ended { hosts: [fixture.honest, other], ..by_judges }],
+        ..Dispute::new(fixture.job.unit(1))
     };
-    quarrel.grid.store.apply(vec![Write::PutDispute(Box::new(elsewhere))]).unwrap();
+    fixture.grid.store.apply(vec![Write::PutDispute(Box::new(elsewhere))]).unwrap();
     let blames_engine =
-        |quarrel: &Quarrel| quarrel.grid.why(Subject::Host(liar)).contains("engine");
-    assert!(!blames_engine(&quarrel), "their judges have the same one");
+        |fixture: &DisputeFixture| fixture.grid.why(Subject::Host(liar)).contains("faulty");
+    assert!(!blames_engine(&fixture), "the judges use the same engine");
     for host in [liar, other] {
-        let mut row = quarrel.grid.host_row(host);
+        let mut row = fixture.grid.host_row(host);
         Arc::make_mut(&mut row.capabilities).isa = "aarch64".to_owned();
-        quarrel.grid.store.apply(vec![Write::PutHost(Box::new(row))]).unwrap();
+        fixture.grid.store.apply(vec![Write::PutHost(Box::new(row))]).unwrap();
     }
-    let engine = format!("hosts {liar} and {other}, all with engine 0.1.0 on aarch64");
-    for subject in [Subject::Host(liar), Subject::Job(quarrel.job)] {
-        let why = quarrel.grid.why(subject);
+    let engine = format!("version 0.1.0 on aarch64 may be faulty: hosts {liar} and {other} used");
+    for subject in [Subject::Host(liar), Subject::Job(fixture.job)] {
+        let why = fixture.grid.why(subject);
         assert!(why.contains(&engine), "{why}");
     }
-    let Answer::Receipt(receipt) = quarrel.grid.ask(&Query::Receipt(quarrel.job)) else {
-        panic!("there is a receipt")
+    let Answer::Receipt(receipt) = fixture.grid.query(&Query::Receipt(fixture.job)) else {
+        panic!("no receipt")
     };
     let broken = BrokenEngine {
         engine: "0.1.0".to_owned(),
@@ -49,27 +48,26 @@ fn an_engine_that_many_share_is_named() {
     };
     assert_eq!(receipt.disputes, Disputes { settled: 2, found_wrong: 2, broken: vec![broken] });
     let line = receipt.to_string();
-    let settled = "; 2 disputes were settled, of which 2 found somebody wrong; hosts ";
+    let settled = "; 2 disputes settled, 2 proved a host wrong; engine ";
     assert!(line.contains(settled) && line.contains(&engine), "{line}");
 }
 
-/// Disputes of other jobs, before and after it, are none of a job's.
 #[test]
-fn each_job_has_disputes_of_its_own() {
-    let mut quarrel = Quarrel::begin();
-    quarrel.bisect();
-    for judge in quarrel.judges() {
-        quarrel.answer_truly(judge);
+fn disputes_are_counted_per_job() {
+    let mut fixture = DisputeFixture::start();
+    fixture.bisect();
+    for judge in fixture.judges() {
+        fixture.replay_honestly(judge);
     }
-    let [before, job] = [quarrel.job, quarrel.grid.job(5, quorum_of(2))];
-    let of = |quarrel: &Quarrel, job| Disputes::of(&quarrel.grid.store, job).unwrap();
+    let [before, job] = [fixture.job, fixture.grid.job(5, quorum_of(2))];
+    let disputes_of =
+        |fixture: &DisputeFixture, job| Disputes::load(&fixture.grid.store, job).unwrap();
     let one = Disputes { settled: 1, found_wrong: 1, broken: Vec::new() };
-    assert_eq!((of(&quarrel, before), of(&quarrel, job)), (one, Disputes::default()));
-    assert!(!quarrel.grid.why(Subject::Job(job)).contains("dispute"));
-    assert!(
-        quarrel
-            .grid
-            .why(Subject::Job(before))
-            .contains("; 1 dispute was settled, of which 1 found")
+    assert_eq!(
+        (disputes_of(&fixture, before), disputes_of(&fixture, job)),
+        (one, Disputes::default())
     );
+    assert!(!fixture.grid.why(Subject::Job(job)).contains("dispute"));
+    let why = fixture.grid.why(Subject::Job(before));
+    assert!(why.contains("; 1 dispute settled, 1 proved"));
 }

@@ -1,4 +1,4 @@
-//! Machines that go away, break, or come late.
+//! Hosts that disappear, fail, or report late.
 
 use manyhands_core::api::command::{Command, Outcome, ReplicaReport, Report};
 use manyhands_core::api::effect::Effect;
@@ -11,9 +11,9 @@ use manyhands_core::unit::{FailReason, UnitState};
 
 use crate::grid::{Grid, host_error, quorum_of, success};
 
-/// A host is never heard of again: after its lease somebody else gets the unit, with a pause.
+/// After the lease expires and a short backoff, another host gets the unit.
 #[test]
-fn a_lease_that_is_not_renewed_expires() {
+fn lease_that_is_not_renewed_expires() {
     let mut grid = Grid::new();
     let job = grid.job(1, quorum_of(1));
     let (alice, bob) = (grid.host(), grid.host());
@@ -25,15 +25,14 @@ fn a_lease_that_is_not_renewed_expires() {
     let replicas = vec![lost];
     assert_eq!(grid.take_effects(), [Effect::Abort { host: alice, replicas }]);
     assert_eq!(grid.host_row(alice).counters.expired, 1);
-    assert_eq!(grid.request(bob, 1).idle, Some(Idle::NothingLeft), "it pauses");
+    assert_eq!(grid.request(bob, 1).idle, Some(Idle::NothingLeft), "the unit is in backoff");
     grid.wait(Span::seconds(1));
     assert_eq!(grid.take_effects(), [Effect::WorkReady { job, count: 1 }]);
     assert_eq!(grid.lease(bob, 1), [job.unit(0).replica(1)]);
 }
 
-/// Heartbeats keep a lease, but not beyond its hard deadline.
 #[test]
-fn renewals_last_until_the_hard_deadline() {
+fn renewals_extend_a_lease_until_the_hard_deadline() {
     let mut grid = Grid::new();
     let deadline_ms = Span::minutes(25);
     grid.job(1, Policy { deadline_ms, ..quorum_of(1) });
@@ -52,10 +51,9 @@ fn renewals_last_until_the_hard_deadline() {
     assert_eq!(grid.renew(host, lease.replica, None), lost);
 }
 
-/// A laptop wakes up and reports what everybody had given up: it counts if it is still needed, and is paid if it agrees with who
-/// was quicker.
+/// A late result is used if the unit still needs one, and is valid if it matches the accepted one.
 #[test]
-fn a_late_report_counts_while_the_unit_is_open() {
+fn late_report_counts_while_the_unit_is_open() {
     let mut grid = Grid::new();
     let job = grid.job(2, quorum_of(1));
     let (late, quick) = (grid.host(), grid.host());
@@ -64,16 +62,16 @@ fn a_late_report_counts_while_the_unit_is_open() {
     grid.take_aborts();
     let again = grid.lease_one(quick).replica;
     assert_eq!(again.unit, job.unit(0));
-    grid.answer(quick, again, "0");
-    grid.answer(late, lost[0], "0");
+    grid.succeed(quick, again, "0");
+    grid.succeed(late, lost[0], "0");
     assert_eq!(grid.unit_row(lost[0].unit).replicas[0].verdict(), Some(Verdict::Valid));
-    grid.answer(late, lost[1], "1");
+    grid.succeed(late, lost[1], "1");
     assert_eq!(grid.assimilate(), [job.unit(0), job.unit(1)]);
 }
 
-/// A broken machine is not the unit's fault; but what breaks all machines is given up in the end.
+/// A host error does not fail the unit, unless it recurs until `replicas_max` is reached.
 #[test]
-fn a_host_error_is_tried_elsewhere_up_to_a_bound() {
+fn host_errors_are_retried_up_to_the_replica_limit() {
     let mut grid = Grid::new();
     let job = grid.job(1, Policy { replicas_max: 3, ..quorum_of(1) });
     for message in ["disk full", "out of memory", "engine crashed"] {
@@ -89,9 +87,8 @@ fn a_host_error_is_tried_elsewhere_up_to_a_bound() {
     assert!(grid.job_row(job).is_ended());
 }
 
-/// A host that leaves in good order costs the unit no time.
 #[test]
-fn an_aborted_replica_is_replaced_at_once() {
+fn aborted_replica_is_replaced_immediately() {
     let mut grid = Grid::new();
     let job = grid.job(1, quorum_of(1));
     let (leaving, next) = (grid.host(), grid.host());
@@ -100,48 +97,48 @@ fn an_aborted_replica_is_replaced_at_once() {
     assert_eq!(grid.lease(next, 1), [job.unit(0).replica(1)]);
 }
 
-/// The reply to a report is lost, so the host reports again; also within one batch.
+/// A host repeats a report if the reply is lost. Duplicates within a batch count once too.
 #[test]
 fn reporting_twice_counts_once() {
     let mut grid = Grid::new();
     let job = grid.job(2, quorum_of(2));
     let host = grid.host();
     let replicas = grid.lease(host, 2);
-    grid.answer(host, replicas[0], "42");
+    grid.succeed(host, replicas[0], "42");
     assert_eq!(grid.report(host, replicas[0], success("42")), Reported::Duplicate);
-    let differently = Refusal::ReportedDifferently(replicas[0]);
+    let conflict = Refusal::ReportedDifferently(replicas[0]);
     let changed = grid.report(host, replicas[0], success("43"));
-    assert_eq!(changed, Reported::Refused(differently));
+    assert_eq!(changed, Reported::Refused(conflict));
 
     let report = ReplicaReport::unsigned(replicas[1], success("42"));
     let reports = vec![report.clone(), report];
-    let reply = grid.tell(Command::Report(Report { host, reports }));
+    let reply = grid.send(Command::Report(Report { host, reports }));
     assert_eq!(reply, Reply::Reported(vec![Reported::Accepted, Reported::Duplicate]));
     assert_eq!(grid.job_row(job).tally.leased, 2);
     assert_eq!(grid.host_row(host).leases, []);
 }
 
-/// Units that one volunteer cannot take never hide the rest from them.
+/// Units that a volunteer is barred from must not hide the remaining ones.
 #[test]
-fn foreign_units_do_not_starve_a_volunteer() {
+fn ineligible_units_do_not_starve_a_volunteer() {
     let mut grid = Grid::new();
     grid.job(1_000, quorum_of(2));
     let (greedy, other) = (grid.host(), grid.host());
-    let own = grid.lease(greedy, 900);
-    assert_eq!(own.len(), 900);
+    let held = grid.lease(greedy, 900);
+    assert_eq!(held.len(), 900);
     assert_eq!(grid.lease(other, 1).len(), 1);
-    // The first 900 ready units are the greedy one's own; 100 fresh ones are found behind them.
+    // The greedy host already holds the first 900 ready units; 100 unstarted ones follow.
     let fresh = grid.lease(greedy, 100);
     assert_eq!(fresh.len(), 100);
     for replica in &fresh {
-        grid.answer(greedy, *replica, "42");
+        grid.succeed(greedy, *replica, "42");
     }
     assert_eq!(grid.lease(other, 1_000).len(), 999);
 }
 
-/// Two machines are lost together, so the unit wants two others: each of them is called.
+/// Two hosts are lost together, so the unit needs two replacements.
 #[test]
-fn every_replica_that_a_unit_wants_is_announced() {
+fn each_needed_replica_is_announced() {
     let mut grid = Grid::new();
     let job = grid.job(1, quorum_of(2));
     for _ in 0..2 {
@@ -153,19 +150,18 @@ fn every_replica_that_a_unit_wants_is_announced() {
     grid.take_effects();
     grid.wait(Span::seconds(2));
     let one = [Effect::WorkReady { job, count: 1 }];
-    assert_eq!(grid.take_effects(), one, "the unit's pause is over");
+    assert_eq!(grid.take_effects(), one, "the backoff has ended");
     let next = grid.host();
     grid.lease_one(next);
-    assert_eq!(grid.take_effects(), one, "it wants another one still");
+    assert_eq!(grid.take_effects(), one, "a second replica is needed");
     let last = grid.host();
     grid.lease_one(last);
     assert_eq!(grid.take_effects(), []);
 }
 
-/// A host was cut off for longer than its lease and computes still: it goes on, unless somebody
-/// else took the unit up.
+/// A host that was offline beyond its lease continues, unless the unit was reassigned.
 #[test]
-fn a_late_renewal_gives_the_lease_back() {
+fn late_renewal_restores_an_expired_lease() {
     let mut grid = Grid::new();
     let job = grid.job(2, quorum_of(1));
     let (cut_off, quick) = (grid.host(), grid.host());
@@ -175,30 +171,26 @@ fn a_late_renewal_gives_the_lease_back() {
     let taken = grid.lease_one(quick).replica;
     assert_eq!(taken, job.unit(0).replica(1));
 
-    let [gone, kept] = [leases[0], leases[1]];
+    let [gone, restored] = [leases[0], leases[1]];
     let lost = Renewed::Lost(Refusal::LeaseExpired(gone.replica));
     assert_eq!(grid.renew(cut_off, gone.replica, None), lost);
     let until = Renewed::Until(grid.now.plus(Span::minutes(10)));
-    assert_eq!(grid.renew(cut_off, kept.replica, None), until);
-    assert_eq!(grid.host_row(cut_off).leases[0].hard_deadline_at, kept.hard_deadline_at);
-    assert_eq!(grid.request(quick, 5).idle, Some(Idle::NothingLeft), "nobody else gets it");
+    assert_eq!(grid.renew(cut_off, restored.replica, None), until);
+    assert_eq!(grid.host_row(cut_off).leases[0].hard_deadline_at, restored.hard_deadline_at);
+    assert_eq!(grid.request(quick, 5).idle, Some(Idle::NothingLeft), "the unit is taken");
 
-    // It ends like any other lease.
+    // The restored lease expires like any other.
     grid.wait(Span::minutes(10));
     assert_eq!(grid.take_aborts().len(), 2);
     assert_eq!(grid.host_row(cut_off).leases, []);
-    assert_eq!(
-        grid.renew(cut_off, kept.replica, None),
-        Renewed::Until(grid.now.plus(Span::minutes(10)))
-    );
-    grid.answer(cut_off, kept.replica, "1");
+    let until = Renewed::Until(grid.now.plus(Span::minutes(10)));
+    assert_eq!(grid.renew(cut_off, restored.replica, None), until);
+    grid.succeed(cut_off, restored.replica, "1");
     assert_eq!(grid.assimilate(), [job.unit(1)]);
 }
 
-/// The hard deadline holds for a lease that was given back too, and a job that is taken back gives
-/// nothing back.
 #[test]
-fn a_lease_does_not_come_back_after_its_end() {
+fn lease_is_not_restored_after_hard_deadline_or_cancellation() {
     let mut grid = Grid::new();
     let deadline_ms = Span::minutes(25);
     let job = grid.job(1, Policy { deadline_ms, ..quorum_of(1) });
@@ -223,10 +215,9 @@ fn a_lease_does_not_come_back_after_its_end() {
     grid.wait(Span(1));
 }
 
-/// A volunteer who had a hand in every unit of many jobs still finds the one unit of the last job
-/// that others began.
+/// A volunteer who is barred from every unit of many jobs still finds the one eligible unit.
 #[test]
-fn many_foreign_jobs_do_not_starve_a_volunteer() {
+fn ineligible_jobs_do_not_starve_a_volunteer() {
     let mut grid = Grid::new();
     let (greedy, other) = (grid.host(), grid.host());
     let last = grid.job(1, quorum_of(2));
@@ -238,16 +229,16 @@ fn many_foreign_jobs_do_not_starve_a_volunteer() {
     assert_eq!(grid.lease(greedy, 100), [last.unit(0).replica(1)]);
 }
 
-/// The machine's clock is set back: who waits for a unit still hears that its pause is over.
+/// Waiting hosts are still notified when a unit's backoff ends.
 #[test]
-fn a_clock_set_back_loses_no_call() {
+fn setting_the_clock_back_loses_no_notification() {
     let mut grid = Grid::new();
     let job = grid.job(1, quorum_of(1));
     let start = grid.now;
     grid.wait(Span::hours(2));
-    grid.tell(Command::Expire);
+    grid.send(Command::Expire);
     grid.now = start;
-    grid.tell(Command::Expire);
+    grid.send(Command::Expire);
     let host = grid.host();
     let replica = grid.lease_one(host).replica;
     grid.report(host, replica, host_error("disk full"));
@@ -256,9 +247,9 @@ fn a_clock_set_back_loses_no_call() {
     assert_eq!(grid.take_effects(), [Effect::WorkReady { job, count: 1 }]);
 }
 
-/// More hosts are lost at once than one `Expire` looks at.
+/// More hosts are lost than a single `Expire` command handles.
 #[test]
-fn a_lost_room_of_hosts_is_given_up_piece_by_piece() {
+fn many_lost_hosts_expire_in_batches() {
     let mut grid = Grid::new();
     grid.job(250, quorum_of(1));
     for _ in 0..250 {

@@ -1,6 +1,6 @@
-//! A small grid for tests: an engine over a store in memory, a clock that tests move, and the
-//! effects that wait to be taken. Whoever leaves work undone fails: at the end of a test no
-//! `Assimilate` and no `Abort` may be left.
+//! The test fixture: an engine with an in-memory store, a manual clock and a queue of effects.
+//!
+//! A test fails if it ends with an unhandled `Assimilate` or `Abort` effect.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -11,7 +11,7 @@ use manyhands_core::api::command::{
 };
 use manyhands_core::api::effect::Effect;
 use manyhands_core::api::reply::{LeaseGrant, Leased, Renewed, Reply, Reported};
-use manyhands_core::api::settings::{Handing, Settings};
+use manyhands_core::api::settings::{LeaseSizing, Settings};
 use manyhands_core::base::address_block::AddressBlock;
 use manyhands_core::base::digest::Digest;
 use manyhands_core::base::id::{HostId, JobId, ReplicaId, UnitId};
@@ -25,24 +25,22 @@ use manyhands_core::job::Job;
 use manyhands_core::job::manifest::{AppVersion, Axis, Draft, Manifest, Values};
 use manyhands_core::job::policy::Policy;
 use manyhands_core::job::raised_limits::RaisedLimits;
-use manyhands_core::job::requirement::BROWSER_OS;
-use manyhands_core::job::requirement::{Capabilities, Kind};
+use manyhands_core::job::requirement::{BROWSER_OS, Capabilities, Kind};
 use manyhands_core::query::{self, Answer, Query, Subject};
-use manyhands_core::store::invariant;
 use manyhands_core::store::memory::MemoryStore;
-use manyhands_core::store::{Store, Write};
+use manyhands_core::store::{Store, Write, invariant};
 use manyhands_core::trust::Confidence;
 use manyhands_core::unit::WorkUnit;
 use manyhands_core::unit::replica::{CheckpointRef, Output, Usage};
 
-/// The scientist of every test.
 pub(crate) const SCIENTIST: Key = Key([7; 32]);
 
-/// Gives 4 audits, a probation of 10 answers, a lead of 2 and 8 founders.
+/// Requires 4 audits per host, 10 matching results to end probation, a lead of 2 votes, and 8
+/// trusted hosts (founders) to bootstrap the grid.
 pub(crate) const CONFIDENCE: Confidence =
     Confidence { error_ppb: 10_000_000, hostile_ppm: 100_000, colluding_ppm: 50_000 };
 
-/// How often `Expire` may be asked for at the same time: each does a part of what is due.
+/// Limits `Expire` commands at one instant, to detect livelock. Each handles one batch.
 const EXPIRE_AT_ONCE_MAX: usize = 200;
 
 pub(crate) struct Grid {
@@ -53,14 +51,14 @@ pub(crate) struct Grid {
     effects: Vec<Effect>,
     timers: BTreeSet<Timestamp>,
     keys: u64,
-    /// The public blocks from which hosts ask; all others are on the operator's own network.
+    /// The public address block of each host. Hosts without an entry are on the operator's network.
     pub(crate) blocks: BTreeMap<HostId, AddressBlock>,
 }
 
 impl Grid {
-    /// A grid that knows its scientist and nobody else.
+    /// Creates a grid with one scientist and no hosts.
     pub(crate) fn new() -> Self {
-        Self::with(as_asked())
+        Self::with(unmetered_settings())
     }
 
     pub(crate) fn with(settings: Settings) -> Self {
@@ -76,29 +74,29 @@ impl Grid {
         };
         let token = grid.invite(Role::Scientist, 1);
         let admit = Admit { key: SCIENTIST, name: "Ada".to_owned(), token };
-        assert_eq!(grid.tell(Command::Admit(admit)), Reply::Admitted);
+        assert_eq!(grid.send(Command::Admit(admit)), Reply::Admitted);
         grid
     }
 
-    /// Tells the engine a command, and checks that everything that must hold still does.
-    pub(crate) fn tell(&mut self, command: Command) -> Reply {
+    /// Sends a command to the engine, and checks the store's invariants.
+    pub(crate) fn send(&mut self, command: Command) -> Reply {
         let before = self.store.clone();
-        let shown = format!("{command:?}");
+        let description = format!("{command:?}");
         let (reply, effects) = self.engine.handle(&mut self.store, command, self.now).unwrap();
         let checked = invariant::check(&self.store);
         let checked = checked.and_then(|()| invariant::check_step(&before, &self.store));
         if let Err(violation) = checked {
-            panic!("after {shown}: {violation}");
+            panic!("after {description}: {violation}");
         }
         if matches!(reply, Reply::Refused(_)) {
-            assert!(self.store == before, "a refused command changed the store: {shown}");
+            assert!(self.store == before, "a refused command changed the store: {description}");
         }
-        self.keep(effects);
+        self.queue_effects(effects);
         reply
     }
 
-    /// Effects that tests have to take; timers are obeyed by [`wait`](Self::wait).
-    fn keep(&mut self, effects: Vec<Effect>) {
+    /// Queues effects for the test, and timers for [`wait`](Self::wait).
+    fn queue_effects(&mut self, effects: Vec<Effect>) {
         for effect in effects {
             if let Effect::ExpireAt(at) = effect {
                 self.timers.insert(at);
@@ -112,7 +110,6 @@ impl Grid {
         std::mem::take(&mut self.effects)
     }
 
-    /// The aborts that wait to be done.
     pub(crate) fn take_aborts(&mut self) -> Vec<(HostId, Vec<ReplicaId>)> {
         let (aborts, others) =
             self.take_effects().into_iter().partition(|e| matches!(e, Effect::Abort { .. }));
@@ -124,7 +121,7 @@ impl Grid {
         Vec::into_iter(aborts).filter_map(pair).collect()
     }
 
-    /// Lets time pass; every `Expire` that was asked for comes at its time.
+    /// Advances the clock, running each `Expire` timer when it is due.
     pub(crate) fn wait(&mut self, span: Span) {
         let until = self.now.plus(span);
         let (mut before, mut times) = (self.now, 0);
@@ -132,20 +129,20 @@ impl Grid {
             self.timers.pop_first();
             times = if at.max(self.now) == before { times + 1 } else { 0 };
             before = self.now.max(at);
-            assert!(times < EXPIRE_AT_ONCE_MAX, "the engine asks for the same again and again");
+            assert!(times < EXPIRE_AT_ONCE_MAX, "the engine keeps rescheduling `Expire`");
             self.now = self.now.max(at);
-            assert!(matches!(self.tell(Command::Expire), Reply::Expired { .. }));
+            assert!(matches!(self.send(Command::Expire), Reply::Expired { .. }));
         }
         self.now = until;
     }
 
-    /// Drops the engine and keeps the store: a crash.
+    /// Simulates a crash: replaces the engine and keeps the store.
     pub(crate) fn restart(&mut self) {
         self.engine = Engine::new(self.settings, [2; 32]);
         self.effects.clear();
         self.timers.clear();
         let effects = self.engine.recover(&self.store, self.now).unwrap();
-        self.keep(effects);
+        self.queue_effects(effects);
     }
 
     pub(crate) fn invite(&mut self, role: Role, uses_left: u32) -> Digest {
@@ -153,7 +150,7 @@ impl Grid {
         let token = Digest::of(format!("secret {}", self.keys).as_bytes());
         let expires_at = self.now.plus(Span::hours(1));
         let invite = Invite { token, role, uses_left, expires_at };
-        assert_eq!(self.tell(Command::Invite(invite)), Reply::Invited);
+        assert_eq!(self.send(Command::Invite(invite)), Reply::Invited);
         token
     }
 
@@ -163,11 +160,11 @@ impl Grid {
         self.enrol(enrol)
     }
 
-    /// A new host, so many answers of which were compared already.
-    pub(crate) fn host_of_standing(&mut self, compared: u32) -> HostId {
+    /// A new host that already has `compared` matching results.
+    pub(crate) fn trusted_host(&mut self, compared: u32) -> HostId {
         let id = self.host();
         let mut host = self.host_row(id);
-        host.standing.compared = compared;
+        host.standing.compared = compared; // `standing`: trust record
         self.store.apply(vec![Write::PutHost(Box::new(host))]).unwrap();
         id
     }
@@ -189,14 +186,14 @@ impl Grid {
         host
     }
 
-    /// A new host of a new volunteer that computes so many replicas side by side.
-    pub(crate) fn host_with(&mut self, slots: u16) -> HostId {
+    /// A new host of a new volunteer, with `slots` slots.
+    pub(crate) fn host_with_slots(&mut self, slots: u16) -> HostId {
         let enrol = self.enrolment(None);
         self.enrol(Enrol { capabilities: Capabilities { slots, ..capabilities() }, ..enrol })
     }
 
     /// A new host of the volunteer with this name.
-    pub(crate) fn host_of(&mut self, volunteer: &str) -> HostId {
+    pub(crate) fn volunteer_host(&mut self, volunteer: &str) -> HostId {
         let role = Role::Host { volunteer: Some(volunteer.to_owned()) };
         let token = self.invite(role, 1);
         let enrol = self.enrolment(Some(token));
@@ -216,7 +213,7 @@ impl Grid {
     }
 
     pub(crate) fn enrol(&mut self, enrol: Enrol) -> HostId {
-        match self.tell(Command::Enrol(enrol)) {
+        match self.send(Command::Enrol(enrol)) {
             Reply::Enrolled { host, .. } => host,
             other => panic!("{other:?}"),
         }
@@ -224,22 +221,22 @@ impl Grid {
 
     /// A new job of `units` units of a step program.
     pub(crate) fn job(&mut self, units: i64, policy: Policy) -> JobId {
-        self.try_job(units, policy).expect("it is not refused")
+        self.try_job(units, policy).expect("the job is accepted")
     }
 
-    /// The same, if it is not refused.
+    /// Like [`job`](Self::job), but returns `None` if the job is refused.
     pub(crate) fn try_job(&mut self, units: i64, policy: Policy) -> Option<JobId> {
         self.keys += 1;
         let name = format!("job {}", self.keys);
-        match self.tell(submission(draft(&name, units, policy))) {
+        match self.send(submission(draft(&name, units, policy))) {
             Reply::Submitted { job, is_new: true } => Some(job),
             Reply::Refused(_) => None,
             other => panic!("{other:?}"),
         }
     }
 
-    /// A wish of a host for so many leases, from where it is.
-    pub(crate) fn wish(&self, host: HostId, count: u16) -> Command {
+    /// Builds a request for `count` leases from the host's address block.
+    pub(crate) fn request_command(&self, host: HostId, count: u16) -> Command {
         let block = self.blocks.get(&host).copied();
         Command::Request(Request { host, count, block, outlook: AvailabilityForecast::ALWAYS })
     }
@@ -248,15 +245,15 @@ impl Grid {
         self.request_with(host, count, AvailabilityForecast::ALWAYS)
     }
 
-    /// The same of a host that expects something of itself.
+    /// Requests leases for a host with the given availability.
     pub(crate) fn request_with(
         &mut self,
         host: HostId,
         count: u16,
-        outlook: AvailabilityForecast,
+        outlook: AvailabilityForecast, // availability forecast
     ) -> Leased {
         let block = self.blocks.get(&host).copied();
-        match self.tell(Command::Request(Request { host, count, block, outlook })) {
+        match self.send(Command::Request(Request { host, count, block, outlook })) {
             Reply::Leased(leased) => leased,
             other => panic!("{other:?}"),
         }
@@ -266,7 +263,6 @@ impl Grid {
         self.request(host, count).leases.iter().map(|lease| lease.replica).collect()
     }
 
-    /// Exactly one lease.
     pub(crate) fn lease_one(&mut self, host: HostId) -> LeaseGrant {
         let leases = self.request(host, 1).leases;
         assert_eq!(leases.len(), 1, "host {host} got no work");
@@ -279,41 +275,41 @@ impl Grid {
         replica: ReplicaId,
         outcome: Outcome,
     ) -> Reported {
-        self.hand_in(host, ReplicaReport::unsigned(replica, outcome))
+        self.send_report(host, ReplicaReport::unsigned(replica, outcome))
     }
 
-    pub(crate) fn hand_in(&mut self, host: HostId, report: ReplicaReport) -> Reported {
-        match self.tell(Command::Report(Report { host, reports: vec![report] })) {
+    pub(crate) fn send_report(&mut self, host: HostId, report: ReplicaReport) -> Reported {
+        match self.send(Command::Report(Report { host, reports: vec![report] })) {
             Reply::Reported(mut reported) => reported.remove(0),
             other => panic!("{other:?}"),
         }
     }
 
-    /// The same of many replicas at once: the whole store is checked after each command.
-    pub(crate) fn answer_all(&mut self, host: HostId, replicas: Vec<ReplicaId>, text: &str) {
+    /// Reports many successes in one command, which saves an invariant check for each.
+    pub(crate) fn succeed_all(&mut self, host: HostId, replicas: Vec<ReplicaId>, text: &str) {
         let count = replicas.len();
         let reports = replicas.into_iter().map(|it| ReplicaReport::unsigned(it, success(text)));
         let report = Report { host, reports: reports.collect() };
         let accepted = Reply::Reported(vec![Reported::Accepted; count]);
-        assert_eq!(self.tell(Command::Report(report)), accepted);
+        assert_eq!(self.send(Command::Report(report)), accepted);
     }
 
-    /// Reports a success with this text as the only output, and that it counts.
-    pub(crate) fn answer(&mut self, host: HostId, replica: ReplicaId, text: &str) {
+    /// Reports a success with `text` as the only output, and asserts that it is accepted.
+    pub(crate) fn succeed(&mut self, host: HostId, replica: ReplicaId, text: &str) {
         assert_eq!(self.report(host, replica, success(text)), Reported::Accepted);
     }
 
     /// Leases one replica and reports `text` as its output.
     pub(crate) fn compute(&mut self, host: HostId, text: &str) -> ReplicaId {
         let replica = self.lease_one(host).replica;
-        self.answer(host, replica, text);
+        self.succeed(host, replica, text);
         replica
     }
 
     /// Leases up to `count` replicas and reports `text` as the output of each.
     pub(crate) fn compute_up_to(&mut self, host: HostId, count: u16, text: &str) {
         for replica in self.lease(host, count) {
-            self.answer(host, replica, text);
+            self.succeed(host, replica, text);
         }
     }
 
@@ -324,35 +320,30 @@ impl Grid {
         checkpoint: Option<CheckpointRef>,
     ) -> Renewed {
         let renewals = vec![Renewal { replica, progress_ppm: 500_000, checkpoint }];
-        match self.tell(Command::Renew(Renew { host, renewals })) {
+        match self.send(Command::Renew(Renew { host, renewals })) {
             Reply::Renewed(mut renewed) => renewed.remove(0),
             other => panic!("{other:?}"),
         }
     }
 
     pub(crate) fn cancel(&mut self, job: JobId) -> Reply {
-        self.tell(Command::Cancel(Cancel { job, by: SCIENTIST }))
+        self.send(Command::Cancel(Cancel { job, by: SCIENTIST }))
     }
 
-    /// How many units are computed again.
     pub(crate) fn retry(&mut self, job: JobId) -> u32 {
-        match self.tell(Command::Retry(Retry {
-            job,
-            by: SCIENTIST,
-            raised: RaisedLimits::default(),
-        })) {
+        match self.send(retry_command(job, SCIENTIST)) {
             Reply::Retrying { units } => units,
             other => panic!("{other:?}"),
         }
     }
 
-    /// Does every `Assimilate` that waits; returns the units.
+    /// Handles all pending `Assimilate` effects, and returns their units.
     pub(crate) fn assimilate(&mut self) -> Vec<UnitId> {
         let mut done = Vec::new();
         for effect in self.take_effects() {
             if let Effect::Assimilate { units } = effect {
                 done.extend(units.iter().copied());
-                self.tell(Command::Assimilate(units));
+                self.send(Command::Assimilate(units));
             } else {
                 self.effects.push(effect);
             }
@@ -372,19 +363,19 @@ impl Grid {
         self.store.host(host).unwrap().unwrap()
     }
 
-    /// The host that was drawn to audit a unit.
+    /// The host that was chosen to audit a unit.
     pub(crate) fn auditor(&self, unit: UnitId) -> Option<HostId> {
-        self.unit_row(unit).turn.and_then(|turn| turn.host)
+        self.unit_row(unit).turn.and_then(|turn| turn.host) // `turn`: audit assignment
     }
 
     pub(crate) fn why(&self, subject: Subject) -> String {
-        match self.ask(&Query::Why(subject)) {
+        match self.query(&Query::Why(subject)) {
             Answer::Why(why) => why,
             other => panic!("{other:?}"),
         }
     }
 
-    pub(crate) fn ask(&self, query: &Query) -> Answer {
+    pub(crate) fn query(&self, query: &Query) -> Answer {
         query::ask(&self.store, query, self.now).unwrap()
     }
 }
@@ -396,13 +387,13 @@ impl Drop for Grid {
         }
         let is_due = |e: &&Effect| matches!(e, Effect::Assimilate { .. } | Effect::Abort { .. });
         let left: Vec<_> = self.effects.iter().filter(is_due).collect();
-        assert!(left.is_empty(), "nobody took {left:?}");
+        assert!(left.is_empty(), "unhandled effects: {left:?}");
     }
 }
 
-/// Whoever asks gets all that they ask for: most stories are not about how much that is.
-pub(crate) fn as_asked() -> Settings {
-    Settings { open_enrolment: true, handing: Handing::AsAsked, ..Settings::default() }
+/// Settings that grant as many leases as requested, for tests that are not about lease sizing.
+pub(crate) fn unmetered_settings() -> Settings {
+    Settings { open_enrolment: true, handing: LeaseSizing::AsAsked, ..Settings::default() }
 }
 
 pub(crate) fn capabilities() -> Capabilities {
@@ -421,7 +412,7 @@ pub(crate) fn quorum_of(quorum: u8) -> Policy {
     Policy { quorum, ..Policy::default() }
 }
 
-pub(crate) fn confident() -> Policy {
+pub(crate) fn confidence_policy() -> Policy {
     Policy { confidence: Some(CONFIDENCE), ..Policy::default() }
 }
 
@@ -454,6 +445,10 @@ pub(crate) fn submission(draft: Draft) -> Command {
     let (submitter, signature) = (SCIENTIST, Signature([0; 64]));
     let stored_bytes = 1_000;
     Command::Submit(Box::new(Submit { manifest, digest, submitter, signature, stored_bytes }))
+}
+
+pub(crate) fn retry_command(job: JobId, by: Key) -> Command {
+    Command::Retry(Retry { job, by, raised: RaisedLimits::default() })
 }
 
 pub(crate) fn success(text: &str) -> Outcome {

@@ -8,10 +8,10 @@ use manyhands_core::job::policy::Policy;
 use manyhands_core::query::{Query, Subject};
 use manyhands_core::schedule::forecast::Wait;
 
+use crate::attempts::vote;
 use crate::grid::{Grid, host_error, quorum_of};
-use crate::retaking::vote;
 
-/// Fails up to `count` units, and returns the pause that follows.
+/// Fails up to `count` units, and returns the resulting backoff.
 fn fail(grid: &mut Grid, host: HostId, count: u16) -> Span {
     for replica in grid.lease(host, count) {
         grid.report(host, replica, host_error("disk\nfull"));
@@ -20,7 +20,7 @@ fn fail(grid: &mut Grid, host: HostId, count: u16) -> Span {
 }
 
 #[test]
-fn pauses_double_up_to_a_bound_and_an_answer_resets_them() {
+fn backoff_doubles_up_to_a_limit_and_resets_on_success() {
     let mut grid = Grid::new();
     grid.job(100, quorum_of(1));
     let host = grid.host();
@@ -35,16 +35,16 @@ fn pauses_double_up_to_a_bound_and_an_answer_resets_them() {
 }
 
 #[test]
-fn the_error_is_shown_and_a_reconnect_ends_the_pause() {
+fn error_is_shown_and_reconnecting_ends_the_backoff() {
     let mut grid = Grid::new();
     let job = grid.job(10, quorum_of(1));
     let host = grid.host();
     fail(&mut grid, host, 2);
-    let Reply::Foreseen(forecast) = grid.tell(Command::Foresee(job)) else { panic!() };
+    let Reply::Foreseen(forecast) = grid.send(Command::Foresee(job)) else { panic!() };
     let message = "disk full".to_owned();
     assert_eq!(forecast.waits, Some(Wait::HostErrors { failing: 1, host, message }));
     for subject in [Subject::Host(host), Subject::Unit(job.unit(0))] {
-        let why = format!("{:?}", grid.ask(&Query::Why(subject)));
+        let why = format!("{:?}", grid.query(&Query::Why(subject)));
         assert!(why.contains("disk full"), "{why}");
     }
     let hello = Enrol { key: grid.host_row(host).key, ..grid.enrolment(None) };
@@ -63,7 +63,7 @@ fn errors_in_one_job_do_not_block_another() {
 }
 
 #[test]
-fn a_room_of_broken_hosts_fails_no_unit() {
+fn many_broken_hosts_fail_no_unit() {
     let mut grid = Grid::new();
     let job = grid.job(12, quorum_of(1));
     let hosts: [_; 12] = std::array::from_fn(|_| grid.host());
@@ -77,7 +77,7 @@ fn a_room_of_broken_hosts_fails_no_unit() {
 }
 
 #[test]
-fn a_unit_that_breaks_its_host_does_not_block_other_units() {
+fn unit_that_breaks_its_host_does_not_block_other_units() {
     let mut grid = Grid::new();
     let job = grid.job(3, quorum_of(1));
     let host = grid.host();

@@ -1,4 +1,5 @@
-//! Units that read the same file go to a host that has it, as far as that is nobody's choice whom it meets.
+//! Data locality: units go to hosts that already have their input file, but only where this does
+//! not let colluding hosts arrange to share a unit.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -12,15 +13,15 @@ use manyhands_core::job::{Job, JobState};
 use manyhands_core::store::{Store, Write};
 use proptest::prelude::*;
 
-use crate::grid::{Grid, confident, draft, quorum_of, submission, success};
+use crate::grid::{Grid, confidence_policy, draft, quorum_of, submission, success};
 
-/// A grid of files and parameters.
+/// A sweep over files and parameters.
 #[derive(Clone, Copy, Debug)]
 struct Shape {
-    /// So many combinations of parameters change more slowly than the files.
+    /// The number of parameter combinations that vary more slowly than the file.
     outer: i64,
     files: u32,
-    /// So many change faster.
+    /// The number of combinations that vary faster.
     inner: i64,
 }
 
@@ -49,7 +50,7 @@ impl Shape {
 const ROWS: Shape = Shape { outer: 1, files: 20, inner: 10 };
 
 fn job(grid: &mut Grid, shape: Shape, policy: Policy) -> JobId {
-    match grid.tell(submission(shape.draft(policy))) {
+    match grid.send(submission(shape.draft(policy))) {
         Reply::Submitted { job, is_new: true } => job,
         other => panic!("{other:?}"),
     }
@@ -59,39 +60,39 @@ fn hosts(grid: &mut Grid, count: usize) -> Vec<HostId> {
     (0..count).map(|_| grid.host()).collect()
 }
 
-/// The file of the unit, from the manifest's own words.
+/// The index of the file that a replica reads.
 fn file_of(row: &Job, replica: ReplicaId) -> u32 {
     row.file_axis.unwrap().file_of(replica.unit.index)
 }
 
-/// What a host gets that asks for one unit.
-fn one(grid: &mut Grid, host: HostId, job: JobId) -> (ReplicaId, u32) {
+/// Leases one replica, and returns it with its file index.
+fn lease_with_file(grid: &mut Grid, host: HostId, job: JobId) -> (ReplicaId, u32) {
     let replica = grid.lease_one(host).replica;
     (replica, file_of(&grid.job_row(job), replica))
 }
 
 #[test]
-fn a_host_gets_units_of_its_file_and_another_one_those_of_others() {
+fn each_host_stays_on_its_own_file() {
     for shape in [ROWS, Shape { outer: 10, files: 20, inner: 1 }] {
         let mut grid = Grid::new();
         let job = job(&mut grid, shape, quorum_of(1));
         let hosts = hosts(&mut grid, 2);
         for _ in 0..10 {
-            assert_eq!(one(&mut grid, hosts[0], job).1, 0);
-            assert_eq!(one(&mut grid, hosts[1], job).1, 1);
+            assert_eq!(lease_with_file(&mut grid, hosts[0], job).1, 0);
+            assert_eq!(lease_with_file(&mut grid, hosts[1], job).1, 1);
         }
-        // Both files are begun.
-        assert_eq!(one(&mut grid, hosts[1], job).1, 2);
-        assert_eq!(one(&mut grid, hosts[0], job).1, 3);
+        // All units of both files have started.
+        assert_eq!(lease_with_file(&mut grid, hosts[1], job).1, 2);
+        assert_eq!(lease_with_file(&mut grid, hosts[0], job).1, 3);
     }
 }
 
 #[test]
-fn who_asks_for_more_than_a_file_has_gets_the_next_ones_too() {
+fn large_request_continues_with_the_next_files() {
     let mut grid = Grid::new();
     let job = job(&mut grid, ROWS, quorum_of(1));
     let hosts = hosts(&mut grid, 2);
-    one(&mut grid, hosts[1], job);
+    lease_with_file(&mut grid, hosts[1], job);
     let leased = grid.lease(hosts[0], 25);
     let row = grid.job_row(job);
     let files: Vec<u32> = leased.iter().map(|replica| file_of(&row, *replica)).collect();
@@ -99,31 +100,31 @@ fn who_asks_for_more_than_a_file_has_gets_the_next_ones_too() {
     assert_eq!(files, expected.collect::<Vec<u32>>());
 }
 
-/// Two who have the same file would else have a way to meet.
+/// Otherwise, two colluders with the same file could arrange to share units.
 #[test]
-fn a_second_replica_goes_to_whoever_asks_next() {
+fn second_replica_ignores_locality() {
     let mut grid = Grid::new();
     let job = job(&mut grid, ROWS, quorum_of(2));
     let hosts = hosts(&mut grid, 3);
-    let begun: Vec<ReplicaId> = grid.lease(hosts[0], 5);
+    let started: Vec<ReplicaId> = grid.lease(hosts[0], 5);
     let seconds = grid.lease(hosts[1], 5);
     assert_eq!(
         seconds.iter().map(|replica| replica.unit).collect::<Vec<_>>(),
-        begun.iter().map(|replica| replica.unit).collect::<Vec<_>>(),
+        started.iter().map(|replica| replica.unit).collect::<Vec<_>>(),
     );
-    // Of the file that both have now, the third host is given a unit which the first one has begun, and that first.
-    let mine = grid.lease(hosts[2], 1)[0];
-    assert_eq!(file_of(&grid.job_row(job), mine), 1);
+    // The third host starts a new file. The first host gets that unit before those of its own file.
+    let started_by_third = grid.lease(hosts[2], 1)[0];
+    assert_eq!(file_of(&grid.job_row(job), started_by_third), 1);
     let other = grid.lease_one(hosts[0]).replica;
-    assert_eq!(other.unit, mine.unit, "what others began comes before files of one's own");
+    assert_eq!(other.unit, started_by_third.unit, "started units take precedence over locality");
 }
 
 #[test]
-fn nothing_waits_for_a_host_that_went_away() {
+fn units_are_not_reserved_for_an_absent_host() {
     let mut grid = Grid::new();
     let job = job(&mut grid, Shape { outer: 1, files: 2, inner: 4 }, quorum_of(1));
     let hosts = hosts(&mut grid, 2);
-    let (_, file) = one(&mut grid, hosts[0], job);
+    let (_, file) = lease_with_file(&mut grid, hosts[0], job);
     let leased = grid.lease(hosts[1], 7);
     let row = grid.job_row(job);
     let of_first = leased.iter().filter(|replica| file_of(&row, **replica) == file).count();
@@ -131,14 +132,14 @@ fn nothing_waits_for_a_host_that_went_away() {
 }
 
 #[test]
-fn a_new_engine_knows_nothing_of_files_and_gives_no_unit_twice() {
+fn restarts_never_lease_a_unit_twice() {
     let mut grid = Grid::new();
     let job = job(&mut grid, Shape { outer: 2, files: 100, inner: 2 }, quorum_of(1));
     let hosts = hosts(&mut grid, 2);
     let mut leased: BTreeSet<u32> = BTreeSet::new();
     for _ in 0..100 {
         for host in &hosts {
-            assert!(leased.insert(one(&mut grid, *host, job).0.unit.index));
+            assert!(leased.insert(lease_with_file(&mut grid, *host, job).0.unit.index));
         }
         grid.restart();
     }
@@ -147,7 +148,7 @@ fn a_new_engine_knows_nothing_of_files_and_gives_no_unit_twice() {
 }
 
 #[test]
-fn a_new_engine_finds_where_the_fresh_units_of_each_file_begin() {
+fn restart_finds_the_next_unstarted_unit_of_each_file() {
     let mut grid = Grid::new();
     let job = job(&mut grid, Shape { outer: 1, files: 2, inner: 1_000 }, quorum_of(1));
     let hosts = hosts(&mut grid, 4);
@@ -155,40 +156,40 @@ fn a_new_engine_finds_where_the_fresh_units_of_each_file_begin() {
     grid.lease(hosts[1], 300);
     grid.restart();
     let units: Vec<u32> =
-        hosts[2..].iter().map(|host| one(&mut grid, *host, job).0.unit.index).collect();
+        hosts[2..].iter().map(|host| lease_with_file(&mut grid, *host, job).0.unit.index).collect();
     assert_eq!(units, [500, 1_300]);
 }
 
-/// Whoever once needs the units behind them would else have to pass over all of them at once.
+/// Otherwise, a single later request would have to skip all of them.
 #[test]
-fn what_was_begun_ahead_of_the_order_is_passed_over_on_the_way() {
+fn units_started_out_of_order_are_skipped_incrementally() {
     let mut grid = Grid::new();
     let job = job(&mut grid, Shape { outer: 1, files: 3, inner: 100 }, quorum_of(1));
     let hosts = hosts(&mut grid, 2);
-    let asks = [(hosts[0], 1), (hosts[1], 100), (hosts[0], 99), (hosts[0], 1)];
-    let ahead = asks.map(|(host, count)| {
+    let requests = [(hosts[0], 1), (hosts[1], 100), (hosts[0], 99), (hosts[0], 1)];
+    let ahead = requests.map(|(host, count)| {
         grid.lease(host, count);
         grid.job_row(job).begun_ahead
     });
     assert_eq!(ahead, [0, 100, 1, 0]);
 }
 
-/// Else those that are not of its files would be audits, and it would know.
+/// Otherwise, a host could recognise audits as the units with unfamiliar files.
 #[test]
-fn a_job_with_a_confidence_has_its_secret_order_whatever_its_hosts_have() {
+fn job_with_a_confidence_ignores_locality() {
     let mut grid = Grid::new();
-    let hosts: Vec<HostId> = (0..12).map(|_| grid.host_of_standing(50)).collect();
-    let job = job(&mut grid, ROWS, confident());
+    let hosts: Vec<HostId> = (0..12).map(|_| grid.trusted_host(50)).collect();
+    let job = job(&mut grid, ROWS, confidence_policy());
     let order = grid.job_row(job).order;
     for nth in 0..60 {
-        let (replica, _) = one(&mut grid, hosts[nth as usize % 3], job);
+        let (replica, _) = lease_with_file(&mut grid, hosts[nth as usize % 3], job);
         assert_eq!(replica.unit.index, order.index(nth, 200));
     }
     assert_eq!(grid.job_row(job).begun_ahead, 0);
 }
 
-/// How often a file was fetched until all is done, when hosts of different speed ask for so many units at a time.
-fn fetches(grid: &mut Grid, hosts: &[HostId], job: JobId, count: u16) -> usize {
+/// Counts file downloads until the job ends. Hosts of varying speed request `count` units each.
+fn count_downloads(grid: &mut Grid, hosts: &[HostId], job: JobId, count: u16) -> usize {
     let axis = ROWS.axis();
     let mut fetched: BTreeSet<(HostId, u32)> = BTreeSet::new();
     for tick in 1_usize.. {
@@ -196,7 +197,7 @@ fn fetches(grid: &mut Grid, hosts: &[HostId], job: JobId, count: u16) -> usize {
             break;
         }
         assert!(tick < 10_000, "the job does not end");
-        let asking = hosts.iter().enumerate().filter(|(place, _)| tick % (place + 3) == 0);
+        let asking = hosts.iter().enumerate().filter(|(index, _)| tick % (index + 3) == 0);
         for (_, host) in asking {
             for replica in grid.lease(*host, count) {
                 fetched.insert((*host, axis(replica.unit.index)));
@@ -210,16 +211,16 @@ fn fetches(grid: &mut Grid, hosts: &[HostId], job: JobId, count: u16) -> usize {
 }
 
 impl Shape {
-    /// The file of a unit.
+    /// Maps a unit index to its file index.
     fn axis(self) -> impl Fn(u32) -> u32 {
         let inner = u32::try_from(self.inner).unwrap();
         move |index| index / inner % self.files
     }
 }
 
-/// The figures of `docs/measurements.md`. Without the axis in its row, a job is as one of an earlier version.
+/// Produces the figures in `docs/studies.md`. Clearing `file_axis` disables locality.
 #[test]
-fn files_are_fetched_far_less_often() {
+fn locality_reduces_downloads() {
     let figures = [(1, 1), (1, 4), (2, 1), (2, 4)].map(|(quorum, count)| {
         [true, false].map(|is_local| {
             let mut grid = Grid::new();
@@ -229,7 +230,7 @@ fn files_are_fetched_far_less_often() {
                 grid.store.apply(vec![Write::PutJob(Box::new(row))]).unwrap();
             }
             let hosts = hosts(&mut grid, 8);
-            fetches(&mut grid, &hosts, job, count)
+            count_downloads(&mut grid, &hosts, job, count)
         })
     });
     assert_eq!(figures, [[29, 146], [28, 60], [131, 160], [71, 112]]);
@@ -238,28 +239,28 @@ fn files_are_fetched_far_less_often() {
 proptest! {
     #![proptest_config(ProptestConfig { cases: 48, ..ProptestConfig::default() })]
 
-    /// The grid checks after every command that what is counted as begun ahead of the order is.
+    /// The grid checks the count of units started out of order after every command.
     #[test]
-    fn each_unit_is_given_once_whoever_asks_for_how_many(
+    fn each_unit_is_leased_exactly_once(
         (outer, files, inner) in (1_i64..4, 1_u32..7, 1_i64..6),
-        asks in prop::collection::vec((0_usize..4, 1_u16..9, 0_u8..20), 40..80),
+        requests in prop::collection::vec((0_usize..4, 1_u16..9, 0_u8..20), 40..80),
     ) {
         let mut grid = Grid::new();
         let job = job(&mut grid, Shape { outer, files, inner }, quorum_of(1));
         let hosts = hosts(&mut grid, 4);
-        let mut given: BTreeMap<u32, HostId> = BTreeMap::new();
-        for (host, count, chance) in asks {
-            if chance == 0 {
+        let mut holders: BTreeMap<u32, HostId> = BTreeMap::new();
+        for (host, count, restart_roll) in requests {
+            if restart_roll == 0 {
                 grid.restart();
             }
             for replica in grid.lease(hosts[host], count) {
-                prop_assert_eq!(given.insert(replica.unit.index, hosts[host]), None);
+                prop_assert_eq!(holders.insert(replica.unit.index, hosts[host]), None);
             }
         }
         for replica in grid.lease(hosts[0], 1_000) {
-            prop_assert_eq!(given.insert(replica.unit.index, hosts[0]), None);
+            prop_assert_eq!(holders.insert(replica.unit.index, hosts[0]), None);
         }
         let row = grid.job_row(job);
-        prop_assert_eq!((row.counts.waiting, given.len()), (0, row.units_total as usize));
+        prop_assert_eq!((row.counts.waiting, holders.len()), (0, row.units_total as usize));
     }
 }

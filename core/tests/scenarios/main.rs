@@ -1,43 +1,43 @@
-//! Stories about the engine: each test is one, told in commands and read from replies, effects and
-//! queries. The whole store is checked after every command.
-#![expect(clippy::unwrap_used, reason = "in a test, what is not there is a failure")]
+//! Scenario tests of the engine: each sends commands and checks replies, effects and queries. The
+//! store's invariants are checked after every command.
+#![expect(clippy::unwrap_used, reason = "a panic fails the test")]
 
+mod address_blocks;
 mod adjusting;
-mod blame;
-mod blocks;
+mod administration;
+mod attempts;
+mod audits;
+mod availability;
 mod browsers;
 mod cancel;
 mod chains;
+mod collusion;
 mod confidence;
 mod credit;
 mod deleting;
 mod departed;
+mod dispute_fixture;
 mod disputes;
 mod engines;
 mod equivocation;
+mod erasure;
 mod faults;
-mod forgetting;
 mod grid;
-mod handing;
 mod host_errors;
 mod joining;
-mod life;
+mod lease_sizing;
+mod lifecycle;
 mod locality;
 mod machine_limits;
-mod orders;
 mod pardon;
-mod quarrel;
+mod queries;
 mod quorum;
-mod reading;
+mod random_commands;
 mod refusals;
 mod reopening;
 mod repairing;
-mod retaking;
 mod retrying;
 mod reusing;
-mod running;
 mod scientists;
-mod seldom;
-mod selfchosen;
-mod turns;
+mod self_assigned;
 mod workflows;

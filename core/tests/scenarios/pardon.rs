@@ -1,4 +1,4 @@
-//! The operator lets a suspended host on again: it begins anew, and gets back what others confirm.
+//! Pardoning a suspended host: it returns to probation, and regains credit for confirmed results.
 
 use manyhands_core::api::command::{Command, Pardon};
 use manyhands_core::api::refusal::Refusal;
@@ -11,13 +11,13 @@ use manyhands_core::host::{Decided, HostState};
 use manyhands_core::query::Subject;
 use manyhands_core::trust::Plan;
 
-use crate::grid::{CONFIDENCE, Grid, confident, quorum_of};
+use crate::grid::{CONFIDENCE, Grid, confidence_policy, quorum_of};
 
 fn pardon(grid: &mut Grid, host: HostId, reason: &str) -> Reply {
-    grid.tell(Command::Pardon(Pardon { host, reason: reason.to_owned() }))
+    grid.send(Command::Pardon(Pardon { host, reason: reason.to_owned() }))
 }
 
-/// Three wrong answers, each of its own kind, as a bad memory module gives them.
+/// Gets a host suspended with three different wrong results, as faulty memory would.
 fn suspend(grid: &mut Grid, host: HostId, others: [HostId; 2]) {
     for text in ["x", "y", "z"] {
         grid.job(1, quorum_of(2));
@@ -30,11 +30,10 @@ fn suspend(grid: &mut Grid, host: HostId, others: [HostId; 2]) {
     assert!(matches!(grid.host_row(host).state, HostState::Suspended { until: Some(_), .. }));
 }
 
-/// Two answers vouched for by a host that is suspended then: both are computed again. One of them is
-/// confirmed before the pardon and the other one after it, and both are paid again; the wrong ones are
-/// not.
+/// The suspension reopens two units. One is confirmed before the pardon and one after it. Both earn
+/// their credit again; the wrong results do not.
 #[test]
-fn what_others_confirm_is_paid_again() {
+fn pardon_restores_credit_for_confirmed_results() {
     let mut grid = Grid::new();
     let [alice, bob, carol, dave] = std::array::from_fn(|_| grid.host());
     let before = grid.job(2, quorum_of(2));
@@ -48,7 +47,7 @@ fn what_others_confirm_is_paid_again() {
     grid.wait(Span(0));
     assert_eq!(grid.host_row(alice).credit, MicroCredits(0));
     grid.compute(carol, "truth");
-    assert_eq!(grid.host_row(alice).credit, MicroCredits(0), "nobody pardoned it yet");
+    assert_eq!(grid.host_row(alice).credit, MicroCredits(0), "not pardoned yet");
 
     assert_eq!(pardon(&mut grid, alice, "memory replaced"), Reply::Pardoned);
     grid.wait(Span(0));
@@ -60,17 +59,17 @@ fn what_others_confirm_is_paid_again() {
 
     let row = grid.host_row(alice);
     assert_eq!((row.state, row.standing.compared), (HostState::Active, 0));
-    assert_eq!((row.standing.life, row.standing.pardoned), (1, 1));
+    assert_eq!((row.standing.life, row.standing.pardoned), (1, 1)); // `life`: trust epoch
     let pardoned = Decided { at: grid.now, reason: "memory replaced".to_owned() };
     assert_eq!(row.pardoned.as_deref(), Some(&pardoned));
     grid.restart();
     grid.wait(Span(0));
-    assert_eq!(grid.host_row(alice).credit, earned, "no answer is paid twice");
+    assert_eq!(grid.host_row(alice).credit, earned, "no result is paid twice");
 }
 
-/// What nobody computes again, nobody can confirm.
+/// A cancelled job is not recomputed, so its results cannot be confirmed.
 #[test]
-fn answers_to_a_cancelled_job_are_not_paid_again() {
+fn pardon_restores_no_credit_for_a_cancelled_job() {
     let mut grid = Grid::new();
     let [alice, bob, carol] = std::array::from_fn(|_| grid.host());
     let job = grid.job(2, quorum_of(2));
@@ -87,15 +86,14 @@ fn answers_to_a_cancelled_job_are_not_paid_again() {
     assert_eq!(grid.host_row(alice).credit, MicroCredits(0));
 }
 
-/// Standing is earned again: the host is compared, not believed. The next fault is punished like a
-/// first one.
+/// The host must earn trust again, and its next suspension is as short as a first one.
 #[test]
-fn a_pardoned_host_is_on_probation() {
+fn pardoned_host_is_on_probation() {
     let plan = Plan::new(&CONFIDENCE);
     let mut grid = Grid::new();
-    let alice = grid.host_of_standing(plan.probation);
+    let alice = grid.trusted_host(plan.probation);
     for _ in 0..plan.founders() {
-        grid.host_of_standing(plan.probation);
+        grid.trusted_host(plan.probation);
     }
     let [bob, carol] = [grid.host(), grid.host()];
     suspend(&mut grid, alice, [bob, carol]);
@@ -106,20 +104,19 @@ fn a_pardoned_host_is_on_probation() {
             "host {alice} gets no work: no job is open; it was pardoned 0 ms ago: memory replaced"
         )
     );
-    let job = grid.job(5, confident());
+    let job = grid.job(5, confidence_policy());
     assert_eq!(grid.request(alice, 1).idle, Some(Idle::OnProbation));
     grid.cancel(job);
     suspend(&mut grid, alice, [bob, carol]);
     let HostState::Suspended { suspended_at, until, .. } = grid.host_row(alice).state else {
-        panic!("it is suspended")
+        panic!("expected a suspension")
     };
     assert_eq!(until, Some(suspended_at.plus(Span::hours(24))));
 }
 
-/// Whoever told a lie together with somebody is out for good, and only the operator can tell that the
-/// judges were wrong. That old answer is not held against the host again.
+/// Only the operator can lift a ban for collusion. The old result does not trigger another ban.
 #[test]
-fn whoever_is_out_for_good_may_be_pardoned() {
+fn banned_host_can_be_pardoned() {
     let mut grid = Grid::new();
     let [alice, mallory, bob, carol, dave] = std::array::from_fn(|_| grid.host());
     let job = grid.job(1, quorum_of(3));
@@ -136,18 +133,16 @@ fn whoever_is_out_for_good_may_be_pardoned() {
 }
 
 #[test]
-fn a_pardon_that_makes_no_sense_is_refused() {
+fn invalid_pardon_is_refused() {
     let mut grid = Grid::new();
     let [alice, bob, carol] = std::array::from_fn(|_| grid.host());
-    let nobody = HostId(99);
-    let refused = pardon(&mut grid, nobody, "why not");
-    assert_eq!(refused, Reply::Refused(Refusal::UnknownHost(nobody)));
+    let unknown = HostId(99);
+    let refused = pardon(&mut grid, unknown, "why not");
+    assert_eq!(refused, Reply::Refused(Refusal::UnknownHost(unknown)));
     let refused = pardon(&mut grid, alice, "why not");
     assert_eq!(refused, Reply::Refused(Refusal::NotSuspended(alice)));
-    assert_eq!(
-        Refusal::NotSuspended(alice).to_string(),
-        "host 1 gets work: there is nothing to pardon"
-    );
+    let expected = "host 1 is neither suspended nor revoked, so it needs no pardon";
+    assert_eq!(Refusal::NotSuspended(alice).to_string(), expected);
     suspend(&mut grid, alice, [bob, carol]);
     let text = Refusal::Text { field: "reason", max: REASON_BYTES_MAX };
     for reason in ["", "two\nlines", &"x".repeat(REASON_BYTES_MAX + 1)] {

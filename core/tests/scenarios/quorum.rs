@@ -1,4 +1,4 @@
-//! Whose answer stands, and who may have a say.
+//! Quorums: which result is accepted, and which hosts may vote.
 
 use manyhands_core::api::effect::Effect;
 use manyhands_core::api::refusal::Refusal;
@@ -12,9 +12,8 @@ use manyhands_core::unit::{FailReason, UnitState};
 
 use crate::grid::{Grid, app_error, quorum_of, success};
 
-/// One host asks again and again; it never gets a second replica of a unit.
 #[test]
-fn a_host_cannot_vouch_for_itself() {
+fn host_never_gets_two_replicas_of_a_unit() {
     let mut grid = Grid::new();
     let job = grid.job(3, quorum_of(2));
     let host = grid.host();
@@ -23,12 +22,16 @@ fn a_host_cannot_vouch_for_itself() {
     assert_eq!(grid.request(host, 1).idle, Some(Idle::NothingLeft));
 }
 
-/// Neither do several hosts of one volunteer: they hold one replica at a time.
+/// A volunteer's hosts hold at most one replica of a unit at a time.
 #[test]
 fn hosts_of_one_volunteer_count_once() {
     let mut grid = Grid::new();
     let job = grid.job(1, quorum_of(2));
-    let hosts = [grid.host_of("mallory"), grid.host_of("mallory"), grid.host_of("mallory")];
+    let hosts = [
+        grid.volunteer_host("mallory"),
+        grid.volunteer_host("mallory"),
+        grid.volunteer_host("mallory"),
+    ];
     let replica = grid.lease_one(hosts[0]).replica;
     for host in hosts {
         assert_eq!(grid.request(host, 5).leases, []);
@@ -44,16 +47,15 @@ fn hosts_of_one_volunteer_count_once() {
     assert_eq!(grid.lease(other, 5), [job.unit(0).replica(2)]);
 }
 
-/// Two answers differ; a third decides, and the liar's is found invalid.
 #[test]
-fn a_third_replica_decides() {
+fn third_replica_breaks_a_tie() {
     let mut grid = Grid::new();
     let job = grid.job(1, quorum_of(2));
     let (alice, mallory, bob) = (grid.host(), grid.host(), grid.host());
-    answer(&mut grid, alice, "42");
-    answer(&mut grid, mallory, "43");
+    vote_on_first_unit(&mut grid, alice, "42");
+    vote_on_first_unit(&mut grid, mallory, "43");
     assert_eq!(grid.assimilate(), []);
-    answer(&mut grid, bob, "42");
+    vote_on_first_unit(&mut grid, bob, "42");
     assert_eq!(grid.assimilate(), [job.unit(0)]);
     let unit = grid.unit_row(job.unit(0));
     let verdicts: Vec<_> = unit.replicas.iter().filter_map(|r| r.verdict()).collect();
@@ -62,14 +64,14 @@ fn a_third_replica_decides() {
     assert_eq!(grid.host_row(bob).counters.valid, 1);
 }
 
-/// Nobody agrees with anybody: the unit fails, and nobody is blamed.
+/// All results differ, so no host is penalised.
 #[test]
-fn a_unit_without_agreement_fails() {
+fn unit_without_agreement_fails() {
     let mut grid = Grid::new();
     let job = grid.job(1, Policy { replicas_max: 3, ..quorum_of(2) });
     let hosts = [grid.host(), grid.host(), grid.host()];
     for (host, text) in hosts.into_iter().zip(["1", "2", "3"]) {
-        answer(&mut grid, host, text);
+        vote_on_first_unit(&mut grid, host, text);
     }
     let reason = FailReason::NoAgreement { replicas: 3, answers: 3 };
     assert_eq!(grid.unit_row(job.unit(0)).state, UnitState::Failed { reason });
@@ -77,9 +79,9 @@ fn a_unit_without_agreement_fails() {
     assert!(hosts.iter().all(|host| grid.host_row(*host).counters.invalid == 0));
 }
 
-/// A quorum may also agree that the program fails; then the unit says so in the program's words.
+/// The unit's failure reason is the program's error message.
 #[test]
-fn a_quorum_of_equal_app_errors_fails_the_unit() {
+fn quorum_of_equal_app_errors_fails_the_unit() {
     let mut grid = Grid::new();
     let job = grid.job(1, quorum_of(2));
     let (alice, mallory, bob) = (grid.host(), grid.host(), grid.host());
@@ -98,16 +100,15 @@ fn a_quorum_of_equal_app_errors_fails_the_unit() {
     assert_eq!(grid.host_row(alice).counters.valid, 1);
 }
 
-/// A host that lied three times gets no more work; its leases go to others, and what it said of
-/// units that are still open does not count.
+/// After three invalid results a host gets no work, loses its leases, and its open votes are void.
 #[test]
-fn a_liar_is_suspended() {
+fn liar_is_suspended() {
     let mut grid = Grid::new();
     let job = grid.job(5, quorum_of(2));
     let (mallory, alice, bob) = (grid.host(), grid.host(), grid.host());
     let lies = grid.lease(mallory, 5);
     for replica in &lies[..4] {
-        grid.answer(mallory, *replica, "lie");
+        grid.succeed(mallory, *replica, "lie");
     }
     for host in [alice, bob] {
         grid.compute_up_to(host, 3, "truth");
@@ -126,7 +127,7 @@ fn a_liar_is_suspended() {
     assert_eq!(grid.host_row(mallory).leases, []);
     assert_eq!(grid.host_row(mallory).counters.expired, 0);
 
-    // The fourth lie waits for a partner. A colluding one comes, and it is not enough.
+    // A colluder repeats the fourth lie, which no longer forms a quorum.
     let partner = grid.host();
     grid.compute_up_to(partner, 2, "lie");
     assert_eq!(grid.assimilate(), []);
@@ -134,48 +135,48 @@ fn a_liar_is_suspended() {
         grid.compute_up_to(host, 2, "truth");
     }
     assert_eq!(grid.assimilate(), [job.unit(3), job.unit(4)]);
-    let reply = grid.tell(grid.wish(mallory, 1));
-    // Two gave the same lie, so it was no fault.
+    let reply = grid.send(grid.request_command(mallory, 1));
+    // Two hosts reported the same wrong result, so the suspension is now permanent.
     let rest = None;
     assert_eq!(reply, Reply::Refused(Refusal::HostSuspended { host: mallory, invalid: 3, rest }));
 }
 
-/// A replica that is not needed any more is called back; whoever has begun it may end it, and is paid.
+/// A host that has already started the replica may still finish it, and earns credit.
 #[test]
-fn a_superfluous_replica_is_called_back() {
+fn unneeded_replica_is_recalled() {
     let mut grid = Grid::new();
     let job = grid.job(1, quorum_of(2));
     let (slow, alice, bob) = (grid.host(), grid.host(), grid.host());
     let late = grid.lease_one(slow).replica;
     grid.wait(Span::minutes(11));
     assert_eq!(grid.take_aborts(), [(slow, vec![late])]);
-    answer(&mut grid, alice, "42");
+    vote_on_first_unit(&mut grid, alice, "42");
     let third = grid.lease_one(bob).replica;
-    grid.answer(slow, late, "42");
+    grid.succeed(slow, late, "42");
     assert_eq!(grid.assimilate(), [job.unit(0)]);
-    let called = Effect::CallBack { host: bob, replicas: vec![third] };
-    assert!(grid.take_effects().contains(&called));
-    grid.answer(bob, third, "42");
+    let recall = Effect::CallBack { host: bob, replicas: vec![third] }; // `CallBack`: recall
+    assert!(grid.take_effects().contains(&recall));
+    grid.succeed(bob, third, "42");
     assert_eq!(grid.host_row(bob).credit, grid.host_row(alice).credit);
 }
 
 /// Votes for unit 0 of the only job.
-fn answer(grid: &mut Grid, host: HostId, text: &str) {
+fn vote_on_first_unit(grid: &mut Grid, host: HostId, text: &str) {
     let replica = grid.lease_one(host).replica;
     assert_eq!(replica.unit, JobId(1).unit(0));
-    grid.answer(host, replica, text);
+    grid.succeed(host, replica, text);
 }
 
-/// A request looks at a bounded number of units. A host that finds nothing among them is told that
-/// there are more, and comes to all that it may have by asking again, though nobody calls for it.
+/// A request scans a limited number of units. If none is eligible, the reply says that more exist,
+/// and repeated requests find them without a notification.
 #[test]
-fn work_behind_the_units_of_others_is_found_by_asking_again() {
+fn repeated_requests_find_work_behind_ineligible_units() {
     let mut grid = Grid::new();
     grid.job(900, quorum_of(3));
     let [first, second] = [(); 2].map(|()| grid.host());
     assert_eq!(grid.lease(first, 870).len(), 870);
     assert_eq!(grid.lease(second, 900).len(), 900);
-    // The first 870 units want a third volunteer; only the 30 behind them are for the first host.
+    // The first 870 units need a third volunteer; the first host is eligible only for the last 30.
     let mut found = 0;
     for _ in 0..300 {
         let leased = grid.request(first, 30);

@@ -1,4 +1,4 @@
-//! Bad input from hosts: each is named, and changes nothing.
+//! Invalid input from hosts is refused with a specific reason, and changes nothing.
 
 use manyhands_core::api::command::{Command, Outcome, Renew, Renewal, ReplicaReport, Report};
 use manyhands_core::api::refusal::Refusal;
@@ -13,7 +13,6 @@ use manyhands_core::unit::replica::{Output, Usage};
 
 use crate::grid::{Grid, checkpoint, draft, host_error, quorum_of, submission, success};
 
-/// Ids that mean nothing, or something of somebody else's.
 #[test]
 fn unknown_and_foreign_leases_are_refused() {
     let mut grid = Grid::new();
@@ -30,28 +29,26 @@ fn unknown_and_foreign_leases_are_refused() {
     let reported = grid.report(other, replica, success("42"));
     assert_eq!(reported, Reported::Refused(refusal.clone()));
     assert_eq!(grid.renew(other, replica, None), Renewed::Lost(refusal));
-    grid.answer(owner, replica, "42");
+    grid.succeed(owner, replica, "42");
     assert_eq!(grid.assimilate(), [job.unit(0)]);
 }
 
-/// A host that nobody knows.
 #[test]
-fn an_unknown_host_is_refused() {
+fn unknown_host_is_refused() {
     let mut grid = Grid::new();
     let host = HostId(99);
     let replica = JobId(1).unit(0).replica(0);
     let reports = vec![ReplicaReport::unsigned(replica, Outcome::Aborted)];
     let renewals = vec![Renewal { replica, progress_ppm: 0, checkpoint: None }];
     for command in [
-        grid.wish(host, 1),
+        grid.request_command(host, 1),
         Command::Report(Report { host, reports }),
         Command::Renew(Renew { host, renewals }),
     ] {
-        assert_eq!(grid.tell(command), Reply::Refused(Refusal::UnknownHost(host)));
+        assert_eq!(grid.send(command), Reply::Refused(Refusal::UnknownHost(host)));
     }
 }
 
-/// Empty batches and those that are too large.
 #[test]
 fn batches_are_bounded() {
     let mut grid = Grid::new();
@@ -61,15 +58,14 @@ fn batches_are_bounded() {
     for count in [0, BATCH_MAX + 1] {
         let renewals = vec![renewal; count];
         let refusal = Refusal::BatchSize { what: "renewals", count, max: BATCH_MAX };
-        let reply = grid.tell(Command::Renew(Renew { host, renewals }));
+        let reply = grid.send(Command::Renew(Renew { host, renewals }));
         assert_eq!(reply, Reply::Refused(refusal));
     }
     let refusal = Refusal::BatchSize { what: "count", count: 0, max: BATCH_MAX };
-    let reply = grid.tell(grid.wish(host, 0));
+    let reply = grid.send(grid.request_command(host, 0));
     assert_eq!(reply, Reply::Refused(refusal));
 }
 
-/// A host may hold only so many leases.
 #[test]
 fn leases_per_host_are_bounded() {
     let mut grid = Grid::new();
@@ -80,7 +76,7 @@ fn leases_per_host_are_bounded() {
     assert_eq!(grid.request(host, 1).idle, Some(Idle::LeasesFull { held: 1_000 }));
 }
 
-/// Reports that cannot be taken are refused, and the lease goes on.
+/// Invalid reports are refused, and the lease remains valid.
 #[test]
 fn outputs_are_checked() {
     let mut grid = Grid::new();
@@ -91,12 +87,13 @@ fn outputs_are_checked() {
     for (outputs, message) in [
         (
             vec![Output::blob("../../etc/passwd", Digest::of(b""), 1)],
-            "output \"../../etc/passwd\" of replica 1/0.0: \"../../etc/passwd\" is not a plain \
-             relative path; use parts such as a/b.txt, without `..`",
+            "invalid output \"../../etc/passwd\" of replica 1/0.0: \"../../etc/passwd\" is not a \
+             plain relative path; use parts such as a/b.txt, without `..`",
         ),
         (
             vec![forged],
-            "output \"a\" of replica 1/0.0: the inline bytes do not match their digest and size",
+            "invalid output \"a\" of replica 1/0.0: the output in the report is damaged: its \
+             checksum or size is wrong",
         ),
         (
             vec![Output::inline("a", vec![1]), Output::inline("a", vec![2])],
@@ -117,17 +114,16 @@ fn outputs_are_checked() {
     }
     let long = host_error(&"x".repeat(5_000));
     assert!(matches!(grid.report(host, replica, long), Reported::Refused(_)));
-    grid.answer(host, replica, "42");
+    grid.succeed(host, replica, "42");
     grid.assimilate();
 }
 
-/// A program without steps has no checkpoints.
 #[test]
-fn a_command_program_has_no_checkpoints() {
+fn command_program_has_no_checkpoints() {
     let mut grid = Grid::new();
     let mut command: Draft = draft("a command", 1, quorum_of(1));
     command.app.kind = Kind::Command;
-    grid.tell(submission(command));
+    grid.send(submission(command));
     let host = grid.host();
     let replica = grid.lease_one(host).replica;
     let refusal = Refusal::NoCheckpoints { replica, kind: Kind::Command };

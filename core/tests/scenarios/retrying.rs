@@ -1,29 +1,27 @@
-//! What failed or was cancelled is computed again, without the rest.
+//! Retrying a job recomputes only its failed and cancelled units.
 
-use manyhands_core::api::command::{Command, Retry};
+use manyhands_core::api::command::Command;
 use manyhands_core::api::refusal::Refusal;
 use manyhands_core::api::reply::Reply;
 use manyhands_core::base::key::Key;
 use manyhands_core::base::time::Span;
 use manyhands_core::credit::MicroCredits;
 use manyhands_core::job::policy::Policy;
-use manyhands_core::job::raised_limits::RaisedLimits;
 use manyhands_core::job::{Counts, JobState};
 use manyhands_core::unit::replica::Usage;
 
-use crate::grid::{Grid, app_error, host_error, quorum_of, success_with};
+use crate::grid::{Grid, app_error, host_error, quorum_of, retry_command, success_with};
 
 const WORK: Usage =
     Usage { cpu_ms: 0, wall_ms: 0, memory_bytes_peak: 0, work: 1_000_000, steps: 0 };
 
-/// Two machines are all there is: the same two are asked again, about the unit that failed only, and keep what they
-/// earned with it.
+/// The grid has only two hosts. Both recompute the failed unit, and keep their earlier credit.
 #[test]
-fn a_small_room_computes_again_what_failed() {
+fn same_hosts_can_retry_a_failed_unit() {
     let mut grid = Grid::new();
     let job = grid.job(3, quorum_of(2));
-    let room = [grid.host(), grid.host()];
-    for host in room {
+    let hosts = [grid.host(), grid.host()];
+    for host in hosts {
         for replica in grid.lease(host, 3) {
             let fails = replica.unit == job.unit(1);
             let outcome =
@@ -34,13 +32,13 @@ fn a_small_room_computes_again_what_failed() {
     grid.assimilate();
     let ended = Counts { done: 2, failed: 1, ..Counts::default() };
     assert_eq!((grid.job_row(job).state, grid.job_row(job).counts), (JobState::Finished, ended));
-    let earned = grid.host_row(room[0]).credit;
+    let earned = grid.host_row(hosts[0]).credit;
 
     assert_eq!(grid.retry(job), 1);
     grid.wait(Span(0));
     assert_eq!(grid.job_row(job).state, JobState::Open);
-    assert_eq!(grid.host_row(room[0]).credit, earned);
-    for host in room {
+    assert_eq!(grid.host_row(hosts[0]).credit, earned);
+    for host in hosts {
         let [replica] = grid.lease(host, 9)[..] else { panic!("one unit is computed again") };
         assert_eq!(replica.unit, job.unit(1));
         grid.report(host, replica, success_with("found", WORK));
@@ -48,14 +46,13 @@ fn a_small_room_computes_again_what_failed() {
     assert_eq!(grid.assimilate(), [job.unit(1)]);
     assert_eq!(grid.job_row(job).counts, Counts { done: 3, ..Counts::default() });
     assert_eq!(grid.job_row(job).state, JobState::Finished);
-    assert!(grid.host_row(room[0]).credit > earned && earned > MicroCredits(0));
-    assert_eq!(grid.retry(job), 0, "nothing is left that failed");
+    assert!(grid.host_row(hosts[0]).credit > earned && earned > MicroCredits(0));
+    assert_eq!(grid.retry(job), 0, "no failed unit remains");
     grid.take_effects();
 }
 
-/// A unit that had used up its tries has them again.
 #[test]
-fn tries_begin_anew() {
+fn retry_resets_the_replica_limit() {
     let mut grid = Grid::new();
     let policy = Policy { replicas_max: 2, ..quorum_of(1) };
     let job = grid.job(1, policy);
@@ -72,16 +69,15 @@ fn tries_begin_anew() {
     grid.take_effects();
 }
 
-/// A cancelled job goes on where it was, also after a crash in the middle: what was done stays, and each other unit is
-/// computed once.
+/// Done units are kept and every other unit is computed once, even across a restart.
 #[test]
-fn a_cancelled_job_goes_on() {
+fn retry_resumes_a_cancelled_job() {
     let mut grid = Grid::new();
     let job = grid.job(5_000, quorum_of(1));
     let host = grid.host();
-    let begun = grid.lease(host, 1_000);
-    for replica in &begun[..10] {
-        grid.answer(host, *replica, "done");
+    let started = grid.lease(host, 1_000);
+    for replica in &started[..10] {
+        grid.succeed(host, *replica, "done");
     }
     for _ in 0..2 {
         let other = grid.host();
@@ -94,7 +90,7 @@ fn a_cancelled_job_goes_on() {
     assert_eq!(grid.job_row(job).state, JobState::Cancelled);
 
     assert_eq!(grid.retry(job), 4_990);
-    assert_eq!(grid.tell(Command::Expire), Reply::Expired { leases: 0 });
+    assert_eq!(grid.send(Command::Expire), Reply::Expired { leases: 0 });
     assert!(matches!(grid.job_row(job).state, JobState::Retrying { next: 1_000, .. }));
     grid.restart();
     grid.wait(Span(0));
@@ -102,16 +98,15 @@ fn a_cancelled_job_goes_on() {
     assert_eq!((grid.job_row(job).state, grid.job_row(job).counts), (JobState::Open, counts));
     for _ in 0..5 {
         let leased = grid.lease(host, 1_000);
-        grid.answer_all(host, leased, "done");
+        grid.succeed_all(host, leased, "done");
         grid.assimilate();
     }
     assert_eq!(grid.job_row(job).counts, Counts { done: 5_000, ..Counts::default() });
     grid.take_effects();
 }
 
-/// Also one that is still being cancelled; and one that is computed again can be cancelled.
 #[test]
-fn minds_may_change_quickly() {
+fn cancel_and_retry_can_interrupt_each_other() {
     let mut grid = Grid::new();
     let job = grid.job(3_000, quorum_of(1));
     let host = grid.host();
@@ -132,10 +127,9 @@ fn minds_may_change_quickly() {
 }
 
 #[test]
-fn nobody_else_may_have_a_job_computed_again() {
+fn only_the_submitter_can_retry_a_job() {
     let mut grid = Grid::new();
     let job = grid.job(1, quorum_of(1));
-    let reply =
-        grid.tell(Command::Retry(Retry { job, by: Key([8; 32]), raised: RaisedLimits::default() }));
+    let reply = grid.send(retry_command(job, Key([8; 32])));
     assert_eq!(reply, Reply::Refused(Refusal::NotSubmitter(job)));
 }

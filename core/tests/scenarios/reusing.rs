@@ -16,13 +16,14 @@ use manyhands_core::job::manifest::{Draft, Manifest, Values};
 use manyhands_core::job::reuse::ReuseMap;
 use manyhands_core::query::{Answer, Query};
 
-use crate::confidence::Crowd;
+use crate::confidence::HostGroup;
 use crate::grid::{
-    Grid, SCIENTIST, app_error, checkpoint, confident, draft, quorum_of, submission, success,
+    Grid, SCIENTIST, app_error, checkpoint, confidence_policy, draft, quorum_of, submission,
+    success,
 };
-use crate::reopening::{catch, credit, everybody_answers, said};
+use crate::reopening::{canonical_output, catch, compute_all, credit};
 
-/// Extends a job with the values 1 to n to the values `start` to `end`.
+/// Builds a command that extends a sweep over `1..=n` to `start..=end`.
 fn extension(grid: &Grid, source: JobId, start: i64, end: i64) -> (Box<Extend>, ReuseMap) {
     let row = grid.job_row(source);
     let old = draft("sweep", row.units_total.into(), row.policy);
@@ -33,9 +34,9 @@ fn extension(grid: &Grid, source: JobId, start: i64, end: i64) -> (Box<Extend>, 
     (Box::new(Extend { submit: *submit, source }), map)
 }
 
-fn begin(grid: &mut Grid, source: JobId, start: i64, end: i64) -> (JobId, ReuseMap) {
+fn start_extension(grid: &mut Grid, source: JobId, start: i64, end: i64) -> (JobId, ReuseMap) {
     let (extend, map) = extension(grid, source, start, end);
-    match grid.tell(Command::Extend(extend)) {
+    match grid.send(Command::Extend(extend)) {
         Reply::Submitted { job, .. } => (job, map),
         other => panic!("{other:?}"),
     }
@@ -46,20 +47,20 @@ fn next_batch(grid: &Grid, job: JobId, map: &ReuseMap) -> Option<Command> {
 }
 
 fn extend(grid: &mut Grid, source: JobId, start: i64, end: i64) -> JobId {
-    let (job, map) = begin(grid, source, start, end);
+    let (job, map) = start_extension(grid, source, start, end);
     while let Some(batch) = next_batch(grid, job, &map) {
-        assert_eq!(grid.tell(batch), Reply::Copied);
+        assert_eq!(grid.send(batch), Reply::Copied);
     }
     job
 }
 
 fn compute(grid: &mut Grid, hosts: &[HostId], text: &str) -> Vec<u32> {
-    everybody_answers(grid, hosts, &success(text));
+    compute_all(grid, hosts, &success(text));
     grid.assimilate().iter().map(|unit| unit.index).collect()
 }
 
 fn delete(grid: &mut Grid, job: JobId) -> Reply {
-    let reply = grid.tell(Command::Delete(Delete { job, by: SCIENTIST }));
+    let reply = grid.send(Command::Delete(Delete { job, by: SCIENTIST }));
     grid.wait(Span(1));
     reply
 }
@@ -82,7 +83,7 @@ fn only_new_and_failed_units_are_computed_and_paid() {
     assert_eq!(compute(&mut grid, &hosts, "new"), [0, 1, 4]);
     assert_eq!(credit(&grid, hosts), [5_000; 2]);
     assert_eq!(grid.job_row(job).state, JobState::Finished);
-    assert_eq!(said(&grid, job, 2), b"old");
+    assert_eq!(canonical_output(&grid, job, 2), b"old");
     assert_eq!(grid.unit_row(job.unit(2)).reused_from, Some(source.unit(1)));
 }
 
@@ -91,16 +92,16 @@ fn copying_resumes_after_a_restart_and_protects_its_source() {
     let mut grid = Grid::new();
     let (source, host) = (grid.job(250, quorum_of(1)), grid.host());
     compute(&mut grid, &[host], "old");
-    let (job, map) = begin(&mut grid, source, 1, 251);
+    let (job, map) = start_extension(&mut grid, source, 1, 251);
     let batch = next_batch(&grid, job, &map).unwrap();
-    grid.tell(batch.clone());
+    grid.send(batch.clone());
     grid.restart();
-    grid.tell(batch);
+    grid.send(batch);
     assert_eq!(grid.job_row(job).reused as usize, REUSE_BATCH);
     assert_eq!(grid.lease(host, 1), []);
     let refused = Reply::Refused(Refusal::StillCopying { job, from: source });
     assert_eq!(delete(&mut grid, source), refused);
-    grid.tell(next_batch(&grid, job, &map).unwrap());
+    grid.send(next_batch(&grid, job, &map).unwrap());
     assert_eq!(compute(&mut grid, &[host], "new"), [250]);
 }
 
@@ -109,26 +110,26 @@ fn cancelling_stops_the_copy_and_an_open_job_can_start_one() {
     let mut grid = Grid::new();
     let (source, host) = (grid.job(3, quorum_of(1)), grid.host());
     compute(&mut grid, &[host], "old");
-    let (job, map) = begin(&mut grid, source, 1, 4);
+    let (job, map) = start_extension(&mut grid, source, 1, 4);
     let batch = next_batch(&grid, job, &map).unwrap();
     grid.cancel(job);
-    grid.tell(batch);
+    grid.send(batch);
     assert_eq!(grid.retry(job), 4);
     grid.wait(Span(1));
     let running = grid.lease_one(host).replica;
     assert_eq!(extend(&mut grid, source, 1, 4), job);
-    grid.answer(host, running, "new");
+    grid.succeed(host, running, "new");
     assert_eq!(compute(&mut grid, &[host], "new"), [0, 3]);
 }
 
 #[test]
-fn host_asks_again_at_once_while_reused_units_are_skipped() {
+fn host_is_notified_to_retry_while_reused_units_are_skipped() {
     let mut grid = Grid::new();
     let (source, host) = (grid.job(1_100, quorum_of(1)), grid.host());
     compute(&mut grid, &[host, host], "old");
     extend(&mut grid, source, 0, 1_101);
     assert_eq!(compute(&mut grid, &[host], "new"), [0]);
-    assert!(grid.take_effects().contains(&Effect::Turn { host }));
+    assert!(grid.take_effects().contains(&Effect::Turn { host })); // `Turn`: a prompt
     assert_eq!(compute(&mut grid, &[host], "new"), [1_101]);
 }
 
@@ -148,8 +149,8 @@ fn caught_host_reopens_results_reused_through_deleted_jobs() {
     let row = grid.job_row(job);
     assert_eq!((row.state, row.reused, row.counts.open), (JobState::Open, 0, 2));
     assert_eq!(compute(&mut grid, &[alice, bob], "truth"), [0, 1]);
-    assert_eq!(said(&grid, job, 0), b"truth");
-    // Without a seed, the new answers say nothing about the old ones.
+    assert_eq!(canonical_output(&grid, job, 0), b"truth");
+    // Without a seed, the new results are not comparable with the old ones.
     assert_eq!(grid.host_row(eve).counters.invalid, 0);
 }
 
@@ -163,7 +164,7 @@ fn result_that_continued_a_caught_hosts_checkpoint_is_not_reused() {
     grid.report(mallory, replica, Outcome::Aborted);
     let resumed = grid.lease_one(alice);
     assert!(resumed.resume_from.is_some());
-    grid.answer(alice, resumed.replica, "poisoned");
+    grid.succeed(alice, resumed.replica, "poisoned");
     grid.assimilate();
     grid.cancel(source);
     let before = extend(&mut grid, source, 1, 1);
@@ -177,18 +178,18 @@ fn result_that_continued_a_caught_hosts_checkpoint_is_not_reused() {
 #[test]
 fn confidence_job_audits_only_its_new_units() {
     let mut grid = Grid::new();
-    let crowd = Crowd::founded(&mut grid);
-    let source = grid.job(30, confident());
+    let crowd = HostGroup::bootstrapped(&mut grid);
+    let source = grid.job(30, confidence_policy());
     let early = Command::Extend(extension(&grid, source, -4, 35).0);
-    assert_eq!(grid.tell(early), Reply::Refused(Refusal::NotAudited(source)));
+    assert_eq!(grid.send(early), Reply::Refused(Refusal::NotAudited(source)));
     crowd.work_until_done(&mut grid, source, 4);
 
     let (job, newcomer) = (extend(&mut grid, source, -4, 35), grid.host());
     assert_eq!(grid.lease(newcomer, 9), []);
     crowd.work_until_done(&mut grid, job, 4);
-    let Answer::Receipt(receipt) = grid.ask(&Query::Receipt(job)) else { panic!("no receipt") };
+    let Answer::Receipt(receipt) = grid.query(&Query::Receipt(job)) else { panic!("no receipt") };
     let reached = receipt.reached.unwrap();
-    assert_eq!((receipt.reused, reached.believed), (30, 10));
+    assert_eq!((receipt.reused, reached.believed), (30, 10)); // `believed`: accepted results
     assert_eq!(reached.error_ppb, u64::from(reached.confidence.error_ppb));
 
     let subset = extend(&mut grid, source, 2, 9);
@@ -197,18 +198,18 @@ fn confidence_job_audits_only_its_new_units() {
 }
 
 #[test]
-fn source_must_be_ones_own_and_fit_the_storage_quota() {
+fn source_must_have_the_same_submitter_and_fit_the_storage_quota() {
     let mut grid = Grid::new();
     let (source, host) = (grid.job(1, quorum_of(1)), grid.host());
     compute(&mut grid, &[host], &"x".repeat(5_000));
-    let (own, _) = extension(&grid, source, 1, 2);
-    let mut foreign = own.clone();
+    let (extend, _) = extension(&grid, source, 1, 2);
+    let mut foreign = extend.clone();
     foreign.submit.submitter = Key([8; 32]);
-    assert_eq!(grid.tell(Command::Extend(foreign)), Reply::Refused(Refusal::NotSubmitter(source)));
+    assert_eq!(grid.send(Command::Extend(foreign)), Reply::Refused(Refusal::NotSubmitter(source)));
     let changes = vec![Change::StoredBytesMax(Some(9_000))];
-    grid.tell(Command::Allot(Allot { scientist: SCIENTIST, changes }));
-    let reply = grid.tell(Command::Extend(own.clone()));
-    assert!(matches!(reply, Reply::Refused(Refusal::Reached(_))));
+    grid.send(Command::Allot(Allot { scientist: SCIENTIST, changes })); // `Allot`: changes a quota
+    let reply = grid.send(Command::Extend(extend.clone()));
+    assert!(matches!(reply, Reply::Refused(Refusal::Reached(_)))); // `Reached`: quota
     delete(&mut grid, source);
-    assert_eq!(grid.tell(Command::Extend(own)), Reply::Refused(Refusal::Deleted(source)));
+    assert_eq!(grid.send(Command::Extend(extend)), Reply::Refused(Refusal::Deleted(source)));
 }

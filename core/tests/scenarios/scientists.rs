@@ -1,4 +1,4 @@
-//! Several scientists on one grid: what each gets, and what the operator bounds.
+//! Fair shares and quotas among several scientists.
 
 use std::collections::BTreeMap;
 
@@ -21,47 +21,46 @@ use manyhands_core::unit::replica::{Output, Usage};
 
 use crate::grid::{Grid, SCIENTIST, draft, quorum_of, submission, success, success_with};
 
-/// Another scientist.
 const BOB: Key = Key([8; 32]);
 
-/// A grid that knows Ada, who is the scientist of every test, and Bob.
+/// A grid with two scientists: Ada (`SCIENTIST`) and Bob.
 fn grid() -> Grid {
     let mut grid = Grid::new();
     let token = grid.invite(Role::Scientist, 1);
     let admit = manyhands_core::api::command::Admit { key: BOB, name: "Bob".to_owned(), token };
-    assert_eq!(grid.tell(Command::Admit(admit)), Reply::Admitted);
+    assert_eq!(grid.send(Command::Admit(admit)), Reply::Admitted);
     grid
 }
 
-/// Submits a job that holds so many bytes.
-fn submit(grid: &mut Grid, submitter: Key, (name, bytes): (&str, u64), policy: Policy) -> Reply {
+/// Submits a job whose files take `bytes` of storage.
+fn submit(grid: &mut Grid, submitter: Key, name: &str, bytes: u64, policy: Policy) -> Reply {
     let Command::Submit(submit) = submission(draft(name, 1_000, policy)) else { panic!() };
     let submit = Submit { submitter, stored_bytes: bytes, ..*submit };
-    grid.tell(Command::Submit(Box::new(submit)))
+    grid.send(Command::Submit(Box::new(submit)))
 }
 
 fn job(grid: &mut Grid, submitter: Key, name: &str, policy: Policy) -> JobId {
-    match submit(grid, submitter, (name, 1_000), policy) {
+    match submit(grid, submitter, name, 1_000, policy) {
         Reply::Submitted { job, .. } => job,
         other => panic!("{other:?}"),
     }
 }
 
-fn allot(grid: &mut Grid, scientist: Key, change: Change) -> Reply {
-    grid.tell(Command::Allot(Allot { scientist, changes: vec![change] }))
+fn change_quota(grid: &mut Grid, scientist: Key, change: Change) -> Reply {
+    grid.send(Command::Allot(Allot { scientist, changes: vec![change] }))
 }
 
 fn waits(grid: &mut Grid, job: JobId) -> Option<Wait> {
-    match grid.tell(Command::Foresee(job)) {
+    match grid.send(Command::Foresee(job)) {
         Reply::Foreseen(forecast) => forecast.waits,
         other => panic!("{other:?}"),
     }
 }
 
-/// Lets a host compute so many units, one after the other. Bob's take three minutes, and Ada's one. Tells how many minutes
-/// each of them got.
+/// Computes `units` units in sequence, and returns the minutes spent on Ada's and on Bob's. Ada's
+/// units take one minute, and Bob's three.
 fn compute(grid: &mut Grid, host: HostId, units: u32) -> [u64; 2] {
-    let mut got = BTreeMap::new();
+    let mut minutes = BTreeMap::new();
     for _ in 0..units {
         let replica = grid.lease_one(host).replica;
         let scientist = grid.job_row(replica.unit.job).submitter;
@@ -70,12 +69,12 @@ fn compute(grid: &mut Grid, host: HostId, units: u32) -> [u64; 2] {
         let usage = Usage { cpu_ms: time.0, ..Usage::default() };
         assert_eq!(grid.report(host, replica, success_with("42", usage)), Reported::Accepted);
         grid.assimilate();
-        *got.entry(scientist).or_default() += time.0 / 60_000;
+        *minutes.entry(scientist).or_default() += time.0 / 60_000;
     }
-    [SCIENTIST, BOB].map(|scientist| got.get(&scientist).copied().unwrap_or_default())
+    [SCIENTIST, BOB].map(|scientist| minutes.get(&scientist).copied().unwrap_or_default())
 }
 
-/// Ada has a thousand jobs and calls all of them urgent. Bob has one, and says nothing. The machines are for both.
+/// Ada has a thousand jobs of top priority and Bob one of default priority. They get equal time.
 #[test]
 fn urgent_jobs_of_one_scientist_do_not_starve_another_one() {
     let mut grid = grid();
@@ -92,50 +91,50 @@ fn urgent_jobs_of_one_scientist_do_not_starve_another_one() {
     let [ada, bob] = compute(&mut grid, host, 12);
     assert!(ada.abs_diff(bob) <= 3, "{ada} and {bob} minutes");
 
-    // The operator wants Ada to have twice as much.
-    let terms = Quota { share: 2, ..Quota::default() };
-    assert_eq!(allot(&mut grid, SCIENTIST, Change::Share(2)), Reply::Allotted(terms));
+    // The operator doubles Ada's share.
+    let quota = Quota { share: 2, ..Quota::default() };
+    assert_eq!(change_quota(&mut grid, SCIENTIST, Change::Share(2)), Reply::Allotted(quota));
     let [ada, bob] = compute(&mut grid, host, 21);
     assert!(ada.abs_diff(2 * bob) <= 3, "{ada} and {bob} minutes");
     grid.take_effects();
 }
 
-/// A bound that is reached is named, and stands in nobody else's way.
+/// The refusal names the quota, and other scientists are unaffected.
 #[test]
-fn open_jobs_are_bounded() {
+fn quota_limits_open_jobs() {
     let mut grid = grid();
-    allot(&mut grid, BOB, Change::JobsMax(Some(1)));
+    change_quota(&mut grid, BOB, Change::JobsMax(Some(1)));
     let first = job(&mut grid, BOB, "first", quorum_of(1));
-    let refused = submit(&mut grid, BOB, ("second", 0), quorum_of(1));
+    let refused = submit(&mut grid, BOB, "second", 0, quorum_of(1));
     let reached = Reached::Jobs { name: "Bob".to_owned(), open: 1, max: 1 };
     assert_eq!(refused, Reply::Refused(Refusal::Reached(reached)));
-    // What is there already is found again.
-    let again = submit(&mut grid, BOB, ("first", 1_000), quorum_of(1));
+    // Resubmitting an existing job still succeeds.
+    let again = submit(&mut grid, BOB, "first", 1_000, quorum_of(1));
     assert_eq!(again, Reply::Submitted { job: first, is_new: false });
     job(&mut grid, SCIENTIST, "Ada's", quorum_of(1));
-    grid.tell(Command::Cancel(Cancel { job: first, by: BOB }));
+    grid.send(Command::Cancel(Cancel { job: first, by: BOB }));
     job(&mut grid, BOB, "second", quorum_of(1));
-    allot(&mut grid, BOB, Change::JobsMax(None));
+    change_quota(&mut grid, BOB, Change::JobsMax(None));
     job(&mut grid, BOB, "third", quorum_of(1));
 }
 
 #[test]
-fn a_job_that_would_hold_too_much_is_refused() {
+fn job_over_the_storage_quota_is_refused() {
     let mut grid = grid();
-    allot(&mut grid, BOB, Change::StoredBytesMax(Some(5_000)));
-    assert!(matches!(submit(&mut grid, BOB, ("a", 3_000), quorum_of(1)), Reply::Submitted { .. }));
+    change_quota(&mut grid, BOB, Change::StoredBytesMax(Some(5_000)));
+    assert!(matches!(submit(&mut grid, BOB, "a", 3_000, quorum_of(1)), Reply::Submitted { .. }));
     let reached =
         Reached::Stored { name: "Bob".to_owned(), held: 3_000, max: 5_000, needed: 2_001 };
-    let refused = submit(&mut grid, BOB, ("b", 2_001), quorum_of(1));
+    let refused = submit(&mut grid, BOB, "b", 2_001, quorum_of(1));
     assert_eq!(refused, Reply::Refused(Refusal::Reached(reached)));
-    assert!(matches!(submit(&mut grid, BOB, ("c", 2_000), quorum_of(1)), Reply::Submitted { .. }));
+    assert!(matches!(submit(&mut grid, BOB, "c", 2_000, quorum_of(1)), Reply::Submitted { .. }));
 }
 
-/// What hosts have begun is taken in, whatever it comes to. Then nothing more is begun until there is room.
+/// Running replicas are accepted whatever their size, but no more start until space is available.
 #[test]
-fn results_that_are_too_many_hold_the_jobs_back_and_are_kept() {
+fn results_over_the_storage_quota_are_kept_and_block_new_leases() {
     let mut grid = grid();
-    allot(&mut grid, BOB, Change::StoredBytesMax(Some(2_000)));
+    change_quota(&mut grid, BOB, Change::StoredBytesMax(Some(2_000)));
     let job = job(&mut grid, BOB, "large", quorum_of(2));
     let [host, other] = [grid.host(), grid.host()];
     let replicas = grid.lease(host, 3);
@@ -146,7 +145,7 @@ fn results_that_are_too_many_hold_the_jobs_back_and_are_kept() {
         ];
         manyhands_core::api::command::Outcome::Success { outputs, usage: Usage::default() }
     };
-    // Who agrees brings nothing new.
+    // An identical result takes no additional storage.
     let same = grid.lease(other, 1)[0];
     for (host, replica) in [(host, replicas[0]), (other, same)] {
         assert_eq!(grid.report(host, replica, large(replica.unit.index)), Reported::Accepted);
@@ -161,69 +160,72 @@ fn results_that_are_too_many_hold_the_jobs_back_and_are_kept() {
     let full = Wait::Stored { held: 2_203, max: 2_000 };
     assert_eq!(waits(&mut grid, job), Some(full));
 
-    // Ada's jobs go on.
+    // Ada's jobs continue.
     let ada = self::job(&mut grid, SCIENTIST, "small", quorum_of(1));
     assert_eq!(grid.lease_one(other).replica.unit.job, ada);
-    // With more room, whoever waits for work is told.
+    // Raising the quota notifies waiting hosts.
     grid.take_effects();
-    allot(&mut grid, BOB, Change::StoredBytesMax(Some(3_000)));
-    let told = |effect: &Effect| matches!(effect, Effect::WorkReady { job: it, .. } if *it == job);
-    assert!(grid.take_effects().iter().any(told));
+    change_quota(&mut grid, BOB, Change::StoredBytesMax(Some(3_000)));
+    let is_notification =
+        |effect: &Effect| matches!(effect, Effect::WorkReady { job: it, .. } if *it == job);
+    assert!(grid.take_effects().iter().any(is_notification));
     let served = [(); 2].map(|()| grid.lease_one(other).replica.unit.job);
     assert!(served.contains(&job), "{served:?}");
 }
 
-/// Units that are begun are bounded over all jobs of a scientist; copies of them are not, and others follow as they end.
+/// The quota counts started units across a scientist's jobs, not their replicas.
 #[test]
-fn units_under_way_are_bounded() {
+fn quota_limits_units_in_progress() {
     let mut grid = grid();
-    allot(&mut grid, BOB, Change::UnitsMax(Some(3)));
+    change_quota(&mut grid, BOB, Change::UnitsMax(Some(3)));
     let [first, second] = ["first", "second"].map(|name| job(&mut grid, BOB, name, quorum_of(2)));
     let [host, other] = [grid.host(), grid.host()];
     let leased = grid.lease(host, 8);
     assert_eq!(leased.len(), 3);
+    // `Bounded` means that the quota of started units is reached.
     assert_eq!(grid.request(host, 1).idle, Some(Idle::Bounded));
     let waits = [first, second].map(|job| waits(&mut grid, job));
     assert!(waits.contains(&Some(Wait::Units { begun: 3, max: 3 })), "{waits:?}");
-    let copies = grid.lease(other, 8);
-    assert_eq!(copies.len(), 3);
+    let replicas = grid.lease(other, 8);
+    assert_eq!(replicas.len(), 3);
     for (host, replica) in [(host, leased[0]), (other, leased[0].unit.replica(1))] {
         assert_eq!(grid.report(host, replica, success("42")), Reported::Accepted);
     }
     grid.assimilate();
     assert_eq!(grid.lease(host, 8).len(), 1);
-    // Nobody else is bounded by it.
+    // Other scientists are unaffected.
     job(&mut grid, SCIENTIST, "Ada's", quorum_of(2));
     assert_eq!(grid.lease(host, 8).len(), 8);
 }
 
 #[test]
-fn the_operator_sees_what_scientists_have() {
+fn operator_can_query_each_scientists_usage() {
     let mut grid = grid();
-    allot(&mut grid, BOB, Change::UnitsMax(Some(7)));
+    change_quota(&mut grid, BOB, Change::UnitsMax(Some(7)));
     job(&mut grid, BOB, "first", quorum_of(1));
     job(&mut grid, BOB, "second", quorum_of(1));
     let host = grid.host();
     grid.lease(host, 3);
-    let Answer::Scientists(found) = grid.ask(&Query::Scientists { after: None, limit: 9 }) else {
-        panic!("it is not answered");
+    let Answer::Scientists(scientists) = grid.query(&Query::Scientists { after: None, limit: 9 })
+    else {
+        panic!("unexpected answer");
     };
-    let seen: Vec<_> = found
+    let seen: Vec<_> = scientists
         .iter()
         .map(|it| (&*it.account.name, it.jobs_open, it.units_begun, it.stored_bytes))
         .collect();
     assert_eq!(seen, [("Ada", 0, 0, 0), ("Bob", 2, 3, 2_000)]);
-    assert_eq!(found[1].account.terms, Quota { units_max: Some(7), ..Quota::default() });
+    assert_eq!(scientists[1].account.terms, Quota { units_max: Some(7), ..Quota::default() });
 }
 
 #[test]
-fn terms_that_make_no_sense_are_refused() {
+fn invalid_quota_change_is_refused() {
     let mut grid = grid();
-    let nobody = Key([9; 32]);
-    let refused = allot(&mut grid, nobody, Change::Share(2));
-    assert_eq!(refused, Reply::Refused(Refusal::UnknownScientist(nobody)));
-    let refused = allot(&mut grid, BOB, Change::Share(u32::MAX));
+    let unknown = Key([9; 32]);
+    let refused = change_quota(&mut grid, unknown, Change::Share(2));
+    assert_eq!(refused, Reply::Refused(Refusal::UnknownScientist(unknown)));
+    let refused = change_quota(&mut grid, BOB, Change::Share(u32::MAX));
     assert!(matches!(refused, Reply::Refused(Refusal::OutOfBounds { field: "share", .. })));
-    let refused = grid.tell(Command::Allot(Allot { scientist: BOB, changes: Vec::new() }));
+    let refused = grid.send(Command::Allot(Allot { scientist: BOB, changes: Vec::new() }));
     assert!(matches!(refused, Reply::Refused(Refusal::BatchSize { what: "changes", .. })));
 }

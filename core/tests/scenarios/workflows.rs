@@ -23,10 +23,10 @@ use manyhands_core::unit::replica::{Output, Usage};
 use rand_chacha::ChaCha8Rng;
 use rand_core::{Rng as _, SeedableRng as _};
 
-use self::study::{RUN, START, SUM, Study, axis, reading, submit};
-use crate::grid::{Grid, SCIENTIST, app_error, confident, quorum_of, success};
+use self::study::{RUN, START, SUM, Study, axis, dependency_on, submit};
+use crate::grid::{Grid, SCIENTIST, app_error, confidence_policy, quorum_of, success};
 
-fn honestly(_: UnitId) -> Option<Outcome> {
+fn no_tampering(_: UnitId) -> Option<Outcome> {
     None
 }
 
@@ -34,7 +34,7 @@ fn lie_about(unit: UnitId) -> impl Fn(UnitId) -> Option<Outcome> {
     move |it| (it == unit).then(|| success("lie"))
 }
 
-fn assert_right(study: &Study) {
+fn assert_correct(study: &Study) {
     assert_eq!(study.result(SUM.unit(0)), Some(study.expected()));
     for job in [START, RUN, SUM].map(|job| study.grid.job_row(job)) {
         assert!(job.is_complete(), "{job:?}");
@@ -48,13 +48,13 @@ fn why(study: &Study, unit: UnitId) -> String {
 fn mark_temporary(study: &mut Study) {
     let stages = [(START, "answer"), (RUN, "answer"), (SUM, "answer")];
     let stages = stages.map(|(job, name)| (job, vec![name.to_owned()])).to_vec();
-    let reply = study.grid.tell(Command::DefineWorkflow(DefineWorkflow { by: SCIENTIST, stages }));
+    let reply = study.grid.send(Command::DefineWorkflow(DefineWorkflow { by: SCIENTIST, stages }));
     assert_eq!(reply, Reply::WorkflowDefined(SUM));
 }
 
 fn discard(study: &mut Study) {
     for job in [START, RUN, SUM] {
-        study.grid.tell(Command::Discard(job));
+        study.grid.send(Command::Discard(job));
     }
 }
 
@@ -66,18 +66,18 @@ fn stage_is_closed_to_browsers_if_a_stage_that_it_reads_is() {
         };
         start.manifest = start.manifest.with_browsers(allows_browsers);
         let next = |name, source| {
-            submit(name, Vec::new(), vec![reading(source, Vec::new(), false)], quorum_of(2))
+            submit(name, Vec::new(), vec![dependency_on(source, Vec::new(), false)], quorum_of(2))
         };
         [Command::Submit(start), next("run", "start"), next("sum", "run")]
     };
     let open = |grid: &mut Grid, stages: [Command; 3]| {
         for stage in stages {
-            assert!(matches!(grid.tell(stage), Reply::Submitted { .. }));
+            assert!(matches!(grid.send(stage), Reply::Submitted { .. }));
         }
         [START, RUN, SUM].map(|job| grid.job_row(job).admits_browser(true))
     };
     for (first, allows_browsers) in
-        [(quorum_of(2), false), (quorum_of(1), true), (confident(), true)]
+        [(quorum_of(2), false), (quorum_of(1), true), (confidence_policy(), true)]
     {
         let mut grid = Grid::new();
         let _volunteers = [grid.host(), grid.host()];
@@ -86,21 +86,21 @@ fn stage_is_closed_to_browsers_if_a_stage_that_it_reads_is() {
     let mut grid = Grid::new();
     assert_eq!(open(&mut grid, stages(quorum_of(2), true)), [true; 3]);
     let [start, ..] = stages(quorum_of(2), false);
-    grid.tell(start);
+    grid.send(start);
     assert!(!grid.job_row(SUM).admits_browser(true), "closing a job closes its readers");
     assert_eq!(open(&mut grid, stages(quorum_of(2), true)), [false; 3], "it is never reopened");
 }
 
 #[test]
-fn a_unit_gets_a_row_when_its_own_predecessor_is_done() {
+fn unit_is_released_when_its_predecessor_is_done() {
     let mut study = Study::new(3, 4);
     let [old, hosts] = [[study.grid.host(), study.grid.host()], study.hosts()];
     assert_eq!(study.grid.store.units(RUN, 0, 99).unwrap(), []);
-    assert_eq!(why(&study, RUN.unit(1)), "unit 2/1 waits for the result of unit 1/1");
+    assert_eq!(why(&study, RUN.unit(1)), "unit 2/1 is waiting for the result of unit 1/1");
     old.iter().for_each(|host| {
         let lease = study.grid.lease_one(*host);
         let outcome = study.honest(&lease);
-        study.grid.hand_in(*host, ReplicaReport::unsigned(lease.replica, outcome));
+        study.grid.send_report(*host, ReplicaReport::unsigned(lease.replica, outcome));
     });
     study.settle();
     let rows = study.grid.store.units(RUN, 0, 99).unwrap();
@@ -108,13 +108,13 @@ fn a_unit_gets_a_row_when_its_own_predecessor_is_done() {
         rows.iter().map(|it| (it.id.index, it.state.clone())).collect::<Vec<_>>(),
         [(0, UnitState::Released)]
     );
-    study.run(&old, honestly);
+    study.run(&old, no_tampering);
     assert!(
         study.computed.iter().all(|unit| unit.job == START),
         "old workers get no dependent unit"
     );
-    study.run(&hosts, honestly);
-    assert_right(&study);
+    study.run(&hosts, no_tampering);
+    assert_correct(&study);
     assert_eq!(study.computed.len(), 2 * (3 + 12 + 1));
 }
 
@@ -125,16 +125,16 @@ fn colluders_in_generation_3_caught_after_generation_20_change_nothing() {
     while study.result(lie).is_none() {
         study.round(&pair, lie_about(lie));
     }
-    study.run(&honest, honestly);
+    study.run(&honest, no_tampering);
     assert!(study.result(SUM.unit(0)).is_some_and(|sum| sum != study.expected()));
     let credit = study.grid.host_row(honest[0]).credit;
     study.catch(pair[0], honest);
     study.computed.clear();
-    while study.round(&honest, honestly) > 0 || study.result(SUM.unit(0)).is_none() {
+    while study.round(&honest, no_tampering) > 0 || study.result(SUM.unit(0)).is_none() {
         study.grid.restart();
     }
-    study.run(&honest, honestly);
-    assert_right(&study);
+    study.run(&honest, no_tampering);
+    assert_correct(&study);
     assert!(study.grid.host_row(pair[1]).is_suspended());
     assert!(!study.computed.contains(&RUN.unit(39)), "the other trajectory is kept");
     let host = study.grid.host_row(honest[0]);
@@ -144,20 +144,20 @@ fn colluders_in_generation_3_caught_after_generation_20_change_nothing() {
 }
 
 #[test]
-fn a_confirmed_result_keeps_its_descendants() {
+fn confirmed_result_keeps_its_descendants() {
     let mut study = Study::new(1, 5);
     let ([faulty], honest) = (study.hosts(), study.hosts::<2>());
-    (0..2).for_each(|_| _ = study.round(&[faulty, honest[0]], honestly));
-    study.run(&honest, honestly);
+    (0..2).for_each(|_| _ = study.round(&[faulty, honest[0]], no_tampering));
+    study.run(&honest, no_tampering);
     study.catch(faulty, honest);
     study.computed.clear();
-    study.run(&honest, honestly);
-    assert_right(&study);
+    study.run(&honest, no_tampering);
+    assert_correct(&study);
     assert_eq!(study.computed, [START.unit(0), RUN.unit(0)]);
 }
 
 #[test]
-fn a_failure_names_its_origin_in_all_descendants_and_a_retry_revives_them() {
+fn failure_names_its_origin_in_all_descendants_and_a_retry_revives_them() {
     let mut study = Study::new(2, 3);
     let hosts = study.hosts::<2>();
     study.run(&hosts, |unit| (unit == RUN.unit(1)).then(|| app_error("no luck")));
@@ -170,12 +170,12 @@ fn a_failure_names_its_origin_in_all_descendants_and_a_retry_revives_them() {
         );
     }
     study.grid.retry(RUN);
-    study.run(&hosts, honestly);
-    assert_right(&study);
+    study.run(&hosts, no_tampering);
+    assert_correct(&study);
 }
 
 #[test]
-fn a_missing_output_is_named() {
+fn missing_output_is_named() {
     let mut study = Study::new(1, 2);
     let hosts = study.hosts::<2>();
     let misspelt = Outcome::Success {
@@ -195,19 +195,19 @@ fn readers_of_a_cancelled_job_fail_and_resume_with_it() {
     let mut study = Study::new(2, 2);
     let hosts = study.hosts::<2>();
     study.grid.cancel(START);
-    study.run(&hosts, honestly);
+    study.run(&hosts, no_tampering);
     assert_eq!(study.grid.job_row(SUM).state, JobState::Finished);
     assert!(why(&study, SUM.unit(0)).contains("job 1, which was cancelled"));
     study.grid.retry(START);
-    study.run(&hosts, honestly);
-    assert_right(&study);
+    study.run(&hosts, no_tampering);
+    assert_correct(&study);
 }
 
 #[test]
-fn a_job_that_is_read_is_neither_deleted_nor_expired() {
+fn job_that_is_read_is_neither_deleted_nor_expired() {
     let mut study = Study::new(1, 2);
     let hosts = study.hosts::<2>();
-    study.run(&hosts, honestly);
+    study.run(&hosts, no_tampering);
     let jobs = study.grid.store.jobs(None, None, 9).unwrap();
     let plan = Retention { span: Some(Span::ZERO), bytes_max: Some(0) }.plan(
         &jobs,
@@ -215,14 +215,15 @@ fn a_job_that_is_read_is_neither_deleted_nor_expired() {
         study.grid.now,
     );
     assert_eq!(plan, [(SUM, Action::Announce(Some(study.grid.now)))]);
-    let mut delete = |job| study.grid.tell(Command::Delete(Delete { job, by: SCIENTIST }));
+    let mut delete = |job| study.grid.send(Command::Delete(Delete { job, by: SCIENTIST }));
     assert_eq!(delete(RUN), Reply::Refused(Refusal::Needed { job: RUN, by: SUM }));
     assert_eq!(
         [SUM, RUN, START].map(&mut delete),
         [Reply::Deleted, Reply::Deleted, Reply::Deleted]
     );
-    let late = submit("late", Vec::new(), vec![reading("sum", Vec::new(), false)], quorum_of(2));
-    assert_eq!(study.grid.tell(late), Reply::Refused(Refusal::UnknownSource(Digest::of(b"sum"))));
+    let late =
+        submit("late", Vec::new(), vec![dependency_on("sum", Vec::new(), false)], quorum_of(2));
+    assert_eq!(study.grid.send(late), Reply::Refused(Refusal::UnknownSource(Digest::of(b"sum"))));
 }
 
 #[test]
@@ -230,12 +231,12 @@ fn discarded_outputs_are_recomputed_for_a_retraction_and_for_a_new_reader() {
     let mut study = Study::new(1, 4);
     let (pair, honest, lie) = (study.hosts::<2>(), study.hosts::<2>(), RUN.unit(2));
     mark_temporary(&mut study);
-    (0..2).for_each(|_| _ = study.round(&honest, honestly));
+    (0..2).for_each(|_| _ = study.round(&honest, no_tampering));
     discard(&mut study);
     assert!(study.result(START.unit(0)).is_some(), "a later stage needs it");
-    study.round(&honest, honestly);
+    study.round(&honest, no_tampering);
     study.round(&pair, lie_about(lie));
-    study.run(&honest, honestly);
+    study.run(&honest, no_tampering);
     discard(&mut study);
     assert_eq!([START.unit(0), RUN.unit(3)].map(|it| study.result(it)), [None, None]);
     assert_eq!(
@@ -243,34 +244,34 @@ fn discarded_outputs_are_recomputed_for_a_retraction_and_for_a_new_reader() {
         (0, true)
     );
     study.catch(pair[0], honest);
-    study.run(&honest, honestly);
-    assert_right(&study);
+    study.run(&honest, no_tampering);
+    assert_correct(&study);
 
     discard(&mut study);
     study.computed.clear();
-    let second = reading("run", vec![AxisMatch::At { position: 1, length: 4 }], false);
+    let second = dependency_on("run", vec![AxisMatch::At { position: 1, length: 4 }], false);
     let Reply::Submitted { job, .. } =
-        study.grid.tell(submit("new", Vec::new(), vec![second], quorum_of(2)))
+        study.grid.send(submit("new", Vec::new(), vec![second], quorum_of(2)))
     else {
         panic!()
     };
-    study.run(&honest, honestly);
+    study.run(&honest, no_tampering);
     study.computed.dedup();
     assert_eq!(study.computed, [START.unit(0), RUN.unit(0), RUN.unit(1), job.unit(0)]);
-    assert_right(&study);
+    assert_correct(&study);
 }
 
 #[test]
-fn a_large_fan_out_is_released_in_batches_across_a_restart() {
+fn large_fan_out_is_released_in_batches_across_a_restart() {
     let mut study = Study::new(1, 1);
     let (hosts, units) = (study.hosts::<2>(), 5_000);
     let wide = submit(
         "wide",
         vec![axis("n", units)],
-        vec![reading("start", vec![AxisMatch::At { position: 0, length: 1 }], false)],
+        vec![dependency_on("start", vec![AxisMatch::At { position: 0, length: 1 }], false)],
         quorum_of(2),
     );
-    study.grid.tell(wide);
+    study.grid.send(wide);
     study.settle();
     hosts.iter().for_each(|host| _ = study.grid.compute(*host, "x"));
     study.grid.assimilate();
@@ -290,7 +291,7 @@ fn only_the_first_replica_goes_to_a_host_that_has_the_input() {
         let replica = study.grid.lease_one(host).replica;
         let outputs =
             vec![Output::blob("answer", Digest::of(&replica.unit.index.to_le_bytes()), 1 << 20)];
-        study.grid.hand_in(
+        study.grid.send_report(
             host,
             ReplicaReport::unsigned(replica, Outcome::Success { outputs, usage: Usage::default() }),
         );
@@ -301,22 +302,22 @@ fn only_the_first_replica_goes_to_a_host_that_has_the_input() {
 }
 
 #[test]
-fn a_quota_of_units_holds_and_lets_the_workflow_finish() {
+fn quota_of_units_holds_and_lets_the_workflow_finish() {
     let mut study = Study::new(3, 2);
     let hosts = study.hosts::<2>();
-    study.grid.tell(Command::Allot(Allot {
+    study.grid.send(Command::Allot(Allot {
         scientist: SCIENTIST,
         changes: vec![Change::UnitsMax(Some(1))],
     }));
     for _ in 0..10 {
-        assert_eq!(study.round(&hosts, honestly), 2);
+        assert_eq!(study.round(&hosts, no_tampering), 2);
     }
-    assert_right(&study);
+    assert_correct(&study);
 }
 
 /// The test grid checks the invariants after every command.
 #[test]
-fn any_order_of_lies_catches_cancels_and_restarts_gives_the_honest_result() {
+fn any_sequence_of_lies_suspensions_cancels_and_restarts_gives_the_honest_result() {
     for seed in 0..150 {
         let mut rng = ChaCha8Rng::seed_from_u64(seed);
         let mut below = move |bound: u32| rng.next_u32() % bound;
@@ -341,20 +342,24 @@ fn any_order_of_lies_catches_cancels_and_restarts_gives_the_honest_result() {
                     }
                 }
                 6 => held.drain(..).for_each(|(replica, outcome)| {
-                    drop(study.grid.hand_in(honest[2], ReplicaReport::unsigned(replica, outcome)));
+                    drop(
+                        study
+                            .grid
+                            .send_report(honest[2], ReplicaReport::unsigned(replica, outcome)),
+                    );
                 }),
                 7 | 8 if step < caught_at => _ = study.round(&pair, lie_about(job.unit(below(4)))),
-                9 => _ = study.round(&[host], honestly),
-                _ => _ = study.round(&honest[..2], honestly),
+                9 => _ = study.round(&[host], no_tampering),
+                _ => _ = study.round(&honest[..2], no_tampering),
             }
         }
         study.grid.wait(Span::minutes(11));
         let spare = study.hosts::<2>();
         for _ in 0..3 {
             [START, RUN, SUM].iter().for_each(|job| _ = study.grid.retry(*job));
-            study.run(&[&honest[..], &spare].concat(), honestly);
+            study.run(&[&honest[..], &spare].concat(), no_tampering);
         }
         assert_eq!(study.result(SUM.unit(0)), Some(study.expected()), "seed {seed}");
-        assert_right(&study);
+        assert_correct(&study);
     }
 }

@@ -1,21 +1,21 @@
-//! Neighbours that say anything at all.
+//! Tests with neighbours that violate the protocol.
 
 use manyhands_core::base::time::Timestamp;
 use manyhands_core::swarm::{
-    Effect, Event, Exchange, Fault, Geometry, HAVE_MAX, Message, NEIGHBOURS_MAX, PIECE_BYTES_MIN,
-    PeerId, Pieces, Role,
+    Effect, Event, Exchange, Fault, Geometry, HAVE_MAX, Message, NEIGHBOURS_MAX, PeerId, Pieces,
+    Role,
 };
 use proptest::prelude::*;
 use rand_chacha::ChaCha8Rng;
 use rand_core::SeedableRng;
 
-use crate::bed::{Bed, peer, set};
-use crate::watch::Watch;
+use crate::checker::InvariantChecker;
+use crate::network::{Network, peer, set};
 
 const PIECES: u32 = 20;
 
 fn geometry() -> Geometry {
-    Geometry::new(u64::from(PIECES) * PIECE_BYTES_MIN).unwrap()
+    crate::network::geometry(PIECES)
 }
 
 fn piece() -> impl Strategy<Value = u32> {
@@ -34,29 +34,30 @@ fn message() -> impl Strategy<Value = Message> {
     ]
 }
 
-/// Anything that a shell may report of one of four neighbours, in any order.
+/// An arbitrary driver event about one of four neighbours.
 fn event() -> impl Strategy<Value = Event> {
-    let who = || (0_u64..4).prop_map(PeerId);
+    let peer_id = || (0_u64..4).prop_map(PeerId);
     prop_oneof![
-        1 => (who(), any::<bool>()).prop_map(|(peer, is_origin)| Event::Joined {
+        1 => (peer_id(), any::<bool>()).prop_map(|(peer, is_origin)| Event::Joined {
             peer,
             role: if is_origin { Role::Origin } else { Role::Peer },
         }),
-        1 => who().prop_map(Event::Left),
-        8 => (who(), message()).prop_map(|(peer, message)| Event::Heard { peer, message }),
-        4 => (who(), piece(), any::<bool>())
+        1 => peer_id().prop_map(Event::Left),
+        // `Heard` delivers a message from a neighbour.
+        8 => (peer_id(), message()).prop_map(|(peer, message)| Event::Heard { peer, message }),
+        4 => (peer_id(), piece(), any::<bool>())
             .prop_map(|(from, piece, is_first)| Event::Part { from, piece, is_first }),
-        2 => (who(), 0..PIECES).prop_map(|(from, piece)| Event::Arrived { from, piece }),
-        1 => (who(), piece()).prop_map(|(from, piece)| Event::Corrupt { from, piece }),
-        1 => (who(), piece()).prop_map(|(to, piece)| Event::Sent { to, piece }),
-        1 => (who(), who()).prop_map(|(by, peer)| Event::Accused { by, peer }),
+        2 => (peer_id(), 0..PIECES).prop_map(|(from, piece)| Event::Arrived { from, piece }),
+        1 => (peer_id(), piece()).prop_map(|(from, piece)| Event::Corrupt { from, piece }),
+        1 => (peer_id(), piece()).prop_map(|(to, piece)| Event::Sent { to, piece }),
+        1 => (peer_id(), peer_id()).prop_map(|(by, peer)| Event::Accused { by, peer }),
         1 => Just(Event::Tick),
     ]
 }
 
 proptest! {
     #[test]
-    fn nothing_that_is_said_breaks_the_bounds(
+    fn arbitrary_events_keep_the_invariants(
         events in prop::collection::vec((event(), 0_u64..3_000), 0..300),
         is_origin: bool,
     ) {
@@ -65,14 +66,14 @@ proptest! {
             true => Exchange::origin(geometry()),
             false => Exchange::peer(geometry(), set(PIECES, 0..PIECES / 2)),
         };
-        let mut watch = Watch::default();
+        let mut checker = InvariantChecker::default();
         let mut now = Timestamp(0);
         for (event, later_ms) in events {
             now = Timestamp(now.0 + later_ms);
             match &event {
-                Event::Heard { peer, message } => watch.heard(0, *peer, message),
-                Event::Arrived { from, piece } => watch.ended(0, *from, *piece),
-                Event::Left(peer) => watch.left(0, *peer),
+                Event::Heard { peer, message } => checker.on_message(0, *peer, message),
+                Event::Arrived { from, piece } => checker.on_fetch_ended(0, *from, *piece),
+                Event::Left(peer) => checker.on_disconnect(0, *peer),
                 Event::Joined { .. }
                 | Event::Part { .. }
                 | Event::Corrupt { .. }
@@ -81,43 +82,42 @@ proptest! {
                 | Event::Tick => {}
             }
             let effects = exchange.handle(event, now, &mut rng);
-            watch.check(0, &exchange, &effects);
+            checker.check(0, &exchange, &effects);
         }
     }
 
-    /// Honest hosts get their blob beside a neighbour that talks nonsense, as long as they may.
     #[test]
-    fn honest_hosts_finish_beside_a_babbler(
+    fn honest_hosts_finish_despite_random_messages(
         seed: u64,
-        said in prop::collection::vec(message(), 0..200),
+        received in prop::collection::vec(message(), 0..200),
     ) {
-        let mut bed = Bed::new(seed);
-        let seeder = bed.add(Exchange::peer(geometry(), Pieces::all(PIECES)));
+        let mut network = Network::new(seed);
+        let seeder = network.add(Exchange::peer(geometry(), Pieces::all(PIECES)));
         let leechers: Vec<usize> = (0..3)
-            .map(|_| bed.add(Exchange::peer(geometry(), Pieces::none(PIECES))))
+            .map(|_| network.add(Exchange::peer(geometry(), Pieces::none(PIECES))))
             .collect();
-        let babbler = bed.add(Exchange::peer(geometry(), Pieces::none(PIECES)));
+        let spammer = network.add(Exchange::peer(geometry(), Pieces::none(PIECES)));
         for leecher in &leechers {
-            bed.link(seeder, *leecher);
-            bed.link(babbler, *leecher);
+            network.link(seeder, *leecher);
+            network.link(spammer, *leecher);
         }
-        // Nobody hears it out: from here on only its babble is on the wires.
-        bed.hosts[babbler].is_here = false;
-        for message in said {
-            let to = leechers[bed.chance(leechers.len())];
+        // Stop the spammer's exchange, so that it sends only the random messages.
+        network.hosts[spammer].is_online = false;
+        for message in received {
+            let to = leechers[network.random_below(leechers.len())];
             if let Message::Refuse(piece) = &message {
-                bed.watch.ended(to, peer(babbler), *piece);
+                network.checker.on_fetch_ended(to, peer(spammer), *piece);
             }
-            bed.handle(to, Event::Heard { peer: peer(babbler), message });
-            bed.step();
+            network.handle(to, Event::Heard { peer: peer(spammer), message });
+            network.step();
         }
-        bed.hosts[babbler].exchange = Exchange::peer(geometry(), Pieces::all(PIECES));
-        bed.run();
-        prop_assert_eq!(bed.unfinished(), []);
+        network.hosts[spammer].exchange = Exchange::peer(geometry(), Pieces::all(PIECES));
+        network.run();
+        prop_assert_eq!(network.unfinished(), []);
     }
 }
 
-/// What a neighbour does, and how it ends.
+/// Asserts that the events make the exchange drop its neighbour with the `expected` fault.
 fn check(events: impl IntoIterator<Item = Event>, expected: Fault) {
     let mut rng = ChaCha8Rng::seed_from_u64(1);
     let mut exchange = Exchange::peer(geometry(), set(PIECES, 0..10));
@@ -127,71 +127,69 @@ fn check(events: impl IntoIterator<Item = Event>, expected: Fault) {
     for event in events {
         effects.extend(exchange.handle(event, Timestamp(0), &mut rng));
     }
-    assert!(
-        effects.contains(&Effect::Drop { peer: PeerId(7), fault: expected }),
-        "expected {expected:?} in {effects:?}"
-    );
+    let disconnect = Effect::Drop { peer: PeerId(7), fault: expected };
+    assert!(effects.contains(&disconnect), "expected {expected:?} in {effects:?}");
     assert_eq!(exchange.load().neighbours, 0);
 }
 
-fn said(message: Message) -> Event {
+fn received(message: Message) -> Event {
     Event::Heard { peer: PeerId(7), message }
 }
 
 fn want(piece: u32) -> Event {
-    said(Message::Want { piece, is_stranded: false })
+    received(Message::Want { piece, is_stranded: false })
 }
 
 #[test]
-fn pieces_that_do_not_exist_are_nonsense() {
-    check([said(Message::Have(vec![PIECES]))], Fault::Nonsense);
-    check([said(Message::Have(vec![0; HAVE_MAX + 1]))], Fault::Nonsense);
-    check([said(Message::Holds(Pieces::none(PIECES + 1)))], Fault::Nonsense);
-    check([want(u32::MAX)], Fault::Nonsense);
+fn out_of_range_pieces_are_a_fault() {
+    check([received(Message::Have(vec![PIECES]))], Fault::Nonsense);
+    check([received(Message::Have(vec![0; HAVE_MAX + 1]))], Fault::Nonsense);
+    check([received(Message::Holds(Pieces::none(PIECES + 1)))], Fault::Nonsense);
+    check([want(u32::MAX)], Fault::Nonsense); // `Nonsense`: protocol violation
     check([Event::Part { from: PeerId(7), piece: PIECES, is_first: true }], Fault::Nonsense);
 }
 
 #[test]
-fn asking_for_what_is_not_here_is_nonsense() {
+fn requesting_a_missing_piece_is_a_fault() {
     check([want(10)], Fault::Nonsense);
 }
 
 #[test]
-fn asking_for_more_than_two_is_a_flood() {
+fn third_concurrent_request_is_a_flood() {
     check([want(0), want(1), want(2)], Fault::Flood);
 }
 
 #[test]
-fn repeating_what_helps_nobody_is_a_flood() {
+fn repeated_redundant_messages_are_a_flood() {
     let repeated = |event: Event| std::iter::repeat_n(event, 100);
-    check(repeated(said(Message::Have(vec![3]))), Fault::Flood);
-    check(repeated(said(Message::Cancel(3))), Fault::Flood);
-    check(repeated(said(Message::Refuse(3))), Fault::Flood);
-    check(repeated(said(Message::Holds(Pieces::none(PIECES)))), Fault::Flood);
+    check(repeated(received(Message::Have(vec![3]))), Fault::Flood);
+    check(repeated(received(Message::Cancel(3))), Fault::Flood);
+    check(repeated(received(Message::Refuse(3))), Fault::Flood);
+    check(repeated(received(Message::Holds(Pieces::none(PIECES)))), Fault::Flood);
     check(repeated(Event::Part { from: PeerId(7), piece: 15, is_first: true }), Fault::Flood);
-    let want_and_cancel = (0..100).flat_map(|_| [want(0), said(Message::Cancel(0))]);
+    let want_and_cancel = (0..100).flat_map(|_| [want(0), received(Message::Cancel(0))]);
     check(want_and_cancel, Fault::Flood);
 }
 
 #[test]
-fn bytes_that_do_not_match_are_blamed_on_their_sender() {
+fn corrupt_piece_is_blamed_on_its_sender() {
     let fault = Fault::Corrupt { piece: 12 };
     check([Event::Corrupt { from: PeerId(7), piece: 12 }], fault);
     assert!(fault.is_blamed());
 }
 
 #[test]
-fn a_transfer_that_does_not_move_ends_the_link_without_blame() {
+fn stalled_transfer_closes_the_link_without_blame() {
     let mut rng = ChaCha8Rng::seed_from_u64(1);
     let mut exchange = Exchange::peer(geometry(), Pieces::none(PIECES));
     let from = PeerId(7);
-    let story = [
+    let events = [
         (0, Event::Joined { peer: from, role: Role::Peer }),
-        (0, said(Message::Have(vec![3]))),
+        (0, received(Message::Have(vec![3]))),
         (9_000, Event::Part { from, piece: 3, is_first: true }),
         (23_000, Event::Tick),
     ];
-    for (at, event) in story {
+    for (at, event) in events {
         let effects = exchange.handle(event, Timestamp(at), &mut rng);
         assert!(!effects.iter().any(|effect| matches!(effect, Effect::Drop { .. })));
     }
@@ -201,7 +199,7 @@ fn a_transfer_that_does_not_move_ends_the_link_without_blame() {
 }
 
 #[test]
-fn a_piece_that_one_neighbour_does_not_begin_is_asked_of_another() {
+fn overdue_piece_is_requested_from_another_neighbour() {
     let mut rng = ChaCha8Rng::seed_from_u64(1);
     let mut exchange = Exchange::peer(geometry(), Pieces::none(PIECES));
     for number in [7, 8] {
@@ -209,16 +207,16 @@ fn a_piece_that_one_neighbour_does_not_begin_is_asked_of_another() {
         exchange.handle(joined, Timestamp(0), &mut rng);
     }
     let offer = |number| Event::Heard { peer: PeerId(number), message: Message::Have(vec![3]) };
-    let ask =
+    let request =
         Effect::Tell { peer: PeerId(8), message: Message::Want { piece: 3, is_stranded: false } };
     exchange.handle(offer(7), Timestamp(0), &mut rng);
-    assert!(!exchange.handle(offer(8), Timestamp(0), &mut rng).contains(&ask));
-    assert!(!exchange.handle(Event::Tick, Timestamp(19_000), &mut rng).contains(&ask));
-    assert!(exchange.handle(Event::Tick, Timestamp(20_000), &mut rng).contains(&ask));
+    assert!(!exchange.handle(offer(8), Timestamp(0), &mut rng).contains(&request));
+    assert!(!exchange.handle(Event::Tick, Timestamp(19_000), &mut rng).contains(&request));
+    assert!(exchange.handle(Event::Tick, Timestamp(20_000), &mut rng).contains(&request));
 }
 
 #[test]
-fn more_neighbours_than_there_may_be_are_sent_away() {
+fn neighbours_beyond_the_limit_are_dropped() {
     let mut rng = ChaCha8Rng::seed_from_u64(1);
     let mut exchange = Exchange::peer(geometry(), Pieces::none(PIECES));
     for number in 0..200 {

@@ -1,8 +1,8 @@
-//! The swarm's promises, among hosts whose messages cross in any order.
-#![expect(clippy::unwrap_used, reason = "in a test, what is not there is a failure")]
+//! Tests of the swarm's invariants under arbitrary message interleavings.
+#![expect(clippy::unwrap_used, reason = "a panic fails the test")]
 
-mod bed;
+mod checker;
 mod hostile;
+mod network;
 mod origin;
 mod peers;
-mod watch;

@@ -1,4 +1,4 @@
-//! Swarms around an origin: it deals each piece once, and makes up for who leaves.
+//! Swarms with an *origin* (the coordinator), which pushes each piece once and replaces lost ones.
 
 use manyhands_core::base::time::Timestamp;
 use manyhands_core::swarm::{Effect, Event, Exchange, Message, PeerId, Pieces, Role};
@@ -6,85 +6,81 @@ use proptest::prelude::*;
 use rand_chacha::ChaCha8Rng;
 use rand_core::SeedableRng;
 
-use crate::bed::{Bed, geometry, peer};
+use crate::network::{Network, geometry, peer};
 
-fn swarm(seed: u64, peers: usize, pieces: u32) -> Bed {
-    let mut bed = Bed::new(seed);
-    let origin = bed.add(Exchange::origin(geometry(pieces)));
-    bed.hosts[origin].is_origin = true;
+fn swarm(seed: u64, peers: usize, pieces: u32) -> Network {
+    let mut network = Network::new(seed);
+    let origin = network.add(Exchange::origin(geometry(pieces)));
     for at in 1..=peers {
-        let host = bed.add(Exchange::peer(geometry(pieces), Pieces::none(pieces)));
-        bed.link(origin, host);
+        let host = network.add(Exchange::peer(geometry(pieces), Pieces::none(pieces)));
+        network.link(origin, host);
         for other in 1..at {
-            bed.link(other, host);
+            network.link(other, host);
         }
     }
-    bed
+    network
 }
 
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(64))]
 
-    /// While nothing is silent for long, nobody is stranded, and the budget holds.
+    /// No time passes here, so no peer sends fallback requests, and the budget applies.
     #[test]
-    fn an_origin_sends_one_copy_and_a_little(seed: u64, peers in 1_usize..9, pieces in 1_u32..60) {
-        let mut bed = swarm(seed, peers, pieces);
-        while bed.step() {}
-        prop_assert_eq!(bed.unfinished(), []);
+    fn origin_stays_within_its_budget(seed: u64, peers in 1_usize..9, pieces in 1_u32..60) {
+        let mut network = swarm(seed, peers, pieces);
+        while network.step() {}
+        prop_assert_eq!(network.unfinished(), []);
         let size_bytes = geometry(pieces).size_bytes();
-        let sent_bytes = bed.hosts[0].exchange.origin_bytes();
+        let sent_bytes = network.hosts[0].exchange.origin_bytes();
         prop_assert!(sent_bytes >= size_bytes && sent_bytes <= size_bytes + size_bytes / 16);
     }
 
     #[test]
-    fn what_leaves_with_a_peer_is_dealt_again(
+    fn pieces_of_a_departed_peer_are_pushed_again(
         seed: u64,
         peers in 2_usize..9,
         pieces in 1_u32..60,
         steps in 0_usize..400,
     ) {
-        let mut bed = swarm(seed, peers, pieces);
+        let mut network = swarm(seed, peers, pieces);
         for _step in 0..steps {
-            bed.step();
+            network.step();
         }
-        let leaver = 1 + bed.chance(peers);
-        bed.leave(leaver);
-        bed.run();
-        prop_assert_eq!(bed.unfinished(), []);
+        let leaver = 1 + network.random_below(peers);
+        network.leave(leaver);
+        network.run();
+        prop_assert_eq!(network.unfinished(), []);
     }
 
-    /// Peers that cannot reach each other live on the origin, beyond its budget.
+    /// Peers that cannot reach each other are served beyond the origin's budget.
     #[test]
     fn peers_that_see_only_the_origin_are_served_by_it(seed: u64, pieces in 1_u32..30) {
-        let mut bed = Bed::new(seed);
-        let origin = bed.add(Exchange::origin(geometry(pieces)));
-        bed.hosts[origin].is_origin = true;
+        let (mut network, origin) = (swarm(seed, 0, pieces), 0);
         for _peer in 0..4 {
-            let host = bed.add(Exchange::peer(geometry(pieces), Pieces::none(pieces)));
-            bed.link(origin, host);
+            let host = network.add(Exchange::peer(geometry(pieces), Pieces::none(pieces)));
+            network.link(origin, host);
         }
-        bed.run();
-        prop_assert_eq!(bed.unfinished(), []);
+        network.run();
+        prop_assert_eq!(network.unfinished(), []);
     }
 
-    /// A peer that says it has everything, and gives nothing, keeps nothing from being dealt.
+    /// One peer advertises every piece but uploads none.
     #[test]
-    fn a_boast_keeps_no_piece_from_being_dealt(seed: u64, pieces in 1_u32..30) {
-        let mut bed = swarm(seed, 3, pieces);
-        let boaster = bed.add(Exchange::peer(geometry(pieces), Pieces::all(pieces)));
-        bed.hosts[boaster].exchange.set_uploads_max(0);
+    fn false_advertisement_does_not_block_seeding(seed: u64, pieces in 1_u32..30) {
+        let mut network = swarm(seed, 3, pieces);
+        let liar = network.add(Exchange::peer(geometry(pieces), Pieces::all(pieces)));
+        network.hosts[liar].exchange.set_uploads_max(0);
         for host in 0..=3 {
-            bed.link(boaster, host);
+            network.link(liar, host);
         }
-        bed.run();
-        prop_assert_eq!(bed.unfinished(), []);
+        network.run();
+        prop_assert_eq!(network.unfinished(), []);
     }
 }
 
-/// The origin says nothing of what it has until all of it is dealt: otherwise the first peers would
-/// all ask it for the same pieces.
+/// Otherwise the first peers would all request the same pieces from the origin.
 #[test]
-fn an_origin_shows_what_it_has_only_when_all_is_dealt() {
+fn origin_advertises_only_after_pushing_every_piece() {
     let mut rng = ChaCha8Rng::seed_from_u64(1);
     let mut origin = Exchange::origin(geometry(4));
     let joined = Event::Joined { peer: peer(1), role: Role::Peer };
@@ -93,74 +89,72 @@ fn an_origin_shows_what_it_has_only_when_all_is_dealt() {
     assert_eq!((uploads, effects.len()), (2, 2), "{effects:?}");
 }
 
-/// An origin that sent one piece to the first peer and waits for it; then it notes whom it deals to.
-struct Dealer {
+/// An origin with one push pending to the first peer. Records the recipients of later pushes.
+struct OriginFixture {
     origin: Exchange,
     rng: ChaCha8Rng,
-    dealt: Vec<PeerId>,
+    pushed: Vec<PeerId>,
 }
 
-impl Dealer {
+impl OriginFixture {
     fn new(peers: usize) -> Self {
         let mut origin = Exchange::origin(geometry(40));
         origin.set_uploads_max(1);
-        let mut dealer = Self { origin, rng: ChaCha8Rng::seed_from_u64(1), dealt: Vec::new() };
+        let mut fixture = Self { origin, rng: ChaCha8Rng::seed_from_u64(1), pushed: Vec::new() };
         for number in 1..=peers {
             let joined = Event::Joined { peer: peer(number), role: Role::Peer };
-            dealer.origin.handle(joined, Timestamp(0), &mut dealer.rng);
+            fixture.origin.handle(joined, Timestamp(0), &mut fixture.rng);
         }
-        dealer
+        fixture
     }
 
-    /// Whoever is dealt a piece has it at once, so that the next one is dealt.
+    /// Applies an event. Each push is acknowledged immediately, which triggers the next.
     fn handle(&mut self, event: Event) {
         let mut events = vec![event];
         while let Some(event) = events.pop() {
             for effect in self.origin.handle(event, Timestamp(0), &mut self.rng) {
                 if let Effect::Upload { to, piece } = effect
-                    && self.dealt.len() < 20
+                    && self.pushed.len() < 20
                 {
-                    self.dealt.push(to);
+                    self.pushed.push(to);
                     let message = Message::Have(vec![piece]);
-                    events.push(Event::Heard { peer: to, message });
+                    events.push(Event::Heard { peer: to, message }); // `Heard`: message received
                 }
             }
         }
     }
 }
 
-/// Somebody says that a peer sends bad bytes. It stays, since that may be a lie; but others are dealt to
-/// before it.
+/// The accusation may be false, so the peer stays connected.
 #[test]
-fn an_accused_peer_is_dealt_to_after_the_others() {
-    let mut dealer = Dealer::new(3);
-    dealer.handle(Event::Accused { by: peer(1), peer: peer(2) });
-    dealer.origin.set_uploads_max(2);
-    dealer.handle(Event::Tick);
-    assert_eq!(dealer.dealt.len(), 20);
-    assert!(!dealer.dealt.contains(&peer(2)), "{:?}", dealer.dealt);
-    assert_eq!(dealer.origin.load().neighbours, 3);
+fn accused_peer_is_served_last() {
+    let mut fixture = OriginFixture::new(3);
+    fixture.handle(Event::Accused { by: peer(1), peer: peer(2) });
+    fixture.origin.set_uploads_max(2);
+    fixture.handle(Event::Tick);
+    assert_eq!(fixture.pushed.len(), 20);
+    assert!(!fixture.pushed.contains(&peer(2)), "{:?}", fixture.pushed);
+    assert_eq!(fixture.origin.load().neighbours, 3);
 }
 
-/// One liar accuses everybody. Only the first two accusations are heard, so those who were not accused
-/// are dealt to as before.
+/// One peer accuses all others. Only its first two accusations count.
 #[test]
-fn nobody_is_heard_about_many() {
-    let mut dealer = Dealer::new(6);
+fn accusations_per_neighbour_are_limited() {
+    let mut fixture = OriginFixture::new(6);
     for number in 2..=6 {
-        dealer.handle(Event::Accused { by: peer(1), peer: peer(number) });
+        fixture.handle(Event::Accused { by: peer(1), peer: peer(number) });
     }
-    dealer.origin.set_uploads_max(2);
-    dealer.handle(Event::Tick);
+    fixture.origin.set_uploads_max(2);
+    fixture.handle(Event::Tick);
     for number in 4..=6 {
-        assert!(dealer.dealt.contains(&peer(number)), "{:?}", dealer.dealt);
+        assert!(fixture.pushed.contains(&peer(number)), "{:?}", fixture.pushed);
     }
 }
 
-/// One peer is dealt two pieces and asks for two more. It gets no third place, so that whoever comes
-/// next is served at once.
+/// One peer has two pushes running and requests two more pieces. The third upload slot stays free
+/// for the next peer.
 #[test]
-fn nobody_takes_all_places() {
+fn one_peer_cannot_take_all_upload_slots() {
     let mut rng = ChaCha8Rng::seed_from_u64(1);
     let mut origin = Exchange::origin(geometry(40));
     let joined = |number| Event::Joined { peer: peer(number), role: Role::Peer };
@@ -171,14 +165,15 @@ fn nobody_takes_all_places() {
         };
         effects.into_iter().filter_map(upload).collect()
     };
-    let dealt = uploads(origin.handle(joined(1), Timestamp(0), &mut rng));
-    let asked = (0..40).filter(|piece| dealt.iter().all(|(_, it)| it != piece)).take(2);
-    for piece in asked {
+    let pushed = uploads(origin.handle(joined(1), Timestamp(0), &mut rng));
+    let requested = (0..40).filter(|piece| pushed.iter().all(|(_, it)| it != piece)).take(2);
+    for piece in requested {
+        // `is_stranded` marks a fallback request, which the origin accepts at any time.
         let message = Message::Want { piece, is_stranded: true };
-        let heard = Event::Heard { peer: peer(1), message };
-        assert_eq!(uploads(origin.handle(heard, Timestamp(0), &mut rng)), []);
+        let event = Event::Heard { peer: peer(1), message };
+        assert_eq!(uploads(origin.handle(event, Timestamp(0), &mut rng)), []);
     }
-    assert_eq!(dealt.len(), 2);
+    assert_eq!(pushed.len(), 2);
     let next = uploads(origin.handle(joined(2), Timestamp(0), &mut rng));
     assert_eq!(next.iter().map(|(to, _)| *to).collect::<Vec<_>>(), [peer(2)]);
 }

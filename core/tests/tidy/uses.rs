@@ -1,26 +1,27 @@
-//! Which modules of a crate use which others, read from their text.
+//! Builds a crate's module dependency graph from its source text, and finds the cycles in it.
 //!
-//! A module is its path from the crate's root. Imports are written one module at a time, so that no braces
-//! are in braces.
+//! It relies on our formatting of imports: one module per `use`, without nested braces.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Such as `["peer", "table"]`; the crate's root is empty.
+/// A module's path, such as `["peer", "table"]`. The crate root is empty.
 pub(crate) type Module = Vec<String>;
 
-/// Modules that use each other, each named as below the module that they are in; that one itself has no name.
+/// The dependencies among the children of one module. The parent has the empty name.
 type Uses = BTreeMap<String, BTreeSet<String>>;
 
 /// The text of a module, without comments and tests.
 struct Text {
     imports: Vec<Import>,
+    /// All other statements.
     rest: String,
 }
 
 struct Import {
     path: String,
-    /// Whether others find it here.
-    is_handed_on: bool,
+    /// The name after `as`, or else the item's own.
+    alias: String,
+    is_reexport: bool,
 }
 
 /// The modules of a crate.
@@ -28,11 +29,10 @@ struct Import {
 pub(crate) struct Modules(BTreeMap<Module, Text>);
 
 impl Modules {
-    /// Reads one more.
     pub(crate) fn add(&mut self, module: Module, text: &str) {
         let code = text.split("\nmod tests {").next().unwrap_or_default();
         let lines = code.lines().map(|line| line.split("//").next().unwrap_or_default());
-        // To whom something is shown is no use.
+        // A path in a visibility is not a dependency.
         let code = lines.collect::<Vec<_>>().join("\n").replace("(in crate::", "(in ");
         let mut text = Text { imports: Vec::new(), rest: String::new() };
         for statement in code.split_inclusive(';') {
@@ -44,9 +44,9 @@ impl Modules {
         self.0.insert(module, text);
     }
 
-    /// Circles: by the module that they are in, who is left when whoever uses nobody that is left was taken away,
-    /// again and again.
-    pub(crate) fn circles(&self) -> BTreeMap<String, Uses> {
+    /// For each parent module, the children that are in a cycle or depend on one: those that a
+    /// topological sort leaves over.
+    pub(crate) fn cycles(&self) -> BTreeMap<String, Uses> {
         let mut folders: BTreeMap<String, Uses> = BTreeMap::new();
         for (user, used) in self.0.keys().flat_map(|user| self.used(user).map(move |it| (user, it)))
         {
@@ -57,67 +57,69 @@ impl Modules {
             folder.entry(name(user)).or_default().insert(name(&used));
         }
         for uses in folders.values_mut() {
-            while let Some(read) = uses.iter().find(|(_, used)| used.is_empty()) {
-                let read = read.0.clone();
-                uses.remove(&read);
-                uses.values_mut().for_each(|used| _ = used.remove(&read));
+            while let Some((leaf, _)) = uses.iter().find(|(_, used)| used.is_empty()) {
+                let leaf = leaf.clone();
+                uses.remove(&leaf);
+                uses.values_mut().for_each(|used| _ = used.remove(&leaf));
             }
         }
         folders.retain(|_, uses| !uses.is_empty());
         folders
     }
 
-    /// The modules that the code of this one names something of, or calls a method of.
+    /// The modules whose items or methods `module` uses.
     fn used(&self, module: &Module) -> impl Iterator<Item = Module> {
         let text = &self.0[module];
-        let is_own = |import: &&Import| !import.is_handed_on || text.names(import.name());
-        let imported = text.imports.iter().filter(is_own).map(|import| import.path.as_str());
+        let is_used = |import: &&Import| !import.is_reexport || text.mentions(&import.alias);
+        let imported = text.imports.iter().filter(is_used).map(|import| import.path.as_str());
         let named =
-            text.rest.split(|c: char| !is_of_word(c) && c != ':').filter(|it| it.contains("::"));
-        let found = imported.chain(named).filter_map(|path| self.home(module, path));
-        let used: BTreeSet<Module> = found.chain(self.extended(module)).collect();
+            text.rest.split(|c: char| !is_word_char(c) && c != ':').filter(|it| it.contains("::"));
+        let found = imported.chain(named).filter_map(|path| self.resolve(module, path));
+        let used: BTreeSet<Module> = found.chain(self.method_providers(module)).collect();
         used.into_iter().filter(move |used| used != module)
     }
 
-    /// Where a thing is defined that `module` calls so, if that is in this crate.
-    fn home(&self, module: &Module, path: &str) -> Option<Module> {
+    /// The module that defines `path` as written in `module`, if it is in this crate.
+    fn resolve(&self, module: &Module, path: &str) -> Option<Module> {
         let mut names = path.split("::").peekable();
-        let mut home = match *names.peek()? {
+        let mut target = match *names.peek()? {
             "crate" => Module::new(),
             "self" | "super" => module.clone(),
-            child if self.0.contains_key(&below(module, child)) => module.clone(),
+            child if self.0.contains_key(&child_of(module, child)) => module.clone(),
             _ => return None,
         };
         for name in names {
             match name {
                 "crate" | "self" => {}
-                "super" => drop(home.pop()),
-                name if self.0.contains_key(&below(&home, name)) => home.push(name.to_owned()),
+                "super" => drop(target.pop()),
+                name if self.0.contains_key(&child_of(&target, name)) => {
+                    target.push(name.to_owned())
+                }
                 name => {
-                    let mut imports = self.0.get(&home)?.imports.iter();
-                    let handed_on = imports.find(|it| it.is_handed_on && it.name() == name);
-                    return match handed_on {
-                        Some(it) => self.home(&home, &it.path),
-                        None => Some(home),
+                    let mut imports = self.0.get(&target)?.imports.iter();
+                    let reexport = imports.find(|it| it.is_reexport && it.alias == name);
+                    return match reexport {
+                        Some(it) => self.resolve(&target, &it.path),
+                        None => Some(target),
                     };
                 }
             }
         }
-        Some(home)
+        Some(target)
     }
 
-    /// The modules near this one that define methods which it calls and does not define: of a type whose methods are in
-    /// several files.
-    fn extended(&self, module: &Module) -> impl Iterator<Item = Module> {
+    /// The parent, siblings and children that define methods which `module` calls on `self`.
+    fn method_providers(&self, module: &Module) -> impl Iterator<Item = Module> {
         let text = &self.0[module];
-        let calls = ["self.", "Self::"].into_iter().flat_map(|own| text.rest.split(own).skip(1));
+        let calls =
+            ["self.", "Self::"].into_iter().flat_map(|prefix| text.rest.split(prefix).skip(1));
         let names = calls.filter_map(|call| call.split_once('(')).map(|(name, _)| name);
-        let called: Vec<&str> = names.filter(|name| name.chars().all(is_of_word)).collect();
+        let called: Vec<&str> = names.filter(|name| name.chars().all(is_word_char)).collect();
         let foreign: Vec<&str> = called.into_iter().filter(|name| !text.defines(name)).collect();
-        let folder = above(module);
+        let folder = parent(module);
         let is_near = move |other: &Module| {
             other.first() == module.first()
-                && (other == folder || above(other) == folder || above(other) == module)
+                && (other == folder || parent(other) == folder || parent(other) == module)
         };
         let others = self.0.iter().filter(move |(other, _)| is_near(other));
         let defining =
@@ -127,8 +129,8 @@ impl Modules {
 }
 
 impl Text {
-    fn names(&self, name: &str) -> bool {
-        self.rest.split(|c| !is_of_word(c)).any(|word| word == name)
+    fn mentions(&self, name: &str) -> bool {
+        self.rest.split(|c| !is_word_char(c)).any(|word| word == name)
     }
 
     fn defines(&self, method: &str) -> bool {
@@ -137,13 +139,7 @@ impl Text {
     }
 }
 
-impl Import {
-    fn name(&self) -> &str {
-        self.path.rsplit("::").next().unwrap_or_default()
-    }
-}
-
-/// What a statement imports, if that is what it does.
+/// Parses a `use` statement; `None` for any other.
 fn import(statement: &str) -> Option<Vec<Import>> {
     let (before, tree) = statement.split_once("use ")?;
     let visibility = before.rsplit('\n').next()?;
@@ -154,19 +150,22 @@ fn import(statement: &str) -> Option<Vec<Import>> {
     let (folder, names) = tree.split_once('{').unwrap_or(("", tree));
     let names = names.trim_end_matches('}').split(',').map(str::trim);
     let names = names.filter(|name| !name.is_empty());
-    let path = |name: &str| format!("{folder}{}", name.split(' ').next().unwrap_or_default());
-    let is_handed_on = !visibility.is_empty();
-    Some(names.map(|name| Import { path: path(name), is_handed_on }).collect())
+    let import = |name: &str| Import {
+        path: format!("{folder}{}", name.split(' ').next().unwrap_or_default()),
+        alias: name.rsplit([' ', ':']).next().unwrap_or_default().to_owned(),
+        is_reexport: !visibility.is_empty(),
+    };
+    Some(names.map(import).collect())
 }
 
-fn above(module: &Module) -> &[String] {
+fn parent(module: &Module) -> &[String] {
     module.split_last().map_or(&[], |(_, folder)| folder)
 }
 
-fn below(module: &Module, child: &str) -> Module {
+fn child_of(module: &Module, child: &str) -> Module {
     module.iter().cloned().chain([child.to_owned()]).collect()
 }
 
-fn is_of_word(c: char) -> bool {
+fn is_word_char(c: char) -> bool {
     c.is_alphanumeric() || c == '_'
 }

@@ -6,7 +6,8 @@ int main() {
     mpz_class factorial = mpz_class::factorial(20000), prime, power, modulus("1000000000000000003");
     mpz_nextprime(prime.get_mpz_t(), mpz_class(mpz_class(1) << 300).get_mpz_t());
     mpz_powm(power.get_mpz_t(), factorial.get_mpz_t(), modulus.get_mpz_t(), prime.get_mpz_t());
-    std::cout << mp_bits_per_limb << ' ' << factorial * factorial % modulus << '\n' << power << '\n';
+    std::cout << mp_bits_per_limb << ' ' << factorial * factorial % modulus << '\n'
+              << power << '\n';
     mpq_class harmonic;
     for (int i = 1; i <= 100; i++) harmonic += mpq_class(1, i);
     std::cout << harmonic << '\n';

@@ -11,7 +11,8 @@
 
 int main() {
     for (const gsl_rng_type **type = gsl_rng_types_setup(); *type; type++) {
-        for (unsigned long seed : {0ul, 42ul, 1700000000ul, 2147483648ul, 4000000000ul, 4294967295ul}) {
+        for (unsigned long seed :
+             {0ul, 42ul, 1700000000ul, 2147483648ul, 4000000000ul, 4294967295ul}) {
             gsl_rng *random = gsl_rng_alloc(*type);
             gsl_rng_set(random, seed);
             for (int i = 0; i < 2000; i++) gsl_rng_get(random);

@@ -1,4 +1,4 @@
-//! The encoding of basic types: varints, and collections behind their length.
+//! Encodes basic types for cluster messages: integers as varints, collections with a length prefix.
 
 use std::collections::BTreeSet;
 use std::sync::{Mutex, PoisonError};
@@ -9,16 +9,16 @@ use prost::encoding::{decode_varint, encode_varint};
 
 use crate::convert::{decode_manifest, encode_manifest};
 
-/// Boxes within boxes. Only they can make a type recursive.
+/// Maximum nesting of `Box`es, which are the only way to make a message type recursive.
 const DEPTH_MAX: u8 = 4;
 
-/// Distinct field names in refusals, and the length of one. They stay in memory for good.
+/// Limits on the count and length of interned `&'static str` field names, which are never freed.
 const NAMES_MAX: usize = 1_024;
 const NAME_BYTES_MAX: usize = 128;
 
-/// Bytes that are not a message.
+/// The bytes are not a valid message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("a message between coordinators is malformed")]
+#[error("received a malformed message from another coordinator")]
 pub struct Malformed;
 
 /// The bytes that are left to decode.
@@ -37,13 +37,13 @@ impl<'a> Input<'a> {
         self.bytes.is_empty()
     }
 
-    fn next(&mut self, count: usize) -> Result<&'a [u8], Malformed> {
+    fn split_off(&mut self, count: usize) -> Result<&'a [u8], Malformed> {
         self.bytes.split_off(..count).ok_or(Malformed)
     }
 
     fn slice(&mut self) -> Result<&'a [u8], Malformed> {
         let count = usize::take(self)?;
-        self.next(count)
+        self.split_off(count)
     }
 }
 
@@ -55,11 +55,11 @@ pub trait Wire: Sized {
     /// Reads a value.
     ///
     /// # Errors
-    /// If the input does not start with one.
+    /// If the input does not start with a valid value.
     fn take(input: &mut Input<'_>) -> Result<Self, Malformed>;
 }
 
-fn put_slice(bytes: &[u8], out: &mut Vec<u8>) {
+fn write_slice(bytes: &[u8], out: &mut Vec<u8>) {
     bytes.len().put(out);
     out.extend_from_slice(bytes);
 }
@@ -107,13 +107,13 @@ impl<const N: usize> Wire for [u8; N] {
     }
 
     fn take(input: &mut Input<'_>) -> Result<Self, Malformed> {
-        input.next(N)?.try_into().or(Err(Malformed))
+        input.split_off(N)?.try_into().or(Err(Malformed))
     }
 }
 
 impl Wire for String {
     fn put(&self, out: &mut Vec<u8>) {
-        put_slice(self.as_bytes(), out);
+        write_slice(self.as_bytes(), out);
     }
 
     fn take(input: &mut Input<'_>) -> Result<Self, Malformed> {
@@ -123,15 +123,15 @@ impl Wire for String {
 
 impl Wire for &'static str {
     fn put(&self, out: &mut Vec<u8>) {
-        put_slice(self.as_bytes(), out);
+        write_slice(self.as_bytes(), out);
     }
 
     fn take(input: &mut Input<'_>) -> Result<Self, Malformed> {
         static NAMES: Mutex<BTreeSet<&str>> = Mutex::new(BTreeSet::new());
         let name = String::take(input)?;
         let mut names = NAMES.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some(known) = names.get(name.as_str()) {
-            return Ok(known);
+        if let Some(interned) = names.get(name.as_str()) {
+            return Ok(interned);
         }
         if names.len() >= NAMES_MAX || name.len() > NAME_BYTES_MAX {
             return Err(Malformed);
@@ -188,7 +188,7 @@ macro_rules! collections {
                 self.iter().for_each(|item| item.put(out));
             }
 
-            /// Nothing is allocated for a length before its items have been read.
+            /// Does not preallocate, because the length prefix is untrusted.
             fn take(input: &mut Input<'_>) -> Result<Self, Malformed> {
                 (0..usize::take(input)?).map(|_| T::take(input)).collect()
             }
@@ -199,9 +199,10 @@ macro_rules! collections {
 collections! { Vec; BTreeSet Ord; }
 
 impl Wire for Manifest {
-    /// A manifest that was decoded can be encoded. Otherwise the other side would refuse it.
+    /// Encoding cannot fail for a manifest that was decoded. If it did, the receiver would reject
+    /// the empty bytes.
     fn put(&self, out: &mut Vec<u8>) {
-        put_slice(&encode_manifest(self).map(|(bytes, _)| bytes).unwrap_or_default(), out);
+        write_slice(&encode_manifest(self).map(|(bytes, _)| bytes).unwrap_or_default(), out);
         self.allows_browsers().put(out);
     }
 
@@ -212,7 +213,7 @@ impl Wire for Manifest {
 
 impl Wire for Path {
     fn put(&self, out: &mut Vec<u8>) {
-        (self.at(), self.beside().to_vec()).put(out);
+        (self.index(), self.siblings().to_vec()).put(out);
     }
 
     fn take(input: &mut Input<'_>) -> Result<Self, Malformed> {

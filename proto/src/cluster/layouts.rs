@@ -1,6 +1,7 @@
 //! The fields of every type in a message, in the order in which they are encoded.
 //!
-//! A field or a variant that is missing here does not compile.
+//! Omitting a field or variant here is a compile error. The names are hashed into the layout
+//! digest, so they cannot change; each type's definition documents them.
 
 use manyhands_core::account::invite::{Invite, Role};
 use manyhands_core::account::quota::{Change, Quota, Reached};
@@ -44,7 +45,7 @@ macro_rules! layouts {
             $variant:ident $(($($item:ident),*))? $({ $($member:ident),* })?,
         )* })* }
     ) => {
-        /// All layouts as text.
+        /// All layouts as text, which is hashed to check that two coordinators are compatible.
         pub(super) const TEXT: &str = stringify!(
             $($newtype)* $($struct { $($field),* })*
             $($enum { $($variant $(($($item),*))? $({ $($member),* })?,)* })*
@@ -103,7 +104,7 @@ layouts! {
         Enrol { key, nickname, block, capabilities, token, copied_from }
         Admit { key, name, token }
         Submit { manifest, digest, submitter, signature, stored_bytes }
-        Request { host, count, block, outlook }
+        Request { host, count, block, outlook } // `outlook`: the availability forecast
         Claim { host, block, job, units }
         Renew { host, renewals }
         Renewal { replica, progress_ppm, checkpoint }
@@ -113,22 +114,23 @@ layouts! {
         Cancel { job, by }
         Retry { job, by, raised }
         Delete { job, by }
-        Pardon { host, reason }
+        Pardon { host, reason } // reinstates a host
         Forget { key }
-        Allot { scientist, changes }
-        Appoint { scientist, rank }
+        Allot { scientist, changes } // changes a quota
+        Appoint { scientist, rank } // assigns a role
         Administer { by, command }
         Extend { submit, source }
         Adjust { job, by, is_held, priority, deadline_ms }
+        // `is_served`: the host has enough work queued.
         Leased { leases, manifests, idle, is_served, is_busy }
         Roster { connected, absent }
-        Claimed { leased, taken }
+        Claimed { leased, taken } // `taken`: units whose claim was rejected
         LeaseGrant { replica, deadline_at, hard_deadline_at, resume_from, replay, raised, inputs }
         Invite { token, role, uses_left, expires_at }
         Quota { share, jobs_max, units_max, stored_bytes_max }
         UnitId { job, index }
         ReplicaId { unit, number }
-        AvailabilityForecast { available_ppm, stretch }
+        AvailabilityForecast { available_ppm, stretch } // `stretch`: median time online
         Replay { until_step, keep_state }
         ReuseCursor { source, next }
         RaisedLimits { memory_bytes, cpu_ms }
@@ -136,7 +138,7 @@ layouts! {
         CopyResults { job, from, until, pairs }
         DefineWorkflow { by, stages }
         Forecast { left, waits }
-        Presence { host, slots, gives_back }
+        Presence { host, slots, gives_back } // `gives_back`: returns recalled leases
         Proof { signature, path }
         Usage { cpu_ms, wall_ms, memory_bytes_peak, work, steps }
         CheckpointRef { digest, step, bytes, state_hash }
@@ -144,6 +146,7 @@ layouts! {
     }
     enums {
         Command {
+            // `Come` and `Go`: a host connected or disconnected. `Foresee`: forecast a job.
             Invite(a), Enrol(a), Admit(a), Submit(a), Extend(a), CopyResults(a), DefineWorkflow(a),
             Discard(a), Adjust(a), Come(a), Go(a), Foresee(a), Request(a), Claim(a), Renew(a),
             Report(a), Expire, Assimilate(a), Cancel(a), Retry(a), Delete(a), MarkExpiry(a, b),
@@ -158,19 +161,24 @@ layouts! {
         Revoke { Invite(a), Scientist(a), Host { host, reason }, }
         Reply {
             Refused(a), Invited, Enrolled { host, volunteer }, Admitted, Submitted { job, is_new },
+            // `Noted`: a plain acknowledgement. `Foreseen`: a forecast.
             Noted, WorkflowDefined(a), Foreseen(a), Leased(a), Claimed(a), Renewed(a), Reported(a),
             Expired { leases }, Assimilated(a), Cancelling { is_new }, Retrying { units }, Adjusted,
             Copied, Deleted, Pardoned, Forgotten { host, is_new }, Allotted(a), Appointed, Revoked,
             Roster(a),
         }
         Idle {
+            // `Served`: the host has enough work. `Held`: all jobs are on hold.
             LeasesFull { held }, Served, Paused, NoJobs, Held, NothingFits(a), OnProbation, TooLong,
+            // `Bounded`: the scientists have reached their quota of units in progress.
             Backoff, NothingLeft, StorageFull, Bounded, NotAllSeen,
         }
         Renewed { Until(a), Lost(a), }
         Reported { Accepted, Duplicate, Refused(a), }
         Assimilated { Done, AlreadyDone, NotValidated(a), }
         Effect {
+            // `Turn`: work is assigned to the host. `CallBack`: return unstarted leases.
+            // `Dismiss`: close the stream of an erased host.
             WorkReady { job, count }, Turn { host }, Refill { host }, Assimilate { units },
             Abort { host, replicas }, CallBack { host, replicas }, Dismiss { host },
             Suspended { host, until }, JobChanged { job }, JobEnded { job }, ExpireAt(a),
@@ -180,8 +188,11 @@ layouts! {
             StillCopying { job, from }, NotAudited(a), UnknownSource(a),
             SourceUnits { job, assumed, units_total }, DependentReuse, Needed { job, by },
             UnknownUnit { unit, units_total }, UnknownLease(a), WrongHost { replica, host },
+            // `NotAsSealed`: the result does not match the host's commitment.
             LeaseExpired(a), ReportedDifferently(a), NoReplay(a), OtherState(a), NotAsSealed(a),
+            // `NoStanding`: the host is not trusted. `Misfit`: it fails the job's requirements.
             NotSelfChosen(a), NoStanding { host, job }, Misfit { job, misfit },
+            // `rest`: the remaining time of the suspension.
             OtherManifest { replica, manifest }, HostSuspended { host, invalid, rest },
             HostRevoked { host, reason }, HostForgotten(a), NeverEnrolled(a), NotSuspended(a),
             BatchSize { what, count, max }, Text { field, max },
@@ -193,19 +204,24 @@ layouts! {
         }
         Role { Host { volunteer }, Scientist, }
         Change { Share(a), JobsMax(a), UnitsMax(a), StoredBytesMax(a), }
+        // The quota that was reached.
         Reached { Jobs { name, open, max }, Stored { name, held, max, needed }, }
-        Rank { Look, Operate, Own, }
+        Rank { Look, Operate, Own, } // read-only, operator, owner
         AddressBlock { V4(a), V6(a), }
         PathError { Length { bytes }, Unsafe { path }, }
         Kind { Command, Step, }
-        Misfit { Memory { needed_bytes, offered_bytes }, Profile { needed }, RaisedLimits, Browser, }
+        Misfit {
+            Memory { needed_bytes, offered_bytes }, Profile { needed }, RaisedLimits, Browser,
+        }
         Wait {
             Held(a), Reusing(a), Source(a), Paused, NoHost, Misfit(a),
             Volunteers { needed, joined }, SharedNetwork { volunteers, parties },
+            // `Newcomer`: waiting for another volunteer. `Away`: hosts are paused or offline.
             HostErrors { failing, host, message }, Newcomer { joined }, Units { begun, max },
             Stored { held, max }, Away { able, resting, away },
         }
         OutputError { Name(a), Inline { bytes }, Digest, }
+        // `Came` and `Went`: hosts connected to or disconnected from other coordinators.
         FromLeader { Reply(a), Failed, Effects(a), Came(a), Went(a), Paused(a), Revoked, }
     }
 }

@@ -1,60 +1,60 @@
-//! What a message says wrongly.
+//! Validation errors for incoming messages.
 
 use std::fmt;
 
-/// A field that breaks a rule of the wire or of the domain.
+/// An invalid field in a message.
 ///
-/// The path is the field's in the message, such as `inputs[3].source`. Its length is bounded by
-/// the depth of our messages, and nothing of a hostile message's own text is repeated.
+/// The field is identified by a path such as `inputs[3].source`. The path's length is limited by
+/// the schema's depth, and it contains no text from the untrusted message.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("{}{fault}", lead(field))]
+#[error("{}{fault}", path_prefix(field))]
 pub struct WireError {
-    /// The field, as a path in its message; empty if it is the message as a whole.
+    /// The field's path, or an empty string for the whole message.
     pub field: String,
-    /// The rule that it breaks.
+    /// What is wrong with the field.
     pub fault: Fault,
 }
 
-/// A rule that a field can break.
+/// The ways in which a field can be invalid.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Fault {
-    /// The field must be there.
-    #[error("is missing")]
+    /// A required field is absent.
+    #[error("required field is missing")]
     Missing,
-    /// Digests, keys and signatures have one length.
-    #[error("has {actual} bytes where {expected} are needed")]
+    /// A fixed-size field, such as a digest, key or signature, has the wrong length.
+    #[error("expected {expected} bytes, got {actual}")]
     Length {
-        /// Bytes there should be.
+        /// The required length.
         expected: usize,
-        /// Bytes there are.
+        /// The actual length.
         actual: usize,
     },
-    /// More items than the list may have.
-    #[error("has {actual} items where at most {max} are allowed")]
+    /// A list is too long.
+    #[error("too many items: {actual} (maximum {max})")]
     TooMany {
-        /// Items allowed.
+        /// The maximum number of items.
         max: usize,
-        /// Items there are.
+        /// The actual number of items.
         actual: usize,
     },
-    /// A text or bytes longer than allowed.
-    #[error("has {actual} bytes where at most {max} are allowed")]
+    /// A string or byte field is too long.
+    #[error("too long: {actual} bytes (maximum {max})")]
     TooLong {
-        /// Bytes allowed.
+        /// The maximum length.
         max: usize,
-        /// Bytes there are.
+        /// The actual length.
         actual: usize,
     },
-    /// A number outside its bounds.
-    #[error("is {actual} where at most {max} is allowed")]
+    /// A number exceeds its maximum.
+    #[error("must be at most {max}, got {actual}")]
     TooLarge {
         /// Largest value allowed.
         max: u64,
         /// The value.
         actual: u64,
     },
-    /// A number outside bounds of which the lower is not 0.
-    #[error("is {actual} where between {min} and {max} is allowed")]
+    /// A number is outside its allowed range.
+    #[error("must be between {min} and {max}, got {actual}")]
     Outside {
         /// Smallest value allowed.
         min: u64,
@@ -63,47 +63,43 @@ pub enum Fault {
         /// The value.
         actual: u64,
     },
-    /// A value of an enumeration that this version does not know.
-    #[error("is {0}, which this version does not know")]
+    /// An enum value that this version does not know.
+    #[error("this version of Manyhands does not know the value {0}")]
     Unknown(i32),
-    /// Bytes that are no message of this kind.
-    #[error("cannot be decoded")]
+    /// The bytes are not a valid protobuf message of the expected type.
+    #[error("invalid protobuf encoding")]
     Undecodable(#[source] prost::DecodeError),
-    /// Bytes that decode but are not what encoding gives back: a second name for the same thing.
-    #[error("is not in its one canonical encoding")]
+    /// The value is not in its canonical encoding, so it could have two different digests.
+    #[error("not written exactly as Manyhands itself writes this value")]
     NotCanonical,
-    /// A rule of the domain.
+    /// The value failed the domain's validation, with this message.
     #[error("{0}")]
     Domain(String),
 }
 
-/// The path before the fault.
-fn lead(field: &str) -> String {
+fn path_prefix(field: &str) -> String {
     if field.is_empty() { String::new() } else { format!("{field}: ") }
 }
 
 impl WireError {
-    /// `field` breaks a rule.
     pub(super) fn new(field: impl Into<String>, fault: Fault) -> Self {
         Self { field: field.into(), fault }
     }
 
-    /// `field` is missing.
     pub(super) fn missing(field: &str) -> Self {
         Self::new(field, Fault::Missing)
     }
 
-    /// The bytes of `field` are no message.
     pub(super) fn undecodable(field: &str, error: prost::DecodeError) -> Self {
         Self::new(field, Fault::Undecodable(error))
     }
 
-    /// `field` breaks a rule that the domain stated in its own words.
+    /// Wraps a validation error from `manyhands_core`.
     pub(super) fn domain(field: &str, error: &impl fmt::Display) -> Self {
         Self::new(field, Fault::Domain(error.to_string()))
     }
 
-    /// The same error, seen from the message whose field `parent` holds this one.
+    /// Prepends `parent` to the field's path.
     #[must_use]
     pub(super) fn within(mut self, parent: &str) -> Self {
         self.field = if self.field.is_empty() {

@@ -1,4 +1,6 @@
-//! What a host said twice, differently.
+//! Converts evidence of equivocation: two contradictory statements signed by the same host. In the
+//! schema, `said` is the stated result, `at` is the statement's index in its batch, and `beside`
+//! holds the sibling hashes on its Merkle path.
 
 use bytes::Bytes;
 use manyhands_core::trust::statement::{
@@ -7,12 +9,13 @@ use manyhands_core::trust::statement::{
 
 use crate::convert::error::{Fault, WireError};
 use crate::convert::field::{digest, digest_bytes, key, narrow, nested, required, signature};
-use crate::v1::{self, signed_statement::Said};
+use crate::v1;
+use crate::v1::signed_statement::Said;
 
-/// The proof that a host contradicted itself, or that there is none.
+/// Encodes a host's equivocation. `None` becomes an empty reply.
 #[must_use]
-pub fn evidence(of: Option<Equivocation>) -> v1::EvidenceReply {
-    match of {
+pub fn evidence(equivocation: Option<Equivocation>) -> v1::EvidenceReply {
+    match equivocation {
         None => v1::EvidenceReply::default(),
         Some(Equivocation { first, second }) => {
             v1::EvidenceReply { first: Some(first.into()), second: Some(second.into()) }
@@ -20,10 +23,10 @@ pub fn evidence(of: Option<Equivocation>) -> v1::EvidenceReply {
     }
 }
 
-/// Back from [`evidence`].
+/// Decodes the reply that [`evidence`] encodes.
 ///
 /// # Errors
-/// When a statement is missing or cannot be read.
+/// If a statement is missing or invalid.
 pub fn contradiction(wire: v1::EvidenceReply) -> Result<Option<Equivocation>, WireError> {
     if wire == v1::EvidenceReply::default() {
         return Ok(None);
@@ -35,7 +38,7 @@ pub fn contradiction(wire: v1::EvidenceReply) -> Result<Option<Equivocation>, Wi
 impl From<SignedStatement> for v1::SignedStatement {
     fn from(signed: SignedStatement) -> Self {
         let Statement { manifest, replica, class } = signed.statement;
-        let (said, work) = match class {
+        let (result, work) = match class {
             Class::Outputs { answer, work } => (Said::Answer(digest_bytes(&answer)), work),
             Class::Error { error, work } => (Said::Error(digest_bytes(&error)), work),
         };
@@ -43,11 +46,11 @@ impl From<SignedStatement> for v1::SignedStatement {
             key: Bytes::copy_from_slice(signed.key.as_bytes()),
             manifest: digest_bytes(&manifest),
             replica: Some(replica.into()),
-            said: Some(said),
+            said: Some(result), // the signed result
             work,
             signature: Bytes::copy_from_slice(&signed.proof.signature.0),
-            at: signed.proof.path.at().into(),
-            beside: signed.proof.path.beside().iter().map(digest_bytes).collect(),
+            at: signed.proof.path.index().into(),
+            beside: signed.proof.path.siblings().iter().map(digest_bytes).collect(),
         }
     }
 }
@@ -66,11 +69,10 @@ impl TryFrom<v1::SignedStatement> for SignedStatement {
             replica: nested("replica", wire.replica)?,
             class,
         };
-        let beside = wire.beside.iter().map(|hash| digest("beside", hash));
-        let path = Path::from_parts(narrow("at", wire.at)?, beside.collect::<Result<_, _>>()?);
-        let no_path =
-            || Fault::Domain("is not a position in a batch with so many levels".to_owned());
-        let path = path.ok_or_else(|| WireError::new("at", no_path()))?;
+        let siblings = wire.beside.iter().map(|hash| digest("beside", hash));
+        let path = Path::from_parts(narrow("at", wire.at)?, siblings.collect::<Result<_, _>>()?);
+        let out_of_range = || Fault::Domain("no signed result has this position".to_owned());
+        let path = path.ok_or_else(|| WireError::new("at", out_of_range()))?;
         let proof = Proof { signature: signature("signature", &wire.signature)?, path };
         Ok(Self { key: key("key", &wire.key)?, statement, proof })
     }

@@ -1,4 +1,5 @@
-//! Hosts: what they offer, and how the operator sees them.
+//! Converts hosts, their capabilities and availability forecasts, and invite roles. In the schema,
+//! a forecast is an `Outlook`, and a data export is a `KeptReply`.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -13,19 +14,19 @@ use manyhands_core::job::requirement::Capabilities;
 use manyhands_core::query::DataExport;
 
 use super::error::{Fault, WireError};
-use super::field::{at_most, bounded, narrow};
+use super::field::{bounded, check_count, narrow};
 use crate::v1;
 
 impl From<Capabilities> for v1::Capabilities {
-    fn from(has: Capabilities) -> Self {
+    fn from(capabilities: Capabilities) -> Self {
         Self {
-            slots: has.slots.into(),
-            memory_bytes: has.memory_bytes,
-            profiles: has.profiles.into_iter().collect(),
-            engine: has.version,
-            isa: has.isa,
-            os: has.os,
-            applies_raised_limits: has.applies_raised_limits,
+            slots: capabilities.slots.into(),
+            memory_bytes: capabilities.memory_bytes,
+            profiles: capabilities.profiles.into_iter().collect(),
+            engine: capabilities.version,
+            isa: capabilities.isa,
+            os: capabilities.os,
+            applies_raised_limits: capabilities.applies_raised_limits,
         }
     }
 }
@@ -34,7 +35,7 @@ impl TryFrom<v1::Capabilities> for Capabilities {
     type Error = WireError;
 
     fn try_from(wire: v1::Capabilities) -> Result<Self, WireError> {
-        at_most("profiles", PROFILES_MAX, wire.profiles.len())?;
+        check_count("profiles", PROFILES_MAX, wire.profiles.len())?;
         let slots: u16 = narrow("slots", wire.slots)?;
         if slots == 0 {
             return Err(WireError::missing("slots"));
@@ -52,8 +53,8 @@ impl TryFrom<v1::Capabilities> for Capabilities {
 }
 
 impl From<AvailabilityForecast> for v1::Outlook {
-    fn from(outlook: AvailabilityForecast) -> Self {
-        let AvailabilityForecast { available_ppm, stretch } = outlook;
+    fn from(forecast: AvailabilityForecast) -> Self {
+        let AvailabilityForecast { available_ppm, stretch } = forecast;
         Self { available_ppm, stretch_ms: stretch.map(|stretch| stretch.0) }
     }
 }
@@ -67,21 +68,21 @@ impl TryFrom<v1::Outlook> for AvailabilityForecast {
             let fault = Fault::TooLarge { max: ALWAYS_PPM.into(), actual: available_ppm.into() };
             return Err(WireError::new("available_ppm", fault));
         }
-        Ok(Self { available_ppm, stretch: stretch_ms.map(Span) })
+        Ok(Self { available_ppm, stretch: stretch_ms.map(Span) }) // `stretch`: median time online
     }
 }
 
-/// What the machine of whoever wants leases expects of itself.
+/// Converts the availability forecast of a lease request. Without one, a host is always available.
 ///
 /// # Errors
-/// [`Fault::TooLarge`].
+/// If the availability exceeds 100 %.
 pub fn outlook(wire: Option<v1::Outlook>) -> Result<AvailabilityForecast, WireError> {
     let Some(wire) = wire else { return Ok(AvailabilityForecast::ALWAYS) };
     AvailabilityForecast::try_from(wire).map_err(|error| error.within("outlook"))
 }
 
 impl From<Host> for v1::Host {
-    /// The host as it is stored. Whether it is `connected`, and its `volunteer_name`, only the shell knows.
+    /// The caller must fill in `connected` and `volunteer_name`, which the host's row lacks.
     fn from(host: Host) -> Self {
         let counters = host.counters;
         let (suspended, until, unit) = match host.state {
@@ -103,7 +104,8 @@ impl From<Host> for v1::Host {
             seen_at_ms: host.seen_at.0,
             leases: u32::try_from(host.leases.len()).unwrap_or(u32::MAX),
             key: Bytes::copy_from_slice(host.key.as_bytes()),
-            compared: host.standing.compared,
+            compared: host.standing.compared, // results that count toward probation
+            // `life` counts how often the host was caught with a wrong result.
             caught: host.standing.life,
             suspended_until_ms: until.map(|until| until.0),
             suspended_for: unit.map(Into::into),
@@ -120,15 +122,15 @@ impl From<Host> for v1::Host {
 }
 
 impl From<DataExport> for v1::KeptReply {
-    /// What is stored. Whether the host is `connected`, and its `addresses`, only the shell knows.
-    fn from(kept: DataExport) -> Self {
-        let DataExport { host, volunteer, has_contradicted } = kept;
+    /// The caller must fill in `host.connected` and `addresses`, which are not stored.
+    fn from(export: DataExport) -> Self {
+        let DataExport { host, volunteer, has_contradicted } = export;
         Self {
             volunteer_name: volunteer.name.unwrap_or_default(),
             block: host.block.map(|block| block.to_string()).unwrap_or_default(),
             enrolled_at_ms: host.enrolled_at.0,
             addresses: Vec::new(),
-            pardoned_for: host.pardoned.as_deref().map_or_else(String::new, |it| it.reason.clone()),
+            pardoned_for: host.pardoned.as_deref().map_or_else(String::new, |p| p.reason.clone()),
             has_contradicted,
             host: Some(host.into()),
             ..Self::default()
@@ -136,10 +138,10 @@ impl From<DataExport> for v1::KeptReply {
     }
 }
 
-/// The role that an invite is asked for.
+/// Returns the role that an invite request asks for.
 ///
 /// # Errors
-/// When the role is missing or unknown, or the volunteer's name is too long.
+/// If the role is missing or unknown, or the volunteer's name is too long.
 pub fn role(request: &v1::InviteRequest) -> Result<Role, WireError> {
     match v1::Role::try_from(request.role) {
         Ok(v1::Role::Host) => {

@@ -1,4 +1,4 @@
-//! Names of rows.
+//! Converts unit and replica ids.
 
 use manyhands_core::base::id::{JobId, ReplicaId, UnitId};
 

@@ -1,4 +1,4 @@
-//! Jobs as scientists see them: status, outputs, receipt, and why.
+//! Converts job status, disputes, unit outputs and the subject of a `Why` request.
 
 use bytes::Bytes;
 use manyhands_core::base::id::{HostId, JobId, UnitId};
@@ -9,8 +9,8 @@ use manyhands_core::job::{Counts, Job, JobState};
 use manyhands_core::query::{BrokenEngine, Disputes, Subject};
 use manyhands_core::unit::replica::{self, Output};
 
-use super::error::{Fault, WireError};
-use super::field::{at_most, bounded, digest, digest_bytes, list, narrow, required};
+use super::error::WireError;
+use super::field::{bounded, check_count, digest, digest_bytes, list, narrow, required};
 use crate::v1::{self, unit_outputs, why_request};
 
 impl From<JobState> for v1::JobState {
@@ -52,19 +52,17 @@ impl TryFrom<v1::UnitCounts> for Counts {
             cancelled: narrow("cancelled", wire.cancelled)?,
         };
         if u64::from(counts.total()) != wire.total {
-            return Err(WireError::new(
-                "total",
-                Fault::Domain("is not the sum of the rest".into()),
-            ));
+            return Err(WireError::domain("total", &"must be the sum of the other counts"));
         }
         Ok(counts)
     }
 }
 
 impl From<Job> for v1::Job {
-    /// The job as it is stored. `replicas_leased`, `credit_micro` and `disputes` are not in its row:
-    /// whoever knows them fills them in.
+    /// The caller must fill in `replicas_leased`, `credit_micro` and `disputes`, which the job's
+    /// row lacks.
     fn from(job: Job) -> Self {
+        let stage = |id: &JobId| Self { id: id.0, ..Self::default() };
         Self {
             id: job.id.0,
             manifest: digest_bytes(&job.manifest),
@@ -77,22 +75,17 @@ impl From<Job> for v1::Job {
             submitter: Bytes::copy_from_slice(job.submitter.as_bytes()),
             replicas_leased: 0,
             disputes: None,
-            left_ms: None,
+            left_ms: None, // the estimated remaining time
             waits_for: String::new(),
             kept_until_ms: None,
             warnings: Vec::new(),
             awaits_fetch: false,
-            held: job.held_at.is_some(),
+            held: job.held_at.is_some(), // on hold
             priority: Some(job.policy.priority.into()),
             deadline_ms: Some(job.policy.deadline_ms.0),
             reused: job.reused.into(),
             reusing: job.reusing.map(|cursor| cursor.source.0),
-            stages: job
-                .workflow
-                .stages
-                .iter()
-                .map(|id| Self { id: id.0, ..Self::default() })
-                .collect(),
+            stages: job.workflow.stages.iter().map(stage).collect(),
             sources: job.workflow.sources.iter().map(|id| id.0).collect(),
             temporary: job.workflow.temporary,
             is_dependent: job.workflow.is_dependent,
@@ -125,7 +118,7 @@ impl TryFrom<v1::BrokenEngine> for BrokenEngine {
 
     fn try_from(wire: v1::BrokenEngine) -> Result<Self, WireError> {
         let v1::BrokenEngine { engine, isa, hosts } = wire;
-        at_most("hosts", BROKEN_HOSTS_MAX, hosts.len())?;
+        check_count("hosts", BROKEN_HOSTS_MAX, hosts.len())?;
         Ok(Self {
             engine: bounded("engine", NAME_BYTES_MAX, engine)?,
             isa: bounded("isa", NAME_BYTES_MAX, isa)?,
@@ -134,25 +127,24 @@ impl TryFrom<v1::BrokenEngine> for BrokenEngine {
     }
 }
 
-/// A unit's canonical outputs as a message.
+/// Encodes the outputs of a unit's canonical result.
 #[must_use]
 pub fn canonical(unit: UnitId, outputs: Vec<Output>) -> v1::UnitOutputs {
-    let answer = digest_bytes(&replica::answer(&outputs));
+    let digest = digest_bytes(&replica::answer(&outputs));
     let outputs = outputs.into_iter().map(Into::into).collect();
-    let canonical = unit_outputs::Canonical { outputs, answer, temporary: Vec::new() };
+    let canonical = unit_outputs::Canonical { outputs, answer: digest, temporary: Vec::new() };
     v1::UnitOutputs { unit: unit.index, end: Some(unit_outputs::End::Canonical(canonical)) }
 }
 
-/// The outputs of a unit that has a canonical replica, checked against the answer's digest.
+/// Decodes the outputs of a canonical result, and checks them against the result's digest.
 ///
 /// # Errors
-/// When an output is not what it claims to be, or all together are not the answer.
+/// If an output is invalid, or the outputs do not match the digest.
 pub fn canonical_outputs(wire: unit_outputs::Canonical) -> Result<Vec<Output>, WireError> {
-    let answer = digest("answer", &wire.answer)?;
+    let result_digest = digest("answer", &wire.answer)?;
     let outputs: Vec<Output> = list("outputs", OUTPUTS_MAX, wire.outputs)?;
-    if replica::answer(&outputs) != answer {
-        let fault = Fault::Domain("is not the digest of these outputs".into());
-        return Err(WireError::new("answer", fault));
+    if replica::answer(&outputs) != result_digest {
+        return Err(WireError::domain("answer", &"does not match the outputs' checksum"));
     }
     Ok(outputs)
 }
@@ -171,11 +163,11 @@ impl TryFrom<v1::WhyRequest> for Subject {
 
 impl From<Subject> for v1::WhyRequest {
     fn from(subject: Subject) -> Self {
-        let about = match subject {
+        let target = match subject {
             Subject::Job(job) => why_request::About::Job(job.0),
             Subject::Unit(unit) => why_request::About::Unit(unit.into()),
             Subject::Host(host) => why_request::About::Host(host.0),
         };
-        Self { about: Some(about) }
+        Self { about: Some(target) }
     }
 }

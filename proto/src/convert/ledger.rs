@@ -1,4 +1,4 @@
-//! Rows of the ledger.
+//! Converts rows of the credit ledger.
 
 use manyhands_core::base::id::{HostId, VolunteerId};
 use manyhands_core::base::limits::PAGE_MAX;
@@ -15,7 +15,7 @@ impl From<LedgerRow> for v1::LedgerRow {
         let Entry { kind, replica, host, volunteer, amount, at } = row.entry;
         let kind = match kind {
             Kind::Grant => v1::LedgerKind::Grant,
-            Kind::TakeBack => v1::LedgerKind::TakeBack,
+            Kind::TakeBack => v1::LedgerKind::TakeBack, // revokes a grant
         };
         Self {
             seq: row.seq,
@@ -52,10 +52,10 @@ impl TryFrom<v1::LedgerRow> for LedgerRow {
     }
 }
 
-/// A page of rows, each as it must be; whether they follow one another is not looked at.
+/// Decodes a page of rows. It does not verify their hash chain.
 ///
 /// # Errors
-/// When there are more than a page has, or one is no row.
+/// If there are too many rows, or a row is invalid.
 pub fn ledger_rows(wire: v1::LedgerRowsReply) -> Result<Vec<LedgerRow>, WireError> {
     list("rows", PAGE_MAX, wire.rows)
 }

@@ -1,8 +1,8 @@
-//! Manifests: the one encoding that a job's name is the digest of.
+//! The canonical encoding of a manifest, whose digest identifies the job.
 //!
-//! `prost` writes fields in the order of their numbers and leaves defaults out, and the schema has
-//! no maps, so one description has one encoding. Decoding refuses any other: unknown fields and
-//! unusual encodings would give one description two names.
+//! `prost` writes fields in numerical order and omits defaults, and the schema has no maps, so the
+//! encoding is deterministic. Decoding rejects unknown fields and any other encoding, which would
+//! give the same job a second digest.
 
 mod app;
 mod axis;
@@ -20,19 +20,19 @@ use manyhands_core::job::manifest::{Draft, Manifest};
 use prost::Message as _;
 
 use super::error::{Fault, WireError};
-use super::field::{at_most, bounded, digest, digest_bytes, if_any, list, nested, optional};
-use super::items::{self, List};
+use super::field::{bounded, check_count, digest, digest_bytes, if_set, list, nested, optional};
+use super::list_limits::{self, ListLimit};
 use crate::identity::Context;
 use crate::v1;
 
-/// What a submitter signs: the digest of a manifest.
+/// The context in which a submitter signs a manifest's digest.
 pub const MANIFEST_SIGNATURE: Context = Context::new("manyhands manifest v1");
 
-/// Largest encoding of a manifest: a table of a million rows with eight numbers each.
+/// Maximum size of an encoded manifest: enough for a million table rows of eight numbers each.
 pub const MANIFEST_BYTES_MAX: usize = 64 * 1024 * 1024;
 
-/// What is counted before a manifest is decoded.
-const LISTS: [List; 13] = [
+/// List lengths that are checked before a manifest is decoded.
+const LIST_LIMITS: [ListLimit; 13] = [
     ("args", &[4], ARGS_MAX),
     ("inputs", &[5], INPUTS_MAX),
     ("outputs", &[7], OUTPUTS_MAX),
@@ -48,10 +48,10 @@ const LISTS: [List; 13] = [
     ("dependencies.axes.table.columns", &[13, 4, 3, 1, 3, 5, 1], DEPENDENCIES_MAX * COLUMNS_MAX),
 ];
 
-/// A manifest's bytes and their digest, which is the job's name everywhere.
+/// Encodes a manifest, and returns the bytes and their digest.
 ///
 /// # Errors
-/// When the encoding would be larger than [`MANIFEST_BYTES_MAX`].
+/// If the encoding would exceed [`MANIFEST_BYTES_MAX`].
 pub fn encode_manifest(manifest: &Manifest) -> Result<(Bytes, Digest), WireError> {
     let dependencies = manifest.dependencies().list().iter().cloned().map(Into::into).collect();
     let wire =
@@ -65,16 +65,16 @@ pub fn encode_manifest(manifest: &Manifest) -> Result<(Bytes, Digest), WireError
     Ok((bytes.into(), digest))
 }
 
-/// The manifest in these bytes.
+/// Decodes and validates a manifest.
 ///
 /// # Errors
-/// When they are too many, no manifest, not its canonical encoding, or break a rule of the domain.
+/// If the bytes are too long, malformed or not canonical, or the manifest is invalid.
 pub fn decode_manifest(bytes: &[u8]) -> Result<Manifest, WireError> {
     bounded("manifest", MANIFEST_BYTES_MAX, bytes)?;
-    items::check(bytes, &LISTS).map_err(|error| error.within("manifest"))?;
+    list_limits::check(bytes, &LIST_LIMITS).map_err(|error| error.within("manifest"))?;
     let mut wire =
         v1::Manifest::decode(bytes).map_err(|error| WireError::undecodable("manifest", error))?;
-    if wire.encode_to_vec() != bytes || !wire.env.is_sorted_by(|one, next| one.name < next.name) {
+    if wire.encode_to_vec() != bytes || !wire.env.is_sorted_by(|a, b| a.name < b.name) {
         return Err(WireError::new("manifest", Fault::NotCanonical));
     }
     let seed = wire.seed;
@@ -110,22 +110,22 @@ impl From<Draft> for v1::Manifest {
 impl TryFrom<v1::Manifest> for Draft {
     type Error = WireError;
 
-    /// What was written, with its lists and texts bounded; [`Manifest::new`] checks the rest.
+    /// Checks only list and string lengths. [`Manifest::new`] validates the rest.
     fn try_from(wire: v1::Manifest) -> Result<Self, WireError> {
-        at_most("args", ARGS_MAX, wire.args.len())?;
-        at_most("outputs", OUTPUTS_MAX, wire.outputs.len())?;
+        check_count("args", ARGS_MAX, wire.args.len())?;
+        check_count("outputs", OUTPUTS_MAX, wire.outputs.len())?;
         Ok(Self {
             name: bounded("name", NAME_BYTES_MAX, wire.name)?,
             description: bounded("description", DESCRIPTION_BYTES_MAX, wire.description)?,
             app: nested("app", wire.app)?,
             args: wire.args,
-            env: wire.env.into_iter().map(|it| (it.name, it.value)).collect(),
+            env: wire.env.into_iter().map(|var| (var.name, var.value)).collect(),
             inputs: list("inputs", INPUTS_MAX, wire.inputs)?,
             stdin: optional("stdin", wire.stdin)?,
             outputs: wire.outputs,
             axes: list("axes", AXES_MAX, wire.axes)?,
             policy: nested("policy", wire.policy)?,
-            secret: if_any(&wire.secret, |bytes| digest("secret", bytes))?,
+            secret: if_set(&wire.secret, |bytes| digest("secret", bytes))?,
         })
     }
 }

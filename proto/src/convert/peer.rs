@@ -1,4 +1,4 @@
-//! Records of peers and coordinators. Whether they are signed is another question: see [`crate::peer`].
+//! Converts peer and coordinator records. [`crate::peer`] verifies their signatures.
 
 use std::net::IpAddr;
 
@@ -10,7 +10,7 @@ use manyhands_core::peer::{
 };
 
 use super::error::{Fault, WireError};
-use super::field::{at_most, bounded, key, list, narrow, signature};
+use super::field::{bounded, check_count, key, list, narrow, signature};
 use crate::identity::endpoint::Address;
 use crate::v1;
 
@@ -28,9 +28,8 @@ impl TryFrom<v1::PeerAddress> for PeerAddress {
     type Error = WireError;
 
     fn try_from(wire: v1::PeerAddress) -> Result<Self, WireError> {
-        let v4 = <[u8; 4]>::try_from(wire.ip.as_ref()).map(IpAddr::from);
-        let ip = match v4 {
-            Ok(ip) => ip,
+        let ip = match <[u8; 4]>::try_from(wire.ip.as_ref()) {
+            Ok(octets) => IpAddr::from(octets),
             Err(_) => IpAddr::from(super::field::array::<16>("ip", &wire.ip)?),
         };
         Self::new(ip, narrow("port", wire.port)?).map_err(|error| WireError::domain("", &error))
@@ -40,11 +39,12 @@ impl TryFrom<v1::PeerAddress> for PeerAddress {
 impl From<SignedRecord> for v1::PeerRecord {
     fn from(signed: SignedRecord) -> Self {
         let record = signed.record();
+        // A witness is a host's signed attestation that it reached the peer at an address.
         let witness = |witness: &Witness| {
-            let at = record.addresses().iter().position(|address| *address == witness.address);
+            let index = record.addresses().iter().position(|address| *address == witness.address);
             v1::PeerWitness {
                 by: Bytes::copy_from_slice(witness.by.as_bytes()),
-                address: at.and_then(|at| u32::try_from(at).ok()).unwrap_or_default(),
+                address: index.and_then(|index| u32::try_from(index).ok()).unwrap_or_default(),
                 seen_at_ms: witness.seen_at.0,
                 signature: Bytes::copy_from_slice(&witness.signature.0),
             }
@@ -61,9 +61,9 @@ impl From<SignedRecord> for v1::PeerRecord {
     }
 }
 
-/// A record as it must be, whoever signed it.
+/// Decodes and validates a peer record, without verifying signatures.
 pub(crate) fn peer_record(wire: v1::PeerRecord) -> Result<SignedRecord, WireError> {
-    at_most("witnesses", WITNESSES_MAX, wire.witnesses.len())?;
+    check_count("witnesses", WITNESSES_MAX, wire.witnesses.len())?;
     let record = Record::new(
         key("project", &wire.project)?,
         key("key", &wire.key)?,
@@ -73,21 +73,21 @@ pub(crate) fn peer_record(wire: v1::PeerRecord) -> Result<SignedRecord, WireErro
     );
     let record = record.map_err(|error| WireError::domain("", &error))?;
     let witness = |(index, witness): (usize, &v1::PeerWitness)| {
-        witness_of(&record, witness).map_err(|error| error.within(&format!("witnesses[{index}]")))
+        to_witness(&record, witness).map_err(|error| error.within(&format!("witnesses[{index}]")))
     };
     let witnesses = wire.witnesses.iter().enumerate().map(witness).collect::<Result<_, _>>()?;
     let signed = SignedRecord::new(record, signature("signature", &wire.signature)?, witnesses);
     signed.map_err(|error| WireError::domain("", &error))
 }
 
-fn witness_of(record: &Record, wire: &v1::PeerWitness) -> Result<Witness, WireError> {
-    let at = usize::try_from(wire.address).unwrap_or(usize::MAX);
+fn to_witness(record: &Record, wire: &v1::PeerWitness) -> Result<Witness, WireError> {
+    let index = usize::try_from(wire.address).unwrap_or(usize::MAX);
     let max = record.addresses().len().saturating_sub(1) as u64;
-    let absent = || Fault::TooLarge { max, actual: wire.address.into() };
-    let address = record.addresses().get(at).copied();
+    let out_of_range = || Fault::TooLarge { max, actual: wire.address.into() };
+    let address = record.addresses().get(index).copied();
     Ok(Witness {
         by: key("by", &wire.by)?,
-        address: address.ok_or_else(|| WireError::new("address", absent()))?,
+        address: address.ok_or_else(|| WireError::new("address", out_of_range()))?,
         seen_at: Timestamp(wire.seen_at_ms),
         signature: signature("signature", &wire.signature)?,
     })
@@ -96,13 +96,13 @@ fn witness_of(record: &Record, wire: &v1::PeerWitness) -> Result<Witness, WireEr
 impl From<SignedCoordinators> for v1::CoordinatorRecord {
     fn from(signed: SignedCoordinators) -> Self {
         let SignedCoordinators { record, signature } = signed;
-        let at = |at: &CoordinatorAt| v1::CoordinatorAt {
-            key: Bytes::copy_from_slice(at.key.as_bytes()),
-            addresses: at.addresses.clone(),
+        let encode = |entry: &CoordinatorAt| v1::CoordinatorAt {
+            key: Bytes::copy_from_slice(entry.key.as_bytes()),
+            addresses: entry.addresses.clone(),
         };
         Self {
             project: Bytes::copy_from_slice(record.project().as_bytes()),
-            coordinators: record.coordinators().iter().map(at).collect(),
+            coordinators: record.coordinators().iter().map(encode).collect(),
             seq: record.seq(),
             expires_at_ms: record.expires_at().0,
             signature: Bytes::copy_from_slice(&signature.0),
@@ -114,13 +114,13 @@ impl TryFrom<v1::CoordinatorAt> for CoordinatorAt {
     type Error = WireError;
 
     fn try_from(wire: v1::CoordinatorAt) -> Result<Self, WireError> {
-        at_most("addresses", coordinators::COORDINATOR_ADDRESSES_MAX, wire.addresses.len())?;
+        check_count("addresses", coordinators::COORDINATOR_ADDRESSES_MAX, wire.addresses.len())?;
         for (index, address) in wire.addresses.iter().enumerate() {
             let field = format!("addresses[{index}]");
             bounded(&field, coordinators::COORDINATOR_ADDRESS_BYTES_MAX, address)?;
-            let read = address.parse::<Address>();
-            let read = read.map_err(|error| WireError::domain(&field, &error))?;
-            if read.to_string() != *address {
+            let parsed = address.parse::<Address>();
+            let parsed = parsed.map_err(|error| WireError::domain(&field, &error))?;
+            if parsed.to_string() != *address {
                 return Err(WireError::new(field, Fault::NotCanonical));
             }
         }
@@ -128,7 +128,7 @@ impl TryFrom<v1::CoordinatorAt> for CoordinatorAt {
     }
 }
 
-/// A coordinator record as it must be, whoever signed it.
+/// Decodes and validates a coordinator record, without verifying its signature.
 pub(crate) fn coordinator_record(
     wire: v1::CoordinatorRecord,
 ) -> Result<SignedCoordinators, WireError> {

@@ -1,4 +1,6 @@
-//! Scientists and invites, as the operator sees them and decides about them.
+//! Converts admin messages: scientists, quotas, roles, invites and audit log entries. In the
+//! schema, a quota is `Terms`, an administrative role is a `Rank`, and an audit log entry is an
+//! `Act`. `Allot` changes a quota, and `Appoint` changes a role.
 
 use std::collections::BTreeMap;
 
@@ -17,8 +19,8 @@ use super::field::{Bounded, digest, key, narrow};
 use crate::v1;
 
 impl From<Quota> for v1::Terms {
-    fn from(terms: Quota) -> Self {
-        let Quota { share, jobs_max, units_max, stored_bytes_max } = terms;
+    fn from(quota: Quota) -> Self {
+        let Quota { share, jobs_max, units_max, stored_bytes_max } = quota;
         Self { share, jobs_max, units_max, stored_bytes_max }
     }
 }
@@ -43,9 +45,9 @@ impl From<Scientist> for v1::Scientist {
 impl From<Rank> for v1::Rank {
     fn from(rank: Rank) -> Self {
         match rank {
-            Rank::Look => Self::Look,
+            Rank::Look => Self::Look, // read-only
             Rank::Operate => Self::Operate,
-            Rank::Own => Self::Own,
+            Rank::Own => Self::Own, // owner
         }
     }
 }
@@ -94,14 +96,14 @@ impl From<Invite> for v1::Invited {
     }
 }
 
-/// An act, with what the people in it are called.
+/// Encodes an audit log entry, looking up display names in `names`.
 #[must_use]
-pub fn act(act: AuditLogEntry, names: &BTreeMap<Key, String>) -> v1::Act {
+pub fn act(entry: AuditLogEntry, names: &BTreeMap<Key, String>) -> v1::Act {
     let person = |key: Key| v1::Person {
         key: Bytes::copy_from_slice(key.as_bytes()),
         name: names.get(&key).cloned().unwrap_or_default(),
     };
-    let AuditLogEntry { number, at, by, what, scientist } = act;
+    let AuditLogEntry { number, at, by, what, scientist } = entry;
     let (by, scientist) = (Some(person(by)), scientist.map(person));
     v1::Act { number, at_ms: at.0, by, what, scientist }
 }
@@ -110,24 +112,22 @@ impl TryFrom<v1::AllotRequest> for Allot {
     type Error = WireError;
 
     fn try_from(wire: v1::AllotRequest) -> Result<Self, WireError> {
-        let v1::AllotRequest { key: scientist, share, jobs_max, units_max, stored_bytes_max } =
-            wire;
         let changes = [
-            share.map(Change::Share),
-            bound("jobs_max", jobs_max)?.map(Change::JobsMax),
-            bound("units_max", units_max)?.map(Change::UnitsMax),
-            stored_bytes_max.map(|bound| Change::StoredBytesMax(bound.max)),
+            wire.share.map(Change::Share),
+            limit_change("jobs_max", wire.jobs_max)?.map(Change::JobsMax),
+            limit_change("units_max", wire.units_max)?.map(Change::UnitsMax),
+            wire.stored_bytes_max.map(|limit| Change::StoredBytesMax(limit.max)),
         ];
         let changes = changes.into_iter().flatten().collect();
-        Ok(Self { scientist: key("key", &scientist)?, changes })
+        Ok(Self { scientist: key("key", &wire.key)?, changes })
     }
 }
 
-/// A bound that may be left as it is, or taken away.
-fn bound<N>(field: &str, wire: Option<v1::Bound>) -> Result<Option<Option<N>>, WireError>
+/// Decodes a change to a limit: `None` leaves it unchanged, and `Some(None)` removes it.
+fn limit_change<N>(field: &str, wire: Option<v1::Bound>) -> Result<Option<Option<N>>, WireError>
 where
     N: TryFrom<u64> + Bounded,
 {
-    let narrowed = |bound: v1::Bound| bound.max.map(|max| narrow(field, max)).transpose();
-    wire.map(narrowed).transpose()
+    let convert = |limit: v1::Bound| limit.max.map(|max| narrow(field, max)).transpose();
+    wire.map(convert).transpose()
 }

@@ -1,25 +1,27 @@
-//! What a slot says. It may have been taken over by its guest, so a note is bounded before it is decoded.
+//! Decodes messages from a slot process. A guest may have compromised the slot, so list lengths are
+//! checked before decoding.
 
 use manyhands_core::base::limits::OUTPUTS_MAX;
 use prost::Message as _;
 
 use super::error::WireError;
 use super::field::required;
-use super::items::{self, List};
+use super::list_limits::{self, ListLimit};
 use crate::slot::v1::{Note, note};
 
-/// More walls than any system has.
-const WALLS_MAX: usize = 16;
+/// Maximum isolation layers (`Wall`s) that a slot may report. No system has this
+/// many.
+const LAYERS_MAX: usize = 16;
 
-const LISTS: [List; 2] =
-    [("ended.success.outputs", &[4, 1, 1], OUTPUTS_MAX), ("ready.walls", &[5, 2], WALLS_MAX)];
+const LIST_LIMITS: [ListLimit; 2] =
+    [("ended.success.outputs", &[4, 1, 1], OUTPUTS_MAX), ("ready.walls", &[5, 2], LAYERS_MAX)];
 
-/// The note in these bytes, its lists bounded and nothing else.
+/// Decodes a slot's message. Only its list lengths are validated.
 ///
 /// # Errors
-/// When they are no note, or one with more items than any honest one has.
+/// If the message is malformed or empty, or a list is too long.
 pub fn slot_note(bytes: &[u8]) -> Result<note::Note, WireError> {
-    items::check(bytes, &LISTS).map_err(|error| error.within("note"))?;
+    list_limits::check(bytes, &LIST_LIMITS).map_err(|error| error.within("note"))?;
     let note = Note::decode(bytes).map_err(|error| WireError::undecodable("note", error))?;
     required("note", note.note)
 }
@@ -34,31 +36,27 @@ mod tests {
     }
 
     fn ended(outputs: usize) -> Vec<u8> {
-        let outcome =
-            Some(ended::Outcome::Success(Success { outputs: vec![Output::default(); outputs] }));
+        let outputs = vec![Output::default(); outputs];
+        let outcome = Some(ended::Outcome::Success(Success { outputs }));
         encoded(note::Note::Ended(Ended { outcome, ..Ended::default() }))
     }
 
-    fn ready(walls: usize) -> Vec<u8> {
-        encoded(note::Note::Ready(Ready {
-            isa: String::new(),
-            walls: vec![Wall::default(); walls],
-        }))
+    fn ready(layers: usize) -> Vec<u8> {
+        let walls = vec![Wall::default(); layers];
+        encoded(note::Note::Ready(Ready { isa: String::new(), walls }))
     }
 
     #[test]
-    fn floods_are_refused_before_they_are_decoded() {
+    fn oversized_lists_are_rejected_before_decoding() {
         assert!(slot_note(&ended(OUTPUTS_MAX)).is_ok());
-        assert!(slot_note(&ready(WALLS_MAX)).is_ok());
-        for (flood, said) in [
-            (
-                ended(1 << 20),
-                "note.ended.success.outputs: has 1048576 items where at most 1000 are allowed",
-            ),
-            (ready(17), "note.ready.walls: has 17 items where at most 16 are allowed"),
-            (Vec::new(), "note: is missing"),
+        assert!(slot_note(&ready(LAYERS_MAX)).is_ok());
+        let outputs_error = "note.ended.success.outputs: too many items: 1048576 (maximum 1000)";
+        for (bytes, expected) in [
+            (ended(1 << 20), outputs_error),
+            (ready(17), "note.ready.walls: too many items: 17 (maximum 16)"),
+            (Vec::new(), "note: required field is missing"),
         ] {
-            assert_eq!(slot_note(&flood).unwrap_err().to_string(), said);
+            assert_eq!(slot_note(&bytes).unwrap_err().to_string(), expected);
         }
     }
 }

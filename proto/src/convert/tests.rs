@@ -1,6 +1,6 @@
-//! Round trips of arbitrary values, and what hostile messages get.
+//! Tests that arbitrary domain values round-trip through their wire encoding.
 
-mod hostile;
+mod invalid;
 mod samples;
 
 use manyhands_core::api::command::{Renewal, ReplicaReport};
@@ -17,8 +17,7 @@ use proptest::prelude::*;
 use super::*;
 use crate::v1;
 
-/// Sends a value over the wire, bytes and all, and takes it back.
-fn sent<W, D>(value: &D) -> D
+fn round_trip<W, D>(value: &D) -> D
 where
     W: prost::Message + Default + From<D>,
     D: Clone + TryFrom<W>,
@@ -32,64 +31,65 @@ proptest! {
     #![proptest_config(ProptestConfig::with_cases(64))]
 
     #[test]
-    fn replica_ids_survive(job: u64, unit: u32, number: u16) {
+    fn replica_ids_round_trip(job: u64, unit: u32, number: u16) {
         let id = JobId(job).unit(unit).replica(number);
-        prop_assert_eq!(sent::<v1::ReplicaId, ReplicaId>(&id), id);
+        prop_assert_eq!(round_trip::<v1::ReplicaId, ReplicaId>(&id), id);
     }
 
     #[test]
-    fn drafts_survive(draft in samples::draft()) {
-        prop_assert_eq!(&sent::<v1::Manifest, Draft>(&draft), &draft);
+    fn drafts_round_trip(draft in samples::draft()) {
+        prop_assert_eq!(&round_trip::<v1::Manifest, Draft>(&draft), &draft);
     }
 
     #[test]
-    fn a_manifest_has_one_encoding_and_one_digest(manifest in samples::manifest()) {
+    fn manifest_encoding_and_digest_are_stable(manifest in samples::manifest()) {
         let (bytes, digest) = encode_manifest(&manifest).unwrap();
-        let again = decode_manifest(&bytes).unwrap();
-        prop_assert_eq!(&again, &manifest);
-        prop_assert_eq!(encode_manifest(&again).unwrap(), (bytes, digest));
+        let decoded = decode_manifest(&bytes).unwrap();
+        prop_assert_eq!(&decoded, &manifest);
+        prop_assert_eq!(encode_manifest(&decoded).unwrap(), (bytes, digest));
     }
 
     #[test]
-    fn capabilities_survive(has in samples::capabilities()) {
-        prop_assert_eq!(&sent::<v1::Capabilities, Capabilities>(&has), &has);
+    fn capabilities_round_trip(sample in samples::capabilities()) {
+        prop_assert_eq!(&round_trip::<v1::Capabilities, Capabilities>(&sample), &sample);
     }
 
     #[test]
-    fn outlooks_survive(available_ppm in 0..=ALWAYS_PPM, stretch in any::<Option<u64>>()) {
-        let outlook = AvailabilityForecast { available_ppm, stretch: stretch.map(Span) };
-        prop_assert_eq!(sent::<v1::Outlook, AvailabilityForecast>(&outlook), outlook);
+    fn forecasts_round_trip(available_ppm in 0..=ALWAYS_PPM, stretch in any::<Option<u64>>()) {
+        // `stretch` is the median time until the machine is switched off.
+        let forecast = AvailabilityForecast { available_ppm, stretch: stretch.map(Span) };
+        prop_assert_eq!(round_trip::<v1::Outlook, AvailabilityForecast>(&forecast), forecast);
     }
 
     #[test]
-    fn leases_survive(lease in samples::lease()) {
-        prop_assert_eq!(sent::<v1::Lease, LeaseGrant>(&lease), lease);
+    fn leases_round_trip(lease in samples::lease()) {
+        prop_assert_eq!(round_trip::<v1::Lease, LeaseGrant>(&lease), lease);
     }
 
     #[test]
-    fn renewals_survive(renewal in samples::renewal()) {
-        prop_assert_eq!(sent::<v1::Renewal, Renewal>(&renewal), renewal);
+    fn renewals_round_trip(renewal in samples::renewal()) {
+        prop_assert_eq!(round_trip::<v1::Renewal, Renewal>(&renewal), renewal);
     }
 
     #[test]
-    fn reports_survive(report in samples::report()) {
-        prop_assert_eq!(&sent::<v1::Report, ReplicaReport>(&report), &report);
+    fn reports_round_trip(report in samples::report()) {
+        prop_assert_eq!(&round_trip::<v1::Report, ReplicaReport>(&report), &report);
     }
 
     #[test]
-    fn evidence_survives(of in samples::equivocation()) {
-        prop_assert_eq!(contradiction(evidence(Some(of.clone()))), Ok(Some(of)));
+    fn evidence_round_trips(sample in samples::equivocation()) {
+        prop_assert_eq!(contradiction(evidence(Some(sample.clone()))), Ok(Some(sample)));
     }
 
     #[test]
-    fn counts_survive(n: [u16; 6]) {
+    fn counts_round_trip(n: [u16; 6]) {
         let [waiting, open, validated, done, failed, cancelled] = n.map(u32::from);
         let counts = Counts { waiting, open, validated, done, failed, cancelled };
-        prop_assert_eq!(sent::<v1::UnitCounts, Counts>(&counts), counts);
+        prop_assert_eq!(round_trip::<v1::UnitCounts, Counts>(&counts), counts);
     }
 
     #[test]
-    fn canonical_outputs_survive(outputs in samples::outputs(), job: u64, unit: u32) {
+    fn canonical_outputs_round_trip(outputs in samples::outputs(), job: u64, unit: u32) {
         let wire = canonical(JobId(job).unit(unit), outputs.clone());
         prop_assert_eq!(wire.unit, unit);
         let Some(v1::unit_outputs::End::Canonical(end)) = wire.end else { panic!("no outputs") };
@@ -98,10 +98,9 @@ proptest! {
 }
 
 #[test]
-fn subjects_survive() {
-    for subject in
-        [Subject::Job(JobId(3)), Subject::Unit(JobId(3).unit(17)), Subject::Host(HostId(5))]
-    {
-        assert_eq!(sent::<v1::WhyRequest, Subject>(&subject), subject);
+fn subjects_round_trip() {
+    let job = JobId(3);
+    for subject in [Subject::Job(job), Subject::Unit(job.unit(17)), Subject::Host(HostId(5))] {
+        assert_eq!(round_trip::<v1::WhyRequest, Subject>(&subject), subject);
     }
 }

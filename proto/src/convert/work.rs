@@ -1,4 +1,4 @@
-//! Leases, renewals and reports: what host and coordinator say of replicas.
+//! Converts the messages of the `Work` service: leases, claims, renewals and reports.
 
 mod checkpoint;
 mod claim;
@@ -18,18 +18,18 @@ use super::error::WireError;
 use super::field::list;
 use crate::v1;
 
-/// The reports of one batch, at most [`BATCH_MAX`].
+/// Decodes a batch of at most [`BATCH_MAX`] reports.
 ///
 /// # Errors
-/// The first report that cannot be taken; then none is.
+/// If any report is invalid, the whole batch is rejected.
 pub fn reports(wire: v1::Reports) -> Result<Vec<ReplicaReport>, WireError> {
     list("reports", BATCH_MAX, wire.reports)
 }
 
-/// The renewals of one message, at most [`BATCH_MAX`].
+/// Decodes a batch of at most [`BATCH_MAX`] renewals.
 ///
 /// # Errors
-/// The first renewal that cannot be taken; then none is.
+/// If any renewal is invalid, the whole batch is rejected.
 pub fn renewals(wire: v1::Renew) -> Result<Vec<Renewal>, WireError> {
     list("renewals", BATCH_MAX, wire.renewals)
 }

@@ -1,5 +1,5 @@
-//! A coordinator record as a file: canonical JSON that a person can read, with the signature that it has
-//! on the wire.
+//! The file format of a coordinator record, which lists a project's coordinators. It is canonical
+//! JSON, with the same signature as the record's wire form.
 
 #[cfg(feature = "os")]
 use std::{fs, io, io::Read as _, path::Path};
@@ -8,36 +8,36 @@ use bytes::Bytes;
 use manyhands_core::peer::SignedCoordinators;
 use serde::{Deserialize, Serialize};
 
-use super::{DocumentError, canonical, hex, unhex};
+use super::{DocumentError, canonical, content_error, hex, unhex};
 use crate::identity::PublicKey;
 use crate::peer::{RecordError, open_coordinators};
 use crate::v1;
 
-/// Largest file: eight coordinators with four addresses each have some 9 KiB.
+/// Maximum file size. Eight coordinators with four addresses each need about 9 KiB.
 pub const COORDINATORS_BYTES_MAX: usize = 16 << 10;
 
-/// What tells such a file from other documents.
+/// The value of the `document` member, which identifies the file's type.
 const DOCUMENT: &str = "manyhands coordinators 1";
 
-/// Why a file is no coordinator record.
+/// An error from reading a coordinator record file.
 #[derive(Debug, thiserror::Error)]
 pub enum CoordinatorsFileError {
-    /// It cannot be read.
+    /// The file cannot be read.
     #[cfg(feature = "os")]
     #[error("{}", manyhands_os::advice::file(.0))]
     Read(#[from] io::Error),
-    /// It is no document.
+    /// The file is malformed.
     #[error(transparent)]
     Document(#[from] DocumentError),
-    /// It breaks a rule, or is not signed by its project.
+    /// The record is invalid, or not signed by its project's key.
     #[error(transparent)]
     Record(#[from] RecordError),
 }
 
 #[derive(Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-struct Written {
-    coordinators: Vec<WrittenAt>,
+struct RecordJson {
+    coordinators: Vec<CoordinatorJson>,
     document: String,
     expires_at_ms: u64,
     project: String,
@@ -47,26 +47,26 @@ struct Written {
 
 #[derive(Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-struct WrittenAt {
+struct CoordinatorJson {
     addresses: Vec<String>,
     key: String,
 }
 
-/// The text of a record, a line.
+/// Encodes a record as one line of JSON.
 ///
 /// # Errors
-/// When a number is too large to be written.
+/// If a key is invalid, or a number is too large for canonical JSON.
 pub fn write(signed: &SignedCoordinators) -> Result<Vec<u8>, DocumentError> {
     let wire = v1::CoordinatorRecord::from(signed.clone());
-    let shape = |what: &str| DocumentError::Shape(format!("`{what}` is not a key"));
-    let key = |what: &str, bytes: &[u8]| {
-        PublicKey::from_bytes(bytes).map(|key| key.to_string()).map_err(|_bytes| shape(what))
+    let invalid = |field: &str| content_error(format!("`{field}` is not a valid key"));
+    let key = |field: &str, bytes: &[u8]| {
+        PublicKey::from_bytes(bytes).map(|key| key.to_string()).map_err(|_invalid| invalid(field))
     };
     let mut coordinators = Vec::new();
-    for v1::CoordinatorAt { key: of, addresses } in wire.coordinators {
-        coordinators.push(WrittenAt { addresses, key: key("key", &of)? });
+    for v1::CoordinatorAt { key: raw_key, addresses } in wire.coordinators {
+        coordinators.push(CoordinatorJson { addresses, key: key("key", &raw_key)? });
     }
-    let written = Written {
+    let json = RecordJson {
         coordinators,
         document: DOCUMENT.to_owned(),
         expires_at_ms: wire.expires_at_ms,
@@ -74,48 +74,45 @@ pub fn write(signed: &SignedCoordinators) -> Result<Vec<u8>, DocumentError> {
         seq: wire.seq,
         signature: hex(&wire.signature),
     };
-    let value = serde_json::to_value(written);
-    let value = value.map_err(|error| DocumentError::Shape(error.to_string()))?;
-    let mut text = canonical::write(&value)?;
+    let mut text = canonical::write(&serde_json::to_value(json).map_err(content_error)?)?;
     text.push(b'\n');
     Ok(text)
 }
 
-/// Reads a record and checks that its project signed it. Whether it still counts is for
-/// [`Coordinators`](manyhands_core::peer::Coordinators) to say.
+/// Parses a record and verifies its project's signature.
+/// [`Coordinators`](manyhands_core::peer::Coordinators) checks whether it is still current.
 ///
 /// # Errors
-/// [`CoordinatorsFileError`]: the first thing that is wrong with it.
+/// If the record is malformed, or its signature is invalid.
 pub fn open(bytes: &[u8]) -> Result<SignedCoordinators, CoordinatorsFileError> {
     let value = canonical::read(bytes, COORDINATORS_BYTES_MAX).map_err(DocumentError::from)?;
-    let shape = |error: &dyn std::fmt::Display| DocumentError::Shape(error.to_string());
-    let written: Written = serde_json::from_value(value).map_err(|error| shape(&error))?;
-    if written.document != DOCUMENT {
-        return Err(DocumentError::Shape(format!("`document` is not {DOCUMENT:?}")).into());
+    let json: RecordJson = serde_json::from_value(value).map_err(content_error)?;
+    if json.document != DOCUMENT {
+        return Err(content_error(format!("`document` must be {DOCUMENT:?}")).into());
     }
-    let key = |what: &str, text: &str| -> Result<Bytes, DocumentError> {
+    let key = |field: &str, text: &str| -> Result<Bytes, DocumentError> {
         let key: Result<PublicKey, _> = text.parse();
-        let key = key.map_err(|error| DocumentError::Shape(format!("`{what}`: {error}")))?;
+        let key = key.map_err(|error| content_error(format!("`{field}`: {error}")))?;
         Ok(Bytes::copy_from_slice(key.as_bytes()))
     };
     let mut coordinators = Vec::new();
-    for WrittenAt { addresses, key: of } in written.coordinators {
-        coordinators.push(v1::CoordinatorAt { key: key("key", &of)?, addresses });
+    for CoordinatorJson { addresses, key: raw_key } in json.coordinators {
+        coordinators.push(v1::CoordinatorAt { key: key("key", &raw_key)?, addresses });
     }
-    let signature = unhex(&written.signature).ok_or(DocumentError::SignatureText)?;
+    let signature = unhex(&json.signature).ok_or(DocumentError::SignatureText)?;
     Ok(open_coordinators(v1::CoordinatorRecord {
-        project: key("project", &written.project)?,
+        project: key("project", &json.project)?,
         coordinators,
-        seq: written.seq,
-        expires_at_ms: written.expires_at_ms,
+        seq: json.seq,
+        expires_at_ms: json.expires_at_ms,
         signature: Bytes::copy_from_slice(&signature),
     })?)
 }
 
-/// Reads the file at `path`, or as much of it as could be a record.
+/// Reads a record from a file, stopping at the size limit.
 ///
 /// # Errors
-/// As [`open`], and when it cannot be read.
+/// As for [`open`], or if the file cannot be read.
 #[cfg(feature = "os")]
 pub fn read_file(path: &Path) -> Result<SignedCoordinators, CoordinatorsFileError> {
     let mut bytes = Vec::new();
@@ -123,10 +120,10 @@ pub fn read_file(path: &Path) -> Result<SignedCoordinators, CoordinatorsFileErro
     open(&bytes)
 }
 
-/// Writes a record to `path`: whoever reads it, also after a power cut, sees the old file or the new one.
+/// Writes a record to `path` atomically.
 ///
 /// # Errors
-/// When it cannot be written.
+/// If the record cannot be encoded or written.
 #[cfg(feature = "os")]
 pub fn write_file(path: &Path, signed: &SignedCoordinators) -> io::Result<()> {
     let text = write(signed).map_err(io::Error::other)?;
@@ -144,18 +141,19 @@ mod tests {
     use crate::peer::sign_coordinators;
 
     fn signed() -> SignedCoordinators {
-        let [project, one] = [[1; 32], [2; 32]].map(|seed| Identity::from_seed(&seed));
+        let [project, coordinator] = [[1; 32], [2; 32]].map(|seed| Identity::from_seed(&seed));
         let key = |identity: &Identity| Key(*identity.public_key().as_bytes());
         let addresses = vec!["grid.example.org:7654".to_owned(), "[2001:db8::1]:7654".to_owned()];
-        let named = vec![CoordinatorAt { key: key(&one), addresses }];
+        let entries = vec![CoordinatorAt { key: key(&coordinator), addresses }];
         let record =
-            CoordinatorRecord::new(key(&project), named, 7, Timestamp(1_800_000_000_000)).unwrap();
+            CoordinatorRecord::new(key(&project), entries, 7, Timestamp(1_800_000_000_000))
+                .unwrap();
         sign_coordinators(&project, record).unwrap()
     }
 
     #[cfg(feature = "os")]
     #[test]
-    fn a_file_is_read_back_as_it_was_written() {
+    fn file_round_trips() {
         let dir = tempfile::tempdir().unwrap();
         let path = dir.path().join("record");
         write_file(&path, &signed()).unwrap();
@@ -167,27 +165,28 @@ mod tests {
     }
 
     #[test]
-    fn no_letter_of_it_can_be_changed() {
+    fn any_changed_byte_is_detected() {
         let text = write(&signed()).unwrap();
-        for at in 0..text.len() - 1 {
+        for index in 0..text.len() - 1 {
             let mut changed = text.clone();
-            changed[at] ^= 1;
-            assert!(open(&changed).is_err(), "byte {at}");
+            changed[index] ^= 1;
+            assert!(open(&changed).is_err(), "byte {index}");
         }
     }
 
     #[test]
-    fn what_is_none_is_refused_in_words() {
-        let said = |text: &[u8]| open(text).unwrap_err().to_string();
-        assert!(said(b"hello").starts_with("not valid JSON"));
-        assert!(said(b"{}").contains("missing field"), "{}", said(b"{}"));
-        assert_eq!(said(&[b' '; COORDINATORS_BYTES_MAX + 1]), "it has more than 16384 bytes");
+    fn invalid_files_return_specific_errors() {
+        let error_of = |text: &[u8]| open(text).unwrap_err().to_string();
+        assert!(error_of(b"hello").starts_with("not valid JSON"));
+        assert!(error_of(b"{}").contains("missing field"), "{}", error_of(b"{}"));
+        let too_long = "the document is larger than 16384 bytes";
+        assert_eq!(error_of(&[b' '; COORDINATORS_BYTES_MAX + 1]), too_long);
         let text = String::from_utf8(write(&signed()).unwrap()).unwrap();
         let forged = text.replace("\"seq\":7", "\"seq\":8");
-        let words =
-            "signature: is not the one of `project` for this record: it was changed or forged";
-        assert_eq!(said(forged.as_bytes()), words);
+        let expected =
+            "the signature by `project` is invalid: the address record was changed or forged";
+        assert_eq!(error_of(forged.as_bytes()), expected);
         let other = text.replace("coordinators 1", "coordinators 2");
-        assert!(said(other.as_bytes()).contains("`document` is not"));
+        assert!(error_of(other.as_bytes()).contains("`document` must be"));
     }
 }

@@ -1,5 +1,5 @@
-//! A ledger as a file: a line of canonical JSON for each row, and a last one that names and signs
-//! them all.
+//! The export format of the credit ledger: one line of canonical JSON per row, followed by a signed
+//! *head* with the row count and the final hash.
 
 use manyhands_core::base::digest::Digest;
 use manyhands_core::base::id::{HostId, JobId, VolunteerId};
@@ -9,24 +9,24 @@ use manyhands_core::credit::ledger::{Entry, Head, Kind, LedgerRow};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use super::{DocumentError, Signed, canonical, sign, verify};
+use super::{DocumentError, Signed, canonical, content_error, sign, verify};
 use crate::identity::{Context, Identity};
 
-/// What the head of a ledger is signed for.
+/// The context in which a ledger's head is signed.
 pub const LEDGER_SIGNATURE: Context = Context::new("manyhands ledger head v1");
 
-/// Longest line: rows have some 250 bytes, the head some 350.
+/// Maximum line length. A row has about 250 bytes, and the head about 350.
 pub const LINE_BYTES_MAX: usize = 1_024;
 
-/// What tells the last line from rows.
+/// The value of the head's `document` member, which rows do not have.
 const DOCUMENT: &str = "manyhands ledger head 1";
 
-/// A line of a ledger's file.
+/// A line of an exported ledger.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Line {
     /// A row.
     Row(LedgerRow),
-    /// The last line: how many rows there are, and their hash.
+    /// The last line, with the row count and the final hash.
     Head(Signed<Head>),
 }
 
@@ -38,7 +38,7 @@ struct RowLine {
     chain: String,
     host: u64,
     job: u64,
-    kind: KindWord,
+    kind: RowKind,
     replica: u16,
     seq: u64,
     unit: u32,
@@ -47,7 +47,7 @@ struct RowLine {
 
 #[derive(Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-enum KindWord {
+enum RowKind {
     Grant,
     TakeBack,
 }
@@ -60,10 +60,10 @@ struct HeadLine {
     rows: u64,
 }
 
-/// A row as a line, without its end.
+/// Encodes a row, without a line terminator.
 ///
 /// # Errors
-/// When a number is too large to be written.
+/// If a number is too large for canonical JSON.
 pub fn row_line(row: &LedgerRow) -> Result<Vec<u8>, DocumentError> {
     let Entry { kind, replica, host, volunteer, amount, at } = row.entry;
     let line = RowLine {
@@ -73,45 +73,43 @@ pub fn row_line(row: &LedgerRow) -> Result<Vec<u8>, DocumentError> {
         host: host.0,
         job: replica.unit.job.0,
         kind: match kind {
-            Kind::Grant => KindWord::Grant,
-            Kind::TakeBack => KindWord::TakeBack,
+            Kind::Grant => RowKind::Grant,
+            Kind::TakeBack => RowKind::TakeBack, // revokes a grant
         },
         replica: replica.number,
         seq: row.seq,
         unit: replica.unit.index,
         volunteer: volunteer.0,
     };
-    let value = serde_json::to_value(line);
-    let value = value.map_err(|error| DocumentError::Shape(error.to_string()))?;
-    Ok(canonical::write(&value)?)
+    Ok(canonical::write(&serde_json::to_value(line).map_err(content_error)?)?)
 }
 
-/// The signed last line, without its end.
+/// Encodes and signs the head, without a line terminator.
 ///
 /// # Errors
-/// When a number is too large to be written.
+/// If a number is too large for canonical JSON.
 pub fn head_line(identity: &Identity, head: Head) -> Result<Vec<u8>, DocumentError> {
     let Head { rows, chain } = head;
     let line = HeadLine { document: DOCUMENT.to_owned(), hash: chain.to_string(), rows };
     sign(identity, LEDGER_SIGNATURE, &line)
 }
 
-/// Reads a line, and checks its signature if it is a head. Whether a row follows those before it is
-/// for [`Replay`](manyhands_core::credit::ledger::Replay) to say.
+/// Parses a line, and verifies its signature if it is the head.
+/// [`Replay`](manyhands_core::credit::ledger::Replay) verifies the hash chain.
 ///
 /// # Errors
-/// When it is neither a row nor a signed head.
+/// If the line is neither a valid row nor a correctly signed head.
 pub fn read_line(line: &[u8]) -> Result<Line, DocumentError> {
     let value = canonical::read(line, LINE_BYTES_MAX)?;
     if value.get("document").is_some() {
         return read_head(value).map(Line::Head);
     }
-    let no_row = |error: &dyn std::fmt::Display| DocumentError::Row(error.to_string());
-    let row: RowLine = serde_json::from_value(value).map_err(|error| no_row(&error))?;
+    let row_error = |error: &dyn std::fmt::Display| DocumentError::Row(error.to_string());
+    let row: RowLine = serde_json::from_value(value).map_err(|error| row_error(&error))?;
     let entry = Entry {
         kind: match row.kind {
-            KindWord::Grant => Kind::Grant,
-            KindWord::TakeBack => Kind::TakeBack,
+            RowKind::Grant => Kind::Grant,
+            RowKind::TakeBack => Kind::TakeBack,
         },
         replica: JobId(row.job).unit(row.unit).replica(row.replica),
         host: HostId(row.host),
@@ -119,21 +117,20 @@ pub fn read_line(line: &[u8]) -> Result<Line, DocumentError> {
         amount: MicroCredits(row.amount),
         at: Timestamp(row.at_ms),
     };
-    let chain = read_hash(&row.chain).ok_or_else(|| no_row(&"`chain` is not a hash"))?;
+    let chain = read_hash(&row.chain).ok_or_else(|| row_error(&"`chain` is malformed"))?;
     Ok(Line::Row(LedgerRow { seq: row.seq, entry, chain }))
 }
 
 fn read_head(value: Value) -> Result<Signed<Head>, DocumentError> {
     let Signed { signer, body } = verify::<HeadLine>(LEDGER_SIGNATURE, value)?;
     if body.document != DOCUMENT {
-        return Err(DocumentError::Shape(format!("`document` is not {DOCUMENT:?}")));
+        return Err(content_error(format!("`document` must be {DOCUMENT:?}")));
     }
-    let no_hash = || DocumentError::Shape("`hash` is not a hash".to_owned());
-    let chain = read_hash(&body.hash).ok_or_else(no_hash)?;
+    let chain = read_hash(&body.hash).ok_or_else(|| content_error("`hash` is malformed"))?;
     Ok(Signed { signer, body: Head { rows: body.rows, chain } })
 }
 
-/// A hash in small letters: one hash has one text.
+/// Parses a hash. Rejects upper case, so that a hash has only one encoding.
 fn read_hash(text: &str) -> Option<Digest> {
     text.parse().ok().filter(|digest: &Digest| digest.to_string() == text)
 }

@@ -1,28 +1,26 @@
-//! A job's receipt: who vouches for its outputs, and how they were checked, signed by the coordinator.
+//! A job's receipt: the coordinator's signed record of its outputs and how they were verified.
 
-mod check;
 mod disputes;
 mod reused;
+mod verify;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use manyhands_core::base::limits::VOUCHERS_MAX;
 use manyhands_core::base::time::Timestamp;
 use manyhands_core::host::Host;
 use manyhands_core::job::{Job, JobState};
-use manyhands_core::query::{Assurance, Survey, Voice};
+use manyhands_core::query::{Assurance, HostVerdicts, Survey};
 use manyhands_core::trust::{Confidence, Reached};
 use serde::{Deserialize, Serialize};
-use serde_json::Value;
 
-use super::{DOCUMENT_BYTES_MAX, DocumentError, Signed, canonical, hex, sign, verify};
+pub use self::disputes::{BrokenEngineFacts, DisputeFacts};
+pub use self::reused::ReuseFacts;
+pub use super::Inconsistent;
+use super::{DocumentError, hex, sign};
 use crate::identity::{Context, Identity};
 
-pub use check::Inconsistent;
-pub use disputes::{BrokenEngineFacts, DisputeFacts};
-pub use reused::ReuseFacts;
-
-/// What a receipt is signed for.
+/// The context in which a receipt of the default layout is signed.
 pub const RECEIPT_SIGNATURE: Context = Context::new("manyhands receipt v2");
 
 const DOCUMENT: &str = "manyhands receipt 2";
@@ -33,233 +31,232 @@ const REUSE_DOCUMENT: &str = "manyhands receipt 3";
 /// The layout with `inputs`, for jobs whose units read other units.
 const DEPENDENT_SIGNATURE: Context = Context::new("manyhands receipt v4");
 const DEPENDENT_DOCUMENT: &str = "manyhands receipt 4";
-/// Receipts of before say nothing of disputes.
-const OLD_SIGNATURE: Context = Context::new("manyhands receipt v1");
-const OLD_DOCUMENT: &str = "manyhands receipt 1";
+/// The first layout, which has no `disputes`.
+const V1_SIGNATURE: Context = Context::new("manyhands receipt v1");
+const V1_DOCUMENT: &str = "manyhands receipt 1";
 
-/// How the names of all layouts begin.
-const LAYOUTS: &str = "manyhands receipt ";
+/// The values of [`HostFacts::standing`].
+const ACTIVE: &str = "active";
+const SUSPENDED: &str = "suspended";
 
-/// So many letters of a layout's name are repeated to whoever asks.
-const LAYOUT_SHOWN_MAX: usize = 40;
-
-/// A receipt. Digests and keys of hosts are hexadecimal; the signer's key is in its usual letters.
+/// A job's receipt. Digests and host keys are hexadecimal, and the signer's key is base32.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Receipt {
-    /// That this is a receipt, and of which layout.
+    /// The document type and layout version.
     pub document: String,
-    /// The same in a line for people.
+    /// A one-line summary for humans.
     pub summary: String,
-    /// What was computed.
+    /// The job.
     pub job: JobFacts,
-    /// How its units were to be checked.
+    /// The job's verification policy.
     pub policy: PolicyFacts,
-    /// What follows from that, and under which assumptions.
+    /// The guarantee that the policy gives, and its assumptions.
     pub assurance: AssuranceFacts,
-    /// Its units by state.
+    /// Unit counts by state.
     pub units: Units,
-    /// Its replicas by what became of them.
+    /// Replica counts by verdict.
     pub replicas: Replicas,
-    /// What disputes about its units came to; receipts of the first layout do not say.
+    /// The outcome of disputes. Absent in layout 1.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub disputes: Option<DisputeFacts>,
-    /// The jobs that computed its reused results, by number. All counts include these results.
+    /// The jobs whose results were reused, ordered by id. All counts include reused results.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub reused: Vec<ReuseFacts>,
-    /// How many units have so many copies, fewest copies first.
+    /// Histogram of started units by their number of replicas, in ascending order.
     pub copies: Vec<Share>,
-    /// How many units with outputs have so many copies that agree, fewest first.
+    /// Histogram of units with outputs by their number of agreeing replicas, in ascending order.
     pub agreeing: Vec<Share>,
-    /// All outputs, once the job has ended.
+    /// A summary of all outputs, once the job has ended.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub outputs: Option<Outputs>,
-    /// Of a job whose units read other units: one digest over the inputs from which they computed
-    /// their outputs.
+    /// For a job with dependencies, a digest of all inputs that its units read from other units.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub inputs: Option<String>,
-    /// Hosts whose answers were judged, by number; the first 10,000.
+    /// The first 10,000 hosts whose results were judged, ordered by id.
     pub hosts: Vec<HostFacts>,
-    /// How many such hosts there are.
+    /// The total number of hosts whose results were judged.
     pub hosts_total: u64,
-    /// How many volunteers lend those named hosts that vouch and are not suspended.
+    /// The number of volunteers who own a listed host that has a valid result and is not suspended.
     pub volunteers: u64,
-    /// Instruction sets of the same hosts.
+    /// The instruction sets of the listed hosts that have a valid result and are not suspended.
     pub isas: Vec<String>,
-    /// When the coordinator wrote it.
+    /// When the receipt was created.
     pub written_at_ms: u64,
 }
 
-/// What was computed.
+/// The job that a receipt is for.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct JobFacts {
-    /// Its number.
+    /// The job's id.
     pub id: u64,
-    /// Its name.
+    /// The job's name.
     pub name: String,
-    /// The digest of its manifest, which says everything about it.
+    /// The digest of the job's manifest.
     pub manifest: String,
-    /// Who submitted it.
+    /// The submitter's key.
     pub submitter: String,
     /// `open`, `auditing`, `cancelling`, `cancelled` or `finished`.
     pub state: String,
-    /// When it was submitted.
+    /// When the job was submitted.
     pub submitted_at_ms: u64,
-    /// When its last unit ended.
+    /// When the job's last unit ended.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub ended_at_ms: Option<u64>,
 }
 
-/// How units were to be checked.
+/// A job's verification policy.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct PolicyFacts {
-    /// Equal answers of different volunteers that make one canonical; of no meaning with a confidence.
+    /// The number of volunteers whose results must agree. Ignored if `confidence` is set.
     pub quorum: u8,
-    /// How sure the answers were to be, if that was asked for.
+    /// The requested bound on wrong results, if any.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub confidence: Option<ConfidenceFacts>,
-    /// Replicas of one unit at most.
+    /// The maximum number of replicas per unit.
     pub replicas_max: u8,
 }
 
-/// How sure answers were to be.
+/// A bound on wrong results, and the attacker against which it must hold.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct ConfidenceFacts {
-    /// Wrong answers in a thousand million.
+    /// The tolerated fraction of wrong results, in parts per billion.
     pub error_ppb: u32,
-    /// The share of work in hostile hands, in millionths.
+    /// The assumed fraction of work done by faulty or malicious hosts, in parts per million.
     pub hostile_ppm: u32,
-    /// The share of work of hosts that tell the same lies, in millionths.
+    /// The assumed fraction of work done by colluding hosts, in parts per million.
     pub colluding_ppm: u32,
 }
 
-/// What audits came to.
+/// The outcome of a job's audits.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct AuditFacts {
-    /// Answers that rest on the word of one host first of all.
+    /// Results that were initially accepted from a single host.
     pub believed: u64,
-    /// Of those, audited or voted on.
+    /// How many of those results were later audited or put to a vote.
     pub audited: u64,
-    /// Wrong answers that are left at most, in a thousand million, if the assumptions hold.
+    /// The resulting bound on wrong results under the assumptions, in parts per billion.
     pub error_ppb: u64,
 }
 
-/// What follows, and under which assumptions.
+/// The guarantee that a job's verification gives, and its assumptions.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct AssuranceFacts {
-    /// Equal answers of different volunteers that every done unit rests on at least.
+    /// The minimum number of volunteers who agree on each done unit.
     pub quorum: u8,
-    /// What the audits came to, if a confidence was asked for.
+    /// The outcome of the audits, if the job has a confidence.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub audits: Option<AuditFacts>,
-    /// What follows.
+    /// The guarantee, as a sentence.
     pub claim: String,
-    /// What has to be so.
+    /// The assumptions on which the guarantee depends.
     pub assumptions: Vec<String>,
 }
 
-/// Units by state; they add up to `total`.
+/// Unit counts. The counts of the states add up to `total`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Units {
-    /// All.
+    /// All units.
     pub total: u64,
-    /// Never given to a host.
+    /// Units that were never leased.
     pub never_begun: u64,
-    /// Without an answer yet.
+    /// Units without a canonical result yet.
     pub open: u64,
-    /// With an answer that the job does not have yet.
+    /// Units with a canonical result that is not yet among the job's outputs.
     pub validated: u64,
-    /// With outputs.
+    /// Units whose outputs are final.
     pub done: u64,
-    /// Without outputs, for good.
+    /// Units that failed permanently.
     pub failed: u64,
-    /// Begun, and taken back with their job.
+    /// Started units that were cancelled with their job.
     pub cancelled: u64,
-    /// How often an answer was taken back, since it had rested on a host that was suspended.
+    /// How often a result was retracted because it relied on a host that was later suspended.
     pub reopened: u64,
 }
 
-/// Replicas by what became of them.
+/// Replica counts by verdict.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Replicas {
-    /// All that a host ever had.
+    /// All replicas that were leased.
     pub leased: u64,
-    /// Agreed with a quorum.
+    /// Replicas that agreed with the canonical result.
     pub valid: u64,
-    /// Differed from one.
+    /// Replicas that disagreed with the canonical result.
     pub invalid: u64,
 }
 
-/// So many units have so many copies.
+/// One bucket of a histogram of replicas per unit.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Share {
-    /// So many copies.
+    /// The number of replicas.
     pub copies: u64,
-    /// So many units.
+    /// The number of units with that many replicas.
     pub units: u64,
 }
 
-/// All outputs: [`Results`](manyhands_core::unit::results::Results) says over what the digest is.
+/// A summary of a job's outputs. [`Results`](manyhands_core::unit::results::Results) defines the
+/// digest.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Outputs {
-    /// Names them all.
+    /// The digest of all outputs.
     pub digest: String,
-    /// How many files they are.
+    /// The number of files.
     pub files: u64,
-    /// How many bytes.
+    /// The total size of the files.
     pub size_bytes: u64,
 }
 
-/// A host whose answers were judged.
+/// A host whose results were judged.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct HostFacts {
-    /// Its number.
+    /// The host's id.
     pub id: u64,
-    /// Its identity.
+    /// The host's key.
     pub key: String,
-    /// What it calls itself, or that it is forgotten.
+    /// The host's nickname, or a placeholder if its data was erased.
     pub nickname: String,
-    /// Who lends it.
+    /// The id of the host's owner.
     pub volunteer: u64,
-    /// Its instruction set, as it names it now.
+    /// The instruction set that the host currently reports.
     pub isa: String,
-    /// `active`, or `suspended`: then nothing rests on its word.
+    /// `active` or `suspended`. No result relies on a suspended host.
     pub standing: String,
-    /// Its replicas that agree with a quorum.
+    /// The host's replicas that agreed with the canonical result.
     pub valid: u64,
-    /// Its replicas that differ from one.
+    /// The host's replicas that disagreed with the canonical result.
     pub invalid: u64,
 }
 
 impl Receipt {
-    /// A receipt of `job`. `hosts` are those of the survey, by number, the first [`VOUCHERS_MAX`];
-    /// `summary` is the line for people.
+    /// Creates the receipt for `job`. `hosts` are the first [`VOUCHERS_MAX`] hosts of the survey,
+    /// ordered by id, with their result counts.
     #[must_use]
     pub fn new(
         job: &Job,
         survey: &Survey,
-        hosts: &[(Host, Voice)],
+        hosts: &[(Host, HostVerdicts)],
         summary: String,
         written_at: Timestamp,
     ) -> Self {
         let confidence = job.policy.confidence;
-        let reached = confidence.map(|confidence| survey.reached(confidence));
-        let Assurance { quorum, claim, assumptions } = Assurance::of(&job.policy, reached.as_ref());
-        let audits = reached.as_ref().map(AuditFacts::from);
-        let sound: Vec<&(Host, Voice)> =
-            hosts.iter().filter(|(host, voice)| !host.is_suspended() && voice.valid > 0).collect();
-        let volunteers: BTreeSet<_> = sound.iter().map(|(_, voice)| voice.volunteer).collect();
-        let isas: BTreeSet<_> = sound.iter().map(|(host, _)| &host.capabilities.isa).collect();
+        let outcome = confidence.map(|confidence| survey.reached(confidence));
+        let Assurance { quorum, claim, assumptions } =
+            Assurance::new(&job.policy, outcome.as_ref());
+        let audits = outcome.as_ref().map(AuditFacts::from);
+        let confirming =
+            || hosts.iter().filter(|(host, votes)| !host.is_suspended() && votes.valid > 0);
+        let volunteers: BTreeSet<_> = confirming().map(|(_, votes)| votes.volunteer).collect();
+        let isas: BTreeSet<_> = confirming().map(|(host, _)| &host.capabilities.isa).collect();
         let inputs = survey.inputs.digest().map(|digest| digest.to_string());
         Self {
             document: if inputs.is_some() { DEPENDENT_DOCUMENT } else { DOCUMENT }.to_owned(),
@@ -280,18 +277,18 @@ impl Receipt {
             },
             disputes: Some(DisputeFacts::from(&survey.disputes)),
             reused: Vec::new(),
-            copies: shares(&survey.copies),
-            agreeing: shares(&survey.agreeing),
+            copies: histogram(&survey.copies),
+            agreeing: histogram(&survey.agreeing),
             outputs: job.is_ended().then(|| Outputs::from(survey)),
             hosts: hosts.iter().take(VOUCHERS_MAX).map(HostFacts::from).collect(),
-            hosts_total: survey.voices.len() as u64,
+            hosts_total: survey.voices.len() as u64, // `voices`: verdicts per host
             volunteers: volunteers.len() as u64,
             isas: isas.into_iter().cloned().collect(),
             written_at_ms: written_at.0,
         }
     }
 
-    /// Names the jobs that computed the reused results of the survey.
+    /// Adds the jobs whose results were reused.
     #[must_use]
     pub fn with_reused(mut self, reused: Vec<ReuseFacts>) -> Self {
         if reused.is_empty() {
@@ -306,10 +303,10 @@ impl Receipt {
         Self { document: REUSE_DOCUMENT.to_owned(), reused, ..self }
     }
 
-    /// The signed document.
+    /// Signs and encodes the receipt.
     ///
     /// # Errors
-    /// When a number is too large to be written.
+    /// If a number is too large for canonical JSON.
     pub fn sign(&self, identity: &Identity) -> Result<Vec<u8>, DocumentError> {
         let context = match self.document.as_str() {
             REUSE_DOCUMENT => REUSE_SIGNATURE,
@@ -318,45 +315,10 @@ impl Receipt {
         };
         sign(identity, context, self)
     }
-
-    /// Reads a document of any known layout, checks its signature, and that what it says agrees
-    /// with itself.
-    ///
-    /// # Errors
-    /// The first thing that is wrong with it.
-    pub fn open(bytes: &[u8]) -> Result<Signed<Self>, DocumentError> {
-        let document = canonical::read(bytes, DOCUMENT_BYTES_MAX)?;
-        let (layout, context) = match document.get("document").and_then(Value::as_str) {
-            Some(OLD_DOCUMENT) => (OLD_DOCUMENT, OLD_SIGNATURE),
-            Some(REUSE_DOCUMENT) => (REUSE_DOCUMENT, REUSE_SIGNATURE),
-            Some(DEPENDENT_DOCUMENT) => (DEPENDENT_DOCUMENT, DEPENDENT_SIGNATURE),
-            Some(other) if other != DOCUMENT && other.starts_with(LAYOUTS) => {
-                return Err(DocumentError::Layout(other.chars().take(LAYOUT_SHOWN_MAX).collect()));
-            }
-            Some(_) | None => (DOCUMENT, RECEIPT_SIGNATURE),
-        };
-        let signed: Signed<Self> = verify(context, document)?;
-        let is_old = layout == OLD_DOCUMENT;
-        if signed.body.document != layout || signed.body.disputes.is_some() == is_old {
-            return Err(DocumentError::Shape("`disputes` and `document`".to_owned()));
-        }
-        if signed.body.reused.is_empty() == (layout == REUSE_DOCUMENT) {
-            return Err(DocumentError::Shape("`reused` and `document`".to_owned()));
-        }
-        if signed.body.inputs.is_some() != (layout == DEPENDENT_DOCUMENT) {
-            return Err(DocumentError::Shape("`inputs` and `document`".to_owned()));
-        }
-        check::check(&signed.body)?;
-        Ok(signed)
-    }
 }
 
-fn shares(counts: &std::collections::BTreeMap<u16, u32>) -> Vec<Share> {
-    let share = |(copies, units): (&u16, &u32)| Share {
-        copies: u64::from(*copies),
-        units: u64::from(*units),
-    };
-    counts.iter().map(share).collect()
+fn histogram(counts: &BTreeMap<u16, u32>) -> Vec<Share> {
+    counts.iter().map(|(&n, &units)| Share { copies: n.into(), units: units.into() }).collect()
 }
 
 impl From<&Confidence> for ConfidenceFacts {
@@ -367,8 +329,8 @@ impl From<&Confidence> for ConfidenceFacts {
 }
 
 impl From<&Reached> for AuditFacts {
-    fn from(reached: &Reached) -> Self {
-        let Reached { believed, audited, error_ppb, .. } = *reached;
+    fn from(audits: &Reached) -> Self {
+        let Reached { believed, audited, error_ppb, .. } = *audits;
         Self { believed, audited, error_ppb }
     }
 }
@@ -417,17 +379,17 @@ impl From<&Survey> for Outputs {
     }
 }
 
-impl From<&(Host, Voice)> for HostFacts {
-    fn from((host, voice): &(Host, Voice)) -> Self {
+impl From<&(Host, HostVerdicts)> for HostFacts {
+    fn from((host, votes): &(Host, HostVerdicts)) -> Self {
         Self {
             id: host.id.0,
             key: hex(host.key.as_bytes()),
             nickname: host.shown_name().to_owned(),
-            volunteer: voice.volunteer.0,
+            volunteer: votes.volunteer.0,
             isa: host.capabilities.isa.clone(),
-            standing: if host.is_suspended() { check::SUSPENDED } else { check::ACTIVE }.to_owned(),
-            valid: voice.valid.into(),
-            invalid: voice.invalid.into(),
+            standing: if host.is_suspended() { SUSPENDED } else { ACTIVE }.to_owned(),
+            valid: votes.valid.into(),
+            invalid: votes.invalid.into(),
         }
     }
 }

@@ -1,21 +1,21 @@
-//! The command line.
+//! Command-line parsing.
 
 use thiserror::Error;
 
-/// What the program was asked to do.
+/// The parsed command line.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Arguments {
-    /// The observation.
+    /// Path of the observation file.
     pub file: String,
     /// The folder for the results.
     pub out: String,
-    /// The fastest drift searched, up or down, in Hz/s.
+    /// The maximum absolute drift rate to search, in Hz/s.
     pub max_drift_hz_s: f64,
-    /// The least signal-to-noise ratio of a hit.
+    /// The minimum signal-to-noise ratio of a hit.
     pub snr_min: f32,
 }
 
-/// A command line that makes no sense.
+/// An invalid command line.
 #[derive(Debug, Error, PartialEq, Eq)]
 pub enum ArgumentError {
     /// An option without its value.
@@ -24,21 +24,21 @@ pub enum ArgumentError {
     /// A value that is not a positive number.
     #[error("{option} is {value:?}: give a positive number")]
     NotPositive {
-        /// The option.
+        /// The option's name.
         option: String,
-        /// What was given.
+        /// The rejected value.
         value: String,
     },
-    /// Something else.
+    /// An unknown option, or a second file.
     #[error("unknown argument {0}: use --max-drift, --snr, --out and one file")]
     Unknown(String),
 }
 
 impl Arguments {
-    /// Reads the arguments after the program's name.
+    /// Parses the arguments that follow the program name.
     ///
     /// # Errors
-    /// When one is unknown, incomplete or out of range.
+    /// If an argument is unknown, lacks its value or is out of range.
     pub fn parse(mut arguments: impl Iterator<Item = String>) -> Result<Self, ArgumentError> {
         let mut parsed = Self {
             file: "/in/observation.fil".to_owned(),
@@ -72,7 +72,7 @@ where
     T: std::str::FromStr + PartialOrd + From<u16>,
 {
     match value.parse::<T>() {
-        // The upper bound also keeps infinity out.
+        // The upper bound also rejects infinity.
         Ok(number) if number > T::from(0) && number < T::from(u16::MAX) => Ok(number),
         _ => Err(ArgumentError::NotPositive { option: option.to_owned(), value }),
     }
@@ -87,7 +87,7 @@ mod tests {
     }
 
     #[test]
-    fn options_and_file_are_taken() {
+    fn options_and_file_are_parsed() {
         let arguments = parse("--snr 8 --max-drift 2.5 a.fil").unwrap();
         assert_eq!(arguments.file, "a.fil");
         assert_eq!(arguments.out, "/out");
@@ -96,7 +96,7 @@ mod tests {
     }
 
     #[test]
-    fn nonsense_is_refused() {
+    fn invalid_arguments_are_rejected() {
         assert_eq!(parse("--snr"), Err(ArgumentError::Missing("--snr".into())));
         for value in ["0", "-1", "NaN", "inf", "x"] {
             let error = parse(&format!("--snr {value}")).unwrap_err();

@@ -1,75 +1,74 @@
 //! Reads SIGPROC filterbank files (`.fil`): a header of keywords, then rows of samples.
 //!
-//! The format is that of D. Lorimer's SIGPROC: lengths and numbers are little-endian, each
-//! keyword is a string with its length before it, and the type of its value follows from its name.
-//! The bytes may come from anyone: every length and number is checked before it is used.
+//! In D. Lorimer's SIGPROC format, lengths and numbers are little-endian, each keyword is a
+//! length-prefixed string, and the keyword determines the type of its value.
+//! The input is untrusted: every length and number is validated before use.
 
 mod header;
 mod samples;
 
+pub use header::Header;
 use thiserror::Error;
 
 use crate::plane::Plane;
 
-pub use header::Header;
-
-/// An observation.
+/// A parsed observation.
 #[derive(Debug, Clone)]
 pub struct Filterbank {
-    /// What was observed, and how.
+    /// The observation's metadata.
     pub header: Header,
     /// Power, in the units of the file.
     pub samples: Plane,
 }
 
-/// A file that cannot be read.
+/// An invalid or unsupported filterbank file.
 #[derive(Debug, Error, PartialEq, Eq)]
 pub enum FilterbankError {
-    /// It does not begin as a filterbank file does.
+    /// The file does not start with `HEADER_START`.
     #[error("this is no SIGPROC filterbank file: it does not begin with HEADER_START")]
     NotFilterbank,
-    /// It ends within the header.
+    /// The header is truncated.
     #[error("the header ends after {0} bytes, before HEADER_END")]
     HeaderCut(usize),
-    /// A keyword or text whose length is impossible.
+    /// A keyword or string has an invalid length.
     #[error("the text at byte {offset} of the header has length {length}: 1 to 80 are allowed")]
     TextLength {
-        /// Where.
+        /// Byte offset of the length field.
         offset: usize,
-        /// What its length field says.
+        /// Value of the length field.
         length: u32,
     },
-    /// More keywords than any header has.
+    /// The header exceeds the keyword limit.
     #[error("the header has more than {0} keywords")]
     TooManyKeywords(usize),
-    /// A keyword of unknown type cannot even be skipped.
+    /// An unknown keyword. It cannot be skipped, because the size of its value is unknown.
     #[error("the header has the unknown keyword {0:?}")]
     UnknownKeyword(String),
-    /// A needed keyword is not there.
+    /// A required keyword is missing.
     #[error("the header has no {0}")]
     MissingKeyword(&'static str),
-    /// A value that makes no sense.
+    /// A keyword has an invalid value.
     #[error("the header says {keyword} = {value}: {expected} is needed")]
     Value {
         /// The keyword.
         keyword: &'static str,
-        /// Its value.
+        /// The rejected value.
         value: String,
-        /// What it should be.
+        /// A description of the valid values.
         expected: &'static str,
     },
-    /// Too little to search.
+    /// The file has fewer than two rows.
     #[error("the file has {0} complete rows of samples: 2 or more are needed")]
     TooFewRows(usize),
-    /// Too much to hold in memory.
+    /// The file has too many samples to hold in memory.
     #[error("the file has {cells} samples: {cells_max} at most are taken, cut it in frequency")]
     TooLarge {
-        /// In the file.
+        /// Number of samples in the file.
         cells: usize,
-        /// The bound.
+        /// Maximum number of samples.
         cells_max: usize,
     },
-    /// Infinite, or not a number.
+    /// A sample is infinite or NaN.
     #[error("the sample of row {row}, channel {channel} is not a finite number")]
     NotFinite {
         /// Row, from 0.
@@ -80,10 +79,10 @@ pub enum FilterbankError {
 }
 
 impl Filterbank {
-    /// Reads a whole file. An incomplete last row is left out.
+    /// Parses a complete file. An incomplete last row is ignored.
     ///
     /// # Errors
-    /// When it is not a filterbank file, or one that this program does not take.
+    /// If the file is not a valid filterbank file, or uses an unsupported variant.
     pub fn parse(bytes: &[u8]) -> Result<Self, FilterbankError> {
         let (header, data) = Header::parse(bytes)?;
         let samples = samples::decode(&header, data)?;

@@ -1,15 +1,15 @@
-//! Takes the receiver's own shape out of an observation, so that only sky and noise are left.
+//! Removes the receiver's bandpass from an observation, leaving only signals and noise.
 
 use crate::plane::Plane;
 use crate::robust::{median, median_and_sigma};
 
-/// Channels over which the receiver's gain is taken as one number: far wider than a signal.
+/// Number of channels that share one gain estimate; far wider than a signal.
 const BLOCK_CHANNELS: usize = 64;
 
-/// Power in units of the noise: each cell less the middle of its row, divided by its spread.
+/// Normalises power to units of noise: subtracts each row's median and divides by its sigma.
 ///
-/// Channels are first divided by the receiver's gain, a curve through the medians of blocks of
-/// channels: a median does not see a signal, which is in few channels of a block.
+/// Each channel is first divided by the receiver's gain, which is interpolated between block
+/// medians. A signal occupies few channels of a block, so it does not affect the median.
 #[must_use]
 pub fn flatten(samples: &Plane) -> Plane {
     let gains = gains(samples);
@@ -20,10 +20,10 @@ pub fn flatten(samples: &Plane) -> Plane {
         for (cell, &gain) in cells.iter_mut().zip(&gains) {
             *cell = if gain > 0.0 { *cell / gain } else { 0.0 };
         }
-        let (middle, sigma) = median_and_sigma(cells, &mut scratch);
+        let (centre, sigma) = median_and_sigma(cells, &mut scratch);
         for cell in cells.iter_mut() {
-            // A row without noise says nothing.
-            *cell = if sigma > 0.0 { (*cell - middle) / sigma } else { 0.0 };
+            // A row without noise carries no information.
+            *cell = if sigma > 0.0 { (*cell - centre) / sigma } else { 0.0 };
         }
     }
     flat
@@ -38,18 +38,18 @@ fn gains(samples: &Plane) -> Vec<f32> {
             *mean += cell * share;
         }
     }
-    let middles: Vec<f32> = means.chunks_mut(BLOCK_CHANNELS).map(median).collect();
-    (0..samples.channels()).map(|channel| interpolate(&middles, channel)).collect()
+    let medians: Vec<f32> = means.chunks_mut(BLOCK_CHANNELS).map(median).collect();
+    (0..samples.channels()).map(|channel| interpolate(&medians, channel)).collect()
 }
 
-/// The value at a channel on the line between the middles of the two nearest blocks.
-fn interpolate(middles: &[f32], channel: usize) -> f32 {
+/// Linearly interpolates the gain at `channel` between the two nearest block centres.
+fn interpolate(medians: &[f32], channel: usize) -> f32 {
     let position = (as_f32(channel) + 0.5) / as_f32(BLOCK_CHANNELS) - 0.5;
-    // Before the first middle and past the last one, the line goes on.
-    let last_pair = middles.len().saturating_sub(2);
+    // Extrapolate before the first block centre and after the last.
+    let last_pair = medians.len().saturating_sub(2);
     let left = (channel.saturating_sub(BLOCK_CHANNELS / 2) / BLOCK_CHANNELS).min(last_pair);
-    let right = (left + 1).min(middles.len() - 1);
-    middles[left] + (middles[right] - middles[left]) * (position - as_f32(left))
+    let right = (left + 1).min(medians.len() - 1);
+    medians[left] + (medians[right] - medians[left]) * (position - as_f32(left))
 }
 
 #[expect(clippy::cast_precision_loss, reason = "counts far below 2^24")]
@@ -61,7 +61,7 @@ fn as_f32(count: usize) -> f32 {
 mod tests {
     use super::*;
 
-    /// Noise of a few steps on a gain that doubles over the band.
+    /// Builds a plane with low noise and a gain that doubles across the band.
     fn tilted(channels: usize, rows: usize) -> Plane {
         let cells = (0..rows * channels).map(|i| {
             let noise = as_f32(i * 7919 % 13) - 6.0;
@@ -71,7 +71,7 @@ mod tests {
     }
 
     #[test]
-    fn a_tilted_band_comes_out_level() {
+    fn sloped_gain_is_removed() {
         let flat = flatten(&tilted(512, 16));
         for row in 0..16 {
             let (left, right) = flat.row(row).split_at(256);
@@ -81,7 +81,7 @@ mod tests {
     }
 
     #[test]
-    fn a_band_narrower_than_a_block_is_taken() {
+    fn band_narrower_than_a_block_is_accepted() {
         assert_eq!(flatten(&tilted(5, 4)).channels(), 5);
     }
 

@@ -1,27 +1,27 @@
-//! Tells signals from their shadows.
+//! Selects hits (detected signals) from the search results, and removes duplicates.
 //!
-//! A strong signal also lifts every line that crosses it. So the strongest line is taken first
-//! and its cells are cleared; a line whose sum no longer stands out without them was a shadow.
+//! A strong signal also raises the sum of every line that crosses it. So lines are taken strongest
+//! first and their cells are cleared; a line that then falls below the threshold is discarded.
 
 use crate::plane::Plane;
 use crate::search::{Line, Search};
 
-/// Most hits reported: an observation with more is full of interference.
+/// Maximum number of hits reported. An observation with more is dominated by interference.
 pub const HITS_MAX: usize = 1000;
 
-/// Channels to each side of a signal that belong to it.
+/// Number of channels on each side of a signal that are cleared with it.
 const HALF_WIDTH: u64 = 2;
 
-/// A line that stands out by itself.
+/// A detected signal.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub struct Hit {
-    /// Where it is.
+    /// The signal's start channel and drift.
     pub line: Line,
-    /// By how much it stands out.
+    /// The signal-to-noise ratio.
     pub snr: f32,
 }
 
-/// All lines of at least `snr_min`, the strongest first, without shadows.
+/// Returns the distinct signals with an S/N of at least `snr_min`, strongest first.
 #[must_use]
 pub fn find(plane: &Plane, search: &Search, snr_min: f32) -> Vec<Hit> {
     let mut rest = plane.clone();
@@ -38,7 +38,7 @@ pub fn find(plane: &Plane, search: &Search, snr_min: f32) -> Vec<Hit> {
     hits
 }
 
-/// The best line of each channel, if it is good enough: the strongest first, then by channel.
+/// Returns each channel's best line if it reaches `snr_min`, sorted by falling S/N, then channel.
 fn candidates(search: &Search, snr_min: f32) -> Vec<Hit> {
     let mut candidates: Vec<Hit> = search
         .best()

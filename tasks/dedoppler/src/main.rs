@@ -1,4 +1,4 @@
-//! `dedoppler [--max-drift HZ_PER_S] [--snr MIN] [--out FOLDER] [FILE]`: see the crate's page.
+//! `dedoppler [--max-drift HZ_PER_S] [--snr MIN] [--out FOLDER] [FILE]`: see the library's docs.
 
 use std::error::Error;
 use std::fs;

@@ -1,32 +1,24 @@
-//! The picture: a spectrum of the best sums above a waterfall, hits marked in both.
+//! Draws the result image: an S/N spectrum above a waterfall plot, with hits marked in both.
 
 mod axis;
 mod canvas;
 mod colour;
 mod font;
 mod layout;
+mod scene;
 mod spectrum;
 mod waterfall;
+
+pub use canvas::Canvas;
+use layout::Layout;
+use scene::Scene;
 
 use crate::filterbank::Header;
 use crate::hits::Hit;
 use crate::plane::Plane;
 use crate::search::Search;
 
-pub use canvas::Canvas;
-
-use layout::Layout;
-
-/// What is drawn.
-struct Scene<'a> {
-    header: &'a Header,
-    plane: &'a Plane,
-    search: &'a Search,
-    hits: &'a [Hit],
-    snr_min: f32,
-}
-
-/// Draws an observation, flattened, with what was found in it.
+/// Draws a flattened observation and its hits.
 #[must_use]
 pub fn draw(header: &Header, plane: &Plane, search: &Search, hits: &[Hit], snr_min: f32) -> Canvas {
     let scene = Scene { header, plane, search, hits, snr_min };

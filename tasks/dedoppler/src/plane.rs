@@ -1,6 +1,6 @@
-//! Power by time and frequency.
+//! A two-dimensional array of power by time and frequency.
 
-/// A table of numbers: one row for each instant, one column for each channel.
+/// A row-major matrix with one row per time step and one column per channel.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Plane {
     channels: usize,
@@ -8,7 +8,7 @@ pub struct Plane {
 }
 
 impl Plane {
-    /// A plane of whole rows, each of `channels` cells; `channels` is 1 or more.
+    /// Creates a plane with `channels` cells per row; `channels` must be at least 1.
     ///
     /// Cells of an incomplete last row are dropped.
     #[must_use]
@@ -23,25 +23,25 @@ impl Plane {
         Self { channels, cells: vec![0.0; rows * channels] }
     }
 
-    /// How many rows.
+    /// The number of rows.
     #[must_use]
     pub fn rows(&self) -> usize {
         self.cells.len() / self.channels
     }
 
-    /// How many channels.
+    /// The number of channels.
     #[must_use]
     pub fn channels(&self) -> usize {
         self.channels
     }
 
-    /// One row; panics past the last.
+    /// Returns a row. Panics if `row` is out of range.
     #[must_use]
     pub fn row(&self, row: usize) -> &[f32] {
         &self.cells[row * self.channels..][..self.channels]
     }
 
-    /// One row, to write; panics past the last.
+    /// Returns a mutable row. Panics if `row` is out of range.
     pub fn row_mut(&mut self, row: usize) -> &mut [f32] {
         &mut self.cells[row * self.channels..][..self.channels]
     }

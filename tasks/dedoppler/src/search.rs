@@ -1,4 +1,4 @@
-//! Sums along every line, compared with the noise of their kind.
+//! The drift search: sums power along every line, and converts the sums to signal-to-noise ratios.
 
 use std::ops::Range;
 
@@ -9,58 +9,58 @@ use crate::plane::Plane;
 use crate::robust::median_and_sigma;
 use crate::taylor;
 
-/// Most trees to each side: drifts of some tens of channels a row are blurred away anyway.
+/// Maximum number of Taylor trees per direction. Faster drifts are too smeared to detect anyway.
 const BLOCKS_MAX: f64 = 64.0;
 
 /// A straight line through the observation.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct Line {
-    /// Its channel in the first row.
+    /// The line's channel in the first row.
     pub channel: usize,
-    /// By how many channels it moves over [`Search::rows`] rows.
+    /// The number of channels that the line moves over [`Search::rows`] rows.
     pub drift: i64,
 }
 
-/// The best line from one channel.
+/// The strongest line that starts in a given channel.
 #[derive(Debug, Clone, Copy, PartialEq, Default)]
 pub struct Best {
-    /// Its drift in channels.
+    /// The line's drift, in channels.
     pub drift: i64,
-    /// Its sum in units of the noise of the sums of that drift.
+    /// The line's signal-to-noise ratio, relative to all lines with the same drift.
     pub snr: f32,
 }
 
-/// What all lines add up to.
+/// The result of a drift search.
 #[derive(Debug, Clone)]
 pub struct Search {
-    /// Rows of the observation, up to the next power of two.
+    /// Number of rows in the observation, rounded up to a power of two.
     rows: usize,
     /// The best line from each channel.
     best: Vec<Best>,
-    /// Middle and spread of the sums of each drift, from the lowest drift on.
+    /// Median and standard deviation of the sums for each drift, starting at `drift_min`.
     noise: Vec<(f32, f32)>,
     drift_min: i64,
     hz_s_per_drift: f64,
 }
 
-/// A search that cannot be made.
+/// Invalid search parameters.
 #[derive(Debug, Error, PartialEq)]
 pub enum SearchError {
-    /// Too fast.
+    /// The requested drift rate is too high for the observation.
     #[error("--max-drift is {asked} Hz/s: {most:.3} at most can be seen in this observation")]
     TooFast {
-        /// What was asked for.
+        /// The requested maximum drift rate, in Hz/s.
         asked: f64,
-        /// The bound for this observation.
+        /// The highest drift rate that this observation supports, in Hz/s.
         most: f64,
     },
 }
 
 impl Search {
-    /// Searches all drifts up to `max_drift_hz_s`, up and down.
+    /// Searches all positive and negative drift rates up to `max_drift_hz_s`.
     ///
     /// # Errors
-    /// When the drift is so fast that a signal would be blurred over tens of channels a row.
+    /// If the drift rate would smear a signal over more than 64 channels per row.
     pub fn run(plane: &Plane, header: &Header, max_drift_hz_s: f64) -> Result<Self, SearchError> {
         let rows = plane.rows().next_power_of_two();
         let steps = as_i64(rows - 1);
@@ -70,7 +70,7 @@ impl Search {
             let most = per_block * BLOCKS_MAX;
             return Err(SearchError::TooFast { asked: max_drift_hz_s, most });
         }
-        // Whole drifts within the bound; the quotient is small by the check above.
+        // The maximum drift in whole channels. The check above keeps the quotient small.
         #[expect(clippy::cast_possible_truncation, reason = "at most 64 times the rows")]
         let drift_max = (max_drift_hz_s / hz_s_per_drift.abs()) as i64;
         let mut search = Self {
@@ -88,20 +88,20 @@ impl Search {
         Ok(search)
     }
 
-    /// Searches the drifts of one tree: the rows are sheared by `block` channels each before it.
+    /// Shears the plane by `block` channels per row, and searches one Taylor tree's drifts.
     fn add_block(&mut self, plane: &Plane, block: i64, drifts: &Range<i64>) {
         let sums = taylor::tree(sheared(plane, self.rows, block));
         let mut scratch = Vec::with_capacity(plane.channels());
         for drift in drifts.clone() {
             let row = usize::try_from(drift - block * as_i64(self.rows - 1)).unwrap_or(0);
             let sums = sums.row(row);
-            let (middle, sigma) = median_and_sigma(sums, &mut scratch);
-            self.noise.push((middle, sigma));
+            let (median, sigma) = median_and_sigma(sums, &mut scratch);
+            self.noise.push((median, sigma));
             if sigma <= 0.0 {
                 continue;
             }
             for (best, &sum) in self.best.iter_mut().zip(sums) {
-                let snr = (sum - middle) / sigma;
+                let snr = (sum - median) / sigma;
                 if snr > best.snr {
                     *best = Best { drift, snr };
                 }
@@ -121,35 +121,35 @@ impl Search {
         self.rows
     }
 
-    /// A drift in Hz/s; negative if the frequency falls.
+    /// Converts a drift to Hz/s; negative if the frequency falls.
     #[must_use]
     pub fn drift_hz_s(&self, drift: i64) -> f64 {
         as_f64(drift) * self.hz_s_per_drift
     }
 
-    /// How far a sum along a line of this drift stands out, in units of the noise of such sums.
+    /// The signal-to-noise ratio of `sum`, relative to all lines with this drift.
     #[must_use]
     pub fn snr(&self, drift: i64, sum: f32) -> f32 {
         let index = usize::try_from(drift - self.drift_min).ok();
         match index.and_then(|index| self.noise.get(index)) {
-            Some(&(middle, sigma)) if sigma > 0.0 => (sum - middle) / sigma,
+            Some(&(median, sigma)) if sigma > 0.0 => (sum - median) / sigma,
             _ => 0.0,
         }
     }
 
-    /// The channel of a line in a row; none if it has left the band.
+    /// The channel of a line in a row, or `None` if the line has left the band.
     #[must_use]
     pub fn channel_at(&self, line: Line, row: usize) -> Option<usize> {
         let steps = as_i64(self.rows - 1);
         let block = line.drift.div_euclid(steps);
         let drift = usize::try_from(line.drift.rem_euclid(steps)).ok()?;
-        let moved = block * as_i64(row) + as_i64(taylor::offset(drift, row, self.rows));
-        let channel = usize::try_from(as_i64(line.channel) + moved).ok()?;
+        let shift = block * as_i64(row) + as_i64(taylor::offset(drift, row, self.rows));
+        let channel = usize::try_from(as_i64(line.channel) + shift).ok()?;
         (channel < self.best.len()).then_some(channel)
     }
 }
 
-/// The plane with row t moved by `shear`·t channels, zeros around it, up to `rows` rows.
+/// Returns the plane with row t shifted by `shear`·t channels, zero-padded to `rows` rows.
 fn sheared(plane: &Plane, rows: usize, shear: i64) -> Plane {
     let mut moved = Plane::zero(rows, plane.channels());
     for row in 0..plane.rows() {

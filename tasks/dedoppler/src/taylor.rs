@@ -1,9 +1,9 @@
-//! Sums along all straight lines at once.
+//! The Taylor tree algorithm, which sums along all straight lines through a plane.
 //!
-//! The tree of J. H. Taylor, "A sensitive method for detecting dispersed radio emission" (1974),
-//! made for pulsars and used for drifting signals since (turboSETI among others). Lines through 2m
-//! rows share their halves with lines through m rows, so n rows take n·log n additions of rows
-//! where the plain way takes n².
+//! From J. H. Taylor, "A sensitive method for detecting dispersed radio emission" (1974). It was
+//! designed for pulsars, and is also used for drifting signals, for example by turboSETI. Lines
+//! through 2m rows share their halves with lines through m rows, so n rows take n·log n row
+//! additions instead of n².
 
 use crate::plane::Plane;
 
@@ -35,7 +35,7 @@ pub fn tree(plane: Plane) -> Plane {
 fn add_shifted(sum: &mut [f32], early: &[f32], late: &[f32], shift: usize) {
     let shift = shift.min(late.len());
     let inside = late.len() - shift;
-    // Plain slices of equal length: the compiler makes vectors of four out of this loop.
+    // Slices of equal length let the compiler vectorise this loop.
     let (sum, sum_edge) = sum.split_at_mut(inside);
     let (early, early_edge) = early.split_at(inside);
     for ((sum, &early), &late) in sum.iter_mut().zip(early).zip(&late[shift..]) {
@@ -44,7 +44,7 @@ fn add_shifted(sum: &mut [f32], early: &[f32], late: &[f32], shift: usize) {
     sum_edge.copy_from_slice(early_edge);
 }
 
-/// By how many channels the line of drift `drift` over `rows` rows has moved in row `row`.
+/// The channel offset in `row` of a line that drifts by `drift` channels over `rows` rows.
 #[must_use]
 pub fn offset(drift: usize, row: usize, rows: usize) -> usize {
     if rows == 1 {
@@ -64,7 +64,7 @@ mod tests {
 
     #[test]
     #[expect(clippy::float_cmp, reason = "small whole numbers are exact")]
-    fn every_sum_is_the_sum_along_its_line() {
+    fn tree_matches_direct_sums() {
         let (rows, channels) = (16, 37);
         let cells: Vec<f32> = (0..rows * channels).map(|i| (i * 31 % 101) as f32).collect();
         let plane = Plane::from_cells(channels, cells);
@@ -79,7 +79,7 @@ mod tests {
     }
 
     #[test]
-    fn lines_are_straight_to_a_channel() {
+    fn lines_are_within_two_channels_of_straight() {
         let rows = 64;
         for drift in 0..rows {
             assert_eq!(offset(drift, rows - 1, rows), drift);

@@ -1,8 +1,8 @@
-//! Filterbank files that are broken, cut or hostile get an error that says what is wrong.
+//! Tests that corrupt, truncated or malicious filterbank files produce descriptive errors.
 
 use dedoppler::filterbank::{Filterbank, FilterbankError};
 
-/// A file in the making.
+/// A builder for filterbank files.
 struct File(Vec<u8>);
 
 impl File {
@@ -31,8 +31,8 @@ impl File {
         self
     }
 
-    /// All that is needed, with these numbers, and the end of the header.
-    fn with(nchans: i32, nbits: i32) -> Self {
+    /// Builds a complete, minimal header.
+    fn header(nchans: i32, nbits: i32) -> Self {
         Self::start()
             .int("nchans", nchans)
             .int("nbits", nbits)
@@ -48,8 +48,8 @@ impl File {
 }
 
 #[test]
-fn a_good_file_is_read() {
-    let file = File::with(4, 8).bytes(&[1, 2, 3, 4, 5, 6, 7, 8, 9]);
+fn valid_file_is_parsed() {
+    let file = File::header(4, 8).bytes(&[1, 2, 3, 4, 5, 6, 7, 8, 9]);
     let observation = Filterbank::parse(&file.0).unwrap();
     assert_eq!(observation.header.channels, 4);
     // The ninth sample begins a third row that is not complete.
@@ -59,16 +59,16 @@ fn a_good_file_is_read() {
 
 #[test]
 fn samples_of_all_sizes_are_read() {
-    let words = File::with(1, 16).bytes(&[1, 2, 255, 255]);
+    let words = File::header(1, 16).bytes(&[1, 2, 255, 255]);
     let words = Filterbank::parse(&words.0).unwrap().samples;
     assert_eq!((words.row(0)[0], words.row(1)[0]), (513.0, 65535.0));
-    let floats = File::with(1, 32).bytes(&1.5_f32.to_le_bytes()).bytes(&(-2_f32).to_le_bytes());
+    let floats = File::header(1, 32).bytes(&1.5_f32.to_le_bytes()).bytes(&(-2_f32).to_le_bytes());
     let floats = Filterbank::parse(&floats.0).unwrap().samples;
     assert_eq!((floats.row(0)[0], floats.row(1)[0]), (1.5, -2.0));
 }
 
 #[test]
-fn samples_with_a_sign_are_read() {
+fn signed_samples_are_read() {
     let signed = |nbits| {
         let start = File::start().int("nchans", 1).int("nbits", nbits).text("signed").bytes(&[1]);
         start.double("tsamp", 1.0).double("fch1", 1400.0).double("foff", -1e-6).text("HEADER_END")
@@ -79,9 +79,9 @@ fn samples_with_a_sign_are_read() {
     assert_eq!((words.row(0)[0], words.row(1)[0]), (256.0, -2.0));
 }
 
-/// As SIGPROC writes headers of files whose channels are named one by one.
+/// SIGPROC writes such headers for files that list each channel's frequency.
 #[test]
-fn a_table_of_frequencies_stands_for_first_channel_and_step() {
+fn frequency_table_replaces_fch1_and_foff() {
     let file = |frequencies: &[f64]| {
         let start = File::start().int("nchans", 3).int("nbits", 8).int("nbins", 9);
         let start = start.double("tsamp", 1.0).text("FREQUENCY_START");
@@ -97,17 +97,17 @@ fn a_table_of_frequencies_stands_for_first_channel_and_step() {
 }
 
 #[test]
-fn other_files_are_named_as_such() {
+fn other_formats_are_rejected() {
     assert_eq!(File(Vec::new()).error(), FilterbankError::NotFilterbank);
     assert_eq!(File(vec![0xff; 100]).error(), FilterbankError::NotFilterbank);
     assert_eq!(File(Vec::new()).text("SIMPLE").error(), FilterbankError::NotFilterbank);
 }
 
 #[test]
-fn a_file_cut_anywhere_in_its_header_is_an_error() {
-    let whole = File::with(4, 8).0;
-    for length in 0..whole.len() {
-        assert!(Filterbank::parse(&whole[..length]).is_err(), "cut at {length}");
+fn truncated_header_is_rejected() {
+    let header = File::header(4, 8).0;
+    for length in 0..header.len() {
+        assert!(Filterbank::parse(&header[..length]).is_err(), "cut at {length}");
     }
 }
 
@@ -117,25 +117,25 @@ fn lengths_that_would_exhaust_memory_are_refused() {
     assert_eq!(file.error(), FilterbankError::TextLength { offset: 16, length: u32::MAX });
     let endless = (0..300).fold(File::start(), |file, _| file.int("ibeam", 1));
     assert_eq!(endless.error(), FilterbankError::TooManyKeywords(256));
-    assert_eq!(File::with(i32::MAX, 32).error(), FilterbankError::TooFewRows(0));
+    assert_eq!(File::header(i32::MAX, 32).error(), FilterbankError::TooFewRows(0));
 }
 
 #[test]
-fn values_that_make_no_sense_are_named() {
+fn errors_describe_invalid_headers() {
     for (file, message) in [
-        (File::with(0, 8), "the header says nchans = 0: a positive number is needed"),
-        (File::with(-3, 8), "the header says nchans = -3: a positive number is needed"),
-        (File::with(4, 4), "the header says nbits = 4: 8, 16 or 32 is needed"),
+        (File::header(0, 8), "the header says nchans = 0: a positive number is needed"),
+        (File::header(-3, 8), "the header says nchans = -3: a positive number is needed"),
+        (File::header(4, 4), "the header says nbits = 4: 8, 16 or 32 is needed"),
         (File::start().text("HEADER_END"), "the header has no nchans"),
         (File::start().text("colour"), "the header has the unknown keyword \"colour\""),
-        (File::with(4, 8), "the file has 0 complete rows of samples: 2 or more are needed"),
+        (File::header(4, 8), "the file has 0 complete rows of samples: 2 or more are needed"),
     ] {
         assert_eq!(file.error().to_string(), message);
     }
 }
 
 #[test]
-fn times_and_steps_must_be_usable() {
+fn invalid_tsamp_and_foff_are_rejected() {
     for (tsamp, foff) in
         [(0.0, 1.0), (-1.0, 1.0), (f64::NAN, 1.0), (1.0, 0.0), (1.0, f64::INFINITY)]
     {
@@ -152,7 +152,7 @@ fn times_and_steps_must_be_usable() {
 }
 
 #[test]
-fn samples_that_are_no_numbers_are_found() {
-    let file = File::with(2, 32).bytes(&[0; 12]).bytes(&f32::NAN.to_le_bytes());
+fn nan_samples_are_rejected() {
+    let file = File::header(2, 32).bytes(&[0; 12]).bytes(&f32::NAN.to_le_bytes());
     assert_eq!(file.error(), FilterbankError::NotFinite { row: 1, channel: 1 });
 }

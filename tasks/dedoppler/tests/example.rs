@@ -1,13 +1,12 @@
-//! The search on the observations of the example, whose signals are known.
+//! Runs the search on the example's observations, whose signals are known.
 
 use std::fs;
 use std::path::Path;
 
 use dedoppler::filterbank::Filterbank;
 use dedoppler::flatten::flatten;
-use dedoppler::hits;
-use dedoppler::picture;
 use dedoppler::search::{Search, SearchError};
+use dedoppler::{hits, picture};
 
 fn observation(name: &str) -> Filterbank {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../examples/dedoppler/data");
@@ -15,7 +14,7 @@ fn observation(name: &str) -> Filterbank {
     Filterbank::parse(&bytes).expect("the example is valid")
 }
 
-/// The channels of the hits, the strongest first.
+/// Returns the channels of the hits, strongest first.
 fn channels_of_hits(name: &str) -> Vec<usize> {
     let observation = observation(name);
     let plane = flatten(&observation.samples);
@@ -29,17 +28,17 @@ fn noise_alone_gives_no_hit() {
 }
 
 #[test]
-fn signals_that_cross_are_told_apart() {
+fn crossing_signals_are_distinguished() {
     assert_eq!(channels_of_hits("3-crossing.fil"), [470, 560, 600]);
 }
 
 #[test]
-fn a_pulse_over_the_whole_band_is_no_hit_and_hides_none() {
+fn broadband_pulse_neither_adds_nor_hides_hits() {
     assert_eq!(channels_of_hits("5-interference.fil"), [233, 650]);
 }
 
 #[test]
-fn rows_that_are_no_power_of_two_are_searched() {
+fn row_count_need_not_be_a_power_of_two() {
     assert_eq!(channels_of_hits("6-sixteen-bit.fil"), [256]);
 }
 
@@ -52,7 +51,7 @@ fn a_drift_too_fast_for_the_observation_is_refused() {
 }
 
 #[test]
-fn a_picture_is_a_png_and_the_same_each_time() {
+fn picture_is_a_deterministic_png() {
     let observation = observation("6-sixteen-bit.fil");
     let plane = flatten(&observation.samples);
     let search = Search::run(&plane, &observation.header, 4.0).unwrap();
@@ -65,7 +64,7 @@ fn a_picture_is_a_png_and_the_same_each_time() {
     assert_eq!(png, draw());
 }
 
-/// One channel, or two rows, are the least that the arithmetic must bear.
+/// The minimum sizes are one channel and two rows.
 #[test]
 fn the_smallest_observations_are_searched_and_drawn() {
     for (channels, rows) in [(1, 2), (1, 100), (3, 3), (2000, 2)] {

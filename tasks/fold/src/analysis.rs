@@ -132,9 +132,9 @@ mod tests {
         let mut states = [trajectory(1, [0, 4, 4, 4]), trajectory(2, [2, 7, 8, 9])].concat();
         states.reverse();
         let [ensemble] = &ensembles(states).unwrap()[..] else { panic!() };
-        let found = [ensemble.sampled.folded(), ensemble.error];
-        let found = found.iter().chain(&ensemble.relaxation).map(|it| format!("{it:.2}"));
-        assert_eq!(found.collect::<Vec<_>>(), ["0.60", "0.20", "0.10", "0.55", "0.60", "0.65"]);
+        let actual = [ensemble.sampled.folded(), ensemble.error];
+        let actual = actual.iter().chain(&ensemble.relaxation).map(|it| format!("{it:.2}"));
+        assert_eq!(actual.collect::<Vec<_>>(), ["0.60", "0.20", "0.10", "0.55", "0.60", "0.65"]);
     }
 
     #[test]

@@ -79,11 +79,11 @@ mod tests {
             let contacts: Vec<[u32; 3]> = (0..residues).map(&mut contact).collect();
             let model = Model::new(&ContactMap::new(residues, &contacts).unwrap());
             let temperature = 0.5 + rng.f64();
-            let found = DensityOfStates::new(&model).at(temperature);
-            for (found, expected) in
-                found.0.iter().zip(enumerate(residues, &contacts, temperature).0)
+            let actual = DensityOfStates::new(&model).at(temperature);
+            for (actual, expected) in
+                actual.0.iter().zip(enumerate(residues, &contacts, temperature).0)
             {
-                assert!((found - expected).abs() <= 1e-10 * expected, "{contacts:?}");
+                assert!((actual - expected).abs() <= 1e-10 * expected, "{contacts:?}");
             }
         }
     }

@@ -1,4 +1,4 @@
-//! What a generation hands to its successor and to the analysis, and its file format.
+//! A trajectory's state after a generation, and its file format.
 
 use std::fmt;
 use std::str::FromStr;
@@ -30,7 +30,7 @@ pub struct State {
 pub struct StateError(pub &'static str);
 
 impl State {
-    /// A fully disordered chain, with random numbers of its own.
+    /// A fully disordered chain, with a random seed derived from the arguments.
     #[must_use]
     pub fn unfolded(temperature: f64, trajectory: u32) -> Self {
         let mix = |value: u64| fastrand::Rng::with_seed(value).u64(..);
@@ -106,7 +106,7 @@ mod tests {
     }
 
     #[test]
-    fn values_that_would_give_no_result_are_refused() {
+    fn nan_temperature_and_empty_histogram_are_refused() {
         let parse = |state: State| State::parse(&state.to_string());
         assert_eq!(
             parse(State { temperature: f64::NAN, ..state() }),

@@ -122,7 +122,7 @@ impl<'a> Record<'a> {
         self.compound.len() < 3
     }
 
-    /// Goes by the name, because many programs leave the element column empty.
+    /// Uses the atom name, because many programs leave the element column empty.
     fn is_hydrogen(&self) -> bool {
         self.name.trim_start_matches(|c: char| c.is_ascii_digit()).starts_with(['H', 'D'])
     }

@@ -22,10 +22,10 @@ fn sampling_converges_to_the_exact_distribution() {
         }
     }
     let (ensembles, density) = (ensembles(states).unwrap(), DensityOfStates::new(&model));
-    let (found, exact) = (&ensembles[0], density.at(0.93));
-    assert!(found.error < 0.01, "{found:?}");
-    assert!((found.sampled.folded() - exact.folded()).abs() < 3.0 * found.error, "{found:?}");
-    for (sampled, exact) in found.sampled.0.into_iter().zip(exact.0).filter(|it| it.1 > 1e-3) {
+    let (actual, exact) = (&ensembles[0], density.at(0.93));
+    assert!(actual.error < 0.01, "{actual:?}");
+    assert!((actual.sampled.folded() - exact.folded()).abs() < 3.0 * actual.error, "{actual:?}");
+    for (sampled, exact) in actual.sampled.0.into_iter().zip(exact.0).filter(|it| it.1 > 1e-3) {
         assert!((sampled / exact).ln().abs() < 0.1, "{sampled} against {exact}");
     }
     assert!(plot::svg(&ensembles, &density).unwrap().contains("T = 0.93"));

@@ -1,25 +1,25 @@
-//! Seven loops of science, each a command of its own that does a fixed amount of work and prints a checksum.
+//! Shared code of seven benchmark kernels. Each does a fixed amount of work and prints a checksum.
 //!
-//! The worker's benchmark `kernels` builds them natively and runs the same sources as guests. So each keeps
-//! two rules: the work is real (the checksum depends on all of it) and every build prints the same line.
-//! The second forbids what IEEE 754 leaves open: no `sin`, `exp` or `powf` (libraries differ in the last
-//! bit), only `+ − × ÷ √`, in one order. None uses intrinsics: what is vectorised is up to the compiler, and
-//! it is the same for all builds.
+//! The worker's `kernels` benchmark runs the same sources natively and as guests. So the checksum
+//! must depend on all of the work, and every build must print the same line. This rules out
+//! operations that IEEE 754 does not fully specify, such as `sin`, `exp` and `powf` (libraries
+//! differ in the last bit): kernels use only `+ − × ÷ √`, in a fixed order. They use no intrinsics,
+//! so vectorisation is left to the compiler, which is the same for all builds.
 //!
-//! Each kernel is one file of `src/bin`; here is what they share.
+//! Each kernel is one file in `src/bin`.
 
-/// Sebastiano Vigna's SplitMix64: a stream of pseudo-random words from one seed.
+/// Sebastiano Vigna's SplitMix64 pseudo-random number generator.
 #[derive(Debug, Clone)]
 pub struct SplitMix64(u64);
 
 impl SplitMix64 {
-    /// The stream of `seed`.
+    /// Creates a generator from a seed.
     #[must_use]
     pub const fn new(seed: u64) -> Self {
         Self(seed)
     }
 
-    /// The next word.
+    /// The next 64 random bits.
     pub const fn word(&mut self) -> u64 {
         self.0 = self.0.wrapping_add(0x9e37_79b9_7f4a_7c15);
         mix(self.0)
@@ -39,13 +39,13 @@ const fn mix(word: u64) -> u64 {
     word ^ (word >> 31)
 }
 
-/// Folds words into one that depends on all of them and on their order.
+/// Computes an order-dependent checksum.
 #[must_use]
 pub fn checksum(words: impl IntoIterator<Item = u64>) -> u64 {
     words.into_iter().fold(0, |sum, word| mix(sum.rotate_left(5) ^ word))
 }
 
-/// The checksum of numbers, by their bits.
+/// Computes the checksum of the bit patterns of floating-point numbers.
 #[must_use]
 pub fn checksum_of_numbers(numbers: &[f64]) -> u64 {
     checksum(numbers.iter().map(|number| number.to_bits()))
@@ -57,14 +57,14 @@ mod tests {
 
     /// The first words of seed 1234567, from the reference implementation.
     #[test]
-    fn the_published_stream() {
+    fn generator_matches_reference_output() {
         let mut random = SplitMix64::new(1_234_567);
         assert_eq!(random.word(), 6_457_827_717_110_365_317);
         assert_eq!(random.word(), 3_203_168_211_198_807_973);
     }
 
     #[test]
-    fn a_checksum_sees_every_word_and_the_order() {
+    fn checksum_depends_on_all_words_and_their_order() {
         assert_ne!(checksum([1, 2]), checksum([2, 1]));
         assert_ne!(checksum([1, 2, 0]), checksum([1, 2]));
     }

@@ -1,8 +1,8 @@
 //! Arithmetic modulo P = 2^64 − 2^32 + 1.
 //!
-//! P is made for this: 2^64 ≡ 2^32 − 1 and 2^96 ≡ −1 (mod P), so a product of two elements is
+//! P is chosen because 2^64 ≡ 2^32 − 1 and 2^96 ≡ −1 (mod P), so a product of two elements is
 //! reduced with shifts and additions; and P − 1 is a multiple of 2^32, so there are roots of
-//! unity of every order that a transform here can want.
+//! unity of every order that the transform needs.
 
 /// The modulus.
 pub(crate) const P: u64 = 0xffff_ffff_0000_0001;
@@ -23,7 +23,7 @@ pub(crate) fn add(a: u64, b: u64) -> u64 {
 #[inline]
 pub(crate) fn sub(a: u64, b: u64) -> u64 {
     let (difference, borrow) = a.overflowing_sub(b);
-    // Adding P is the same as taking 2^32 − 1 away, modulo 2^64; no branch, so it vectorises.
+    // Modulo 2^64, adding P equals subtracting 2^32 − 1. Branchless, so that it vectorises.
     difference.wrapping_sub(EPSILON * u64::from(borrow))
 }
 
@@ -71,7 +71,7 @@ pub(crate) fn root_of_two(order: usize) -> u64 {
     pow(GENERATOR, exponent / order as u64 * logarithm)
 }
 
-/// The 128-bit product as (high, low), from four products of 32 bits: what wasm can multiply.
+/// The 128-bit product as (high, low), from four 32-bit products: wasm has no wide multiplication.
 #[inline]
 #[cfg(target_family = "wasm")]
 fn wide_mul(a: u64, b: u64) -> (u64, u64) {
@@ -96,10 +96,10 @@ fn wide_mul(a: u64, b: u64) -> (u64, u64) {
 #[inline]
 fn reduce(high: u64, low: u64) -> u64 {
     let (top, middle) = (high >> 32, high & EPSILON);
-    // low − top, brought back into 64 bits (top · 2^96 ≡ −top).
+    // Subtract top (top · 2^96 ≡ −top), and correct for a borrow.
     let (difference, borrow) = low.overflowing_sub(top);
     let difference = difference.wrapping_sub(EPSILON * u64::from(borrow));
-    // + middle · (2^32 − 1) (middle · 2^64); an overflow is another 2^64.
+    // Add middle · 2^64 ≡ middle · (2^32 − 1), and correct for a carry.
     let (sum, carry) = difference.overflowing_add(middle * EPSILON);
     let sum = sum.wrapping_add(EPSILON * u64::from(carry));
     if sum >= P { sum - P } else { sum }
@@ -109,7 +109,7 @@ fn reduce(high: u64, low: u64) -> u64 {
 mod tests {
     use super::*;
 
-    /// What the shortcuts must agree with.
+    /// Reference implementation of `mul`.
     fn slow_mul(a: u64, b: u64) -> u64 {
         u64::try_from(u128::from(a) * u128::from(b) % u128::from(P)).unwrap()
     }

@@ -1,4 +1,4 @@
-//! Is 2^p − 1 prime? The Lucas–Lehmer test as a step program: `mersenne P`.
+//! `mersenne P`: a step program that runs the Lucas–Lehmer primality test on 2^P − 1.
 //!
 //! s(0) = 4, s(k+1) = s(k)² − 2; for a prime p > 2, M = 2^p − 1 is prime exactly when
 //! s(p − 2) ≡ 0 (mod M). Nearly all of the time goes into squaring numbers of p bits modulo M:
@@ -9,7 +9,7 @@
 //! - `lucas_lehmer` is the test, a bounded number of squarings at a time;
 //! - `program` is the step program.
 //!
-//! Whole numbers only: there is no rounding that could differ or go wrong.
+//! All arithmetic uses integers, so there are no rounding errors.
 
 mod field;
 mod lucas_lehmer;

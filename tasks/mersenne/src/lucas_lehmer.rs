@@ -3,10 +3,10 @@
 use crate::residue::Residue;
 use crate::verdict::Verdict;
 
-/// Butterflies of the transform in one slice: about 20 ms at 5 to 8 ns each.
+/// Number of transform butterflies per step: about 20 ms at 5 to 8 ns each.
 const BUTTERFLIES_PER_SLICE: usize = 3_000_000;
 
-/// A test of 2^p − 1 under way: s(done) of the sequence that ends with s(p − 2).
+/// A test of 2^p − 1 in progress. Holds s(done) of the sequence that ends with s(p − 2).
 #[derive(Debug, Clone)]
 pub struct LucasLehmer {
     residue: Residue,
@@ -16,7 +16,7 @@ pub struct LucasLehmer {
 }
 
 impl LucasLehmer {
-    /// Before the first squaring; p is a prime above 63.
+    /// Starts a test; p must be a prime above 63.
     #[must_use]
     pub fn new(p: u32) -> Self {
         let residue = Residue::new(p, 4);
@@ -32,7 +32,7 @@ impl LucasLehmer {
         }
     }
 
-    /// Does one slice; gives the verdict if it was the last.
+    /// Runs one step's squarings, and returns the verdict once the test is complete.
     pub fn advance(&mut self) -> Option<Verdict> {
         let end = self.total.min(self.done.saturating_add(self.squarings_per_slice));
         for _ in self.done..end {
@@ -44,13 +44,13 @@ impl LucasLehmer {
             .then(|| Verdict::from_residue(self.residue.is_zero(), self.residue.low_64_bits()))
     }
 
-    /// Squarings done.
+    /// The number of completed squarings.
     #[must_use]
     pub fn done(&self) -> u32 {
         self.done
     }
 
-    /// Squarings that the test takes, p − 2.
+    /// The total number of squarings, p − 2.
     #[must_use]
     pub fn total(&self) -> u32 {
         self.total

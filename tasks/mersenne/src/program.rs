@@ -1,4 +1,4 @@
-//! The step program around the test.
+//! The step program that runs the Lucas–Lehmer test.
 
 use manyhands_task::{Failure, Parameters, Step, StepProgram, progress, write_output};
 
@@ -6,7 +6,7 @@ use crate::lucas_lehmer::LucasLehmer;
 use crate::small::quick_verdict;
 use crate::verdict::Verdict;
 
-/// The largest exponent taken: beyond it one machine would be busy for months.
+/// The maximum exponent. A larger one would take a machine months.
 const P_MAX: u32 = 20_000_000;
 
 /// `mersenne P`: writes the verdict on 2^P − 1 to `result.txt`, in one line.

@@ -1,6 +1,6 @@
-//! A number modulo M = 2^p − 1, and its square.
+//! Squaring of large numbers modulo M = 2^p − 1.
 //!
-//! The number is kept as n digits of about p/n bits each. Because 2^p ≡ 1, a product modulo M is
+//! A number is stored as n digits of about p/n bits each. Because 2^p ≡ 1, a product modulo M is
 //! a *cyclic* convolution of the digits, once they are weighted so that digits of two different
 //! sizes line up: the discrete weighted transform of R. Crandall and B. Fagin, "Discrete weighted
 //! transforms and large-integer arithmetic" (1994), here over the integers modulo P instead of
@@ -9,27 +9,27 @@
 use crate::field::{P, inverse, mul, pow, root_of_two};
 use crate::transform::Transform;
 
-/// Numbers modulo 2^p − 1 that can be squared, 64 ≤ p.
+/// A number modulo 2^p − 1, for p ≥ 64.
 #[derive(Debug, Clone)]
 pub(crate) struct Residue {
     /// Digit i is below 2^bits\[i\].
     digits: Vec<u64>,
     bits: Vec<u32>,
     weights: Vec<u64>,
-    /// The inverses of the weights and of the transform's factor.
+    /// The inverse weights, which also undo the transform's scaling by n.
     unweights: Vec<u64>,
     transform: Transform,
 }
 
 impl Residue {
-    /// The number `value`, below 2^8, modulo 2^p − 1.
+    /// Creates the residue of `value` modulo 2^p − 1.
     pub(crate) fn new(p: u32, value: u8) -> Self {
         let length = digits_for(p);
         let (p, n) = (u64::from(p), length as u64);
         // Digit i begins at bit ceil(i·p/n).
         let begin = |i: u64| (i * p).div_ceil(n);
         let bits = (0..n).map(|i| u32::try_from(begin(i + 1) - begin(i)).unwrap_or(u32::MAX));
-        // Its weight is 2 to the part that the rounding up added: (−i·p mod n) / n.
+        // Its weight is 2^f, where f = (−i·p mod n) / n is the fraction added by rounding up.
         let root = root_of_two(length);
         let weights: Vec<u64> = (0..n).map(|i| pow(root, begin(i) * n - i * p)).collect();
         let unweights = weights.iter().map(|&weight| inverse(mul(weight, n))).collect();
@@ -42,12 +42,12 @@ impl Residue {
         residue
     }
 
-    /// How many digits: what the cost of a squaring grows with (n log n).
+    /// The number of digits, n. A squaring costs O(n log n).
     pub(crate) fn len(&self) -> usize {
         self.digits.len()
     }
 
-    /// The number times itself.
+    /// Squares the number in place.
     pub(crate) fn square(&mut self) {
         for (digit, &weight) in self.digits.iter_mut().zip(&self.weights) {
             *digit = mul(*digit, weight);
@@ -63,14 +63,14 @@ impl Residue {
         self.carry();
     }
 
-    /// The number less 2.
+    /// Subtracts 2 in place.
     pub(crate) fn subtract_two(&mut self) {
         let mut borrow = 2;
         let mut index = 0;
         while self.digits[index] < borrow {
             self.digits[index] += (1 << self.bits[index]) - borrow;
             borrow = 1;
-            // Past the last digit comes the first, as in a carry.
+            // The borrow wraps from the last digit to the first, like a carry.
             index = (index + 1) % self.digits.len();
         }
         self.digits[index] -= borrow;
@@ -96,7 +96,7 @@ impl Residue {
         self.canonical().iter().all(|&digit| digit == 0)
     }
 
-    /// Brings every digit below its size; what leaves the last one enters the first (2^p ≡ 1).
+    /// Propagates carries. The carry out of the last digit wraps to the first (2^p ≡ 1).
     fn carry(&mut self) {
         let mut carry = 0;
         for (digit, &bits) in self.digits.iter_mut().zip(&self.bits) {
@@ -104,7 +104,7 @@ impl Residue {
             *digit = sum & mask(bits);
             carry = sum >> bits;
         }
-        // It goes up from there again: a few digits at most, unless they are all full.
+        // The wrapped carry affects only a few digits, unless they are all at their maximum.
         let mut index = 0;
         while carry > 0 {
             let sum = self.digits[index] + carry;
@@ -114,14 +114,14 @@ impl Residue {
         }
     }
 
-    /// The digits of the one representative below M: all bits set means 0.
+    /// The digits of the unique representative below M: all bits set means 0.
     fn canonical(&self) -> Vec<u64> {
         let full = self.digits.iter().zip(&self.bits).all(|(&digit, &bits)| digit == mask(bits));
         if full { vec![0; self.digits.len()] } else { self.digits.clone() }
     }
 }
 
-/// The fewest digits, a power of two, whose convolution stays below P.
+/// The smallest power-of-two number of digits whose convolution stays below P.
 ///
 /// A convolution adds n products of two digits, each at most doubled by the weights; with
 /// b = ceil(p/n) bits a digit: 2 · n · 2^2b ≤ 2^63 < P.
@@ -134,7 +134,7 @@ fn digits_for(p: u32) -> usize {
     1 << log
 }
 
-/// The largest number of this many bits, up to 63.
+/// A mask of the lowest `bits` bits, for `bits` up to 63.
 fn mask(bits: u32) -> u64 {
     (1 << bits) - 1
 }
@@ -144,7 +144,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_number_of_digits_follows_the_bound() {
+    fn digit_count_respects_the_overflow_bound() {
         assert_eq!(digits_for(64), 4);
         assert_eq!(digits_for(4423), 256);
         assert_eq!(digits_for(26_624), 1024);
@@ -160,7 +160,7 @@ mod tests {
     }
 
     #[test]
-    fn two_less_than_two_is_zero_and_below_it_wraps() {
+    fn subtraction_wraps_below_zero() {
         let mut residue = Residue::new(89, 2);
         residue.subtract_two();
         assert!(residue.is_zero());

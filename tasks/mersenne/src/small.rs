@@ -18,15 +18,15 @@ pub(crate) fn quick_verdict(p: u32) -> Option<Verdict> {
     }
 }
 
-/// The smallest divisor of p between 1 and p; none if p is prime.
+/// The smallest prime factor of p, or `None` if p is prime.
 fn smallest_divisor(p: u32) -> Option<u32> {
     (2..).take_while(|d| d * d <= p).find(|d| p.is_multiple_of(*d))
 }
 
-/// The test in words of 128 bits, for a prime p with 2 < p < 64.
+/// The Lucas–Lehmer test in `u128` arithmetic, for a prime p with 2 < p < 64.
 fn lucas_lehmer(p: u32) -> Verdict {
     let modulus = (1_u128 << p) - 1;
-    // s² − 2 with the modulus added first, so that nothing goes below 0.
+    // Add the modulus before subtracting 2, to avoid underflow.
     let last = (2..p).fold(4 % modulus, |s, _| (s * s + modulus - 2) % modulus);
     Verdict::from_residue(last == 0, u64::try_from(last).unwrap_or(u64::MAX))
 }
@@ -44,7 +44,7 @@ mod tests {
     }
 
     #[test]
-    fn a_composite_exponent_shows_its_divisor() {
+    fn composite_exponent_reports_its_divisor() {
         assert_eq!(quick_verdict(65), Some(Verdict::CompositeExponent { divisor: 5 }));
         assert_eq!(quick_verdict(9), Some(Verdict::CompositeExponent { divisor: 3 }));
         assert_eq!(quick_verdict(67), None);

@@ -1,17 +1,17 @@
-//! The number-theoretic transform: what a Fourier transform is, with roots of unity modulo P.
+//! The number-theoretic transform: a Fourier transform with roots of unity modulo P.
 //!
-//! Forward goes from natural to bit-reversed order and backward from there to natural order, so
-//! that no reordering is needed: a squaring in between does not mind the order.
+//! The forward transform maps natural to bit-reversed order, and the backward transform maps it
+//! back. Pointwise squaring does not depend on the order, so no reordering is needed.
 
 use crate::field::{add, inverse, mul, root_of_unity, sub};
 
-/// The tables for one length.
+/// Twiddle factors for one transform length.
 #[derive(Debug, Clone)]
 pub(crate) struct Transform {
-    /// Powers of the root of unity: for each stage, from the widest to the narrowest, as many as
-    /// a butterfly of it is wide.
+    /// Powers of the root of unity for each stage, from the widest to the narrowest. A stage has
+    /// one entry per butterfly in a block.
     forward: Vec<u64>,
-    /// The same of its inverse.
+    /// The same table for the inverse root.
     backward: Vec<u64>,
 }
 
@@ -39,7 +39,7 @@ impl Transform {
         }
     }
 
-    /// Undoes [`forward`](Self::forward), but for a factor of the length.
+    /// Inverts [`forward`](Self::forward), except that the result is multiplied by the length.
     pub(crate) fn backward(&self, values: &mut [u64]) {
         let mut roots = self.backward.as_slice();
         let mut half = 1;
@@ -48,8 +48,8 @@ impl Transform {
             for block in values.chunks_exact_mut(2 * half) {
                 let (low, high) = block.split_at_mut(half);
                 for ((a, b), &root) in low.iter_mut().zip(high).zip(stage) {
-                    let turned = mul(*b, root);
-                    (*a, *b) = (add(*a, turned), sub(*a, turned));
+                    let product = mul(*b, root);
+                    (*a, *b) = (add(*a, product), sub(*a, product));
                 }
             }
             roots = wider;

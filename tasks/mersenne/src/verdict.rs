@@ -1,18 +1,18 @@
-//! What the test says.
+//! The result of a primality test.
 
 use std::fmt;
 
-/// What the test says about 2^p − 1.
+/// Whether 2^p − 1 is prime.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Verdict {
-    /// It is prime.
+    /// The number is prime.
     Prime,
-    /// It is not: s(p − 2) is not 0.
+    /// The number is composite: s(p − 2) is not 0.
     Composite {
         /// The lowest 64 bits of s(p − 2) mod 2^p − 1, the residue that other programs print too.
         residue: u64,
     },
-    /// It is not, since p itself is not prime: 2^p − 1 is a multiple of 2^d − 1 if d divides p.
+    /// The number is composite because p is: 2^p − 1 is a multiple of 2^d − 1 if d divides p.
     CompositeExponent {
         /// The smallest divisor of p above 1.
         divisor: u32,
@@ -20,7 +20,7 @@ pub enum Verdict {
 }
 
 impl Verdict {
-    /// The verdict by s(p − 2): whether it is 0, and its lowest 64 bits.
+    /// Derives the verdict from s(p − 2), given whether it is 0 and its lowest 64 bits.
     pub(crate) fn from_residue(is_zero: bool, residue: u64) -> Self {
         if is_zero { Self::Prime } else { Self::Composite { residue } }
     }

@@ -1,5 +1,5 @@
-//! Verdicts that are known from elsewhere: the list of Mersenne primes, and residues computed
-//! with plain big integers by another program in another language.
+//! Checks verdicts against the list of known Mersenne primes, and against residues that an
+//! independent program in another language computed with ordinary big integers.
 
 use mersenne::{LucasLehmer, Verdict};
 
@@ -39,7 +39,7 @@ fn residues_of_composites_agree() {
     }
 }
 
-/// Around 6912 and 13312 the number of digits doubles: where an overflow would show.
+/// The number of digits doubles near 6912 and 13312, so an overflow is most likely there.
 #[test]
 fn residues_at_the_edge_of_a_digit_count_agree() {
     let known = [

@@ -1,12 +1,12 @@
-//! Makes observations with known signals, and checks what was found in them.
+//! Generates observations with known signals, and checks dedoppler's hits against them.
 //!
 //! ```text
 //! observation make FOLDER                    writes FOLDER/*.fil and FOLDER/expected.csv
-//! observation check EXPECTED NAME HITS       compares HITS (a hits.csv) with what NAME contains
+//! observation check EXPECTED NAME HITS       compares HITS (a hits.csv) with the signals of NAME
 //! ```
 //!
-//! The same program writes the same bytes on every machine: the noise is made of whole numbers
-//! from a seed, and only additions and products of floating-point numbers are used.
+//! The output is identical on every machine: the noise comes from a seeded integer generator, and
+//! only exactly specified floating-point operations are used.
 
 mod check;
 mod noise;
@@ -24,12 +24,12 @@ use scenario::scenarios;
 fn main() -> ExitCode {
     let arguments: Vec<String> = std::env::args().skip(1).collect();
     let arguments: Vec<&str> = arguments.iter().map(String::as_str).collect();
-    let done = match arguments.as_slice() {
+    let result = match arguments.as_slice() {
         ["make", folder] => make(Path::new(folder)),
         ["check", expected, name, hits] => check(expected, name, hits),
-        _ => Err("use: observation make FOLDER | observation check EXPECTED NAME HITS".into()),
+        _ => Err("usage: observation make FOLDER | observation check EXPECTED NAME HITS".into()),
     };
-    match done {
+    match result {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {
             eprintln!("observation: {error}");
@@ -52,8 +52,8 @@ fn make(folder: &Path) -> Result<(), Box<dyn Error>> {
 }
 
 fn check(expected: &str, name: &str, hits: &str) -> Result<(), Box<dyn Error>> {
-    let expected = check::signals_of(&fs::read_to_string(expected)?, name)?;
-    let hits = check::hits(&fs::read_to_string(hits)?)?;
+    let expected = check::parse_signals(&fs::read_to_string(expected)?, name)?;
+    let hits = check::parse_hits(&fs::read_to_string(hits)?)?;
     check::compare(&expected, &hits)?;
     println!("{name}: {} of {} signals found, nothing else", hits.len(), expected.len());
     Ok(())

@@ -1,6 +1,6 @@
-//! Noise that is the same on every machine.
+//! Deterministic noise that is identical on every machine.
 
-/// A small generator (Sebastiano Vigna's SplitMix64): good enough for noise, and nothing else.
+/// A noise source based on Sebastiano Vigna's SplitMix64. Not suitable for other uses.
 #[derive(Debug)]
 pub(crate) struct Noise(u64);
 
@@ -9,11 +9,11 @@ impl Noise {
         Self(seed)
     }
 
-    /// Nearly Gaussian, with mean 0 and standard deviation 1: the sum of twelve even numbers.
+    /// Returns a nearly Gaussian value (mean 0, standard deviation 1): a sum of 12 uniform numbers.
     pub(crate) fn next(&mut self) -> f64 {
         // Three draws give four 16-bit numbers each.
         let sum: u32 = (0..3).map(|_| sum_of_quarters(self.draw())).sum();
-        // Each is even over 0 ..= 65535 with variance (65536² − 1)/12, so twelve have 65536².
+        // Each is uniform over 0..=65535 with variance (65536² − 1)/12, so the sum has 65536².
         (f64::from(sum) - 12.0 * 32_767.5) / 65_536.0
     }
 
@@ -34,7 +34,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn mean_and_deviation_are_as_said() {
+    fn noise_has_zero_mean_and_unit_variance() {
         let mut noise = Noise::new(7);
         let numbers: Vec<f64> = (0..100_000).map(|_| noise.next()).collect();
         let mean = numbers.iter().sum::<f64>() / 1e5;

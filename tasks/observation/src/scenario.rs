@@ -1,8 +1,8 @@
-//! The observations of the example.
+//! Defines the observations of the dedoppler example.
 
 use crate::signal::Signal;
 
-/// One observation: how it is made, and what is in it.
+/// The recording parameters and injected signals of one observation.
 #[derive(Debug)]
 pub(crate) struct Scenario {
     pub(crate) name: &'static str,
@@ -10,26 +10,20 @@ pub(crate) struct Scenario {
     pub(crate) seed: u64,
     pub(crate) channels: u16,
     pub(crate) rows: u16,
-    /// 8 or 16.
+    /// Bits per sample: 8 or 16.
     pub(crate) bits: u8,
     pub(crate) signals: Vec<Signal>,
-    /// A row in which a broad-band pulse lights up every channel.
+    /// The row, if any, in which a broadband pulse raises the power of every channel.
     pub(crate) pulse: Option<u16>,
 }
 
 /// Centre of the first channel, in MHz: the X band.
 pub(crate) const FCH1_MHZ: f64 = 8_419.297_028;
 
-/// From one channel to the next, in MHz: a 500 MHz band in 2^26 · 8/3 channels, downwards.
-pub(crate) const FOFF_MHZ: f64 = -2.793_967_723_846_435_5e-6;
-
-/// Length of a row, in seconds: four times the inverse of a channel's width.
-pub(crate) const TSAMP_S: f64 = 1.431_655_765_333_333_3;
-
-/// When the observations begin.
+/// Start time of the observations, as a Modified Julian Date.
 pub(crate) const TSTART_MJD: f64 = 61_000.25;
 
-/// All observations, in the order of the files' names.
+/// All observations, sorted by file name.
 pub(crate) fn scenarios() -> Vec<Scenario> {
     let plain = |name, source, seed, signals| Scenario {
         name,

@@ -1,13 +1,14 @@
 //! Writes an observation as a SIGPROC filterbank file.
 
 use crate::noise::Noise;
-use crate::scenario::{FCH1_MHZ, FOFF_MHZ, Scenario, TSAMP_S, TSTART_MJD};
+use crate::scenario::{FCH1_MHZ, Scenario, TSTART_MJD};
+use crate::signal::{FOFF_MHZ, TSAMP_S};
 
-/// Of 8-bit samples; 16-bit ones are 64 times larger.
+/// Mean and standard deviation of the noise in 8-bit samples; 16-bit samples are 64 times larger.
 const LEVEL: f64 = 96.0;
 const SIGMA: f64 = 9.0;
 
-/// The whole file.
+/// Returns the contents of the scenario's filterbank file.
 pub(crate) fn write(scenario: &Scenario) -> Vec<u8> {
     let mut file = header(scenario);
     let mut noise = Noise::new(scenario.seed);
@@ -19,7 +20,7 @@ pub(crate) fn write(scenario: &Scenario) -> Vec<u8> {
     file
 }
 
-/// One row as a perfect receiver would see it.
+/// Returns one row of power values, before the receiver's gain is applied.
 fn powers(scenario: &Scenario, row: u16, noise: &mut Noise) -> Vec<f64> {
     let pulse = if scenario.pulse == Some(row) { 3.0 * SIGMA } else { 0.0 };
     let mut cells: Vec<f64> =

@@ -1,4 +1,4 @@
-//! What stands between the worker's calls and a [`StepProgram`].
+//! Adapts a [`StepProgram`] to the `manyhands_step` function that the worker calls.
 
 use std::io::Write as _;
 use std::process::ExitCode;
@@ -6,51 +6,51 @@ use std::sync::{Mutex, PoisonError};
 
 use crate::{Failure, Parameters};
 
-/// Whether a program wants to be called again.
+/// The outcome of a step: whether the program must be called again.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Step {
-    /// There is more to do.
+    /// More work remains.
     More,
-    /// All outputs are written.
+    /// The program has finished and written all outputs.
     Done,
 }
 
-/// A program that does its work in slices.
+/// A program that does its work in short steps, between which the worker can checkpoint it.
 ///
-/// All state lives in `self`: whatever is on the stack is gone when a step returns.
+/// All state must be in `self`, because the stack is empty between steps.
 pub trait StepProgram: Sized {
     /// Reads the parameters and inputs. Called once, within the first step.
     ///
     /// # Errors
-    /// When they make no sense; the unit fails with this message.
+    /// If they are invalid. The unit fails with the error's message.
     fn start(parameters: &Parameters) -> Result<Self, Failure>;
 
-    /// Does the next slice, of 10 to 50 ms, and writes the outputs in the last one.
+    /// Does the next 10 to 50 ms of work. The last step writes the outputs.
     ///
     /// # Errors
-    /// When the work cannot go on; the unit fails with this message.
+    /// If the work cannot continue. The unit fails with the error's message.
     fn step(&mut self) -> Result<Step, Failure>;
 }
 
-/// Holds the program between steps. [`step_program!`](crate::step_program) makes the only one.
+/// Holds the program between steps. [`step_program!`](crate::step_program) creates the instance.
 #[derive(Debug)]
 pub struct Driver<P> {
-    // A guest has one thread; the lock is what makes a static of it without unsafe code.
+    // A guest has one thread. The mutex only allows a mutable static without unsafe code.
     program: Mutex<Option<P>>,
 }
 
 impl<P: StepProgram> Driver<P> {
-    /// Nothing started yet.
+    /// Creates a driver whose program has not started.
     #[must_use]
     #[expect(clippy::new_without_default, reason = "a static needs a const constructor")]
     pub const fn new() -> Self {
         Self { program: Mutex::new(None) }
     }
 
-    /// One call of `manyhands_step`: 0 for more, 1 for done.
+    /// Implements `manyhands_step`: returns 0 if more work remains, and 1 when done.
     ///
-    /// A failure goes to standard error and ends the program with exit code 1, which the grid
-    /// takes as the program's own verdict on its input.
+    /// On failure, prints the message to standard error and exits with code 1, which the grid
+    /// records as the program's result for this input.
     pub fn call(&self) -> i32 {
         match self.step() {
             Ok(Step::More) => 0,
@@ -70,14 +70,14 @@ impl<P: StepProgram> Driver<P> {
         };
         let step = program.step()?;
         if step == Step::Done {
-            // Nothing runs after the last step that would flush a line without its end.
+            // No exit handler runs after the last step, so flush any incomplete line now.
             std::io::stdout().flush()?;
         }
         Ok(step)
     }
 }
 
-/// Runs a step program natively from start to end: the `main` for trying it without a grid.
+/// Runs a step program natively to completion. Call it from `main` to test without a grid.
 ///
 /// Inputs are read from `./in` and outputs written to `./out`.
 #[must_use]

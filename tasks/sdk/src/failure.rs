@@ -1,14 +1,14 @@
-//! Why a program cannot go on.
+//! The error type of step programs.
 
-/// A message for the scientist. Any standard error turns into one with `?`.
+/// An error message for the scientist. `?` converts any [`std::error::Error`] into a `Failure`.
 ///
-/// It does not implement [`std::error::Error`], because then the conversion from every error
-/// could not exist beside it.
+/// It does not implement that trait itself, because the blanket `From` implementation would then
+/// conflict with `From<T> for T`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Failure(String);
 
 impl Failure {
-    /// A failure in the program's own words: lower case, says what to change.
+    /// Creates a failure. The message should be in lower case and say what to change.
     pub fn new(message: impl Into<String>) -> Self {
         Self(message.into())
     }

@@ -1,14 +1,14 @@
 //! Write *step programs* for the Manyhands grid.
 //!
-//! A step program does its work in slices of some milliseconds. Between two slices its stack is
-//! empty, so its memory *is* its state: a volunteer's machine can save it without the program's
-//! help, and another machine, of another make, goes on from there. In return for cutting the work
-//! into slices, you never write a checkpoint file.
+//! A step program does its work in steps of a few milliseconds. Between steps its stack is empty,
+//! so its memory is its entire state. A worker can checkpoint that memory without the program's
+//! help, and another machine, even of a different architecture, can resume from it. You divide the
+//! work into steps, and never need to write a checkpoint file.
 //!
-//! A whole program, which adds the numbers from 1 to its first parameter:
+//! This complete program sums the numbers from 1 to its first parameter:
 //!
 //! ```
-//! use manyhands_task::{Failure, Parameters, Step, StepProgram, progress, step_program, write_output};
+//! use manyhands_task::{Failure, Parameters, Step, StepProgram, progress, write_output};
 //!
 //! #[derive(Debug)]
 //! struct Sum { next: u64, last: u64, total: u64 }
@@ -31,7 +31,7 @@
 //!     }
 //! }
 //!
-//! step_program!(Sum);
+//! manyhands_task::step_program!(Sum);
 //! ```
 //!
 //! Put `crate-type = ["cdylib", "rlib"]` under `[lib]`, build for `wasm32-wasip1`, and the module
@@ -41,16 +41,16 @@
 //!
 //! - its parameters, as [`Parameters`];
 //! - its inputs, read-only files under `/in` (see [`read_input`]);
-//! - its outputs, files under `/out` (see [`write_output`]) and whatever it prints;
-//! - a log, standard error, which is bounded and is not compared between machines.
+//! - its outputs, files under `/out` (see [`write_output`]) and standard output;
+//! - a log, standard error, which has a size limit and is not compared between machines.
 //!
-//! There is no network, and no clock or random number that differs between machines: two runs with the same
-//! parameters and inputs must give the same bytes, since that is how results are checked.
+//! There is no network, and clocks and random numbers are deterministic. Results are verified by
+//! comparison, so two runs with the same parameters and inputs must produce the same bytes.
 //!
 //! # How long a step should be
 //!
-//! Aim at 10 to 50 ms. A worker can save and stop the program only between two steps; far below a
-//! millisecond the calls themselves begin to cost.
+//! Aim for 10 to 50 ms. A worker can checkpoint and stop the program only between steps. Far below
+//! a millisecond, the overhead of each call becomes significant.
 
 mod artefact;
 mod driver;

@@ -5,21 +5,21 @@ use std::str::FromStr;
 
 use crate::Failure;
 
-/// A unit's parameters in order; the program's own name is not among them.
+/// A unit's parameters in order, without the program name.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Parameters(Vec<String>);
 
 impl Parameters {
-    /// The parameters that the worker (or, natively, the shell) gave to this program.
+    /// Returns the parameters that the worker, or the shell in a native run, passed to the program.
     #[must_use]
     pub fn of_this_run() -> Self {
         Self(std::env::args().skip(1).collect())
     }
 
-    /// The parameter at `index`, counted from 0; `name` is what an error calls it.
+    /// Parses the parameter at the zero-based `index`. `name` is used in error messages.
     ///
     /// # Errors
-    /// When it is missing, or is not a `T`.
+    /// If the parameter is missing or cannot be parsed as a `T`.
     pub fn required<T>(&self, index: usize, name: &str) -> Result<T, Failure>
     where
         T: FromStr,
@@ -32,7 +32,7 @@ impl Parameters {
         text.parse().map_err(|error| Failure::new(format!("parameter {name} is {text:?}: {error}")))
     }
 
-    /// All of them, as text.
+    /// Returns all parameters as strings.
     #[must_use]
     pub fn as_slice(&self) -> &[String] {
         &self.0
@@ -59,13 +59,13 @@ mod tests {
     }
 
     #[test]
-    fn a_missing_parameter_is_named() {
+    fn error_names_the_missing_parameter() {
         let failure = parameters(&[]).required::<u32>(0, "p").unwrap_err();
         assert_eq!(failure.to_string(), "parameter p is missing: give it in args");
     }
 
     #[test]
-    fn a_wrong_parameter_is_quoted() {
+    fn error_quotes_the_invalid_parameter() {
         let failure = parameters(&["x"]).required::<u32>(0, "p").unwrap_err();
         assert_eq!(failure.to_string(), "parameter p is \"x\": invalid digit found in string");
     }

@@ -1,10 +1,10 @@
-//! Telling the worker how far the program is.
+//! Progress reporting to the worker.
 
 #[cfg(target_family = "wasm")]
 mod host {
     #[link(wasm_import_module = "manyhands")]
     #[expect(unsafe_code, reason = "a host function can only be declared in an extern block")]
-    // SAFETY: the signature is that of the step ABI; the host reads one number and keeps nothing.
+    // SAFETY: the signature matches the step ABI, and the host only reads the integer argument.
     unsafe extern "C" {
         pub(super) safe fn progress(parts_per_million: i32);
     }
@@ -12,18 +12,18 @@ mod host {
 
 #[cfg(not(target_family = "wasm"))]
 mod host {
-    /// A native run has nobody to tell.
+    /// A native run has no worker to report to.
     pub(super) fn progress(_parts_per_million: i32) {}
 }
 
-/// Says that `done` of `total` is done. Costs one call into the worker; once a step is plenty.
+/// Reports progress as `done` out of `total`. This costs one host call; once per step is enough.
 ///
-/// Natively it does nothing.
+/// Does nothing in a native run.
 pub fn progress(done: u64, total: u64) {
     host::progress(parts_per_million(done, total));
 }
 
-/// `done / total` in millionths, within 0 ..= 1,000,000; nothing of nothing is all of it.
+/// Returns `done / total` in millionths, at most 1,000,000. A `total` of 0 counts as complete.
 fn parts_per_million(done: u64, total: u64) -> i32 {
     const ALL: i32 = 1_000_000;
     if done >= total {
@@ -38,7 +38,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn parts_stay_within_the_million() {
+    fn progress_is_clamped_to_one_million() {
         assert_eq!(parts_per_million(0, 3), 0);
         assert_eq!(parts_per_million(1, 3), 333_333);
         assert_eq!(parts_per_million(7, 3), 1_000_000);

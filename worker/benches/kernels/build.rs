@@ -1,4 +1,4 @@
-//! Builds the programs natively, twice, from the sources that the guests were built from.
+//! Builds the guest programs natively, once for a generic CPU and once for this machine's CPU.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -6,43 +6,40 @@ use std::{env, fs};
 
 use super::Failure;
 
-/// Folders of native programs.
-pub(super) struct Natives {
-    /// For every x86-64, or whatever the least of this architecture is.
+/// The folders with the native executables.
+pub(super) struct NativeBuilds {
+    /// Built for the architecture's baseline CPU.
     pub(super) baseline: PathBuf,
-    /// For the processor of this machine.
+    /// Built with `target-cpu=native`.
     pub(super) tuned: PathBuf,
 }
 
-/// The workspace of guest programs.
-pub(super) fn tasks() -> PathBuf {
+/// The path of the workspace with the guest programs.
+pub(super) fn tasks_folder() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("../tasks")
 }
 
-pub(super) fn all() -> Result<Natives, Failure> {
-    Ok(Natives {
-        baseline: natively("kernels-baseline", "")?,
-        tuned: natively("kernels-native", "-C target-cpu=native")?,
+pub(super) fn build_all() -> Result<NativeBuilds, Failure> {
+    Ok(NativeBuilds {
+        baseline: build_native("kernels-baseline", "")?,
+        tuned: build_native("kernels-native", "-C target-cpu=native")?,
     })
 }
 
-fn natively(name: &str, flags: &str) -> Result<PathBuf, Failure> {
-    // A benchmark lies in `target/release/deps`.
-    let beside = env::current_exe()?;
-    let target = beside.ancestors().nth(3).ok_or("a benchmark without a folder")?.join(name);
+fn build_native(name: &str, flags: &str) -> Result<PathBuf, Failure> {
+    // The benchmark executable is in `target/release/deps`.
+    let executable = env::current_exe()?;
+    let target = executable.ancestors().nth(3).ok_or("cannot find the target folder")?.join(name);
     let cargo = env::var_os("CARGO").unwrap_or_else(|| "cargo".into());
-    let mut build = Command::new(cargo);
-    build.args(["build", "--release", "--locked", "--bins"]);
-    build.args(["-p", "kernels", "-p", "mersenne", "-p", "dedoppler"]);
-    build.current_dir(tasks()).env("CARGO_TARGET_DIR", &target).env("RUSTFLAGS", flags);
-    build.env_remove("CARGO_ENCODED_RUSTFLAGS");
-    let built = build.status().map_err(|error| format!("cannot start cargo: {error}"))?;
-    if !built.success() {
-        return Err(format!(
-            "cannot build {} natively with RUSTFLAGS={flags:?} ({built}): there is nothing to compare guests with",
-            tasks().display()
-        )
-        .into());
+    let mut command = Command::new(cargo);
+    command.args(["build", "--release", "--locked", "--bins"]);
+    command.args(["-p", "kernels", "-p", "mersenne", "-p", "dedoppler"]);
+    command.current_dir(tasks_folder()).env("CARGO_TARGET_DIR", &target).env("RUSTFLAGS", flags);
+    command.env_remove("CARGO_ENCODED_RUSTFLAGS");
+    let status = command.status().map_err(|error| format!("cannot start cargo: {error}"))?;
+    if !status.success() {
+        let message = format!("native build with RUSTFLAGS={flags:?} failed ({status})");
+        return Err(message.into());
     }
     Ok(fs::canonicalize(target.join("release"))?)
 }

@@ -1,4 +1,4 @@
-//! How long a checkpoint of 64 MiB holds a guest up.
+//! Measures how long a checkpoint of 64 MiB pauses a guest.
 
 use std::path::Path;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -13,8 +13,8 @@ use super::Failure;
 
 const CHECKPOINTS: usize = 9;
 
-/// 64 MiB of memory, all of it filled with noise in the first step; each step after it goes over it once.
-const FILLED: &str = r#"(module
+/// A step program that fills 64 MiB of memory with pseudo-random data in every step.
+const FILL_MEMORY: &str = r#"(module
     (memory (export "memory") 1024)
     (global $word (mut i64) (i64.const 0x9e3779b97f4a7c15))
     (func (export "manyhands_step") (result i32)
@@ -28,9 +28,9 @@ const FILLED: &str = r#"(module
             (br_if $next (i32.lt_u (local.get $at) (i32.const 0x4000000))))
         (i32.const 0)))"#;
 
-/// The median pause, in milliseconds.
+/// Returns the median pause, in milliseconds.
 pub(super) fn measure(folder: &Path) -> Result<f64, Failure> {
-    let prepared = prepare(&wat::parse_str(FILLED)?)?;
+    let prepared = prepare(&wat::parse_str(FILL_MEMORY)?)?;
     let sandbox = Sandbox::new(None)?;
     let program = sandbox.load(&prepared.digest, || Ok(prepared.bytes))?;
     let unit = Unit { args: vec!["filled".to_owned()], seed: [1; 32], ..Unit::default() };
@@ -43,25 +43,23 @@ pub(super) fn measure(folder: &Path) -> Result<f64, Failure> {
             folder: folder.to_owned(),
             interval: Duration::from_secs(3600),
         }),
-        on_event: Some(hook(Arc::clone(&pauses), requests)),
+        on_event: Some(record_pauses(Arc::clone(&pauses), requests)),
         ..Control::default()
     };
     let report = run(&program, unit, control);
     if !matches!(report.outcome, Outcome::Drained(_)) {
-        return Err(format!("no checkpoint: {:?}", report.outcome).into());
+        return Err(format!("expected a drained run, got {:?}", report.outcome).into());
     }
     let mut pauses = pauses.lock().unwrap_or_else(PoisonError::into_inner).clone();
     pauses.sort_unstable();
-    let millis = |at: usize| pauses[at].as_secs_f64() * 1e3;
+    let millis = |index: usize| pauses[index].as_secs_f64() * 1e3;
     let (best, median, worst) = (millis(0), millis(CHECKPOINTS / 2), millis(CHECKPOINTS - 1));
-    println!(
-        "pause for a checkpoint of 64 MiB, ms: best {best:.1}, median {median:.1}, worst {worst:.1}"
-    );
+    println!("64 MiB checkpoint pause (ms): best {best:.1}, median {median:.1}, worst {worst:.1}");
     Ok(median)
 }
 
-/// Collects pauses and asks for the next, and ends the run when there are enough.
-fn hook(
+/// Records each pause and requests the next checkpoint, until there are enough samples.
+fn record_pauses(
     pauses: Arc<Mutex<Vec<Duration>>>,
     requests: Arc<Requests>,
 ) -> Box<dyn FnMut(RunEvent) + Send> {

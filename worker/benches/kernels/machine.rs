@@ -1,11 +1,11 @@
-//! What the figures were measured on.
+//! Describes the machine that the benchmark runs on.
 
 use std::fs;
 
-/// Processor, how many of it, operating system and engine, in a line.
-pub(super) fn name() -> String {
-    let told = fs::read_to_string("/proc/cpuinfo").unwrap_or_default();
-    let model = told.lines().find_map(|line| line.strip_prefix("model name")?.split_once(": "));
+/// Returns one line with the core count, the CPU model and the operating system.
+pub(super) fn describe() -> String {
+    let cpuinfo = fs::read_to_string("/proc/cpuinfo").unwrap_or_default();
+    let model = cpuinfo.lines().find_map(|line| line.strip_prefix("model name")?.split_once(": "));
     let model = model.map_or(std::env::consts::ARCH, |(_, model)| model);
     let count = std::thread::available_parallelism().map_or(1, std::num::NonZero::get);
     let kernel = fs::read_to_string("/proc/sys/kernel/osrelease").unwrap_or_default();

@@ -1,10 +1,10 @@
-//! What the sandbox costs: seven kernels and the shipped programs, natively and as guests; how soon a warm
-//! slot is in a guest; how long a checkpoint holds one up; what an exception costs. Prints tables and, last, the figures.
+//! Measures the sandbox's overhead: program speed against native builds, warm start latency,
+//! checkpoint pauses and exceptions. Prints tables, followed by machine-readable `figure` lines.
 //!
-//! Times are CPU time of what computes, the best of several rounds. Within a round each program runs
-//! in all builds one after the other, so that what slows the machine down slows all of them.
+//! Program times are CPU time, best of several rounds. Each round runs all variants of a program
+//! back to back, so that noise affects them equally.
 //!
-//! With `-- table`, `-- warm-start`, `-- checkpoint` or `-- exceptions` only that part.
+//! Pass `-- table`, `-- warm-start`, `-- checkpoint` or `-- exceptions` to run only that part.
 
 #![expect(clippy::print_stdout, reason = "a benchmark prints its table")]
 
@@ -30,20 +30,21 @@ type Failure = Box<dyn Error + Send + Sync>;
 const PARTS: [&str; 4] = ["table", "warm-start", "checkpoint", "exceptions"];
 
 fn main() -> Result<(), Failure> {
-    let wanted = wanted()?;
-    let measures = |part| wanted.is_empty() || wanted.iter().any(|wish| wish == part);
-    println!("{}", machine::name());
+    let parts = parse_args()?;
+    let is_selected = |part| parts.is_empty() || parts.iter().any(|name| name == part);
+    println!("{}", machine::describe());
     let folder = tempfile::tempdir()?;
-    let table = measures("table").then(|| table(folder.path())).transpose()?;
+    let table = is_selected("table").then(|| measure_table(folder.path())).transpose()?;
     let warm_start =
-        measures("warm-start").then(|| warm_start::measure(folder.path())).transpose()?;
-    let pause = measures("checkpoint").then(|| checkpoint::measure(folder.path())).transpose()?;
-    let exception = measures("exceptions").then(exceptions::measure).transpose()?;
+        is_selected("warm-start").then(|| warm_start::measure(folder.path())).transpose()?;
+    let pause =
+        is_selected("checkpoint").then(|| checkpoint::measure(folder.path())).transpose()?;
+    let exception = is_selected("exceptions").then(exceptions::measure).transpose()?;
     if let Some(table) = table {
         table.print_figures();
     }
-    if let Some(WarmStart { beside_others, alone }) = warm_start {
-        println!("figure warm_start_us {beside_others:.1} us");
+    if let Some(WarmStart { under_load, alone }) = warm_start {
+        println!("figure warm_start_us {under_load:.1} us");
         println!("figure warm_start_alone_us {alone:.1} us");
     }
     if let Some(millis) = pause {
@@ -55,19 +56,19 @@ fn main() -> Result<(), Failure> {
     Ok(())
 }
 
-/// The parts that are named on the command line; none stands for all.
-fn wanted() -> Result<Vec<String>, Failure> {
-    // Cargo says to every benchmark that it is one.
-    let wanted: Vec<_> = env::args().skip(1).filter(|argument| argument != "--bench").collect();
-    match wanted.iter().find(|wish| !PARTS.contains(&wish.as_str())) {
-        Some(unknown) => Err(format!("`{unknown}` is none of {}", PARTS.join(", ")).into()),
-        None => Ok(wanted),
+/// Returns the parts named on the command line. An empty list selects all parts.
+fn parse_args() -> Result<Vec<String>, Failure> {
+    // Cargo passes `--bench` to every benchmark.
+    let parts: Vec<_> = env::args().skip(1).filter(|argument| argument != "--bench").collect();
+    match parts.iter().find(|name| !PARTS.contains(&name.as_str())) {
+        Some(unknown) => Err(format!("unknown part `{unknown}`; use {}", PARTS.join(", ")).into()),
+        None => Ok(parts),
     }
 }
 
-fn table(folder: &Path) -> Result<Table, Failure> {
-    let natives = build::all()?;
-    let cases = program::all(folder)?;
+fn measure_table(folder: &Path) -> Result<Table, Failure> {
+    let natives = build::build_all()?;
+    let cases = program::load_cases(folder)?;
     let table = Table::measure(&cases, &Variants::new(natives)?)?;
     print!("{table}");
     Ok(table)

@@ -1,4 +1,5 @@
-//! The five ways in which a program is run.
+//! The five variants in which a program runs: native for a generic CPU, native for this CPU, plain
+//! wasmtime, wasmtime with its stock determinism options, and the Manyhands sandbox.
 
 use std::process::{Command, Stdio};
 use std::thread;
@@ -6,101 +7,96 @@ use std::time::Duration;
 
 use manyhands_prepare::prepare;
 use manyhands_worker::sandbox::{
-    Control, GUEST_THREAD_STACK_BYTES, Program, Sandbox, Unit, Yardstick, run_here,
+    BenchmarkSandbox, Control, GUEST_THREAD_STACK_BYTES, Program, Sandbox, Unit, run_here,
 };
 use nix::sys::resource::{UsageWho, getrusage};
+use nix::sys::time::TimeValLike as _;
 use nix::time::ClockId;
 
 use super::Failure;
-use super::build::Natives;
-use super::program::{Answer, Case, guest_answer};
+use super::build::NativeBuilds;
+use super::program::{Case, Outputs, guest_outputs};
 
-/// How many there are.
-pub(super) const COUNT: usize = 5;
-/// Their places in a row of the table.
+pub(super) const VARIANTS: usize = 5;
+/// Column indices, in the order listed above.
 pub(super) const BASELINE: usize = 0;
 pub(super) const PLAIN: usize = 2;
-pub(super) const OURS: usize = 4;
+pub(super) const SANDBOX: usize = 4;
 
-/// All that runs programs.
+/// The native builds and the engines.
 pub(super) struct Variants {
-    natives: Natives,
-    plain: Yardstick,
-    stock: Yardstick,
-    ours: Sandbox,
+    natives: NativeBuilds,
+    plain: BenchmarkSandbox,
+    stock: BenchmarkSandbox,
+    sandbox: Sandbox,
 }
 
-/// A program ready to run in all ways.
-pub(super) struct Ready<'a> {
+/// A program that is compiled for all variants.
+pub(super) struct LoadedCase<'a> {
     case: &'a Case,
-    natives: &'a Natives,
+    natives: &'a NativeBuilds,
     guests: [Program; 3],
 }
 
 impl Variants {
-    pub(super) fn new(natives: Natives) -> Result<Self, Failure> {
+    pub(super) fn new(natives: NativeBuilds) -> Result<Self, Failure> {
         Ok(Self {
             natives,
-            plain: Yardstick::plain()?,
-            stock: Yardstick::stock()?,
-            ours: Sandbox::new(None)?,
+            plain: BenchmarkSandbox::plain()?,
+            stock: BenchmarkSandbox::stock()?,
+            sandbox: Sandbox::new(None)?,
         })
     }
 
-    pub(super) fn ready<'a>(&'a self, case: &'a Case) -> Result<Ready<'a>, Failure> {
+    pub(super) fn load<'a>(&'a self, case: &'a Case) -> Result<LoadedCase<'a>, Failure> {
         let prepared = prepare(&case.wasm)?;
         let guests = [
             self.plain.load(&case.wasm)?,
             self.stock.load(&case.wasm)?,
-            self.ours.load(&prepared.digest, || Ok(prepared.bytes))?,
+            self.sandbox.load(&prepared.digest, || Ok(prepared.bytes))?,
         ];
-        Ok(Ready { case, natives: &self.natives, guests })
+        Ok(LoadedCase { case, natives: &self.natives, guests })
     }
 }
 
-impl Ready<'_> {
-    /// One run: what it gave, and its CPU time.
-    pub(super) fn run(&self, variant: usize) -> Result<(Answer, Duration), Failure> {
+impl LoadedCase<'_> {
+    /// Runs one variant, and returns its outputs and its CPU time.
+    pub(super) fn run(&self, variant: usize) -> Result<(Outputs, Duration), Failure> {
         match variant {
-            0 => self.native(&self.natives.baseline),
-            1 => self.native(&self.natives.tuned),
-            guest => on_own_thread(&self.guests[guest - 2], self.case.unit.clone()),
+            0 => self.run_native(&self.natives.baseline),
+            1 => self.run_native(&self.natives.tuned),
+            guest => run_guest(&self.guests[guest - 2], self.case.unit.clone()),
         }
     }
 
-    fn native(&self, programs: &std::path::Path) -> Result<(Answer, Duration), Failure> {
-        let before = children()?;
+    fn run_native(&self, programs: &std::path::Path) -> Result<(Outputs, Duration), Failure> {
+        let before = child_cpu_time()?;
         let mut command = Command::new(programs.join(self.case.name));
         command.args(&self.case.args).current_dir(&self.case.folder);
         let output = command.stdin(Stdio::null()).stderr(Stdio::inherit()).output()?;
-        let taken = children()?.saturating_sub(before);
+        let time = child_cpu_time()?.saturating_sub(before);
         if !output.status.success() {
             return Err(format!("{command:?}: {}", output.status).into());
         }
-        Ok((self.case.native_answer(output.stdout)?, taken))
+        Ok((self.case.native_outputs(output.stdout)?, time))
     }
 }
 
-/// CPU time of all children that have ended.
-fn children() -> Result<Duration, Failure> {
+/// Returns the total CPU time of all child processes that have exited.
+fn child_cpu_time() -> Result<Duration, Failure> {
     let usage = getrusage(UsageWho::RUSAGE_CHILDREN)?;
-    let micros = [usage.user_time(), usage.system_time()]
-        .map(|time| Duration::new(time.tv_sec().cast_unsigned(), 0) + micros(time.tv_usec()));
-    Ok(micros.iter().sum())
+    let micros = (usage.user_time() + usage.system_time()).num_microseconds();
+    Ok(Duration::from_micros(micros.cast_unsigned()))
 }
 
-fn micros(count: i64) -> Duration {
-    Duration::from_micros(count.cast_unsigned())
-}
-
-/// A run on a thread with the stack that a guest needs.
-pub(super) fn on_own_thread(program: &Program, unit: Unit) -> Result<(Answer, Duration), Failure> {
+/// Runs a guest on a thread with a large enough stack. Returns its outputs and its CPU time.
+pub(super) fn run_guest(program: &Program, unit: Unit) -> Result<(Outputs, Duration), Failure> {
     let clock = || ClockId::CLOCK_THREAD_CPUTIME_ID.now().map(Duration::from);
-    let work = move || -> Result<(Answer, Duration), Failure> {
+    let work = move || -> Result<(Outputs, Duration), Failure> {
         let before = clock()?;
         let report = run_here(program, unit, Control::default());
-        let taken = clock()?.saturating_sub(before);
-        Ok((guest_answer(report)?, taken))
+        let time = clock()?.saturating_sub(before);
+        Ok((guest_outputs(report)?, time))
     };
     thread::scope(|scope| {
         let guest = thread::Builder::new().stack_size(GUEST_THREAD_STACK_BYTES);

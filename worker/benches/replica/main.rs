@@ -1,10 +1,9 @@
-//! What a trivial replica costs beside its computing: from a lease in hand to the outcome in hand, in a
-//! warm slot process; and how many of them a whole grid finishes in a second. Prints a table and, last,
-//! the figures.
+//! Measures the overhead of a trivial replica in a warm slot, and a small grid's throughput of
+//! trivial units. Prints a table, followed by machine-readable `figure` lines.
 
 #![expect(clippy::print_stdout, reason = "a benchmark prints its table")]
 
-mod trivial;
+mod throughput;
 
 use std::error::Error;
 use std::fs;
@@ -18,21 +17,20 @@ use manyhands_worker::sandbox::{
 };
 use manyhands_worker::slots::{RunSpec, Slot, SlotEvent};
 
-/// Runs before counting, so that modules are compiled and pages are mapped.
+/// Initial runs that are not measured, during which modules are compiled and pages are mapped.
 const WARM_UP: usize = 50;
 const RUNS: usize = 2_000;
 
 type Failure = Box<dyn Error + Send + Sync>;
 
-/// A program that does nothing but end.
-const NOTHING: &str = r#"(module (memory (export "memory") 1) (func (export "_start")))"#;
+/// A program that exits immediately.
+const EMPTY_PROGRAM: &str = r#"(module (memory (export "memory") 1) (func (export "_start")))"#;
 
 /// A real program in C that reads, sorts, writes and prints.
-const TOUR: &[u8] = include_bytes!("../../tests/guests/tour-c.wasm");
+const TOUR: &[u8] = include_bytes!("../../../sandbox/guests/tour-c.wasm");
 /// A step program in C, 200 steps.
-const WALK: &[u8] = include_bytes!("../../tests/guests/walk.wasm");
+const WALK: &[u8] = include_bytes!("../../../sandbox/guests/walk.wasm");
 
-/// One line of the table.
 struct Row {
     name: &'static str,
     times: Vec<Duration>,
@@ -40,31 +38,30 @@ struct Row {
 
 fn main() -> Result<(), Failure> {
     let folder = tempfile::tempdir()?;
-    let nothing = module(NOTHING)?;
+    let empty = wat::parse_str(EMPTY_PROGRAM)?;
     let rows = [
-        Row { name: "nothing, in this process", times: in_process(&nothing)? },
-        Row { name: "nothing, warm slot", times: in_slot(folder.path(), &nothing)? },
-        Row { name: "walk (C, 200 steps), warm slot", times: in_slot(folder.path(), WALK)? },
-        Row { name: "tour (C, files), warm slot", times: in_slot(folder.path(), TOUR)? },
+        Row { name: "empty, in this process", times: measure_in_process(&empty)? },
+        Row { name: "empty, warm slot", times: measure_in_slot(folder.path(), &empty)? },
+        Row {
+            name: "walk (C, 200 steps), warm slot",
+            times: measure_in_slot(folder.path(), WALK)?,
+        },
+        Row { name: "tour (C, files), warm slot", times: measure_in_slot(folder.path(), TOUR)? },
     ];
     println!("{:32} {:>10} {:>10} {:>10}", "one replica, in µs", "median", "mean", "p99");
     for row in &rows {
-        let (median, mean, p99) = summary(&row.times);
+        let (median, mean, p99) = summarize(&row.times);
         println!("{:32} {median:>10.1} {mean:>10.1} {p99:>10.1}", row.name);
     }
-    let (_, mean, _) = summary(&rows[1].times);
-    let units_per_s = trivial::units_per_s(folder.path(), &nothing)?;
+    let (_, mean, _) = summarize(&rows[1].times);
+    let units_per_s = throughput::units_per_s(folder.path(), &empty)?;
     println!("figure replica_overhead_us {mean:.1} us");
     println!("figure trivial_units_per_s {units_per_s:.0} per_s");
     Ok(())
 }
 
-fn module(text: &str) -> Result<Vec<u8>, Failure> {
-    Ok(wat::parse_str(text)?)
-}
-
-/// The sandbox alone: what is left of a replica if no process is asked.
-fn in_process(wasm: &[u8]) -> Result<Vec<Duration>, Failure> {
+/// Measures the sandbox alone, without a slot process.
+fn measure_in_process(wasm: &[u8]) -> Result<Vec<Duration>, Failure> {
     let prepared = prepare(wasm)?;
     let sandbox = Sandbox::new(None)?;
     let program = sandbox.load(&prepared.digest, || Ok(prepared.bytes))?;
@@ -72,9 +69,9 @@ fn in_process(wasm: &[u8]) -> Result<Vec<Duration>, Failure> {
     let work = move || -> Result<Vec<Duration>, Failure> {
         let mut times = Vec::with_capacity(RUNS);
         for _ in 0..WARM_UP + RUNS {
-            let begun = Instant::now();
+            let start = Instant::now();
             check(&run_here(&program, unit(), Control::default()))?;
-            times.push(begun.elapsed());
+            times.push(start.elapsed());
         }
         Ok(times.split_off(WARM_UP))
     };
@@ -82,23 +79,25 @@ fn in_process(wasm: &[u8]) -> Result<Vec<Duration>, Failure> {
     thread.join().map_err(|_panic| "the guest's thread panicked")?
 }
 
-fn in_slot(folder: &Path, wasm: &[u8]) -> Result<Vec<Duration>, Failure> {
+fn measure_in_slot(folder: &Path, wasm: &[u8]) -> Result<Vec<Duration>, Failure> {
     let spec = spec(folder, wasm)?;
     let mut slot = Slot::new(command(folder));
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
     runtime.block_on(async {
         let mut times = Vec::with_capacity(RUNS);
         for _ in 0..WARM_UP + RUNS {
-            let begun = Instant::now();
+            let start = Instant::now();
             let mut run = slot.start(&spec).await?;
             let report = loop {
                 match run.next().await {
                     Some(SlotEvent::Ended(report)) => break report,
-                    Some(SlotEvent::Killed) | None => return Err("the run vanished".into()),
+                    Some(SlotEvent::Killed) | None => {
+                        return Err("the run ended without a report".into());
+                    }
                     Some(_) => {}
                 }
             };
-            times.push(begun.elapsed());
+            times.push(start.elapsed());
             check(&report)?;
         }
         Ok(times.split_off(WARM_UP))
@@ -126,7 +125,7 @@ fn check(report: &RunReport) -> Result<(), Failure> {
 }
 
 /// Median, mean and 99th percentile, in microseconds.
-fn summary(times: &[Duration]) -> (f64, f64, f64) {
+fn summarize(times: &[Duration]) -> (f64, f64, f64) {
     let mut micros: Vec<f64> = times.iter().map(|time| time.as_secs_f64() * 1e6).collect();
     micros.sort_by(f64::total_cmp);
     let mean = micros.iter().sum::<f64>() / micros.len() as f64;

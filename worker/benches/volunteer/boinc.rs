@@ -1,9 +1,9 @@
-//! BOINC's own client, if this machine has it, with tasks that only count: one for each core.
+//! Runs the BOINC client, if installed, with one busy-loop task per core.
 //!
-//! It gets a data folder with a project that nobody serves, in the form that BOINC calls an anonymous platform: the
-//! program lies there already, and is not signed. So the client starts its tasks as it starts those of any project; of
-//! version 7.20.5 (Debian 12) they get `SCHED_IDLE` and nice 19, in the client's own control group and session, whose
-//! automatic group stays at nice 0.
+//! The client gets a data folder with an offline project that uses BOINC's anonymous platform, so
+//! the program is local and unsigned, but is started like any project's. In version 7.20.5 (Debian
+//! 12), tasks get `SCHED_IDLE` and nice 19 in the client's cgroup and session, whose autogroup
+//! stays at nice 0.
 
 use std::fs::{self, Permissions};
 use std::io::ErrorKind;
@@ -13,15 +13,14 @@ use std::process::{Child, Command, Stdio};
 
 use super::Failure;
 
-/// The project's address, which cannot be (RFC 2606), and the name that BOINC makes of it for files.
+/// The project's URL, under a reserved domain (RFC 2606), and the file name that BOINC derives.
 const PROJECT: &str = "http://neighbour.invalid/";
 const PROJECT_NAME: &str = "neighbour.invalid";
 
-/// The task. It ends with its client, however that ends: BOINC leaves this to a library that real tasks have.
+/// The task, which is killed when the client exits. Real tasks leave that to the BOINC library.
 const PROGRAM: &str = "#!/bin/sh\nexec setpriv --pdeathsig KILL sh -c 'while :; do :; done'\n";
 
-/// All of all cores, however busy others are, and of the disk whatever it takes: a full one must not keep tasks from
-/// being started.
+/// Use all cores regardless of other load, and start tasks even if the disk is nearly full.
 const PREFERENCES: &str = "<global_preferences>
 <max_ncpus_pct>100</max_ncpus_pct>
 <cpu_usage_limit>100</cpu_usage_limit>
@@ -31,13 +30,12 @@ const PREFERENCES: &str = "<global_preferences>
 </global_preferences>
 ";
 
-/// It computes always (1), whoever uses the machine and however it has power, and never (3) uses the network.
+/// Always compute (1), regardless of user activity and power, and never use the network (3).
 const MODES: &str =
     "<user_run_request>1</user_run_request>\n<user_network_request>3</user_network_request>";
 
-/// What it is told beside its folder: it listens nowhere, asks nobody, and computes nothing but its tasks; another
-/// client may be at home on this machine.
-const WORDS: [&str; 5] = [
+/// Disables RPC, network requests, benchmarks and GPUs, and tolerates another running client.
+const FLAGS: [&str; 5] = [
     "--no_gui_rpc",
     "--no_info_fetch",
     "--skip_cpu_benchmarks",
@@ -45,15 +43,15 @@ const WORDS: [&str; 5] = [
     "--allow_multiple_clients",
 ];
 
-/// The client on this machine.
+/// An installed BOINC client.
 pub(super) struct Boinc {
     pub(super) version: String,
-    /// The system and processor that its tasks are for, as it calls them.
+    /// BOINC's name for this operating system and CPU.
     platform: String,
 }
 
 impl Boinc {
-    /// Looks for it on the path.
+    /// Looks for `boinc` in `PATH`.
     pub(super) fn find() -> Result<Option<Self>, Failure> {
         let output = match Command::new("boinc").arg("--version").output() {
             Err(error) if error.kind() == ErrorKind::NotFound => return Ok(None),
@@ -61,45 +59,46 @@ impl Boinc {
         };
         let text = String::from_utf8(output.stdout)?;
         let (version, platform) =
-            text.trim().split_once(' ').ok_or("an unknown form of `boinc --version`")?;
+            text.trim().split_once(' ').ok_or("cannot parse `boinc --version`")?;
         Ok(Some(Self { version: version.to_owned(), platform: platform.to_owned() }))
     }
 
-    /// Starts it in a new folder: in a session of its own, as Debian's service does, or in this one.
+    /// Starts the client in a new folder, in this session or (like Debian's service) in a new
+    /// session.
     pub(super) fn start(
         &self,
         folder: &Path,
         tasks: usize,
         has_own_session: bool,
     ) -> Result<Child, Failure> {
-        self.furnish(folder, tasks)?;
-        // The service's niceness. Tasks have theirs in both cases.
-        let first: &[&str] =
+        self.create_data_folder(folder, tasks)?;
+        // Debian's service runs at nice 10. Tasks set their own nice value either way.
+        let wrapper: &[&str] =
             if has_own_session { &["setsid", "nice", "-n", "10"] } else { &["env"] };
-        let mut client = Command::new(first[0]);
-        // Killed with this process, however that ends.
-        client.args(&first[1..]).args(["setpriv", "--pdeathsig", "KILL", "boinc", "--dir"]);
-        client.arg(folder).args(WORDS).stdin(Stdio::null());
+        let mut client = Command::new(wrapper[0]);
+        // The client is killed when this process exits for any reason.
+        client.args(&wrapper[1..]).args(["setpriv", "--pdeathsig", "KILL", "boinc", "--dir"]);
+        client.arg(folder).args(FLAGS).stdin(Stdio::null());
         Ok(client.stdout(Stdio::null()).stderr(Stdio::null()).spawn()?)
     }
 
-    /// Makes the folder of a client that has fetched so many tasks, and begun none.
-    fn furnish(&self, folder: &Path, tasks: usize) -> Result<(), Failure> {
+    /// Creates the data folder of a client with `tasks` downloaded but unstarted tasks.
+    fn create_data_folder(&self, folder: &Path, tasks: usize) -> Result<(), Failure> {
         let project = folder.join("projects").join(PROJECT_NAME);
         fs::create_dir_all(&project)?;
         let program = project.join("count");
         fs::write(&program, PROGRAM)?;
         fs::set_permissions(&program, Permissions::from_mode(0o755))?;
-        fs::write(project.join("app_info.xml"), self.app())?;
+        fs::write(project.join("app_info.xml"), self.app_info())?;
         let account = format!("<account>\n<master_url>{PROJECT}</master_url>\n</account>\n");
         fs::write(folder.join(format!("account_{PROJECT_NAME}.xml")), account)?;
         fs::write(folder.join("global_prefs_override.xml"), PREFERENCES)?;
-        Ok(fs::write(folder.join("client_state.xml"), self.state(tasks))?)
+        Ok(fs::write(folder.join("client_state.xml"), self.client_state(tasks))?)
     }
 
-    /// The program. With an interface as new as this it shares a file with its client, in its folder; with an old one,
-    /// memory that nobody would free.
-    fn app(&self) -> String {
+    /// Describes the program. With a current API version, the client uses a file for communication
+    /// instead of shared memory, which would leak.
+    fn app_info(&self) -> String {
         let Self { version, platform } = self;
         format!(
             "<app_info>
@@ -117,15 +116,15 @@ impl Boinc {
         )
     }
 
-    /// What the client knows: the project, and its tasks.
-    fn state(&self, tasks: usize) -> String {
+    /// The client's state file, with the project and its tasks.
+    fn client_state(&self, tasks: usize) -> String {
         let tasks: String = (0..tasks).map(|number| self.task(number)).collect();
         let project = format!("<project>\n<master_url>{PROJECT}</master_url>\n</project>");
         format!("<client_state>\n{MODES}\n{project}\n{tasks}</client_state>\n")
     }
 
-    /// A work unit, and a replica of it whose files are all there (state 2). It is expected to take decades, may take
-    /// more, and is not late before 2096.
+    /// A work unit and a result whose files are downloaded (state 2). Its estimated run time is
+    /// decades, its limit is higher still, and its deadline is in 2096.
     fn task(&self, number: usize) -> String {
         let platform = &self.platform;
         format!(

@@ -1,23 +1,24 @@
-//! A load like a compiler's: on all cores, one short process after the other reads, counts, sorts and writes.
+//! A compiler-like workload: on every core, a series of short processes that each read a file,
+//! count and sort its words, and write a table.
 
 use std::collections::HashMap;
-use std::fs;
 use std::path::Path;
 use std::process::{Command, Stdio};
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
-use std::{env, thread};
+use std::{env, fs, thread};
 
 use super::Failure;
 
-/// What each process reads. With its tables it does not fit into the nearest cache, but into the next.
+/// The size of each process's input. With its tables, it overflows one cache level but fits the
+/// next.
 const SOURCE_WORDS: usize = 60_000;
 
-/// How long `units` of it take.
+/// Runs `units` processes, `cores` at a time, and returns the elapsed time.
 pub(super) fn run(folder: &Path, units: u64, cores: usize) -> Result<Duration, Failure> {
     let program = env::current_exe()?;
     let next = AtomicU64::new(0);
-    let begun = Instant::now();
+    let start = Instant::now();
     thread::scope(|scope| {
         let work = || -> Result<(), Failure> {
             loop {
@@ -25,23 +26,25 @@ pub(super) fn run(folder: &Path, units: u64, cores: usize) -> Result<Duration, F
                 if seed >= units {
                     return Ok(());
                 }
-                let mut unit = Command::new(&program);
-                unit.arg("unit").arg(folder).arg(seed.to_string()).stdin(Stdio::null());
-                if !unit.status()?.success() {
-                    return Err("a unit of the load failed".into());
+                let mut command = Command::new(&program);
+                command.arg("unit").arg(folder).arg(seed.to_string()).stdin(Stdio::null());
+                if !command.status()?.success() {
+                    return Err("a workload process failed".into());
                 }
             }
         };
         let workers: Vec<_> = (0..cores).map(|_| scope.spawn(work)).collect();
-        workers.into_iter().try_for_each(|it| it.join().map_err(|_panic| "a thread panicked")?)
+        workers
+            .into_iter()
+            .try_for_each(|task| task.join().map_err(|_panic| "a thread panicked")?)
     })?;
-    Ok(begun.elapsed())
+    Ok(start.elapsed())
 }
 
-/// One process of the load.
-pub(super) fn unit(folder: &Path, seed: u64) -> Result<(), Failure> {
+/// The body of one workload process.
+pub(super) fn run_unit(folder: &Path, seed: u64) -> Result<(), Failure> {
     let path = folder.join(format!("unit-{seed}"));
-    fs::write(&path, source(seed))?;
+    fs::write(&path, generate_source(seed))?;
     let text = fs::read_to_string(&path)?;
     let mut counts: HashMap<&str, u32> = HashMap::new();
     for word in text.split(' ') {
@@ -54,7 +57,7 @@ pub(super) fn unit(folder: &Path, seed: u64) -> Result<(), Failure> {
     Ok(fs::remove_file(&path)?)
 }
 
-fn source(seed: u64) -> String {
+fn generate_source(seed: u64) -> String {
     let mut state = seed.wrapping_mul(0x9e37_79b9_7f4a_7c15) | 1;
     let mut text = String::new();
     for _ in 0..SOURCE_WORDS {

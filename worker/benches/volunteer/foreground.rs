@@ -1,12 +1,13 @@
-//! How much a load on all cores, and a thread that wakes often, are disturbed by what runs beside them: a worker, loops
-//! at `nice 19`, and BOINC's client if this machine has it. All of these compute on all cores when the load begins. A worker
-//! as volunteers have it then leaves the cores to the load; the others, and a worker with `always`, are told not to mind
-//! that the owner computes too. What Linux shares among sessions first makes a difference, so loops and BOINC's client are
-//! shown in the session of the load as well as in one of their own; services, as the worker here, have their own.
+//! Measures how a background program (a *neighbour*) affects a foreground workload on all cores and
+//! a latency-sensitive thread.
 //!
-//! In each round every neighbour has its turn, and is compared with nothing in the same round; medians over rounds
-//! are shown. Neighbours that wait for their turn are stopped. A round in which something else computed on this machine
-//! is thrown away.
+//! The neighbours are a worker, `nice 19` loops and the BOINC client, and each uses all cores when
+//! the workload starts. A default worker then yields the cores; the others, and a worker with
+//! `always`, keep computing. Linux shares the CPU among sessions first, so the loops and BOINC run
+//! both in the workload's session and in a separate session, as a service or the worker does.
+//!
+//! Each round runs the neighbours one at a time, with the others stopped, and compares them with a
+//! baseline from the same round. Rounds with unrelated load are discarded; the table shows medians.
 
 use std::fs;
 use std::path::Path;
@@ -14,160 +15,158 @@ use std::thread::available_parallelism;
 use std::time::{Duration, Instant};
 
 use super::boinc::Boinc;
-use super::latency::Lateness;
+use super::latency::Latency;
 use super::neighbour::Neighbour;
 use super::{Failure, compile, latency, median, process};
 
-/// Processes of the load, for each core.
+/// Workload processes per core.
 const UNITS: u64 = 1_000;
 
-/// How long the thread that wakes is alone.
-const AWAKE: Duration = Duration::from_millis(1_000);
+/// How long latency is measured without the workload.
+const QUIET_DURATION: Duration = Duration::from_millis(1_000);
 
-/// Cores that anything else may have kept busy in a turn that counts.
-const OTHERS_MAX: f64 = 0.06;
+/// A sample is valid only if unrelated programs used at most this many cores.
+const UNRELATED_CORES_MAX: f64 = 0.06;
 
-/// So many rounds are begun for each that is wanted, and no more.
+/// The maximum number of attempts per requested round.
 const ATTEMPTS: u64 = 6;
 
-/// A part of what was measured.
-type Of = fn(&Turn) -> f64;
+/// Selects one value from a sample.
+type Metric = fn(&Sample) -> f64;
 
-/// A row of the table: what runs beside the load, how its figures' names begin, and itself.
-type Row = (&'static str, &'static str, Neighbour);
+/// A row of the table.
+struct Row {
+    name: &'static str,
+    /// The prefix of this row's `figure` lines.
+    figure: &'static str,
+    neighbour: Neighbour,
+}
 
-/// What was measured beside one neighbour in one round.
-struct Turn {
-    /// The load, in seconds.
+/// The measurements for one neighbour in one round.
+struct Sample {
+    /// The workload's duration, in seconds.
     load: f64,
-    /// The thread that wakes, during the load.
-    busy: Lateness,
-    /// The same without load.
-    quiet: Lateness,
-    /// Cores that the neighbour kept busy: one that did not compute disturbs nobody.
-    own: f64,
-    /// Cores that something else kept busy.
-    others: f64,
+    /// The wake-up latency during the workload.
+    busy: Latency,
+    /// The wake-up latency without the workload.
+    quiet: Latency,
+    /// The cores that the neighbour used, which shows that it was actually computing.
+    neighbour_cores: f64,
+    /// The cores that unrelated programs used.
+    other_cores: f64,
 }
 
 pub(super) fn measure(rounds: u64, only: &[&str]) -> Result<(), Failure> {
     let folder = tempfile::tempdir()?;
     let cores = available_parallelism()?.get();
-    let neighbours = neighbours(folder.path(), cores, only)?;
+    let rows = start_neighbours(folder.path(), cores, only)?;
     let scratch = folder.path().join("load");
     fs::create_dir(&scratch)?;
-    let turn = |neighbour: &Neighbour| -> Result<Turn, Failure> {
+    let take_sample = |neighbour: &Neighbour| -> Result<Sample, Failure> {
         let units = UNITS * cores as u64;
-        let (begun, before) = (Instant::now(), busy_of_others(neighbour)?);
-        let own_before = neighbour.cpu_time();
-        let (load, busy) = latency::during(|| compile::run(&scratch, units, cores))?;
-        let quiet = latency::alone(AWAKE)?;
-        let span = begun.elapsed().as_secs_f64();
-        let others = (busy_of_others(neighbour)? - before) / span;
-        let own = neighbour.cpu_time().saturating_sub(own_before).as_secs_f64() / span;
-        Ok(Turn { load: load.as_secs_f64(), busy, quiet, own, others })
+        let (start, before) = (Instant::now(), unrelated_cpu_seconds(neighbour)?);
+        let cpu_before = neighbour.cpu_time();
+        let (load, busy) = latency::measure_during(|| compile::run(&scratch, units, cores))?;
+        let quiet = latency::measure_idle(QUIET_DURATION)?;
+        let seconds = start.elapsed().as_secs_f64();
+        let other_cores = (unrelated_cpu_seconds(neighbour)? - before) / seconds;
+        let neighbour_cores =
+            neighbour.cpu_time().saturating_sub(cpu_before).as_secs_f64() / seconds;
+        Ok(Sample { load: load.as_secs_f64(), busy, quiet, neighbour_cores, other_cores })
     };
-    let mut turns: Vec<Vec<Turn>> = neighbours.iter().map(|_| Vec::new()).collect();
-    turn(&neighbours[0].2)?;
-    let mut begun = 0;
-    while (turns[0].len() as u64) < rounds && begun < ATTEMPTS * rounds {
-        begun += 1;
-        let round = neighbours.iter().map(|(_, _, it)| it.beside(|| turn(it)));
+    let mut samples: Vec<Vec<Sample>> = rows.iter().map(|_| Vec::new()).collect();
+    take_sample(&rows[0].neighbour)?;
+    let mut attempts = 0;
+    while (samples[0].len() as u64) < rounds && attempts < ATTEMPTS * rounds {
+        attempts += 1;
+        let round = rows.iter().map(|row| row.neighbour.run_during(|| take_sample(&row.neighbour)));
         let round = round.collect::<Result<Vec<_>, _>>()?;
-        let shown = |of: Of| {
-            round.iter().map(|turn| format!("{:.2}", of(turn))).collect::<Vec<_>>().join(", ")
+        let column = |metric: Metric| {
+            round.iter().map(|s| format!("{:.2}", metric(s))).collect::<Vec<_>>().join(", ")
         };
-        let [loads, own, others] = [shown(|it| it.load), shown(|it| it.own), shown(|it| it.others)];
-        println!("round {begun}: load {loads} s; its cores {own}; cores of anything else {others}");
-        if round.iter().all(|turn| turn.others <= OTHERS_MAX) {
-            turns.iter_mut().zip(round).for_each(|(turns, turn)| turns.push(turn));
+        println!("round {attempts}: workload {} s", column(|s| s.load));
+        let (neighbour, other) = (column(|s| s.neighbour_cores), column(|s| s.other_cores));
+        println!("  cores: neighbour {neighbour}; other {other}");
+        if round.iter().all(|sample| sample.other_cores <= UNRELATED_CORES_MAX) {
+            samples.iter_mut().zip(round).for_each(|(samples, sample)| samples.push(sample));
         }
     }
-    let counted = turns[0].len();
-    if counted == 0 {
-        return Err("something else computed on this machine in every round".into());
+    let valid = samples[0].len();
+    if valid == 0 {
+        return Err("every round had unrelated CPU load; use an idle machine".into());
     }
-    println!("{begun} rounds, of which {counted} count: in the others, something else computed");
-    let names: Vec<_> = neighbours.iter().map(|(name, figure, _)| (*name, *figure)).collect();
-    show(&names, &turns)
+    println!("{valid} of {attempts} rounds count; any others had unrelated CPU load");
+    print_results(&rows, &samples)
 }
 
-/// All that are compared, or of them those whose figures have one of the names `only`; the first is nothing.
-fn neighbours(folder: &Path, cores: usize, only: &[&str]) -> Result<Vec<Row>, Failure> {
-    let mut rows = vec![("alone", "", Neighbour::nothing())];
+/// Starts the neighbours named in `only`, or all if it is empty. The first row is the baseline.
+fn start_neighbours(folder: &Path, cores: usize, only: &[&str]) -> Result<Vec<Row>, Failure> {
+    let mut rows = vec![Row { name: "none", figure: "", neighbour: Neighbour::default() }];
     let mut add = |name, figure: &'static str, start: &dyn Fn() -> Result<Neighbour, Failure>| {
         if only.is_empty() || only.contains(&figure) {
-            rows.push((name, figure, start()?));
+            rows.push(Row { name, figure, neighbour: start()? });
         }
         Ok::<_, Failure>(())
     };
-    add("worker", "foreground", &|| Neighbour::polite_worker(&folder.join("polite"), cores))?;
-    add("worker, always", "always", &|| Neighbour::worker(&folder.join("grid"), cores))?;
+    add("worker", "foreground", &|| Neighbour::default_worker(&folder.join("default"), cores))?;
+    add("worker, always", "always", &|| Neighbour::always_worker(&folder.join("grid"), cores))?;
     add("nice 19, this session", "nice19", &|| Neighbour::loops(cores, 19, false))?;
     add("nice 19, another session", "nice19_session", &|| Neighbour::loops(cores, 19, true))?;
     let Some(boinc) = Boinc::find()? else {
-        println!("BOINC's client is left out: there is no `boinc` on the path");
+        println!("skipping BOINC: `boinc` is not in PATH");
         return Ok(rows);
     };
-    println!("BOINC's client is {}", boinc.version);
+    println!("BOINC client version {}", boinc.version);
     let start = |name, is_service| Neighbour::boinc(&boinc, &folder.join(name), cores, is_service);
-    add("BOINC's client", "boinc", &|| start("boinc", true))?;
-    add("BOINC's, this session", "boinc_this_session", &|| start("boinc_this_session", false))?;
+    add("BOINC, another session", "boinc", &|| start("boinc", true))?;
+    add("BOINC, this session", "boinc_this_session", &|| start("boinc_this_session", false))?;
     Ok(rows)
 }
 
-/// Seconds of all cores that were not used by this process, its load, and the neighbour whose turn it is.
-fn busy_of_others(neighbour: &Neighbour) -> Result<f64, Failure> {
-    let own = process::own_cpu_time()? + neighbour.cpu_time();
-    Ok(process::machine_cpu_time()?.as_secs_f64() - own.as_secs_f64())
+/// Returns the machine's CPU seconds, excluding this process, its workload and the neighbour.
+fn unrelated_cpu_seconds(neighbour: &Neighbour) -> Result<f64, Failure> {
+    let related = process::own_cpu_time()? + neighbour.cpu_time();
+    Ok(process::machine_cpu_time()?.as_secs_f64() - related.as_secs_f64())
 }
 
-/// Prints the table, and the figures.
-fn show(names: &[(&str, &str)], turns: &[Vec<Turn>]) -> Result<(), Failure> {
+/// Prints the table and the `figure` lines.
+fn print_results(rows: &[Row], samples: &[Vec<Sample>]) -> Result<(), Failure> {
     let autogroup = fs::read_to_string("/proc/sys/kernel/sched_autogroup_enabled");
-    let autogroup = autogroup.map_or_else(|_error| "unknown".to_owned(), |it| it.trim().to_owned());
+    let autogroup = autogroup.as_deref().map_or("unknown", str::trim);
     let cores = available_parallelism()?;
-    println!("{cores} cores, sched_autogroup_enabled {autogroup}; lateness in µs");
-    println!(
-        "{:26} {:>8} {:>9} {:>9} {:>9} {:>9} {:>9} {:>9}",
-        "beside",
-        "load s",
-        "slower %",
-        "busy p50",
-        "busy p99",
-        "quiet p50",
-        "quiet p99",
-        "its cores"
-    );
-    let [alone, others @ ..] = turns else { return Ok(()) };
-    for ((name, _), turns) in names.iter().zip(turns) {
-        let shown = |of: Of| median(&turns.iter().map(of).collect::<Vec<_>>());
+    println!("{cores} cores, sched_autogroup_enabled {autogroup}; wake-up latency in µs");
+    let headers = ["slower %", "busy p50", "busy p99", "quiet p50", "quiet p99", "cores"];
+    println!("{:26} {:>8}{}", "neighbour", "load s", headers.map(|h| format!(" {h:>9}")).concat());
+    let [baseline, rest @ ..] = samples else { return Ok(()) };
+    for (Row { name, .. }, samples) in rows.iter().zip(samples) {
+        let column = |metric: Metric| median(&samples.iter().map(metric).collect::<Vec<_>>());
         println!(
             "{name:26} {:>8.2} {:>9.2} {:>9.1} {:>9.1} {:>9.1} {:>9.1} {:>9.2}",
-            shown(|it| it.load),
-            more_percent(turns, alone, |it| it.load),
-            shown(|it| it.busy.p50),
-            shown(|it| it.busy.p99),
-            shown(|it| it.quiet.p50),
-            shown(|it| it.quiet.p99),
-            shown(|it| it.own),
+            column(|s| s.load),
+            increase_percent(samples, baseline, |s| s.load),
+            column(|s| s.busy.p50),
+            column(|s| s.busy.p99),
+            column(|s| s.quiet.p50),
+            column(|s| s.quiet.p99),
+            column(|s| s.neighbour_cores),
         );
     }
-    for ((_, figure), turns) in names[1..].iter().zip(others) {
-        let figures: [(&str, Of); 3] = [
-            ("slowdown_percent", |it| it.load),
-            ("wakeup_p99_percent", |it| it.busy.p99),
-            ("quiet_wakeup_p99_percent", |it| it.quiet.p99),
+    for (Row { figure, .. }, samples) in rows[1..].iter().zip(rest) {
+        let figures: [(&str, Metric); 3] = [
+            ("slowdown_percent", |s| s.load),
+            ("wakeup_p99_percent", |s| s.busy.p99),
+            ("quiet_wakeup_p99_percent", |s| s.quiet.p99),
         ];
-        for (name, of) in figures {
-            println!("figure {figure}_{name} {:.1} percent", more_percent(turns, alone, of));
+        for (name, metric) in figures {
+            let increase = increase_percent(samples, baseline, metric);
+            println!("figure {figure}_{name} {increase:.1} percent");
         }
     }
     Ok(())
 }
 
-/// How much more something was than alone, in percent: the median over rounds.
-fn more_percent(turns: &[Turn], alone: &[Turn], of: Of) -> f64 {
-    let pairs = turns.iter().zip(alone);
-    median(&pairs.map(|(turn, alone)| (of(turn) / of(alone) - 1.0) * 100.0).collect::<Vec<_>>())
+/// Returns the median increase over the baseline, in percent.
+fn increase_percent(samples: &[Sample], baseline: &[Sample], metric: Metric) -> f64 {
+    let ratios = samples.iter().zip(baseline).map(|(sample, base)| metric(sample) / metric(base));
+    median(&ratios.map(|ratio| (ratio - 1.0) * 100.0).collect::<Vec<_>>())
 }

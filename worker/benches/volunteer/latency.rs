@@ -1,4 +1,4 @@
-//! How late a thread is that wakes a thousand times a second, as one that plays sound or draws a pointer does.
+//! Measures the wake-up latency of a thread that wakes 1000 times per second, like an audio thread.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread;
@@ -8,53 +8,54 @@ use super::Failure;
 
 const PERIOD: Duration = Duration::from_millis(1);
 
-/// What was measured, in microseconds.
+/// Latency percentiles, in microseconds.
 #[derive(Debug, Clone, Copy)]
-pub(super) struct Lateness {
+pub(super) struct Latency {
     pub(super) p50: f64,
     pub(super) p99: f64,
 }
 
-/// Wakes while `work` is done, and gives what that came to as well.
-pub(super) fn during<T>(
+/// Measures latency while `work` runs, and also returns its result.
+pub(super) fn measure_during<T>(
     work: impl FnOnce() -> Result<T, Failure>,
-) -> Result<(T, Lateness), Failure> {
-    let is_over = AtomicBool::new(false);
+) -> Result<(T, Latency), Failure> {
+    let should_stop = AtomicBool::new(false);
     thread::scope(|scope| {
-        let probe = scope.spawn(|| wake_until(&is_over));
-        let done = work();
-        is_over.store(true, Ordering::Relaxed);
-        let late = probe.join().map_err(|_panic| "a thread panicked")??;
-        Ok((done?, summary(late)))
+        let probe = scope.spawn(|| wake_until(&should_stop));
+        let result = work();
+        should_stop.store(true, Ordering::Relaxed);
+        let delays = probe.join().map_err(|_panic| "a thread panicked")??;
+        Ok((result?, summarize(delays)))
     })
 }
 
-/// Wakes for so long, with nothing else to do.
-pub(super) fn alone(span: Duration) -> Result<Lateness, Failure> {
-    during(|| {
-        thread::sleep(span);
+/// Measures latency for `duration`, without a workload.
+pub(super) fn measure_idle(duration: Duration) -> Result<Latency, Failure> {
+    measure_during(|| {
+        thread::sleep(duration);
         Ok(())
     })
-    .map(|((), late)| late)
+    .map(|((), delays)| delays)
 }
 
-fn wake_until(is_over: &AtomicBool) -> Result<Vec<f64>, Failure> {
-    // The system may not delay it to wake it together with others.
+fn wake_until(should_stop: &AtomicBool) -> Result<Vec<f64>, Failure> {
+    // Prevent the kernel from coalescing this thread's timers with others.
     nix::sys::prctl::set_timerslack(1)?;
-    let mut late = Vec::new();
+    let mut delays = Vec::new();
     let mut due = Instant::now() + PERIOD;
-    while !is_over.load(Ordering::Relaxed) {
+    while !should_stop.load(Ordering::Relaxed) {
         thread::sleep(due.saturating_duration_since(Instant::now()));
         let now = Instant::now();
-        late.push(now.saturating_duration_since(due).as_secs_f64() * 1e6);
-        // What was missed is missed.
+        delays.push(now.saturating_duration_since(due).as_secs_f64() * 1e6);
+        // Skip missed periods instead of catching up.
         due = (due + PERIOD).max(now);
     }
-    Ok(late)
+    Ok(delays)
 }
 
-fn summary(mut late: Vec<f64>) -> Lateness {
-    late.sort_by(f64::total_cmp);
-    let at = |percent: usize| late.get(late.len() * percent / 100).copied().unwrap_or_default();
-    Lateness { p50: at(50), p99: at(99) }
+fn summarize(mut delays: Vec<f64>) -> Latency {
+    delays.sort_by(f64::total_cmp);
+    let percentile =
+        |percent: usize| delays.get(delays.len() * percent / 100).copied().unwrap_or_default();
+    Latency { p50: percentile(50), p99: percentile(99) }
 }

@@ -1,9 +1,9 @@
-//! What a volunteer's machine notices of a worker: `foreground` measures how much programs of its owner are slowed
-//! down, by it and by others that are meant to give way, BOINC's client among them; `idle` what a worker costs that does
-//! nothing, `useful` how much of the time that was lent guests got, and `pause` how fast all programs stand still. Each
-//! prints a table and, last, its figures.
+//! Benchmarks a worker's impact on a volunteer's machine: `foreground` (slowdown of other
+//! programs), `idle` (resource use without work), `useful` (share of CPU time that guests get) and
+//! `pause` (reaction to user input). Each prints a table, followed by machine-readable `figure`
+//! lines.
 //!
-//! Scripts beside this folder build and run each of them.
+//! The scripts in the parent folder build and run them.
 
 #![expect(clippy::print_stdout, reason = "a benchmark prints its table")]
 
@@ -23,12 +23,12 @@ use std::error::Error;
 type Failure = Box<dyn Error + Send + Sync>;
 
 fn main() -> Result<(), Failure> {
-    // Cargo adds a flag of its own.
-    let words: Vec<String> = env::args().skip(1).filter(|word| word != "--bench").collect();
-    let words: Vec<&str> = words.iter().map(String::as_str).collect();
-    let number = |text: &str| text.parse().map_err(|_error| format!("`{text}` is no number"));
-    match words[..] {
-        ["unit", folder, seed] => compile::unit(folder.as_ref(), number(seed)?),
+    // Cargo passes `--bench` to every benchmark.
+    let args: Vec<String> = env::args().skip(1).filter(|arg| arg != "--bench").collect();
+    let args: Vec<&str> = args.iter().map(String::as_str).collect();
+    let number = |text: &str| text.parse().map_err(|_error| format!("`{text}` is not a number"));
+    match args[..] {
+        ["unit", folder, seed] => compile::run_unit(folder.as_ref(), number(seed)?),
         ["foreground"] => foreground::measure(5, &[]),
         ["foreground", rounds, ref only @ ..] => foreground::measure(number(rounds)?, only),
         ["idle"] => idle::measure(120),
@@ -36,17 +36,14 @@ fn main() -> Result<(), Failure> {
         ["pause"] => pause::measure(20),
         ["pause", times] => pause::measure(number(times)?),
         ["useful"] => useful::measure(),
-        // All benchmarks are being run: this one wants to know of what.
+        // A plain `cargo bench` ends up here, so print the usage instead of failing.
         _ => {
-            println!(
-                "volunteer foreground [ROUNDS [NEIGHBOUR...]] | idle [SECONDS] | pause [TIMES] | useful"
-            );
+            println!("usage: foreground [ROUNDS [NAME...]] | idle [SECONDS] | pause [N] | useful");
             Ok(())
         }
     }
 }
 
-/// The one in the middle, or the mean of the two.
 fn median(values: &[f64]) -> f64 {
     let mut sorted = values.to_vec();
     sorted.sort_by(f64::total_cmp);

@@ -1,4 +1,5 @@
-//! What runs beside the owner's programs: nothing, a worker, or something else that gives way to them.
+//! Starts and stops *neighbours*: background programs that compete with the owner's programs, such
+//! as a worker, `nice 19` loops or the BOINC client.
 
 use std::path::Path;
 use std::process::{Child, Command, Stdio};
@@ -12,30 +13,29 @@ use nix::sys::signal::Signal;
 use super::boinc::Boinc;
 use super::{Failure, process};
 
-/// So long anything may take that is waited for.
-pub(super) const PATIENCE: Duration = Duration::from_secs(60);
+/// The timeout for every wait in these benchmarks.
+pub(super) const TIMEOUT: Duration = Duration::from_secs(60);
 
-/// What has computed for so long has been started, and is what it is meant to be.
-const STARTED: Duration = Duration::from_millis(20);
+/// A process that has used this much CPU time has finished starting up.
+const STARTUP_CPU_TIME: Duration = Duration::from_millis(20);
 
-/// Computes for hours, so that it never ends while something is measured: 2^p - 1 for exponents of known primes.
-pub(super) const ENDLESS: &[u32] =
+/// Exponents of Mersenne primes whose tests take hours, and so outlast any measurement.
+pub(super) const LONG_EXPONENTS: &[u32] =
     &[756839, 859433, 1257787, 1398269, 2976221, 3021377, 6972593, 13466917];
 
-/// What the shells do.
-const COUNTING: &str = "while :; do :; done";
+const BUSY_LOOP: &str = "while :; do :; done";
 
-/// Processes that stand still until they are let run.
+/// A group of processes that are stopped except during [`Self::run_during`]. The default is empty.
 #[derive(Default)]
 pub(super) struct Neighbour {
-    ids: Vec<u32>,
-    /// Of a worker, which stops its programs itself, and is told to pause and resume.
+    pids: Vec<u32>,
+    /// Set for a worker that manages its slots itself, and so takes commands instead of signals.
     worker: Option<Grid>,
     _grid: Option<Grid>,
     _processes: Vec<Process>,
 }
 
-/// A process that is killed with this value.
+/// A child process that is killed on drop.
 struct Process(Child);
 
 impl Drop for Process {
@@ -46,45 +46,34 @@ impl Drop for Process {
 }
 
 impl Neighbour {
-    pub(super) fn nothing() -> Self {
-        Self::default()
+    /// A worker that computes on all cores regardless of other load.
+    pub(super) fn always_worker(folder: &Path, cores: usize) -> Result<Self, Failure> {
+        let (grid, pids) = start_busy_grid(folder, cores, "always = true")?;
+        Self { pids, _grid: Some(grid), ..Self::default() }.into_stopped()
     }
 
-    /// A worker that computes on all cores, whoever else does.
-    pub(super) fn worker(folder: &Path, cores: usize) -> Result<Self, Failure> {
-        let (grid, ids) = computing_grid(folder, cores, "always = true")?;
-        let this = Self { ids, _grid: Some(grid), ..Self::default() };
-        this.stand()?;
-        Ok(this)
-    }
-
-    /// A worker as volunteers have it, which computes on all cores until other programs need them; only that nobody
-    /// touches the machine.
-    pub(super) fn polite_worker(folder: &Path, cores: usize) -> Result<Self, Failure> {
+    /// A worker that yields cores to other programs, as by default, but ignores user input.
+    pub(super) fn default_worker(folder: &Path, cores: usize) -> Result<Self, Failure> {
         let settings = "[limits.in_use]\ncores = \"100 %\"\ncpu = 100";
-        let (grid, ids) = computing_grid(folder, cores, settings)?;
-        let this = Self { ids, worker: Some(grid), ..Self::default() };
-        this.stand()?;
-        Ok(this)
+        let (grid, pids) = start_busy_grid(folder, cores, settings)?;
+        Self { pids, worker: Some(grid), ..Self::default() }.into_stopped()
     }
 
-    /// Shells that count, one for each core, with so much niceness, in a session of their own or in this one.
+    /// One busy shell loop per core at the given nice value, in this session or in new sessions.
     pub(super) fn loops(cores: usize, nice: i32, has_own_session: bool) -> Result<Self, Failure> {
         let nice = nice.to_string();
-        // Killed with this process, however that ends.
-        let words = ["setpriv", "--pdeathsig", "KILL", "nice", "-n", &nice, "sh", "-c", COUNTING];
-        let first = if has_own_session { "setsid" } else { "env" };
-        let start = || Command::new(first).args(words).stdin(Stdio::null()).spawn().map(Process);
+        // The loops are killed when this process exits for any reason.
+        let args = ["setpriv", "--pdeathsig", "KILL", "nice", "-n", &nice, "sh", "-c", BUSY_LOOP];
+        let wrapper = if has_own_session { "setsid" } else { "env" };
+        let start = || Command::new(wrapper).args(args).stdin(Stdio::null()).spawn().map(Process);
         let loops: Vec<Process> = (0..cores).map(|_| start()).collect::<Result<_, _>>()?;
-        let ids: Vec<u32> = loops.iter().map(|it| it.0.id()).collect();
-        // One that is stopped while it is still being made is not yet tied to this process.
-        let ids = busy(|| Ok(ids.clone()), cores, STARTED)?;
-        let this = Self { ids, _processes: loops, ..Self::default() };
-        this.stand()?;
-        Ok(this)
+        let pids: Vec<u32> = loops.iter().map(|process| process.0.id()).collect();
+        // A loop that is stopped before `setpriv` runs would outlive this process, so wait first.
+        let pids = wait_until_busy(|| Ok(pids.clone()), cores, STARTUP_CPU_TIME)?;
+        Self { pids, _processes: loops, ..Self::default() }.into_stopped()
     }
 
-    /// BOINC's client and its tasks, one for each core, in a session of their own or in this one.
+    /// The BOINC client with one task per core, in this session or in a new session.
     pub(super) fn boinc(
         boinc: &Boinc,
         folder: &Path,
@@ -93,55 +82,57 @@ impl Neighbour {
     ) -> Result<Self, Failure> {
         let client = Process(boinc.start(folder, cores, has_own_session)?);
         let id = client.0.id();
-        let tasks = computing(id, cores, STARTED)?;
-        let ids = tasks.into_iter().chain([id]).collect();
-        let this = Self { ids, _processes: vec![client], ..Self::default() };
-        this.stand()?;
-        Ok(this)
+        let tasks = wait_for_busy_children(id, cores, STARTUP_CPU_TIME)?;
+        let pids = tasks.into_iter().chain([id]).collect();
+        Self { pids, _processes: vec![client], ..Self::default() }.into_stopped()
     }
 
-    /// Processor time that it has used.
+    fn into_stopped(self) -> Result<Self, Failure> {
+        self.stop().map(|()| self)
+    }
+
+    /// The total CPU time of the neighbour's processes.
     pub(super) fn cpu_time(&self) -> Duration {
-        self.ids.iter().filter_map(|id| process::cpu_time(*id).ok()).sum()
+        self.pids.iter().filter_map(|id| process::cpu_time(*id).ok()).sum()
     }
 
-    /// Does `work` while this runs.
-    pub(super) fn beside<T>(
+    /// Runs `work` while the neighbour is running.
+    pub(super) fn run_during<T>(
         &self,
         work: impl FnOnce() -> Result<T, Failure>,
     ) -> Result<T, Failure> {
-        self.go_on()?;
-        let done = work();
-        self.stand()?;
-        done
+        self.resume()?;
+        let result = work();
+        self.stop()?;
+        result
     }
 
-    fn go_on(&self) -> Result<(), Failure> {
+    fn resume(&self) -> Result<(), Failure> {
         let Some(grid) = &self.worker else { return self.signal(Signal::SIGCONT) };
         let before = self.cpu_time();
         grid.run(&["worker", "resume", "--data", &grid.text("worker")])?;
-        let end = Instant::now() + PATIENCE;
-        while self.cpu_time() < before + STARTED * 2 {
-            if Instant::now() >= end {
-                return Err("the worker does not go on".into());
+        let deadline = Instant::now() + TIMEOUT;
+        while self.cpu_time() < before + STARTUP_CPU_TIME * 2 {
+            if Instant::now() >= deadline {
+                return Err("the worker did not resume".into());
             }
             thread::sleep(Duration::from_millis(20));
         }
         Ok(())
     }
 
-    fn stand(&self) -> Result<(), Failure> {
+    fn stop(&self) -> Result<(), Failure> {
         let Some(grid) = &self.worker else { return self.signal(Signal::SIGSTOP) };
         grid.run(&["worker", "pause", "--data", &grid.text("worker")]).map(drop)
     }
 
     fn signal(&self, signal: Signal) -> Result<(), Failure> {
-        self.ids.iter().try_for_each(|id| process::signal(*id, signal))
+        self.pids.iter().try_for_each(|id| process::signal(*id, signal))
     }
 }
 
-/// A grid whose worker computes on all cores, with more `settings`; and its processes.
-fn computing_grid(
+/// Starts a grid whose worker computes on all cores, and returns it with its process ids.
+fn start_busy_grid(
     folder: &Path,
     cores: usize,
     settings: &str,
@@ -149,38 +140,42 @@ fn computing_grid(
     fs::create_dir_all(folder)?;
     let settings = format!("slots = {cores}\n{settings}");
     let (grid, [coordinator, worker]) = Grid::start(folder, &settings)?;
-    submit(&grid, ENDLESS, &[])?;
-    let slots = computing(worker, cores, STARTED)?;
+    submit(&grid, LONG_EXPONENTS, &[])?;
+    let slots = wait_for_busy_children(worker, cores, STARTUP_CPU_TIME)?;
     Ok((grid, slots.into_iter().chain([worker, coordinator]).collect()))
 }
 
-/// Submits a job that tests 2^p - 1 for each of `exponents`, with more words of the command.
-pub(super) fn submit(grid: &Grid, exponents: &[u32], words: &[&str]) -> Result<(), Failure> {
+/// Submits a job that tests 2^p - 1 for each exponent. `args` are added to the command line.
+pub(super) fn submit(grid: &Grid, exponents: &[u32], args: &[&str]) -> Result<(), Failure> {
     let job_file = grid.text("job.toml");
     let text = mersenne_sweep("neighbour", exponents) + "[limits]\ncpu = \"20 h\"\n";
     fs::write(&job_file, text)?;
-    grid.run(&[&["submit", &job_file], words].concat()).map(drop)
+    grid.run(&[&["submit", &job_file], args].concat()).map(drop)
 }
 
-/// The children of a process, once so many have computed for so long: a worker's slots, or the tasks of BOINC's client.
-pub(super) fn computing(id: u32, children: usize, span: Duration) -> Result<Vec<u32>, Failure> {
-    busy(|| process::children(id), children, span)
+/// Waits until `children` child processes have each used `cpu_time`. Returns all children.
+pub(super) fn wait_for_busy_children(
+    id: u32,
+    children: usize,
+    cpu_time: Duration,
+) -> Result<Vec<u32>, Failure> {
+    wait_until_busy(|| process::children(id), children, cpu_time)
 }
 
-/// What `find` finds, once so many of it have computed for so long.
-fn busy(
+/// Polls `find` until `count` of its processes have each used `cpu_time`. Returns them all.
+fn wait_until_busy(
     find: impl Fn() -> Result<Vec<u32>, Failure>,
     count: usize,
-    span: Duration,
+    cpu_time: Duration,
 ) -> Result<Vec<u32>, Failure> {
-    let end = Instant::now() + PATIENCE;
-    while Instant::now() < end {
-        let ids = find()?;
-        let is_busy = |id: &u32| process::cpu_time(*id).is_ok_and(|it| it > span);
-        if ids.iter().filter(|id| is_busy(id)).count() == count {
-            return Ok(ids);
+    let deadline = Instant::now() + TIMEOUT;
+    while Instant::now() < deadline {
+        let pids = find()?;
+        let is_busy = |id: &u32| process::cpu_time(*id).is_ok_and(|time| time > cpu_time);
+        if pids.iter().filter(|id| is_busy(id)).count() == count {
+            return Ok(pids);
         }
         thread::sleep(Duration::from_millis(50));
     }
-    Err(format!("fewer than {count} neighbours compute after {PATIENCE:?}").into())
+    Err(format!("timed out waiting for {count} busy processes").into())
 }

@@ -1,4 +1,4 @@
-//! Drives the worker's state machine with the messages of `web/agent.js`.
+//! The browser worker's agent: drives the protocol state machine with messages from `web/agent.js`.
 
 mod blobs;
 mod io;
@@ -28,25 +28,25 @@ use self::resources::Browser;
 use self::slots::Slots;
 use self::spool::Spool;
 use self::status::Status;
-use self::tasks::{Done, Tasks};
+use self::tasks::{Completion, Tasks};
 use crate::envelope::Envelope;
 
-/// A visitor is expected to stay as long again as so far, and at least this long.
-const VISIT_MIN: Span = Span::minutes(1);
+/// A tab is expected to stay open for as long as it already has, and for at least this long.
+const EXPECTED_UPTIME_MIN: Span = Span::minutes(1);
 
 /// The share of a unit's deadline for which a tab is expected to be open, in millionths.
 const AVAILABLE_PPM: u32 = 100_000;
 
 /// How long a pause waits for checkpoints and acknowledgements.
-const STOP_WAIT: Span = Span::seconds(4);
+const STOP_TIMEOUT: Span = Span::seconds(4);
 
-/// One tab's worker, from a start to a pause.
+/// One tab's worker, which lives from a start until the next pause.
 #[derive(Debug)]
 pub struct Agent {
     io: Rc<Io>,
     config: Config,
     protocol: Protocol<Browser>,
-    /// Whether the spool's blobs have been read. Nothing else happens before.
+    /// Whether the spool's blobs have been read. The agent does nothing else until then.
     is_recovered: bool,
     link: Link,
     spool: Spool,
@@ -58,11 +58,11 @@ pub struct Agent {
 }
 
 impl Agent {
-    /// Starts with `number` slots for the site at origin `text`. The body has 32 bytes of key, 16
-    /// random bytes, and the saved spool.
+    /// Creates the agent from the start message: `number` is the slot count, `text` is the site's
+    /// origin, and the body holds a 32-byte key, 16 random bytes and the saved spool.
     ///
     /// # Panics
-    /// If the body is shorter.
+    /// If the body is too short.
     #[must_use]
     pub fn new(start: &Envelope, now: Timestamp) -> Self {
         let (seed, rest) = start.body.split_first_chunk().expect("a key");
@@ -72,6 +72,7 @@ impl Agent {
             key: Key(*identity.public_key().as_bytes()),
             slots,
             checkpoint_upload_bytes_max: 0,
+            // A tab never self-assigns units during an outage.
             choose_after: None,
             seed: random.first_chunk().copied().map_or(0, u64::from_le_bytes),
         };
@@ -81,7 +82,7 @@ impl Agent {
         Self {
             protocol: Protocol::new(&config, Recovered::default(), now),
             is_recovered: false,
-            link: Link::new(Rc::clone(&io), identity, (start.text.clone(), *random), slots),
+            link: Link::new(Rc::clone(&io), identity, start.text.clone(), *random, slots),
             slots: Slots::new(Rc::clone(&io), slots),
             status: Status::default(),
             started_at: now,
@@ -93,17 +94,17 @@ impl Agent {
         }
     }
 
-    /// Handles a message of the script, and returns those for it.
+    /// Handles a message from the script, and returns the messages to send to it.
     pub fn handle(&mut self, message: Envelope, now: Timestamp) -> Vec<Envelope> {
         let is_tick = message.topic == "tick";
         match message.topic.as_str() {
             "done" => self.io.complete(message.number, Ok(message.body)),
-            "refused" => self.io.refuse(message.number, message.text),
+            "refused" => self.io.fail(message.number, message.text),
             "frame" => self.link.on_frame(message.body, &mut self.protocol, now),
             "closed" => self.link.on_closed(&mut self.protocol, now),
             "saved" => self.protocol.handle(self.spool.on_saved(message.text, now), now),
             "pause" => {
-                self.stops_at.get_or_insert_with(|| now.plus(STOP_WAIT));
+                self.stops_at.get_or_insert_with(|| now.plus(STOP_TIMEOUT));
                 self.protocol.handle(Event::Drain, now);
                 self.slots.stop_all(now);
             }
@@ -111,10 +112,9 @@ impl Agent {
             _ => self.slots.on_message(message, &mut self.protocol, now),
         }
         self.advance(now);
-        let is_settled =
-            self.protocol.is_quiescent() && self.spool.is_saved() && self.slots.is_idle();
+        let is_idle = self.protocol.is_quiescent() && self.spool.is_saved() && self.slots.is_idle();
         let is_delivered = self.protocol.is_delivered() || !self.link.is_attached();
-        let has_stopped = self.stops_at.is_some_and(|at| now >= at || is_settled && is_delivered);
+        let has_stopped = self.stops_at.is_some_and(|at| now >= at || is_idle && is_delivered);
         if is_tick || has_stopped {
             let status = self.status.json(&self.protocol, &self.link, &self.slots);
             self.io.send(Envelope::new("status", 0, &status, Vec::new()));
@@ -131,14 +131,16 @@ impl Agent {
         if !self.is_recovered {
             return;
         }
-        let stretch = Some(now.since(self.started_at).max(VISIT_MIN));
+        let expected_uptime = Some(now.since(self.started_at).max(EXPECTED_UPTIME_MIN));
+        let forecast =
+            AvailabilityForecast { available_ppm: AVAILABLE_PPM, stretch: expected_uptime };
         self.protocol.set_conditions(Conditions {
             slots: Some(self.config.slots),
             offline_slots: 0,
             requests_leases: true,
             returns_queue: false,
             network: Network::Allowed,
-            outlook: AvailabilityForecast { available_ppm: AVAILABLE_PPM, stretch },
+            outlook: forecast,
         });
         self.link.connect_if_due(now);
         if self.link.is_attached() && self.status.is_due(now) {
@@ -179,20 +181,22 @@ impl Agent {
     /// Polls the tasks. Returns whether any has finished.
     fn finish_tasks(&mut self, now: Timestamp) -> bool {
         let finished = self.tasks.poll();
-        let has_any = !finished.is_empty();
-        for done in finished {
-            match done {
-                Done::Recovered(recovered) => {
+        let has_finished = !finished.is_empty();
+        for completion in finished {
+            match completion {
+                Completion::Recovered(recovered) => {
                     self.protocol = Protocol::new(&self.config, recovered, now);
                     self.is_recovered = true;
                     if self.stops_at.is_some() {
                         self.protocol.handle(Event::Drain, now);
                     }
                 }
-                Done::Task(id, result) => self.protocol.handle(Event::Finished(id, result), now),
-                Done::Totals(host) => self.status.set_totals(host),
+                Completion::Task(id, result) => {
+                    self.protocol.handle(Event::Finished(id, result), now)
+                }
+                Completion::Totals(host) => self.status.set_totals(host),
             }
         }
-        has_any
+        has_finished
     }
 }

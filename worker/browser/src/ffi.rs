@@ -1,4 +1,4 @@
-//! The functions that `web/runtime.js` calls, and those that it provides.
+//! The WebAssembly exports that `web/runtime.js` calls, and the imports that it provides.
 
 #![expect(unsafe_code, reason = "exports and imports of a WebAssembly module")]
 
@@ -11,7 +11,7 @@ use crate::{Agent, Envelope, Slot};
 
 #[link(wasm_import_module = "host")]
 unsafe extern "C" {
-    /// Copies a message, and must not call back.
+    /// Copies a message to the script, which must not call back into this module.
     fn emit(head: *const u8, head_bytes: usize, body: *const u8, body_bytes: usize);
     fn read(pointer: u32, to: *mut u8, bytes: usize);
     fn write(pointer: u32, from: *const u8, bytes: usize);
@@ -27,7 +27,7 @@ thread_local! {
     static SLOT: RefCell<Slot<Guest>> = RefCell::default();
 }
 
-/// The guest that this Web Worker has instantiated last.
+/// The guest that this Web Worker most recently instantiated.
 #[derive(Debug, Default)]
 struct Guest;
 
@@ -61,7 +61,7 @@ impl Instance for Guest {
     }
 }
 
-/// Makes room for the body and then the head of the next message.
+/// Allocates the buffer for the next message: its body, followed by its header.
 #[unsafe(no_mangle)]
 extern "C" fn inbox(bytes: usize) -> *mut u8 {
     INBOX.with_borrow_mut(|inbox| {
@@ -72,7 +72,7 @@ extern "C" fn inbox(bytes: usize) -> *mut u8 {
 
 #[unsafe(no_mangle)]
 extern "C" fn to_agent(body_bytes: usize, now_ms: u64) {
-    let (message, now) = (received(body_bytes), Timestamp(now_ms));
+    let (message, now) = (take_message(body_bytes), Timestamp(now_ms));
     send(AGENT.with_borrow_mut(|agent| match agent {
         Some(agent) => agent.handle(message, now),
         None => agent.insert(Agent::new(&message, now)).handle(Envelope::bare("tick", 0), now),
@@ -81,10 +81,10 @@ extern "C" fn to_agent(body_bytes: usize, now_ms: u64) {
 
 #[unsafe(no_mangle)]
 extern "C" fn to_slot(body_bytes: usize, now_ms: u64) {
-    send(SLOT.with_borrow_mut(|slot| slot.handle(&received(body_bytes), Timestamp(now_ms))));
+    send(SLOT.with_borrow_mut(|slot| slot.handle(&take_message(body_bytes), Timestamp(now_ms))));
 }
 
-/// The position of the next entry in `ENTRIES` of `web/slot.js`, or -1.
+/// Returns the index of the next guest function in `ENTRIES` of `web/slot.js`, or -1 if none.
 #[unsafe(no_mangle)]
 extern "C" fn entry() -> i32 {
     SLOT.with_borrow(|slot| slot.entry().map_or(-1, |entry| entry as i32))
@@ -95,7 +95,7 @@ extern "C" fn returned(value: i32) {
     SLOT.with_borrow_mut(|slot| slot.run().map(|run| run.returned(value)));
 }
 
-/// Serves an import of the guest. After -1, the guest must trap.
+/// Handles a call to one of the guest's imports. If this returns -1, the guest must trap.
 #[unsafe(no_mangle)]
 extern "C" fn call(
     import: usize,
@@ -114,7 +114,7 @@ extern "C" fn call(
     result.map_or(-1, u32::cast_signed)
 }
 
-fn received(body_bytes: usize) -> Envelope {
+fn take_message(body_bytes: usize) -> Envelope {
     let mut body = INBOX.take();
     let head = body.split_off(body_bytes);
     let head = String::from_utf8_lossy(&head);

@@ -1,7 +1,7 @@
-//! The worker for a browser tab. `README.md` describes the whole design.
+//! The worker for a browser tab. `README.md` describes the design.
 //!
-//! Nothing here does I/O. [`Agent`] and [`Slot`] exchange [`Envelope`]s with the scripts in `web/`,
-//! each in a Web Worker of its own; `ffi` is that border.
+//! This crate does no I/O. [`Agent`] and [`Slot`] each run in a separate Web Worker, and exchange
+//! [`Envelope`]s with the scripts in `web/` through the `ffi` module.
 
 mod agent;
 mod envelope;

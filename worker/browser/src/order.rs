@@ -1,10 +1,10 @@
-//! What the agent and a slot send each other. Both always run the same build.
+//! The messages between the agent and a slot. Both sides always run the same build.
 
 use bytes::Bytes;
 use manyhands_sandbox::{GuestEnvironment, Input, Limits, Outcome, RunReport, Unit};
 use prost::Message;
 
-/// A unit to run.
+/// A request to a slot to run a unit.
 #[derive(Clone, PartialEq, Message)]
 pub struct Order {
     #[prost(string, repeated, tag = "1")]
@@ -15,7 +15,7 @@ pub struct Order {
     inputs: Vec<File>,
     #[prost(bytes = "vec", tag = "4")]
     seed: Vec<u8>,
-    /// The fields of [`Limits`], in their order.
+    /// The fields of [`Limits`], in declaration order.
     #[prost(uint64, repeated, tag = "5")]
     limits: Vec<u64>,
     #[prost(message, optional, tag = "6")]
@@ -49,24 +49,21 @@ pub(crate) struct File {
 }
 
 impl Order {
-    /// An order for `unit`, with `inputs` in place of its own.
+    /// Creates an order for `unit`, replacing its inputs with `inputs`.
     pub(crate) fn new(unit: Unit, inputs: Vec<File>) -> Self {
         let Limits { memory_bytes, output_bytes, scratch_bytes, files, log_bytes, cpu_ms } =
             unit.limits;
+        let (files, log_bytes) = (files.into(), log_bytes.into());
+        // `furniture` is the unit's guest environment.
+        let environment = unit.furniture;
         Self {
             args: unit.args,
             stdin: unit.stdin,
             inputs,
             seed: unit.seed.to_vec(),
-            limits: vec![
-                memory_bytes,
-                output_bytes,
-                scratch_bytes,
-                files.into(),
-                log_bytes.into(),
-                cpu_ms,
-            ],
-            environment: unit.furniture.map(|it| Environment { env: it.env, outputs: it.outputs }),
+            limits: vec![memory_bytes, output_bytes, scratch_bytes, files, log_bytes, cpu_ms],
+            environment: environment
+                .map(|GuestEnvironment { env, outputs }| Environment { env, outputs }),
             checkpoint: None,
             wants_state_hash: false,
         }
@@ -88,7 +85,7 @@ impl Order {
             limits: Limits { memory_bytes, output_bytes, scratch_bytes, files, log_bytes, cpu_ms },
             furniture: self
                 .environment
-                .map(|it| GuestEnvironment { env: it.env, outputs: it.outputs }),
+                .map(|Environment { env, outputs }| GuestEnvironment { env, outputs }),
         })
     }
 }
@@ -105,7 +102,7 @@ impl From<Unit> for Order {
     }
 }
 
-/// The result of a run that succeeded or failed by itself. It is equal on every machine.
+/// The result of a run: its outputs or its program's failure. It is identical on every host.
 #[derive(Clone, PartialEq, Message)]
 pub struct Finished {
     #[prost(message, repeated, tag = "1")]
@@ -126,7 +123,8 @@ pub struct Finished {
 }
 
 impl Finished {
-    /// `None` if the run has no such result.
+    /// Extracts the result from a report. Returns `None` for a host error, an interrupted run, or
+    /// outputs that are not inline.
     #[must_use]
     pub fn of(report: &RunReport) -> Option<Self> {
         let mut finished = Self {

@@ -1,4 +1,4 @@
-//! A slot: prepares a module, or runs one unit after another.
+//! A browser slot, which prepares modules and runs one unit at a time.
 
 use std::rc::Rc;
 
@@ -12,10 +12,10 @@ use prost::Message as _;
 use crate::envelope::Envelope;
 use crate::order::{Checkpoint, Finished, Order};
 
-/// A tab can be closed at any moment, without a last checkpoint.
+/// Checkpoints are frequent, because a tab can be closed at any moment without warning.
 const CHECKPOINT_INTERVAL: Span = Span::seconds(10);
 
-/// Large checkpoints are taken less often, to write no more than this on average.
+/// The maximum average write rate. Large checkpoints are taken less often to stay below it.
 const CHECKPOINT_BYTES_PER_MS: u64 = 256;
 
 /// The state of one slot's Web Worker.
@@ -29,16 +29,16 @@ pub struct Slot<I> {
 }
 
 impl<I: Instance + Default> Slot<I> {
-    /// Handles a message of `web/slot.js`, and returns the messages for the agent.
+    /// Handles a message from `web/slot.js`, and returns the messages for the agent.
     pub fn handle(&mut self, message: &Envelope, now: Timestamp) -> Vec<Envelope> {
         let Envelope { topic, text, body, .. } = message;
         match topic.as_str() {
-            "prepare" => return vec![embedded(body, text)],
+            "prepare" => return vec![prepare_module(body, text)],
             "layout" => self.layout = Layout::decode(body),
-            "run" => return vec![self.start(body.clone(), now).unwrap_or_else(|it| failed(&it))],
-            "trap" => self.threw(Thrown::Trap(text)),
-            "exception" => self.threw(Thrown::Exception),
-            "error" => self.threw(Thrown::Engine(text)),
+            "run" => return vec![self.start(body.clone(), now).unwrap_or_else(|e| failure(&e))],
+            "trap" => self.on_throw(Thrown::Trap(text)),
+            "exception" => self.on_throw(Thrown::Exception),
+            "error" => self.on_throw(Thrown::Engine(text)),
             "tick" => return self.tick(now),
             "stop" => {
                 let checkpoint = self.checkpoint(now);
@@ -51,7 +51,7 @@ impl<I: Instance + Default> Slot<I> {
         Vec::new()
     }
 
-    /// The function of the guest to call next.
+    /// The guest function to call next.
     pub fn entry(&self) -> Option<Entry> {
         self.run.as_ref()?.entry()
     }
@@ -62,7 +62,7 @@ impl<I: Instance + Default> Slot<I> {
     }
 
     fn start(&mut self, order: bytes::Bytes, now: Timestamp) -> Result<Envelope, HostError> {
-        let invalid = || HostError::new(HostErrorKind::Slot, "an invalid order");
+        let invalid = || HostError::new(HostErrorKind::Slot, "invalid order");
         let mut order = Order::decode(order).map_err(|_error| invalid())?;
         let checkpoint = order.checkpoint.take();
         self.wants_state_hash = order.wants_state_hash;
@@ -73,7 +73,7 @@ impl<I: Instance + Default> Slot<I> {
         Ok(started)
     }
 
-    fn threw(&mut self, thrown: Thrown<'_>) {
+    fn on_throw(&mut self, thrown: Thrown<'_>) {
         self.run.iter_mut().for_each(|run| run.threw(thrown));
     }
 
@@ -91,12 +91,8 @@ impl<I: Instance + Default> Slot<I> {
             Some(now.plus(CHECKPOINT_INTERVAL.max(Span(bytes / CHECKPOINT_BYTES_PER_MS))));
         let saved = saved?;
         let (content, step, state_hash) = (saved.bytes.into(), saved.step, saved.state_hash.into());
-        Some(Envelope::new(
-            "checkpoint",
-            0,
-            "",
-            Checkpoint { content, step, state_hash }.encode_to_vec(),
-        ))
+        let body = Checkpoint { content, step, state_hash }.encode_to_vec();
+        Some(Envelope::new("checkpoint", 0, "", body))
     }
 
     fn finish(&mut self) -> Option<Envelope> {
@@ -104,20 +100,20 @@ impl<I: Instance + Default> Slot<I> {
         self.warm = run.warm_state();
         let report = run.finish(self.wants_state_hash);
         if let Outcome::HostError(error) = &report.outcome {
-            return Some(failed(error));
+            return Some(failure(error));
         }
         Some(Envelope::new("finished", 0, "", Finished::of(&report)?.encode_to_vec()))
     }
 }
 
 /// Prepares a module for units with this memory limit.
-fn embedded(module: &[u8], memory_bytes: &str) -> Envelope {
-    match prepare(module).and_then(|it| embed(&it, memory_bytes.parse().unwrap_or(0))) {
+fn prepare_module(module: &[u8], memory_bytes: &str) -> Envelope {
+    match prepare(module).and_then(|module| embed(&module, memory_bytes.parse().unwrap_or(0))) {
         Ok(module) => Envelope::new("prepared", 0, "", module),
-        Err(refusal) => failed(&HostError::new(HostErrorKind::Module, refusal)),
+        Err(refusal) => failure(&HostError::new(HostErrorKind::Module, refusal)),
     }
 }
 
-fn failed(error: &HostError) -> Envelope {
+fn failure(error: &HostError) -> Envelope {
     Envelope::new("failed", 0, &error.to_string(), Vec::new())
 }

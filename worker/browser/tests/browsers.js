@@ -7,21 +7,21 @@ import puppeteer from "puppeteer-core";
 
 export const BROWSERS = ["chromium", "firefox"];
 
-export function launch(name, more = {}) {
+export function launch(name, overrides = {}) {
   const program = name === "firefox" ? "firefox-esr" : "chromium";
   const executablePath = execFileSync("which", [program], { encoding: "utf8" }).trim();
   // Chromium does not start as root with its sandbox.
-  const asRoot = process.getuid?.() === 0 ? ["--no-sandbox"] : [];
+  const rootFlags = process.getuid?.() === 0 ? ["--no-sandbox"] : [];
   const options = name === "firefox"
     ? { browser: "firefox" }
-    : { args: [...asRoot, "--disable-background-networking"] };
-  return puppeteer.launch({ executablePath, protocolTimeout: 1_800_000, ...options, ...more });
+    : { args: [...rootFlags, "--disable-background-networking"] };
+  return puppeteer.launch({ executablePath, protocolTimeout: 1_800_000, ...options, ...overrides });
 }
 
 /** Returns `{ name, native, nativeMs, topic, text, isEqual, ms }` for each case in `folder`. */
 export async function runCases(browserName, folder) {
   const server = createServer(({ url }, response) => {
-    const path = ["web", folder].map((it) => it + url).find((it) => url !== "/" && existsSync(it));
+    const path = url !== "/" && ["web", folder].map((root) => root + url).find(existsSync);
     const type = { js: "text/javascript", gz: "application/wasm" }[url.split(".").pop()];
     response.setHeader("content-type", type ?? "text/html");
     if (url.endsWith(".gz")) response.setHeader("content-encoding", "gzip");
@@ -32,17 +32,17 @@ export async function runCases(browserName, folder) {
   try {
     const page = await browser.newPage();
     await page.goto(`http://127.0.0.1:${server.address().port}/`);
-    return JSON.parse(await page.evaluate(inPage));
+    return JSON.parse(await page.evaluate(runInPage));
   } finally {
     await browser.close();
     server.close();
   }
 }
 
-async function inPage() {
+async function runInPage() {
   const runtime = await WebAssembly.compileStreaming(fetch("runtime.wasm.gz"));
   let worker, port;
-  const ask = (message) =>
+  const request = (message) =>
     new Promise((resolve, reject) => {
       if (!worker) {
         const { port1, port2 } = new MessageChannel();
@@ -59,22 +59,22 @@ async function inPage() {
   const lines = (await (await fetch("cases.tsv")).text()).trimEnd().split("\n");
   for (const [number, line] of lines.entries()) {
     const [name, native, memory, nativeMs, moduleBytes, orderBytes] = line.split("\t");
-    const all = new Uint8Array(await (await fetch(`${number}.case`)).arrayBuffer());
-    const module = all.slice(0, +moduleBytes);
-    const order = all.slice(+moduleBytes).slice(0, +orderBytes);
-    const expected = all.slice(module.length + order.length);
-    let reply = await ask({ topic: "prepare", text: memory, body: module });
+    const data = new Uint8Array(await (await fetch(`${number}.case`)).arrayBuffer());
+    const module = data.slice(0, +moduleBytes);
+    const order = data.slice(+moduleBytes).slice(0, +orderBytes);
+    const expected = data.slice(module.length + order.length);
+    let reply = await request({ topic: "prepare", text: memory, body: module });
     let ms = 0;
     if (reply.topic === "prepared") {
       const program = await WebAssembly.compile(reply.body).catch((error) => String(error));
       const start = performance.now();
       reply = typeof program === "string"
         ? { topic: "failed", text: program, body: [] }
-        : await ask({ topic: "run", body: order, program });
+        : await request({ topic: "run", body: order, program });
       ms = performance.now() - start;
     }
     const { topic, text, body } = reply;
-    const isEqual = body.length === expected.length && expected.every((it, at) => it === body[at]);
+    const isEqual = body.length === expected.length && expected.every((b, i) => b === body[i]);
     results.push({ name, native, nativeMs: +nativeMs, topic, text, isEqual, ms });
     if (topic === "failed" && !/^engine: [a-z]/.test(text)) worker = void worker.terminate();
   }

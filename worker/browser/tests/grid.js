@@ -1,4 +1,4 @@
-// A real coordinator with its site, one native worker and a scientist, all on loopback.
+// A test grid on loopback: a real coordinator with its site, a native worker and a scientist.
 
 import { execFile, spawn } from "node:child_process";
 import { once } from "node:events";
@@ -54,7 +54,7 @@ export class Grid {
     return grid;
   }
 
-  /** Kills the coordinator if it runs, and starts it. */
+  /** Kills the coordinator if it is running, and starts it again. */
   async restart() {
     await stop(this.coordinator, "SIGKILL");
     const settings = ["--data", `${this.folder}/data`, "--config", `${this.folder}/grid.toml`];
@@ -77,7 +77,7 @@ export class Grid {
       .replaceAll("/etc/ssl/grid.example.org", this.folder);
     const kinds = ["client_body", "proxy", "fastcgi", "uwsgi", "scgi"];
     const config = this.write("nginx.conf", `daemon off; master_process off; pid nginx.pid;
-      events {} http { access_log off; ${kinds.map((it) => `${it}_temp_path ${it};`).join("")}
+      events {} http { access_log off; ${kinds.map((k) => `${k}_temp_path ${k};`).join("")}
       ${shipped} }`);
     const options = { stdio: "inherit" };
     this.nginx = spawn("nginx", ["-p", this.folder, "-e", "stderr", "-c", config], options);

@@ -1,5 +1,5 @@
-// Real browsers compute for a real grid. With one native worker, a quorum of two needs the tab,
-// and is reached only if their outputs and work counts are equal.
+// Tests real browsers against a real grid. With only one native worker, a quorum of two requires
+// the tab's outputs and work counts to match that worker's.
 
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
@@ -10,7 +10,7 @@ import { test } from "node:test";
 import { promisify } from "node:util";
 import { BROWSERS, launch } from "./browsers.js";
 import { Grid } from "./grid.js";
-import { compute, firstStep, holds, reaches, visit } from "./page.js";
+import { firstStep, openPage, startComputing, waitFor, waitForState } from "./page.js";
 
 const { REPOSITORY, MANYHANDS_RUNTIMES, SCREENSHOTS, SHORT } = process.env;
 const LONG = { skip: SHORT && "long: run .ci/full browsers" };
@@ -35,23 +35,23 @@ async function setUp(t, browserName, browsers) {
   return [grid, browser];
 }
 
-async function photograph(page, name) {
+async function screenshot(page, name) {
   if (SCREENSHOTS) await page.screenshot({ path: `${SCREENSHOTS}/${name}.png`, fullPage: true });
 }
 
-/** Whether the browser's saved spool is that of a tab with a checkpoint: field 3 of `Rows`. */
+/** Whether the tab's saved spool contains a checkpoint, which is field 3 of `Rows`. */
 async function hasCheckpoint() {
-  const done = (it) => new Promise((resolve) => (it.onsuccess = () => resolve(it.result)));
+  const done = (req) => new Promise((resolve) => (req.onsuccess = () => resolve(req.result)));
   const database = await done(indexedDB.open("manyhands"));
   const rows = await done(database.transaction("state").objectStore("state").get("spool"));
   database.close();
-  for (let at = 0; at < rows?.length; ) {
-    if (rows[at++] >> 3 === 3) return true;
+  for (let pos = 0; pos < rows?.length; ) {
+    if (rows[pos++] >> 3 === 3) return true;
     let length = 0;
     for (let shift = 0, more = true; more; shift += 7) {
-      [length, more] = [length | ((rows[at] & 127) << shift), rows[at++] > 127];
+      [length, more] = [length | ((rows[pos] & 127) << shift), rows[pos++] > 127];
     }
-    at += length;
+    pos += length;
   }
   return false;
 }
@@ -60,7 +60,7 @@ for (const name of BROWSERS) {
   test(`${name} and a native worker form a quorum`, async (t) => {
     const [grid, browser] = await setUp(t, name);
     await grid.addWorker();
-    const page = await visit(browser, grid);
+    const page = await openPage(browser, grid);
     await page.click("#start");
     await grid.run("c++", "-O1", grid.write("a.cc", THROWER), "-o", `${grid.folder}/a.wasm`);
     const jobs = [
@@ -69,11 +69,11 @@ for (const name of BROWSERS) {
       await grid.submit(grid.write("a.toml", 'name = "a"\nmodule = "a.wasm"\n[quorum]\nsize = 2')),
     ];
     for (const job of jobs) await grid.run("watch", job);
-    await holds(page, () => document.querySelector("#verified").textContent === "10");
+    await waitFor(page, () => document.querySelector("#verified").textContent === "10");
 
     const skip = LONG.skip ?? (!MANYHANDS_RUNTIMES && "MANYHANDS_RUNTIMES is not set");
     await t.test("a Python call", { skip }, async () => {
-      const env = { ...process.env, PYTHONPATH: `${REPOSITORY}/client/python/python` };
+      const env = { ...process.env, PYTHONPATH: `${REPOSITORY}/python` };
       const script = grid.write("call.py", PYTHON);
       const python = ["python3", [script, grid.profile]];
       const { stdout } = await promisify(execFile)(...python, { env, timeout: 600_000 });
@@ -85,43 +85,43 @@ for (const name of BROWSERS) {
 test("a unit survives a closed tab, a pause and a coordinator's crash", LONG, async (t) => {
   const [grid, browser] = await setUp(t, "chromium");
   const job = await grid.mersenne([86243]);
-  let page = await visit(browser, grid);
-  await photograph(page, "ready");
-  assert.match(await page.$eval("main", (it) => it.textContent), /mersenne-86243for <b>Number/);
+  let page = await openPage(browser, grid);
+  await screenshot(page, "ready");
+  assert.match(await page.$eval("main", (el) => el.textContent), /mersenne-86243for <b>Number/);
   assert.deepEqual(await page.evaluate(() => indexedDB.databases()), []);
   const clickedAt = performance.now();
-  await compute(page);
+  await startComputing(page);
   console.log(`figure click_to_computing ${Math.round(performance.now() - clickedAt)} ms`);
   assert.equal(await firstStep(page), 0);
 
-  const other = await visit(browser, grid);
+  const other = await openPage(browser, grid);
   await other.click("#start");
-  await reaches(other, "taken");
+  await waitForState(other, "taken");
   await other.close();
-  await holds(page, hasCheckpoint);
-  await photograph(page, "computing");
+  await waitFor(page, hasCheckpoint);
+  await screenshot(page, "computing");
   await page.close();
 
-  page = await visit(browser, grid);
-  await holds(page, async () => (await navigator.locks.query()).held.length === 0);
-  await compute(page);
+  page = await openPage(browser, grid);
+  await waitFor(page, async () => (await navigator.locks.query()).held.length === 0);
+  await startComputing(page);
   const afterClose = await firstStep(page);
   assert.ok(afterClose > 0);
   await page.click("#pause");
-  await reaches(page, "paused");
-  await photograph(page, "paused");
-  await compute(page);
+  await waitForState(page, "paused");
+  await screenshot(page, "paused");
+  await startComputing(page);
   assert.ok((await firstStep(page)) > afterClose);
   await page.setViewport({ width: 360, height: 740 });
-  await photograph(page, "phone");
+  await screenshot(page, "phone");
 
   await grid.restart();
   await grid.addWorker();
   await grid.run("watch", job);
-  await holds(page, () => document.querySelector("#verified").textContent === "1");
+  await waitFor(page, () => document.querySelector("#verified").textContent === "1");
 });
 
-test("a tab computes a workflow through nginx, and no job that is closed to it", async (t) => {
+test("a tab behind nginx runs a workflow, and skips jobs closed to browsers", async (t) => {
   const grid = await Grid.start();
   const browser = await launch("chromium", { acceptInsecureCerts: true });
   t.after(() => browser.close().finally(() => grid.stop()));
@@ -132,31 +132,31 @@ test("a tab computes a workflow through nginx, and no job that is closed to it",
     module = "a.wasm"\n[[stage]]\nname = "first"\n${keys}
     [[stage]]\nname = "second"\nstdin = { stage = "first", output = "stdout" }`));
   await workflow("closed", "browsers = false");
-  const page = await visit(browser, grid);
+  const page = await openPage(browser, grid);
   await page.click("#start");
   await grid.run("watch", await workflow("open", ""));
-  await holds(page, () => document.querySelector("#verified").textContent === "2");
-  assert.match(await grid.run("why", "job", "1"), /waits for another volunteer/);
+  await waitFor(page, () => document.querySelector("#verified").textContent === "2");
+  assert.match(await grid.run("why", "job", "1"), /waiting for (another|more) volunteer/);
   await page.reload();
-  assert.doesNotMatch(await page.$eval("main", (it) => it.textContent), /closed\//);
+  assert.doesNotMatch(await page.$eval("main", (el) => el.textContent), /closed\//);
 });
 
-test("it pauses on battery, and a script's click starts nothing", async (t) => {
+test("a tab pauses on battery, and ignores synthetic clicks", async (t) => {
   const [grid, browser] = await setUp(t, "chromium", "independent");
   await grid.mersenne([216091], 1);
-  const page = await visit(browser, grid);
+  const page = await openPage(browser, grid);
   await page.evaluate(() => {
-    self.battery = Object.assign(new EventTarget(), { charging: true, asked: 0 });
-    navigator.getBattery = async () => (self.battery.asked++, self.battery);
+    self.battery = Object.assign(new EventTarget(), { charging: true, queries: 0 });
+    navigator.getBattery = async () => (self.battery.queries++, self.battery);
     document.querySelector("#start").click();
   });
-  assert.equal(await page.evaluate(() => self.battery.asked), 0);
-  await compute(page);
+  assert.equal(await page.evaluate(() => self.battery.queries), 0);
+  await startComputing(page);
   for (const [charging, state] of [[false, "battery"], [true, "computing"]]) {
     await page.evaluate((charging) => {
       Object.assign(self.battery, { charging }).dispatchEvent(new Event("chargingchange"));
     }, charging);
-    await reaches(page, state);
+    await waitForState(page, state);
   }
 });
 
@@ -164,8 +164,8 @@ test("only the site's own page connects, and only if the operator allows it", as
   const status = async (grid, origin) => {
     const key = { "sec-websocket-key": "dGhlIHNhbXBsZSBub25jZQ==", "sec-websocket-version": 13 };
     const headers = { origin, connection: "upgrade", upgrade: "websocket", ...key };
-    const sent = request(`${grid.site}/compute/socket`, { headers }).end();
-    const [response] = await Promise.race([once(sent, "response"), once(sent, "upgrade")]);
+    const upgrade = request(`${grid.site}/compute/socket`, { headers }).end();
+    const [response] = await Promise.race([once(upgrade, "response"), once(upgrade, "upgrade")]);
     response.socket.destroy();
     return response.statusCode;
   };

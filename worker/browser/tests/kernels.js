@@ -1,4 +1,4 @@
-// Benchmark: the speed of the kernels in a browser, over that in wasmtime. Best of three rounds.
+// Measures the kernels' speed in each browser relative to wasmtime, as the best of three rounds.
 //
 //   worker/browser/check.sh tests/kernels.js
 
@@ -13,11 +13,11 @@ const folder = mkdtempSync(`${tmpdir()}/manyhands-kernels-`);
 execFileSync(process.env.TWIN, ["browser", "--to", folder, ...modules, ...modules, ...modules]);
 for (const browser of BROWSERS) {
   const results = await runCases(browser, folder);
-  if (!results.every((it) => it.isEqual && it.native === "success")) throw new Error("no result");
+  if (!results.every((r) => r.isEqual && r.native === "success")) throw new Error("run failed");
   let product = 1;
   for (const name of KERNELS) {
-    const runs = results.filter((it) => it.name === name);
-    const best = (key) => Math.min(...runs.map((it) => it[key]));
+    const runs = results.filter((r) => r.name === name);
+    const best = (key) => Math.min(...runs.map((r) => r[key]));
     const speed = best("nativeMs") / best("ms");
     product *= speed;
     console.log(`figure ${browser}_${name}_over_native ${speed.toFixed(2)} ratio`);

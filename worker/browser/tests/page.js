@@ -1,22 +1,22 @@
-// Drives the page `/compute`.
+// Test helpers that drive the `/compute` page.
 
-const PATIENCE = { timeout: 300_000, polling: 50 };
+const WAIT_OPTIONS = { timeout: 300_000, polling: 50 };
 
-export async function visit(browser, grid) {
+export async function openPage(browser, grid) {
   const page = await browser.newPage();
   await page.goto(`${grid.site}/compute`);
-  await reaches(page, "ready");
+  await waitForState(page, "ready");
   return page;
 }
 
-export const holds = (page, condition, ...args) =>
-  page.waitForFunction(condition, PATIENCE, ...args);
-export const reaches = (page, state) =>
-  holds(page, (it) => !document.querySelector(`[data-state=${it}]`).hidden, state);
+export const waitFor = (page, condition, ...args) =>
+  page.waitForFunction(condition, WAIT_OPTIONS, ...args);
+export const waitForState = (page, state) =>
+  waitFor(page, (name) => !document.querySelector(`[data-state=${name}]`).hidden, state);
 export const firstStep = (page) =>
   page.$eval("#slots li", (row) => Number(row.dataset.firstStep));
 
-export async function compute(page) {
+export async function startComputing(page) {
   await page.click("#start");
-  await reaches(page, "computing");
+  await waitForState(page, "computing");
 }

@@ -1,4 +1,4 @@
-// The agent's Web Worker: performs the I/O that `src/agent.rs` asks for.
+// The agent's Web Worker, which performs the I/O that `src/agent.rs` requests.
 
 import { EMPTY, Runtime, envelope, layoutOf } from "./runtime.js";
 import { Storage } from "./storage.js";
@@ -11,10 +11,10 @@ import { Storage } from "./storage.js";
 
 const TICK_MS = 250;
 
-/** Compiled programs that stay in memory. */
+/** The number of compiled programs that stay in memory. */
 const PROGRAMS_MAX = 4;
 
-/** Names this release's files. Another release may prepare programs differently. */
+/** The cache key prefix of this release, since releases may prepare programs differently. */
 const RELEASE = new URL(".", import.meta.url).pathname;
 
 class Agent {
@@ -112,7 +112,7 @@ class Agent {
   }
 
   /**
-   * The program `DIGEST/MEMORY_LIMIT`: prepared from `module`, or cached if that is empty.
+   * Compiles `module` for the key `DIGEST/MEMORY_LIMIT`. If `module` is empty, uses the cache.
    * @type {(key: string, module: Bytes) => Promise<WebAssembly.Module>}
    */
   async #compile(key, module) {
@@ -131,7 +131,7 @@ class Agent {
   }
 
   /**
-   * A Worker of its own keeps the agent responsive, and frees the memory afterwards.
+   * Prepares a module in a temporary Worker, which keeps the agent responsive and frees memory.
    * @type {(request: Envelope) => Promise<Bytes>}
    */
   #prepare(request) {
@@ -168,7 +168,7 @@ const receivers = new Map();
 let lastWorker = 0;
 
 /**
- * Has the page start a slot's Web Worker. Firefox can deadlock when one Worker starts another.
+ * Asks the page to start a slot's Web Worker. Firefox can deadlock when one Worker starts another.
  * @type {(receive: (message: Envelope) => void) => SlotWorker}
  */
 function startSlot(receive) {
@@ -189,7 +189,7 @@ let agent;
 
 self.onmessage = (/** @type {MessageEvent<Envelope>} */ { data }) => {
   if (data.topic === "failed") receivers.get(data.number)?.(data);
-  else if (agent) void agent.then((it) => it.deliver(data));
+  else if (agent) void agent.then((instance) => instance.deliver(data));
   else agent = Agent.start(data.number);
 };
 self.onunhandledrejection = ({ reason }) => self.postMessage(envelope("failed", 0, String(reason)));

@@ -1,4 +1,4 @@
-// The page's controls. Nothing is loaded or stored before the visitor's click.
+// The controls of the `/compute` page. Nothing is loaded or stored until the visitor clicks Start.
 
 /**
  * @typedef {{ job: string, submitter: string, ppm: number, firstStep: number }} Run
@@ -17,12 +17,12 @@ const cores = find("#cores");
 const format = new Intl.NumberFormat(document.documentElement.lang, { maximumFractionDigits: 6 });
 
 /** Whether the visitor has asked this tab to compute. */
-let isWanted = false;
+let isEnabled = false;
 /** @type {Battery | undefined} */
 let battery;
 /** @type {{ pause(): void } | undefined} The agent that is running. */
 let session;
-/** Units that earlier agents of this page have computed. */
+/** The number of units that this page computed before the current agent started. */
 let computedBefore = 0;
 
 const isOnBattery = () => battery?.charging === false;
@@ -33,10 +33,10 @@ function showState(state, problem = null) {
     text.toggleAttribute("hidden", text.getAttribute("data-state") !== state);
   }
   const buttons = [find("#start"), find("#pause")];
-  const [hidden, shown] = isWanted ? buttons : buttons.reverse();
-  const hadFocus = document.activeElement === hidden;
-  [hidden.hidden, shown.hidden] = [true, false];
-  if (hadFocus) shown.focus();
+  const [toHide, toShow] = isEnabled ? buttons : buttons.reverse();
+  const hadFocus = document.activeElement === toHide;
+  [toHide.hidden, toShow.hidden] = [true, false];
+  if (hadFocus) toShow.focus();
   find("#problem").hidden = !problem;
   find("#problem samp").textContent = problem;
 }
@@ -46,8 +46,8 @@ function showRuns(runs) {
   const list = find("#slots");
   while (list.children.length > runs.length) list.lastElementChild.remove();
   while (list.children.length < runs.length) list.append(find("#slot").content.cloneNode(true));
-  runs.forEach(({ job, submitter, ppm, firstStep }, at) => {
-    const row = list.children[at];
+  runs.forEach(({ job, submitter, ppm, firstStep }, index) => {
+    const row = list.children[index];
     row.dataset.firstStep = firstStep;
     find(".job", row).textContent = job;
     find(".submitter", row).textContent = submitter;
@@ -58,7 +58,7 @@ function showRuns(runs) {
 }
 
 /** @type {(status: Status) => void} */
-function showFigures({ computed, totals }) {
+function showTotals({ computed, totals }) {
   find("#figures").hidden = false;
   find("#computed").textContent = format.format(computedBefore + computed);
   if (!totals) return;
@@ -68,9 +68,9 @@ function showFigures({ computed, totals }) {
 
 /**
  * Runs an agent until it has paused. Rejects if it fails.
- * @type {(running: { pause(): void }) => Promise<void>}
+ * @type {(handle: { pause(): void }) => Promise<void>}
  */
-function runAgent(running) {
+function runAgent(handle) {
   const worker = new Worker(new URL("agent.js", import.meta.url), { type: "module" });
   /** @type {(topic: string, number?: number, text?: string) => void} */
   const send = (topic, number = 0, text = "") =>
@@ -80,12 +80,12 @@ function runAgent(running) {
   /** @type {(number: number, port: MessagePort) => void} */
   const spawn = (number, port) => {
     const slot = new Worker(new URL("slot.js", import.meta.url), { type: "module" });
-    slot.onerror = () => send("failed", number, "slot: its Web Worker failed");
+    slot.onerror = () => send("failed", number, "slot: this tab's background computation crashed");
     slot.postMessage(null, [port]);
     slots.set(number, slot);
   };
   let [isPausing, computed] = [false, 0];
-  running.pause = () => {
+  handle.pause = () => {
     isPausing = true;
     showState("pausing");
     send("pause");
@@ -102,35 +102,35 @@ function runAgent(running) {
       const status = JSON.parse(text);
       if (!isPausing) showState(status.state, status.problem);
       showRuns(status.runs);
-      showFigures(status);
+      showTotals(status);
       computed = status.computed;
     };
   }).finally(() => {
-    [worker, ...slots.values()].forEach((it) => it.terminate());
+    [worker, ...slots.values()].forEach((thread) => thread.terminate());
     computedBefore += computed;
     showRuns([]);
   });
 }
 
-/** Starts or pauses the agent, so that it runs exactly while it is wanted and on mains power. */
+/** Starts or pauses the agent, so that it runs only while it is enabled and on mains power. */
 async function update() {
-  if (!isWanted || isOnBattery()) {
-    return session ? session.pause() : showState(isWanted ? "battery" : "paused");
+  if (!isEnabled || isOnBattery()) {
+    return session ? session.pause() : showState(isEnabled ? "battery" : "paused");
   }
   if (session) return;
-  const running = (session = { pause() {} });
+  const handle = (session = { pause() {} });
   try {
-    // Tabs of one site share its storage, and so the host's key.
+    // Tabs of one site share their storage, including the host's key, so only one may compute.
     const hadLock = await navigator.locks.request("host", { ifAvailable: true }, async (lock) => {
-      if (lock && isWanted) await runAgent(running);
+      if (lock && isEnabled) await runAgent(handle);
       return Boolean(lock);
     });
     session = undefined;
     if (hadLock) return void update();
-    isWanted = false;
+    isEnabled = false;
     showState("taken");
   } catch (error) {
-    [session, isWanted] = [undefined, false];
+    [session, isEnabled] = [undefined, false];
     showState("failed");
     console.error(error);
   }
@@ -140,9 +140,9 @@ async function start() {
   const power = /** @type {{ getBattery?(): Promise<Battery> }} */ (navigator);
   battery ??= await power.getBattery?.().catch(() => undefined);
   battery?.addEventListener("chargingchange", update);
-  // Otherwise the browser may evict the key, and the credit with it. It may ask, or refuse.
+  // Without persistent storage, the browser may evict the key, and the visitor loses the credit.
   navigator.storage?.persist?.().catch(() => {});
-  isWanted = true;
+  isEnabled = true;
   await update();
 }
 
@@ -156,7 +156,7 @@ if (find("#compute").dataset.origin !== location.origin) {
   cores.onchange = () => session?.pause();
   find("#start").onclick = (/** @type {Event} */ event) => event.isTrusted && start();
   find("#pause").onclick = () => {
-    isWanted = false;
+    isEnabled = false;
     void update();
   };
   find("#controls").hidden = false;

@@ -1,4 +1,4 @@
-// Instantiates the Rust runtime, and copies messages and guest memory across its border.
+// Instantiates the Rust runtime, and copies messages and guest memory in and out of it.
 
 /**
  * @typedef {Uint8Array<ArrayBuffer>} Bytes
@@ -21,8 +21,8 @@ export const EMPTY = new Uint8Array(0);
 export const envelope = (topic, number = 0, text = "", body = EMPTY) =>
   ({ topic, number, text, body });
 
-/** @type {(memory: WebAssembly.Memory, at: number, bytes: number) => Bytes} */
-const view = (memory, at, bytes) => new Uint8Array(memory.buffer, at >>> 0, bytes >>> 0);
+/** @type {(memory: WebAssembly.Memory, ptr: number, bytes: number) => Bytes} */
+const view = (memory, ptr, bytes) => new Uint8Array(memory.buffer, ptr >>> 0, bytes >>> 0);
 
 /** @type {(module: WebAssembly.Module) => Bytes} */
 export const layoutOf = (module) =>
@@ -44,7 +44,7 @@ export class Runtime {
   }
 
   /**
-   * Passes a message in, and returns those that come out.
+   * Delivers a message to the runtime, and returns the messages that it emits.
    * @param {"to_agent" | "to_slot"} receiver
    * @param {Envelope} message
    */
@@ -59,19 +59,19 @@ export class Runtime {
   }
 
   #imports() {
-    /** @type {(at: number, bytes: number) => Bytes} */
-    const own = (at, bytes) => view(this.exports.memory, at, bytes);
+    /** @type {(ptr: number, bytes: number) => Bytes} */
+    const heap = (ptr, bytes) => view(this.exports.memory, ptr, bytes);
     return {
       /** @type {(head: number, headBytes: number, body: number, bodyBytes: number) => void} */
       emit: (head, headBytes, body, bodyBytes) => {
-        const [topic, number, ...text] = new TextDecoder().decode(own(head, headBytes)).split(" ");
-        const copy = own(body, bodyBytes).slice();
+        const [topic, number, ...text] = new TextDecoder().decode(heap(head, headBytes)).split(" ");
+        const copy = heap(body, bodyBytes).slice();
         this.#emitted.push(envelope(topic, Number(number), text.join(" "), copy));
       },
-      /** @type {(at: number, to: number, bytes: number) => void} */
-      read: (at, to, bytes) => own(to, bytes).set(view(this.guest.memory, at, bytes)),
-      /** @type {(at: number, from: number, bytes: number) => void} */
-      write: (at, from, bytes) => view(this.guest.memory, at, bytes).set(own(from, bytes)),
+      /** @type {(ptr: number, to: number, bytes: number) => void} */
+      read: (ptr, to, bytes) => heap(to, bytes).set(view(this.guest.memory, ptr, bytes)),
+      /** @type {(ptr: number, from: number, bytes: number) => void} */
+      write: (ptr, from, bytes) => view(this.guest.memory, ptr, bytes).set(heap(from, bytes)),
       pages: () => this.guest.memory.buffer.byteLength / 65536,
       /** @type {(pages: number) => void} */
       grow: (pages) => this.guest["manyhands:grow"](pages),

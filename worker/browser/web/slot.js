@@ -1,4 +1,4 @@
-// A slot's Web Worker: instantiates guests and calls them. `src/slot.rs` decides everything else.
+// A slot's Web Worker, which instantiates and calls guests. All other logic is in `src/slot.rs`.
 
 import { Runtime, envelope, layoutOf } from "./runtime.js";
 
@@ -11,7 +11,7 @@ import { Runtime, envelope, layoutOf } from "./runtime.js";
 const ENTRIES = ["manyhands:start", "_start", "_initialize", "manyhands_warm", "manyhands_step"];
 const PARAMETERS_MAX = 9;
 
-/** Between two steps, messages are received and progress is reported this often. */
+/** How often the slot yields between steps, to receive messages and report progress. */
 const YIELD_MS = 250;
 
 /** @type {Promise<Runtime> | undefined} */
@@ -24,7 +24,7 @@ let agent;
 self.onmessage = ({ ports }) => {
   agent = ports[0];
   agent.onmessage = receive;
-  agent.onmessageerror = () => agent.postMessage(envelope("failed", 0, "slot: a lost message"));
+  agent.onmessageerror = () => agent.postMessage(envelope("failed", 0, "slot: unreadable message"));
 };
 
 /** @param {MessageEvent<Request>} event */
@@ -85,12 +85,12 @@ async function run(runtime, program, order) {
  */
 function imports(runtime, program, errors) {
   /** @type {WebAssembly.Imports} */
-  const all = {};
+  const modules = {};
   WebAssembly.Module.imports(program).forEach(({ module, name }, index) => {
-    (all[module] ??= {})[name] = (/** @type {(number | bigint)[]} */ ...given) => {
+    (modules[module] ??= {})[name] = (/** @type {(number | bigint)[]} */ ...params) => {
       try {
         const args = new Array(PARAMETERS_MAX).fill(0n);
-        given.forEach((arg, at) => (args[at] = BigInt(arg)));
+        params.forEach((arg, i) => (args[i] = BigInt(arg)));
         const errno = runtime.exports.call(index, ...args);
         if (errno >= 0) return errno;
       } catch (error) {
@@ -99,14 +99,14 @@ function imports(runtime, program, errors) {
       return runtime.guest["manyhands:trap"]();
     };
   });
-  return all;
+  return modules;
 }
 
 /** @type {(error: unknown) => Envelope} */
 function describe(error) {
   if (error instanceof WebAssembly.RuntimeError) return envelope("trap", 0, error.message);
-  const isGuests = Object.prototype.toString.call(error) === "[object WebAssembly.Exception]";
-  return isGuests ? envelope("exception") : envelope("error", 0, String(error));
+  const isFromGuest = Object.prototype.toString.call(error) === "[object WebAssembly.Exception]";
+  return isFromGuest ? envelope("exception") : envelope("error", 0, String(error));
 }
 
 /** Unlike a timer, a message is not delayed in a background tab. */

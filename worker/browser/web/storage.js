@@ -7,7 +7,7 @@ const CACHE_BYTES_MAX = 512 << 20;
 const STORES = ["state", "blobs", "usage"];
 
 /** @type {<T>(request: IDBRequest<T>) => Promise<T>} */
-const result = (request) =>
+const promisify = (request) =>
   new Promise((resolve, reject) => {
     request.onsuccess = () => resolve(request.result);
     request.onerror = () => reject(request.error);
@@ -15,7 +15,7 @@ const result = (request) =>
 
 export class Storage {
   #database;
-  /** @type {string[]} The blobs that the spool names. */
+  /** @type {string[]} The blobs that the spool refers to, which are never evicted. */
   #pinned = [];
 
   /** @param {IDBDatabase} database */
@@ -25,13 +25,13 @@ export class Storage {
 
   static async open() {
     const request = indexedDB.open("manyhands", 1);
-    request.onupgradeneeded = () => STORES.forEach((it) => request.result.createObjectStore(it));
-    return new Storage(await result(request));
+    request.onupgradeneeded = () => STORES.forEach((key) => request.result.createObjectStore(key));
+    return new Storage(await promisify(request));
   }
 
   /** @type {(store: "state" | "blobs", key: string) => Promise<Bytes | undefined>} */
   get(store, key) {
-    return result(this.#database.transaction(store).objectStore(store).get(key));
+    return promisify(this.#database.transaction(store).objectStore(store).get(key));
   }
 
   /** @type {(key: string, value: Bytes, pinned?: string[]) => Promise<void>} */
@@ -44,8 +44,8 @@ export class Storage {
   async load(key) {
     const blob = await this.get("blobs", key);
     if (!blob) throw new Error("not cached");
-    const used = { key, bytes: blob.length, usedAt: Date.now() };
-    this.#write("relaxed", ([, , usage]) => usage.put(used, key)).catch(() => {});
+    const entry = { key, bytes: blob.length, usedAt: Date.now() };
+    this.#write("relaxed", ([, , usage]) => usage.put(entry, key)).catch(() => {});
     return blob;
   }
 
@@ -56,15 +56,15 @@ export class Storage {
   store(key, blob) {
     return this.#write("relaxed", async ([, blobs, usage]) => {
       /** @type {Usage[]} */
-      const all = await result(usage.getAll());
-      let excess = all.reduce((sum, { bytes }) => sum + bytes, blob.length - CACHE_BYTES_MAX);
-      for (const old of all.sort((a, b) => a.usedAt - b.usedAt)) {
+      const entries = await promisify(usage.getAll());
+      let excess = entries.reduce((sum, { bytes }) => sum + bytes, blob.length - CACHE_BYTES_MAX);
+      for (const old of entries.sort((a, b) => a.usedAt - b.usedAt)) {
         if (excess <= 0 || this.#pinned.includes(old.key)) continue;
         [blobs, usage].forEach((store) => store.delete(old.key));
         excess -= old.bytes;
       }
       blobs.put(blob, key);
-      // The minimum bounds the number of entries too.
+      // Charging a minimum size also limits the number of entries.
       usage.put({ key, bytes: Math.max(blob.length, 256 << 10), usedAt: Date.now() }, key);
     });
   }

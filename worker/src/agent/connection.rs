@@ -1,4 +1,4 @@
-//! A project's connection to its coordinator: the open stream, or why there is none.
+//! A project's connection to its coordinator: the open stream, or the reason why it is down.
 
 use manyhands_core::base::limits::INLINE_BYTES_MAX;
 use manyhands_core::worker::protocol::Outbound;
@@ -11,10 +11,10 @@ use crate::link::{Attached, SessionError};
 #[derive(Debug)]
 pub(super) struct Connection {
     pub(super) attached: Option<Attached>,
-    /// Why the coordinator gives this host no work for a while, in its own words.
-    pub(super) refused: Option<String>,
-    /// Any other reason why there is no stream.
-    pub(super) away: Option<String>,
+    /// The coordinator's reason for temporarily refusing work to this host.
+    pub(super) refusal: Option<String>,
+    /// Any other reason why the stream is down.
+    pub(super) outage: Option<String>,
     /// Larger outputs are uploaded as blobs.
     pub(super) inline_bytes_max: u64,
     /// Whether the stream's queue was full at the last attempt to send.
@@ -24,22 +24,22 @@ pub(super) struct Connection {
 impl Connection {
     pub(super) fn new() -> Self {
         let inline_bytes_max = INLINE_BYTES_MAX as u64;
-        Self { attached: None, refused: None, away: None, inline_bytes_max, is_blocked: false }
+        Self { attached: None, refusal: None, outage: None, inline_bytes_max, is_blocked: false }
     }
 
     pub(super) fn attach(&mut self, attached: Attached) {
-        tracing::info!(host = attached.welcome.host, "attached to the coordinator");
+        tracing::info!(host = attached.welcome.host, "connected to the coordinator");
         let inline_bytes_max = attached.welcome.inline_bytes_max.min(INLINE_BYTES_MAX as u64);
         *self = Self { attached: Some(attached), inline_bytes_max, ..Self::new() };
     }
 
     pub(super) fn detach(&mut self, reason: &SessionError) {
         self.attached = None;
-        self.refused = reason.pushback().map(|_| reason.to_string());
-        self.away = self.refused.is_none().then(|| reason.to_string());
+        self.refusal = reason.pushback().map(|_| reason.to_string()); // has a retry delay
+        self.outage = self.refusal.is_none().then(|| reason.to_string());
     }
 
-    /// Sends what `next` returns, while the stream's queue has room.
+    /// Sends the messages that `next` returns until the stream's queue is full.
     pub(super) fn send(&mut self, identity: &Identity, mut next: impl FnMut() -> Option<Outbound>) {
         let Some(Attached { outgoing, .. }) = &self.attached else { return };
         while let Ok(permit) = outgoing.try_reserve()
@@ -54,10 +54,10 @@ impl Connection {
         self.is_blocked = outgoing.capacity() == 0 && !outgoing.is_closed();
     }
 
-    /// Waits until a full queue has room again; for ever if it is not full.
+    /// Waits until a full queue has capacity again. Never returns if the queue is not full.
     pub(super) async fn writable(&self) {
         match self.attached.as_ref().filter(|_| self.is_blocked) {
-            // An error means that the stream is lost, and the link will say so.
+            // An error means that the stream is lost, which the link reports separately.
             Some(attached) => drop(attached.outgoing.reserve().await),
             None => std::future::pending().await,
         }

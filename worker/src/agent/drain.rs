@@ -1,31 +1,22 @@
-//! Stopping in good order: programs save their state, reports are handed in, and what is unfinished
-//! goes back to the coordinator with its checkpoint, so that another host can go on at once.
+//! Graceful shutdown. Programs checkpoint, reports are delivered, and unfinished leases are
+//! returned with their checkpoints so that other hosts can resume them immediately.
 //!
-//! Nothing of this is needed for safety. If the time runs out, or the coordinator is away, leases and
-//! reports stay in the spool for the next start.
+//! Safety does not depend on a drain. If the grace period expires or the coordinator is
+//! unreachable, leases and reports stay in the spool for the next start.
 
 use manyhands_core::base::time::Span;
-use manyhands_core::worker::governor::Wish;
+use manyhands_core::worker::governor::ControlCommand;
 use manyhands_core::worker::protocol::Event;
 use tokio::time::Instant;
 
-use super::Agent;
-use super::governor::Pace;
+use super::machine::{Drain, Machine};
 use super::project::Project;
+use super::state::Agent;
+use super::throttle::DutyCycle;
 use crate::clock;
 
-/// A drain under way.
-#[derive(Clone, Copy, Debug)]
-pub(super) struct Drain {
-    /// Programs that have not ended by then are killed.
-    kill_at: Instant,
-    killed: bool,
-    /// Whatever was not handed in by then is left for the next start.
-    end_at: Instant,
-}
-
 impl Agent {
-    /// Begins to drain.
+    /// Starts a drain, unless one is in progress.
     pub(super) fn drain(&mut self) {
         if self.machine.draining.is_some() {
             return;
@@ -33,50 +24,62 @@ impl Agent {
         let (now, grace) = (Instant::now(), self.machine.config.drain_grace);
         let half = clock::duration(Span(grace.0 / 2));
         let end_at = now + clock::duration(grace);
-        tracing::info!(%grace, "draining");
+        tracing::info!(%grace, "saving running units and reporting finished ones before shutdown");
         self.machine.draining = Some(Drain { kill_at: now + half, killed: false, end_at });
         for (slot, assignment) in self.machine.assignments.iter().enumerate() {
             if assignment.is_some() {
-                self.machine.pool.pace(slot, Pace::FULL);
+                self.machine.pool.throttle(slot, DutyCycle::FULL);
                 self.machine.pool.drain(slot);
             }
         }
         self.projects.iter_mut().for_each(|project| project.handle(Event::Drain));
     }
 
-    /// Whether there is nothing left to wait for.
+    /// Whether the drain has completed or timed out.
     pub(super) fn is_drained(&self) -> bool {
         let Some(drain) = self.machine.draining else { return false };
         if Instant::now() >= drain.end_at {
-            tracing::warn!("the time to drain is over: the rest is kept for the next start");
+            tracing::warn!("shutdown timed out; the remaining work is saved for the next start");
             return true;
         }
         let is_idle = self.machine.assignments.iter().all(Option::is_none);
-        is_idle && self.projects.iter().all(|project| self.has_handed_in(project))
+        is_idle && self.projects.iter().all(|project| self.has_delivered(project))
     }
 
-    fn has_handed_in(&self, project: &Project) -> bool {
-        // Without a coordinator, the next process delivers the rest.
-        let is_kept = project.connection.attached.is_none() && !self.is_pilot();
-        project.protocol.is_quiescent() && (project.protocol.is_delivered() || is_kept)
+    fn has_delivered(&self, project: &Project) -> bool {
+        // Without a coordinator, the next process delivers the rest. A worker with `until_idle`
+        // waits instead, because its batch scheduler may delete the data folder on exit.
+        let can_defer =
+            project.connection.attached.is_none() && self.machine.config.until_idle.is_none();
+        project.protocol.is_quiescent() && (project.protocol.is_delivered() || can_defer)
     }
 
-    /// When a drain has to go on by itself.
+    /// The drain's next deadline.
     pub(super) fn drain_wakes_at(&self) -> Option<Instant> {
         self.machine.draining.map(|drain| if drain.killed { drain.end_at } else { drain.kill_at })
     }
 
-    /// Ends the worker once it has nothing left, if its owner wants so.
-    pub(super) fn end_if_finished(&mut self) {
-        let is_wanted = self.machine.governing.wished() == Wish::Finish;
-        if is_wanted && self.projects.iter().all(Project::is_empty) {
-            self.machine.governing.has_finished();
+    /// After the owner's `finish` command, starts a drain once no work is left.
+    pub(super) fn drain_if_finished(&mut self) {
+        let is_finishing = self.machine.governor.owner_command() == ControlCommand::Finish;
+        if is_finishing && self.projects.iter().all(Project::is_empty) {
+            self.machine.governor.clear_saved_command();
             self.drain();
         }
     }
 
-    /// Kills what did not end in its half of the time.
-    pub(super) fn kill_late(&mut self) {
+    /// Starts a drain once there has been no work for the `until_idle` period.
+    pub(super) fn drain_if_idle(&mut self) {
+        let Machine { config, draining: None, .. } = &self.machine else { return };
+        let Some(until_idle) = config.until_idle else { return };
+        let has_work = self.machine.busy_slots() > 0 || self.projects.iter().any(Project::has_work);
+        if self.machine.pilot.has_timed_out(has_work, until_idle) {
+            self.drain();
+        }
+    }
+
+    /// Kills the runs that are still active after half of the grace period.
+    pub(super) fn kill_overdue_runs(&mut self) {
         let Some(drain) = &mut self.machine.draining else { return };
         if drain.killed || Instant::now() < drain.kill_at {
             return;

@@ -1,17 +1,17 @@
-//! Classifies this machine's errors as the failures that the state machine tells apart.
+//! Maps local errors to the failure kinds that the state machine distinguishes.
 
 use manyhands_core::worker::protocol::{Failure, FailureKind};
+use manyhands_sandbox::{HostError, HostErrorKind};
 
-use super::inputs::FetchError;
 use super::job::JobError;
+use super::source::FetchError;
 use crate::cache::{CacheError, DownloadError, UploadError};
-use crate::sandbox::{HostError, HostErrorKind};
 
-pub(super) fn of_cache(error: &CacheError) -> Failure {
+pub(super) fn from_cache(error: &CacheError) -> Failure {
     Failure::new(cache_kind(error), error)
 }
 
-pub(super) fn of_job(error: &JobError) -> Failure {
+pub(super) fn from_job(error: &JobError) -> Failure {
     let kind = match error {
         JobError::Blob(error) => download_kind(error),
         JobError::Cache(error) => cache_kind(error),
@@ -23,16 +23,16 @@ pub(super) fn of_job(error: &JobError) -> Failure {
     Failure::new(kind, error)
 }
 
-pub(super) fn of_fetch(error: &FetchError) -> Failure {
+pub(super) fn from_fetch(error: &FetchError) -> Failure {
     match error {
         FetchError::Blob(download) => Failure::new(download_kind(download), error),
         FetchError::NoSuchUnit(_) | FetchError::List(_) => Failure::new(FailureKind::Host, error),
-        FetchError::Outdated => Failure::new(FailureKind::Outdated, error),
+        FetchError::Outdated => Failure::new(FailureKind::Outdated, error), // inputs withdrawn
         FetchError::Unreachable => Failure::new(FailureKind::Transient, error),
     }
 }
 
-pub(super) fn of_run(error: &HostError) -> Failure {
+pub(super) fn from_run(error: &HostError) -> Failure {
     let kind = match error.kind {
         HostErrorKind::Module | HostErrorKind::Input => FailureKind::CacheCorrupt,
         HostErrorKind::Disk => FailureKind::DiskFull,
@@ -42,13 +42,13 @@ pub(super) fn of_run(error: &HostError) -> Failure {
     Failure::new(kind, error)
 }
 
-pub(super) fn of_output(error: &CacheError) -> Failure {
+pub(super) fn from_output(error: &CacheError) -> Failure {
     let is_full = matches!(error, CacheError::DiskFull(_));
     let kind = if is_full { FailureKind::DiskFull } else { FailureKind::Host };
     Failure { kind, message: format!("cannot store an output: {error}") }
 }
 
-pub(super) fn of_upload(error: &UploadError) -> Failure {
+pub(super) fn from_upload(error: &UploadError) -> Failure {
     let kind = match error {
         UploadError::Interrupted | UploadError::Postponed(_) => FailureKind::Transient,
         UploadError::Refused(_) | UploadError::Unreadable(_) => FailureKind::CacheCorrupt,
@@ -59,7 +59,7 @@ pub(super) fn of_upload(error: &UploadError) -> Failure {
 fn download_kind(error: &DownloadError) -> FailureKind {
     match error {
         DownloadError::Cache(error) => cache_kind(error),
-        error if error.passes() => FailureKind::Transient,
+        error if error.is_transient() => FailureKind::Transient,
         _ => FailureKind::Host,
     }
 }

@@ -1,4 +1,5 @@
-//! How a worker with a [`Fault`] decides to lie, so that tests can show that it is found out.
+//! Fault injection: decides when a worker with a [`Fault`] falsifies a result, so that tests can
+//! show that the grid detects it.
 
 use std::fs::File;
 use std::io::{self, Read as _, Write as _};
@@ -8,34 +9,31 @@ use manyhands_core::base::id::UnitId;
 
 use crate::config::Fault;
 
-/// Of so many answers that nobody of the ring gave before, one is a lie.
+/// Colluding workers falsify one in this many units.
 const LIE_EVERY: usize = 2;
 
-/// Whether to lie about this unit.
-///
-/// # Errors
-/// When the ring's file cannot be read or written.
-pub(super) fn lies(fault: Option<&Fault>, unit: UnitId) -> io::Result<bool> {
+/// Whether to falsify this unit's result. Fails if the colluders' shared file is unusable.
+pub(super) fn should_lie(fault: Option<&Fault>, unit: UnitId) -> io::Result<bool> {
     match fault {
         None => Ok(false),
         Some(Fault::Lie) => Ok(true),
-        Some(Fault::Collude(ring)) => collude(ring, unit),
+        Some(Fault::Collude(shared_file)) => collude(shared_file, unit),
     }
 }
 
-/// The ring shares a file of what its members said of each unit. Whoever comes first chooses, and
-/// all others repeat it: so they stand together in every quorum and every dispute.
-fn collude(ring: &Path, unit: UnitId) -> io::Result<bool> {
-    let mut file = File::options().create(true).read(true).append(true).open(ring)?;
+/// Colluders record their decision for each unit in a shared file. The first worker to compute a
+/// unit decides and the others follow, so they agree in every quorum and dispute.
+fn collude(shared_file: &Path, unit: UnitId) -> io::Result<bool> {
+    let mut file = File::options().create(true).read(true).append(true).open(shared_file)?;
     file.lock()?;
-    let mut said = String::new();
-    file.read_to_string(&mut said)?;
+    let mut decisions = String::new();
+    file.read_to_string(&mut decisions)?;
     let [lie, truth] = ["lie", "truth"].map(|word| format!("{unit} {word}"));
-    if let Some(line) = said.lines().find(|line| *line == lie || *line == truth) {
+    if let Some(line) = decisions.lines().find(|line| *line == lie || *line == truth) {
         return Ok(line == lie);
     }
-    let lies = said.lines().filter(|line| line.ends_with("lie")).count();
-    let is_lie = lies * LIE_EVERY < said.lines().count();
+    let lie_count = decisions.lines().filter(|line| line.ends_with("lie")).count();
+    let is_lie = lie_count * LIE_EVERY < decisions.lines().count();
     writeln!(file, "{}", if is_lie { lie } else { truth })?;
     Ok(is_lie)
 }
@@ -47,17 +45,17 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_ring_says_the_same_of_each_unit_and_lies_about_some() {
+    fn colluders_agree_on_each_unit_and_falsify_half() {
         let dir = tempfile::tempdir().unwrap();
-        let ring = Fault::Collude(dir.path().join("ring"));
-        let say = |indices: &mut dyn Iterator<Item = u32>| -> Vec<bool> {
-            indices.map(|index| lies(Some(&ring), JobId(1).unit(index)).unwrap()).collect()
+        let fault = Fault::Collude(dir.path().join("decisions"));
+        let decide = |indices: &mut dyn Iterator<Item = u32>| -> Vec<bool> {
+            indices.map(|index| should_lie(Some(&fault), JobId(1).unit(index)).unwrap()).collect()
         };
-        let first = say(&mut (0..40));
-        let mut second = say(&mut (0..40).rev());
+        let first = decide(&mut (0..40));
+        let mut second = decide(&mut (0..40).rev());
         second.reverse();
         assert_eq!(first, second);
         assert_eq!(first.iter().filter(|lie| **lie).count(), 20);
-        assert!(!first[0], "it begins with the truth");
+        assert!(!first[0], "the first result is honest");
     }
 }

@@ -1,9 +1,7 @@
-//! The governor with its senses, what it said last, and what each slot was told.
+//! Drives the governor: feeds it sensor readings and the time, and saves its statistics.
 //!
-//! `obey` does what it says, `pace` keeps a slot to its share of the time.
-
-mod obey;
-mod pace;
+//! In the governor's API, a `wish` is the owner's command, the `tally` holds the daily statistics,
+//! `Spent` is the usage of the daily budgets, and the `outlook` is the availability forecast.
 
 use std::time::Duration;
 
@@ -12,254 +10,189 @@ use manyhands_core::host::availability::AvailabilityForecast;
 use manyhands_core::worker::availability::Availability;
 use manyhands_core::worker::governor::limits::Machine;
 use manyhands_core::worker::governor::reason::Reason;
-use manyhands_core::worker::governor::{Decision, Doing, GAP_MAX, Governor, Moment, Spent, Wish};
+use manyhands_core::worker::governor::{
+    ControlCommand, Decision, GAP_MAX, Governor, Moment, Spent, WorkerState,
+};
 use tokio::time::{Instant, Interval, MissedTickBehavior, interval_at};
 
-pub(super) use self::pace::{Pace, Paced};
 use crate::cache::Cache;
 use crate::clock;
 use crate::config::Config;
-use crate::diary::Diary;
 use crate::peers::Peers;
-use crate::probe::{Asked, Probe};
+use crate::probe::{self, Probe, ProbeConfig};
+use crate::state_files::StateFiles;
 
-/// Between two questions to the governor, unless someone touches the machine.
+/// Interval between decisions. User input triggers a decision immediately.
 const TICK: Duration = Duration::from_secs(1);
 
-/// Until the first question, where a worker gives way to nothing and need not learn what else goes on.
-const GLANCE: Duration = Duration::from_millis(200);
+/// Delay of the first decision if no limit or rule depends on sensor readings.
+const FAST_FIRST_TICK: Duration = Duration::from_millis(200);
 
-/// A program may take so long to be saved before it stands still, if nobody is disturbed by it.
-const SAVING_MAX: Duration = Duration::from_secs(10);
+const STATS_SAVE_INTERVAL: Duration = Duration::from_secs(300);
 
-/// Between two times that the diary is written.
-const DIARY: Duration = Duration::from_secs(300);
+/// Limits how much of the daily budgets' usage a crash can lose.
+const USAGE_SAVE_INTERVAL: Duration = Duration::from_secs(10);
 
-/// Between two times that it is written what was spent of the day's budgets: a crash forgets no more.
-const BUDGETS: Duration = Duration::from_secs(10);
+/// Load from other programs may be brief, so queued leases are returned only after this long.
+const LONG_PAUSE: Duration = Duration::from_secs(10);
 
-/// Other programs may be done sooner: what is in store is given back only when nothing could run for so long.
-const AT_REST: Duration = Duration::from_secs(10);
-
-/// A slot that nothing runs in is kept ready for so long; then its process ends.
-const WARM: Duration = Duration::from_secs(60);
-
-/// The governor, its senses, and what it said last.
+/// The governor, its sensors and its latest decision.
 #[derive(Debug)]
-pub(super) struct Governing {
-    governor: Governor,
-    probe: Probe,
+pub(super) struct GovernorDriver {
+    pub(super) core: Governor,
+    pub(super) probe: Probe,
     pub(super) decision: Decision,
     tick: Interval,
-    /// How much of the time this machine is free, and for how long at a stretch.
+    /// Tracks how often and for how long this machine is free to compute.
     availability: Availability,
-    /// Until when that is known.
-    known_until: Span,
-    /// What is to be expected of this machine.
-    pub(super) outlook: AvailabilityForecast,
-    /// Since when nothing may run.
-    still_since: Option<Instant>,
-    /// What each slot was told.
-    pub(super) holds: Vec<Hold>,
-    /// When something was in each slot last.
-    pub(super) used_at: Vec<Instant>,
-    diary: Diary,
-    write_at: Instant,
-    /// What the diary has of the day's budgets, and when it may be written anew.
-    spent: (Option<Spent>, Instant),
+    /// The uptime at which `availability` was last updated.
+    tracked_until: Span,
+    pub(super) forecast: AvailabilityForecast,
+    /// When the current pause started.
+    paused_since: Option<Instant>,
+    state_files: StateFiles,
+    save_stats_at: Instant,
+    /// The daily budgets' usage as last saved.
+    saved_usage: Option<Spent>,
+    save_usage_at: Instant,
 }
 
-/// Whether a slot may run.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Hold {
-    Runs,
-    /// It is being saved, and stands still when it is, or then at the latest.
-    Saving(Instant),
-    Stopped,
-    /// Its memory was given back too.
-    Emptied,
-}
-
-impl Hold {
-    pub(super) const fn is_still(self) -> bool {
-        matches!(self, Self::Stopped | Self::Emptied)
-    }
-}
-
-impl Governing {
-    /// Goes on with what an earlier process wrote into its diary.
-    pub(super) fn new(config: &Config, diary: Diary) -> Self {
-        let owner = &config.owner;
-        let slots = config.slots.get();
-        let machine = Machine {
-            cores: crate::probe::cores().get(),
-            slots,
-            slot_bytes: config.slot_memory_bytes,
-        };
-        let (tally, wish) = diary.read();
-        let rules = owner.rules.clone();
-        let mut governor = Governor::new(machine, owner.limits, rules, tally);
-        governor.wish(wish, clock::uptime());
-        governor.set_core_power(config.core_power);
-        let spent = diary.read_spent();
-        if let Some(spent) = spent {
-            governor.recall(spent);
+impl GovernorDriver {
+    /// Resumes from the state that the previous process saved.
+    pub(super) fn new(config: &Config, state_files: StateFiles) -> Self {
+        let (limits, rules) = (config.owner.limits, &config.owner.rules);
+        let (slots, slot_bytes) = (config.slots.get(), config.slot_memory_bytes);
+        let machine = Machine { cores: probe::cores().get(), slots, slot_bytes };
+        let mut core = Governor::new(machine, limits, rules.clone(), state_files.read_tally());
+        core.set_command(state_files.read_command(), clock::uptime());
+        core.set_core_power(config.core_power);
+        let saved_usage = state_files.read_usage();
+        if let Some(usage) = saved_usage {
+            core.recall(usage); // restores today's budget usage
         }
-        let probe = probe(config, &governor);
-        // The first look for a person asks at once; until then nothing is known, and nothing runs.
-        let limits = &owner.limits;
-        let gives_way = limits.yields || limits.in_use != limits.idle || !owner.rules.is_empty();
-        let first = if gives_way { TICK } else { GLANCE };
-        let mut tick = interval_at(Instant::now() + first, TICK);
+        let probe = start_probe(config, &core);
+        // Nothing runs before the first decision, which the first activity reading also triggers.
+        let yields = limits.yields || limits.in_use != limits.idle || !rules.is_empty();
+        let first_tick = if yields { TICK } else { FAST_FIRST_TICK };
+        let mut tick = interval_at(Instant::now() + first_tick, TICK);
         tick.set_missed_tick_behavior(MissedTickBehavior::Delay);
-        let decision = Decision::NOTHING;
-        let holds = vec![Hold::Runs; slots as usize];
-        let write_at = Instant::now() + DIARY;
-        let spent = (spent, Instant::now());
-        let (availability, known_until) = (diary.read_availability(), clock::uptime());
+        let availability = state_files.read_availability();
         Self {
-            governor,
+            core,
             probe,
-            decision,
+            decision: Decision::NOTHING,
             tick,
-            outlook: availability.outlook(),
+            forecast: availability.forecast(),
             availability,
-            known_until,
-            still_since: None,
-            holds,
-            used_at: vec![Instant::now(); slots as usize],
-            diary,
-            write_at,
-            spent,
+            tracked_until: clock::uptime(),
+            paused_since: None,
+            state_files,
+            save_stats_at: Instant::now() + STATS_SAVE_INTERVAL,
+            saved_usage,
+            save_usage_at: Instant::now(),
         }
     }
 
-    /// Waits until the governor is to be asked.
+    /// Waits until the next decision is due.
     pub(super) async fn due(&mut self) {
         tokio::select! {
             _ = self.tick.tick() => {}
-            () = self.probe.touched() => {}
+            () = self.probe.changed() => {}
         }
     }
 
-    /// Counts what a project moved, exchanged with others and wrote since this was asked last.
-    pub(super) fn count(&mut self, cache: &Cache, peers: &Peers) {
-        self.governor.moved(cache.take_moved());
-        self.governor.exchanged(peers.take_exchanged());
-        self.governor.wrote(cache.take_written());
+    /// Records a project's network traffic and disk writes since the last call.
+    pub(super) fn record_io(&mut self, cache: &Cache, peers: &Peers) {
+        self.core.moved(cache.take_transferred_bytes()); // counts network traffic
+        self.core.exchanged(peers.take_traffic());
+        self.core.wrote(cache.take_written_bytes());
     }
 
-    /// Asks what may run now; gives whether what is known is to be written down.
-    pub(super) fn decide(&mut self, doing: &Doing) -> bool {
+    /// Decides what may run now. Returns whether the statistics are due to be saved.
+    pub(super) fn decide(&mut self, activity: &WorkerState) -> bool {
         let readings = self.probe.readings();
         let now = Moment { uptime: clock::uptime(), local: clock::local() };
-        self.learn(now.uptime);
-        self.decision = self.governor.tick(now, &readings, doing);
-        self.still_since = match self.decision.slots {
-            0 => self.still_since.or_else(|| Some(Instant::now())),
-            _ => None,
-        };
-        if Instant::now() >= self.spent.1 {
-            self.keep_spent();
+        self.track_availability(now.uptime);
+        self.decision = self.core.tick(now, &readings, activity);
+        let is_paused = self.decision.slots == 0;
+        self.paused_since = is_paused.then(|| self.paused_since.unwrap_or_else(Instant::now));
+        if Instant::now() >= self.save_usage_at {
+            self.save_usage();
         }
-        let is_due = Instant::now() >= self.write_at;
+        let is_due = Instant::now() >= self.save_stats_at;
         if is_due {
-            self.write_at = Instant::now() + DIARY;
+            self.save_stats_at = Instant::now() + STATS_SAVE_INTERVAL;
         }
         is_due
     }
 
-    /// Whether the machine is looked at more often, since something runs that may have to stop.
-    pub(super) fn hurry(&mut self, is_hurried: bool) {
-        self.probe.hurry(is_hurried);
+    /// Applies new limits and rules, which may need different sensors.
+    pub(super) fn reconfigure(&mut self, config: &Config) {
+        self.core.adopt(config.owner.limits, config.owner.rules.clone());
+        self.probe = start_probe(config, &self.core);
     }
 
-    /// Goes by other limits and rules, which may ask for other sensors.
-    pub(super) fn adopt(&mut self, config: &Config) {
-        self.governor.adopt(config.owner.limits, config.owner.rules.clone());
-        self.probe = probe(config, &self.governor);
+    /// Applies and saves a command from the machine's owner.
+    pub(super) fn set_owner_command(&mut self, command: ControlCommand) {
+        self.core.set_command(command, clock::uptime());
+        self.state_files.write_command(command);
     }
 
-    /// Takes up what the owner wants.
-    pub(super) fn wish(&mut self, wish: Wish) {
-        self.governor.wish(wish, clock::uptime());
-        self.diary.write_wish(wish);
+    /// The owner's command that is in effect.
+    pub(super) fn owner_command(&self) -> ControlCommand {
+        self.core.command(clock::uptime())
     }
 
-    /// Whether nothing runs here, and will not in the next seconds: by the owner's will or presence, or because it has not for a
-    /// while.
-    pub(super) fn is_at_rest(&self) -> bool {
-        let Some(since) = self.still_since else { return false };
-        let is_owners = match self.decision.reason {
-            Some(
-                Reason::Paused | Reason::Snoozed | Reason::Rule(_) | Reason::InUse | Reason::Asleep,
-            ) => true,
-            Some(_) | None => false,
-        };
-        is_owners || since.elapsed() >= AT_REST
+    /// Clears a completed `finish` command on disk, so that the next process computes again.
+    pub(super) fn clear_saved_command(&self) {
+        self.state_files.write_command(ControlCommand::Resume);
     }
 
-    /// What was begun has ended, as the owner wanted it: the next process computes again.
-    pub(super) fn has_finished(&self) {
-        self.diary.write_wish(Wish::Resume);
+    /// Whether computing is paused and unlikely to resume within seconds, either because the owner
+    /// caused the pause or because it has already lasted [`LONG_PAUSE`].
+    pub(super) fn is_long_pause(&self) -> bool {
+        use Reason::{Asleep, InUse, Paused, Rule, Snoozed};
+        let reason = &self.decision.reason;
+        let is_by_owner = matches!(reason, Some(Paused | Snoozed | Rule(_) | InUse | Asleep));
+        self.paused_since.is_some_and(|since| is_by_owner || since.elapsed() >= LONG_PAUSE)
     }
 
-    /// What the owner wants now.
-    pub(super) fn wished(&self) -> Wish {
-        self.governor.wished(clock::uptime())
-    }
-
-    /// Whether a slot stands still, or is about to.
-    pub(super) fn is_held(&self, slot: usize) -> bool {
-        self.holds[slot] != Hold::Runs
-    }
-
-    /// What a slot was told.
-    pub(super) fn holds(&self, slot: usize) -> Hold {
-        self.holds[slot]
-    }
-
-    pub(super) fn governor(&self) -> &Governor {
-        &self.governor
-    }
-
-    /// Writes down where the time went, and what was spent.
-    pub(super) fn close(&mut self) {
-        self.diary.write(self.governor.tally());
-        self.diary.write_availability(&self.availability);
-        // Also if nothing was spent: how long the day has lasted is known from it.
-        if let Some(spent) = self.governor.spent() {
-            self.diary.write_spent(spent);
+    /// Saves the statistics and the daily budgets' usage.
+    pub(super) fn save(&self) {
+        self.state_files.write_tally(self.core.tally());
+        self.state_files.write_availability(&self.availability);
+        // Saved even if no bytes were used, because it also records how long the day has lasted.
+        if let Some(usage) = self.core.spent() {
+            self.state_files.write_usage(usage);
         }
     }
 
-    /// Learns from the time since it did so last, in which `decision` held.
-    fn learn(&mut self, uptime: Span) {
-        let elapsed = uptime.minus(std::mem::replace(&mut self.known_until, uptime));
+    /// Accounts for the time since the last call, during which `decision` was in effect.
+    fn track_availability(&mut self, uptime: Span) {
+        let elapsed = uptime.minus(std::mem::replace(&mut self.tracked_until, uptime));
         let was_awake = elapsed <= GAP_MAX;
         self.availability.note(elapsed, was_awake && self.decision.slots > 0);
-        self.outlook = self.availability.outlook();
+        self.forecast = self.availability.forecast();
     }
 
-    /// Writes down what was spent of the day's budgets, if it is more than before.
-    fn keep_spent(&mut self) {
-        let bytes = |spent: Spent| (spent.day, spent.moved_bytes, spent.written_bytes);
-        let now = self.governor.spent();
-        if let Some(spent) = now.filter(|it| Some(bytes(*it)) != self.spent.0.map(bytes)) {
-            self.diary.write_spent(spent);
+    /// Saves the daily budgets' usage if it has changed.
+    fn save_usage(&mut self) {
+        let bytes = |usage: Spent| (usage.day, usage.moved_bytes, usage.written_bytes);
+        let current = self.core.spent();
+        if let Some(usage) = current.filter(|it| Some(bytes(*it)) != self.saved_usage.map(bytes)) {
+            self.state_files.write_usage(usage);
         }
-        self.spent = (now, Instant::now() + BUDGETS);
+        (self.saved_usage, self.save_usage_at) = (current, Instant::now() + USAGE_SAVE_INTERVAL);
     }
 }
 
-/// Begins to read what the owner's rules ask for.
-fn probe(config: &Config, governor: &Governor) -> Probe {
-    let owner = &config.owner;
-    Probe::start(Asked {
+/// Starts the sensors that the owner's rules need.
+fn start_probe(config: &Config, governor: &Governor) -> Probe {
+    Probe::start(ProbeConfig {
         programs: governor.watch().programs().cloned().collect(),
-        sensors: owner.sensors.clone(),
+        sensors: config.owner.sensors.clone(),
         folder: config.data_dir.clone(),
-        faked: owner.faked_sensors.clone(),
-        keeps_awake: owner.keeps_awake,
+        fake_sensors: config.owner.faked_sensors.clone(),
+        keeps_awake: config.owner.keeps_awake,
     })
 }

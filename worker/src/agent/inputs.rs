@@ -1,106 +1,25 @@
 //! Downloads the inputs of a unit while it waits for a slot.
 
-pub(super) mod dependent;
+mod dependent;
 
 use std::sync::Arc;
 
-use futures_util::{StreamExt as _, stream};
-use manyhands_core::base::digest::Digest;
 use manyhands_core::job::manifest::Artefact;
-use manyhands_core::swarm::WHOLE_BYTES_MAX;
 use manyhands_core::unit::replica::CheckpointRef;
 use manyhands_core::worker::protocol::Fetch;
+use manyhands_sandbox::checkpoint;
 
-use super::resources::Native;
-use crate::cache::{self, Cache, DownloadError, Origin, Pin};
-use crate::sandbox::checkpoint;
+use super::resources::{Inputs, Native};
+use super::source::{BlobSource, FetchError};
+use crate::cache::{self, DownloadError, Pin};
 
-/// Small blobs that are downloaded at a time for one unit.
-const DOWNLOADS_AT_ONCE: usize = 16;
-
-/// Where blobs come from: the cache, else other workers and the coordinator, if there is a connection to it.
-#[derive(Clone, Debug)]
-pub(super) struct BlobSource {
-    cache: Cache,
-    origin: Option<Origin>,
-}
-
-impl BlobSource {
-    pub(super) fn new(cache: Cache, origin: Option<Origin>) -> Self {
-        Self { cache, origin }
-    }
-
-    pub(super) fn cache(&self) -> &Cache {
-        &self.cache
-    }
-
-    /// The blob, verified.
-    ///
-    /// # Errors
-    /// [`DownloadError`]; it passes, if nobody is there who has it.
-    pub(super) async fn obtain(&self, digest: Digest, bytes: u64) -> Result<Pin, DownloadError> {
-        self.cache.obtain(self.origin.as_ref(), digest, bytes).await
-    }
-
-    /// The blobs with these digests and sizes, in the same order. Small ones come several at a
-    /// time, because each costs a round trip to the coordinator, and maybe one to its bucket.
-    pub(super) async fn obtain_all(
-        &self,
-        blobs: Vec<(Digest, u64)>,
-    ) -> Result<Vec<Arc<Pin>>, DownloadError> {
-        let mut pins = Vec::with_capacity(blobs.len());
-        for alike in blobs.chunk_by(|a, b| a.1.max(b.1) <= WHOLE_BYTES_MAX) {
-            let downloads =
-                stream::iter(alike.to_vec()).map(|(digest, bytes)| self.obtain(digest, bytes));
-            let mut downloads = downloads.buffered(DOWNLOADS_AT_ONCE);
-            while let Some(pin) = downloads.next().await {
-                pins.push(Arc::new(pin?));
-            }
-        }
-        Ok(pins)
-    }
-}
-
-/// All that one replica reads, on disk and verified.
-#[derive(Clone, Debug, Default)]
-pub(super) struct Inputs {
-    /// Paths below `/in`, each with its blob.
-    pub(super) files: Vec<(String, Arc<Pin>)>,
-    /// The standard input, if it is not empty.
-    pub(super) stdin: Option<Arc<Pin>>,
-    /// The inputs from the unit's predecessors.
-    pub(super) dependent: dependent::Files,
-    /// The checkpoint to go on from.
-    pub(super) resume: Option<Arc<Pin>>,
-}
-
-/// Why a lease's blobs are not there.
-#[derive(Debug, thiserror::Error)]
-pub(super) enum FetchError {
-    /// One of them did not come.
-    #[error(transparent)]
-    Blob(#[from] DownloadError),
-    /// The job ends before.
-    #[error("the job has no unit {0}")]
-    NoSuchUnit(u32),
-    /// A predecessor's result has changed since the lease was granted.
-    #[error("the unit's inputs have been withdrawn")]
-    Outdated,
-    /// There is no connection, or it was lost.
-    #[error("the coordinator cannot be reached for the list of the unit's inputs")]
-    Unreachable,
-    /// The coordinator refuses the list, or sends an invalid one.
-    #[error("the coordinator does not list the unit's inputs: {0}")]
-    List(String),
-}
-
-/// The inputs of a unit that reads only its job's blobs, which is the common case.
-pub(super) fn of_job_alone(fetch: &Fetch<Native>) -> Option<Inputs> {
+/// Returns the inputs without any I/O if the unit reads only its job's blobs, as most units do.
+pub(super) fn without_io(fetch: &Fetch<Native>) -> Option<Inputs> {
     if fetch.resume.is_some() || fetch.retained.is_some() {
         return None;
     }
     let unit = fetch.job.manifest.unit(fetch.replica.unit.index)?;
-    let pin = |artefact: &Artefact| fetch.job.fixed.get(&artefact.digest).map(Arc::clone);
+    let pin = |artefact: &Artefact| fetch.job.common.get(&artefact.digest).map(Arc::clone);
     let files = unit.inputs.into_iter().map(|(path, blob)| Some((path, pin(&blob)?)));
     let stdin = match &unit.stdin {
         Some(blob) => Some(pin(blob)?),
@@ -109,12 +28,12 @@ pub(super) fn of_job_alone(fetch: &Fetch<Native>) -> Option<Inputs> {
     Some(Inputs {
         files: files.collect::<Option<_>>()?,
         stdin,
-        dependent: dependent::at_hand(fetch)?,
+        dependent: dependent::without_io(fetch)?,
         resume: None,
     })
 }
 
-/// Downloads whatever the cache lacks. Without a usable checkpoint the unit starts over.
+/// Downloads the inputs that are not cached. Without a usable checkpoint, the unit restarts.
 pub(super) async fn fetch(
     fetch: &Fetch<Native>,
     source: &BlobSource,
@@ -124,20 +43,21 @@ pub(super) async fn fetch(
     let blobs = unit.inputs.iter().map(|(_, blob)| blob).chain(&unit.stdin);
     source.cache.check_fit(blobs).map_err(DownloadError::from)?;
     let pin = |digest, bytes| async move {
-        match fetch.job.fixed.get(&digest) {
+        match fetch.job.common.get(&digest) {
             Some(pin) => Ok(Arc::clone(pin)),
             None => source.obtain(digest, bytes).await.map(Arc::new),
         }
     };
     let mut inputs =
         Inputs { dependent: dependent::fetch(fetch, source).await?, ..Inputs::default() };
-    let own = unit.inputs.iter().filter(|(_, blob)| !fetch.job.fixed.contains_key(&blob.digest));
-    let own = own.map(|(_, blob)| (blob.digest, blob.bytes)).collect();
-    let mut own = source.obtain_all(own).await?.into_iter();
-    let with_pin = |(path, blob): (String, Artefact)| {
-        Some((path, fetch.job.fixed.get(&blob.digest).cloned().or_else(|| own.next())?))
+    let unit_blobs =
+        unit.inputs.iter().filter(|(_, blob)| !fetch.job.common.contains_key(&blob.digest));
+    let unit_blobs = unit_blobs.map(|(_, blob)| (blob.digest, blob.bytes)).collect();
+    let mut unit_blobs = source.obtain_all(unit_blobs).await?.into_iter();
+    let attach_pin = |(path, blob): (String, Artefact)| {
+        Some((path, fetch.job.common.get(&blob.digest).cloned().or_else(|| unit_blobs.next())?))
     };
-    inputs.files = unit.inputs.into_iter().filter_map(with_pin).collect();
+    inputs.files = unit.inputs.into_iter().filter_map(attach_pin).collect();
     if let Some(blob) = unit.stdin {
         inputs.stdin = Some(pin(blob.digest, blob.bytes).await?);
     }
@@ -147,19 +67,21 @@ pub(super) async fn fetch(
         inputs.resume = Some(Arc::new(pin));
     } else if let Some(checkpoint) = fetch.resume {
         match pin(checkpoint.digest, checkpoint.bytes).await {
-            Ok(pin) if is_state(&pin, &checkpoint).await => inputs.resume = Some(pin),
-            Ok(_) => tracing::warn!(%replica, "not the state that was named: starting over"),
-            Err(error) if error.passes() => return Err(error.into()),
-            Err(error) => tracing::warn!(%replica, %error, "starting over"),
+            Ok(pin) if matches_checkpoint(&pin, &checkpoint).await => inputs.resume = Some(pin),
+            Ok(_) => tracing::warn!(%replica, "invalid checkpoint; restarting the unit"),
+            Err(error) if error.is_transient() => return Err(error.into()),
+            Err(error) => {
+                tracing::warn!(%replica, %error, "cannot fetch a checkpoint; restarting the unit");
+            }
         }
     }
     Ok(inputs)
 }
 
-/// Whether the blob is a checkpoint of the state that was named. Who computed it may have lied; what it
-/// says of itself is checked against what it holds when the run is resumed.
-async fn is_state(pin: &Pin, named: &CheckpointRef) -> bool {
+/// Whether the blob's header matches the expected checkpoint. The host that wrote it is untrusted,
+/// so the contents are verified against the header when the run resumes.
+async fn matches_checkpoint(pin: &Pin, expected: &CheckpointRef) -> bool {
     let path = pin.path();
-    let found = cache::blocking(move || checkpoint::inspect(&path)).await;
-    found.is_ok_and(|it| it.step == named.step && it.state_hash == named.state_hash.0)
+    let header = cache::blocking(move || checkpoint::inspect(&path)).await;
+    header.is_ok_and(|it| it.step == expected.step && it.state_hash == expected.state_hash.0)
 }

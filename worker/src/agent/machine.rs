@@ -1,4 +1,4 @@
-//! What all projects share: the slots, the governor and the owner's control channel.
+//! The state that all projects share: the slots, the governor and the control channel.
 
 use std::path::PathBuf;
 
@@ -7,56 +7,98 @@ use manyhands_core::base::time::Span;
 use manyhands_core::schedule::share::{Charge, Shares};
 use rand_core::Rng as _;
 use tokio::sync::{mpsc, watch};
+use tokio::time::Instant;
 
-use super::Parts;
-use super::drain::Drain;
-use super::governor::Governing;
+use super::governor::GovernorDriver;
 use super::pilot::Pilot;
-use super::slots::{SlotPool, folder};
+use super::pool::{SlotPool, slot_folder};
+use super::throttle::DutyCycle;
 use crate::clock;
 use crate::config::Config;
 use crate::control::snapshot::LastError;
-use crate::control::{Question, Snapshots, Status};
+use crate::control::{AgentCall, Snapshots, Status};
+use crate::slots::SlotCommand;
+use crate::state_files::StateFiles;
 
 /// A project, by its position in the settings.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct ProjectIndex(pub(super) usize);
 
+/// The arguments of [`Machine::new`].
 #[derive(Debug)]
-pub(super) struct Machine {
-    /// Whether it works for more than one project.
-    pub(super) is_shared: bool,
+pub(crate) struct MachineParts {
+    pub(crate) config: Config,
+    pub(crate) slot_command: SlotCommand,
+    pub(crate) missing_isolation: Vec<String>,
+    pub(crate) slots_folder: PathBuf,
+    pub(crate) state_files: StateFiles,
+    pub(crate) requests: mpsc::Receiver<AgentCall>,
+    pub(crate) status: watch::Sender<Status>,
+    pub(crate) snapshots: Snapshots,
+}
+
+#[derive(Debug)]
+pub(crate) struct Machine {
     pub(super) config: Config,
     pub(super) pool: SlotPool,
+    /// The layers of OS-level isolation that slots lack.
     pub(super) missing_isolation: Vec<String>,
-    /// Tells this process from others that have the same keys.
-    pub(super) process: [u8; 16],
-    /// What each slot computes.
+    /// A random id that distinguishes this process from others with the same keys.
+    pub(super) process_id: [u8; 16],
+    /// Indexed by slot, like `modes` and `last_used`.
     pub(super) assignments: Vec<Option<Assignment>>,
-    /// Has a folder for each slot.
+    pub(super) modes: Vec<SlotMode>,
+    pub(super) last_used: Vec<Instant>,
+    /// Contains one folder for each slot.
     pub(super) slots_folder: PathBuf,
-    /// Has the memory of warm programs, beside compiled ones.
+    /// Contains compiled programs and their memory images.
     pub(super) programs_folder: PathBuf,
-    /// Whose turn it is.
+    /// Fair-share accounts, which decide which project gets the next free slot.
     pub(super) shares: Shares<ProjectIndex>,
-    /// Whoever could say stop is gone.
-    pub(super) orphaned: bool,
+    pub(super) is_stop_sender_dropped: bool,
     pub(super) draining: Option<Drain>,
     pub(super) pilot: Pilot,
-    pub(super) governing: Governing,
-    /// What the machine's owner asks.
-    pub(super) questions: mpsc::Receiver<Question>,
+    pub(super) governor: GovernorDriver,
+    /// Requests from the control socket and the web page.
+    pub(super) requests: mpsc::Receiver<AgentCall>,
     pub(super) status: watch::Sender<Status>,
     pub(super) snapshots: Snapshots,
     pub(super) last_error: Option<LastError>,
 }
 
-/// The replica that has a slot.
+/// The deadlines of a drain in progress.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Drain {
+    /// Programs that are still running at this time are killed.
+    pub(super) kill_at: Instant,
+    pub(super) killed: bool,
+    /// Reports that are undelivered at this time are left for the next start.
+    pub(super) end_at: Instant,
+}
+
+/// Whether the governor lets a slot run.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum SlotMode {
+    Running,
+    /// Checkpointing. It is suspended afterwards, or at this deadline.
+    Saving(Instant),
+    Suspended,
+    /// Its process was killed to release its memory.
+    Evicted,
+}
+
+impl SlotMode {
+    pub(super) const fn is_active(self) -> bool {
+        matches!(self, Self::Running | Self::Saving(_))
+    }
+}
+
+/// The replica that occupies a slot.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Assignment {
     pub(super) project: ProjectIndex,
     pub(super) replica: ReplicaId,
-    /// CPU time that it took so far.
+    /// CPU time used so far.
     cpu_ms: u64,
     charge: Charge,
     pub(super) state: RunState,
@@ -72,47 +114,62 @@ pub(super) enum RunState {
 }
 
 impl Assignment {
-    /// Whether the replica of the project has it.
-    pub(super) fn is_of(&self, project: ProjectIndex, replica: ReplicaId) -> bool {
+    /// Whether this is the live assignment of `replica` in `project`.
+    pub(super) fn belongs_to(&self, project: ProjectIndex, replica: ReplicaId) -> bool {
         (self.project, self.replica) == (project, replica) && self.state != RunState::Abandoned
     }
 }
 
 impl Machine {
-    /// Also gives what the projects are made of.
-    pub(super) fn new(parts: Parts) -> (Self, Vec<super::ProjectParts>) {
-        let Parts { config, slot_command, slots_folder, diary, questions, .. } = parts;
-        let Parts { status, snapshots, projects, missing_isolation, .. } = parts;
+    pub(crate) fn new(parts: MachineParts) -> Self {
+        let MachineParts { config, slot_command, slots_folder, .. } = parts;
         let slots = config.slots.get() as usize;
-        let mut process = [0; 16];
-        clock::seeded_rng().fill_bytes(&mut process);
-        let machine = Self {
-            is_shared: projects.len() > 1,
+        let mut process_id = [0; 16];
+        clock::seeded_rng().fill_bytes(&mut process_id);
+        Self {
             pool: SlotPool::start(&slot_command, &slots_folder, slots, config.slot_memory_bytes),
-            missing_isolation,
-            process,
+            missing_isolation: parts.missing_isolation,
+            process_id,
             assignments: vec![None; slots],
+            modes: vec![SlotMode::Running; slots],
+            last_used: vec![Instant::now(); slots],
             slots_folder,
             programs_folder: slot_command.compiled_folder,
             shares: Shares::default(),
-            orphaned: false,
+            is_stop_sender_dropped: false,
             draining: None,
             last_error: None,
             pilot: Pilot::default(),
-            governing: Governing::new(&config, diary),
-            questions,
+            governor: GovernorDriver::new(&config, parts.state_files),
+            requests: parts.requests,
             config,
-            status,
-            snapshots,
-        };
-        (machine, projects)
+            status: parts.status,
+            snapshots: parts.snapshots,
+        }
     }
 
-    /// Gives a slot to a replica, which is expected to take so much CPU time.
+    pub(super) fn has_several_projects(&self) -> bool {
+        self.config.projects.len() > 1
+    }
+
+    /// Lets a slot run at the allowed duty cycle, and polls the sensors at the fast rate.
+    pub(super) fn resume(&mut self, slot: usize) {
+        self.modes[slot] = SlotMode::Running;
+        self.governor.probe.set_computing(true);
+        self.pool.throttle(slot, DutyCycle::percent(self.governor.decision.cpu_percent));
+    }
+
+    pub(super) fn suspend(&mut self, slot: usize) {
+        self.modes[slot] = SlotMode::Suspended;
+        self.pool.throttle(slot, DutyCycle::STOPPED);
+    }
+
+    /// Assigns a slot to a replica, and charges its project the `expected` CPU time.
     pub(super) fn assign(
         &mut self,
         slot: usize,
-        (project, replica): (ProjectIndex, ReplicaId),
+        project: ProjectIndex,
+        replica: ReplicaId,
         expected: Span,
     ) {
         let charge = self.shares.begin(&project, expected);
@@ -120,22 +177,21 @@ impl Machine {
             Some(Assignment { project, replica, cpu_ms: 0, charge, state: RunState::Running });
     }
 
-    /// What is in a slot has taken so much CPU time so far.
-    pub(super) fn used(&mut self, slot: usize, cpu_ms: u64) {
+    /// Records the total CPU time that a slot's replica has used so far.
+    pub(super) fn record_cpu_time(&mut self, slot: usize, cpu_ms: u64) {
         if let Some(assignment) = &mut self.assignments[slot] {
             assignment.cpu_ms = cpu_ms;
             self.shares.charge(&assignment.project, &mut assignment.charge, Span(cpu_ms));
         }
     }
 
-    /// Nothing is in a slot any more.
     pub(super) fn free(&mut self, slot: usize) {
         if let Some(assignment) = self.assignments[slot].take() {
             self.shares.end(&assignment.project, assignment.charge, Span(assignment.cpu_ms));
         }
     }
 
-    /// Takes a replica's slot away, and ignores whatever its run still reports.
+    /// Releases a replica's slot, and ignores any further events of its run.
     pub(super) fn abandon(&mut self, project: ProjectIndex, replica: ReplicaId) {
         let Some(slot) = self.slot_of(project, replica) else { return };
         match &mut self.assignments[slot] {
@@ -152,14 +208,15 @@ impl Machine {
 
     /// Removes the files that a failed or killed run left behind.
     pub(super) fn clear_folder(&self, slot: usize) {
-        for file in folder(&self.slots_folder, slot).read_dir().into_iter().flatten().flatten() {
+        for file in slot_folder(&self.slots_folder, slot).read_dir().into_iter().flatten().flatten()
+        {
             if let Err(error) = std::fs::remove_file(file.path()) {
                 tracing::debug!(slot, %error, "cannot remove a slot's file");
             }
         }
     }
 
-    /// Records a failure of this machine for its owner. Repeats are logged once.
+    /// Records a host error for the status display. A repeated error is logged only once.
     pub(super) fn record_error(&mut self, message: &str) {
         if self.last_error.as_ref().is_none_or(|last| last.message != message) {
             tracing::warn!(error = message, "host error");
@@ -167,21 +224,18 @@ impl Machine {
         self.last_error = Some(LastError { at_ms: clock::now().0, message: message.to_owned() });
     }
 
-    /// How many slots have something in them.
-    pub(super) fn busy(&self) -> usize {
+    pub(super) fn busy_slots(&self) -> usize {
         self.assignments.iter().flatten().count()
     }
 
-    /// The slot of a replica.
     pub(super) fn slot_of(&self, project: ProjectIndex, replica: ReplicaId) -> Option<usize> {
-        let is_its = |assignment: &Option<Assignment>| {
-            assignment.is_some_and(|assignment| assignment.is_of(project, replica))
-        };
-        self.assignments.iter().position(is_its)
+        self.assignments
+            .iter()
+            .position(|slot| slot.is_some_and(|it| it.belongs_to(project, replica)))
     }
 
-    /// Whether one more program may be begun.
+    /// Whether the governor allows one more run.
     pub(super) fn may_start(&self) -> bool {
-        self.busy() < self.governing.decision.slots as usize
+        self.busy_slots() < self.governor.decision.slots as usize
     }
 }

@@ -1,35 +1,34 @@
-//! Stores the outputs of a run, and makes its report.
+//! Stores the outputs of a run and builds its report.
 //!
-//! Small outputs travel inside the report. Large ones become blobs of the cache, pinned until the
-//! report is acknowledged, and are uploaded before the report goes.
+//! Small outputs are sent inline in the report. Large outputs become cached blobs, which are
+//! uploaded before the report is sent and stay pinned until it is acknowledged.
 
 use std::fs;
 
-use manyhands_core::api::command::Outcome as Reported;
+use manyhands_core::api::command::Outcome as ReportOutcome;
 use manyhands_core::base::digest::Digest;
 use manyhands_core::base::id::ReplicaId;
 use manyhands_core::base::limits::INLINE_BYTES_SUM_MAX;
 use manyhands_core::job::manifest::Manifest;
 use manyhands_core::unit::replica::{self, CheckpointRef, Usage};
 use manyhands_core::worker::protocol::{Report, message_tail};
+use manyhands_sandbox::checkpoint::Checkpointed;
+use manyhands_sandbox::{AppError, Content, Halted, Outcome, Output, RunReport, guest};
 
 use crate::cache::{Cache, CacheError, Pin};
-use crate::guest;
-use crate::sandbox::checkpoint::Checkpointed;
-use crate::sandbox::{AppError, Content, Halted, Outcome, Output, RunReport};
 
 /// How outputs are stored.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct OutputOptions {
     /// Larger outputs are blobs.
     pub(super) inline_bytes_max: u64,
-    /// Larger checkpoints stay here.
+    /// Larger checkpoints are not uploaded.
     pub(super) checkpoint_bytes_max: u64,
-    /// Makes outputs wrong, see [`Fault`](crate::config::Fault).
-    pub(super) lies: bool,
+    /// Fault injection: whether to falsify the outputs. See [`Fault`](crate::config::Fault).
+    pub(super) lie: bool,
 }
 
-/// Whether making the report touches no disk.
+/// Whether the report can be built without disk I/O.
 pub(super) fn are_inline(run: &RunReport, options: OutputOptions) -> bool {
     let outputs = match &run.outcome {
         Outcome::Success(outputs) => outputs,
@@ -43,10 +42,8 @@ pub(super) fn are_inline(run: &RunReport, options: OutputOptions) -> bool {
     outputs.iter().all(inline) && total < INLINE_BYTES_SUM_MAX as u64
 }
 
-/// The report of a finished run of a unit of `manifest`, and the blobs that it names.
-///
-/// # Errors
-/// [`CacheError`] if a large output cannot be kept.
+/// Returns the report of a finished run and the blobs that it references. Fails if a large output
+/// cannot be stored.
 pub(super) async fn report(
     replica: ReplicaId,
     manifest: &Manifest,
@@ -61,100 +58,96 @@ pub(super) async fn report(
         work: run.usage.work,
         steps: run.usage.steps,
     };
-    let mut blobs = Vec::new();
+    let mut store = OutputStore { options, cache, blobs: Vec::new() };
     let outcome = match run.outcome {
         Outcome::Success(outputs) => match guest::unreturnable(manifest, &outputs) {
             Some(message) => {
-                outputs.iter().for_each(forget);
-                Reported::AppError { error: Digest::of(message.as_bytes()), message, usage }
+                outputs.iter().for_each(discard);
+                ReportOutcome::AppError { error: Digest::of(message.as_bytes()), message, usage }
             }
             None => {
-                let outputs = keep_all(outputs, manifest, options, cache, &mut blobs).await?;
-                Reported::Success { outputs, usage }
+                let outputs = store.store_all(outputs, manifest).await?;
+                ReportOutcome::Success { outputs, usage }
             }
         },
         Outcome::AppError(error) => app_error(&error, usage),
         Outcome::HostError(error) => {
-            Reported::HostError { message: message_tail(&error.to_string()) }
+            ReportOutcome::HostError { message: message_tail(&error.to_string()) }
         }
-        Outcome::Drained(_) => Reported::Aborted,
-        Outcome::Halted(halted) => replayed(halted, options, cache, &mut blobs).await?,
+        Outcome::Drained(_) => ReportOutcome::Aborted,
+        Outcome::Halted(halted) => store.store_replay(halted).await?,
     };
-    Ok((Report::new(replica, outcome), blobs))
+    Ok((Report::new(replica, outcome), store.blobs))
 }
 
-/// How a run stood where it was to halt. A state that is too large to be uploaded stays here.
-async fn replayed(
-    halted: Halted,
+/// Moves a run's files into the cache, and collects their pins.
+struct OutputStore<'a> {
     options: OutputOptions,
-    cache: &Cache,
-    blobs: &mut Vec<Pin>,
-) -> Result<Reported, CacheError> {
-    let mut state_hash = Digest(halted.state_hash);
-    if options.lies {
-        state_hash.0[0] ^= 1;
-    }
-    let small = |kept: &Checkpointed| kept.size_bytes <= options.checkpoint_bytes_max;
-    let Some(kept) = halted.checkpoint.filter(small) else {
-        return Ok(Reported::Replayed { state_hash, state: None });
-    };
-    let pin = cache.adopt(&kept.path).await?;
-    let (digest, bytes, step) = (pin.digest(), pin.bytes(), halted.step);
-    blobs.push(pin);
-    let state = Some(CheckpointRef { digest, step, bytes, state_hash });
-    Ok(Reported::Replayed { state_hash, state })
+    cache: &'a Cache,
+    blobs: Vec<Pin>,
 }
 
-/// Keeps the outputs that the job wants. Once the report is full, even small ones become blobs.
-async fn keep_all(
-    outputs: Vec<Output>,
-    manifest: &Manifest,
-    options: OutputOptions,
-    cache: &Cache,
-    blobs: &mut Vec<Pin>,
-) -> Result<Vec<replica::Output>, CacheError> {
-    let (mut kept, mut inline_room) = (Vec::new(), INLINE_BYTES_SUM_MAX as u64);
-    for output in outputs {
-        let Some(name) = guest::reported_name(&output.name, manifest).map(str::to_owned) else {
-            forget(&output);
-            continue;
+impl OutputStore<'_> {
+    /// Reports the state at which a replay halted, with its checkpoint unless that is too large.
+    async fn store_replay(&mut self, halted: Halted) -> Result<ReportOutcome, CacheError> {
+        let mut state_hash = Digest(halted.state_hash);
+        if self.options.lie {
+            state_hash.0[0] ^= 1;
+        }
+        let fits = |it: &Checkpointed| it.size_bytes <= self.options.checkpoint_bytes_max;
+        let Some(checkpoint) = halted.checkpoint.filter(fits) else {
+            return Ok(ReportOutcome::Replayed { state_hash, state: None });
         };
-        let inline_bytes_max = options.inline_bytes_max.min(inline_room);
-        let options = OutputOptions { inline_bytes_max, ..options };
-        let output = keep(name, output, options, cache, blobs).await?;
-        inline_room -= output.inline.as_ref().map_or(0, |content| content.len() as u64);
-        kept.push(output);
+        let pin = self.cache.adopt(&checkpoint.path).await?;
+        let (digest, bytes, step) = (pin.digest(), pin.bytes(), halted.step);
+        self.blobs.push(pin);
+        let state = Some(CheckpointRef { digest, step, bytes, state_hash });
+        Ok(ReportOutcome::Replayed { state_hash, state })
     }
-    Ok(kept)
-}
 
-async fn keep(
-    name: String,
-    output: Output,
-    options: OutputOptions,
-    cache: &Cache,
-    blobs: &mut Vec<Pin>,
-) -> Result<replica::Output, CacheError> {
-    let pin = match output.content {
-        Content::File(path) => {
-            let pin = cache.adopt_output(&path, Digest(output.digest)).await?;
-            if options.lies { cache.put(flipped(&pin.read().await?).into()).await? } else { pin }
+    /// Stores the outputs that the job wants. Once the report is full, small ones become blobs too.
+    async fn store_all(
+        &mut self,
+        outputs: Vec<Output>,
+        manifest: &Manifest,
+    ) -> Result<Vec<replica::Output>, CacheError> {
+        let (mut stored, mut inline_budget) = (Vec::new(), INLINE_BYTES_SUM_MAX as u64);
+        for output in outputs {
+            let Some(name) = guest::reported_name(&output.name, manifest).map(str::to_owned) else {
+                discard(&output);
+                continue;
+            };
+            self.options.inline_bytes_max = self.options.inline_bytes_max.min(inline_budget);
+            let output = self.store(&name, output).await?;
+            inline_budget -= output.inline.as_ref().map_or(0, |content| content.len() as u64);
+            stored.push(output);
         }
-        Content::Inline(bytes) => {
-            let content = if options.lies { flipped(&bytes).into() } else { bytes };
-            if content.len() as u64 <= options.inline_bytes_max {
-                return Ok(replica::Output::inline(&name, content.into()));
+        Ok(stored)
+    }
+
+    async fn store(&mut self, name: &str, output: Output) -> Result<replica::Output, CacheError> {
+        let (cache, lie) = (self.cache, self.options.lie);
+        let pin = match output.content {
+            Content::File(path) => {
+                let pin = cache.adopt_output(&path, Digest(output.digest)).await?;
+                if lie { cache.put(corrupt(&pin.read().await?).into()).await? } else { pin }
             }
-            cache.put_output(content).await?
-        }
-    };
-    let kept = replica::Output::blob(&name, pin.digest(), pin.bytes());
-    blobs.push(pin);
-    Ok(kept)
+            Content::Inline(bytes) => {
+                let content = if lie { corrupt(&bytes).into() } else { bytes };
+                if content.len() as u64 <= self.options.inline_bytes_max {
+                    return Ok(replica::Output::inline(name, content.into()));
+                }
+                cache.put_output(content).await?
+            }
+        };
+        let stored = replica::Output::blob(name, pin.digest(), pin.bytes());
+        self.blobs.push(pin);
+        Ok(stored)
+    }
 }
 
-/// The same bytes with one bit changed; one byte where there was none.
-fn flipped(bytes: &[u8]) -> Vec<u8> {
+/// Flips one bit, or adds a byte to empty content.
+fn corrupt(bytes: &[u8]) -> Vec<u8> {
     let mut bytes = bytes.to_vec();
     match bytes.first_mut() {
         Some(first) => *first ^= 1,
@@ -163,18 +156,18 @@ fn flipped(bytes: &[u8]) -> Vec<u8> {
     bytes
 }
 
-/// Removes an output that the job does not keep.
-fn forget(output: &Output) {
+/// Deletes an output that is not reported.
+fn discard(output: &Output) {
     if let Content::File(path) = &output.content
         && let Err(error) = fs::remove_file(path)
     {
-        tracing::warn!(path = %path.display(), %error, "cannot remove an output");
+        tracing::warn!(path = %path.display(), %error, "cannot delete an output file");
     }
 }
 
-fn app_error(error: &AppError, usage: Usage) -> Reported {
+fn app_error(error: &AppError, usage: Usage) -> ReportOutcome {
     let digest = Digest(error.digest());
-    Reported::AppError { error: digest, message: message_tail(&error.to_string()), usage }
+    ReportOutcome::AppError { error: digest, message: message_tail(&error.to_string()), usage }
 }
 
 #[cfg(test)]
@@ -182,9 +175,9 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_lie_differs_from_the_truth() {
-        for truth in [&b""[..], b"a", b"ab"] {
-            assert_ne!(flipped(truth), truth);
+    fn corrupt_changes_any_content() {
+        for content in [&b""[..], b"a", b"ab"] {
+            assert_ne!(corrupt(content), content);
         }
     }
 }

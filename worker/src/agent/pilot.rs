@@ -1,59 +1,38 @@
-//! A worker that ends by itself once there has been nothing to compute for long enough.
+//! Idle tracking for a *pilot*: a worker that a batch scheduler started, and that exits after the
+//! `until_idle` period without work.
 
+use manyhands_core::base::time::Span;
 use manyhands_core::worker::pilot::Idleness;
 
-use super::Agent;
-use super::project::Project;
 use crate::clock;
 
-/// What a pilot knows of its time.
 #[derive(Debug, Default)]
 pub(super) struct Pilot {
     idleness: Idleness,
-    /// Whether a coordinator was ever there.
-    has_met: bool,
-    /// Whether the wait for work is over.
-    is_over: bool,
+    was_connected: bool,
+    timed_out: bool,
 }
 
 impl Pilot {
-    /// A coordinator is there. The wait for the first time was not for work.
-    pub(super) fn meets(&mut self) {
-        if !std::mem::replace(&mut self.has_met, true) {
+    /// Restarts the idle timer at the first connection, since connecting is not waiting for work.
+    pub(super) fn on_connected(&mut self) {
+        if !std::mem::replace(&mut self.was_connected, true) {
             self.idleness = Idleness::default();
         }
     }
 
-    /// Whether it ended without having met its coordinator.
-    pub(super) const fn was_in_vain(&self) -> bool {
-        self.is_over && !self.has_met
-    }
-}
-
-impl Agent {
-    /// Begins to drain if there was nothing to compute for as long as the settings say.
-    pub(super) fn end_if_idle(&mut self) {
-        let Some(until_idle) =
-            self.machine.config.until_idle.filter(|_| self.machine.draining.is_none())
-        else {
-            return;
-        };
-        let has_work = self.has_work();
-        let idle_for = self.machine.pilot.idleness.look(!has_work, clock::uptime());
-        if idle_for >= until_idle {
-            tracing::info!(%idle_for, "there is nothing to compute");
-            self.machine.pilot.is_over = true;
-            self.drain();
+    /// Updates the idle timer, and returns whether it has reached `until_idle`.
+    pub(super) fn has_timed_out(&mut self, has_work: bool, until_idle: Span) -> bool {
+        let idle_for = self.idleness.look(!has_work, clock::uptime());
+        self.timed_out = idle_for >= until_idle;
+        if self.timed_out {
+            tracing::info!(%idle_for, "exiting because there is no work");
         }
+        self.timed_out
     }
 
-    /// Whether something runs here, or is to.
-    fn has_work(&self) -> bool {
-        self.machine.busy() > 0 || self.projects.iter().any(Project::has_work)
-    }
-
-    /// Whether this worker's folder may be gone when it has ended: what is not handed in then is lost.
-    pub(super) const fn is_pilot(&self) -> bool {
-        self.machine.config.until_idle.is_some()
+    /// Whether the pilot timed out without ever reaching a coordinator.
+    pub(super) const fn never_connected(&self) -> bool {
+        self.timed_out && !self.was_connected
     }
 }

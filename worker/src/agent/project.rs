@@ -16,24 +16,27 @@ use rand_core::Rng as _;
 use tokio::sync::{mpsc, watch};
 
 use super::connection::Connection;
+use super::credit::CreditTracker;
 use super::machine::{Machine, ProjectIndex};
 use super::recovery;
 use super::resources::Native;
-use super::shown::Earnings;
 use super::site::Site;
 use super::tasks::{Finished, TaskRunner};
 use crate::cache::Cache;
+use crate::clock;
 use crate::config::Config;
+use crate::data_folder::coordinator_name;
+use crate::error::WorkerError;
 use crate::link::{LinkEvent, SessionError};
 use crate::peers::Peers;
 use crate::spool::{Progress, Restored, Spool, SpoolStopped};
-use crate::{WorkerError, clock};
+use crate::state_files::StateFiles;
 
-/// One project's state machine, and the I/O that is its own.
+/// One project's state machine and its I/O resources.
 #[derive(Debug)]
 pub(super) struct Project {
     pub(super) index: ProjectIndex,
-    /// What the machine's owner calls it.
+    /// The display name.
     pub(super) name: String,
     /// Its weight among the machine's projects.
     pub(super) share: u32,
@@ -44,8 +47,9 @@ pub(super) struct Project {
     pub(super) peers: Peers,
     pub(super) spool: Spool,
     pub(super) site: Site,
-    pub(super) earnings: Earnings,
-    /// CPU time of the runs that have ended, in milliseconds.
+    pub(super) credit: CreditTracker,
+    pub(super) state_files: StateFiles,
+    /// Total CPU time of finished runs.
     pub(super) computed_ms: u64,
     invite: Invite,
     capabilities: v1::Capabilities,
@@ -55,21 +59,20 @@ pub(super) struct Project {
     durable: watch::Receiver<Progress>,
 }
 
-/// What a project is made of.
+/// The arguments of [`Project::open`].
 #[derive(Debug)]
 pub(crate) struct ProjectParts {
     pub(crate) invite: Invite,
     pub(crate) name: String,
     pub(crate) share: u32,
-    /// What the coordinator is offered.
     pub(crate) capabilities: v1::Capabilities,
     pub(crate) identity: Identity,
     pub(crate) cache: Cache,
     pub(crate) peers: Peers,
     pub(crate) spool: Spool,
-    /// What an earlier process left in the spool.
+    /// The spool's contents at startup.
     pub(crate) restored: Restored,
-    pub(crate) earnings: Earnings,
+    pub(crate) state_files: StateFiles,
     pub(crate) link: mpsc::Receiver<LinkEvent>,
 }
 
@@ -79,7 +82,7 @@ pub(super) enum Wakeup {
     Link(LinkEvent),
     Task(Finished),
     Spool(Result<Progress, SpoolStopped>),
-    /// The stream's queue has room again.
+    /// The stream's queue has capacity again.
     Writable,
 }
 
@@ -90,7 +93,7 @@ impl Project {
         config: &Config,
     ) -> Result<Self, WorkerError> {
         let ProjectParts { invite, name, share, capabilities, identity, cache, peers, .. } = parts;
-        let ProjectParts { spool, restored, earnings, link, .. } = parts;
+        let ProjectParts { spool, restored, state_files, link, .. } = parts;
         let was_enrolled = restored.enrolment.is_some();
         let recovered = recovery::recover(restored, &cache, &identity).await?;
         let config = protocol::Config {
@@ -112,7 +115,8 @@ impl Project {
             durable: spool.durable(),
             spool,
             site: Site::default(),
-            earnings,
+            credit: CreditTracker::load(&state_files),
+            state_files,
             computed_ms: 0,
             invite,
             capabilities,
@@ -144,8 +148,8 @@ impl Project {
             Wakeup::Link(event) => self.on_link(event, machine)?,
             Wakeup::Task(finished) => self.on_task(finished, machine),
             Wakeup::Spool(progress) => {
-                let Progress { through, error } = progress?;
-                self.handle(error.map_or(Event::Synced(through), Event::SyncFailed));
+                let Progress { last_durable, error } = progress?;
+                self.handle(error.map_or(Event::Synced(last_durable), Event::SyncFailed));
             }
             Wakeup::Writable => {}
         }
@@ -163,13 +167,13 @@ impl Project {
     /// Performs all pending actions.
     pub(super) async fn perform(&mut self, machine: &mut Machine) -> Result<(), WorkerError> {
         let now = clock::monotonic();
-        let peers = ChoosingPeers { identity: &self.identity, peers: &self.peers };
+        let peers = PeerAdapter { identity: &self.identity, peers: &self.peers };
         self.protocol.choose_units(&peers, now);
         while let Some(action) = self.protocol.poll_action(now) {
             match action {
                 Action::Persist(change) => drop(self.spool.append(change.into()).await?),
                 Action::Spawn(id, task) => {
-                    let started = self.tasks.start((id, task), &self.connection, machine);
+                    let started = self.tasks.start(id, task, &self.connection, machine);
                     if let Some(finished) = started.await {
                         self.on_task(finished, machine);
                     }
@@ -177,12 +181,14 @@ impl Project {
                 Action::Cancel(id) => self.tasks.cancel(id),
                 Action::Kill(replica) => machine.abandon(self.index, replica),
                 Action::Delete(pin) => Arc::into_inner(pin).into_iter().for_each(|it| it.discard()),
-                Action::Evict(kept) => self.cache.evict_unused(|digest| kept.contains(&digest)),
+                Action::Evict(retained) => {
+                    self.cache.evict_unused(|digest| retained.contains(&digest))
+                }
                 Action::VerifyCache => self.cache.invalidate(),
-                Action::Subscribe(manifests) => self.peers.choose_from(&manifests),
+                Action::Subscribe(manifests) => self.peers.set_self_assigned_jobs(&manifests),
                 Action::Publish(commitment) => self.peers.commit(commitment),
                 Action::ShowError(message) => machine.record_error(&message),
-                Action::Log(replica, what) => tracing::info!(%replica, "{what}"),
+                Action::Log(replica, message) => tracing::info!(%replica, "{message}"),
             }
         }
         Ok(())
@@ -194,8 +200,7 @@ impl Project {
         self.connection.send(&self.identity, || self.protocol.poll_message(now));
     }
 
-    /// Whether it holds a lease that has no report yet, or a result that a connected coordinator
-    /// has not taken yet.
+    /// Whether the project has an unfinished lease, or an undelivered report while connected.
     pub(super) fn has_work(&self) -> bool {
         let is_delivering = self.connection.attached.is_some() && !self.protocol.is_delivered();
         self.protocol.leases().open() > 0 || is_delivering
@@ -212,7 +217,7 @@ impl Project {
         self.protocol.leases().iter().next().is_none() && self.protocol.is_delivered()
     }
 
-    /// The coordinator's address: where it was found, or else the invite's.
+    /// The address of the connected coordinator, or else the invite's address.
     pub(super) fn address(&self) -> String {
         match &self.connection.attached {
             Some(attached) => attached.endpoint.to_string(),
@@ -234,34 +239,35 @@ impl Project {
     fn on_link(&mut self, event: LinkEvent, machine: &mut Machine) -> Result<(), WorkerError> {
         match event {
             LinkEvent::Enrolled(host) => {
-                tracing::info!(host, "enrolled");
+                tracing::info!(host, "enrolled with the coordinator");
                 self.was_enrolled = true;
-                self.handle(Event::Enrolled(crate::coordinator_name(&self.invite), host));
+                self.handle(Event::Enrolled(coordinator_name(&self.invite), host));
             }
-            LinkEvent::Hello(answer) => {
+            LinkEvent::Hello(reply) => {
                 let protocol::Hello { held, claims } = self.protocol.hello();
-                // The link may have given up.
-                drop(answer.send(v1::Hello {
+                // The link may have closed in the meantime.
+                drop(reply.send(v1::Hello {
                     capabilities: Some(self.capabilities.clone()),
                     held: held.into_iter().map(Into::into).collect(),
                     claims: claims.into_iter().map(Into::into).collect(),
-                    process: Bytes::copy_from_slice(&machine.process),
+                    process: Bytes::copy_from_slice(&machine.process_id),
                 }));
             }
             LinkEvent::Attached(attached) => {
-                machine.pilot.meets();
+                machine.pilot.on_connected();
                 self.handle(Event::Connected((&attached.welcome).into()));
                 self.connection.attach(attached);
             }
             LinkEvent::Message(message) => self.on_message(message, machine),
+            // Another machine is connected with the same key.
             LinkEvent::Detached(SessionError::Copied) => {
                 return Err(WorkerError::Copied(self.index.0));
             }
             LinkEvent::Detached(reason) => {
                 self.handle(Event::Disconnected);
                 self.connection.detach(&reason);
-                // With other projects the worker goes on, and its status names the refusal.
-                if !machine.is_shared && !self.was_enrolled && reason.needs_a_person() {
+                // With several projects the worker continues, and its status shows the refusal.
+                if !machine.has_several_projects() && !self.was_enrolled && reason.is_permanent() {
                     return Err(WorkerError::Refused(Box::new(reason)));
                 }
             }
@@ -272,40 +278,42 @@ impl Project {
     fn on_message(&mut self, message: Message, machine: &Machine) {
         let mut credit_micro = None;
         match &message {
-            Message::Notices(notices) => self.site.hear(notices),
-            Message::Drain(_) => tracing::info!("the coordinator is about to stop"),
+            Message::Notices(notices) => self.site.set_notices(notices),
+            Message::Drain(_) => tracing::info!("the coordinator is shutting down"),
             Message::Acknowledged(acknowledged) => {
                 credit_micro = Some(acknowledged.credit_micro);
                 for v1::RefusedReport { replica, reason } in &acknowledged.refused {
-                    tracing::warn!(?replica, reason, "a report was refused");
+                    tracing::warn!(?replica, reason, "the coordinator refused a unit's report");
                 }
             }
             _ => {}
         }
-        let mut invalid = |error| tracing::warn!(%error, "the coordinator sent an invalid item");
-        let Some(message) = convert::inbound(message, &mut invalid) else { return };
+        let mut log_invalid =
+            |error| tracing::warn!(%error, "the coordinator sent an invalid message");
+        let Some(message) = convert::inbound(message, &mut log_invalid) else { return };
         let before = self.protocol.acknowledged();
         self.handle(Event::Received(message));
         if let Some(credit_micro) = credit_micro {
             let reports = self.protocol.acknowledged() - before;
-            self.earnings.on_acknowledged(reports, credit_micro, &machine.status);
+            self.credit.on_acknowledged(reports, credit_micro, &machine.status);
             self.cache.trim();
         }
     }
 }
 
-struct ChoosingPeers<'a> {
+/// Gives the state machine the peer information that it needs to self-assign units.
+struct PeerAdapter<'a> {
     identity: &'a Identity,
     peers: &'a Peers,
 }
 
-impl protocol::Peers for ChoosingPeers<'_> {
+impl protocol::Peers for PeerAdapter<'_> {
     fn keys(&self) -> (Key, BTreeSet<Key>) {
-        (key(self.identity), self.peers.met())
+        (key(self.identity), self.peers.known_keys())
     }
 
     fn have_done(&self, manifest: &Digest, unit: u32) -> bool {
-        self.peers.have_done(manifest, unit)
+        self.peers.is_done_by_peer(manifest, unit)
     }
 }
 

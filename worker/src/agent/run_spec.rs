@@ -1,4 +1,4 @@
-//! Builds what a slot needs to run a lease.
+//! Builds the specification from which a slot runs a lease.
 
 use std::path::Path;
 
@@ -8,25 +8,30 @@ use manyhands_core::job::manifest::{Artefact, UnitSpec};
 use manyhands_core::job::private::InputKey;
 use manyhands_core::job::requirement::Kind;
 use manyhands_core::worker::protocol::{Grant, Run};
+use manyhands_sandbox::{Halt, guest};
 
-use super::inputs::FetchError;
-use super::inputs::dependent::Content;
-use super::resources::Native;
+use super::resources::{Content, Native};
+use super::source::FetchError;
+use crate::clock;
 use crate::config::Config;
-use crate::sandbox::Halt;
 use crate::slots::{InputFile, RunSpec};
-use crate::{clock, guest};
 
 /// Why a lease cannot run.
 #[derive(Debug, thiserror::Error)]
 pub(super) enum RunSpecError {
     #[error(transparent)]
     Fetch(#[from] FetchError),
-    #[error("the unit has {inputs} private inputs, and {keys} keys came with its lease")]
+    #[error("the coordinator sent {keys} keys for private inputs, but the unit needs {inputs}")]
     Keys { inputs: usize, keys: usize },
-    #[error("the unit's raised limits do not fit this worker's slots")]
+    #[error(
+        "cannot run the unit: the scientist raised its resource limits to values that are invalid \
+         or exceed this worker's `slot_memory` setting"
+    )]
     RaisedLimits,
-    #[error("a replay of a program that has no steps")]
+    #[error(
+        "cannot rerun part of the unit to find where two hosts' results differ: its program does \
+         not support checkpoints"
+    )]
     Replay,
 }
 
@@ -37,6 +42,7 @@ pub(super) fn build(
     config: &Config,
 ) -> Result<RunSpec, RunSpecError> {
     let Run { grant: Grant { lease, keys, .. }, job, inputs } = run;
+    // `raised` holds the limits that override the manifest's after a retry.
     let (draft, index, raised) = (job.manifest.draft(), lease.replica.unit.index, lease.raised);
     if raised.check(draft).is_err() || raised.memory_bytes > Some(config.slot_memory_bytes) {
         return Err(RunSpecError::RaisedLimits);
@@ -45,7 +51,7 @@ pub(super) fn build(
         return Err(RunSpecError::Replay);
     }
     let unit = job.manifest.unit(index).ok_or(FetchError::NoSuchUnit(index))?;
-    let mut keys = Keys::of(&unit, keys)?;
+    let mut keys = Keys::new(&unit, keys)?;
     let files = inputs.files.iter().zip(&unit.inputs).enumerate();
     let files = files.map(|(number, ((path, pin), (_, artefact)))| InputFile {
         guest_path: path.clone(),
@@ -75,7 +81,7 @@ pub(super) fn build(
         inline_inputs,
         seed: job.manifest.unit_seed(&job.digest, index),
         limits,
-        furniture: guest::furniture(draft, &unit),
+        furniture: guest::environment(draft, &unit), // The guest's environment variables.
         resume: inputs.resume.as_ref().map(|pin| pin.path()),
         checkpoint_folder: (draft.app.kind == Kind::Step).then(|| folder.to_owned()),
         checkpoint_interval: clock::duration(config.checkpoint_interval),
@@ -101,26 +107,20 @@ fn add_dependent(
         match content {
             Content::Memory(bytes) => inline.push((guest_path, bytes.clone())),
             Content::Cached(pin) => {
-                let (host_path, digest) = (pin.path(), pin.digest().0);
-                files.push(InputFile {
-                    guest_path,
-                    host_path,
-                    digest,
-                    key: None,
-                    is_common: false,
-                });
+                let (host_path, digest, key) = (pin.path(), pin.digest().0, None);
+                files.push(InputFile { guest_path, host_path, digest, key, is_common: false });
             }
         }
     }
     inline
 }
 
-/// Keys of private inputs, in the order in which a unit has those.
+/// The keys of a unit's private inputs, in input order.
 struct Keys<'a>(std::slice::Iter<'a, InputKey>);
 
 impl<'a> Keys<'a> {
-    /// As many as the unit needs.
-    fn of(unit: &UnitSpec, keys: &'a [InputKey]) -> Result<Self, RunSpecError> {
+    /// Fails unless there is exactly one key for each private input.
+    fn new(unit: &UnitSpec, keys: &'a [InputKey]) -> Result<Self, RunSpecError> {
         let inputs = unit.salts().count();
         if inputs == keys.len() {
             return Ok(Self(keys.iter()));

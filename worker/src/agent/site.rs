@@ -1,4 +1,4 @@
-//! A project's site, as its coordinator tells of it: what is new there, and the way in for this machine's owner.
+//! A project's website as the worker sees it: news items, and login links for the machine's owner.
 
 use std::time::Duration;
 
@@ -8,52 +8,53 @@ use tokio::sync::oneshot;
 use tokio::task::JoinSet;
 use tokio::time::timeout;
 
-use crate::control::snapshot::{Notice, SiteShown};
+use crate::control::snapshot::{Notice, SiteSummary};
 
-/// What is kept of notices, whatever a coordinator sends.
+/// Limits on stored notices, since the coordinator is untrusted.
 const NOTICES_MAX: usize = 3;
 const DAY_CHARS: usize = 10;
 const TEXT_CHARS_MAX: usize = 250;
 
-/// Less than the owner waits for a worker.
-const ANSWER_MAX: Duration = Duration::from_secs(4);
+/// Shorter than the control client's timeout.
+const RPC_TIMEOUT: Duration = Duration::from_secs(4);
 
-/// See the module.
 #[derive(Debug, Default)]
 pub(super) struct Site {
-    /// None until a coordinator has shown that there is a site.
+    /// `None` until the coordinator has sent notices, which shows that the project has a site.
     notices: Option<Vec<Notice>>,
-    /// As many as those who wait for a link.
-    asking: JoinSet<()>,
+    /// One task for each pending login request.
+    logins: JoinSet<()>,
 }
 
 impl Site {
-    pub(super) fn hear(&mut self, told: &v1::Notices) {
-        let line = |text: &str, max| text.chars().filter(|it| !it.is_control()).take(max).collect();
-        let notice = |told: &v1::Notice| Notice {
-            day: line(&told.day, DAY_CHARS),
-            text: line(&told.text, TEXT_CHARS_MAX),
+    pub(super) fn set_notices(&mut self, message: &v1::Notices) {
+        let sanitize =
+            |text: &str, max| text.chars().filter(|it| !it.is_control()).take(max).collect();
+        let convert = |notice: &v1::Notice| Notice {
+            day: sanitize(&notice.day, DAY_CHARS),
+            text: sanitize(&notice.text, TEXT_CHARS_MAX),
         };
-        self.notices = Some(told.notices.iter().take(NOTICES_MAX).map(notice).collect());
+        self.notices = Some(message.notices.iter().take(NOTICES_MAX).map(convert).collect());
     }
 
-    pub(super) fn shown(&self, number: usize, project: &str) -> Option<SiteShown> {
-        Some(SiteShown { notices: self.notices.clone()?, number, project: project.to_owned() })
+    pub(super) fn summary(&self, number: usize, project: &str) -> Option<SiteSummary> {
+        Some(SiteSummary { notices: self.notices.clone()?, number, project: project.to_owned() })
     }
 
-    /// Answers with a link that signs a browser in, or with why there is none.
-    pub(super) fn ask_for_link(&mut self, coordinator: Channel, answer: oneshot::Sender<String>) {
-        while self.asking.try_join_next().is_some() {}
-        self.asking.spawn(async move {
-            drop(answer.send(
-                match timeout(ANSWER_MAX, manyhands_proto::site::login(coordinator)).await {
-                    Ok(Ok(link)) => link,
-                    Ok(Err(status)) => {
-                        format!("the coordinator gives no link: {}", status.message())
-                    }
-                    Err(_late) => "the coordinator does not answer: try again later".to_owned(),
-                },
-            ));
+    /// Replies with a link that signs a browser in, or with an error message.
+    pub(super) fn request_login_link(
+        &mut self,
+        coordinator: Channel,
+        reply: oneshot::Sender<String>,
+    ) {
+        while self.logins.try_join_next().is_some() {}
+        self.logins.spawn(async move {
+            let login = timeout(RPC_TIMEOUT, manyhands_proto::site::login(coordinator));
+            drop(reply.send(match login.await {
+                Ok(Ok(link)) => link,
+                Ok(Err(status)) => format!("cannot get a login link: {}", status.message()),
+                Err(_elapsed) => "the coordinator did not respond: try again later".to_owned(),
+            }));
         });
     }
 }

@@ -11,21 +11,21 @@ use manyhands_core::unit::replica::CheckpointRef;
 use manyhands_core::worker::protocol::{
     Failure, FailureKind, Fetch, JobDescription, Task, TaskId, TaskOutput,
 };
-use manyhands_core::worker::selfchosen::is_unnumbered;
+use manyhands_core::worker::self_assign::is_unnumbered;
 use manyhands_net::link::Channel;
 use manyhands_proto::identity::Identity;
+use manyhands_sandbox::{RunReport, checkpoint};
 use tokio::task::{AbortHandle, JoinSet};
 
 use super::connection::Connection;
-use super::inputs::{self, BlobSource};
 use super::job::{self, Job, PreparedModules, Toolchain};
 use super::machine::Machine;
 use super::outputs::{self, OutputOptions};
 use super::resources::Native;
-use super::{failure, fault};
+use super::source::BlobSource;
+use super::{failure, fault, inputs};
 use crate::cache::{self, Cache, Pin, UploadError};
 use crate::link::Attached;
-use crate::sandbox::{RunReport, checkpoint};
 
 pub(super) type TaskResult = Result<TaskOutput<Native>, Failure>;
 
@@ -38,8 +38,9 @@ pub(super) struct Finished {
     pub(super) frees_slot: Option<ReplicaId>,
 }
 
-/// Most units need no I/O to start or to report, and a tokio task would cost more than they do.
-enum Work {
+/// How a task runs. Most units need no I/O to start or to report, and for them a tokio task would
+/// cost more than the work itself.
+enum Execution {
     Inline(BoxFuture<'static, TaskResult>),
     Background(BoxFuture<'static, TaskResult>),
 }
@@ -62,15 +63,17 @@ impl TaskRunner {
     /// Starts a task. Returns its result if it needed no I/O.
     pub(super) async fn start(
         &mut self,
-        (id, task): (TaskId, Task<Native>),
+        id: TaskId,
+        task: Task<Native>,
         connection: &Connection,
         machine: &Machine,
     ) -> Option<Finished> {
         let attached = connection.attached.as_ref();
-        let source = || BlobSource::new(self.cache.clone(), attached.map(Attached::origin));
+        let source =
+            || BlobSource { cache: self.cache.clone(), origin: attached.map(Attached::origin) };
         let channel = || attached.map(|attached| attached.channel.clone());
         let mut frees_slot = None;
-        let work = match task {
+        let execution = match task {
             Task::LoadJob(job) => self.load_job(job, source(), machine),
             Task::FetchInputs(fetch) => fetch_inputs(fetch, source),
             Task::StoreCheckpoint(replica, path) => self.store_checkpoint(replica, &path),
@@ -79,8 +82,10 @@ impl TaskRunner {
                 let options = OutputOptions {
                     inline_bytes_max: connection.inline_bytes_max,
                     checkpoint_bytes_max: machine.config.checkpoint_upload_bytes_max,
-                    lies: fault::lies(machine.config.fault.as_ref(), replica.unit)
-                        .inspect_err(|error| tracing::error!(%error, "cannot use the ring's file"))
+                    lie: fault::should_lie(machine.config.fault.as_ref(), replica.unit)
+                        .inspect_err(|error| {
+                            tracing::error!(%error, "cannot use the file for simulated cheating");
+                        })
                         .unwrap_or(false),
                 };
                 self.store_outputs(replica, job, *run, options)
@@ -90,10 +95,10 @@ impl TaskRunner {
             Task::Resupply(digests) => resupply(channel(), self.cache.clone(), digests),
         };
         let finished = move |result| Finished { id, result, frees_slot };
-        match work {
-            Work::Inline(work) => return Some(finished(work.await)),
-            Work::Background(work) => {
-                self.running.insert(id, self.set.spawn(async move { finished(work.await) }));
+        match execution {
+            Execution::Inline(future) => return Some(finished(future.await)),
+            Execution::Background(future) => {
+                self.running.insert(id, self.set.spawn(async move { finished(future.await) }));
             }
         }
         None
@@ -111,7 +116,7 @@ impl TaskRunner {
             match self.set.join_next().await? {
                 Ok(finished) if self.running.remove(&finished.id).is_some() => {
                     if let Ok(TaskOutput::Job(job)) = &finished.result {
-                        self.prepared.insert(&job.program);
+                        job.program.record_in(&mut self.prepared);
                     }
                     return Some(finished);
                 }
@@ -125,37 +130,43 @@ impl TaskRunner {
         self.set.shutdown().await;
     }
 
-    fn load_job(&self, description: JobDescription, source: BlobSource, machine: &Machine) -> Work {
+    fn load_job(
+        &self,
+        description: JobDescription,
+        source: BlobSource,
+        machine: &Machine,
+    ) -> Execution {
         let memory_bytes = machine.config.slot_memory_bytes;
         let toolchain = Toolchain {
-            compiler: machine.pool.compiler.takes(),
+            compiler: machine.pool.compiler.handle(),
             folder: machine.programs_folder.clone(),
             prepared: self.prepared.clone(),
         };
-        Work::Background(Box::pin(async move {
+        Execution::Background(Box::pin(async move {
             let loaded = job::load(&source, &toolchain, &description, memory_bytes).await;
             loaded.map(|job| TaskOutput::Job(Arc::new(job))).map_err(|error| {
                 tracing::warn!(job = %description.id, %error, "cannot load a job");
-                failure::of_job(&error)
+                failure::from_job(&error)
             })
         }))
     }
 
-    fn store_checkpoint(&self, replica: ReplicaId, path: &Path) -> Work {
+    fn store_checkpoint(&self, replica: ReplicaId, path: &Path) -> Execution {
         let adopted = self.cache.adopt(path);
         let stored = async move {
-            let pin = adopted.await.map_err(|error| failure::of_cache(&error))?;
-            // The slot may have replaced the file since it told of it, so the file is read.
+            let pin = adopted.await.map_err(|error| failure::from_cache(&error))?;
+            // The slot may have replaced the file since its event, so read the actual header.
             let path = pin.path();
-            let found = cache::blocking(move || checkpoint::inspect(&path)).await;
-            let found = found.map_err(|error| Failure::new(FailureKind::Host, &error))?;
-            let (digest, bytes, state_hash) = (pin.digest(), pin.bytes(), Digest(found.state_hash));
-            let checkpoint = CheckpointRef { digest, step: found.step, bytes, state_hash };
+            let header = cache::blocking(move || checkpoint::inspect(&path)).await;
+            let header = header.map_err(|error| Failure::new(FailureKind::Host, &error))?;
+            let (digest, bytes, state_hash) =
+                (pin.digest(), pin.bytes(), Digest(header.state_hash));
+            let checkpoint = CheckpointRef { digest, step: header.step, bytes, state_hash };
             Ok(TaskOutput::Checkpoint(checkpoint, Arc::new(pin)))
         };
-        Work::Background(Box::pin(async move {
+        Execution::Background(Box::pin(async move {
             stored.await.inspect_err(|Failure { message, .. }| {
-                tracing::warn!(%replica, error = message, "cannot keep a checkpoint");
+                tracing::warn!(%replica, error = message, "cannot store a checkpoint");
             })
         }))
     }
@@ -166,34 +177,40 @@ impl TaskRunner {
         job: Arc<Job>,
         run: RunReport,
         options: OutputOptions,
-    ) -> Work {
-        let work = if outputs::are_inline(&run, options) { Work::Inline } else { Work::Background };
+    ) -> Execution {
+        let execute = if outputs::are_inline(&run, options) {
+            Execution::Inline
+        } else {
+            Execution::Background
+        };
         let seal = || Box::new(self.identity.seal_salt(&job.digest, replica.unit.index));
         let (salt, cache) = (is_unnumbered(replica).then(seal), self.cache.clone());
-        work(Box::pin(async move {
+        execute(Box::pin(async move {
             let stored = outputs::report(replica, &job.manifest, run, options, &cache).await;
-            let (mut report, blobs) = stored.map_err(|error| failure::of_output(&error))?;
+            let (mut report, blobs) = stored.map_err(|error| failure::from_output(&error))?;
             report.salt = salt;
             Ok(TaskOutput::Report(report, blobs.into_iter().map(Arc::new).collect()))
         }))
     }
 }
 
-fn fetch_inputs(fetch: Fetch<Native>, source: impl FnOnce() -> BlobSource) -> Work {
-    if let Some(inputs) = inputs::of_job_alone(&fetch) {
-        return Work::Inline(Box::pin(async { Ok(TaskOutput::Inputs { inputs, resumes: false }) }));
+fn fetch_inputs(fetch: Fetch<Native>, source: impl FnOnce() -> BlobSource) -> Execution {
+    if let Some(inputs) = inputs::without_io(&fetch) {
+        return Execution::Inline(Box::pin(async {
+            Ok(TaskOutput::Inputs { inputs, resumes: false })
+        }));
     }
     let source = source();
-    Work::Background(Box::pin(async move {
+    Execution::Background(Box::pin(async move {
         let inputs = inputs::fetch(&fetch, &source).await.map_err(|error| {
             tracing::info!(replica = %fetch.replica, %error, "cannot fetch a unit's inputs");
-            failure::of_fetch(&error)
+            failure::from_fetch(&error)
         })?;
         Ok(TaskOutput::Inputs { resumes: inputs.resume.is_some(), inputs })
     }))
 }
 
-fn upload(channel: Option<Channel>, replica: ReplicaId, blobs: Vec<Arc<Pin>>) -> Work {
+fn upload(channel: Option<Channel>, replica: ReplicaId, blobs: Vec<Arc<Pin>>) -> Execution {
     let uploaded = async move {
         let channel = channel.ok_or(UploadError::Interrupted)?;
         for blob in blobs {
@@ -201,22 +218,22 @@ fn upload(channel: Option<Channel>, replica: ReplicaId, blobs: Vec<Arc<Pin>>) ->
         }
         Ok(TaskOutput::Uploaded)
     };
-    Work::Background(Box::pin(async move {
+    Execution::Background(Box::pin(async move {
         uploaded.await.map_err(|error| {
-            tracing::info!(%replica, %error, "an upload failed");
-            failure::of_upload(&error)
+            tracing::info!(%replica, %error, "cannot upload to the coordinator");
+            failure::from_upload(&error)
         })
     }))
 }
 
-fn resupply(channel: Option<Channel>, cache: Cache, digests: Vec<Digest>) -> Work {
-    Work::Background(Box::pin(async move {
+fn resupply(channel: Option<Channel>, cache: Cache, digests: Vec<Digest>) -> Execution {
+    Execution::Background(Box::pin(async move {
         for digest in digests {
             if let Some(channel) = &channel
                 && let Ok(Some(pin)) = cache.get(digest).await
                 && let Err(error) = cache::upload(channel, &pin).await
             {
-                tracing::debug!(%digest, %error, "cannot upload a lost blob");
+                tracing::debug!(%digest, %error, "cannot upload a file that the coordinator lost");
             }
         }
         Ok(TaskOutput::Uploaded)

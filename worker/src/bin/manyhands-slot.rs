@@ -1,4 +1,4 @@
-//! A slot process alone, for tests and benchmarks; people run `manyhands`, which contains it.
+//! A standalone slot process for tests and benchmarks. In production, `manyhands` runs the slots.
 
 use std::process::ExitCode;
 

@@ -1,139 +1,77 @@
-//! Fetching a blob from the coordinator: in ranges, resumed where a cut connection left it, and
-//! given out only when its hash is its name.
+//! Downloads a blob directly from the coordinator. An interrupted download resumes where it
+//! stopped, and the blob is verified against its digest before use.
 
-use std::collections::BTreeMap;
 use std::io;
 use std::path::Path;
-use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use manyhands_core::base::digest::Digest;
-use manyhands_core::swarm::WHOLE_BYTES_MAX;
 use manyhands_net::link::Channel;
 use manyhands_proto::v1;
 use manyhands_proto::v1::blobs_client::BlobsClient;
 use tokio::fs;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
-use tokio::sync::Mutex as AsyncMutex;
 use tokio::time::timeout;
 use tonic::{Status, Streaming};
 
-use super::{
-    CHUNK_BYTES_MAX, Cache, CacheError, Origin, Pin, Shared, State, failed, passes, pieces,
-};
+use super::error::{CacheError, io_error, is_transient};
+use super::index::State;
+use super::shared::{Pin, Shared};
 
-/// Longest silence of a coordinator that is sending a blob.
-pub(super) const SILENCE_MAX: Duration = Duration::from_secs(30);
+/// Maximum size of the blob data in one message.
+pub(super) const CHUNK_BYTES_MAX: usize = 256 << 10;
 
-/// Why a blob did not come.
+/// How long to wait for the next chunk.
+pub(super) const READ_TIMEOUT: Duration = Duration::from_secs(30);
+
+/// Why a download failed.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum DownloadError {
-    /// This host cannot hold it.
+    /// The blob cannot be stored.
     #[error(transparent)]
     Cache(#[from] CacheError),
-    /// The coordinator sent other bytes than it should have.
-    #[error("the coordinator sent bytes that are not those of {0}")]
+    #[error("the coordinator sent corrupt data for file {0}")]
     Corrupt(Digest),
-    /// More bytes, or fewer, than the blob has.
-    #[error("the coordinator sent {found} bytes for the {expected} of {digest}")]
-    Size {
-        /// The blob.
-        digest: Digest,
-        /// The size as named by whoever asked for it.
-        expected: u64,
-        /// What came, or how far it went.
-        found: u64,
-    },
-    /// The coordinator does not have it, or does not give it.
-    #[error("the coordinator does not give {digest}: {}", reason.message())]
-    Refused {
-        /// The blob.
-        digest: Digest,
-        /// Its answer.
-        reason: Box<Status>,
-    },
-    /// The connection was lost, or fell silent. What came is kept.
-    #[error("the coordinator cannot be reached for {0}")]
+    #[error("the coordinator sent {actual} bytes for file {digest}, expected {expected}")]
+    Size { digest: Digest, expected: u64, actual: u64 },
+    /// The coordinator does not have the blob, or denies access to it.
+    #[error("the coordinator refused to send file {digest}: {}", reason.message())]
+    Refused { digest: Digest, reason: Box<Status> },
+    /// The connection was lost or timed out. The bytes received so far stay on disk.
+    #[error("cannot download file {0}: the coordinator is unreachable")]
     Interrupted(Digest),
 }
 
 impl DownloadError {
-    /// Whether the same request may succeed later, without anything changing here.
-    pub(crate) fn passes(&self) -> bool {
-        match self {
-            Self::Interrupted(_) => true,
-            Self::Cache(_) | Self::Corrupt(_) | Self::Size { .. } | Self::Refused { .. } => false,
-        }
+    /// Whether a later retry may succeed.
+    pub(crate) fn is_transient(&self) -> bool {
+        matches!(self, Self::Interrupted(_))
     }
 }
 
-/// Lets one download of each blob run at a time; others wait for it and find the blob.
-#[derive(Debug, Default)]
-pub(super) struct Turns(Mutex<BTreeMap<Digest, Arc<AsyncMutex<()>>>>);
-
-impl Turns {
-    fn of(&self, digest: Digest) -> Arc<AsyncMutex<()>> {
-        let mut turns = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        // Those that nobody waits for any more.
-        turns.retain(|_, turn| Arc::strong_count(turn) > 1);
-        Arc::clone(turns.entry(digest).or_default())
-    }
-}
-
-impl Cache {
-    /// The blob of `bytes` bytes, from here or else from the coordinator if there is one, or from other workers if it is
-    /// large.
-    ///
-    /// # Errors
-    /// [`DownloadError`]; one that passes, if nobody is there who has it.
-    pub(crate) async fn obtain(
-        &self,
-        from: Option<&Origin>,
-        digest: Digest,
-        bytes: u64,
-    ) -> Result<Pin, DownloadError> {
-        if let Some(pin) = self.get(digest).await? {
-            return Ok(pin);
-        }
-        let turn = self.shared.turns.of(digest);
-        let _mine = turn.lock().await;
-        if let Some(pin) = self.get(digest).await? {
-            return Ok(pin);
-        }
-        let pin = self.shared.reserve(digest, bytes)?;
-        // Without a coordinator others may still have it.
-        let is_shared = bytes > WHOLE_BYTES_MAX && from.is_none_or(|from| from.peer.is_some());
-        match (&self.shared.swarm, from) {
-            (Some(swarm), _) if is_shared => pieces::fetch(&self.shared, swarm, from, &pin).await?,
-            (_, Some(from)) => download(&self.shared, &from.channel, &pin).await?,
-            (_, None) => return Err(DownloadError::Interrupted(digest)),
-        }
-        Ok(pin)
-    }
-}
-
-async fn download(shared: &Shared, channel: &Channel, pin: &Pin) -> Result<(), DownloadError> {
+pub(super) async fn download(
+    shared: &Shared,
+    channel: &Channel,
+    pin: &Pin,
+) -> Result<(), DownloadError> {
     let path = shared.path(State::Partial, pin.digest);
     shared.index().set_state(pin.digest, State::Partial);
-    let mut partial = Partial::open(&path, pin).await.map_err(|source| failed(&path, source))?;
+    let mut partial = Partial::open(&path, pin).await.map_err(|source| io_error(&path, source))?;
     if partial.received < pin.bytes || pin.bytes == 0 {
-        let stream = ask(channel, pin.digest, partial.received, 0).await?;
+        let stream = request_range(channel, pin.digest, partial.received, 0).await?;
         partial.receive(stream, pin, &path).await?;
     }
-    let found = Digest(partial.hasher.finalize().into());
-    partial.file.flush().await.map_err(|source| failed(&path, source))?;
-    if found != pin.digest {
+    let actual = Digest(partial.hasher.finalize().into());
+    partial.file.flush().await.map_err(|source| io_error(&path, source))?;
+    if actual != pin.digest {
         shared.remove_file(State::Partial, pin.digest);
         return Err(DownloadError::Corrupt(pin.digest));
     }
-    // No sync: after a power cut the bytes are hashed again before they are used.
-    super::rename(&path, pin.path()).await.map_err(|source| failed(&path, source))?;
-    shared.index().set_state(pin.digest, State::Verified);
-    Ok(())
+    Ok(pin.install(&path).await?)
 }
 
-/// Begins to receive so many bytes from there; 0 means to the end.
-pub(super) async fn ask(
+/// Requests `length` bytes from `offset`. A length of 0 means the rest of the blob.
+pub(super) async fn request_range(
     channel: &Channel,
     digest: Digest,
     offset: u64,
@@ -142,22 +80,22 @@ pub(super) async fn ask(
     let mut blobs =
         BlobsClient::new(channel.clone()).max_decoding_message_size(CHUNK_BYTES_MAX + 1024);
     let request = v1::GetRequest { digest: digest.0.to_vec().into(), offset, length };
-    match timeout(SILENCE_MAX, blobs.get(request)).await {
+    match timeout(READ_TIMEOUT, blobs.get(request)).await {
         Ok(Ok(response)) => Ok(response.into_inner()),
-        Ok(Err(status)) => Err(refused(digest, status)),
+        Ok(Err(status)) => Err(status_error(digest, status)),
         Err(_elapsed) => Err(DownloadError::Interrupted(digest)),
     }
 }
 
-pub(super) fn refused(digest: Digest, status: Status) -> DownloadError {
-    if passes(status.code()) {
+pub(super) fn status_error(digest: Digest, status: Status) -> DownloadError {
+    if is_transient(status.code()) {
         DownloadError::Interrupted(digest)
     } else {
         DownloadError::Refused { digest, reason: Box::new(status) }
     }
 }
 
-/// The beginning of a blob on disk, and its hash so far.
+/// A partly downloaded blob and its running hash.
 struct Partial {
     file: fs::File,
     hasher: blake3::Hasher,
@@ -165,7 +103,7 @@ struct Partial {
 }
 
 impl Partial {
-    /// Takes up what is there. What is longer than the blob is started anew.
+    /// Opens the file and hashes its contents. A file longer than the blob is truncated to zero.
     async fn open(path: &Path, pin: &Pin) -> io::Result<Self> {
         let mut options = fs::OpenOptions::new();
         let mut file =
@@ -194,24 +132,24 @@ impl Partial {
     ) -> Result<(), DownloadError> {
         let digest = pin.digest;
         loop {
-            let chunk = match timeout(SILENCE_MAX, stream.message()).await {
+            let chunk = match timeout(READ_TIMEOUT, stream.message()).await {
                 Ok(Ok(Some(chunk))) => chunk.data,
                 Ok(Ok(None)) => break,
-                Ok(Err(status)) => return Err(refused(digest, status)),
+                Ok(Err(status)) => return Err(status_error(digest, status)),
                 Err(_elapsed) => return Err(DownloadError::Interrupted(digest)),
             };
-            pin.shared.came_whole(chunk.len());
+            pin.shared.count_direct(chunk.len());
             self.received = self.received.saturating_add(chunk.len() as u64);
             if self.received > pin.bytes {
                 break;
             }
             self.hasher.update(&chunk);
-            self.file.write_all(&chunk).await.map_err(|source| failed(path, source))?;
-            pin.shared.wrote(chunk.len() as u64);
+            self.file.write_all(&chunk).await.map_err(|source| io_error(path, source))?;
+            pin.shared.count_written(chunk.len() as u64);
         }
         if self.received == pin.bytes {
             return Ok(());
         }
-        Err(DownloadError::Size { digest, expected: pin.bytes, found: self.received })
+        Err(DownloadError::Size { digest, expected: pin.bytes, actual: self.received })
     }
 }

@@ -1,26 +1,26 @@
-//! Who may go: sizes, pins and last uses of what lies in the cache. No files are touched here.
+//! The cache's in-memory index: sizes, pin counts and LRU order. It does no I/O.
 
 use std::collections::BTreeMap;
 
 use manyhands_core::base::digest::Digest;
 
-use super::CacheError;
+use super::error::CacheError;
 
-/// How much of a blob is here.
+/// How much of a blob is on disk.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum State {
-    /// Its beginning, or nothing yet.
+    /// A prefix, possibly empty.
     Partial,
-    /// Some of its pieces.
+    /// Some pieces.
     Pieces,
-    /// All, from an earlier process; not hashed by this one.
+    /// Complete, but not yet hashed by this process.
     Unverified,
-    /// All, and its hash is its name.
+    /// Complete, and verified against its digest.
     Verified,
 }
 
 impl State {
-    /// Where such blobs lie.
+    /// The folder for blobs in this state.
     pub(super) fn folder(self) -> &'static str {
         match self {
             Self::Partial => "partial",
@@ -35,70 +35,69 @@ struct Entry {
     bytes: u64,
     state: State,
     pins: u32,
-    /// Its place in `unused`, while nobody pins it.
-    used: u64,
+    /// The entry's key in `unused` while it is unpinned.
+    last_used: u64,
 }
 
-/// What is in the cache.
 #[derive(Debug)]
 pub(super) struct Index {
     entries: BTreeMap<Digest, Entry>,
-    /// What nobody pins, longest unused first.
+    /// Unpinned blobs, least recently used first.
     unused: BTreeMap<u64, Digest>,
-    /// Counts uses.
-    uses: u64,
+    /// A logical clock that orders `unused`.
+    clock: u64,
     bytes: u64,
     bytes_max: u64,
 }
 
 impl Index {
     pub(super) fn new(bytes_max: u64) -> Self {
-        Self { entries: BTreeMap::new(), unused: BTreeMap::new(), uses: 0, bytes: 0, bytes_max }
+        Self { entries: BTreeMap::new(), unused: BTreeMap::new(), clock: 0, bytes: 0, bytes_max }
     }
 
-    /// Whether anything of the blob is here.
-    pub(super) fn is_known(&self, digest: Digest) -> bool {
+    /// Whether any part of the blob is cached.
+    pub(super) fn contains(&self, digest: Digest) -> bool {
         self.entries.contains_key(&digest)
     }
 
-    /// Enters a blob that lies on disk; false if it is known already. A whole one wins over its own beginning.
-    pub(super) fn found(&mut self, digest: Digest, bytes: u64, state: State) -> bool {
+    /// Adds an unpinned blob. Returns `false` if the digest is already indexed, so complete blobs
+    /// must be added before partial ones.
+    pub(super) fn insert(&mut self, digest: Digest, bytes: u64, state: State) -> bool {
         if self.entries.contains_key(&digest) {
             return false;
         }
-        self.uses += 1;
-        self.unused.insert(self.uses, digest);
-        self.entries.insert(digest, Entry { bytes, state, pins: 0, used: self.uses });
+        self.clock += 1;
+        self.unused.insert(self.clock, digest);
+        self.entries.insert(digest, Entry { bytes, state, pins: 0, last_used: self.clock });
         self.bytes += bytes;
         true
     }
 
-    /// Pins a blob that is here, and gives its size and state.
+    /// Pins an indexed blob, and returns its size and state.
     pub(super) fn pin(&mut self, digest: Digest) -> Option<(u64, State)> {
         let entry = self.entries.get_mut(&digest)?;
-        self.unused.remove(&entry.used);
+        self.unused.remove(&entry.last_used);
         entry.pins += 1;
         Some((entry.bytes, entry.state))
     }
 
-    /// Undoes one pin. The last makes this the most recently used of the unpinned.
+    /// Releases one pin. Releasing the last one makes the blob the most recently used.
     pub(super) fn unpin(&mut self, digest: Digest) {
         let Some(entry) = self.entries.get_mut(&digest) else { return };
         entry.pins = entry.pins.saturating_sub(1);
         if entry.pins == 0 {
-            self.uses += 1;
-            entry.used = self.uses;
-            self.unused.insert(self.uses, digest);
+            self.clock += 1;
+            entry.last_used = self.clock;
+            self.unused.insert(self.clock, digest);
         }
     }
 
-    /// Undoes one pin, and forgets the blob if that was the last: then its file is to be removed.
+    /// Releases one pin. If it was the last, removes the entry and returns its state, so that the
+    /// caller can delete the file.
     pub(super) fn unpin_and_remove(&mut self, digest: Digest) -> Option<State> {
         self.unpin(digest);
-        let entry = self.entries.get(&digest).filter(|entry| entry.pins == 0)?;
-        let (used, state) = (entry.used, entry.state);
-        self.forget(used, digest);
-        Some(state)
+        self.entries.get(&digest).filter(|entry| entry.pins == 0)?;
+        self.remove(digest).map(|(_, state)| state)
     }
 
     pub(super) fn bytes_max(&self) -> u64 {
@@ -109,8 +108,8 @@ impl Index {
         self.bytes > self.bytes_max
     }
 
-    /// Refuses a blob that does not fit beside the pinned ones.
-    pub(super) fn check_room(&self, digest: Digest, bytes: u64) -> Result<(), CacheError> {
+    /// Fails if the blob does not fit alongside the pinned blobs.
+    pub(super) fn check_capacity(&self, digest: Digest, bytes: u64) -> Result<(), CacheError> {
         let others =
             self.entries.iter().filter(|(other, entry)| **other != digest && entry.pins > 0);
         let pinned: u64 = others.map(|(_, entry)| entry.bytes).sum();
@@ -120,26 +119,21 @@ impl Index {
         Ok(())
     }
 
-    /// Forgets the longest unused blobs while over the cap, and returns them.
+    /// Removes and returns the least recently used blobs until the cache is within its limit.
     pub(super) fn trim(&mut self) -> Vec<(Digest, State)> {
         let mut victims = Vec::new();
         while self.is_over_limit()
-            && let Some((&used, &digest)) = self.unused.first_key_value()
+            && let Some((_, digest)) = self.unused.pop_first()
         {
-            victims.push((digest, self.entries[&digest].state));
-            self.forget(used, digest);
+            victims.extend(self.remove(digest));
         }
         victims
     }
 
-    /// Forgets all unpinned blobs but those to `keep`, and returns them.
+    /// Removes and returns all unpinned blobs for which `keep` returns `false`.
     pub(super) fn remove_unused(&mut self, keep: impl Fn(Digest) -> bool) -> Vec<(Digest, State)> {
-        let mut victims = Vec::new();
-        for (used, digest) in self.unused.clone().into_iter().filter(|(_, it)| !keep(*it)) {
-            victims.push((digest, self.entries[&digest].state));
-            self.forget(used, digest);
-        }
-        victims
+        let victims: Vec<Digest> = self.unused.values().copied().filter(|it| !keep(*it)).collect();
+        victims.into_iter().filter_map(|digest| self.remove(digest)).collect()
     }
 
     pub(super) fn invalidate(&mut self) {
@@ -148,9 +142,9 @@ impl Index {
         }
     }
 
-    /// Counts `bytes` for a blob that is about to come, and pins it.
+    /// Reserves `bytes` for an incoming blob, and pins it.
     pub(super) fn reserve(&mut self, digest: Digest, bytes: u64) {
-        self.found(digest, 0, State::Partial);
+        self.insert(digest, 0, State::Partial);
         self.pin(digest);
         if let Some(entry) = self.entries.get_mut(&digest) {
             self.bytes = self.bytes - entry.bytes + bytes;
@@ -164,10 +158,10 @@ impl Index {
         }
     }
 
-    fn forget(&mut self, used: u64, digest: Digest) {
-        self.unused.remove(&used);
-        if let Some(entry) = self.entries.remove(&digest) {
-            self.bytes -= entry.bytes;
-        }
+    fn remove(&mut self, digest: Digest) -> Option<(Digest, State)> {
+        let entry = self.entries.remove(&digest)?;
+        self.unused.remove(&entry.last_used);
+        self.bytes -= entry.bytes;
+        Some((digest, entry.state))
     }
 }

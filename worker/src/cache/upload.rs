@@ -1,4 +1,4 @@
-//! Handing blobs to the coordinator: large outputs and checkpoints.
+//! Uploads blobs to the coordinator: large outputs and checkpoints.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -13,42 +13,40 @@ use tokio::sync::mpsc;
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::Status;
 
-use super::{CHUNK_BYTES_MAX, CacheError, Pin, failed, passes};
+use super::download::CHUNK_BYTES_MAX;
+use super::error::{CacheError, io_error, is_transient};
+use super::shared::Pin;
 
-/// Chunks that wait for the connection.
+/// Number of chunks that are read ahead of the connection.
 const CHUNKS_AHEAD: usize = 4;
 
-/// Least rate of an upload that is still waited for.
+/// An upload that is slower than this on average times out.
 const BYTES_PER_SECOND_MIN: u64 = 8 << 10;
 
-/// Why a blob could not be handed over.
+/// Why an upload failed.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum UploadError {
-    /// The coordinator does not take it.
-    #[error("the coordinator does not take the blob: {}", .0.message())]
+    #[error("the coordinator refused the upload: {}", .0.message())]
     Refused(Box<Status>),
-    /// The coordinator may take it later, as when its disk is full.
-    #[error("the coordinator does not take the blob yet: {}", .0.message())]
+    /// The coordinator may accept it later, for example when its disk is no longer full.
+    #[error("the coordinator cannot accept the upload yet: {}", .0.message())]
     Postponed(Box<Status>),
-    /// The local file is gone.
+    /// The local file cannot be read.
     #[error(transparent)]
     Unreadable(#[from] CacheError),
     /// The connection was lost or is too slow; try again later.
-    #[error("the coordinator cannot be reached for an upload")]
+    #[error("the connection to the coordinator was lost or is too slow")]
     Interrupted,
 }
 
-/// Puts the blob where the coordinator holds it, unless it is there.
-///
-/// # Errors
-/// [`UploadError`].
+/// Uploads a blob, unless the coordinator already has it.
 pub(crate) async fn upload(channel: &Channel, pin: &Pin) -> Result<(), UploadError> {
     let path = pin.path();
-    let file = fs::File::open(&path).await.map_err(|source| failed(&path, source))?;
-    let longest = Duration::from_secs(60 + pin.bytes / BYTES_PER_SECOND_MIN);
-    match tokio::time::timeout(longest, put(channel, pin, file)).await {
+    let file = fs::File::open(&path).await.map_err(|source| io_error(&path, source))?;
+    let time_limit = Duration::from_secs(60 + pin.bytes / BYTES_PER_SECOND_MIN);
+    match tokio::time::timeout(time_limit, put(channel, pin, file)).await {
         Ok(Ok(())) => Ok(()),
-        Ok(Err(status)) => Err(refused(status)),
+        Ok(Err(status)) => Err(status_error(status)),
         Err(_elapsed) => Err(UploadError::Interrupted),
     }
 }
@@ -56,37 +54,37 @@ pub(crate) async fn upload(channel: &Channel, pin: &Pin) -> Result<(), UploadErr
 async fn put(channel: &Channel, pin: &Pin, mut file: fs::File) -> Result<(), Status> {
     let mut blobs = BlobsClient::new(channel.clone());
     let digest = Bytes::copy_from_slice(pin.digest.as_bytes());
-    let asked = v1::MissingRequest { digests: vec![digest.clone()] };
-    if blobs.missing(asked).await?.into_inner().digests.is_empty() {
+    let request = v1::MissingRequest { digests: vec![digest.clone()] };
+    if blobs.missing(request).await?.into_inner().digests.is_empty() {
         return Ok(());
     }
 
-    let (chunks, sent) = mpsc::channel(CHUNKS_AHEAD);
+    let (chunks, receiver) = mpsc::channel(CHUNKS_AHEAD);
     let shared = Arc::clone(&pin.shared);
-    let read = async move {
+    let reader = async move {
         let mut head = Some(v1::PutHead { digest, size_bytes: pin.bytes });
         loop {
             let mut data = vec![0; CHUNK_BYTES_MAX];
             let length = file.read(&mut data).await?;
             data.truncate(length);
-            shared.moved(length);
+            shared.count_transferred(length);
             if length == 0 && head.is_none() {
                 return Ok::<(), Status>(());
             }
             let chunk = v1::PutChunk { head: head.take(), data: data.into() };
             if chunks.send(chunk).await.is_err() {
-                // The call has ended; its answer says why.
+                // The call has ended, and its response holds the reason.
                 return Ok(());
             }
         }
     };
-    let (read, answered) = tokio::join!(read, blobs.put(ReceiverStream::new(sent)));
-    answered?;
-    read
+    let (read_result, response) = tokio::join!(reader, blobs.put(ReceiverStream::new(receiver)));
+    response?;
+    read_result
 }
 
-fn refused(status: Status) -> UploadError {
-    match (passes(status.code()), std::error::Error::source(&status)) {
+fn status_error(status: Status) -> UploadError {
+    match (is_transient(status.code()), std::error::Error::source(&status)) {
         (true, Some(_connection)) => UploadError::Interrupted,
         (true, None) => UploadError::Postponed(Box::new(status)),
         (false, _) => UploadError::Refused(Box::new(status)),

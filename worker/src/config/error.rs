@@ -1,4 +1,4 @@
-//! What can be wrong with settings.
+//! Errors in the settings.
 
 use std::io;
 use std::path::PathBuf;
@@ -8,54 +8,54 @@ use manyhands_os::advice;
 /// Why settings cannot be used.
 #[derive(Debug, thiserror::Error)]
 pub enum ConfigError {
-    /// The file is not there or not readable.
+    /// The file is missing or unreadable.
     #[error("cannot read the settings in {}: {}", path.display(), advice::file(source))]
     Read {
         /// The settings file.
         path: PathBuf,
-        /// What the operating system said.
+        /// The underlying error.
         source: io::Error,
     },
-    /// The file's text is wrong.
+    /// The file has a syntax error or an invalid value.
     #[error("{}:{line}: {key}{reason}", path.display())]
     Invalid {
         /// The settings file.
         path: PathBuf,
-        /// Counted from 1.
+        /// The line number, from 1.
         line: usize,
-        /// The key and `: `, or nothing where the line has none.
+        /// The key followed by `: `, or empty if the line has no key.
         key: String,
-        /// What is wrong, and what would be right.
+        /// What is wrong and how to fix it.
         reason: String,
     },
-    /// A rule makes no sense.
+    /// A rule cannot be parsed.
     #[error("{}:{line}:{column}: the rule `{rule}`: {reason}", path.display())]
     Rule {
         /// The settings file.
         path: PathBuf,
-        /// Counted from 1.
+        /// The line number, from 1.
         line: usize,
-        /// Counted from 1.
+        /// The column number, from 1.
         column: usize,
-        /// Its name.
+        /// The rule's name.
         rule: String,
-        /// What is wrong there.
+        /// The parse error.
         reason: String,
     },
-    /// A needed key is nowhere.
+    /// A required key is not set.
     #[error("`{key}` is not set: {hint}")]
     Missing {
         /// The key.
         key: &'static str,
-        /// Where to set it.
+        /// How to set it.
         hint: &'static str,
     },
-    /// A value is outside its bounds.
+    /// A value is out of range.
     #[error("{key}: {reason}")]
     OutOfBounds {
         /// The key.
         key: &'static str,
-        /// The bound.
+        /// The requirement that the value violates.
         reason: String,
     },
 }

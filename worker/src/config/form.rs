@@ -1,8 +1,7 @@
-//! The owner's limits, rules and some more settings as a form: single values of the settings file, read and written
-//! as texts.
+//! The settings form of the web page: reads and edits single values of the settings file as text.
 //!
-//! A change leaves everything else of the file as it is, comments too. The text that comes out was read again as the
-//! worker reads it, so nothing is ever written that it would not start with.
+//! An edit preserves the rest of the file, including comments. The result is validated as at
+//! startup, so an edit never produces a file that the worker would reject.
 
 mod catalogue;
 mod edit;
@@ -16,69 +15,61 @@ use serde::Serialize;
 use toml_edit::{Item, Value};
 
 use self::catalogue::{Kind, SETTINGS, setting};
-pub(crate) use self::project::with_project;
-use super::{Config, Owner, Written};
+pub(crate) use self::project::add_project;
+use super::{Config, RawConfig, UsagePolicy};
 
-/// One value that can be changed.
+/// One editable value. Serialised for the web page.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub(crate) struct Field {
-    /// Its place in the file, as `limits.idle.cores` or `rules.heat`.
+    /// The dotted key, such as `limits.idle.cores` or `rules.heat`.
     pub(crate) name: String,
-    /// As it counts now; empty where the default does.
+    /// The value in the file; empty if the default applies.
     pub(crate) value: String,
-    /// What counts where the file says nothing; of a rule of the owner's own, nothing.
+    /// The default; empty for a custom rule.
     pub(crate) default: String,
-    /// What it means.
     pub(crate) label: String,
-    /// The line of the file that says so, counted from 1.
+    /// The line that sets the value, from 1.
     pub(crate) line: Option<usize>,
-    /// All values that there are; none where anything may be written.
+    /// The allowed values; empty for free text.
     pub(crate) choices: Vec<Choice>,
-    /// Whether a change counts from the worker's next start only.
+    /// Whether a change takes effect only after a restart.
     pub(crate) is_from_start: bool,
-    /// What counts until then, if the file says something else than when the worker was started.
+    /// The value in effect until the restart, if the file has changed since startup.
     pub(crate) until_then: Option<String>,
 }
 
-/// A value that a field may have.
+/// One allowed value of a field.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 pub(crate) struct Choice {
-    /// As it stands in the file.
     pub(crate) value: &'static str,
-    /// What it means.
+    /// The label.
     pub(crate) words: &'static str,
 }
 
-/// A change that is not made.
+/// Why an edit was rejected.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-pub(crate) struct Wrong {
-    /// The field that cannot be so; none, if the file was wrong before.
+pub(crate) struct FormError {
+    /// The invalid field; `None` if the file was invalid before the edit.
     pub(crate) field: Option<String>,
-    /// What is wrong, with the line and column of the file as it would have been.
+    /// The error message. Its line and column numbers refer to the edited text.
     pub(crate) message: String,
 }
 
-/// All fields, as the text of a settings file has them.
+/// Reads all fields from the text of a settings file.
 pub(crate) fn fields(text: &str) -> Vec<Field> {
     let document = toml_edit::Document::parse(text).ok();
-    let root = document.as_ref().map(|document| document.as_table());
-    let found = |name: &str| {
-        let mut item = root?.get(name.split('.').next()?)?;
-        if let Some((_, rest)) = name.split_once('.') {
-            let parts =
-                if name.starts_with("rules.") { vec![rest] } else { rest.split('.').collect() };
-            for part in parts {
-                item = item.get(part)?;
-            }
-        }
-        Some(item)
+
+    let lookup = |name: &str| {
+        // Rule names may contain dots.
+        let mut keys = name.splitn(if name.starts_with("rules.") { 2 } else { usize::MAX }, '.');
+        keys.try_fold(document.as_ref()?.as_item(), |item, key| item.get(key))
     };
     let field = |name: String, default: &str, label: &str| {
-        let item = found(&name);
+        let item = lookup(&name);
         let start = item.and_then(Item::span).map(|span| span.start);
         Field {
-            value: item.and_then(Item::as_value).map(plain).unwrap_or_default(),
-            line: start.map(|at| text[..at].matches('\n').count() + 1),
+            value: item.and_then(Item::as_value).map(unquoted).unwrap_or_default(),
+            line: start.map(|offset| text[..offset].matches('\n').count() + 1),
             default: default.to_owned(),
             label: label.to_owned(),
             choices: Vec::new(),
@@ -89,14 +80,16 @@ pub(crate) fn fields(text: &str) -> Vec<Field> {
     };
     let settings = SETTINGS.iter().map(|setting| Field {
         choices: setting.choices.iter().map(|&(value, words)| Choice { value, words }).collect(),
-        is_from_start: setting.is_from_start,
+        is_from_start: setting.needs_restart,
         ..field(setting.name.into(), setting.default, setting.label)
     });
     let mut fields: Vec<Field> = settings.collect();
-    let of_file = found("rules").and_then(Item::as_table_like);
-    let own = of_file.into_iter().flat_map(|rules| rules.iter().map(|(name, _)| name.to_owned()));
-    let own = own.filter(|name| DEFAULT_RULES.iter().all(|(known, _)| known != name));
-    let own: Vec<String> = own.collect();
+    let file_rules = lookup("rules").and_then(Item::as_table_like);
+    let custom =
+        file_rules.into_iter().flat_map(|rules| rules.iter().map(|(name, _)| name.to_owned()));
+    let custom =
+        custom.filter(|name| DEFAULT_RULES.iter().all(|(default_name, _)| default_name != name));
+    let custom: Vec<String> = custom.collect();
     for (name, default) in DEFAULT_RULES {
         let mut rule = field(format!("rules.{name}"), default, "");
         if rule.line.is_none() {
@@ -104,85 +97,85 @@ pub(crate) fn fields(text: &str) -> Vec<Field> {
         }
         fields.push(rule);
     }
-    fields.extend(own.into_iter().map(|name| field(format!("rules.{name}"), "", "")));
+    fields.extend(custom.into_iter().map(|name| field(format!("rules.{name}"), "", "")));
     fields
 }
 
-/// Says of each field that a worker took up when it started, with this configuration and the file as in `at_start`, what
-/// counts until its next start.
-pub(crate) fn tell_what_counts(fields: &mut [Field], at_start: &[Field], config: &Config) {
+/// Sets `until_then` on each field that needs a restart and differs from `at_start`.
+pub(crate) fn mark_pending_restart(fields: &mut [Field], at_start: &[Field], config: &Config) {
     for field in fields.iter_mut().filter(|field| field.is_from_start) {
-        let before = at_start.iter().find(|before| before.name == field.name);
-        let is_other = before.is_some_and(|before| before.meant() != field.meant());
-        field.until_then = is_other.then(|| running(&field.name, config)).flatten();
+        let original = at_start.iter().find(|original| original.name == field.name);
+        let has_changed =
+            original.is_some_and(|original| original.effective_value() != field.effective_value());
+        field.until_then = has_changed.then(|| running_value(&field.name, config)).flatten();
     }
 }
 
-/// What a worker with this configuration goes by.
-fn running(name: &str, config: &Config) -> Option<String> {
-    let words = match name {
-        "slots" => config.slots.to_string(),
-        "peers.mode" => config.sharing.mode.word().to_owned(),
-        "peers.upload_max" => config.sharing.upload_in_words(),
-        "page.listen" => match config.page {
-            Some(listen) => listen.to_string(),
-            None => setting(name)?.default.to_owned(),
-        },
-        _ => return None,
-    };
-    Some(words)
+/// The value that the running worker uses for a setting that needs a restart.
+fn running_value(name: &str, config: &Config) -> Option<String> {
+    let default = setting(name)?.default;
+    match name {
+        "slots" => Some(config.slots.to_string()),
+        "peers.mode" => Some(config.sharing.mode.word().to_owned()),
+        "peers.upload_max" => Some(config.sharing.upload_limit_text()),
+        "page.listen" => Some(config.page.map_or_else(|| default.to_owned(), |it| it.to_string())),
+        _ => None,
+    }
 }
 
 impl Field {
-    /// What counts by the file.
-    fn meant(&self) -> &str {
+    /// The file's value, or else the default.
+    fn effective_value(&self) -> &str {
         if self.value.is_empty() { &self.default } else { &self.value }
     }
 }
 
-/// The text of the settings file with these changes, by field, and what the owner allows by it. An empty value takes a
-/// limit or an own rule out of the file, so that the default counts; an empty default rule does not count at all.
+/// Applies `changes`, keyed by field name, and returns the new text and its usage policy.
 ///
-/// # Errors
-/// [`Wrong`]: the first change that cannot be.
-pub(crate) fn changed(
+/// An empty value removes the key, which restores a setting's default or deletes a custom rule. For
+/// a default rule, an empty value disables the rule.
+pub(crate) fn apply_changes(
     text: &str,
     changes: &BTreeMap<String, String>,
     config: &Config,
-) -> Result<(String, Owner), Wrong> {
+) -> Result<(String, UsagePolicy), FormError> {
     let path = config.settings.as_path();
-    let mut owner = read(text, path, config).map_err(|message| Wrong { field: None, message })?;
+    let mut policy =
+        validate(text, path, config).map_err(|message| FormError { field: None, message })?;
     let mut text = text.to_owned();
     for (name, new) in changes {
-        let wrong = |message: String| Wrong { field: Some(name.clone()), message };
-        text = change(&text, name, new.trim()).map_err(wrong)?;
-        owner = read(&text, path, config).map_err(wrong)?;
+        let field_error = |message: String| FormError { field: Some(name.clone()), message };
+        text = apply_change(&text, name, new.trim()).map_err(field_error)?;
+        policy = validate(&text, path, config).map_err(field_error)?;
     }
-    Ok((text, owner))
+    Ok((text, policy))
 }
 
-fn read(text: &str, path: &Path, config: &Config) -> Result<Owner, String> {
-    let written = Written::parse(text, path).map_err(|error| error.to_string())?;
-    config.owner_of(written).map_err(|error| error.to_string())
+fn validate(text: &str, path: &Path, config: &Config) -> Result<UsagePolicy, String> {
+    let raw = RawConfig::parse(text, path).map_err(|error| error.to_string())?;
+    config.policy_from(raw).map_err(|error| error.to_string())
 }
 
-fn change(text: &str, name: &str, new: &str) -> Result<String, String> {
+fn apply_change(text: &str, name: &str, new: &str) -> Result<String, String> {
     if let Some(rule) = name.strip_prefix("rules.") {
-        let default = DEFAULT_RULES.iter().find(|(known, _)| *known == rule).map(|(_, text)| *text);
+        let default = DEFAULT_RULES
+            .iter()
+            .find(|(default_name, _)| *default_name == rule)
+            .map(|(_, text)| *text);
         let is_default = default.map_or(new.is_empty(), |text| text == new);
         let new = (!is_default).then(|| Value::from(new));
         return edit::set(text, &["rules"], rule, new);
     }
     let Some(setting) = setting(name) else {
-        return Err(format!("`{name}` cannot be changed here"));
+        return Err(format!("`{name}` can only be changed in the settings file"));
     };
     let mut tables: Vec<&str> = name.split('.').collect();
     let key = tables.pop().unwrap_or(name);
-    let new = (!new.is_empty()).then(|| typed(setting.kind, new)).transpose()?;
+    let new = (!new.is_empty()).then(|| parse_value(setting.kind, new)).transpose()?;
     edit::set(text, &tables, key, new)
 }
 
-fn typed(kind: Kind, text: &str) -> Result<Value, String> {
+fn parse_value(kind: Kind, text: &str) -> Result<Value, String> {
     let number = || text.parse::<i64>().map(Value::from).ok();
     match kind {
         Kind::Text => Ok(text.into()),
@@ -191,12 +184,12 @@ fn typed(kind: Kind, text: &str) -> Result<Value, String> {
         Kind::Flag => text
             .parse::<bool>()
             .map(Value::from)
-            .map_err(|_not_so| format!("`{text}` is neither true nor false")),
+            .map_err(|_invalid| format!("`{text}` is not true or false")),
     }
 }
 
-/// A value without quotation marks.
-fn plain(value: &Value) -> String {
+/// Formats a value without quotation marks.
+fn unquoted(value: &Value) -> String {
     match value.as_str() {
         Some(text) => text.to_owned(),
         None => value.to_string().trim().to_owned(),

@@ -1,4 +1,4 @@
-//! `[[project]]`: for whom a machine computes, and how much for each.
+//! The `[[project]]` tables: the projects that a machine computes for, and their shares.
 
 use std::str::FromStr;
 
@@ -6,115 +6,97 @@ use manyhands_core::schedule::share::SHARE_MAX;
 use manyhands_proto::invite::Invite;
 use serde::{Deserialize, Deserializer};
 
-use super::ConfigError;
-use super::bounds::{name_within, within};
-use super::quantity::Text;
-use crate::coordinator_name;
+use super::bounds::{check_name, require};
+use super::error::ConfigError;
+use super::quantity::StringVisitor;
+use crate::data_folder::coordinator_name;
 
-/// Most projects of one machine: each has a stream, a database and a cache.
+/// The maximum number of projects on one machine. Each costs a stream, a database and a cache.
 pub const PROJECTS_MAX: usize = 16;
 
-/// One table as written.
+/// One `[[project]]` table.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct WrittenProject {
-    /// `invite`: which coordinator to work for, as its operator gave it.
+pub struct RawProject {
+    /// The invite from the coordinator's operator.
     #[serde(deserialize_with = "invite")]
     pub invite: Invite,
-    /// `share`: how much of this machine's time it gets, beside the others' shares: 2 gets twice what 1 gets, and 0
-    /// only what no other project has work for. Default 1.
+    /// The project's relative share of this machine's time. With 0, it runs only when no other
+    /// project has work. Default: 1.
     pub share: Option<u32>,
-    /// `name`: what this machine's owner calls it. Default: where its coordinator is.
+    /// A display name. Default: the coordinator's address.
     pub name: Option<String>,
 }
 
-/// One project as meant.
+/// One project's validated settings.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ProjectConfig {
     /// The coordinator to work for.
     pub invite: Invite,
-    /// How much of this machine's time it gets, beside the others' shares.
+    /// The project's relative share of this machine's time.
     pub share: u32,
-    /// What the owner calls it; if empty, where the coordinator is.
+    /// The configured display name; may be empty.
     pub name: String,
 }
 
 impl ProjectConfig {
-    /// What to call it.
+    /// The configured name, or else the coordinator's address.
     #[must_use]
     pub fn name(&self) -> String {
         if self.name.is_empty() { self.invite.endpoint().to_string() } else { self.name.clone() }
     }
 }
 
-impl WrittenProject {
-    /// An invite, with nothing else said.
+impl RawProject {
+    /// A project with the default share and name.
     #[must_use]
     pub const fn new(invite: Invite) -> Self {
         Self { invite, share: None, name: None }
     }
 }
 
-impl From<ProjectConfig> for WrittenProject {
+impl From<ProjectConfig> for RawProject {
     fn from(ProjectConfig { invite, share, name }: ProjectConfig) -> Self {
         Self { invite, share: Some(share), name: Some(name) }
     }
 }
 
-/// The projects of a file that names one, or several.
-///
-/// # Errors
-/// [`ConfigError::Missing`] without any, [`ConfigError::OutOfBounds`].
-pub(super) fn read(
+/// Validates the projects from either the single `invite` or the `[[project]]` tables.
+pub(super) fn resolve(
     invite: Option<Invite>,
-    written: Vec<WrittenProject>,
+    raw: Vec<RawProject>,
 ) -> Result<Vec<ProjectConfig>, ConfigError> {
-    let is_one = invite.is_none() || written.is_empty();
-    within("invite", is_one, "not beside [[project]]: make it one of them")?;
-    within("project", written.len() <= PROJECTS_MAX, "at most 16 of them")?;
-    let written = invite.map(WrittenProject::new).into_iter().chain(written);
+    let is_unambiguous = invite.is_none() || raw.is_empty();
+    require(
+        "invite",
+        is_unambiguous,
+        "cannot be combined with [[project]]; move it into a [[project]] table",
+    )?;
+    require("project", raw.len() <= PROJECTS_MAX, "at most 16 projects are allowed")?;
+    let raw = invite.map(RawProject::new).into_iter().chain(raw);
     let mut projects: Vec<ProjectConfig> = Vec::new();
-    for WrittenProject { invite, share, name } in written {
+    for RawProject { invite, share, name } in raw {
         let (share, name) = (share.unwrap_or(1), name.unwrap_or_default());
-        within("share", share <= SHARE_MAX, "at most 1000000")?;
-        name_within("name", &name)?;
-        let is_new = projects.iter().all(|other| !is_same(&other.invite, &invite));
-        within("project", is_new, "only one for each coordinator")?;
+        require("share", share <= SHARE_MAX, "must be at most 1000000")?;
+        check_name("name", &name)?;
+        let is_new = projects.iter().all(|other| !same_coordinator(&other.invite, &invite));
+        require("project", is_new, "each coordinator may be listed only once")?;
         projects.push(ProjectConfig { invite, share, name });
     }
     if projects.is_empty() {
-        let hint = "give the invite of a coordinator, in the settings or with --join";
+        let hint = "provide a coordinator's invite in the settings file or with --join";
         return Err(ConfigError::Missing { key: "invite", hint });
     }
     Ok(projects)
 }
 
-/// Takes up invites that somebody gives beside the file. In the place of a single one they are all that counts; of several
-/// projects, those that are named again get another invite, and the others are added.
-pub(super) fn join(
-    invite: &mut Option<Invite>,
-    written: &mut Vec<WrittenProject>,
-    mut given: Vec<Invite>,
-) {
-    if given.is_empty() {
-        return;
-    }
-    *invite = if written.is_empty() && given.len() == 1 { given.pop() } else { None };
-    for given in given {
-        match written.iter_mut().find(|project| is_same(&project.invite, &given)) {
-            Some(project) => project.invite = given,
-            None => written.push(WrittenProject::new(given)),
-        }
-    }
-}
-
-/// Whether two invites are to the same coordinator.
-fn is_same(one: &Invite, other: &Invite) -> bool {
+/// Whether two invites name the same coordinator.
+pub(super) fn same_coordinator(one: &Invite, other: &Invite) -> bool {
     coordinator_name(one) == coordinator_name(other)
 }
 
 pub(super) fn invite<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Invite, D::Error> {
-    deserializer.deserialize_str(Text("an invite", Invite::from_str))
+    deserializer.deserialize_str(StringVisitor("an invite", Invite::from_str))
 }
 
 #[cfg(test)]
@@ -122,74 +104,71 @@ mod tests {
     use std::path::Path;
 
     use super::*;
-    use crate::config::{Config, Written};
-
-    const PLAIN: &str = "manyhands+plain://127.0.0.1:7654/";
+    use crate::config::{Config, RawConfig};
+    use crate::testing::PLAIN_INVITE as PLAIN;
 
     fn config(text: &str) -> Result<Config, ConfigError> {
-        Written::parse(&format!("data_dir = \"d\"\n{text}"), Path::new("w.toml"))
+        RawConfig::parse(&format!("data_dir = \"d\"\n{text}"), Path::new("w.toml"))
             .and_then(Config::new)
     }
 
-    fn project(invite: &str, more: &str) -> String {
-        format!("[[project]]\ninvite = \"{invite}\"\n{more}\n")
+    fn project(invite: &str, extra: &str) -> String {
+        format!("[[project]]\ninvite = \"{invite}\"\n{extra}\n")
     }
 
     #[test]
-    fn one_project_or_several_are_named() {
+    fn parses_one_or_several_projects() {
         let one = config(&format!("invite = \"{PLAIN}\"")).unwrap().projects;
         assert_eq!(one.len(), 1);
         assert_eq!((one[0].share, one[0].name()), (1, "127.0.0.1:7654".to_owned()));
-        let text =
-            project(PLAIN, "share = 3\nname = \"primes\"") + &project(&pinned(), "share = 0");
+        let text = project(PLAIN, "share = 3\nname = \"primes\"")
+            + &project(&random_invite(), "share = 0");
         let two = config(&text).unwrap().projects;
         assert_eq!((two[0].share, two[0].name()), (3, "primes".to_owned()));
         assert_eq!((two[1].share, two[1].name()), (0, "grid.example.org:7654".to_owned()));
     }
 
-    fn pinned() -> String {
+    fn random_invite() -> String {
         let key = manyhands_proto::identity::Identity::generate().unwrap().public_key();
         format!("manyhands://grid.example.org:7654/#{key}")
     }
 
     #[test]
-    fn what_makes_no_sense_is_refused() {
-        let check = |text: &str, expect: &str| {
-            let shown = config(text).unwrap_err().to_string();
-            assert!(shown.starts_with(expect), "{shown}");
+    fn invalid_projects_are_rejected() {
+        let check = |text: &str, expected: &str| {
+            let message = config(text).unwrap_err().to_string();
+            assert!(message.starts_with(expected), "{message}");
         };
-        let both = format!("invite = \"{PLAIN}\"\n{}", project(&pinned(), ""));
-        check(&both, "invite: not beside [[project]]");
-        check(
-            &(project(PLAIN, "") + &project(PLAIN, "")),
-            "project: only one for each coordinator",
-        );
-        check(&project(PLAIN, "share = 1000001"), "share: at most 1000000");
+        let both = format!("invite = \"{PLAIN}\"\n{}", project(&random_invite(), ""));
+        check(&both, "invite: cannot be combined with [[project]]");
+        let duplicate = project(PLAIN, "").repeat(2);
+        check(&duplicate, "project: each coordinator may be listed only once");
+        check(&project(PLAIN, "share = 1000001"), "share: must be at most 1000000");
         check(&project(PLAIN, "share = -1"), "w.toml:4: share: ");
         check(&project(PLAIN, "shares = 1"), "w.toml:4: unknown field `shares`");
-        check(&project(PLAIN, "name = \"a\\u0007\""), "name: at most 128 bytes");
+        check(&project(PLAIN, "name = \"a\\u0007\""), "name: must be at most 128 bytes");
         check("[[project]]\nshare = 1", "w.toml:2: missing field `invite`");
-        let many: String = (0..17).map(|_| project(&pinned(), "")).collect();
-        check(&many, "project: at most 16 of them");
+        let many: String = (0..17).map(|_| project(&random_invite(), "")).collect();
+        check(&many, "project: at most 16 projects are allowed");
         check("", "`invite` is not set");
     }
 
     #[test]
-    fn invites_beside_the_file_replace_one_and_join_several() {
-        let joined = |text: &str, given: &[&str]| {
-            let mut written = Written::parse(text, Path::new("w.toml")).unwrap();
-            written.join(given.iter().map(|invite| invite.parse().unwrap()).collect());
-            written.data_dir = Some("d".into());
-            let projects = Config::new(written).unwrap().projects;
+    fn extra_invites_replace_a_single_invite_and_merge_into_project_tables() {
+        let merged = |text: &str, invites: &[&str]| {
+            let mut raw = RawConfig::parse(text, Path::new("w.toml")).unwrap();
+            raw.join(invites.iter().map(|invite| invite.parse().unwrap()).collect());
+            raw.data_dir = Some("d".into());
+            let projects = Config::new(raw).unwrap().projects;
             projects.iter().map(|it| (it.invite.to_string(), it.share)).collect::<Vec<_>>()
         };
-        let (one, other) = (pinned(), pinned());
+        let (one, other) = (random_invite(), random_invite());
         let file = format!("invite = \"{one}\"");
-        assert_eq!(joined(&file, &[]), [(one.clone(), 1)]);
-        assert_eq!(joined(&file, &[&other]), [(other.clone(), 1)]);
+        assert_eq!(merged(&file, &[]), [(one.clone(), 1)]);
+        assert_eq!(merged(&file, &[&other]), [(other.clone(), 1)]);
         let file = project(&one, "share = 5");
         let both = [(one.clone(), 5), (other.clone(), 1)];
-        assert_eq!(joined(&file, &[&other]), both);
-        assert_eq!(joined(&file, &[&other, &one]), both);
+        assert_eq!(merged(&file, &[&other]), both);
+        assert_eq!(merged(&file, &[&other, &one]), both);
     }
 }

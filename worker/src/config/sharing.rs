@@ -1,4 +1,4 @@
-//! `[peers]`: what this machine exchanges with other workers.
+//! The `[peers]` table: blob sharing with other workers.
 
 use std::net::SocketAddr;
 use std::num::NonZeroU64;
@@ -8,54 +8,56 @@ use manyhands_core::base::size::Size;
 use manyhands_core::swarm::UploadLimit;
 use serde::{Deserialize, Deserializer, Serialize};
 
-use super::ConfigError;
-use super::bounds::within;
-use super::quantity::Text;
+use super::bounds::require;
+use super::error::ConfigError;
+use super::quantity::StringVisitor;
 
-/// A part goes at once, and whoever waits for one longer than fifteen seconds gives up: with less, several at once would.
+/// Each part of a blob is sent in one burst, and a peer gives up on it after 15 seconds. At a lower
+/// rate, concurrent requests would time out.
 const UPLOAD_BYTES_PER_S_MIN: u64 = 64 << 10;
 
-/// With whom blobs are exchanged.
+/// Which workers this worker exchanges blobs with.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Mode {
-    /// With nobody: every worker fetches everything from the coordinator.
+    /// No sharing: all blobs come from the coordinator.
     Off,
-    /// With workers of this network only: nobody outside can dial this machine, and it sends nothing out.
+    /// Only workers on the local network. No other host can connect, and nothing is sent outside
+    /// it.
     #[default]
     Lan,
-    /// With all workers of the project.
+    /// All workers of the project.
     Full,
 }
 
-/// The table as written.
+/// The `[peers]` table.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct WrittenSharing {
-    /// `mode`: "off", "lan" (default) or "full".
+pub struct RawSharing {
+    /// "off", "lan" (default) or "full".
     pub mode: Option<Mode>,
-    /// `listen`: where other workers dial this one. Default: all addresses, or loopback if the coordinator is there, and
-    /// any free port.
+    /// The address on which to accept peers. Default: a free port on all addresses, or on loopback
+    /// if the coordinator is on loopback.
     pub listen: Option<SocketAddr>,
-    /// `upload_max`: most bytes sent to other networks in a second, all peers together. Default "half" of what the line
-    /// was seen to carry.
-    #[serde(default, deserialize_with = "written_limit")]
+    /// The limit on bytes per second to other networks, for all peers together. Default: "half" of
+    /// the measured uplink speed.
+    #[serde(default, deserialize_with = "upload_limit")]
     pub upload_max: Option<UploadLimit>,
 }
 
-/// The table as meant.
+/// Validated sharing settings.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Sharing {
-    /// With whom.
+    /// Which workers to share with.
     pub mode: Mode,
-    /// Where others dial this worker; none for all addresses, or loopback if the coordinator is there, and any free port.
+    /// The address on which to accept peers; `None` for the default.
     pub listen: Option<SocketAddr>,
-    /// How much is sent to other networks.
+    /// The limit on uploads to other networks.
     pub upload_limit: UploadLimit,
 }
 
 impl Mode {
-    /// As it stands in the file.
+    /// The mode's value in the settings file.
     #[must_use]
     pub const fn word(self) -> &'static str {
         match self {
@@ -65,53 +67,54 @@ impl Mode {
         }
     }
 
-    /// With whom, in words: "workers of this network".
+    /// A phrase that completes "shares files with …".
     #[must_use]
     pub const fn in_words(self) -> &'static str {
         match self {
-            Self::Off => "nobody",
-            Self::Lan => "workers of this network",
+            Self::Off => "no other workers",
+            Self::Lan => "workers on the local network",
             Self::Full => "all workers of the project",
         }
     }
 }
 
 impl Sharing {
-    /// The limit of what is sent to other networks, as it stands in the file: "half", or "256 KiB".
-    pub(crate) fn upload_in_words(&self) -> String {
+    /// The upload limit in the settings file's notation, such as "half" or "256 KiB".
+    pub(crate) fn upload_limit_text(&self) -> String {
         match self.upload_limit {
-            UploadLimit::Fixed(most) => Size(most.get()).to_string(),
+            UploadLimit::Fixed(rate) => Size(rate.get()).to_string(),
             UploadLimit::HalfOfMeasured => "half".to_owned(),
         }
     }
 
-    /// Fills the gaps.
-    ///
-    /// # Errors
-    /// [`ConfigError::OutOfBounds`].
-    pub(super) fn new(written: WrittenSharing) -> Result<Self, ConfigError> {
-        let port = written.listen.map_or(0, |listen| listen.port());
-        within("peers.listen", port == 0 || port >= 1_024, "a port from 1024, or 0 for any")?;
-        let upload_limit = written.upload_max.unwrap_or(UploadLimit::HalfOfMeasured);
+    /// Validates the table and fills in the defaults.
+    pub(super) fn new(raw: RawSharing) -> Result<Self, ConfigError> {
+        let port = raw.listen.map_or(0, |listen| listen.port());
+        require("peers.listen", port == 0 || port >= 1_024, "the port must be 0 or at least 1024")?;
+        let upload_limit = raw.upload_max.unwrap_or(UploadLimit::HalfOfMeasured);
         let is_enough = match upload_limit {
-            UploadLimit::Fixed(most) => most.get() >= UPLOAD_BYTES_PER_S_MIN,
+            UploadLimit::Fixed(rate) => rate.get() >= UPLOAD_BYTES_PER_S_MIN,
             UploadLimit::HalfOfMeasured => true,
         };
-        within("peers.upload_max", is_enough, "at least 64 KiB; mode = \"lan\" sends nothing out")?;
-        Ok(Self { mode: written.mode.unwrap_or_default(), listen: written.listen, upload_limit })
+        let reason =
+            "must be at least 64 KiB; to send nothing to other networks, set mode = \"lan\"";
+        require("peers.upload_max", is_enough, reason)?;
+        Ok(Self { mode: raw.mode.unwrap_or_default(), listen: raw.listen, upload_limit })
     }
 }
 
-fn written_limit<'de, D: Deserializer<'de>>(from: D) -> Result<Option<UploadLimit>, D::Error> {
+fn upload_limit<'de, D: Deserializer<'de>>(
+    deserializer: D,
+) -> Result<Option<UploadLimit>, D::Error> {
     let expected = "\"half\", or a size such as \"256 KiB\"";
-    from.deserialize_str(Text(expected, limit)).map(Some)
+    deserializer.deserialize_str(StringVisitor(expected, parse_limit)).map(Some)
 }
 
-fn limit(text: &str) -> Result<UploadLimit, QuantityError> {
+fn parse_limit(text: &str) -> Result<UploadLimit, QuantityError> {
     if text.trim() == "half" {
         return Ok(UploadLimit::HalfOfMeasured);
     }
     let bytes = quantity::size(text)?;
-    // Nothing is too little, like every other limit below the least.
+    // Zero becomes 1, which the range check then rejects like any other value below the minimum.
     Ok(UploadLimit::Fixed(NonZeroU64::new(bytes).unwrap_or(NonZeroU64::MIN)))
 }

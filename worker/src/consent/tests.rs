@@ -1,80 +1,83 @@
-//! Records as they are written, read, and judged.
+//! Tests writing, reading and evaluating consent records.
 
 use super::*;
 
 fn record(second: u64, event: Event, project: &str, version: u32) -> Record {
-    let how = if event == Event::Given { How::Asked } else { How::Leave };
+    // Consent is given at a prompt (`Asked`), and withdrawn by the `leave` command.
+    let method = if event == Event::Given { ConsentMethod::Asked } else { ConsentMethod::Leave };
     let (text, user) = ("9f2c".to_owned(), "ada \"l\"".to_owned());
     let at = Timestamp(1_800_000_000_000 + second * 1_000);
-    Record { at, event, project: project.to_owned(), version, text, how, user }
+    Record { at, event, project: project.to_owned(), version, text, how: method, user }
 }
 
 #[test]
-fn a_record_is_a_readable_line_that_is_read_back() {
-    let record = Record { how: How::Flag, ..record(0, Event::Given, "ours", 1) };
+fn record_round_trips_as_one_json_line() {
+    let record = Record { how: ConsentMethod::Flag, ..record(0, Event::Given, "primes", 1) };
     let line = serde_json::to_string(&record).unwrap();
-    let expect = r#"{"at":"2027-01-15T08:00:00Z","event":"given","project":"ours","version":1,"text":"9f2c","how":"--yes","user":"ada \"l\""}"#;
-    assert_eq!(line, expect);
+    let expected = concat!(
+        r#"{"at":"2027-01-15T08:00:00Z","event":"given","project":"primes","version":1,"#,
+        r#""text":"9f2c","how":"--yes","user":"ada \"l\""}"#
+    );
+    assert_eq!(line, expected);
     assert_eq!(parse(&line).unwrap(), [record]);
 }
 
 #[test]
-fn what_stands_is_what_was_said_last_of_this_project_and_text() {
+fn state_follows_the_latest_record_for_project_and_version() {
     let dir = tempfile::tempdir().unwrap();
     let root = dir.path().join("worker");
     let mut consents = Consents::read(&root).unwrap();
-    assert_eq!(consents.standing("ours", 1), Standing::Unknown);
-    assert!(!root.exists(), "looking changes nothing");
+    assert_eq!(consents.state("primes", 1), ConsentState::Unknown);
+    assert!(!root.exists(), "reading must not create the folder");
 
-    consents.append(record(1, Event::Given, "ours", 1)).unwrap();
-    assert_eq!(consents.standing("ours", 1), Standing::Given);
-    assert_eq!(consents.standing("ours", 2), Standing::Unknown, "another text");
-    assert_eq!(consents.standing("theirs", 1), Standing::Unknown, "another project");
+    consents.append(record(1, Event::Given, "primes", 1)).unwrap();
+    assert_eq!(consents.state("primes", 1), ConsentState::Given);
+    assert_eq!(consents.state("primes", 2), ConsentState::Unknown, "another text");
+    assert_eq!(consents.state("stars", 1), ConsentState::Unknown, "another project");
 
-    let withdrawn = record(2, Event::Withdrawn, "ours", 1);
-    assert_eq!(consents.withdraw(|_| true, |_| withdrawn.clone()).unwrap(), ["ours"]);
-    assert_eq!(consents.standing("ours", 1), Standing::Withdrawn(withdrawn.at));
-    assert!(
-        consents.withdraw(|_| true, |_| withdrawn.clone()).unwrap().is_empty(),
-        "once is enough"
-    );
+    let withdrawal = record(2, Event::Withdrawn, "primes", 1);
+    assert_eq!(consents.withdraw(|_| true, |_| withdrawal.clone()).unwrap(), ["primes"]);
+    assert_eq!(consents.state("primes", 1), ConsentState::Withdrawn(withdrawal.at));
+    let repeated = consents.withdraw(|_| true, |_| withdrawal.clone()).unwrap();
+    assert!(repeated.is_empty(), "a second withdrawal has no effect");
 
-    consents.append(record(3, Event::Given, "ours", 2)).unwrap();
-    assert_eq!(consents.standing("ours", 2), Standing::Given);
-    assert_eq!(consents.standing("ours", 1), Standing::Unknown);
+    consents.append(record(3, Event::Given, "primes", 2)).unwrap();
+    assert_eq!(consents.state("primes", 2), ConsentState::Given);
+    assert_eq!(consents.state("primes", 1), ConsentState::Unknown);
     assert_eq!(Consents::read(&root).unwrap().records(), consents.records());
 }
 
 #[test]
-fn nobody_leaves_while_a_worker_computes() {
+fn withdrawal_fails_while_a_worker_runs() {
     let dir = tempfile::tempdir().unwrap();
     let mut consents = Consents::read(dir.path()).unwrap();
-    consents.append(record(1, Event::Given, "ours", 1)).unwrap();
-    let worker = Home::open(dir.path()).unwrap();
-    let refused = consents.withdraw(|_| true, |given| given.clone());
-    assert!(matches!(refused, Err(ConsentError::Home(HomeError::Busy(_)))));
+    consents.append(record(1, Event::Given, "primes", 1)).unwrap();
+    let worker = DataFolder::open(dir.path()).unwrap();
+    let result = consents.withdraw(|_| true, |record| record.clone());
+    // `Home` wraps an error of the data folder.
+    assert!(matches!(result, Err(ConsentError::Home(DataFolderError::Busy(_)))));
     drop(worker);
-    assert_eq!(Consents::read(dir.path()).unwrap().standing("ours", 1), Standing::Given);
+    assert_eq!(Consents::read(dir.path()).unwrap().state("primes", 1), ConsentState::Given);
 }
 
 #[test]
-fn a_spoilt_line_is_named_and_an_open_one_is_closed() {
+fn invalid_line_is_reported_and_missing_newline_is_added() {
     let dir = tempfile::tempdir().unwrap();
     let path = dir.path().join(FILE);
-    let line = serde_json::to_string(&record(1, Event::Given, "ours", 1)).unwrap();
-    let spoilt = |text: &str| {
+    let line = serde_json::to_string(&record(1, Event::Given, "primes", 1)).unwrap();
+    let read_error = |text: &str| {
         fs::write(&path, text).unwrap();
         Consents::read(dir.path()).unwrap_err().to_string()
     };
     for bad in
         ["", "yes", "{}", &line[..40], &line.replace("15T", "35T"), &line.replace("at", "as")]
     {
-        let said = spoilt(&format!("{line}\n{bad}\n"));
-        assert!(said.contains("consent.jsonl:2: this is not a record"), "{bad}: {said}");
+        let message = read_error(&format!("{line}\n{bad}\n"));
+        assert!(message.contains("consent.jsonl:2: invalid consent record"), "{bad}: {message}");
     }
 
     fs::write(&path, &line).unwrap();
     let mut consents = Consents::read(dir.path()).unwrap();
-    consents.append(record(2, Event::Given, "theirs", 1)).unwrap();
+    consents.append(record(2, Event::Given, "stars", 1)).unwrap();
     assert_eq!(Consents::read(dir.path()).unwrap().records().len(), 2);
 }

@@ -5,56 +5,59 @@ use std::sync::Arc;
 use tokio::sync::{mpsc, oneshot, watch};
 
 use super::request::Request;
-use crate::config::Owner;
+use crate::config::UsagePolicy;
 
-/// Snapshots as JSON, made only while somebody watches.
+/// Snapshots as JSON. They are only produced while there are subscribers.
 pub(crate) type Snapshots = Arc<watch::Sender<Arc<str>>>;
 
-/// What the agent is asked, and where its answer goes.
+/// A request to the agent, with the channel for its response.
 #[derive(Debug)]
-pub(crate) struct Question {
-    pub(crate) asked: Asked,
-    pub(crate) answer: oneshot::Sender<String>,
+pub(crate) struct AgentCall {
+    pub(crate) request: AgentRequest,
+    pub(crate) reply: oneshot::Sender<String>,
 }
 
-/// What the agent is asked.
 #[derive(Debug)]
-pub(crate) enum Asked {
-    /// What anybody may ask through the socket.
-    Request(Request),
-    /// To go by these limits and rules from now on.
-    Adopt(Box<Owner>),
+pub(crate) enum AgentRequest {
+    /// A request of the control protocol.
+    Control(Request),
+    /// Replaces the limits and rules.
+    SetPolicy(Box<UsagePolicy>),
 }
 
 /// Sends requests to the agent and subscribes to its snapshots.
 #[derive(Clone, Debug)]
 pub(crate) struct AgentHandle {
-    questions: mpsc::Sender<Question>,
+    calls: mpsc::Sender<AgentCall>,
     snapshots: Snapshots,
 }
 
 impl AgentHandle {
-    pub(crate) fn new(questions: mpsc::Sender<Question>, snapshots: Snapshots) -> Self {
-        Self { questions, snapshots }
+    pub(crate) fn new(calls: mpsc::Sender<AgentCall>, snapshots: Snapshots) -> Self {
+        Self { calls, snapshots }
     }
 
-    /// The agent's answer; `None` if it is about to end.
-    pub(crate) async fn ask(&self, asked: Asked) -> Option<String> {
-        let (answer, answered) = oneshot::channel();
-        self.questions.send(Question { asked, answer }).await.ok()?;
-        answered.await.ok()
+    pub(crate) async fn control(&self, request: Request) -> Option<String> {
+        self.call(AgentRequest::Control(request)).await
     }
 
-    /// Snapshots from now on, the first one at once; `None` if the agent is about to end.
+    /// Returns the agent's response, or `None` if the agent is shutting down.
+    pub(crate) async fn call(&self, request: AgentRequest) -> Option<String> {
+        let (reply, response) = oneshot::channel();
+        self.calls.send(AgentCall { request, reply }).await.ok()?;
+        response.await.ok()
+    }
+
+    /// Subscribes to snapshots and triggers the first one. `None` if the agent is shutting down.
     pub(crate) async fn watch(&self) -> Option<watch::Receiver<Arc<str>>> {
         let mut snapshots = self.snapshots.subscribe();
         snapshots.mark_unchanged();
-        // Whoever is asked for one shows it to all who watch.
-        self.ask(Asked::Request(Request::Snapshot)).await.map(|_| snapshots)
+        // The agent publishes a snapshot after every request.
+        self.control(Request::Snapshot).await.map(|_| snapshots)
     }
 
-    /// Whether nobody answers any more.
+    /// Whether the agent has stopped.
     pub(crate) fn is_closed(&self) -> bool {
-        self.questions.is_closed()
+        self.calls.is_closed()
     }
 }

@@ -1,49 +1,50 @@
-//! What an owner asks of a worker, as a line of text.
+//! The requests of the control socket, and their one-line text form.
 
 use std::fmt;
 use std::str::FromStr;
 
 use manyhands_core::base::time::Span;
-use manyhands_core::worker::governor::Wish;
+use manyhands_core::worker::governor::ControlCommand;
 
-/// Longest snooze.
+/// The longest allowed snooze.
 pub const SNOOZE_MAX: Span = Span::hours(31 * 24);
 
-/// Most days of a log.
+/// The maximum number of days in a log request.
 pub const DAYS_MAX: u32 = 400;
 
-/// See the module.
+/// A request to a running worker.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Request {
-    /// What it does, and why not more, in words.
+    /// The status as text.
     Status,
-    /// The same as JSON, see [`Snapshot`](super::Snapshot).
+    /// The status as JSON; see [`Snapshot`](super::Snapshot).
     Snapshot,
-    /// That again and again, a line for each, about once a second.
+    /// A stream of snapshots, one per line, about once a second.
     Watch,
-    /// Where its page is; if it has none yet, it opens one.
+    /// The URL of the worker's web page, which is opened if necessary.
     Page,
-    /// A link that signs a browser in at a project's site, or why there is none.
+    /// A link that signs a browser in at a project's site. The response may be an error message.
     Site {
-        /// Its position among the projects, from 0.
+        /// The project's index in the settings.
         project: usize,
     },
-    /// Where the time of the last days went, 1 to [`DAYS_MAX`].
+    /// A summary of how the last days were spent.
     Log {
-        /// So many, today among them.
+        /// The number of days including today, from 1 to [`DAYS_MAX`].
         days: u32,
     },
-    /// Which other workers it knows, and what it exchanges with them: a
-    /// [`PeersView`](crate::PeersView) of each project, as JSON.
+    /// Known peers and the traffic with them: one [`PeersView`](crate::PeersView) per project, as
+    /// JSON.
     Peers,
-    /// What the owner wants.
-    Wish(Wish),
+    /// A command from the machine's owner: pause, resume, snooze or finish.
+    Wish(ControlCommand),
 }
 
-/// No request.
+/// A line that is not a valid request.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error(
-    "unknown request `{0}`: use status, snapshot, watch, page, site N, log DAYS, peers, pause, resume, snooze MS or finish"
+    "unknown request `{0}`: use status, snapshot, watch, page, site N, log DAYS, peers, \
+     pause, resume, snooze MILLISECONDS or finish"
 )]
 pub struct RequestError(String);
 
@@ -57,10 +58,10 @@ impl fmt::Display for Request {
             Self::Site { project } => write!(f, "site {project}"),
             Self::Log { days } => write!(f, "log {days}"),
             Self::Peers => f.write_str("peers"),
-            Self::Wish(Wish::Pause) => f.write_str("pause"),
-            Self::Wish(Wish::Resume) => f.write_str("resume"),
-            Self::Wish(Wish::Snooze(span)) => write!(f, "snooze {}", span.0),
-            Self::Wish(Wish::Finish) => f.write_str("finish"),
+            Self::Wish(ControlCommand::Pause) => f.write_str("pause"),
+            Self::Wish(ControlCommand::Resume) => f.write_str("resume"),
+            Self::Wish(ControlCommand::Snooze(span)) => write!(f, "snooze {}", span.0),
+            Self::Wish(ControlCommand::Finish) => f.write_str("finish"),
         }
     }
 }
@@ -81,13 +82,13 @@ impl FromStr for Request {
                 days.map(|days| Self::Log { days })
             }
             ["peers"] => Some(Self::Peers),
-            ["pause"] => Some(Self::Wish(Wish::Pause)),
-            ["resume"] => Some(Self::Wish(Wish::Resume)),
+            ["pause"] => Some(Self::Wish(ControlCommand::Pause)),
+            ["resume"] => Some(Self::Wish(ControlCommand::Resume)),
             ["snooze", ms] => {
                 let span = ms.parse().ok().map(Span).filter(|span| *span <= SNOOZE_MAX);
-                span.map(|span| Self::Wish(Wish::Snooze(span)))
+                span.map(|span| Self::Wish(ControlCommand::Snooze(span)))
             }
-            ["finish"] => Some(Self::Wish(Wish::Finish)),
+            ["finish"] => Some(Self::Wish(ControlCommand::Finish)),
             _ => None,
         };
         request.ok_or_else(|| RequestError(line.trim().to_owned()))
@@ -99,7 +100,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn requests_are_read_as_they_are_written() {
+    fn requests_round_trip_through_text() {
         for request in [
             Request::Status,
             Request::Snapshot,
@@ -107,17 +108,17 @@ mod tests {
             Request::Page,
             Request::Log { days: 7 },
             Request::Peers,
-            Request::Wish(Wish::Pause),
-            Request::Wish(Wish::Resume),
-            Request::Wish(Wish::Snooze(Span::hours(2))),
-            Request::Wish(Wish::Finish),
+            Request::Wish(ControlCommand::Pause),
+            Request::Wish(ControlCommand::Resume),
+            Request::Wish(ControlCommand::Snooze(Span::hours(2))),
+            Request::Wish(ControlCommand::Finish),
         ] {
             assert_eq!(request.to_string().parse(), Ok(request));
         }
     }
 
     #[test]
-    fn anything_else_is_none() {
+    fn invalid_requests_are_rejected() {
         let long = format!("snooze {}", SNOOZE_MAX.0 + 1);
         for line in ["", "stop", "log", "log 0", "log 401", "snooze", "snooze -1", &long, "pause 1"]
         {

@@ -1,5 +1,4 @@
-//! The socket through which a worker is asked, and both ends of a conversation. What a socket is, each family of systems
-//! says in a file of its own.
+//! The control socket's server and client. The transport is a Unix socket or a Windows named pipe.
 
 #[cfg(unix)]
 mod unix;
@@ -12,6 +11,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::StreamExt as _;
+use futures_util::future::BoxFuture;
 use manyhands_os::advice;
 use tokio::io::{
     AsyncBufReadExt as _, AsyncRead, AsyncReadExt as _, AsyncWrite, AsyncWriteExt as _, BufReader,
@@ -20,170 +20,180 @@ use tokio::task::JoinSet;
 use tokio::time::timeout;
 use tokio_util::codec::{FramedRead, LinesCodec, LinesCodecError};
 
-use super::handle::{AgentHandle, Asked};
-use super::request::{Request, RequestError};
-use super::snapshot::Snapshot;
-use crate::page::Page;
-
 #[cfg(unix)]
 use self::unix as system;
 #[cfg(windows)]
 use self::windows as system;
+use super::handle::AgentHandle;
+use super::request::{Request, RequestError};
+use super::snapshot::Snapshot;
 
-/// Longest request.
 const REQUEST_BYTES_MAX: u64 = 256;
 
-/// Longest answer, and longest snapshot.
-const ANSWER_BYTES_MAX: usize = 1 << 20;
+/// Also limits one snapshot in a `watch` stream.
+const RESPONSE_BYTES_MAX: usize = 1 << 20;
 
-/// Longest wait for the other side.
-const PATIENCE: Duration = Duration::from_secs(5);
+const IO_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// Pause after the system could not take up a conversation.
-const RETRY: Duration = Duration::from_secs(1);
+/// The delay after a failed `accept`.
+const ACCEPT_BACKOFF: Duration = Duration::from_secs(1);
 
-/// Conversations at once, those who watch among them. Whoever comes then waits.
-const CONVERSATIONS_MAX: usize = 16;
+/// The limit on concurrent connections, including watchers. Further clients wait.
+const CONNECTIONS_MAX: usize = 16;
 
-const ENDING: &str = "the worker is about to end";
+const SHUTTING_DOWN: &str = "the worker is shutting down";
 
-/// The worker's end, while nobody speaks.
+/// Opens the worker's web page, and returns its URL or an error message.
+type OpenPage = dyn Fn() -> BoxFuture<'static, String> + Send + Sync;
+
+/// The listening control socket.
 #[derive(Debug)]
 pub(crate) struct Socket(system::Listener);
 
-/// Why a worker cannot be asked.
+/// Why a request to a worker failed.
 #[derive(Debug, thiserror::Error)]
 pub enum ControlError {
-    /// No worker listens.
-    #[error("no worker runs on the data folder {}: start one, or name another folder with --data", .0.display())]
-    NoWorker(PathBuf),
-    /// Its folder is closed to this user.
+    /// No worker is listening in this data folder.
     #[error(
-        "the worker's folder {} belongs to another user: run this as that user or as root, and name the folder with --data",
+        "no worker is running in the data folder {}: start one, or choose a folder with --data",
+        .0.display()
+    )]
+    NoWorker(PathBuf),
+    /// This user may not access the data folder.
+    #[error(
+        "the data folder {} belongs to another user: run this command as that user or as root, \
+         and pass the folder with --data",
         .0.display()
     )]
     NotYours(PathBuf),
-    /// It listens, and says nothing.
-    #[error("the worker does not answer: {}", advice::own_words(.0))]
+    /// The connection failed or timed out.
+    #[error("the worker did not respond: {}", advice::describe(.0))]
     Silent(io::Error),
-    /// It says something else than a worker of this version would.
-    #[error("the worker's answer is invalid: {0}; it may run another version, so restart it")]
+    /// The response is malformed.
+    #[error("invalid response from the worker: {0}; it may be another version, so restart it")]
     Foreign(String),
 }
 
 impl Socket {
-    /// Begins to listen. The folder is this worker's alone, so whatever is in the way was left by an earlier one.
+    /// Starts listening. The data folder is locked, so an existing socket is stale and is replaced.
     pub(crate) fn open(folder: &Path) -> io::Result<Self> {
         system::Listener::open(folder).map(Self)
     }
 
-    /// Brings questions to whoever answers, until nobody does.
-    pub(crate) async fn serve(mut self, handle: AgentHandle, page: Arc<Page>) {
-        let mut conversations = JoinSet::new();
+    /// Forwards requests to the agent until it stops. `open_page` produces the response to
+    /// [`Request::Page`].
+    pub(crate) async fn serve(mut self, handle: AgentHandle, open_page: Arc<OpenPage>) {
+        let mut connections = JoinSet::new();
         while !handle.is_closed() {
             match self.0.accept().await {
                 Ok(stream) => {
-                    let (handle, page) = (handle.clone(), Arc::clone(&page));
-                    // Whoever breaks off does not want to know.
-                    conversations
-                        .spawn(async move { drop(converse(stream, &handle, &page).await) });
+                    let (handle, open_page) = (handle.clone(), Arc::clone(&open_page));
+                    // An error only means that the client went away.
+                    connections
+                        .spawn(async move { drop(respond(stream, &handle, &*open_page).await) });
                 }
                 Err(error) => {
-                    tracing::debug!(%error, "a conversation was lost");
-                    tokio::time::sleep(RETRY).await;
+                    tracing::debug!(%error, "cannot accept a `manyhands worker` command");
+                    tokio::time::sleep(ACCEPT_BACKOFF).await;
                 }
             }
-            while conversations.try_join_next().is_some() {}
-            if conversations.len() >= CONVERSATIONS_MAX {
-                conversations.join_next().await;
+            while connections.try_join_next().is_some() {}
+            if connections.len() >= CONNECTIONS_MAX {
+                connections.join_next().await;
             }
         }
     }
 }
 
-async fn converse(stream: system::Incoming, handle: &AgentHandle, page: &Page) -> io::Result<()> {
+async fn respond(
+    stream: system::ServerStream,
+    handle: &AgentHandle,
+    open_page: &OpenPage,
+) -> io::Result<()> {
     let (mut read, mut write) = tokio::io::split(stream);
     let mut line = String::new();
-    let mut request = BufReader::new((&mut read).take(REQUEST_BYTES_MAX));
-    timeout(PATIENCE, request.read_line(&mut line)).await??;
-    let answer = match line.parse() {
-        Ok(Request::Watch) => return show(read, write, handle).await,
-        Ok(Request::Page) => page.open().await.unwrap_or_else(|error| error.to_string()),
-        Ok(request) => {
-            handle.ask(Asked::Request(request)).await.unwrap_or_else(|| ENDING.to_owned())
-        }
+    let mut reader = BufReader::new((&mut read).take(REQUEST_BYTES_MAX));
+    timeout(IO_TIMEOUT, reader.read_line(&mut line)).await??;
+    let response = match line.parse() {
+        Ok(Request::Watch) => return stream_snapshots(read, write, handle).await,
+        Ok(Request::Page) => open_page().await,
+        Ok(request) => handle.control(request).await.unwrap_or_else(|| SHUTTING_DOWN.to_owned()),
         Err(error) => RequestError::to_string(&error),
     };
-    timeout(PATIENCE, write.write_all(answer.as_bytes())).await??;
+    timeout(IO_TIMEOUT, write.write_all(response.as_bytes())).await??;
     write.shutdown().await
 }
 
-/// Writes snapshots until nobody reads them, or there are no more.
-async fn show(
+/// Streams snapshots until the client disconnects or the agent stops.
+async fn stream_snapshots(
     mut read: impl AsyncRead + Unpin,
     mut write: impl AsyncWrite + Unpin,
     handle: &AgentHandle,
 ) -> io::Result<()> {
     let Some(mut snapshots) = handle.watch().await else { return Ok(()) };
-    let mut end = [0];
+    let mut byte = [0];
     loop {
         tokio::select! {
             changed = snapshots.changed() => if changed.is_err() { return Ok(()) },
-            // Nothing more is asked: whatever comes is the end.
-            _ = read.read(&mut end) => return Ok(()),
+            // The client sends nothing further, so any input or EOF ends the stream.
+            _ = read.read(&mut byte) => return Ok(()),
         }
         let snapshot = Arc::clone(&snapshots.borrow_and_update());
         let line = async {
             write.write_all(snapshot.as_bytes()).await?;
             write.write_all(b"\n").await
         };
-        timeout(PATIENCE, line).await??;
+        timeout(IO_TIMEOUT, line).await??;
     }
 }
 
-/// Asks the worker of a data folder.
+/// Sends a request to the worker that uses `folder`, and returns its response.
 ///
 /// # Errors
-/// [`ControlError`]: nobody is there, or nobody answers.
-pub async fn ask(folder: &Path, request: Request) -> Result<String, ControlError> {
-    let mut stream = reach(folder, request).await?;
-    let asked = async {
-        let mut answer = String::new();
-        (&mut stream).take(ANSWER_BYTES_MAX as u64).read_to_string(&mut answer).await?;
-        Ok(answer)
+/// [`ControlError`] if no worker is running or it does not respond.
+pub async fn call(folder: &Path, request: Request) -> Result<String, ControlError> {
+    let mut stream = connect_and_send(folder, request).await?;
+    let read = async {
+        let mut response = String::new();
+        (&mut stream).take(RESPONSE_BYTES_MAX as u64).read_to_string(&mut response).await?;
+        Ok(response)
     };
-    let late = |_elapsed| Err(io::ErrorKind::TimedOut.into());
-    timeout(2 * PATIENCE, asked).await.unwrap_or_else(late).map_err(ControlError::Silent)
+    let timed_out = |_elapsed| Err(io::ErrorKind::TimedOut.into());
+    // `Silent`: the connection failed or timed out.
+    timeout(2 * IO_TIMEOUT, read).await.unwrap_or_else(timed_out).map_err(ControlError::Silent)
 }
 
-/// Watches the worker of a data folder.
+/// Subscribes to the snapshots of the worker that uses `folder`.
 ///
 /// # Errors
-/// [`ControlError::NoWorker`].
-pub async fn watch(folder: &Path) -> Result<Watched, ControlError> {
-    let stream = reach(folder, Request::Watch).await?;
-    Ok(Watched(FramedRead::new(stream, LinesCodec::new_with_max_length(ANSWER_BYTES_MAX))))
+/// [`ControlError`] if no worker is running or the socket is inaccessible.
+pub async fn watch(folder: &Path) -> Result<SnapshotStream, ControlError> {
+    let stream = connect_and_send(folder, Request::Watch).await?;
+    Ok(SnapshotStream(FramedRead::new(stream, LinesCodec::new_with_max_length(RESPONSE_BYTES_MAX))))
 }
 
-async fn reach(folder: &Path, request: Request) -> Result<system::Outgoing, ControlError> {
-    let lost = |error: io::Error| match error.kind() {
+async fn connect_and_send(
+    folder: &Path,
+    request: Request,
+) -> Result<system::ClientStream, ControlError> {
+    let connect_error = |error: io::Error| match error.kind() {
         io::ErrorKind::NotFound
         | io::ErrorKind::NotADirectory
         | io::ErrorKind::ConnectionRefused => ControlError::NoWorker(folder.to_owned()),
+        // The worker belongs to another user.
         io::ErrorKind::PermissionDenied => ControlError::NotYours(folder.to_owned()),
         _ => ControlError::Silent(error),
     };
-    let mut stream = system::connect(folder).await.map_err(lost)?;
-    let asked = stream.write_all(format!("{request}\n").as_bytes()).await;
-    asked.map_err(ControlError::Silent)?;
+    let mut stream = system::connect(folder).await.map_err(connect_error)?;
+    stream.write_all(format!("{request}\n").as_bytes()).await.map_err(ControlError::Silent)?;
     Ok(stream)
 }
 
-/// A worker that is watched, as long as this lives.
+/// A stream of a worker's snapshots.
 #[derive(Debug)]
-pub struct Watched(FramedRead<system::Outgoing, LinesCodec>);
+pub struct SnapshotStream(FramedRead<system::ClientStream, LinesCodec>);
 
-impl Watched {
+impl SnapshotStream {
     /// The next snapshot; `None` once the worker has ended.
     ///
     /// # Errors
@@ -193,102 +203,86 @@ impl Watched {
             None => return Ok(None),
             Some(Ok(line)) => line,
             Some(Err(LinesCodecError::Io(error))) => return Err(ControlError::Silent(error)),
-            Some(Err(error)) => return Err(ControlError::Foreign(error.to_string())),
+            Some(Err(error)) => return Err(ControlError::Foreign(error.to_string())), // malformed
         };
-        serde_json::from_str(&line)
-            .map(Some)
-            .map_err(|error| ControlError::Foreign(error.to_string()))
+        serde_json::from_str(&line).map(Some).map_err(|it| ControlError::Foreign(it.to_string()))
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use tokio::sync::{mpsc, watch as watching};
+    use tokio::sync::mpsc;
 
     use super::*;
-    use crate::control::handle::Question;
+    use crate::control::handle::{AgentCall, AgentRequest};
 
-    /// A socket, and whoever answers `you asked: …`, and shows a snapshot whenever one is asked for.
-    async fn answering(folder: &Path) {
-        let (questions, mut asked) = mpsc::channel(1);
-        let snapshots = Arc::new(watching::channel(Arc::from("")).0);
-        let handle = AgentHandle::new(questions, Arc::clone(&snapshots));
-        let page = Page::closed(handle.clone(), folder);
+    /// Serves the socket with a fake agent that echoes each request and publishes a snapshot.
+    async fn serve_fake_agent(folder: &Path) {
+        let (sender, mut calls) = mpsc::channel(1);
+        let snapshots = Arc::new(tokio::sync::watch::Sender::new(Arc::from("")));
+        let handle = AgentHandle::new(sender, Arc::clone(&snapshots));
+        let open_page: Arc<OpenPage> = Arc::new(|| Box::pin(async { String::new() }));
         let socket = Socket::open(folder).unwrap();
-        let answer = async {
-            while let Some(Question { asked, answer }) = asked.recv().await {
-                let Asked::Request(request) = asked else { continue };
+        let agent = async {
+            while let Some(AgentCall { request, reply }) = calls.recv().await {
+                let AgentRequest::Control(request) = request else { continue };
                 snapshots.send_replace(serde_json::to_string(&Snapshot::default()).unwrap().into());
-                answer.send(format!("you asked: {request}")).unwrap();
+                reply.send(format!("echo: {request}")).unwrap();
             }
         };
-        tokio::join!(socket.serve(handle, page), answer);
+        tokio::join!(socket.serve(handle, open_page), agent);
     }
 
-    #[tokio::test]
-    async fn a_question_is_answered_and_an_earlier_socket_is_in_nobodys_way() {
-        let folder = tempfile::tempdir().unwrap();
-        let nobody = ask(folder.path(), Request::Status).await;
-        assert!(matches!(nobody, Err(ControlError::NoWorker(_))));
-        drop(Socket::open(folder.path()).unwrap());
-        let ask = async {
-            let mut answer = ask(folder.path(), Request::Log { days: 3 }).await;
-            while matches!(answer, Err(ControlError::NoWorker(_))) {
-                tokio::task::yield_now().await;
-                answer = ask(folder.path(), Request::Log { days: 3 }).await;
-            }
-            assert_eq!(answer.unwrap(), "you asked: log 3");
-            let mut stream = system::connect(folder.path()).await.unwrap();
-            stream.write_all(b"dance\n").await.unwrap();
-            let mut answer = String::new();
-            stream.read_to_string(&mut answer).await.unwrap();
-            assert!(answer.contains("unknown request `dance`"), "{answer}");
-        };
+    /// Runs `client` against the fake agent. The socket is open before `client` is first polled.
+    async fn run_client(folder: &Path, client: impl Future<Output = ()>) {
         tokio::select! {
-            () = answering(folder.path()) => panic!("it serves as long as somebody answers"),
-            () = ask => {}
+            biased;
+            () = serve_fake_agent(folder) => panic!("the server stopped before the agent"),
+            () = client => {}
         }
     }
 
-    /// Longer than systems take for a socket.
     #[tokio::test]
-    async fn a_folder_may_have_a_long_path() {
+    async fn requests_are_served_despite_a_stale_socket() {
+        let folder = tempfile::tempdir().unwrap();
+        let result = call(folder.path(), Request::Status).await;
+        assert!(matches!(result, Err(ControlError::NoWorker(_))));
+        drop(Socket::open(folder.path()).unwrap());
+        let client = async {
+            let response = call(folder.path(), Request::Log { days: 3 }).await;
+            assert_eq!(response.unwrap(), "echo: log 3");
+            let mut stream = system::connect(folder.path()).await.unwrap();
+            stream.write_all(b"dance\n").await.unwrap();
+            let mut response = String::new();
+            stream.read_to_string(&mut response).await.unwrap();
+            assert!(response.contains("unknown request `dance`"), "{response}");
+        };
+        run_client(folder.path(), client).await;
+    }
+
+    /// The path exceeds the limit for Unix socket addresses.
+    #[tokio::test]
+    async fn long_folder_path_works() {
         let dir = tempfile::tempdir().unwrap();
         let folder = dir.path().join("long".repeat(20)).join("er".repeat(40));
         std::fs::create_dir_all(&folder).unwrap();
-        let nobody = ask(&folder, Request::Status).await;
-        assert!(matches!(nobody, Err(ControlError::NoWorker(_))), "{nobody:?}");
-        let ask = async {
-            loop {
-                match ask(&folder, Request::Status).await {
-                    Err(ControlError::NoWorker(_)) => tokio::task::yield_now().await,
-                    answer => break assert_eq!(answer.unwrap(), "you asked: status"),
-                }
-            }
+        let result = call(&folder, Request::Status).await;
+        assert!(matches!(result, Err(ControlError::NoWorker(_))), "{result:?}");
+        let client = async {
+            assert_eq!(call(&folder, Request::Status).await.unwrap(), "echo: status");
         };
-        tokio::select! {
-            () = answering(&folder) => panic!("it serves as long as somebody answers"),
-            () = ask => {}
-        }
+        run_client(&folder, client).await;
     }
 
     #[tokio::test]
-    async fn who_watches_is_shown_snapshots_and_others_are_answered_meanwhile() {
+    async fn watcher_receives_snapshots_while_other_clients_are_served() {
         let folder = tempfile::tempdir().unwrap();
-        let watch = async {
-            let mut watched = loop {
-                match watch(folder.path()).await {
-                    Ok(watched) => break watched,
-                    Err(_not_yet) => tokio::task::yield_now().await,
-                }
-            };
-            assert_eq!(watched.next().await.unwrap(), Some(Snapshot::default()));
-            assert_eq!(ask(folder.path(), Request::Status).await.unwrap(), "you asked: status");
-            assert_eq!(watched.next().await.unwrap(), Some(Snapshot::default()));
+        let client = async {
+            let mut snapshots = watch(folder.path()).await.unwrap();
+            assert_eq!(snapshots.next().await.unwrap(), Some(Snapshot::default()));
+            assert_eq!(call(folder.path(), Request::Status).await.unwrap(), "echo: status");
+            assert_eq!(snapshots.next().await.unwrap(), Some(Snapshot::default()));
         };
-        tokio::select! {
-            () = answering(folder.path()) => panic!("it serves as long as somebody answers"),
-            () = watch => {}
-        }
+        run_client(folder.path(), client).await;
     }
 }

@@ -1,4 +1,4 @@
-//! The data folder: whether a worker can use it, and nobody else.
+//! Checks that the data folder is writable, is private, and has enough free space.
 
 use std::fs::{self, Metadata};
 use std::io;
@@ -7,70 +7,66 @@ use std::path::Path;
 use manyhands_core::base::size::Size;
 use manyhands_os::advice;
 
-use super::Finding;
+use super::finding::Finding;
 use crate::os;
 
 const NAME: &str = "data folder";
-/// Less room does not hold a module, its inputs and a checkpoint.
-const ROOM_BYTES_MIN: u64 = 256 << 20;
+/// The space needed for one module, its inputs and a checkpoint.
+const FREE_BYTES_MIN: u64 = 256 << 20;
 
-pub(super) fn examine(root: &Path) -> Vec<Finding> {
-    let at = root.display();
+pub(super) fn check(root: &Path) -> Vec<Finding> {
+    let name = root.display();
     let metadata = match fs::metadata(root) {
         Ok(metadata) => metadata,
         Err(error) if error.kind() == io::ErrorKind::NotFound => {
-            let detail = format!("{at} is not there yet: a worker makes it when it first starts");
-            return vec![Finding::well(NAME, detail)];
+            let detail = format!("{name} does not exist yet; the worker will create it");
+            return vec![Finding::pass(NAME, detail)];
         }
-        Err(error) => return vec![Finding::ill(NAME, format!("{at}: {}", advice::file(&error)))],
+        Err(error) => {
+            return vec![Finding::fail(NAME, format!("{name}: {}", advice::file(&error)))];
+        }
     };
     if !metadata.is_dir() {
-        return vec![Finding::ill(NAME, format!("{at} is not a folder: name another one"))];
+        return vec![Finding::fail(NAME, format!("{name} is not a folder; choose another path"))];
     }
-    let mut findings = vec![use_of(root), secrecy(root, &metadata), room(root)];
+    let mut findings =
+        vec![check_writable(root), check_private(root, &metadata), check_free_space(root)];
     if let Ok(key) = fs::metadata(root.join("key")) {
-        findings.push(secrecy(&root.join("key"), &key));
+        findings.push(check_private(&root.join("key"), &key));
     }
     findings
 }
 
-/// Makes a file, which vanishes at once.
-fn use_of(root: &Path) -> Finding {
+fn check_writable(root: &Path) -> Finding {
+    let name = root.display();
     match tempfile::tempfile_in(root) {
-        Ok(_file) => Finding::well(NAME, format!("{} can be written", root.display())),
-        Err(error) => Finding::ill(
-            NAME,
-            format!("{} cannot be written: {}", root.display(), advice::file(&error)),
-        ),
+        Ok(_file) => Finding::pass(NAME, format!("{name} is writable")),
+        Err(error) => Finding::fail(NAME, format!("cannot write {name}: {}", advice::file(&error))),
     }
 }
 
-fn secrecy(path: &Path, metadata: &Metadata) -> Finding {
-    let at = path.display();
-    let Some(mode) = os::openness(metadata) else {
-        return Finding::well(NAME, format!("{at} {}", os::PRIVATE));
+fn check_private(path: &Path, metadata: &Metadata) -> Finding {
+    let name = path.display();
+    let Some(mode) = os::exposed_mode(metadata) else {
+        return Finding::pass(NAME, format!("{name} {}", os::PRIVATE_DETAIL));
     };
-    let detail = format!("{at} has mode {mode:03o}, open to others: chmod go= {at}");
-    Finding::ill(NAME, detail)
+    let detail = format!("other users can access {name} (mode {mode:03o}); run `chmod go= {name}`");
+    Finding::fail(NAME, detail)
 }
 
-fn room(root: &Path) -> Finding {
-    match fs4::available_space(root) {
-        Ok(free) => {
-            let detail = format!("{} left on the disk of {}", Size(free), root.display());
-            if free >= ROOM_BYTES_MIN {
-                return Finding::well(NAME, detail);
-            }
-            Finding::ill(
-                NAME,
-                format!("{detail}, a worker wants {} at least", Size(ROOM_BYTES_MIN)),
-            )
+fn check_free_space(root: &Path) -> Finding {
+    let free = match fs4::available_space(root) {
+        Ok(free) => free,
+        Err(error) => {
+            let cause = advice::describe(&error);
+            return Finding::fail(NAME, format!("cannot read the free disk space: {cause}"));
         }
-        Err(error) => Finding::ill(
-            NAME,
-            format!("free space on the disk is unknown: {}", advice::own_words(&error)),
-        ),
+    };
+    let detail = format!("{} free on the disk that holds {}", Size(free), root.display());
+    if free >= FREE_BYTES_MIN {
+        return Finding::pass(NAME, detail);
     }
+    Finding::fail(NAME, format!("{detail}; a worker needs at least {}", Size(FREE_BYTES_MIN)))
 }
 
 #[cfg(test)]
@@ -80,37 +76,37 @@ mod tests {
 
     use super::*;
 
-    fn ills(root: &Path) -> Vec<String> {
-        let ill = examine(root).into_iter().filter(|finding| !finding.is_well);
-        ill.map(|finding| finding.detail).collect()
+    fn failures(root: &Path) -> Vec<String> {
+        let failed = check(root).into_iter().filter(|finding| !finding.is_well);
+        failed.map(|finding| finding.detail).collect()
     }
 
     #[test]
-    fn a_folder_as_it_should_be() {
+    fn missing_or_private_folder_passes() {
         let dir = tempfile::tempdir().unwrap();
         let root = dir.path().join("worker");
-        assert_eq!(ills(&root), Vec::<String>::new());
+        assert_eq!(failures(&root), Vec::<String>::new());
         fs::create_dir(&root).unwrap();
         fs::set_permissions(&root, Permissions::from_mode(0o700)).unwrap();
-        assert_eq!(ills(&root), Vec::<String>::new());
+        assert_eq!(failures(&root), Vec::<String>::new());
         assert_eq!(fs::read_dir(&root).unwrap().count(), 0);
     }
 
     #[test]
-    fn a_key_that_others_can_read() {
+    fn folder_and_key_readable_by_others_fail() {
         let dir = tempfile::tempdir().unwrap();
         fs::set_permissions(dir.path(), Permissions::from_mode(0o750)).unwrap();
         let key = dir.path().join("key");
         fs::write(&key, "secret").unwrap();
         fs::set_permissions(&key, Permissions::from_mode(0o604)).unwrap();
-        let ills = ills(dir.path());
-        assert_eq!(ills.len(), 2, "{ills:?}");
-        assert!(ills[0].contains("mode 750") && ills[1].contains("mode 604"), "{ills:?}");
+        let texts = failures(dir.path());
+        assert_eq!(texts.len(), 2, "{texts:?}");
+        assert!(texts[0].contains("mode 750") && texts[1].contains("mode 604"), "{texts:?}");
     }
 
     #[test]
-    fn a_file_in_place_of_the_folder() {
+    fn file_instead_of_folder_fails() {
         let file = tempfile::NamedTempFile::new().unwrap();
-        assert!(ills(file.path())[0].contains("is not a folder"));
+        assert!(failures(file.path())[0].contains("is not a folder"));
     }
 }

@@ -1,4 +1,4 @@
-//! What the system says of a slot's share, and of itself. Linux tells it in files; elsewhere it is said to be unknown.
+//! Platform-specific checks: the slots' priority, clock synchronisation and load detection.
 
 #[cfg(target_os = "linux")]
 mod linux;
@@ -6,6 +6,6 @@ mod linux;
 mod other;
 
 #[cfg(target_os = "linux")]
-pub(super) use self::linux::{clock, load, priority};
+pub(super) use self::linux::{check_clock, check_load, check_priority};
 #[cfg(not(target_os = "linux"))]
-pub(super) use self::other::{clock, load, priority};
+pub(super) use self::other::{check_clock, check_load, check_priority};

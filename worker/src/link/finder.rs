@@ -1,6 +1,10 @@
-//! Finding the coordinator: where it was, where the invite and its project's record say, and at last on
-//! the local network. While it is away this looks for where it may be now: in the file with the record, which its owner may have
-//! replaced, on the local network, and with peers. [`Whereabouts`] decides; this dials, and keeps the newest record on disk.
+//! Finds the coordinator: at its last address, at the addresses in the invite and in the
+//! *coordinator record* (the project's signed list of coordinators), and finally on the local
+//! network.
+//!
+//! During an outage it searches for new addresses: in the record's file, which the machine's owner
+//! may have replaced, on the local network, and by asking peers. [`CoordinatorLocator`]
+//! makes the decisions; this module dials, and stores the newest record.
 
 use std::collections::BTreeSet;
 use std::io;
@@ -9,10 +13,10 @@ use std::time::Duration;
 
 use manyhands_core::base::key::Key;
 use manyhands_core::peer::{
-    ASKED_MAX, CoordinatorsError, DialTarget, SignedCoordinators, Whereabouts,
+    ASKED_MAX, CoordinatorLocator, CoordinatorsError, DialTarget, SignedCoordinators,
 };
-use manyhands_core::worker::looking::Looking;
-use manyhands_net::link::{self, Channel, Endpoint, LinkError, Linked};
+use manyhands_core::worker::search_schedule::SearchSchedule;
+use manyhands_net::link::{self, Channel, Endpoint, Link, LinkError};
 use manyhands_os::advice;
 use manyhands_proto::document::coordinators::{CoordinatorsFileError, read_file, write_file};
 use manyhands_proto::identity::Identity;
@@ -22,219 +26,220 @@ use manyhands_proto::v1;
 use rand_core::Rng;
 use tokio::time::{Instant, sleep, timeout_at};
 
-use super::nearby::Nearby;
-use crate::peers::{Carried, Peers};
+use super::lan::LanSearch;
+use crate::peers::Peers;
 use crate::{cache, clock};
 
-/// How long to look on the local network before giving up for a while. Whoever is there is mostly found at once.
-const SEARCH: Duration = Duration::from_secs(3);
+/// How long one connection attempt searches the local network. A coordinator that is present
+/// usually responds immediately.
+const LAN_SEARCH_TIMEOUT: Duration = Duration::from_secs(3);
 
-/// Places that are dialled of one search: anybody on the network can announce some.
+/// The limit on announced addresses dialled per search, since anyone on the network can announce
+/// them.
 const ANNOUNCED_MAX: usize = 8;
 
-/// See the module.
 #[derive(Debug)]
 pub(crate) struct Finder {
     route: Route,
-    /// Where the newest record is kept.
+    /// The file with the newest coordinator record.
     path: PathBuf,
-    nearby: Nearby,
-    /// Where somebody on the local network says that it is.
+    lan: LanSearch,
+    /// Unverified addresses that were announced on the local network.
     announced: Vec<DialTarget>,
-    /// Who else wants to know of new records.
+    /// Queried for newer records, and notified of them.
     peers: Peers,
 }
 
 #[derive(Debug)]
 enum Route {
-    /// A coordinator on this machine, which has no key and does not move.
+    /// A coordinator on loopback, which has no key and does not move.
     Plain(Endpoint),
-    /// One with a key.
-    Keyed(Box<Whereabouts>),
+    /// A coordinator that is identified by its key.
+    Keyed(Box<CoordinatorLocator>),
 }
 
-/// A link to a coordinator.
+/// A connection to a coordinator.
 #[derive(Debug)]
 pub(crate) struct Connected {
     pub(crate) channel: Channel,
-    /// Whose key was proved where; none for a coordinator without one.
-    pub(super) place: Option<DialTarget>,
-    /// Where it was dialled.
+    /// The authenticated key and its address; `None` for a coordinator without a key.
+    pub(super) target: Option<DialTarget>,
+    /// The address that was dialled.
     pub(super) endpoint: Endpoint,
 }
 
-/// Why a coordinator record is not taken up.
+/// Why a coordinator record was not accepted.
 #[derive(Debug, thiserror::Error)]
-enum Unbelieved {
+enum RecordRejected {
     #[error(transparent)]
     Record(#[from] RecordError),
     #[error(transparent)]
     Refused(#[from] CoordinatorsError),
-    #[error("it cannot be kept: {}", advice::own_words(.0))]
-    Kept(#[from] io::Error),
+    #[error("cannot save the list of coordinator addresses: {}", advice::describe(.0))]
+    Store(#[from] io::Error),
 }
 
 impl Finder {
-    /// Knows what the invite says, and the record at `path` if there is one.
+    /// Starts from the invite, and from the record at `path` if there is one.
     pub(crate) fn new(invite: &Invite, path: PathBuf, lan: bool, peers: Peers) -> Self {
-        let keyed = |mut whereabouts: Whereabouts| {
-            if let Some(kept) = kept(&path) {
-                whereabouts.restore(kept);
+        let keyed = |mut locator: CoordinatorLocator| {
+            if let Some(record) = read_coordinators(&path) {
+                locator.restore(record);
             }
-            Route::Keyed(Box::new(whereabouts))
+            Route::Keyed(Box::new(locator))
         };
         let route = match invite.endpoint() {
             Endpoint::Pinned { address, key } => {
-                let place = DialTarget { key: Key(*key.as_bytes()), address: address.to_string() };
-                keyed(Whereabouts::new(place))
+                let target = DialTarget { key: Key(*key.as_bytes()), address: address.to_string() };
+                keyed(CoordinatorLocator::new(target))
             }
-            Endpoint::Nearby(key) => keyed(Whereabouts::of(Key(*key.as_bytes()))),
+            // `Nearby` is a coordinator that is discovered on the local network.
+            Endpoint::Nearby(key) => keyed(CoordinatorLocator::of(Key(*key.as_bytes()))),
             plain @ Endpoint::Plain(_) => Route::Plain(plain.clone()),
         };
-        Self { route, path, nearby: Nearby::new(lan), announced: Vec::new(), peers }
+        Self { route, path, lan: LanSearch::new(lan), announced: Vec::new(), peers }
     }
 
-    /// Dials all places, one after the other, until somebody answers who is the coordinator.
-    ///
-    /// # Errors
-    /// What was wrong with the first place, if nobody answered anywhere.
+    /// Dials the known addresses in turn until one authenticates as the coordinator. If none does,
+    /// returns the first address's error.
     pub(crate) async fn connect(&mut self, identity: &Identity) -> Result<Connected, LinkError> {
-        let whereabouts = match &mut self.route {
+        let locator = match &mut self.route {
             Route::Plain(endpoint) => {
                 let channel = link::connect(endpoint, identity).await?;
-                return Ok(Connected { channel, place: None, endpoint: endpoint.clone() });
+                return Ok(Connected { channel, target: None, endpoint: endpoint.clone() });
             }
-            Route::Keyed(whereabouts) => whereabouts,
+            Route::Keyed(locator) => locator,
         };
         let mut announced = std::mem::take(&mut self.announced);
-        announced.retain(|place| whereabouts.is_coordinator(&place.key));
-        let mut found = dial_announced(announced, identity).await;
-        if found.is_none() {
-            found = link::connect_first(whereabouts.places(), identity).await;
+        announced.retain(|target| locator.is_coordinator(&target.key));
+        let mut result = dial_announced(announced, identity).await;
+        if result.is_none() {
+            result = link::connect_first(locator.dial_targets(), identity).await;
         }
-        let (end, mut left) = (Instant::now() + SEARCH, ANNOUNCED_MAX);
-        let keys = whereabouts.keys();
-        while !matches!(found, Some(Ok(_)))
-            && left > 0
-            && let Ok(Some(mut announced)) = timeout_at(end, self.nearby.next(&keys)).await
+        let (deadline, mut remaining) = (Instant::now() + LAN_SEARCH_TIMEOUT, ANNOUNCED_MAX);
+        let keys = locator.keys();
+        while !matches!(result, Some(Ok(_)))
+            && remaining > 0
+            && let Ok(Some(mut announced)) = timeout_at(deadline, self.lan.next(&keys)).await
         {
-            announced.truncate(left);
-            left -= announced.len();
-            found = dial_announced(announced, identity).await.or(found);
+            announced.truncate(remaining);
+            remaining -= announced.len();
+            result = dial_announced(announced, identity).await.or(result);
         }
-        let found = found.unwrap_or(Err(LinkError::Unannounced));
-        let Linked { channel, place, endpoint } = found?;
-        whereabouts.answered(place.clone());
-        self.nearby.end();
-        Ok(Connected { channel, place: Some(place), endpoint })
+        let result = result.unwrap_or(Err(LinkError::Unannounced)); // not discovered in time
+        let Link { channel, place: target, endpoint } = result?;
+        // Try this address first next time.
+        locator.mark_connected(target.clone());
+        self.lan.stop();
+        Ok(Connected { channel, target: Some(target), endpoint })
     }
 
-    /// Looks for where the coordinator may be now, until somebody says where and that is to be heeded. To be dropped when it
-    /// is time to dial anyway.
-    pub(super) async fn look(&mut self, looking: &mut Looking, rng: &mut impl Rng) {
+    /// Returns once a new address is found and the schedule allows dialling it. Drop the future
+    /// when the backoff ends.
+    pub(super) async fn search(&mut self, schedule: &mut SearchSchedule, rng: &mut impl Rng) {
         loop {
-            let Route::Keyed(whereabouts) = &self.route else {
+            let Route::Keyed(locator) = &self.route else {
                 return std::future::pending().await;
             };
-            let keys = whereabouts.keys();
+            let keys = locator.keys();
             let now = clock::now();
-            let due = looking.next_at(now, rng);
-            let is_news = tokio::select! {
-                Some(places) = self.nearby.next(&keys) => {
-                    self.announced = places;
+            let due = schedule.next_at(now, rng);
+            let is_new = tokio::select! {
+                Some(targets) = self.lan.next(&keys) => {
+                    self.announced = targets;
                     true
                 }
                 () = sleep(clock::duration(due.since(now))) => {
-                    let is_news = self.reread().await || self.ask_around(rng).await;
-                    looking.looked(clock::now(), rng);
-                    is_news
+                    let is_new = self.reread().await || self.query_peers(rng).await;
+                    schedule.record_search(clock::now(), rng);
+                    is_new
                 }
             };
-            if is_news && looking.heeds(clock::now()) {
+            // The schedule limits how often a new address may end the backoff early.
+            if is_new && schedule.accept_hint(clock::now()) {
                 return;
             }
         }
     }
 
-    /// Whether its owner has put a newer record where it is kept.
+    /// Rereads the record's file, and returns whether it holds a newer record.
     async fn reread(&mut self) -> bool {
         let path = self.path.clone();
-        let Some(record) = cache::blocking(move || kept(&path)).await else { return false };
-        let Route::Keyed(whereabouts) = &mut self.route else { return false };
-        match whereabouts.reread(record.clone(), clock::now()) {
-            Ok(is_news) => {
-                if is_news {
-                    self.peers.hear(&record);
-                }
-                is_news
-            }
-            Err(error) => {
-                tracing::debug!(%error, "the record of coordinators on the disk is not believed");
-                false
-            }
+        let Some(record) = cache::blocking(move || read_coordinators(&path)).await else {
+            return false;
+        };
+        let Route::Keyed(locator) = &mut self.route else { return false };
+        let result = locator.reread(record.clone(), clock::now());
+        match &result {
+            Ok(true) => self.peers.set_coordinators(&record),
+            Ok(false) => {}
+            Err(error) => tracing::debug!(%error, "cannot use the saved coordinator addresses"),
         }
+        matches!(result, Ok(true))
     }
 
-    /// Whether a few peers know of a newer record.
-    async fn ask_around(&mut self, rng: &mut impl Rng) -> bool {
-        let mut asked = BTreeSet::new();
+    /// Queries a few peers, and returns whether one had a newer record.
+    async fn query_peers(&mut self, rng: &mut impl Rng) -> bool {
+        let mut queried = BTreeSet::new();
         for _ in 0..ASKED_MAX {
-            let Route::Keyed(whereabouts) = &self.route else { return false };
-            let carried = self.peers.ask_where(whereabouts.wanted(), &mut asked, rng).await;
-            let Some(Carried { by, record }) = carried else { continue };
-            match self.try_hear(record, &by).await {
+            let Route::Keyed(locator) = &self.route else { return false };
+            let (project, seq) = locator.record_query();
+            let response = self.peers.query_coordinators(project, seq, &mut queried, rng).await;
+            let Some((sender, record)) = response else { continue };
+            match self.accept_record(record, &sender).await {
                 Ok(true) => return true,
                 Ok(false) => {}
-                Err(error) => tracing::debug!(%error, "what a peer carries is not believed"),
+                Err(error) => tracing::debug!(%error, "ignoring a peer's coordinator addresses"),
             }
         }
         false
     }
 
-    /// The coordinator at `place` says where the project's coordinators are.
-    pub(super) async fn hear(&mut self, record: v1::CoordinatorRecord, place: &DialTarget) {
-        let heard = match peer::open_coordinators(record) {
-            Ok(record) => self.try_hear(record, &place.key).await,
+    /// Handles a record that the coordinator at `target` sent.
+    pub(super) async fn on_record(&mut self, record: v1::CoordinatorRecord, target: &DialTarget) {
+        let result = match peer::open_coordinators(record) {
+            Ok(record) => self.accept_record(record, &target.key).await,
             Err(error) => Err(error.into()),
         };
-        if let Err(error) = heard {
-            tracing::warn!(%error, "a record of where the coordinators are was refused");
+        if let Err(error) = result {
+            tracing::warn!(%error, "cannot use a new list of the coordinator's addresses");
         }
     }
 
-    /// Whether it is news; then others know it too, and it is kept.
-    async fn try_hear(
+    /// If the record is newer, stores it, offers it to peers and returns `true`.
+    async fn accept_record(
         &mut self,
         record: SignedCoordinators,
         from: &Key,
-    ) -> Result<bool, Unbelieved> {
-        let Route::Keyed(whereabouts) = &mut self.route else { return Ok(false) };
-        let is_news = whereabouts.hear(record.clone(), from, clock::now())?;
-        if is_news {
-            self.peers.hear(&record);
+    ) -> Result<bool, RecordRejected> {
+        let Route::Keyed(locator) = &mut self.route else { return Ok(false) };
+        let is_new = locator.insert_record(record.clone(), from, clock::now())?;
+        if is_new {
+            self.peers.set_coordinators(&record);
             let path = self.path.clone();
             cache::blocking(move || write_file(&path, &record)).await?;
         }
-        Ok(is_news)
+        Ok(is_new)
     }
 }
 
-/// A link to whoever answers at these places. Anybody may have announced them, so what is wrong there is no reason to give up.
+/// Dials announced addresses. Errors are discarded, because anyone can announce an address.
 async fn dial_announced(
-    places: Vec<DialTarget>,
+    targets: Vec<DialTarget>,
     identity: &Identity,
-) -> Option<Result<Linked, LinkError>> {
-    link::connect_first(places, identity).await.filter(Result::is_ok)
+) -> Option<Result<Link, LinkError>> {
+    link::connect_first(targets, identity).await.filter(Result::is_ok)
 }
 
-/// The record that an earlier process kept.
-pub(crate) fn kept(path: &Path) -> Option<SignedCoordinators> {
+/// Reads the stored coordinator record.
+pub(crate) fn read_coordinators(path: &Path) -> Option<SignedCoordinators> {
     match read_file(path) {
         Ok(record) => Some(record),
         Err(CoordinatorsFileError::Read(error)) if error.kind() == io::ErrorKind::NotFound => None,
         Err(error) => {
-            // The coordinator tells it again.
-            tracing::warn!(path = %path.display(), %error, "what was known of coordinators is lost");
+            // The coordinator sends the record again at the next connection.
+            let path = path.display();
+            tracing::warn!(%path, %error, "cannot read the saved list of coordinator addresses");
             None
         }
     }
@@ -242,42 +247,23 @@ pub(crate) fn kept(path: &Path) -> Option<SignedCoordinators> {
 
 #[cfg(test)]
 mod tests {
-    use manyhands_net::link::{Bounds, Incoming, server_config};
-    use tokio::net::TcpListener;
-    use tokio::task::JoinSet;
-    use tokio_stream::StreamExt as _;
+    use tonic::service::Routes;
 
     use super::*;
-    use crate::config::{Mode, Sharing};
+    use crate::testing::{self, identity, key};
 
-    fn identity(number: u8) -> Identity {
-        Identity::from_seed(&[number; 32])
-    }
-
-    /// Somebody announces the coordinator's key, and holds another one. That must not end a worker that never met its
-    /// coordinator, as a wrong key where the invite says would.
+    /// An impostor announces the coordinator's key. A wrong key at the invite's address stops a
+    /// worker that has never enrolled, but a wrong key at an announced address must not.
     #[tokio::test]
-    async fn a_false_announcement_is_no_reason_to_give_up() {
-        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
-        let address = listener.local_addr().unwrap().to_string();
-        let config = server_config(&identity(66)).unwrap();
-        let mut incoming = Box::pin(Incoming::tls(listener, config, Bounds::default()));
-        let mut serving = JoinSet::new();
-        serving.spawn(async move { while incoming.next().await.is_some() {} });
+    async fn false_announcement_is_not_a_permanent_error() {
+        let (address, _task) = testing::serve(66, Routes::default()).await;
 
         let folder = tempfile::tempdir().unwrap();
         let invite = Invite::nearby(identity(1).public_key(), None);
-        let sharing = Sharing {
-            mode: Mode::Off,
-            listen: None,
-            upload_limit: manyhands_core::swarm::UploadLimit::HalfOfMeasured,
-        };
-        let pace = std::sync::Arc::new(manyhands_swarm::Pace::new(None));
-        let peers =
-            Peers::open((sharing, pace), &identity(2), &invite, None, folder.path().join("peers"));
-        let mut finder = Finder::new(&invite, folder.path().join("record"), false, peers);
-        let key = Key(*identity(1).public_key().as_bytes());
-        finder.announced = vec![DialTarget { key, address }];
+
+        let mut finder =
+            Finder::new(&invite, folder.path().join("record"), false, Peers::default());
+        finder.announced = vec![DialTarget { key: key(1), address: address.to_string() }];
         let error = finder.connect(&identity(2)).await.unwrap_err();
         assert!(matches!(error, LinkError::Unannounced), "{error}");
     }

@@ -1,11 +1,11 @@
-//! One session: from dialling to the end of the stream.
+//! One session with the coordinator, from connecting to the end of the stream.
 
 use std::time::Duration;
 
 use bytes::Bytes;
 use manyhands_core::base::time::Span;
 use manyhands_core::worker::retry::Retry;
-use manyhands_net::link::{Channel, LinkError};
+use manyhands_net::link::{Channel, Endpoint, LinkError};
 use manyhands_proto::identity::{COPIED_HOST, Identity};
 use manyhands_proto::invite::Token;
 use manyhands_proto::pushback::pushback;
@@ -13,51 +13,111 @@ use manyhands_proto::v1;
 use manyhands_proto::v1::coordinator_message::Message;
 use manyhands_proto::v1::work_client::WorkClient;
 use manyhands_proto::v1::worker_message;
-use tokio::sync::{mpsc, oneshot};
+use tokio::sync::{mpsc, oneshot, watch};
 use tokio::time::timeout;
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::{Code, Status, Streaming};
 
-use super::finder::Connected;
-use super::{Attached, Dialer, LinkEvent, OUTGOING_MAX};
+use super::finder::{Connected, Finder};
+use crate::cache::Origin;
 
-/// Longest wait for an answer while the stream is being opened.
-const ANSWER_MAX: Duration = Duration::from_secs(30);
+/// Capacity of the outgoing queue. The agent holds back further messages.
+const OUTGOING_MAX: usize = 16;
 
-/// Largest message from the coordinator.
+/// The timeout for enrolling and for opening the stream.
+const RPC_TIMEOUT: Duration = Duration::from_secs(30);
+
+/// The size limit of a message from the coordinator.
 const MESSAGE_BYTES_MAX: usize = 4 << 20;
+
+/// An event from the link to the agent.
+#[derive(Debug)]
+pub(crate) enum LinkEvent {
+    /// The host was enrolled with this id.
+    Enrolled(u64),
+    /// The stream is about to open. The agent must reply immediately with its `Hello`.
+    Hello(oneshot::Sender<v1::Hello>),
+    /// The stream is open.
+    Attached(Attached),
+    /// A message from the coordinator.
+    Message(Message),
+    /// The stream was lost. The link reconnects automatically.
+    Detached(SessionError),
+}
+
+/// An open stream.
+#[derive(Debug)]
+pub(crate) struct Attached {
+    /// The coordinator's session parameters.
+    pub(crate) welcome: v1::Welcome,
+    /// The queue of messages to the coordinator. Sending fails once the stream is lost.
+    pub(crate) outgoing: mpsc::Sender<v1::WorkerMessage>,
+    /// The connection, for other calls.
+    pub(crate) channel: Channel,
+    /// The address that was dialled.
+    pub(crate) endpoint: Endpoint,
+}
+
+impl Attached {
+    /// This coordinator, as a source of blobs.
+    pub(crate) fn origin(&self) -> Origin {
+        let peer = match &self.endpoint {
+            Endpoint::Pinned { address, key } if self.welcome.has_swarm => {
+                Some((address.clone(), *key))
+            }
+            // `Nearby` is a coordinator that is discovered on the local network.
+            Endpoint::Pinned { .. } | Endpoint::Nearby(_) | Endpoint::Plain(_) => None,
+        };
+        Origin { channel: self.channel.clone(), peer }
+    }
+}
+
+/// The state and credentials for connecting to one project's coordinator.
+#[derive(Debug)]
+pub(crate) struct Dialer {
+    pub(crate) finder: Finder,
+    /// The invite's enrolment token, if it has one.
+    pub(crate) token: Option<Token>,
+    pub(crate) identity: Identity,
+    /// The identity of the machine from which this data folder was copied.
+    pub(crate) copied_from: Option<Identity>,
+    pub(crate) nickname: String,
+    pub(crate) capabilities: v1::Capabilities,
+    /// Publishes the channel while a stream is open.
+    pub(crate) attached: watch::Sender<Option<Channel>>,
+}
 
 /// Why a session ended.
 #[derive(Debug, thiserror::Error)]
 pub enum SessionError {
-    /// There was no connection.
+    /// Connecting failed.
     #[error(transparent)]
     Link(#[from] LinkError),
-    /// The coordinator does not take this host.
-    #[error("the coordinator refuses this host: {}", .0.message())]
+    /// The coordinator refused to enrol this host.
+    #[error("the coordinator refused this host: {}", .0.message())]
     Enrolment(Box<Status>),
     /// The coordinator ended the stream, or the connection was lost.
-    #[error("the stream ended: {}", .0.message())]
+    #[error("the session with the coordinator ended: {}", .0.message())]
     Stream(Box<Status>),
-    /// It ended the stream without a word.
-    #[error("the coordinator closed the stream")]
+    /// The coordinator closed the stream without an error.
+    #[error("the coordinator closed the connection")]
     Closed,
-    /// No answer in time.
-    #[error("the coordinator does not answer")]
+    /// The coordinator did not respond in time.
+    #[error("the coordinator did not respond in time")]
     Silent,
-    /// Another machine is there with the same key.
-    #[error("another machine has this worker's key: its data folder was copied")]
+    /// Another machine is connected with the same key.
+    #[error("another machine is using this worker's key: the data folder was copied")]
     Copied,
-    /// Something else than a welcome came first.
-    #[error("the coordinator did not begin with a welcome: it is of another version")]
+    /// The first message was not a `Welcome`.
+    #[error("unexpected first message from the coordinator: it may be an incompatible version")]
     Protocol,
 }
 
 impl SessionError {
-    /// Whether it will end the same way until a person changes something.
-    pub(crate) fn needs_a_person(&self) -> bool {
+    /// Whether retrying cannot help until a person changes something.
+    pub(crate) fn is_permanent(&self) -> bool {
         match self {
-            Self::Enrolment(_) if self.pushback().is_some() => false,
+            Self::Enrolment(_) if self.pushback().is_some() => false, // has a retry delay
             Self::Link(LinkError::WrongKey { .. } | LinkError::Config(_)) => true,
             Self::Enrolment(status) => matches!(
                 status.code(),
@@ -70,30 +130,29 @@ impl SessionError {
             Self::Link(_)
             | Self::Stream(_)
             | Self::Closed
-            | Self::Silent
-            | Self::Copied
+            | Self::Silent // timed out
+            | Self::Copied // another machine uses the same key
             | Self::Protocol => false,
         }
     }
 
-    /// How long the coordinator gives this host no work, if it said so. Nobody needs to change
-    /// anything then.
+    /// The retry delay that the coordinator requested, if any. It marks a refusal as temporary.
     pub(crate) fn pushback(&self) -> Option<Span> {
         let (Self::Enrolment(status) | Self::Stream(status)) = self else { return None };
         pushback(status)
     }
 
-    /// Whether the coordinator may be somewhere else by now.
-    pub(super) fn may_mean_that_it_moved(&self) -> bool {
+    /// Whether the coordinator may have moved to another address.
+    pub(super) fn suggests_move(&self) -> bool {
         match self {
             Self::Link(LinkError::Config(_)) | Self::Enrolment(_) | Self::Copied => false,
             Self::Link(_) | Self::Closed | Self::Silent | Self::Protocol => true,
-            Self::Stream(_) => self.pushback().is_none() && !self.means_unknown(),
+            Self::Stream(_) => self.pushback().is_none() && !self.is_unknown_host(),
         }
     }
 
-    /// Whether the coordinator does not know this host, for instance since it lost its data.
-    pub(super) fn means_unknown(&self) -> bool {
+    /// Whether the coordinator does not know this host, for example after it lost its data.
+    pub(super) fn is_unknown_host(&self) -> bool {
         let Self::Stream(status) = self else { return false };
         matches!(
             status.code(),
@@ -105,14 +164,14 @@ impl SessionError {
     }
 }
 
-/// Runs one session. `Ok` means that nobody listens any more.
+/// Runs one session. Returns `Ok` if the receiver of `events` was dropped.
 pub(super) async fn run(
     dialer: &mut Dialer,
     enrolled: &mut bool,
     retry: &mut Retry,
     events: &mpsc::Sender<LinkEvent>,
 ) -> Result<(), SessionError> {
-    let Connected { channel, place, endpoint } = dialer.finder.connect(&dialer.identity).await?;
+    let Connected { channel, target, endpoint } = dialer.finder.connect(&dialer.identity).await?;
     if !*enrolled {
         let host = enrol(dialer, &channel).await?;
         *enrolled = true;
@@ -120,14 +179,14 @@ pub(super) async fn run(
             return Ok(());
         }
     }
-    let (ask, hello) = oneshot::channel();
-    if events.send(LinkEvent::Hello(ask)).await.is_err() {
+    let (reply, hello) = oneshot::channel();
+    if events.send(LinkEvent::Hello(reply)).await.is_err() {
         return Ok(());
     }
     let Ok(hello) = hello.await else { return Ok(()) };
     let (outgoing, mut incoming, mut welcome) = attach(&channel, hello).await?;
-    if let (Some(record), Some(place)) = (welcome.coordinators.take(), &place) {
-        dialer.finder.hear(record, place).await;
+    if let (Some(record), Some(target)) = (welcome.coordinators.take(), &target) {
+        dialer.finder.on_record(record, target).await;
     }
     retry.return_within(Span(welcome.return_ms));
     dialer.attached.send_replace(Some(channel.clone()));
@@ -135,9 +194,9 @@ pub(super) async fn run(
     if events.send(LinkEvent::Attached(attached)).await.is_err() {
         return Ok(());
     }
-    while let Some(message) = next(&mut incoming).await? {
+    while let Some(message) = next_message(&mut incoming).await? {
         if matches!(message, Message::Acknowledged(_)) {
-            // The coordinator works, so the next outage starts with a short pause.
+            // The coordinator is healthy, so reset the backoff.
             retry.worked();
         }
         if events.send(LinkEvent::Message(message)).await.is_err() {
@@ -149,24 +208,21 @@ pub(super) async fn run(
 
 async fn enrol(dialer: &Dialer, channel: &Channel) -> Result<u64, SessionError> {
     let request = v1::EnrolRequest {
-        token: dialer
-            .token
-            .as_ref()
-            .map_or_else(String::new, |token: &Token| token.as_str().into()),
+        token: dialer.token.as_ref().map_or_else(String::new, |token| token.as_str().into()),
         nickname: dialer.nickname.clone(),
         capabilities: Some(dialer.capabilities.clone()),
-        ..dialer.copied_from.as_ref().map_or_else(Default::default, |it| vouched(it, dialer))
+        ..dialer.copied_from.as_ref().map_or_else(Default::default, |it| vouch_for_copy(it, dialer))
     };
     let mut work = WorkClient::new(channel.clone());
-    match timeout(ANSWER_MAX, work.enrol(request)).await {
+    match timeout(RPC_TIMEOUT, work.enrol(request)).await {
         Ok(Ok(reply)) => Ok(reply.into_inner().host),
         Ok(Err(status)) => Err(SessionError::Enrolment(Box::new(status))),
         Err(_elapsed) => Err(SessionError::Silent),
     }
 }
 
-/// What the key says that was another machine's.
-fn vouched(original: &Identity, dialer: &Dialer) -> v1::EnrolRequest {
+/// The request fields with which a copied folder's original key vouches for the new key.
+fn vouch_for_copy(original: &Identity, dialer: &Dialer) -> v1::EnrolRequest {
     let key = dialer.identity.public_key();
     v1::EnrolRequest {
         copied_from: Bytes::copy_from_slice(original.public_key().as_bytes()),
@@ -175,12 +231,12 @@ fn vouched(original: &Identity, dialer: &Dialer) -> v1::EnrolRequest {
     }
 }
 
-type Opened = (mpsc::Sender<v1::WorkerMessage>, Streaming<v1::CoordinatorMessage>, v1::Welcome);
+type OpenStream = (mpsc::Sender<v1::WorkerMessage>, Streaming<v1::CoordinatorMessage>, v1::Welcome);
 
-async fn attach(channel: &Channel, hello: v1::Hello) -> Result<Opened, SessionError> {
+async fn attach(channel: &Channel, hello: v1::Hello) -> Result<OpenStream, SessionError> {
     let (outgoing, messages) = mpsc::channel(OUTGOING_MAX);
     let hello = v1::WorkerMessage { message: Some(worker_message::Message::Hello(hello)) };
-    // The channel is new and has room.
+    // Cannot fail: the queue is new and empty.
     outgoing.try_send(hello).map_err(|_full| SessionError::Closed)?;
     let mut work = WorkClient::new(channel.clone()).max_decoding_message_size(MESSAGE_BYTES_MAX);
     let open = async {
@@ -188,8 +244,8 @@ async fn attach(channel: &Channel, hello: v1::Hello) -> Result<Opened, SessionEr
         let first = incoming.message().await?;
         Ok::<_, Status>((incoming, first))
     };
-    let (incoming, first) = match timeout(ANSWER_MAX, open).await {
-        Ok(Ok(opened)) => opened,
+    let (incoming, first) = match timeout(RPC_TIMEOUT, open).await {
+        Ok(Ok(stream)) => stream,
         Ok(Err(status)) if status.code() == Code::AlreadyExists => {
             return Err(SessionError::Copied);
         }
@@ -206,7 +262,7 @@ async fn attach(channel: &Channel, hello: v1::Hello) -> Result<Opened, SessionEr
 }
 
 /// The next message that this version understands; `None` at the end of the stream.
-async fn next(
+async fn next_message(
     incoming: &mut Streaming<v1::CoordinatorMessage>,
 ) -> Result<Option<Message>, SessionError> {
     loop {
@@ -214,7 +270,7 @@ async fn next(
             Ok(Some(v1::CoordinatorMessage { message: Some(message) })) => {
                 return Ok(Some(message));
             }
-            // A newer coordinator may say more.
+            // Skip message types that a newer coordinator has added.
             Ok(Some(v1::CoordinatorMessage { message: None })) => {}
             Ok(None) => return Ok(None),
             Err(status) => return Err(SessionError::Stream(Box::new(status))),

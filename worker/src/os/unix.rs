@@ -1,4 +1,4 @@
-//! Files of Unix systems: a mode says who may use one, and its name is any bytes.
+//! File permissions and path encoding on Unix, where a path is an arbitrary byte string.
 
 use std::ffi::OsStr;
 use std::fs::Metadata;
@@ -9,26 +9,26 @@ use std::path::{Path, PathBuf};
 
 use bytes::Bytes;
 
-/// What keeps others out of a private file or folder.
-pub(crate) const PRIVATE: &str = "is open to its owner only";
+/// The text that `doctor` prints after the path of a private file or folder.
+pub(crate) const PRIVATE_DETAIL: &str = "is accessible only to its owner";
 
-/// The mode of a file or folder that others may use too; `None` if they may not.
-pub(crate) fn openness(metadata: &Metadata) -> Option<u32> {
+/// Returns the permission bits if other users have any access, and `None` if the file is private.
+pub(crate) fn exposed_mode(metadata: &Metadata) -> Option<u32> {
     let mode = metadata.permissions().mode() & 0o777;
     (mode & 0o077 != 0).then_some(mode)
 }
 
-/// Every name can be told to a slot.
+/// Accepts every path, because any Unix path can be sent to a slot.
 pub(crate) fn check_name(_path: &Path) -> io::Result<()> {
     Ok(())
 }
 
-/// A path as bytes, for a slot.
-pub(crate) fn path_bytes(path: &Path) -> Bytes {
+/// Encodes a path for a message to or from a slot.
+pub(crate) fn encode_path(path: &Path) -> Bytes {
     Bytes::copy_from_slice(path.as_os_str().as_bytes())
 }
 
-/// The path that [`path_bytes`] made these of.
-pub(crate) fn path(bytes: &[u8]) -> PathBuf {
+/// The inverse of [`encode_path`].
+pub(crate) fn decode_path(bytes: &[u8]) -> PathBuf {
     OsStr::from_bytes(bytes).into()
 }

@@ -1,7 +1,7 @@
-//! Files of Windows: they inherit from their folder who may use them, and their names are told as UTF-8.
+//! File permissions and path encoding on Windows, where paths are sent to slots as UTF-8.
 //!
-//! What lies below a user's profile, where a worker's folder is unless its owner says otherwise, is closed to
-//! everybody but that user, the system and its administrators.
+//! Files inherit their folder's access list. By default the data folder is inside the user profile,
+//! which only that user, the system and administrators can access.
 
 use std::fs::Metadata;
 use std::io;
@@ -9,27 +9,27 @@ use std::path::{Path, PathBuf};
 
 use bytes::Bytes;
 
-/// What keeps others out of a private file or folder.
-pub(crate) const PRIVATE: &str = "has the access rights of the folder that it is in, which are not looked at: below \
-                                  your profile it is closed to other users";
+/// The text that `doctor` prints after the path of a private file or folder.
+pub(crate) const PRIVATE_DETAIL: &str =
+    "was not checked for access by other users; it is private if it is in your user profile";
 
-/// Access lists are not looked at: nothing is known to be open.
-pub(crate) fn openness(_metadata: &Metadata) -> Option<u32> {
+/// Always returns `None`, because access lists are not inspected.
+pub(crate) fn exposed_mode(_metadata: &Metadata) -> Option<u32> {
     None
 }
 
-/// Refuses a name that is not Unicode: it could not be told to a slot.
+/// Rejects a path that is not valid Unicode, because it cannot be sent to a slot.
 pub(crate) fn check_name(path: &Path) -> io::Result<()> {
-    let refused = || io::Error::new(io::ErrorKind::InvalidFilename, "its name is not Unicode");
-    path.to_str().map(drop).ok_or_else(refused)
+    let error = || io::Error::new(io::ErrorKind::InvalidFilename, "the path is not valid Unicode");
+    path.to_str().map(drop).ok_or_else(error)
 }
 
-/// A path as bytes, for a slot. All are below folders that [`check_name`] let pass; any other one would not be found.
-pub(crate) fn path_bytes(path: &Path) -> Bytes {
+/// Encodes a path for a slot message. Only paths that [`check_name`] rejects lose information.
+pub(crate) fn encode_path(path: &Path) -> Bytes {
     Bytes::copy_from_slice(path.to_string_lossy().as_bytes())
 }
 
-/// The path that [`path_bytes`] made these of.
-pub(crate) fn path(bytes: &[u8]) -> PathBuf {
+/// The inverse of [`encode_path`].
+pub(crate) fn decode_path(bytes: &[u8]) -> PathBuf {
     String::from_utf8_lossy(bytes).into_owned().into()
 }

@@ -1,110 +1,116 @@
-// Bars for each day, drawn as SVG. Colours are classes, so that they follow the page's.
-import { bytes, energy, span } from "./words.js";
+// Draws the daily history as SVG bar charts. Colours are CSS classes, so they follow the theme.
+import { bytes, describeReason, duration, energy } from "./words.js";
 
 const SVG = "http://www.w3.org/2000/svg";
-const OTHERS = 6;
-let drawn = "";
+const COLOURED_REASONS = 6;
+const $ = (id) => document.getElementById(id);
+let drawnKey = "";
 
 function shape(name, attributes, text) {
-  const made = document.createElementNS(SVG, name);
-  for (const [key, value] of Object.entries(attributes)) made.setAttribute(key, value);
-  if (text !== undefined) made.textContent = text;
-  return made;
+  const node = document.createElementNS(SVG, name);
+  for (const [key, value] of Object.entries(attributes)) node.setAttribute(key, value);
+  if (text !== undefined) node.textContent = text;
+  return node;
 }
 
-/** Draws stacked bars into `svg`: each day has parts, each part a size, a class and a title. */
-function bars(svg, days, scale, unit) {
+const label = (x, y, anchor, text) => shape("text", { x, y, "text-anchor": anchor }, text);
+const tick = (value) => String(value >= 10 ? Math.round(value) : Math.round(value * 10) / 10);
+
+/** Draws one stacked bar per day. Each of a day's `parts` has a size, a CSS class and a title. */
+function drawBars(svg, days, scale, unit) {
   const width = svg.clientWidth || 600, height = svg.clientHeight || 100;
-  const left = 34, bottom = 16, room = height - bottom - 8;
-  const step = (width - left) / Math.max(days.length, 7), wide = Math.min(step * 0.76, 48);
+  const left = 34, bottom = 16, plotHeight = height - bottom - 8;
+  const step = (width - left) / Math.max(days.length, 7), barWidth = Math.min(step * 0.76, 48);
   svg.setAttribute("viewBox", `0 0 ${width} ${height}`);
-  const parts = [0, 0.5, 1].flatMap((share) => {
-    const y = 8 + room * (1 - share);
-    return [shape("line", { x1: left, x2: width, y1: y, y2: y }), shape("text", { x: left - 4, y: y + 4, "text-anchor": "end" }, label(scale * share))];
+  const nodes = [0, 0.5, 1].flatMap((fraction) => {
+    const y = 8 + plotHeight * (1 - fraction);
+    const gridLine = shape("line", { x1: left, x2: width, y1: y, y2: y });
+    return [gridLine, label(left - 4, y + 4, "end", tick(scale * fraction))];
   });
-  days.forEach((day, at) => {
-    let y = 8 + room;
+  days.forEach((day, index) => {
+    const centre = left + (index + 0.5) * step, x = centre - barWidth / 2;
+    let y = 8 + plotHeight;
     for (const part of day.parts) {
-      const tall = Math.max(0, Math.min(room, (part.size / scale) * room));
-      y -= tall;
-      const bar = shape("rect", { x: left + (at + 0.5) * step - wide / 2, y, width: wide, height: tall, class: part.kind });
+      const barHeight = Math.max(0, Math.min(plotHeight, (part.size / scale) * plotHeight));
+      y -= barHeight;
+      const bar = shape("rect", { x, y, width: barWidth, height: barHeight, class: part.kind });
       bar.append(shape("title", {}, `${day.date}: ${part.title}${unit}`));
-      parts.push(bar);
+      nodes.push(bar);
     }
-    const every = Math.ceil(44 / step), middle = left + at * step + step / 2;
-    const isOuter = at === days.length - 1 && middle + 18 > width;
-    if ((days.length - 1 - at) % every === 0) {
-      parts.push(shape("text", { x: isOuter ? width : middle, y: height - 3, "text-anchor": isOuter ? "end" : "middle" }, day.date.slice(5)));
-    }
+    const atEdge = index === days.length - 1 && centre + 18 > width;
+    const [labelX, anchor] = atEdge ? [width, "end"] : [centre, "middle"];
+    const hasLabel = (days.length - 1 - index) % Math.ceil(44 / step) === 0;
+    if (hasLabel) nodes.push(label(labelX, height - 3, anchor, day.date.slice(5)));
   });
-  svg.replaceChildren(...parts);
+  svg.replaceChildren(...nodes);
 }
 
-function label(value) {
-  if (value === 0) return "0";
-  return value >= 10 ? String(Math.round(value)) : String(Math.round(value * 10) / 10);
+/** The smallest of 1, 2, 5, 10, 20, … that is at least as large as all `values`. */
+function axisMax(values) {
+  const max = Math.max(1, ...values);
+  const power = 10 ** Math.floor(Math.log10(max));
+  return [1, 2, 5, 10].map((step) => step * power).find((step) => step >= max);
 }
 
-/** The least of 1, 2, 5, 10, 20, … that is not below any of `values`. */
-function roof(values) {
-  const most = Math.max(1, ...values);
-  const power = 10 ** Math.floor(Math.log10(most));
-  return [1, 2, 5, 10].map((step) => step * power).find((step) => step >= most);
+/** Draws a chart with a single value per day. */
+function drawSeries(id, days, value, unit) {
+  const part = (size) => ({ size, kind: "s0", title: size.toFixed(1) });
+  const series = days.map((day) => ({ date: day.date, parts: [part(value(day))] }));
+  drawBars($(id), series, axisMax(days.map(value)), unit);
 }
 
-const hours = (ms) => ms / 3600000;
-const told = (ms) => `${hours(ms).toFixed(1)} h `;
+const waitsOf = (day) => day.waits.map((wait) => ({ reason: describeReason(wait), ms: wait.ms }));
 
-/** Which reasons have a colour of their own: those that were waited for longest. */
-function ranked(days) {
+/** Draws how each day's 24 hours were spent. */
+function drawHours(days, reasons) {
+  const part = (ms, kind, text) =>
+    ({ size: ms / 3.6e6, kind, title: `${(ms / 3.6e6).toFixed(1)} h ${text}` });
+  const wait = ({ reason, ms }) => part(ms, `s${reasons.indexOf(reason) + 1 || 7}`, reason);
+  const parts = (day) => [part(day.donated_ms, "s0", "donated"), ...waitsOf(day).map(wait)];
+  drawBars($("hours"), days.map((day) => ({ date: day.date, parts: parts(day) })), 24, "");
+}
+
+/** The reasons with the longest total waits, which each get their own colour. */
+function topReasons(waits) {
   const sums = new Map();
-  for (const { waits } of days) for (const { words, ms } of waits) sums.set(words, (sums.get(words) ?? 0) + ms);
-  return [...sums].sort((a, b) => b[1] - a[1]).slice(0, OTHERS).map(([words]) => words);
+  for (const { reason, ms } of waits) sums.set(reason, (sums.get(reason) ?? 0) + ms);
+  return [...sums].sort((a, b) => b[1] - a[1]).slice(0, COLOURED_REASONS).map(([text]) => text);
 }
 
 function legend(reasons, hasOthers) {
-  const entries = [["donated", "s0"], ...reasons.map((words, at) => [`waited for: ${words}`, `s${at + 1}`])];
-  if (hasOthers) entries.push(["waited for: other reasons", "s7"]);
-  return entries.map(([text, kind]) => {
+  const entries = reasons.map((reason, index) => [reason, `s${index + 1}`]);
+  if (hasOthers) entries.push(["other waits", "s7"]);
+  return [["donated", "s0"], ...entries].map(([text, kind]) => {
     const entry = document.createElement("span");
-    const mark = shape("svg", { viewBox: "0 0 8 8", "aria-hidden": "true" });
-    mark.append(shape("rect", { width: 8, height: 8, class: kind }));
-    entry.append(mark, text);
+    const swatch = shape("svg", { viewBox: "0 0 8 8", "aria-hidden": "true" });
+    swatch.append(shape("rect", { width: 8, height: 8, class: kind }));
+    entry.append(swatch, text);
     return entry;
   });
 }
 
-function rows(days) {
-  return [...days].reverse().map((day) => {
-    const row = document.createElement("tr");
-    for (const text of [day.date, day.sentence, span(day.core_ms), energy(day.energy_mj), bytes(day.moved_bytes)]) {
-      const cell = document.createElement("td");
-      cell.textContent = text;
-      row.append(cell);
-    }
-    return row;
-  });
+function tableRow({ date, sentence, core_ms, energy_mj, moved_bytes }) {
+  const row = document.createElement("tr");
+  for (const text of [date, sentence, duration(core_ms), energy(energy_mj), bytes(moved_bytes)]) {
+    row.insertCell().textContent = text;
+  }
+  return row;
 }
 
 export function drawHistory(days) {
-  // Days change slowly: what would look the same is not drawn again.
-  const width = document.getElementById("hours").clientWidth;
-  const now = JSON.stringify([width, days.map((day) => [day.date, Math.floor(day.donated_ms / 10000), Math.floor(day.energy_mj / 360000), day.moved_bytes, day.waits.map(({ ms }) => Math.floor(ms / 10000))])]);
-  if (now === drawn) return;
-  drawn = now;
-  const reasons = ranked(days);
-  const time = days.map((day) => ({
-    date: day.date,
-    parts: [{ size: hours(day.donated_ms), kind: "s0", title: `${told(day.donated_ms)}donated` },
-      ...day.waits.map(({ words, ms }) => ({ size: hours(ms), kind: `s${reasons.indexOf(words) + 1 || 7}`, title: `${told(ms)}waited for: ${words}` }))],
-  }));
-  bars(document.getElementById("hours"), time, 24, "");
-  const single = (value) => days.map((day) => ({ date: day.date, parts: [{ size: value(day), kind: "s0", title: value(day).toFixed(1) }] }));
-  const wattHours = single((day) => day.energy_mj / 3.6e6), mebibytes = single((day) => day.moved_bytes / 1048576);
-  const most = (all) => roof(all.map(({ parts }) => parts[0].size));
-  bars(document.getElementById("watt-hours"), wattHours, most(wattHours), " Wh");
-  bars(document.getElementById("mebibytes"), mebibytes, most(mebibytes), " MiB");
-  const hasOthers = days.some(({ waits }) => waits.some(({ words }) => !reasons.includes(words)));
-  document.getElementById("legend").replaceChildren(...legend(reasons, hasOthers));
-  document.getElementById("days").replaceChildren(...rows(days));
+  // Skip the redraw unless a value has changed by a visible amount.
+  const coarse = (day) => [
+    day.date, Math.floor(day.donated_ms / 10000), Math.floor(day.energy_mj / 360000),
+    day.moved_bytes, day.waits.map(({ ms }) => Math.floor(ms / 10000)),
+  ];
+  const key = JSON.stringify([$("hours").clientWidth, days.map(coarse)]);
+  if (key === drawnKey) return;
+  drawnKey = key;
+  const waits = days.flatMap(waitsOf), reasons = topReasons(waits);
+  drawHours(days, reasons);
+  drawSeries("watt-hours", days, (day) => day.energy_mj / 3.6e6, " Wh");
+  drawSeries("mebibytes", days, (day) => day.moved_bytes / 1048576, " MiB");
+  const hasOthers = waits.some(({ reason }) => !reasons.includes(reason));
+  $("legend").replaceChildren(...legend(reasons, hasOthers));
+  $("days").replaceChildren(...days.map(tableRow).reverse());
 }

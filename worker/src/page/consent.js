@@ -1,4 +1,4 @@
-// The consent page: sends what the visitor does, and shows the view that comes back.
+// The consent page: sends the visitor's actions and renders the view that the server returns.
 const $ = (id) => document.getElementById(id);
 
 const EXPIRED = {
@@ -11,19 +11,19 @@ function element(tag, text) {
   return Object.assign(document.createElement(tag), { textContent: text });
 }
 
-function show(shown) {
-  for (const id of ["invite", "question", "done"]) $(id).hidden = id !== shown.view;
-  if (shown.view === "invite") {
-    $("error").textContent = shown.error;
+function show(page) {
+  for (const id of ["invite", "question", "done"]) $(id).hidden = id !== page.view;
+  if (page.view === "invite") {
+    $("error").textContent = page.error;
     $("text").focus();
-  } else if (shown.view === "question") {
-    $("place").textContent = shown.place;
-    $("key").textContent = shown.key;
-    const terms = shown.terms.flatMap(([title, text]) => [element("dt", title), element("dd", text)]);
-    $("terms").replaceChildren(...terms);
+  } else if (page.view === "question") {
+    $("place").textContent = page.place;
+    $("key").textContent = page.key;
+    const term = ([title, text]) => [element("dt", title), element("dd", text)];
+    $("terms").replaceChildren(...page.terms.flatMap(term));
   } else {
-    $("title").textContent = shown.title;
-    $("outcome").textContent = shown.text;
+    $("title").textContent = page.title;
+    $("outcome").textContent = page.text;
   }
 }
 
@@ -39,10 +39,10 @@ async function send(action) {
 async function act(action) {
   const buttons = document.querySelectorAll("button");
   for (const button of buttons) button.disabled = true;
-  const shown = await send(action);
+  const page = await send(action);
   for (const button of buttons) button.disabled = false;
-  show(shown);
-  if (shown.view === "done") await send({ action: "close" });
+  show(page);
+  if (page.view === "done") await send({ action: "close" });
 }
 
 $("form").addEventListener("submit", (event) => {

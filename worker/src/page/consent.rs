@@ -1,7 +1,7 @@
-//! The consent page: asks in a browser before a project is joined.
+//! The consent page, which asks in a browser before a project is joined.
 //!
-//! It has the same guard as the worker's page, and a token that is used once. It only relays: the
-//! browser sends an action, and the page's owner answers with the view to show.
+//! It has the same guard as the worker's page, with a single-use token. It only relays: the browser
+//! sends an action, and the caller replies with the view to show.
 
 use std::io;
 use std::net::Ipv4Addr;
@@ -9,9 +9,9 @@ use std::net::Ipv4Addr;
 use axum::body::Body;
 use axum::extract::State;
 use axum::http::StatusCode;
+use axum::middleware;
 use axum::response::{IntoResponse as _, Response};
-use axum::routing::{get, post};
-use axum::{Router, middleware};
+use axum::routing::post;
 use manyhands_net::http_server;
 use serde::{Deserialize, Serialize};
 use tokio::net::TcpListener;
@@ -19,11 +19,8 @@ use tokio::sync::{mpsc, oneshot};
 use tokio::task::JoinSet;
 
 use super::guard::{self, Guard};
-use super::routes::{CSS, ICON, file, json, text};
+use super::routes::{HTML, JS, asset, common_assets, json, read_body};
 use super::token;
-
-const HTML: (&str, &str) = ("text/html; charset=utf-8", include_str!("consent.html"));
-const JS: (&str, &str) = ("text/javascript; charset=utf-8", include_str!("consent.js"));
 
 /// What the visitor did.
 #[derive(Clone, PartialEq, Eq, Deserialize)]
@@ -34,7 +31,7 @@ pub enum PageAction {
     Load,
     /// Pasted an invite.
     Invite {
-        /// As it was pasted.
+        /// The text as entered.
         text: String,
     },
     /// Agreed.
@@ -51,7 +48,7 @@ pub enum PageAction {
 pub enum PageView {
     /// Asks for an invite.
     Invite {
-        /// What was wrong with the last one; empty at first.
+        /// The problem with the previous invite; empty at first.
         error: String,
     },
     /// Asks for consent.
@@ -63,11 +60,11 @@ pub enum PageView {
         /// Headings and their paragraphs.
         terms: Vec<(String, String)>,
     },
-    /// The end.
+    /// The final view.
     Done {
         /// The outcome.
         title: String,
-        /// What follows from it.
+        /// An explanation of the outcome.
         text: String,
     },
 }
@@ -86,23 +83,20 @@ impl ConsentPage {
     /// Opens the page on a free loopback port.
     ///
     /// # Errors
-    /// If there is none.
+    /// If no port can be bound, or the system provides no random bytes.
     pub async fn open() -> io::Result<Self> {
         let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await?;
-        let (place, token) = (listener.local_addr()?, token::generate()?);
+        let (local, token) = (listener.local_addr()?, token::generate()?);
         let (sender, calls) = mpsc::channel(1);
-        let router = Router::new()
-            .route("/{token}/", get(|| async { file(HTML) }))
-            .route("/{token}/style.css", get(|| async { file((CSS.0, http_server::STYLE)) }))
-            .route("/{token}/page.css", get(|| async { file(CSS) }))
-            .route("/{token}/consent.js", get(|| async { file(JS) }))
-            .route("/{token}/icon.svg", get(|| async { file(ICON) }))
-            .route("/{token}/action", post(act))
-            .layer(middleware::from_fn_with_state(Guard::new(place.port(), &token), guard::watch))
+        let router = common_assets()
+            .route("/{token}/", asset(HTML, include_str!("consent.html")))
+            .route("/{token}/consent.js", asset(JS, include_str!("consent.js")))
+            .route("/{token}/action", post(on_action))
+            .layer(middleware::from_fn_with_state(Guard::new(local.port(), &token), guard::enforce))
             .with_state(sender);
         let mut server = JoinSet::new();
         server.spawn(http_server::serve(listener, router));
-        Ok(Self { address: format!("http://{place}/{token}/"), calls, _server: server })
+        Ok(Self { address: format!("http://{local}/{token}/"), calls, _server: server })
     }
 
     /// The page's secret address.
@@ -117,11 +111,11 @@ impl ConsentPage {
     }
 }
 
-async fn act(State(calls): State<mpsc::Sender<Call>>, body: Body) -> Response {
-    let action = match text(body).await.map(|text| serde_json::from_str(&text)) {
+async fn on_action(State(calls): State<mpsc::Sender<Call>>, body: Body) -> Response {
+    let action = match read_body(body).await.map(|text| serde_json::from_str(&text)) {
         Ok(Ok(action)) => action,
         Ok(Err(_unknown)) => return StatusCode::BAD_REQUEST.into_response(),
-        Err(refused) => return refused,
+        Err(response) => return response,
     };
     let (reply, view) = oneshot::channel();
     drop(calls.send((action, reply)).await);

@@ -1,43 +1,47 @@
-// The owner's preferences as a form: one field for each value of the settings file that may be changed.
+// The settings form: one field for each editable value of the settings file.
 const $ = (id) => document.getElementById(id);
-let before = new Map();
+let savedValues = new Map();
 
-/** An input for anything, or a choice where there are few values. */
-function entry({ name, value, default: usual, choices }) {
+/** A text input, or a drop-down list if the field has fixed choices (`words` is their label). */
+function createInput({ name, value, default: fallback, choices }) {
   if (choices.length === 0) {
     const input = document.createElement("input");
     input.value = input.defaultValue = value;
-    input.placeholder = name.startsWith("rules.") ? "does not count" : usual;
+    input.placeholder = name.startsWith("rules.") ? "disabled" : fallback;
     input.autocomplete = "off";
     input.spellcheck = false;
     return input;
   }
-  const input = document.createElement("select");
-  const meant = choices.find((one) => one.value === usual)?.words ?? usual;
-  const all = [{ value: "", words: `the default, ${meant}` }, ...choices];
-  // A file that was written by hand may say what no worker would start with.
-  if (!all.some((one) => one.value === value)) all.push({ value, words: value });
-  input.append(...all.map((one) => new Option(one.words, one.value, one.value === value, one.value === value)));
-  return input;
+  const select = document.createElement("select");
+  const defaultLabel = choices.find((choice) => choice.value === fallback)?.words ?? fallback;
+  const options = [{ value: "", words: `default (${defaultLabel})` }, ...choices];
+  // A hand-edited file may contain an invalid value.
+  if (!options.some((option) => option.value === value)) options.push({ value, words: value });
+  for (const option of options) {
+    const isSelected = option.value === value;
+    select.append(new Option(option.words, option.value, isSelected, isSelected));
+  }
+  return select;
 }
 
-function field(shown) {
-  const { name, label, line, is_from_start: isFromStart, until_then: untilThen } = shown;
+function renderField(field) {
+  const { name, label, line, is_from_start: needsRestart, until_then: runningValue } = field;
   const box = document.createElement("div");
   box.className = "field";
   const title = document.createElement("label");
-  const input = entry(shown);
+  const input = createInput(field);
   input.id = `field-${name}`;
   input.name = name;
-  if (line !== null) input.title = `line ${line} of the file`;
+  if (line !== null) input.title = `line ${line} of the settings file`;
   title.htmlFor = input.id;
   title.textContent = label || name.slice("rules.".length);
   box.append(title, input);
-  if (isFromStart) {
+  if (needsRestart) {
     const note = document.createElement("p");
+    const pending = runningValue === null ? "" : `; until then: ${runningValue}`;
     note.id = `note-${name}`;
-    note.className = untilThen === null ? "note" : "note pending";
-    note.textContent = `Takes effect at the worker's next start${untilThen === null ? "" : `; until then: ${untilThen}`}.`;
+    note.className = pending ? "note pending" : "note";
+    note.textContent = `Takes effect at the worker's next start${pending}.`;
     input.setAttribute("aria-describedby", note.id);
     input.dataset.note = note.id;
     box.append(note);
@@ -47,36 +51,36 @@ function field(shown) {
 
 const GROUPS = ["limits", "peers", "rules"];
 
-/** Where a field stands: by the table that it is in, or with the rest. */
+/** The fieldset for a field: its TOML table, or "general" for all others. */
 function group({ name }) {
   const table = name.split(".")[0];
-  return GROUPS.includes(table) ? table : "itself";
+  return GROUPS.includes(table) ? table : "general";
 }
 
-function fill({ file, fields }) {
+function renderForm({ file, fields }) {
   $("file").textContent = file;
-  before = new Map(fields.map(({ name, value }) => [name, value]));
-  for (const table of [...GROUPS, "itself"]) {
-    $(`of-${table}`).replaceChildren(...fields.filter((one) => group(one) === table).map(field));
+  savedValues = new Map(fields.map(({ name, value }) => [name, value]));
+  for (const table of [...GROUPS, "general"]) {
+    const members = fields.filter((field) => group(field) === table);
+    $(`${table}-fields`).replaceChildren(...members.map(renderField));
   }
 }
 
-/** Says what is wrong, below the field that it is about. */
-function complain({ field: name, message }) {
-  const input = name && document.getElementById(`field-${name}`);
-  const found = input || (name ? $("own-text") : null);
-  found?.closest(".field").append($("wrong"));
-  $("wrong").textContent = message;
-  if (!found) return;
-  found.setAttribute("aria-invalid", "true");
-  found.setAttribute("aria-describedby", `wrong ${found.dataset.note ?? ""}`.trim());
-  found.focus();
+/** Shows an error below the field that it refers to. */
+function showError({ field: name, message }) {
+  const input = name ? $(`field-${name}`) ?? $("new-rule-text") : null;
+  input?.closest(".field").append($("form-error"));
+  $("form-error").textContent = message;
+  if (!input) return;
+  input.setAttribute("aria-invalid", "true");
+  input.setAttribute("aria-describedby", `form-error ${input.dataset.note ?? ""}`.trim());
+  input.focus();
 }
 
-function forgive() {
-  $("wrong").textContent = "";
-  // Fields come and go.
-  document.querySelector("#preferences > .buttons").before($("wrong"));
+function clearError() {
+  $("form-error").textContent = "";
+  // Move the element out of its field, which the next render replaces.
+  document.querySelector("#preferences > .buttons").before($("form-error"));
   $("saved").textContent = "";
   for (const input of document.querySelectorAll("[aria-invalid]")) {
     input.removeAttribute("aria-invalid");
@@ -85,42 +89,44 @@ function forgive() {
   }
 }
 
-function changes() {
-  const changed = {};
-  for (const input of document.querySelectorAll("#preferences [name]")) {
-    if (input.value.trim() !== before.get(input.name)) changed[input.name] = input.value.trim();
+function collectChanges() {
+  const changes = {};
+  for (const { name, value } of document.querySelectorAll("#preferences [name]")) {
+    if (value.trim() !== savedValues.get(name)) changes[name] = value.trim();
   }
-  const [name, text] = [$("own-name").value.trim(), $("own-text").value.trim()];
-  if (name || text) changed[`rules.${name}`] = text;
-  return changed;
+  const [name, text] = [$("new-rule-name").value.trim(), $("new-rule-text").value.trim()];
+  if (name || text) changes[`rules.${name}`] = text;
+  return changes;
 }
 
-/** From when on what was changed holds. */
-function saved(names, fields) {
-  const late = fields.filter(({ name, is_from_start: isFromStart }) => isFromStart && names.includes(name)).length;
-  if (late === 0) return "Saved. The change is in effect now.";
-  return late === names.length ? "Saved. The change takes effect at the worker's next start." : "Saved. Fields that say so take effect at the worker's next start, the others now.";
+/** The confirmation after saving the fields `names`, including when they take effect. */
+function confirmation(names, fields) {
+  const deferred = fields.filter((field) => field.is_from_start && names.includes(field.name));
+  if (deferred.length === 0) return "Saved. The change is in effect now.";
+  return deferred.length === names.length
+    ? "Saved. The change takes effect at the worker's next start."
+    : "Saved. Some changes take effect at the worker's next start: see the notes under the fields.";
 }
 
 async function save() {
-  forgive();
+  clearError();
   try {
-    const changed = changes();
-    const answer = await fetch("preferences", { method: "POST", body: JSON.stringify(changed) });
-    const said = await answer.json();
-    if (!answer.ok) return complain(said);
-    fill(said);
-    $("own-name").value = $("own-text").value = "";
-    $("saved").textContent = saved(Object.keys(changed), said.fields);
+    const changes = collectChanges();
+    const response = await fetch("preferences", { method: "POST", body: JSON.stringify(changes) });
+    const body = await response.json();
+    if (!response.ok) return showError(body);
+    renderForm(body);
+    $("new-rule-name").value = $("new-rule-text").value = "";
+    $("saved").textContent = confirmation(Object.keys(changes), body.fields);
   } catch {
-    complain({ message: "the worker does not answer" });
+    showError({ message: "The worker is not responding." });
   }
 }
 
 export async function setUpForm() {
   $("preferences").addEventListener("submit", (event) => { event.preventDefault(); save(); });
-  $("preferences").addEventListener("reset", forgive);
-  const answer = await fetch("preferences");
-  const said = await answer.json();
-  if (answer.ok) fill(said); else complain(said);
+  $("preferences").addEventListener("reset", clearError);
+  const response = await fetch("preferences");
+  const body = await response.json();
+  if (response.ok) renderForm(body); else showError(body);
 }

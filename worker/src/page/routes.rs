@@ -1,4 +1,4 @@
-//! What is answered to whom the guard let in.
+//! The HTTP routes of the worker's page.
 
 use std::collections::BTreeMap;
 use std::convert::Infallible;
@@ -11,7 +11,7 @@ use axum::http::StatusCode;
 use axum::http::header::CONTENT_TYPE;
 use axum::response::sse::{Event, KeepAlive, Sse};
 use axum::response::{IntoResponse, Redirect, Response};
-use axum::routing::get;
+use axum::routing::{MethodRouter, get, post};
 use axum::{Router, middleware};
 use manyhands_net::http_server;
 use serde::Serialize;
@@ -20,159 +20,147 @@ use tokio_stream::StreamExt as _;
 use tokio_stream::wrappers::WatchStream;
 
 use super::guard::{self, Guard};
-use super::preferences::{CHANGES_MAX, NotChanged, Preferences};
-use crate::config::form::Wrong;
-use crate::control::{AgentHandle, Asked, Request};
+use super::preferences::{CHANGES_MAX, Preferences, PreferencesError};
+use crate::config::form::FormError;
+use crate::control::{AgentHandle, AgentRequest, Request};
 
-/// Longest body of a request, and longest wait for it.
+/// Limits on a request body's size and on the time to receive it.
 const BODY_BYTES_MAX: usize = 64 << 10;
-const BODY_WAIT: Duration = Duration::from_secs(5);
+const BODY_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// What every answer is made from.
+/// The state that all handlers share.
 #[derive(Clone, Debug)]
-pub(super) struct Site {
+pub(super) struct PageState {
     pub(super) handle: AgentHandle,
     pub(super) preferences: Arc<Preferences>,
 }
 
-/// Files, and the kind of each.
-const HTML: (&str, &str) = ("text/html; charset=utf-8", include_str!("page.html"));
-pub(super) const CSS: (&str, &str) = ("text/css; charset=utf-8", include_str!("page.css"));
-const JS: (&str, &str) = ("text/javascript; charset=utf-8", include_str!("page.js"));
-const CHARTS: (&str, &str) = ("text/javascript; charset=utf-8", include_str!("charts.js"));
-const FORM: (&str, &str) = ("text/javascript; charset=utf-8", include_str!("form.js"));
-const WORDS: (&str, &str) = ("text/javascript; charset=utf-8", include_str!("words.js"));
-pub(super) const ICON: (&str, &str) = ("image/svg+xml", include_str!("icon.svg"));
+pub(super) const HTML: &str = "text/html; charset=utf-8";
+pub(super) const JS: &str = "text/javascript; charset=utf-8";
+const CSS: &str = "text/css; charset=utf-8";
 
-/// All that there is. The first part of each path is the token.
-pub(super) fn router(site: Site, guard: Guard) -> Router {
-    Router::new()
-        .route("/{token}/", get(|| async { file(HTML) }))
-        .route("/{token}/style.css", get(|| async { file((CSS.0, http_server::STYLE)) }))
-        .route("/{token}/page.css", get(|| async { file(CSS) }))
-        .route("/{token}/page.js", get(|| async { file(JS) }))
-        .route("/{token}/charts.js", get(|| async { file(CHARTS) }))
-        .route("/{token}/form.js", get(|| async { file(FORM) }))
-        .route("/{token}/icon.svg", get(|| async { file(ICON) }))
-        .route("/{token}/words.js", get(|| async { file(WORDS) }))
+/// The first segment of every path is the token.
+pub(super) fn router(state: PageState, guard: Guard) -> Router {
+    common_assets()
+        .route("/{token}/", asset(HTML, include_str!("page.html")))
+        .route("/{token}/page.js", asset(JS, include_str!("page.js")))
+        .route("/{token}/charts.js", asset(JS, include_str!("charts.js")))
+        .route("/{token}/form.js", asset(JS, include_str!("form.js")))
+        .route("/{token}/words.js", asset(JS, include_str!("words.js")))
         .route("/{token}/snapshot", get(snapshot))
-        .route("/{token}/site/{project}", get(visit))
+        .route("/{token}/site/{project}", get(site_login))
         .route("/{token}/live", get(live))
-        .route("/{token}/wish", axum::routing::post(wish))
+        .route("/{token}/wish", post(command))
         .route("/{token}/preferences", get(preferences).post(change))
-        .layer(middleware::from_fn_with_state(guard, guard::watch))
-        .with_state(site)
+        .layer(middleware::from_fn_with_state(guard, guard::enforce))
+        .with_state(state)
 }
 
-pub(super) fn file((kind, text): (&'static str, &'static str)) -> Response {
-    ([(CONTENT_TYPE, kind)], text).into_response()
+/// The styles and the icon, which the consent page also uses.
+pub(super) fn common_assets<S: Clone + Send + Sync + 'static>() -> Router<S> {
+    Router::new()
+        .route("/{token}/style.css", asset(CSS, http_server::STYLE))
+        .route("/{token}/page.css", asset(CSS, include_str!("page.css")))
+        .route("/{token}/icon.svg", asset("image/svg+xml", include_str!("icon.svg")))
+}
+
+/// A route that serves a static file.
+pub(super) fn asset<S>(mime: &'static str, text: &'static str) -> MethodRouter<S>
+where
+    S: Clone + Send + Sync + 'static,
+{
+    get(move || async move { ([(CONTENT_TYPE, mime)], text) })
 }
 
 pub(super) fn json<T: Serialize>(status: StatusCode, value: &T) -> Response {
-    // Plain texts and numbers can always be written.
+    // Serialising plain strings and numbers cannot fail.
     let text = serde_json::to_string(value).unwrap_or_default();
     (status, [(CONTENT_TYPE, "application/json")], text).into_response()
 }
 
-fn wrong(status: StatusCode, field: Option<String>, message: impl Into<String>) -> Response {
-    json(status, &Wrong { field, message: message.into() })
+fn error_response(status: StatusCode, message: impl Into<String>) -> Response {
+    json(status, &FormError { field: None, message: message.into() })
 }
 
-fn ending() -> Response {
-    wrong(StatusCode::SERVICE_UNAVAILABLE, None, "the worker is about to end")
+fn shutting_down() -> Response {
+    error_response(StatusCode::SERVICE_UNAVAILABLE, "the worker is shutting down")
 }
 
-async fn snapshot(State(site): State<Site>) -> Response {
-    match site.handle.ask(Asked::Request(Request::Snapshot)).await {
+async fn snapshot(State(state): State<PageState>) -> Response {
+    match state.handle.control(Request::Snapshot).await {
         Some(text) => ([(CONTENT_TYPE, "application/json")], text).into_response(),
-        None => ending(),
+        None => shutting_down(),
     }
 }
 
-/// Sends the browser to the volunteer's page on a project's site.
-async fn visit(
-    State(site): State<Site>,
+/// Redirects to a login link for a project's site.
+async fn site_login(
+    State(state): State<PageState>,
     Path((_token, project)): Path<(String, usize)>,
 ) -> Response {
-    match site.handle.ask(Asked::Request(Request::Site { project })).await {
+    match state.handle.control(Request::Site { project }).await {
         Some(link) if manyhands_proto::site::is_link(&link) => Redirect::to(&link).into_response(),
-        Some(why) => (StatusCode::SERVICE_UNAVAILABLE, why).into_response(),
-        None => ending(),
+        Some(message) => (StatusCode::SERVICE_UNAVAILABLE, message).into_response(),
+        None => shutting_down(),
     }
 }
 
-/// Snapshots as server-sent events, for as long as somebody listens.
-async fn live(State(site): State<Site>) -> Response {
-    let Some(snapshots) = site.handle.watch().await else { return ending() };
+/// Streams snapshots as server-sent events.
+async fn live(State(state): State<PageState>) -> Response {
+    let Some(snapshots) = state.handle.watch().await else { return shutting_down() };
     let events = WatchStream::from_changes(snapshots)
         .map(|snapshot| Ok::<_, Infallible>(Event::default().data(&*snapshot)));
     Sse::new(events).keep_alive(KeepAlive::default()).into_response()
 }
 
-/// `pause`, `resume`, `snooze MS` or `finish`.
-async fn wish(State(site): State<Site>, body: Body) -> Response {
-    let text = match text(body).await {
-        Ok(text) => text,
-        Err(refused) => return refused,
+/// Executes the command in the body: `pause`, `resume`, `snooze MS` or `finish`.
+async fn command(State(state): State<PageState>, body: Body) -> Result<String, Response> {
+    // Accept only the owner's commands (`Wish`): pause, resume, snooze and finish.
+    let Ok(request @ Request::Wish(_)) = read_body(body).await?.parse() else {
+        let message = "unknown command: use pause, resume, snooze MILLISECONDS or finish";
+        return Err(error_response(StatusCode::UNPROCESSABLE_ENTITY, message));
     };
-    match text.parse() {
-        Ok(request @ Request::Wish(_)) => match site.handle.ask(Asked::Request(request)).await {
-            Some(answer) => answer.into_response(),
-            None => ending(),
-        },
-        Ok(_) | Err(_) => {
-            let message = "write pause, resume, snooze MS or finish";
-            wrong(StatusCode::UNPROCESSABLE_ENTITY, None, message)
+    state.handle.control(request).await.ok_or_else(shutting_down)
+}
+
+async fn preferences(State(state): State<PageState>) -> Response {
+    match state.preferences.view() {
+        Ok(view) => json(StatusCode::OK, &view),
+        Err(error) => preferences_error(error),
+    }
+}
+
+/// Changes settings. The body is a JSON object that maps field names to strings.
+async fn change(State(state): State<PageState>, body: Body) -> Result<Response, Response> {
+    let changes: BTreeMap<String, String> = serde_json::from_str(&read_body(body).await?)
+        .map_err(|error| error_response(StatusCode::BAD_REQUEST, error.to_string()))?;
+    if changes.len() > CHANGES_MAX {
+        let message = format!("too many changes: the limit is {CHANGES_MAX} per request");
+        return Err(error_response(StatusCode::UNPROCESSABLE_ENTITY, message));
+    }
+    let policy = state.preferences.change(&changes).await.map_err(preferences_error)?;
+    state.handle.call(AgentRequest::SetPolicy(Box::new(policy))).await.ok_or_else(shutting_down)?;
+    Ok(preferences(State(state)).await)
+}
+
+fn preferences_error(error: PreferencesError) -> Response {
+    match error {
+        PreferencesError::Invalid(invalid) => json(StatusCode::UNPROCESSABLE_ENTITY, &invalid),
+        PreferencesError::File(message) => {
+            error_response(StatusCode::INTERNAL_SERVER_ERROR, message)
         }
     }
 }
 
-async fn preferences(State(site): State<Site>) -> Response {
-    match site.preferences.shown() {
-        Ok(shown) => json(StatusCode::OK, &shown),
-        Err(why) => not_changed(why),
-    }
-}
-
-/// New values by field, as a JSON object of texts.
-async fn change(State(site): State<Site>, body: Body) -> Response {
-    let text = match text(body).await {
-        Ok(text) => text,
-        Err(refused) => return refused,
+/// Reads a request's body as text, within the size and time limits.
+pub(super) async fn read_body(body: Body) -> Result<String, Response> {
+    let timed_out = |_elapsed| error_response(StatusCode::REQUEST_TIMEOUT, "the request timed out");
+    let bytes = timeout(BODY_TIMEOUT, to_bytes(body, BODY_BYTES_MAX)).await.map_err(timed_out)?;
+    let too_large = |_error| {
+        let message = format!("the request exceeds the limit of {BODY_BYTES_MAX} bytes");
+        error_response(StatusCode::PAYLOAD_TOO_LARGE, message)
     };
-    let changes: BTreeMap<String, String> = match serde_json::from_str(&text) {
-        Ok(changes) => changes,
-        Err(error) => return wrong(StatusCode::BAD_REQUEST, None, error.to_string()),
-    };
-    if changes.len() > CHANGES_MAX {
-        let message = format!("at most {CHANGES_MAX} changes at once");
-        return wrong(StatusCode::UNPROCESSABLE_ENTITY, None, message);
-    }
-    let owner = match site.preferences.change(&changes).await {
-        Ok(owner) => owner,
-        Err(why) => return not_changed(why),
-    };
-    match site.handle.ask(Asked::Adopt(Box::new(owner))).await {
-        Some(_) => preferences(State(site)).await,
-        None => ending(),
-    }
-}
-
-fn not_changed(why: NotChanged) -> Response {
-    match why {
-        NotChanged::Wrong(found) => json(StatusCode::UNPROCESSABLE_ENTITY, &found),
-        NotChanged::File(message) => wrong(StatusCode::INTERNAL_SERVER_ERROR, None, message),
-    }
-}
-
-/// The body of a request, which is a short text.
-pub(super) async fn text(body: Body) -> Result<String, Response> {
-    let late = |_elapsed| wrong(StatusCode::REQUEST_TIMEOUT, None, "the request did not come");
-    let bytes = timeout(BODY_WAIT, to_bytes(body, BODY_BYTES_MAX)).await.map_err(late)?;
-    let long = |_error| {
-        let message = format!("at most {BODY_BYTES_MAX} bytes are taken");
-        wrong(StatusCode::PAYLOAD_TOO_LARGE, None, message)
-    };
-    let not_text = |_error| wrong(StatusCode::BAD_REQUEST, None, "this is not text");
-    String::from_utf8(bytes.map_err(long)?.to_vec()).map_err(not_text)
+    let not_text =
+        |_error| error_response(StatusCode::BAD_REQUEST, "the request is not valid UTF-8");
+    String::from_utf8(bytes.map_err(too_large)?.to_vec()).map_err(not_text)
 }

@@ -1,49 +1,49 @@
-//! Workers of this network find each other by multicast DNS.
+//! Discovers workers on the local network by mDNS.
 
 use std::sync::Arc;
 use std::time::Duration;
 
 use manyhands_core::peer::{PeerAddress, Reach};
-use manyhands_net::mdns::{Announcement, Found, LanError, Role, Search};
+use manyhands_net::mdns::{Announcement, LanError, LanHost, Role, Search};
 
-use super::{Shared, key};
+use super::state::{PeerState, key};
 use crate::clock;
 
-/// A search begins anew after so long: what was seen and is not seen again is forgotten.
-const SEARCH_EVERY: Duration = Duration::from_secs(30 * 60);
+/// The search restarts at this interval, because sightings expire unless they are repeated.
+const SEARCH_INTERVAL: Duration = Duration::from_secs(30 * 60);
 
-/// Announces this worker, and notes whoever else does, until it is dropped.
-pub(super) async fn run(shared: Arc<Shared>, port: u16) {
-    let announced = Announcement::new(shared.identity.public_key(), Role::Worker, port);
-    if let Err(error) = &announced {
-        tracing::debug!(%error, "workers of this network will not find this one");
+/// Announces this worker and records others' announcements, until the future is dropped.
+pub(super) async fn run(shared: Arc<PeerState>, port: u16) {
+    let announcement = Announcement::new(shared.identity.public_key(), Role::Worker, port);
+    if let Err(error) = &announcement {
+        tracing::debug!(%error, "cannot announce this worker on the local network");
     }
     loop {
-        let searched = tokio::time::timeout(SEARCH_EVERY, search(&shared)).await;
-        if let Ok(Err(error)) = searched {
-            tracing::debug!(%error, "cannot look for workers of this network");
-            tokio::time::sleep(SEARCH_EVERY).await;
+        let result = tokio::time::timeout(SEARCH_INTERVAL, search(&shared)).await;
+        if let Ok(Err(error)) = result {
+            tracing::debug!(%error, "cannot search the local network for workers");
+            tokio::time::sleep(SEARCH_INTERVAL).await;
         }
     }
 }
 
-async fn search(shared: &Shared) -> Result<(), LanError> {
+async fn search(shared: &PeerState) -> Result<(), LanError> {
     let mut search = Search::new()?;
-    while let Some(found) = search.next().await {
-        if found.role == Role::Worker {
-            note(shared, &found);
+    while let Some(peer) = search.next().await {
+        if peer.role == Role::Worker {
+            add_peer(shared, &peer);
         }
     }
     Ok(())
 }
 
-/// The first of its addresses that is of this network.
-fn note(shared: &Shared, found: &Found) {
+/// Records a worker under its lowest local address.
+fn add_peer(shared: &PeerState, peer: &LanHost) {
     let addresses =
-        found.addresses.iter().filter_map(|at| PeerAddress::new(at.ip(), at.port()).ok());
-    let near = addresses.filter(|address| address.reach() < Reach::World).min();
-    let Some(address) = near else { return };
-    if let Err(reason) = shared.table().sight(key(&found.key), address, clock::now()) {
-        tracing::debug!(key = %found.key, %reason, "a worker of this network is not noted");
+        peer.addresses.iter().filter_map(|it| PeerAddress::new(it.ip(), it.port()).ok());
+    let local = addresses.filter(|address| address.reach() < Reach::World).min();
+    let Some(address) = local else { return };
+    if let Err(reason) = shared.table().insert_announcement(key(&peer.key), address, clock::now()) {
+        tracing::debug!(key = %peer.key, %reason, "ignoring a worker on the local network");
     }
 }

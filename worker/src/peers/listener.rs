@@ -11,70 +11,71 @@ use manyhands_core::swarm::WHOLE_BYTES_MAX;
 use manyhands_net::link::{self, Bounds, Incoming, Services, server_config};
 use manyhands_proto::v1::PeerMessage;
 use manyhands_proto::v1::peers_server::{Peers, PeersServer};
-use manyhands_swarm::{ExchangeStream, MESSAGE_BYTES_MAX, Opening};
+use manyhands_swarm::{ExchangeStream, IncomingStream, MESSAGE_BYTES_MAX};
 use tokio::net::TcpListener;
 use tokio::sync::Mutex;
 use tokio_util::sync::CancellationToken;
 use tonic::service::Routes;
 use tonic::{Request, Response, Status, Streaming};
 
-use super::{Shared, chosen, whereabouts};
+use super::state::PeerState;
+use super::{commitments, lookup};
 use crate::cache::Cache;
 use crate::config::Mode;
 
-/// What strangers may cost this machine.
+/// Limits on the resources that untrusted clients can use.
 const BOUNDS: Bounds = Bounds {
     handshakes_max: 16,
     handshake_max: std::time::Duration::from_secs(10),
     connections_max: 256,
 };
 
-/// Blobs that one caller asks for at once, over one link.
+/// The limit on concurrent blob streams per connection.
 const STREAMS_MAX: u32 = 64;
 
 struct PeerListener {
-    shared: Arc<Shared>,
+    shared: Arc<PeerState>,
     cache: Cache,
     /// Serialises the opening of cached blobs.
-    offering: Mutex<()>,
+    open_lock: Mutex<()>,
 }
 
-/// Serves until it is dropped.
-pub(super) async fn serve(shared: Arc<Shared>, listener: TcpListener, cache: Cache) {
+/// Serves until the future is dropped.
+pub(super) async fn serve(shared: Arc<PeerState>, listener: TcpListener, cache: Cache) {
     let config = match server_config(&shared.identity) {
         Ok(config) => config,
-        Err(error) => return tracing::warn!(%error, "other workers cannot dial this one"),
+        Err(error) => return tracing::warn!(%error, "cannot set up TLS for file sharing"),
     };
     let incoming = Incoming::tls(listener, config, BOUNDS);
-    let whereabouts = whereabouts::service(Arc::clone(&shared));
-    let chosen = chosen::service(Arc::clone(&shared));
-    let peers = PeerListener { shared, cache, offering: Mutex::new(()) };
+    let lookup = lookup::service(Arc::clone(&shared));
+    let commitments = commitments::service(Arc::clone(&shared));
+    let peers = PeerListener { shared, cache, open_lock: Mutex::new(()) };
     let service = PeersServer::new(peers).max_decoding_message_size(MESSAGE_BYTES_MAX);
-    let routes = Routes::new(service).add_service(whereabouts).add_service(chosen);
-    let (services, never) = (Services::new(routes.prepare()), CancellationToken::new());
-    if let Err(error) = link::serve(incoming, services, Some(STREAMS_MAX), never).await {
-        tracing::warn!(%error, "other workers can no longer dial this one");
+    let routes = Routes::new(service).add_service(lookup).add_service(commitments);
+    let (services, never_cancelled) = (Services::new(routes.prepare()), CancellationToken::new());
+    if let Err(error) = link::serve(incoming, services, Some(STREAMS_MAX), never_cancelled).await {
+        tracing::warn!(%error, "stopped accepting connections from other workers");
     }
 }
 
 impl PeerListener {
-    /// Begins to share a blob of the cache, if it is there.
+    /// Starts sharing a blob, if it is cached.
     async fn offer(&self, digest: Digest) -> Result<(), Status> {
         let swarm = &self.shared.swarm;
         if swarm.status(digest).is_some() {
             return Ok(());
         }
-        let _offering = self.offering.lock().await;
+        let _guard = self.open_lock.lock().await;
         if swarm.status(digest).is_some() {
             return Ok(());
         }
-        let missing = || Status::not_found(format!("{digest} is not here"));
-        let blob = self.cache.in_pieces(digest).await.map_err(|error| {
-            tracing::warn!(%digest, %error, "cannot share a blob");
+        let missing = || Status::not_found(format!("file {digest} is not in this worker's cache"));
+        let blob = self.cache.open_for_sharing(digest).await.map_err(|error| {
+            tracing::warn!(%digest, %error, "cannot share a file with other workers");
             missing()
         })?;
         let (_pin, blob) = blob.ok_or_else(missing)?;
-        // Whoever dials knows of an origin, or needs none.
+        // No origin is passed: the caller either knows one or needs none.
         swarm.share(blob, &[]).map_err(|error| Status::resource_exhausted(error.to_string()))
     }
 }
@@ -87,11 +88,11 @@ impl Peers for PeerListener {
         &self,
         request: Request<Streaming<PeerMessage>>,
     ) -> Result<Response<ExchangeStream>, Status> {
-        let opening = Opening::read(request).await?;
+        let opening = IncomingStream::read(request).await?;
         let is_outside = opening.reach() == Reach::World;
         if is_outside && self.shared.sharing.mode != Mode::Full {
-            // Before anything is read for it.
-            let refusal = "this worker shares with its own network only";
+            // Refuse before doing any disk I/O for the caller.
+            let refusal = "this worker shares only with its local network";
             return Err(Status::permission_denied(refusal));
         }
         if opening.size_bytes() > WHOLE_BYTES_MAX {

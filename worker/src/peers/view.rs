@@ -1,33 +1,33 @@
-//! What a worker tells its owner of others.
+//! Reports on peers and blob traffic, for `manyhands peers` and the status snapshot.
 
-use std::collections::BTreeMap;
+use std::cmp::Reverse;
 
-use manyhands_core::peer::table::{Acquaintance, Why};
+use manyhands_core::peer::table::{PeerInfo, Provenance};
 use manyhands_core::peer::{Reach, Source};
 use manyhands_core::swarm::Role;
 use manyhands_core::worker::governor::reason::Reason;
 use manyhands_core::worker::governor::tally::{DayTally, Exchanged, Tally};
 use manyhands_proto::identity::PublicKey;
-use manyhands_swarm::{Dealing, Swarm};
+use manyhands_swarm::{PeerStats, Swarm};
 use serde::{Deserialize, Serialize};
 
-use super::{Peers, Shared};
+use super::state::{PeerState, Peers};
 use crate::clock;
 use crate::config::Mode;
 use crate::control::snapshot::Sharing;
 
-/// All that is known for one project, as it travels through the control socket.
+/// One project's peers and shared blobs, as sent over the control socket.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PeersView {
-    /// What the owner calls the project.
+    /// The project's display name.
     pub project: String,
     /// "off", "lan" or "full".
     pub mode: String,
-    /// Where the coordinator, and so others, reach this worker; none if nobody does.
+    /// The address at which the coordinator, and therefore peers, can reach this worker.
     pub reached_at: Option<String>,
-    /// Bytes of blobs that the coordinator sent whole.
+    /// Blob bytes downloaded directly from the coordinator, outside a swarm.
     pub whole_bytes: u64,
-    /// What may be sent to other networks; none if nothing is.
+    /// The limits on uploads to other networks; `None` if the mode sends nothing there.
     #[serde(default)]
     pub upload: Option<UploadView>,
     /// Blobs that are shared now.
@@ -36,80 +36,80 @@ pub struct PeersView {
     pub peers: Vec<PeerView>,
 }
 
-/// What may be sent to other networks, in bytes a second.
+/// The limits on uploads to other networks, in bytes per second.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct UploadView {
-    /// Now: less than the most while others use the line.
+    /// The current limit, which is below the maximum while other traffic uses the uplink.
     pub now: u64,
-    /// At most; none while the line is being measured for the first time.
+    /// The maximum; `None` during the first measurement of the uplink.
     pub most: Option<u64>,
-    /// What the line was seen to carry; none if it was not measured.
+    /// The measured uplink speed, if it has been measured.
     pub measured: Option<u64>,
 }
 
-/// One blob.
+/// How much of one blob a host has.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct BlobView {
-    /// Its name.
+    /// The blob's digest.
     pub digest: String,
-    /// Pieces that are here.
+    /// The number of pieces that the host has.
     pub held: u32,
-    /// Pieces in all.
+    /// The total number of pieces.
     pub pieces: u32,
 }
 
-/// Somebody else.
+/// Another worker, or the coordinator.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PeerView {
-    /// Who.
+    /// The public key.
     pub key: String,
     /// "coordinator" or "worker".
     pub role: String,
-    /// How it came to be known: "coordinator", "peer", "lan", "disk", "called" if it dialled this worker; "invite".
+    /// How the peer was discovered: "coordinator", "peer", "lan", "disk", "invite", or "called" if
+    /// it dialled this worker.
     pub known_from: String,
-    /// How far away: "machine", "site" or "world".
+    /// The network scope: "machine", "site", "world" or "unknown".
     pub reach: String,
-    /// Where it last answered, or is said to be.
+    /// The last working address, or else the advertised one.
     pub address: Option<String>,
-    /// How long ago it answered this worker's dial, in milliseconds.
+    /// Milliseconds since the last successful dial.
     pub answered_ms_ago: Option<u64>,
-    /// Dials in vain since.
+    /// Failed dials since then.
     pub failures: u32,
-    /// Bytes of pieces that were sent to it.
+    /// Piece bytes sent to the peer.
     pub sent_bytes: u64,
-    /// Bytes of pieces that it sent.
+    /// Piece bytes received from the peer.
     pub received_bytes: u64,
-    /// What it has of blobs in which it is a neighbour now.
+    /// The peer's progress on the blobs that it is exchanging with this worker.
     pub holds: Vec<BlobView>,
-    /// Whether it sent bytes that do not match, and is shunned.
+    /// Whether the peer is banned for sending corrupt data.
     pub is_blamed: bool,
 }
 
 impl Peers {
-    /// What is known now for the project of that name. `whole_bytes` came from the coordinator in one piece.
-    pub(crate) fn view(&self, project: String, whole_bytes: u64) -> PeersView {
-        match &self.shared {
-            Some(shared) => shared.view(project, whole_bytes),
-            None => PeersView {
-                project,
-                mode: Mode::Off.word().to_owned(),
-                reached_at: None,
-                whole_bytes,
-                upload: None,
-                blobs: Vec::new(),
-                peers: Vec::new(),
-            },
+    /// Builds the view for `project`. `direct_bytes` were downloaded outside a swarm.
+    pub(crate) fn view(&self, project: String, direct_bytes: u64) -> PeersView {
+        let shared = self.shared.as_deref();
+        PeersView {
+            project,
+            mode: shared.map_or(Mode::Off, |it| it.sharing.mode).word().to_owned(),
+            reached_at: shared.and_then(|it| *it.reached_at.borrow()).map(|it| it.to_string()),
+            whole_bytes: direct_bytes,
+            upload: shared.and_then(PeerState::upload),
+            blobs: shared.map(PeerState::blobs).unwrap_or_default(),
+            peers: shared.map(PeerState::peers).unwrap_or_default(),
         }
     }
 
-    /// What was exchanged with other workers since this was asked last.
-    pub(crate) fn take_exchanged(&self) -> Exchanged {
+    /// Returns the peer traffic since the last call.
+    pub(crate) fn take_traffic(&self) -> Exchanged {
         let flow = self.swarm().map(Swarm::take_flow).unwrap_or_default();
+        // Bytes sent to peers (`given`) and received from them (`taken`).
         Exchanged { given_bytes: flow.given_bytes, taken_bytes: flow.taken_bytes }
     }
 
-    /// What a snapshot says. Nothing is given while something is in the way of the network.
-    pub(crate) fn shown(&self, tally: &Tally, no_network: Option<&Reason>) -> Sharing {
+    /// The sharing section of a snapshot. `no_network` is the reason why transfers are paused.
+    pub(crate) fn summary(&self, tally: &Tally, no_network: Option<&Reason>) -> Sharing {
         let in_all = tally.exchanged().into();
         let today = tally.day(clock::local().day).map(DayTally::exchanged).unwrap_or_default();
         let today = today.into();
@@ -118,7 +118,7 @@ impl Peers {
         };
         Sharing {
             mode: shared.sharing.mode,
-            linked: shared.swarm.linked(),
+            linked: shared.swarm.connected_workers(),
             today,
             in_all,
             upload_bytes_per_s_max: shared.upload().and_then(|upload| upload.most),
@@ -127,23 +127,18 @@ impl Peers {
     }
 }
 
-impl Shared {
-    fn view(&self, project: String, whole_bytes: u64) -> PeersView {
-        let mut dealings = self.swarm.dealings();
+impl PeerState {
+    fn peers(&self) -> Vec<PeerView> {
+        let mut all_stats = self.swarm.peer_stats();
         let mut peers = Vec::new();
-        for known in self.table().acquaintances() {
-            let Ok(key) = PublicKey::from_bytes(known.name.key.as_bytes()) else { continue };
-            peers.push(peer(&key, Some(&known), dealings.remove(&key).as_ref()));
+        for entry in self.table().peers() {
+            let Ok(key) = PublicKey::from_bytes(entry.name.key.as_bytes()) else { continue };
+            peers.push(peer_view(&key, Some(&entry), all_stats.remove(&key).as_ref()));
         }
-        peers.extend(dealings.iter().map(|(key, dealing)| peer(key, None, Some(dealing))));
-        // Those with whom most was exchanged stand first.
-        peers.sort_by_key(|peer| {
-            std::cmp::Reverse(peer.sent_bytes.saturating_add(peer.received_bytes))
-        });
-        let mode = self.sharing.mode.word();
-        let reached_at = self.reached.borrow().map(|at| at.to_string());
-        let (mode, blobs, upload) = (mode.to_owned(), self.blobs(), self.upload());
-        PeersView { project, mode, reached_at, whole_bytes, upload, blobs, peers }
+        peers.extend(all_stats.iter().map(|(key, stats)| peer_view(key, None, Some(stats))));
+        // Sort by total traffic, largest first.
+        peers.sort_by_key(|peer| Reverse(peer.sent_bytes.saturating_add(peer.received_bytes)));
+        peers
     }
 
     fn upload(&self) -> Option<UploadView> {
@@ -159,52 +154,50 @@ impl Shared {
     }
 
     fn blobs(&self) -> Vec<BlobView> {
-        let mut blobs = Vec::new();
-        for digest in self.swarm.blobs() {
-            if let Some(status) = self.swarm.status(digest) {
-                let (held, pieces) = (status.held, status.pieces);
-                blobs.push(BlobView { digest: digest.to_string(), held, pieces });
-            }
-        }
-        blobs
+        let view = |digest| {
+            let status = self.swarm.status(digest)?;
+            Some(BlobView { digest: digest.to_string(), held: status.held, pieces: status.pieces })
+        };
+        self.swarm.blobs().into_iter().filter_map(view).collect()
     }
 }
 
-fn peer(of: &PublicKey, known: Option<&Acquaintance>, dealing: Option<&Dealing>) -> PeerView {
-    let role = dealing.map_or(Role::Peer, |dealing| dealing.role);
-    let reach = known.map(|it| it.name.reach).or_else(|| dealing.map(|it| it.reach));
+fn peer_view(key: &PublicKey, entry: Option<&PeerInfo>, stats: Option<&PeerStats>) -> PeerView {
+    let role = stats.map_or(Role::Peer, |stats| stats.role);
+    let reach = entry.map(|it| it.name.reach).or_else(|| stats.map(|it| it.reach));
     let now = clock::now();
-    let holds = dealing.map_or_else(BTreeMap::new, |it| it.holds.clone());
-    let hold = |(digest, (held, pieces)): (manyhands_core::base::digest::Digest, (u32, u32))| {
-        BlobView { digest: digest.to_string(), held, pieces }
-    };
+    let blobs = stats
+        .into_iter()
+        .flat_map(|it| &it.holds)
+        .map(|(digest, &(held, pieces))| BlobView { digest: digest.to_string(), held, pieces });
     PeerView {
-        key: of.to_string(),
+        key: key.to_string(),
         role: if role == Role::Origin { "coordinator" } else { "worker" }.to_owned(),
-        known_from: known_from(role, known).to_owned(),
-        reach: reach_word(reach).to_owned(),
-        address: known.and_then(|it| it.address).map(|at| at.to_string()),
-        answered_ms_ago: known.and_then(|it| it.linked_at).map(|at| now.since(at).0),
-        failures: known.map_or(0, |it| it.failures),
-        sent_bytes: dealing.map_or(0, |it| it.sent_bytes),
-        received_bytes: dealing.map_or(0, |it| it.received_bytes),
-        holds: holds.into_iter().map(hold).collect(),
-        is_blamed: dealing.is_some_and(|it| it.is_blamed),
+        known_from: known_from(role, entry).to_owned(),
+        reach: reach_name(reach).to_owned(),
+        address: entry.and_then(|it| it.address).map(|at| at.to_string()),
+        answered_ms_ago: entry.and_then(|it| it.linked_at).map(|at| now.since(at).0),
+        failures: entry.map_or(0, |it| it.failures),
+        sent_bytes: stats.map_or(0, |it| it.sent_bytes),
+        received_bytes: stats.map_or(0, |it| it.received_bytes),
+        holds: blobs.collect(),
+        is_blamed: stats.is_some_and(|it| it.is_blamed),
     }
 }
 
-fn known_from(role: Role, known: Option<&Acquaintance>) -> &'static str {
-    match (role, known.map(|it| it.why)) {
+fn known_from(role: Role, entry: Option<&PeerInfo>) -> &'static str {
+    match (role, entry.map(|it| it.why)) {
         (Role::Origin, _) => "invite",
         (Role::Peer, None) => "called",
-        (Role::Peer, Some(Why::Remembered)) => "disk",
-        (Role::Peer, Some(Why::Told(Source::Coordinator))) => "coordinator",
-        (Role::Peer, Some(Why::Told(Source::Peer(_)))) => "peer",
-        (Role::Peer, Some(Why::Told(Source::Lan))) => "lan",
+        (Role::Peer, Some(Provenance::Remembered)) => "disk",
+        // `Told` names the source of the peer's record or LAN announcement.
+        (Role::Peer, Some(Provenance::Told(Source::Coordinator))) => "coordinator",
+        (Role::Peer, Some(Provenance::Told(Source::Peer(_)))) => "peer",
+        (Role::Peer, Some(Provenance::Told(Source::Lan))) => "lan",
     }
 }
 
-fn reach_word(reach: Option<Reach>) -> &'static str {
+fn reach_name(reach: Option<Reach>) -> &'static str {
     match reach {
         Some(Reach::Machine) => "machine",
         Some(Reach::Site) => "site",

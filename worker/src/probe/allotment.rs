@@ -1,11 +1,11 @@
-//! What a cluster's scheduler gives to this process, as it says in the environment.
+//! Reads the cores and memory that a cluster scheduler allotted to this process from its
+//! environment.
 //!
-//! Schedulers that confine what they start (control groups, CPU sets) are heard anyway. Not all do, and none
-//! may be asked for more than it gave.
+//! Cgroups and CPU sets are detected elsewhere, but not every scheduler enforces its allotment.
 
 use std::path::Path;
 
-/// What may be used of the machine. `None` where nobody says.
+/// The allotted resources. A field is `None` if no scheduler specifies it.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) struct Allotment {
     pub(super) cores: Option<u32>,
@@ -15,57 +15,59 @@ pub(super) struct Allotment {
 /// Schedulers count memory in MiB.
 const MIB: u64 = 1 << 20;
 
-/// A machine ad is hardly longer.
+/// The size limit for an HTCondor machine ad.
 const AD_BYTES_MAX: u64 = 1 << 20;
 
 impl Allotment {
-    /// What the environment says, of which `variable` tells.
-    pub(super) fn of(variable: impl Fn(&str) -> Option<String>) -> Self {
-        let ad = variable("_CONDOR_MACHINE_AD").and_then(|path| text(Path::new(&path)));
+    /// Reads the allotment. `variable` looks up an environment variable.
+    pub(super) fn from_env(variable: impl Fn(&str) -> Option<String>) -> Self {
+        let ad = variable("_CONDOR_MACHINE_AD").and_then(|path| read_ad(Path::new(&path)));
         let condor = ad.map_or_else(Self::default, |ad| Self::condor(&ad));
         let slurm = Self::slurm(&|name| variable(name)?.trim().parse().ok());
         Self {
-            cores: least(slurm.cores, condor.cores),
-            memory_bytes: least(slurm.memory_bytes, condor.memory_bytes),
+            cores: min_known(slurm.cores, condor.cores),
+            memory_bytes: min_known(slurm.memory_bytes, condor.memory_bytes),
         }
     }
 
-    /// [Slurm's](https://slurm.schedmd.com/sbatch.html#SECTION_OUTPUT-ENVIRONMENT-VARIABLES): one worker is one
-    /// task. Memory 0 is all of the node's.
+    /// Reads Slurm's [variables], treating one worker as one task. Memory 0 means the entire node.
+    ///
+    /// [variables]: https://slurm.schedmd.com/sbatch.html#SECTION_OUTPUT-ENVIRONMENT-VARIABLES
     fn slurm(number: &impl Fn(&str) -> Option<u64>) -> Self {
         let cores = number("SLURM_CPUS_PER_TASK").or_else(|| number("SLURM_CPUS_ON_NODE"));
-        let of_cores = || number("SLURM_MEM_PER_CPU")?.checked_mul(cores?);
-        let memory = number("SLURM_MEM_PER_NODE").or_else(of_cores).filter(|it| *it > 0);
+        let from_cores = || number("SLURM_MEM_PER_CPU")?.checked_mul(cores?);
+        let memory = number("SLURM_MEM_PER_NODE").or_else(from_cores).filter(|n| *n > 0);
         Self {
-            cores: cores.and_then(|it| it.try_into().ok()).filter(|it| *it > 0),
-            memory_bytes: memory.and_then(|it| it.checked_mul(MIB)),
+            cores: cores.and_then(|n| n.try_into().ok()).filter(|n| *n > 0),
+            memory_bytes: memory.and_then(|n| n.checked_mul(MIB)),
         }
     }
 
-    /// [HTCondor's machine ad](https://htcondor.readthedocs.io/en/latest/users-manual/env-of-job.html): a line
-    /// `Name = value` for each attribute of the slot that the job has.
+    /// Parses an HTCondor [machine ad], which has a `Name = value` line per attribute.
+    ///
+    /// [machine ad]: https://htcondor.readthedocs.io/en/latest/users-manual/env-of-job.html
     fn condor(ad: &str) -> Self {
-        let number = |wanted: &str| {
+        let number = |attribute: &str| {
             ad.lines().find_map(|line| {
                 let (name, value) = line.split_once('=')?;
-                let is_it = name.trim().eq_ignore_ascii_case(wanted);
-                is_it.then(|| value.trim().parse::<u64>().ok())?
+                let is_match = name.trim().eq_ignore_ascii_case(attribute);
+                is_match.then(|| value.trim().parse::<u64>().ok())?
             })
         };
         Self {
-            cores: number("Cpus").and_then(|it| it.try_into().ok()).filter(|it| *it > 0),
-            memory_bytes: number("Memory").filter(|it| *it > 0).and_then(|it| it.checked_mul(MIB)),
+            cores: number("Cpus").and_then(|n| n.try_into().ok()).filter(|n| *n > 0),
+            memory_bytes: number("Memory").filter(|n| *n > 0).and_then(|n| n.checked_mul(MIB)),
         }
     }
 }
 
-fn text(path: &Path) -> Option<String> {
+fn read_ad(path: &Path) -> Option<String> {
     let is_small = path.metadata().is_ok_and(|metadata| metadata.len() <= AD_BYTES_MAX);
     is_small.then(|| std::fs::read_to_string(path).ok())?
 }
 
-/// The lesser of those that are known.
-pub(super) fn least<T: Ord>(a: Option<T>, b: Option<T>) -> Option<T> {
+/// Returns the minimum of the values that are `Some`.
+pub(super) fn min_known<T: Ord>(a: Option<T>, b: Option<T>) -> Option<T> {
     a.into_iter().chain(b).min()
 }
 
@@ -75,40 +77,39 @@ mod tests {
 
     use super::*;
 
-    fn of(variables: &[(&str, &str)]) -> (Option<u32>, Option<u64>) {
+    fn read(variables: &[(&str, &str)]) -> (Option<u32>, Option<u64>) {
         let variables: BTreeMap<&str, &str> = variables.iter().copied().collect();
-        let said = Allotment::of(|name| variables.get(name).map(|it| (*it).to_owned()));
-        (said.cores, said.memory_bytes)
+        let allotment =
+            Allotment::from_env(|name| variables.get(name).map(|value| (*value).to_owned()));
+        (allotment.cores, allotment.memory_bytes)
     }
 
     #[test]
-    fn slurm_says_what_a_task_gets() {
-        assert_eq!(of(&[]), (None, None));
+    fn slurm_variables_are_read() {
+        assert_eq!(read(&[]), (None, None));
         let on_node = ("SLURM_CPUS_ON_NODE", "8");
-        assert_eq!(of(&[on_node]), (Some(8), None));
+        assert_eq!(read(&[on_node]), (Some(8), None));
         let task = ("SLURM_CPUS_PER_TASK", "3");
-        assert_eq!(of(&[on_node, task]), (Some(3), None));
-        assert_eq!(of(&[task, ("SLURM_MEM_PER_CPU", "1000")]), (Some(3), Some(3_000 << 20)));
-        assert_eq!(of(&[("SLURM_MEM_PER_NODE", "4096")]), (None, Some(4 << 30)));
-        assert_eq!(of(&[("SLURM_MEM_PER_NODE", "0")]), (None, None), "all that there is");
-        assert_eq!(of(&[("SLURM_CPUS_PER_TASK", "all")]), (None, None));
+        assert_eq!(read(&[on_node, task]), (Some(3), None));
+        assert_eq!(read(&[task, ("SLURM_MEM_PER_CPU", "1000")]), (Some(3), Some(3_000 << 20)));
+        assert_eq!(read(&[("SLURM_MEM_PER_NODE", "4096")]), (None, Some(4 << 30)));
+        assert_eq!(read(&[("SLURM_MEM_PER_NODE", "0")]), (None, None), "0 means no limit");
+        assert_eq!(read(&[("SLURM_CPUS_PER_TASK", "all")]), (None, None));
     }
 
     #[test]
-    fn htcondor_says_what_a_slot_has() {
+    fn htcondor_machine_ad_is_read() {
         let folder = tempfile::tempdir().unwrap();
         let path = folder.path().join(".machine.ad");
-        let text = "Activity = \"Idle\"\nCpus = 4\nDetectedCpus = 64\nMemory = 2048\nMemoryUsage = 7 * 8\n";
+        let text = "Activity = \"Idle\"\nCpus = 4\nDetectedCpus = 64\nMemory = 2048\n\
+                    MemoryUsage = 7 * 8\n";
         std::fs::write(&path, text).unwrap();
         let ad = ("_CONDOR_MACHINE_AD", path.to_str().unwrap());
-        assert_eq!(of(&[ad]), (Some(4), Some(2 << 30)));
-        assert_eq!(
-            of(&[ad, ("SLURM_CPUS_ON_NODE", "2")]),
-            (Some(2), Some(2 << 30)),
-            "inside of it"
-        );
+        assert_eq!(read(&[ad]), (Some(4), Some(2 << 30)));
+        let nested = read(&[ad, ("SLURM_CPUS_ON_NODE", "2")]);
+        assert_eq!(nested, (Some(2), Some(2 << 30)), "the lower limit applies");
         std::fs::write(&path, "Cpus = 0\nMemory = undefined\n").unwrap();
-        assert_eq!(of(&[ad]), (None, None));
-        assert_eq!(of(&[("_CONDOR_MACHINE_AD", "/nowhere")]), (None, None));
+        assert_eq!(read(&[ad]), (None, None));
+        assert_eq!(read(&[("_CONDOR_MACHINE_AD", "/nowhere")]), (None, None));
     }
 }

@@ -1,17 +1,18 @@
-//! The sensors of a Linux machine: `/proc`, `/sys`, terminals, and what a desktop tells.
+//! The sensor threads on Linux. They read `/proc`, `/sys`, terminals and desktop services.
 
 mod bus;
-mod call;
-mod group;
-mod heat;
+mod cgroup;
 mod load;
 mod memory;
-mod meter;
+mod microphone;
 mod power;
 mod pressure;
 mod processes;
+mod rapl;
 mod sleep;
+mod sysfs;
 mod terminals;
+mod thermal;
 mod wayland;
 mod x11;
 
@@ -23,149 +24,124 @@ use std::time::{Duration, Instant};
 use manyhands_core::worker::governor::reading::{Fact, Gauge, Readings};
 use manyhands_core::worker::governor::yielded_to;
 
-use self::load::{Load, Waiting};
-use self::meter::Meter;
+use self::load::{CpuLoad, CpuStalls};
+use self::rapl::PowerMeter;
 use self::terminals::Terminals;
 use self::wayland::Wayland;
 use self::x11::X11;
-use super::presence::Screen;
-use super::readings::{SensorGroup, SensorReadings};
-use super::{Asked, Hurry, LEISURE, Thread, owned, thread};
+use super::context::{Context, FAST, PollRate, ProbeConfig, SLOW, SensorThread};
+use super::custom;
+use super::presence::IdleSource;
+use super::readings::{SensorGroup, set_gauges};
 
-/// Between two looks for a person while programs run: so long after a touch at the latest, they stop.
-const QUICK: Duration = Duration::from_millis(500);
+/// For other programs' load. This bounds the delay until a new program gets its cores.
+const LOAD: PollRate = PollRate { computing: Duration::from_millis(100), ..FAST };
 
-/// Between two looks at what other programs compute: a compiler begins, and so soon after its cores are free.
-const LOAD: Duration = Duration::from_millis(100);
-
-/// Between two looks at everything that changes slowly.
-const SLOW: Duration = Duration::from_secs(5);
-
-/// Memory that the control groups of this process leave it.
-pub(super) fn group_bytes() -> Option<u64> {
-    let groups = std::fs::read_to_string("/proc/self/cgroup").ok()?;
-    group::memory_bytes(&groups, Path::new("/sys/fs/cgroup"))
+/// Returns the memory limit of this process's cgroups, in bytes.
+pub(super) fn cgroup_memory_limit() -> Option<u64> {
+    let cgroups = std::fs::read_to_string("/proc/self/cgroup").ok()?;
+    cgroup::memory_limit(&cgroups, Path::new("/sys/fs/cgroup"))
 }
 
-/// Starts to read, on threads of their own: nothing here waits for a sensor.
-pub(super) fn start(
-    sensors: &Arc<SensorReadings>,
-    asked: &Arc<Asked>,
-    hurry: &Arc<Hurry>,
-) -> Vec<Thread> {
-    let all = || (Arc::clone(sensors), Arc::clone(asked), Arc::clone(hurry));
-    let (quick, slow, load, bus) = (all(), all(), all(), Arc::clone(sensors));
+pub(super) fn start(context: &Arc<Context>) -> Vec<SensorThread> {
     let threads = [
-        thread("probe-load", move |end| look_at_load(&load.0, &load.2, &end)),
-        thread("probe-quick", move |end| look_quickly(&quick.0, &quick.1, &quick.2, &end)),
-        thread("probe-slow", move |end| look_slowly(&slow.0, &slow.1, &slow.2, &end)),
-        thread("probe-bus", move |end| bus::listen(&bus, &end)),
+        context.spawn("probe-load", poll_load),
+        context.spawn("probe-quick", poll_fast),
+        context.spawn("probe-slow", poll_slow),
+        context.spawn("probe-bus", bus::poll),
     ];
     threads.into_iter().flatten().collect()
 }
 
-fn look_quickly(sensors: &SensorReadings, asked: &Asked, hurry: &Hurry, end: &Receiver<()>) {
-    let (mut x11, mut wayland) = (X11::default(), Wayland::default());
-    let (mut terminals, is_within_another) = (Terminals::default(), is_within_another());
+fn poll_fast(context: &Context, wakeups: &Receiver<()>) {
+    let (sensors, mut x11, mut wayland) = (&context.sensors, X11::default(), Wayland::default());
+    let (mut terminals, is_nested) = (Terminals::default(), is_container_or_wsl());
     loop {
-        sensors.say_screen(Screen::Wayland, wayland.untouched());
-        // A server within a Wayland session sees only what is meant for its own windows.
-        let by_x11 = if wayland.is_there { None } else { x11.untouched() };
-        sensors.say_screen(Screen::X11, by_x11);
-        let has_screen = wayland.is_there || X11::display().is_some() || is_within_another;
-        sensors.say_terminals(terminals.untouched(Path::new("/dev")), has_screen);
-        sensors.say(SensorGroup::Quick, quick(asked));
-        if super::is_over(end, hurry.pause(QUICK, LEISURE)) {
+        sensors.set_screen_idle(IdleSource::Wayland, wayland.idle_time());
+        // An X server inside a Wayland session sees only the input for its own windows.
+        let x11_idle = if wayland.is_present { None } else { x11.idle_time() };
+        sensors.set_screen_idle(IdleSource::X11, x11_idle);
+        let has_screen = wayland.is_present || X11::display().is_some() || is_nested;
+        sensors.set_terminal_idle(terminals.idle_time(Path::new("/dev")), has_screen);
+        sensors.publish(SensorGroup::Fast, read_fast(&context.config));
+        if !context.wait(wakeups, FAST) {
             return;
         }
     }
 }
 
-/// What may have to stop programs within seconds.
-fn quick(asked: &Asked) -> Readings {
-    let mut readings = Readings::default();
-    let pressures = [
-        (Gauge::CpuPressure, "cpu"),
-        (Gauge::MemoryPressure, "memory"),
-        (Gauge::DiskPressure, "io"),
+/// Reads the values that can require a pause within seconds.
+fn read_fast(config: &ProbeConfig) -> Readings {
+    let pressure = |resource| pressure::average(Path::new("/proc/pressure"), resource);
+    let gauges = [
+        (Gauge::CpuPressure, pressure("cpu")),
+        (Gauge::MemoryPressure, pressure("memory")),
+        (Gauge::DiskPressure, pressure("io")),
+        (Gauge::FreeMemory, memory::free_memory(Path::new("/proc/meminfo"))),
+        (Gauge::FreeDisk, memory::free_disk(&config.folder)),
     ];
-    for (gauge, name) in pressures {
-        if let Some(value) = pressure::of(Path::new("/proc/pressure"), name) {
-            readings.show(gauge, value);
-        }
-    }
-    if let Some(value) = memory::free(Path::new("/proc/meminfo")) {
-        readings.show(Gauge::FreeMemory, value);
-    }
-    if let Some(value) = memory::free_disk(&asked.folder) {
-        readings.show(Gauge::FreeDisk, value);
-    }
-    readings
+    set_gauges(Readings::default(), gauges)
 }
 
-fn look_slowly(sensors: &SensorReadings, asked: &Asked, hurry: &Hurry, end: &Receiver<()>) {
-    let mut meter = Meter::default();
+fn poll_slow(context: &Context, wakeups: &Receiver<()>) {
+    let mut meter = PowerMeter::default();
     loop {
-        sensors.say(SensorGroup::Slow, slow(asked, &mut meter));
-        if super::is_over(end, hurry.pause(SLOW, 2 * SLOW)) {
+        context.sensors.publish(SensorGroup::Slow, read_slow(&context.config, &mut meter));
+        if !context.wait(wakeups, SLOW) {
             return;
         }
     }
 }
 
-fn slow(asked: &Asked, meter: &mut Meter) -> Readings {
-    let mut readings = owned::read(&asked.sensors);
-    if let Some(value) = heat::temperature(Path::new("/sys/class")) {
-        readings.show(Gauge::Temperature, value);
-    }
-    if let Some(value) = heat::fan(Path::new("/sys/class/hwmon")) {
-        readings.show(Gauge::Fan, value);
-    }
-    if let Some(value) = meter.power(Path::new("/sys/class/powercap"), Instant::now()) {
-        readings.show(Gauge::Power, value);
-    }
+fn read_slow(config: &ProbeConfig, meter: &mut PowerMeter) -> Readings {
+    let gauges = [
+        (Gauge::Temperature, thermal::temperature(Path::new("/sys/class"))),
+        (Gauge::Fan, thermal::fan_speed(Path::new("/sys/class/hwmon"))),
+        (Gauge::Power, meter.power(Path::new("/sys/class/powercap"), Instant::now())),
+    ];
+    let mut readings = set_gauges(custom::read(&config.sensors), gauges);
     power::read(Path::new("/sys/class/power_supply"), &mut readings);
-    if let Some(is_on) = call::is_on(Path::new("/proc/asound")) {
-        readings.state(Fact::InCall, is_on);
+    if let Some(is_recording) = microphone::is_recording(Path::new("/proc/asound")) {
+        readings.set_fact(Fact::InCall, is_recording);
     }
-    if !asked.programs.is_empty() {
-        let processes = processes::read(Path::new("/proc"), std::process::id());
-        for name in &asked.programs {
-            if let Some(runs) = processes.run(name) {
-                readings.state(Fact::Program(Arc::clone(name)), runs);
+    if !config.programs.is_empty() {
+        let processes = processes::scan(Path::new("/proc"), std::process::id());
+        for name in &config.programs {
+            if let Some(is_running) = processes.is_running(name) {
+                readings.set_fact(Fact::Program(Arc::clone(name)), is_running);
             }
         }
     }
     readings
 }
 
-fn look_at_load(sensors: &SensorReadings, hurry: &Hurry, end: &Receiver<()>) {
-    let (mut load, mut waiting, mut before) = (Load::default(), Waiting::default(), 0);
-    let (proc, own) = (Path::new("/proc"), std::process::id());
+fn poll_load(context: &Context, wakeups: &Receiver<()>) {
+    let (mut load, mut stalls, mut previous_cores) = (CpuLoad::default(), CpuStalls::default(), 0);
+    let (proc, pid) = (Path::new("/proc"), std::process::id());
     loop {
-        let own = processes::own(proc, own).unwrap_or_else(|| processes::read(proc, own).own());
-        let waited = pressure::waited(Path::new("/proc/pressure"), "cpu").unwrap_or_default();
-        let more = waiting.more(Instant::now(), waited, own.waited);
-        if let Some(value) = load.of_others(&proc.join("stat"), own.ticks) {
-            let value = value.saturating_add(more);
-            let mut readings = Readings::default();
-            readings.show(Gauge::LoadOfOthers, value);
-            sensors.say(SensorGroup::Load, readings);
+        let usage = processes::worker_usage(proc, pid);
+        let usage = usage.unwrap_or_else(|| processes::scan(proc, pid).worker_usage);
+        let stall = pressure::total_stall(Path::new("/proc/pressure"), "cpu").unwrap_or_default();
+        let demand = stalls.unmet_demand(Instant::now(), stall, usage.slot_waits);
+        if let Some(value) = load.other_load(&proc.join("stat"), usage.ticks) {
+            let value = value.saturating_add(demand);
+            let readings = set_gauges(Readings::default(), [(Gauge::LoadOfOthers, Some(value))]);
+            context.sensors.publish(SensorGroup::Load, readings);
             let cores = yielded_to(value);
-            if cores > std::mem::replace(&mut before, cores) {
-                sensors.touch();
+            if cores > std::mem::replace(&mut previous_cores, cores) {
+                context.sensors.notify();
             }
         }
-        if super::is_over(end, hurry.pause(LOAD, LEISURE)) {
+        if !context.wait(wakeups, LOAD) {
             return;
         }
     }
 }
 
-/// Whether this is a container, or Linux within Windows: the machine around it may well have a screen.
-fn is_within_another() -> bool {
+/// In a container or in WSL, the enclosing machine may have a screen that is not visible here.
+fn is_container_or_wsl() -> bool {
     let version = std::fs::read_to_string("/proc/version").unwrap_or_default();
-    let marks = ["/.dockerenv", "/run/.containerenv"];
+    let markers = ["/.dockerenv", "/run/.containerenv"];
     version.to_lowercase().contains("microsoft")
-        || marks.iter().any(|mark| Path::new(mark).exists())
+        || markers.iter().any(|marker| Path::new(marker).exists())
 }

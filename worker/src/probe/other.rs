@@ -1,6 +1,6 @@
 //! The sensor threads of macOS and Windows. Temperatures, fans, pressure and calls stay unknown.
 //!
-//! User activity has a thread of its own, so that no other sensor can delay a pause.
+//! User activity has a dedicated thread, so that no other sensor can delay a pause.
 
 #[cfg(unix)]
 mod macos;
@@ -20,112 +20,96 @@ use sysinfo::{MemoryRefreshKind, ProcessRefreshKind, ProcessesToUpdate, RefreshK
 use self::macos as system;
 #[cfg(windows)]
 use self::windows as system;
-use super::presence::Screen;
-use super::readings::{SensorGroup, SensorReadings};
-use super::{Asked, Hurry, LEISURE, Thread, owned, thread};
+use super::context::{Context, FAST, ProbeConfig, SLOW, SensorThread};
+use super::custom;
+use super::presence::IdleSource;
+use super::readings::{SensorGroup, set_gauges};
 
-/// Between two looks for a person while programs run: so long after a touch at the latest, they stop.
-const QUICK: Duration = Duration::from_millis(500);
-
-/// Between two looks at everything that changes slowly.
-const SLOW: Duration = Duration::from_secs(5);
-
-/// The machine stays awake for so long after the last program, to bridge the gaps between units.
+/// The machine stays awake this long after the last replica, to bridge the gaps between units.
 const AWAKE_AFTER_WORK: Duration = Duration::from_secs(120);
 
-/// Starts to read, on threads of their own: nothing here waits for a sensor.
-pub(super) fn start(
-    sensors: &Arc<SensorReadings>,
-    asked: &Arc<Asked>,
-    hurry: &Arc<Hurry>,
-) -> Vec<Thread> {
-    let all = || (Arc::clone(sensors), Arc::clone(asked), Arc::clone(hurry));
-    let (user, quick, slow) = (all(), all(), all());
+/// Only Linux has cgroups.
+pub(super) fn cgroup_memory_limit() -> Option<u64> {
+    None
+}
+
+pub(super) fn start(context: &Arc<Context>) -> Vec<SensorThread> {
     let threads = [
-        thread("probe-user", move |end| watch_user(&user.0, &user.2, &end)),
-        thread("probe-quick", move |end| look_quickly(&quick.0, &quick.1, &quick.2, &end)),
-        thread("probe-slow", move |end| look_slowly(&slow.0, &slow.1, &slow.2, &end)),
+        context.spawn("probe-user", poll_user),
+        context.spawn("probe-quick", poll_fast),
+        context.spawn("probe-slow", poll_slow),
     ];
     threads.into_iter().flatten().collect()
 }
 
-fn watch_user(sensors: &Arc<SensorReadings>, hurry: &Hurry, end: &Receiver<()>) {
-    let presence = system::Presence::new(sensors);
+fn poll_user(context: &Context, wakeups: &Receiver<()>) {
+    let presence = system::Presence::new(&context.sensors);
     loop {
-        sensors.say_screen(Screen::System, presence.idle());
-        // Whoever does not tell of touches may have a screen all the same.
-        sensors.say_terminals(None, true);
-        if super::is_over(end, hurry.pause(QUICK, LEISURE)) {
+        context.sensors.set_screen_idle(IdleSource::System, presence.idle_time());
+        // Assume that there is a screen, even if the system reports no idle time.
+        context.sensors.set_terminal_idle(None, true);
+        if !context.wait(wakeups, FAST) {
             return;
         }
     }
 }
 
-fn look_quickly(sensors: &SensorReadings, asked: &Asked, hurry: &Hurry, end: &Receiver<()>) {
-    let (mut worked_at, mut awake) = (None, None);
+fn poll_fast(context: &Context, wakeups: &Receiver<()>) {
+    let (mut last_work, mut wake_lock) = (None, None);
     loop {
-        sensors.say(SensorGroup::Quick, quick(asked));
-        if asked.keeps_awake && hurry.0.load(Ordering::Relaxed) {
-            worked_at = Some(Instant::now());
+        let free_disk = fs4::available_space(&context.config.folder).ok().and_then(mebibytes);
+        let gauges = [(Gauge::FreeMemory, free_memory()), (Gauge::FreeDisk, free_disk)];
+        context.sensors.publish(SensorGroup::Fast, set_gauges(Readings::default(), gauges));
+        if context.config.keeps_awake && context.is_computing.load(Ordering::Relaxed) {
+            last_work = Some(Instant::now());
         }
-        awake = match worked_at.is_some_and(|at| at.elapsed() < AWAKE_AFTER_WORK) {
-            true => awake.or_else(|| system::stay_awake().ok()),
+        wake_lock = match last_work.is_some_and(|time| time.elapsed() < AWAKE_AFTER_WORK) {
+            true => wake_lock.or_else(|| system::stay_awake().ok()),
             false => None,
         };
-        if super::is_over(end, hurry.pause(QUICK, LEISURE)) {
+        if !context.wait(wakeups, FAST) {
             return;
         }
     }
-}
-
-fn quick(asked: &Asked) -> Readings {
-    let mut readings = Readings::default();
-    if let Some(value) = free_memory() {
-        readings.show(Gauge::FreeMemory, value);
-    }
-    if let Some(value) = fs4::available_space(&asked.folder).ok().and_then(mebibytes) {
-        readings.show(Gauge::FreeDisk, value);
-    }
-    readings
 }
 
 fn free_memory() -> Option<i64> {
     let memory = RefreshKind::nothing().with_memory(MemoryRefreshKind::nothing().with_ram());
     let system = System::new_with_specifics(memory).ok()?;
-    // No machine has none: it is how a library says that it does not know.
+    // `sysinfo` returns 0 if the value is unknown.
     Some(system.available_memory()).filter(|bytes| *bytes > 0).and_then(mebibytes)
 }
 
-/// In thousandths.
+/// Converts bytes to thousandths of a MiB.
 fn mebibytes(bytes: u64) -> Option<i64> {
     i64::try_from((u128::from(bytes) * 1_000) >> 20).ok()
 }
 
-fn look_slowly(sensors: &SensorReadings, asked: &Asked, hurry: &Hurry, end: &Receiver<()>) {
+fn poll_slow(context: &Context, wakeups: &Receiver<()>) {
     let mut machine = system::Machine::new();
     loop {
-        let mut readings = owned::read(&asked.sensors);
+        let mut readings = custom::read(&context.config.sensors);
         machine.read(&mut readings);
-        programs(asked, &mut readings);
-        sensors.say(SensorGroup::Slow, readings);
-        if super::is_over(end, hurry.pause(SLOW, 2 * SLOW)) {
+        read_programs(&context.config, &mut readings);
+        context.sensors.publish(SensorGroup::Slow, readings);
+        if !context.wait(wakeups, SLOW) {
             return;
         }
     }
 }
 
-/// Which of the programs that rules ask about are running.
-fn programs(asked: &Asked, readings: &mut Readings) {
-    let Some(Ok(mut system)) = (!asked.programs.is_empty()).then(System::new) else { return };
+/// Records which of the programs named in the owner's rules are running.
+fn read_programs(config: &ProbeConfig, readings: &mut Readings) {
+    let Some(Ok(mut system)) = (!config.programs.is_empty()).then(System::new) else { return };
     system.refresh_processes_specifics(ProcessesToUpdate::All, true, ProcessRefreshKind::nothing());
-    for name in &asked.programs {
-        let runs = system.processes().values().any(|process| is_called(process.name(), name));
-        readings.state(Fact::Program(Arc::clone(name)), runs);
+    for name in &config.programs {
+        let is_found = system.processes().values().any(|process| is_named(process.name(), name));
+        readings.state(Fact::Program(Arc::clone(name)), is_found);
     }
 }
 
-/// Whether a process is of that program; on Windows capital letters and the ending do not matter.
-fn is_called(process: &OsStr, program: &str) -> bool {
+/// Compares a process name with a program name. On Windows, case and `.exe` are ignored.
+fn is_named(process: &OsStr, program: &str) -> bool {
     let Some(process) = process.to_str() else { return false };
     if !cfg!(windows) {
         return process == program;

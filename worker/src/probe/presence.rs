@@ -1,100 +1,98 @@
-//! Whether a person is there: the last touch of a terminal or screen, from whoever knows of it.
+//! Combines the idle times of terminals, screens and login sessions into the user's idle time.
 //!
-//! A machine on which nobody can sit (no terminal in use, no screen) was never touched. Where there is a
-//! screen, but nothing tells of touches, it is unknown.
+//! A machine without a terminal or a screen is always idle. If there is a screen but no source
+//! reports its input, the idle time is unknown.
 
 use std::time::{Duration, Instant};
 
 use manyhands_core::base::time::Span;
 
-/// What was said longer ago is unknown.
+/// Older readings count as unknown.
 const AGE_MAX: Duration = Duration::from_secs(20);
 
-/// Longer than anything counts.
-const NEVER: Span = Span::hours(24 * 365);
+/// The idle time of a machine without users, which exceeds every threshold.
+const ALWAYS_IDLE: Span = Span::hours(24 * 365);
 
-/// Who knows of touches of a screen, the best first.
+/// A source of a screen's idle time, in order of preference.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Screen {
-    /// The system counts the time since the last input.
+pub(super) enum IdleSource {
+    /// The idle timer of macOS or Windows.
     #[cfg(not(target_os = "linux"))]
     System,
-    /// The compositor tells when nobody did anything for a second, and when someone does.
+    /// A Wayland compositor's idle notifications.
     #[cfg(target_os = "linux")]
     Wayland,
-    /// The server counts the time since the last input.
+    /// The X server's idle timer.
     #[cfg(target_os = "linux")]
     X11,
-    /// GNOME's compositor counts too, by other means.
+    /// GNOME's idle monitor on D-Bus.
     #[cfg(target_os = "linux")]
     Mutter,
-    /// Sessions tell when their owner seems to be away.
+    /// The idle hints of logind's sessions.
     #[cfg(target_os = "linux")]
     Logind,
 }
 
-const SCREENS: usize = if cfg!(target_os = "linux") { 4 } else { 1 };
+const SOURCES: usize = if cfg!(target_os = "linux") { 4 } else { 1 };
 
 /// The latest idle times of terminals, screens and sessions.
 #[derive(Debug, Default)]
 pub(super) struct UserActivity {
+    /// When the terminals were read, their idle time, and whether a screen exists.
     terminals: Option<(Instant, Option<Span>, bool)>,
-    screens: [Option<(Instant, Option<Span>)>; SCREENS],
-    /// Whether a session with a screen is known; `None` until somebody was asked.
+    screens: [Option<(Instant, Option<Span>)>; SOURCES],
+    /// Whether a graphical session exists. `None` until logind has been queried.
     has_session: Option<bool>,
-    /// How long nobody typed into a text session, as the sessions' keeper tells.
+    /// The idle time of text sessions, according to logind.
     #[cfg(target_os = "linux")]
-    texts: Option<(Instant, Option<Span>)>,
+    text_sessions: Option<(Instant, Option<Span>)>,
 }
 
 impl UserActivity {
-    /// Takes up how long no terminal was touched (`None`: there is none), and whether there is a screen.
-    pub(super) fn terminals(&mut self, untouched: Option<Span>, has_screen: bool) {
-        self.terminals = Some((Instant::now(), untouched, has_screen));
+    /// Records the terminals' idle time (`None` without terminals), and whether a screen exists.
+    pub(super) fn set_terminals(&mut self, idle: Option<Span>, has_screen: bool) {
+        self.terminals = Some((Instant::now(), idle, has_screen));
     }
 
-    /// Takes up how long a screen was not touched; `None` if that is unknown.
-    pub(super) fn screen(&mut self, source: Screen, untouched: Option<Span>) {
-        self.screens[source as usize] = Some((Instant::now(), untouched));
+    /// Records a screen's idle time, which is `None` if unknown.
+    pub(super) fn set_screen(&mut self, source: IdleSource, idle: Option<Span>) {
+        self.screens[source as usize] = Some((Instant::now(), idle));
     }
 
-    /// Takes up whether there are sessions with screens, and how long all of them were not touched; and how long nobody typed
-    /// into one without, if there is one.
+    /// Records whether logind has graphical sessions, their idle time, and that of its text
+    /// sessions.
     #[cfg(target_os = "linux")]
-    pub(super) fn sessions(
+    pub(super) fn set_sessions(
         &mut self,
-        are_any: bool,
-        untouched: Option<Span>,
-        untyped: Option<Span>,
+        has_session: bool,
+        idle: Option<Span>,
+        text_idle: Option<Span>,
     ) {
-        self.has_session = Some(are_any);
-        self.screen(Screen::Logind, untouched);
-        self.texts = Some((Instant::now(), untyped));
+        self.has_session = Some(has_session);
+        self.set_screen(IdleSource::Logind, idle);
+        self.text_sessions = Some((Instant::now(), text_idle));
     }
 
-    /// Takes up that nobody knows of sessions. What was known before stays.
+    /// Records that logind cannot be queried. Earlier information about sessions stays valid.
     #[cfg(target_os = "linux")]
-    pub(super) fn nobody_knows_sessions(&mut self) {
+    pub(super) fn mark_logind_unavailable(&mut self) {
         self.has_session.get_or_insert(false);
     }
 
-    /// For how long nobody has touched the machine.
-    pub(super) fn untouched(&self) -> Option<Span> {
+    /// Returns the time since the last user input, if known.
+    pub(super) fn idle_time(&self) -> Option<Span> {
         let now = Instant::now();
-        let is_fresh = |at: Instant| now.saturating_duration_since(at) <= AGE_MAX;
-        let (_, terminals, has_screen) = self.terminals.filter(|(at, ..)| is_fresh(*at))?;
-        let terminals = terminals.unwrap_or(NEVER);
+        let is_fresh = |time: Instant| now.saturating_duration_since(time) <= AGE_MAX;
+        let (_, terminals, has_screen) = self.terminals.filter(|(time, ..)| is_fresh(*time))?;
+        let terminals = terminals.unwrap_or(ALWAYS_IDLE);
         #[cfg(target_os = "linux")]
-        let terminals = match self.texts {
-            Some((at, Some(untyped))) if is_fresh(at) => terminals.min(untyped),
+        let terminals = match self.text_sessions {
+            Some((time, Some(text_idle))) if is_fresh(time) => terminals.min(text_idle),
             Some(_) | None => terminals,
         };
-        // The best source that knows: a nested server does not see what its host sees.
-        let screen = self
-            .screens
-            .iter()
-            .flatten()
-            .find_map(|(at, untouched)| untouched.filter(|_| is_fresh(*at)));
+        // Use the preferred source that has a value: a nested X server misses input to its host.
+        let screen =
+            self.screens.iter().flatten().find_map(|(time, idle)| idle.filter(|_| is_fresh(*time)));
         match screen {
             Some(screen) => Some(screen.min(terminals)),
             None => {
@@ -110,48 +108,48 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_machine_without_screen_is_as_idle_as_its_terminals() {
+    fn headless_machine_uses_terminal_idle_time() {
         let mut activity = UserActivity::default();
-        assert_eq!(activity.untouched(), None);
-        activity.terminals(None, false);
-        assert_eq!(activity.untouched(), None, "there may be sessions");
-        activity.nobody_knows_sessions();
-        assert_eq!(activity.untouched(), Some(NEVER));
-        activity.terminals(Some(Span::seconds(9)), false);
-        assert_eq!(activity.untouched(), Some(Span::seconds(9)));
+        assert_eq!(activity.idle_time(), None);
+        activity.set_terminals(None, false);
+        assert_eq!(activity.idle_time(), None, "there may be sessions");
+        activity.mark_logind_unavailable();
+        assert_eq!(activity.idle_time(), Some(ALWAYS_IDLE));
+        activity.set_terminals(Some(Span::seconds(9)), false);
+        assert_eq!(activity.idle_time(), Some(Span::seconds(9)));
     }
 
     #[test]
-    fn a_screen_that_nothing_tells_of_is_unknown() {
+    fn screen_without_an_idle_source_is_unknown() {
         let mut activity = UserActivity::default();
-        activity.terminals(None, true);
-        assert_eq!(activity.untouched(), None);
-        activity.terminals(None, false);
-        activity.sessions(true, None, None);
-        activity.nobody_knows_sessions();
-        assert_eq!(activity.untouched(), None);
-        activity.sessions(true, Some(Span::minutes(20)), None);
-        assert_eq!(activity.untouched(), Some(Span::minutes(20)));
+        activity.set_terminals(None, true);
+        assert_eq!(activity.idle_time(), None);
+        activity.set_terminals(None, false);
+        activity.set_sessions(true, None, None);
+        activity.mark_logind_unavailable();
+        assert_eq!(activity.idle_time(), None);
+        activity.set_sessions(true, Some(Span::minutes(20)), None);
+        assert_eq!(activity.idle_time(), Some(Span::minutes(20)));
     }
 
     #[test]
-    fn a_text_console_counts_whose_device_is_not_seen() {
+    fn text_session_counts_without_a_visible_device() {
         let mut activity = UserActivity::default();
-        activity.terminals(None, false);
-        activity.sessions(false, None, Some(Span::seconds(4)));
-        assert_eq!(activity.untouched(), Some(Span::seconds(4)));
-        activity.sessions(false, None, None);
-        assert_eq!(activity.untouched(), Some(NEVER));
+        activity.set_terminals(None, false);
+        activity.set_sessions(false, None, Some(Span::seconds(4)));
+        assert_eq!(activity.idle_time(), Some(Span::seconds(4)));
+        activity.set_sessions(false, None, None);
+        assert_eq!(activity.idle_time(), Some(ALWAYS_IDLE));
     }
 
     #[test]
-    fn the_best_source_counts_and_a_terminal_is_as_good_as_a_screen() {
+    fn preferred_source_is_combined_with_terminals() {
         let mut activity = UserActivity::default();
-        activity.terminals(Some(Span::hours(1)), true);
-        activity.screen(Screen::X11, Some(Span::hours(3)));
-        activity.screen(Screen::Wayland, Some(Span::seconds(2)));
-        assert_eq!(activity.untouched(), Some(Span::seconds(2)), "the nested server sees nobody");
-        activity.screen(Screen::Wayland, Some(Span::hours(2)));
-        assert_eq!(activity.untouched(), Some(Span::hours(1)));
+        activity.set_terminals(Some(Span::hours(1)), true);
+        activity.set_screen(IdleSource::X11, Some(Span::hours(3)));
+        activity.set_screen(IdleSource::Wayland, Some(Span::seconds(2)));
+        assert_eq!(activity.idle_time(), Some(Span::seconds(2)), "Wayland is preferred to X11");
+        activity.set_screen(IdleSource::Wayland, Some(Span::hours(2)));
+        assert_eq!(activity.idle_time(), Some(Span::hours(1)));
     }
 }

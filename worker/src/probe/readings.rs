@@ -1,34 +1,32 @@
 //! The latest sensor readings, written by the sensor threads and read by the governor.
 //!
-//! Nobody waits for a sensor that hangs or whose thread died: its readings expire.
+//! If a sensor hangs or its thread dies, its readings expire without blocking the governor.
 
 use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use manyhands_core::base::time::Span;
-use manyhands_core::worker::governor::reading::Readings;
+use manyhands_core::worker::governor::reading::{Gauge, Readings};
 use tokio::sync::Notify;
 
-use super::presence::{Screen, UserActivity};
+use super::presence::{IdleSource, UserActivity};
 
-/// What was said longer ago is unknown.
+/// Older readings count as unknown.
 const AGE_MAX: Duration = Duration::from_secs(20);
 
 /// Sensors that are read together.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum SensorGroup {
-    /// What is read often.
-    Quick,
-    /// What is read now and then.
+    Fast,
     Slow,
-    /// What other programs compute.
+    /// Other programs' CPU load.
     #[cfg(target_os = "linux")]
     Load,
-    /// The system's message bus.
+    /// D-Bus services.
     #[cfg(target_os = "linux")]
     Bus,
-    /// Whoever puts the machine to sleep.
+    /// Suspend notifications.
     #[cfg(any(windows, target_os = "linux"))]
     Sleep,
     /// Whether any logon session has a full-screen program.
@@ -36,95 +34,93 @@ pub(super) enum SensorGroup {
     Sessions,
 }
 
+/// Adds the gauges that have a value to `readings`.
+pub(super) fn set_gauges(
+    mut readings: Readings,
+    gauges: impl IntoIterator<Item = (Gauge, Option<i64>)>,
+) -> Readings {
+    for (gauge, value) in gauges {
+        if let Some(value) = value {
+            readings.set_gauge(gauge, value);
+        }
+    }
+    readings
+}
+
 /// The latest readings of all sensors.
 #[derive(Debug, Default)]
 pub(super) struct SensorReadings {
-    said: Mutex<Said>,
-    touched: Notify,
+    state: Mutex<State>,
+    changes: Notify,
 }
 
 #[derive(Debug, Default)]
-struct Said {
+struct State {
     groups: BTreeMap<SensorGroup, (Instant, Readings)>,
     activity: UserActivity,
-    /// What was told last, to notice a touch.
+    /// The previous idle time. A decrease means that there was user input.
     idle: Option<Span>,
 }
 
 impl SensorReadings {
-    fn lock(&self) -> MutexGuard<'_, Said> {
-        self.said.lock().unwrap_or_else(PoisonError::into_inner)
+    fn lock(&self) -> MutexGuard<'_, State> {
+        self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Replaces all that `group` said before.
-    pub(super) fn say(&self, group: SensorGroup, readings: Readings) {
+    /// Replaces all readings of `group`.
+    pub(super) fn publish(&self, group: SensorGroup, readings: Readings) {
         self.lock().groups.insert(group, (Instant::now(), readings));
     }
 
-    /// Takes up when terminals were touched last, and whether there is a screen at all.
-    pub(super) fn say_terminals(&self, untouched: Option<Span>, has_screen: bool) {
-        self.change(|activity| activity.terminals(untouched, has_screen));
+    /// Records the terminals' idle time, and whether a screen exists.
+    pub(super) fn set_terminal_idle(&self, idle: Option<Span>, has_screen: bool) {
+        self.update_activity(|activity| activity.set_terminals(idle, has_screen));
     }
 
-    /// Takes up when a screen was touched last, as `source` tells.
-    pub(super) fn say_screen(&self, source: Screen, untouched: Option<Span>) {
-        self.change(|activity| activity.screen(source, untouched));
+    /// Records the idle time that `source` reports.
+    pub(super) fn set_screen_idle(&self, source: IdleSource, idle: Option<Span>) {
+        self.update_activity(|activity| activity.set_screen(source, idle));
     }
 
-    /// Takes up what is known of sessions, see [`UserActivity::sessions`].
-    #[cfg(target_os = "linux")]
-    pub(super) fn say_sessions(
-        &self,
-        are_any: bool,
-        untouched: Option<Span>,
-        untyped: Option<Span>,
-    ) {
-        self.change(|activity| activity.sessions(are_any, untouched, untyped));
-    }
-
-    /// Takes up that nobody knows of sessions.
-    #[cfg(target_os = "linux")]
-    pub(super) fn nobody_knows_sessions(&self) {
-        self.change(UserActivity::nobody_knows_sessions);
-    }
-
-    fn change(&self, change: impl FnOnce(&mut UserActivity)) {
-        let mut said = self.lock();
-        change(&mut said.activity);
-        let idle = said.activity.untouched();
-        let is_touched = match (said.idle, idle) {
+    /// Updates the user activity, and notifies the governor if there was input, or if the idle time
+    /// became known or unknown.
+    pub(super) fn update_activity(&self, update: impl FnOnce(&mut UserActivity)) {
+        let mut state = self.lock();
+        update(&mut state.activity);
+        let idle = state.activity.idle_time();
+        let has_changed = match (state.idle, idle) {
             (Some(before), Some(now)) => now < before,
             (before, now) => before != now,
         };
-        said.idle = idle;
-        drop(said);
-        if is_touched {
-            self.touch();
+        state.idle = idle;
+        drop(state);
+        if has_changed {
+            self.notify();
         }
     }
 
-    /// All that is known.
+    /// Returns all readings that have not expired.
     pub(super) fn readings(&self) -> Readings {
-        let said = self.lock();
+        let state = self.lock();
         let mut readings = Readings::default();
-        for (at, group) in said.groups.values() {
-            if at.elapsed() <= AGE_MAX {
+        for (time, group) in state.groups.values() {
+            if time.elapsed() <= AGE_MAX {
                 readings.take_all(group);
             }
         }
-        if let Some(untouched) = said.activity.untouched() {
-            readings.untouched_for(untouched);
+        if let Some(idle) = state.activity.idle_time() {
+            readings.untouched_for(idle);
         }
         readings
     }
 
-    /// Someone touched the machine, or something else is to be looked at now.
-    pub(super) fn touch(&self) {
-        self.touched.notify_one();
+    /// Signals user input, or another change that the governor must handle immediately.
+    pub(super) fn notify(&self) {
+        self.changes.notify_one();
     }
 
-    /// Waits until someone touches the machine.
-    pub(super) async fn touched(&self) {
-        self.touched.notified().await;
+    /// Waits for [`Self::notify`].
+    pub(super) async fn changed(&self) {
+        self.changes.notified().await;
     }
 }

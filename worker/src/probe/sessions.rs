@@ -1,8 +1,8 @@
 //! Carries user activity from Windows logon sessions to a worker that runs as a service.
 //!
 //! A reporter in each session writes fixed-size records to a named pipe: the idle time in
-//! milliseconds, and a full-screen flag. The kernel tells which session a record comes from, so a
-//! user can report only for their own.
+//! milliseconds, and a full-screen flag. The kernel identifies the session that a record comes
+//! from, so users can report only for their own session.
 
 use std::io::{self, Write as _};
 use std::sync::{LazyLock, Mutex, MutexGuard, PoisonError};
@@ -23,11 +23,11 @@ const PIPE: &str = r"\\.\pipe\manyhands-activity";
 
 const REPORT_INTERVAL: Duration = Duration::from_millis(250);
 
-/// A reporter that is silent for so long is disconnected.
-const SILENCE_MAX: Duration = Duration::from_secs(10);
+/// A reporter that sends nothing for this long is disconnected.
+const REPORT_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// Between attempts to create or open the pipe.
-const RETRY: Duration = Duration::from_secs(2);
+/// The interval between attempts to create or open the pipe.
+const RETRY_INTERVAL: Duration = Duration::from_secs(2);
 
 /// Windows allows 254 instances of a pipe.
 const REPORTERS_MAX: usize = 128;
@@ -45,7 +45,7 @@ pub(super) fn record(session: u32, activity: Activity) {
     reports().record(session, activity, now());
 }
 
-/// The activity of the whole machine.
+/// Returns the combined activity of all sessions.
 pub(super) fn combined() -> Option<Activity> {
     let active = sensors::active_sessions();
     reports().combined(active.as_deref(), now())
@@ -57,7 +57,7 @@ pub(super) fn own_activity() -> Option<Activity> {
     Some(Activity { idle, is_full_screen: sensors::is_full_screen().unwrap_or(false) })
 }
 
-/// Accepts reports until this process ends.
+/// Accepts reports on a background thread until this process exits.
 pub(super) fn listen() {
     let serve = || {
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
@@ -66,7 +66,11 @@ pub(super) fn listen() {
             .spawn(move || runtime.block_on(accept()))
     };
     if let Err(error) = serve() {
-        tracing::warn!(%error, "logged-in users always count as present");
+        tracing::warn!(
+            %error,
+            "cannot detect keyboard and mouse use; the machine counts as in use while anyone is \
+             logged in"
+        );
     }
 }
 
@@ -77,15 +81,15 @@ async fn accept() {
         if reporters.len() >= REPORTERS_MAX {
             reporters.join_next().await;
         }
-        let connected = async {
+        let connection = async {
             let pipe = pipe::listen_to_users(PIPE, reporters.is_empty())?;
             pipe.connect().await.map(|()| pipe)
         };
-        match connected.await {
+        match connection.await {
             Ok(pipe) => drop(reporters.spawn(receive(pipe))),
             Err(error) => {
-                tracing::debug!(%error, "cannot listen for user activity");
-                sleep(RETRY).await;
+                tracing::debug!(%error, "cannot receive reports of keyboard and mouse use");
+                sleep(RETRY_INTERVAL).await;
             }
         }
     }
@@ -95,7 +99,7 @@ async fn receive(mut pipe: NamedPipeServer) -> io::Result<()> {
     let session = pipe::client_session(&pipe)?;
     loop {
         let mut bytes = [0; 9];
-        timeout(SILENCE_MAX, pipe.read_exact(&mut bytes)).await??;
+        timeout(REPORT_TIMEOUT, pipe.read_exact(&mut bytes)).await??;
         let [idle @ .., flag] = bytes;
         record(
             session,
@@ -104,9 +108,9 @@ async fn receive(mut pipe: NamedPipeServer) -> io::Result<()> {
     }
 }
 
-/// Reports this session's activity to the service, and reconnects whenever that restarts. Returns
-/// when the service is away and `is_wanted` says no.
-pub fn report_activity(is_wanted: impl Fn() -> bool) {
+/// Reports this session's activity to the service, reconnecting whenever the service restarts.
+/// Returns when there is no connection and `should_continue` returns false.
+pub fn report_activity(should_continue: impl Fn() -> bool) {
     let report = || -> io::Result<()> {
         let mut pipe = pipe::connect_as_user(PIPE)?;
         // Without a reading the service gets no report, and assumes that the user is present.
@@ -116,8 +120,8 @@ pub fn report_activity(is_wanted: impl Fn() -> bool) {
         }
         Ok(())
     };
-    while is_wanted() {
+    while should_continue() {
         drop(report());
-        thread::sleep(RETRY);
+        thread::sleep(RETRY_INTERVAL);
     }
 }

@@ -1,6 +1,8 @@
-//! The scheduler's automatic groups (sched(7)): a desktop's Linux shares the processor among *sessions* first, and
-//! looks at classes and nice values only within each. So what runs in another session than the owner's programs, as a
-//! service or in another terminal, is their equal, however humble its class; unless its whole session steps back.
+//! Lowers the priority of a slot's autogroup. See sched(7).
+//!
+//! Desktop Linux shares the CPU among sessions first, and applies scheduling classes and nice
+//! values only within a session. A slot in another session than the owner's programs therefore
+//! competes with them as an equal, unless its session has a high nice value too.
 
 use std::path::Path;
 use std::time::Duration;
@@ -9,43 +11,42 @@ use std::{fs, io, thread};
 use nix::errno::Errno;
 use nix::unistd::{Pid, getpgid, getppid, getsid, setpgid, setsid};
 
-/// How nice the session of this process is, for this kernel; not there if it has no such groups.
-const OWN: &str = "/proc/self/autogroup";
+/// Holds the nice value of this process's session. It is absent if the kernel has no autogroups.
+const AUTOGROUP: &str = "/proc/self/autogroup";
 
-/// The kernel takes one such wish in a tenth of a second, of all users together.
-const PAUSE: Duration = Duration::from_millis(110);
-/// So often it is asked.
-const TRIES: u32 = 20;
+/// The kernel accepts only one change every 100 ms, across all users.
+const RETRY_DELAY: Duration = Duration::from_millis(110);
+const ATTEMPTS_MAX: u32 = 20;
 
-/// Makes the session of this process as nice as can be, as far as the system lets it.
+/// Sets the nice value of this process's session, if the system allows it.
 ///
-/// If the worker leads its session, as a service does, that is the worker's: all of its programs together then weigh
-/// less than a sixtieth of the owner's. Otherwise the session has other programs of the owner in it, perhaps the shell
-/// that they type into; it is left alone, and this process gets one of its own.
-pub(super) fn step_back(nice: i32) {
-    if !Path::new(OWN).exists() {
+/// If the worker is the session leader, as in a service, the worker's session is changed: at nice
+/// 19 it weighs less than 1/60 of the owner's. Otherwise the session may contain the owner's
+/// programs, such as a shell, so this process moves to a new session first.
+pub(super) fn renice_session(nice: i32) {
+    if !Path::new(AUTOGROUP).exists() {
         return;
     }
-    let leads = getsid(None).is_ok_and(|leader| leader == getppid());
-    if leads || leave_session().is_ok() {
-        // What is refused leaves the session as it was.
-        drop(say(nice));
+    let worker_is_leader = getsid(None).is_ok_and(|leader| leader == getppid());
+    if worker_is_leader || leave_session().is_ok() {
+        // On failure, the session keeps its priority.
+        drop(write_nice(nice));
     }
 }
 
 fn leave_session() -> nix::Result<()> {
-    // Whoever leads a group may not begin a session.
+    // `setsid` fails for a process group leader, so join the parent's group first.
     setpgid(Pid::from_raw(0), getpgid(Some(getppid()))?)?;
     setsid().map(drop)
 }
 
-fn say(nice: i32) -> io::Result<()> {
+fn write_nice(nice: i32) -> io::Result<()> {
     let is_busy = |error: &io::Error| error.raw_os_error() == Some(Errno::EAGAIN as i32);
-    for _ in 1..TRIES {
-        match fs::write(OWN, nice.to_string()) {
-            Err(error) if is_busy(&error) => thread::sleep(PAUSE),
-            said => return said,
+    for _ in 1..ATTEMPTS_MAX {
+        match fs::write(AUTOGROUP, nice.to_string()) {
+            Err(error) if is_busy(&error) => thread::sleep(RETRY_DELAY),
+            result => return result,
         }
     }
-    fs::write(OWN, nice.to_string())
+    fs::write(AUTOGROUP, nice.to_string())
 }

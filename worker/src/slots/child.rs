@@ -1,12 +1,12 @@
-//! The slot process: takes orders from standard input, runs replicas one after the other, and writes
-//! notes to standard output.
+//! The main loop of a slot process: reads the worker's requests (orders) from stdin, runs one
+//! replica at a time, and writes replies (notes) to stdout.
 //!
-//! Before its first guest, and not after, a process may keep the code that it compiles, because other processes run
-//! that as their own. Whoever wants a new module kept gives it to a new process (`slot`).
+//! Other slots execute the compiled code that this process caches on disk, so it may write that
+//! cache only before its first guest runs. The worker starts a new process for each new module.
 //!
-//! A second thread, with a large stack, reads orders, runs guests and writes notes: from an order to its guest
-//! and back no other thread is woken. The first one reads commands to a guest that is running (`control_channel`); they come by
-//! a way of their own (`process`). When either input ends, the worker is gone, and this process with it.
+//! The guest thread has a large stack. It reads orders, runs guests and writes notes, so a run
+//! needs no thread switch. The main thread reads the control channel. The process exits when either
+//! input closes, because that means that the worker has exited.
 
 use std::collections::VecDeque;
 use std::fs::{self, File};
@@ -19,30 +19,29 @@ use std::thread;
 use std::time::Duration;
 
 use manyhands_proto::slot::v1;
-
-use super::InputFile;
-use crate::sandbox::{
+use manyhands_sandbox::{
     CheckpointPlan, Content, Control, GUEST_THREAD_STACK_BYTES, HostError, HostErrorKind, Input,
-    Outcome, Output, Program, Requests, RunReport, Sandbox, Unit, Usage, run_here,
+    Outcome, Output, Program, Requests, RunReport, Sandbox, Unit, run_here,
 };
-use crate::slots::cache::SlotCache;
-use crate::slots::command::RunSpec;
-use crate::slots::control_channel::ControlChannel;
-use crate::slots::{frame, process as system, setup, wire};
-use crate::wall::{self, AllowedPaths};
 
-/// Modules that a slot keeps compiled.
+use crate::isolation::{self, AllowedPaths};
+use crate::slots::cache::SlotCache;
+use crate::slots::command::{InputFile, RunSpec};
+use crate::slots::control_channel::ControlChannel;
+use crate::slots::{frame, handshake, process as system, wire};
+
+/// The number of compiled modules that stay loaded.
 const PROGRAMS_MAX: usize = 4;
-/// Outputs that travel in the message; beyond it, all go to files.
+/// Outputs up to this total size are sent inline. Above it, all outputs are written to files.
 const INLINE_BYTES_MAX: u64 = 1 << 20;
 
-/// The life of a slot process; ends when its standard input does.
+/// The entry point of a slot process. Runs until standard input closes.
 #[must_use]
 pub fn slot_main() -> ExitCode {
     match serve() {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {
-            // The worker reads this when the process has ended. Nothing can be done if it is gone.
+            // The worker reads this after the slot exits. If the write fails, the worker is gone.
             drop(writeln!(io::stderr(), "slot: {error}"));
             ExitCode::FAILURE
         }
@@ -50,147 +49,152 @@ pub fn slot_main() -> ExitCode {
 }
 
 fn serve() -> io::Result<()> {
-    system::settle()?;
-    // Files, because `Stdout` would look for line ends in what it writes.
-    let system::Pipes { orders, notes, mut control_pipe } = system::pipes()?;
+    system::init()?;
+    // These are raw files, because `Stdout` is line-buffered.
+    let system::ChildPipes { orders, notes, mut control_pipe } = system::open_pipes()?;
     let (mut orders, notes) = (BufReader::new(orders), Arc::new(notes));
     let confinement = match next_order(&mut orders)? {
+        // An `Order` is a message from the agent.
         Some(v1::order::Order::Setup(setup)) => {
-            setup::priority(&setup).take()?;
-            setup::confinement(&setup)
+            if setup.lowest_priority {
+                system::lower_priority()?;
+            }
+            handshake::confinement(&setup)
         }
-        Some(_) => return Err(io::Error::other("the first order must be the set-up")),
+        Some(_) => return Err(io::Error::other("bug: a program's process was not set up")),
         None => return Ok(()),
     };
     let sandbox = Sandbox::new(Some(&confinement.compiled_folder)).map_err(io::Error::other)?;
-    // Nothing of a guest has been read until here, and there is no other thread that would stay outside.
-    let walls = wall::raise(&confinement.fresh)?;
-    let ready = setup::ready(std::env::consts::ARCH, &walls);
+    // No guest data has been read yet, and no other thread exists that isolation would miss.
+    let layers = isolation::apply(&confinement.initial)?;
+    let ready = handshake::ready_note(std::env::consts::ARCH, &layers);
     let channel = Arc::new(ControlChannel::default());
-    let (narrowed, may_begin) = mpsc::channel();
-    let (warm, cache) = (VecDeque::new(), SlotCache::default());
-    let runs_guests =
-        wall::CAN_NARROW || !confinement.used.writable.contains(&confinement.compiled_folder);
-    let used = Some(confinement.used.clone());
-    let programs = Programs { sandbox, warm, cache, used, runs_guests };
-    let begin = Begin { ready, may_begin };
-    start_guest_thread(programs, begin, orders, Arc::clone(&channel), notes)?;
-    // A guest that gets out of the engine has all threads of its process: this one never needs to write compiled code, and
-    // the other one has done so before its first guest.
-    wall::narrow(&confinement.used)?;
-    narrowed.send(()).map_err(io::Error::other)?;
+    let (narrowed_tx, narrowed) = mpsc::channel();
+    let (loaded, cache) = (VecDeque::new(), SlotCache::default());
+    let runs_guests = isolation::CAN_NARROW
+        || !confinement.narrowed.writable.contains(&confinement.compiled_folder);
+    let narrowed_paths = Some(confinement.narrowed.clone());
+    let runner = Runner { sandbox, loaded, cache, narrowed_paths, runs_guests };
+    let startup = Startup { ready, narrowed };
+    start_guest_thread(runner, startup, orders, Arc::clone(&channel), notes)?;
+    // An escaped guest controls all threads, so each must give up write access to compiled code.
+    // This thread never needs it, and the guest thread gives it up before its first guest.
+    isolation::narrow(&confinement.narrowed)?;
+    narrowed_tx.send(()).map_err(io::Error::other)?;
     channel.listen(&mut control_pipe)?;
-    // A guest may be running; it is not waited for.
+    // Exit without waiting for a running guest.
     process::exit(0)
 }
 
-/// What the guests' thread begins with.
-struct Begin {
-    /// What it says first.
+/// The state that the guest thread needs to finish the handshake.
+struct Startup {
+    /// The first note to send.
     ready: v1::Note,
-    /// Comes when the other thread is where it stays.
-    may_begin: mpsc::Receiver<()>,
+    /// Signals that the main thread has narrowed its isolation.
+    narrowed: mpsc::Receiver<()>,
 }
 
 fn start_guest_thread(
-    programs: Programs,
-    begin: Begin,
+    runner: Runner,
+    startup: Startup,
     mut orders: BufReader<File>,
     channel: Arc<ControlChannel>,
     notes: Arc<File>,
 ) -> io::Result<()> {
     let work = move || {
-        let served = catch_unwind(AssertUnwindSafe(|| {
-            begin.may_begin.recv().map_err(io::Error::other)?;
-            frame::write(&mut &*notes, &begin.ready)?;
-            run_all(programs, &mut orders, &channel, &notes)
+        let result = catch_unwind(AssertUnwindSafe(|| {
+            startup.narrowed.recv().map_err(io::Error::other)?;
+            frame::write(&mut &*notes, &startup.ready)?;
+            run_all(runner, &mut orders, &channel, &notes)
         }));
-        if let Ok(Err(error)) = &served {
+        if let Ok(Err(error)) = &result {
             drop(writeln!(io::stderr(), "slot: {error}"));
         }
         // The worker waits for this thread's notes, so the process must not outlive it.
-        process::exit(if matches!(served, Ok(Ok(()))) { 0 } else { 101 })
+        process::exit(if matches!(result, Ok(Ok(()))) { 0 } else { 101 })
     };
     let guest = thread::Builder::new().name("guest".to_owned());
     guest.stack_size(GUEST_THREAD_STACK_BYTES).spawn(work).map(drop)
 }
 
 fn run_all(
-    mut programs: Programs,
+    mut runner: Runner,
     orders: &mut BufReader<File>,
     channel: &ControlChannel,
     notes: &Arc<File>,
 ) -> io::Result<()> {
     while let Some(order) = next_order(orders)? {
         let v1::order::Order::Run(run) = order else {
-            return Err(io::Error::other("set up twice"));
+            return Err(io::Error::other("bug: a program's process was set up twice"));
         };
-        let passed = || io::Error::other("a run whose number is less than one heard before");
-        let requests = channel.requests(run.number).ok_or_else(passed)?;
+        let outdated = || io::Error::other("bug: a program's process got an outdated request");
+        let requests = channel.requests(run.number).ok_or_else(outdated)?;
         let spec = wire::to_spec(*run).map_err(io::Error::other)?;
-        let report = run_one(&mut programs, spec, requests, notes)
-            .unwrap_or_else(|error| ended(Outcome::HostError(error)));
+        let report =
+            run_one(&mut runner, spec, requests, notes).unwrap_or_else(RunReport::of_host_error);
         frame::write(&mut &**notes, &wire::from_report(report))?;
     }
     Ok(())
 }
 
-/// Waits for the next order; `None` if the worker is gone.
+/// Waits for the next order. Returns `None` if the worker has closed the pipe.
 fn next_order(orders: &mut BufReader<File>) -> io::Result<Option<v1::order::Order>> {
     let Some(order) = frame::read::<v1::Order>(orders)? else { return Ok(None) };
-    order.order.map(Some).ok_or_else(|| io::Error::other("an unknown order"))
+    order.order.map(Some).ok_or_else(|| io::Error::other("bug: the worker sent an unknown request"))
 }
 
-/// Programs that are ready to run, the one used last at the front, and what was done for many units already.
-struct Programs {
+/// The guest thread's state, which persists between runs.
+struct Runner {
     sandbox: Sandbox,
-    warm: VecDeque<Program>,
+    /// Most recently used first.
+    loaded: VecDeque<Program>,
     cache: SlotCache,
-    /// Where this thread goes before its first guest.
-    used: Option<AllowedPaths>,
-    /// False in a process that can write compiled code and cannot give that up.
+    /// The paths to which this thread narrows its access before its first guest.
+    narrowed_paths: Option<AllowedPaths>,
+    /// False if this process can write compiled code and cannot give up that access.
     runs_guests: bool,
 }
 
-impl Programs {
-    fn get(&mut self, digest: &[u8; 32], path: &Path) -> Result<Program, HostError> {
-        let found = self.warm.iter().position(|program| program.digest() == digest);
-        let program = match found.and_then(|index| self.warm.remove(index)) {
+impl Runner {
+    fn load(&mut self, digest: &[u8; 32], path: &Path) -> Result<Program, HostError> {
+        let index = self.loaded.iter().position(|program| program.digest() == digest);
+        let program = match index.and_then(|index| self.loaded.remove(index)) {
             Some(program) => program,
             None => self.sandbox.load(digest, || fs::read(path))?,
         };
-        self.warm.truncate(PROGRAMS_MAX - 1);
-        self.warm.push_front(program.clone());
-        if let Some(used) = self.used.take() {
-            wall::narrow(&used).map_err(|e| HostError::new(HostErrorKind::Engine, e))?;
+        self.loaded.truncate(PROGRAMS_MAX - 1);
+        self.loaded.push_front(program.clone());
+        if let Some(narrowed_paths) = self.narrowed_paths.take() {
+            isolation::narrow(&narrowed_paths)
+                .map_err(|e| HostError::new(HostErrorKind::Engine, e))?;
         }
         Ok(program)
     }
 }
 
 fn run_one(
-    programs: &mut Programs,
+    runner: &mut Runner,
     spec: RunSpec,
     requests: Arc<Requests>,
     notes: &Arc<File>,
 ) -> Result<RunReport, HostError> {
-    let engine = |error: io::Error| HostError::new(HostErrorKind::Engine, error);
+    let engine_error = |error: io::Error| HostError::new(HostErrorKind::Engine, error);
     if let Some(limits) = spec.compile {
-        system::limit_memory(limits.memory_bytes).map_err(engine)?;
-        programs.sandbox.compile_on(limits.threads);
+        system::limit_memory(limits.memory_bytes).map_err(engine_error)?;
+        runner.sandbox.compile_on(limits.threads);
     }
-    let program = programs.get(&spec.module_digest, &spec.module_path)?;
-    if !programs.runs_guests {
-        let refused = HostError::new(HostErrorKind::Slot, "this process may only compile");
-        return spec.compile.map(|_| ended(Outcome::Success(Vec::new()))).ok_or(refused);
+    let program = runner.load(&spec.module_digest, &spec.module_path)?;
+    if !runner.runs_guests {
+        let error = HostError::new(HostErrorKind::Slot, "bug: the compiler was told to run a unit");
+        return spec.compile.map(|_| wire::empty_report(Outcome::Success(Vec::new()))).ok_or(error);
     }
     if spec.compile.is_some() {
-        // What the program may have is counted by the sandbox.
-        system::limit_memory(u64::MAX).map_err(engine)?;
+        // From here on, the sandbox enforces the program's memory limit.
+        system::limit_memory(u64::MAX).map_err(engine_error)?;
     }
-    system::limit_cpu_time(Duration::from_millis(spec.limits.cpu_ms)).map_err(engine)?;
+    system::limit_cpu_time(Duration::from_millis(spec.limits.cpu_ms)).map_err(engine_error)?;
     let notes = Arc::clone(notes);
-    let mut inputs = programs.cache.read(&spec.inputs)?;
+    let mut inputs = runner.cache.read_inputs(&spec.inputs)?;
     inputs.extend(spec.inline_inputs.into_iter().map(|(path, content)| Input::new(&path, content)));
     let stdin = inputs.extract_if(.., |input| input.path() == InputFile::STDIN).next();
     let interval = spec.checkpoint_interval;
@@ -200,42 +204,43 @@ fn run_one(
         inputs,
         seed: spec.seed,
         limits: spec.limits,
-        furniture: spec.furniture,
+        furniture: spec.furniture, // The guest's environment.
     };
     let image = spec.image.as_deref();
     if spec.compile.is_some() {
-        let written = programs.cache.write(&program, &unit, image, &spec.output_folder);
-        return Ok(ended(Outcome::Success(written.into_iter().collect())));
+        let image = runner.cache.write_image(&program, &unit, image, &spec.output_folder);
+        return Ok(wire::empty_report(Outcome::Success(image.into_iter().collect())));
     }
     let is_new = spec.resume.is_none();
     let control = Control {
         requests,
-        warm: if is_new { programs.cache.warm(&program, &unit, image) } else { None },
+        warm: if is_new { runner.cache.warm_image(&program, &unit, image) } else { None },
         checkpoints: spec.checkpoint_folder.map(|folder| CheckpointPlan { folder, interval }),
         resume: spec.resume,
         wants_state_hash: spec.wants_state_hash,
         halt: spec.halt,
         on_event: Some(Box::new(move |event| {
-            // If the worker is gone, the end of the input ends this process.
+            // If the worker has exited, the closed input stops this process.
             drop(frame::write(&mut &*notes, &wire::from_event(event)));
         })),
     };
     let mut report = run_here(&program, unit, control);
     if let Outcome::Success(outputs) = &mut report.outcome {
-        move_to_files(outputs, &spec.output_folder)
-            .map_err(|error| HostError::new(HostErrorKind::Disk, format!("output: {error}")))?;
+        move_to_files(outputs, &spec.output_folder).map_err(|error| {
+            HostError::new(HostErrorKind::Disk, format!("cannot write output: {error}"))
+        })?;
     }
     Ok(report)
 }
 
-/// Leaves outputs in the message if they are short, and puts them into files if not.
+/// Moves the outputs to files if they are too large to send inline.
 fn move_to_files(outputs: &mut [Output], folder: &Path) -> io::Result<()> {
     let total: u64 = outputs.iter().map(|output| output.size_bytes).sum();
     if total <= INLINE_BYTES_MAX {
         return Ok(());
     }
     for (index, output) in outputs.iter_mut().enumerate() {
-        // Named by number: a guest's names never reach the machine's file system.
+        // Files are numbered, so that no name from a guest reaches the host's file system.
         let path = folder.join(format!("output-{index}"));
         if let Content::Inline(bytes) = &mut output.content {
             fs::write(&path, std::mem::take(bytes))?;
@@ -243,15 +248,4 @@ fn move_to_files(outputs: &mut [Output], folder: &Path) -> io::Result<()> {
         output.content = Content::File(path);
     }
     Ok(())
-}
-
-/// What came of a run in which no guest was called.
-fn ended(outcome: Outcome) -> RunReport {
-    RunReport {
-        outcome,
-        usage: Usage::default(),
-        state_hash: None,
-        log: String::new(),
-        left: Vec::new(),
-    }
 }

@@ -1,4 +1,4 @@
-//! What a worker tells a slot to do.
+//! Configuration for starting a slot process and for running a replica in it.
 
 use std::ffi::OsString;
 use std::path::PathBuf;
@@ -6,70 +6,94 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use manyhands_core::job::private::InputKey;
+use manyhands_sandbox::{GuestEnvironment, Halt, Limits};
+use serde::Deserialize;
 
-use crate::sandbox::{GuestEnvironment, Halt, Limits};
-use crate::slots::priority::Priority;
-use crate::wall::AllowedPaths;
+use crate::isolation::AllowedPaths;
 
-/// CPU time for compiling any module, and for each mebibyte of it: ten times what a slow machine needs.
-const COMPILE_MS_MAX: u64 = 60_000;
-const COMPILE_MS_MAX_A_MIB: u64 = 20_000;
+/// The CPU time allowed for compiling a module: a base amount plus an amount per MiB. This is ten
+/// times what a slow machine needs.
+const COMPILE_BASE_MS: u64 = 60_000;
+const COMPILE_MS_PER_MIB: u64 = 20_000;
 
-/// How slot processes are started.
+/// The scheduling priority of slots, relative to the owner's programs.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Priority {
+    /// Use only idle resources. On Linux this is the idle scheduling class, which implies idle I/O
+    /// priority, in a session at nice 19. On Windows it is the idle priority class, and elsewhere
+    /// nice 19.
+    #[default]
+    Lowest,
+    /// Use the worker's priority. This suits a machine that a cluster scheduler manages.
+    Inherited,
+}
+
+/// The command line of a slot process.
+#[derive(Clone, Debug)]
+pub struct SlotProgram {
+    /// The executable, usually this one. It must call [`slot_main`](crate::slots::slot_main).
+    pub program: PathBuf,
+    /// The executable's arguments.
+    pub args: Vec<OsString>,
+}
+
+/// The settings for starting a slot process.
 #[derive(Debug, Clone)]
 pub struct SlotCommand {
-    /// The program; it calls [`slot_main`](crate::slots::slot_main).
+    /// The executable, which must call [`slot_main`](crate::slots::slot_main).
     pub program: PathBuf,
-    /// Its arguments.
+    /// The executable's arguments.
     pub args: Vec<OsString>,
-    /// Folder for compiled modules, of this user alone. Slots may share it.
+    /// The cache of compiled modules. It must be private to this user; slots may share it.
     pub compiled_folder: PathBuf,
-    /// What else a slot may touch: folders of modules, inputs and checkpoints to read from, and of
-    /// checkpoints and outputs to write to. They must be there when its process starts.
+    /// The other folders that a slot may access: it reads modules, inputs and checkpoints, and
+    /// writes checkpoints and outputs. The folders must exist when the process starts.
     pub room: AllowedPaths,
-    /// What slots take of a busy machine.
+    /// The scheduling priority of the process.
     pub priority: Priority,
-    /// The folder of the control group that processes are put into; none: they stay in the worker's. Linux only.
+    /// The cgroup to move the process into (Linux only). With `None`, it stays in the worker's.
     pub group: Option<PathBuf>,
 }
 
 /// One replica to run.
 #[derive(Debug, Clone)]
 pub struct RunSpec {
-    /// File of the prepared module; read only if no slot has compiled it yet.
+    /// The prepared module, which is read only if no slot has compiled it yet.
     pub module_path: PathBuf,
-    /// Digest of the prepared module.
+    /// The digest of the prepared module.
     pub module_digest: [u8; 32],
-    /// The guest's arguments, its name first.
+    /// The guest's arguments, starting with the program name.
     pub args: Vec<String>,
-    /// The guest's standard input; with the arguments, it must fit into a frame.
+    /// The guest's standard input. Together with the arguments, it must fit into one frame.
     pub stdin: Bytes,
-    /// The guest's files below `/in`.
+    /// The input files, which the guest sees under `/in`.
     pub inputs: Vec<InputFile>,
-    /// More of them, small enough to travel with their paths in the frame.
+    /// Small input files that are sent in the frame, as pairs of path and content.
     pub inline_inputs: Vec<(String, Bytes)>,
-    /// Where the guest's random bytes come from.
+    /// The seed of the guest's random number generator.
     pub seed: [u8; 32],
-    /// What the guest is granted.
+    /// The guest's resource limits.
     pub limits: Limits,
-    /// What the guest finds beyond what the first profile has.
+    /// The environment variables and output patterns, which sandbox profile 1 does not have.
     pub furniture: Option<GuestEnvironment>,
-    /// A checkpoint to go on from.
+    /// The checkpoint to resume from.
     pub resume: Option<PathBuf>,
-    /// Folder for checkpoints of a step program, of this replica alone.
+    /// The folder for a step program's checkpoints. No other replica may use it.
     pub checkpoint_folder: Option<PathBuf>,
-    /// Time on the wall between two checkpoints.
+    /// The wall-clock time between checkpoints.
     pub checkpoint_interval: Duration,
-    /// Folder for outputs too large for a message, of this replica alone. They belong to the worker
-    /// once the run has ended.
+    /// The folder for outputs that are too large to send inline. No other replica may use it. The
+    /// worker owns these files once the run has ended.
     pub output_folder: PathBuf,
     /// Whether to hash the final state of a step program.
     pub wants_state_hash: bool,
-    /// Where a step program is to halt, if it does not end before.
+    /// The step at which to halt a step program early.
     pub halt: Option<Halt>,
-    /// If it is there: to end as soon as the module is compiled. The memory of a program that warms up is an output then.
+    /// If set, the slot only compiles the module. If the program has a warm-up function, the
+    /// resulting memory image is the run's output.
     pub compile: Option<CompileLimits>,
-    /// Where the memory of a program that warms up is, if somebody has kept it.
+    /// The cached memory image from the program's warm-up, if there is one.
     pub image: Option<PathBuf>,
 }
 
@@ -80,10 +104,10 @@ impl InputFile {
 }
 
 impl RunSpec {
-    /// Time between checkpoints unless someone asks for another.
+    /// The default time between checkpoints.
     pub const CHECKPOINT_INTERVAL: Duration = Duration::from_secs(30);
 
-    /// Compiles a module of so many bytes, and runs nothing.
+    /// Creates a spec that only compiles a module. `bytes` is the module's size.
     #[must_use]
     pub fn compile(
         module_path: PathBuf,
@@ -91,7 +115,7 @@ impl RunSpec {
         bytes: u64,
         limits: CompileLimits,
     ) -> Self {
-        let cpu_ms = COMPILE_MS_MAX + COMPILE_MS_MAX_A_MIB * (bytes >> 20);
+        let cpu_ms = COMPILE_BASE_MS + COMPILE_MS_PER_MIB * (bytes >> 20);
         Self {
             module_path,
             module_digest,
@@ -114,26 +138,26 @@ impl RunSpec {
     }
 }
 
-/// What compiling a module may take of the machine.
+/// Resource limits for compiling a module.
 #[derive(Debug, Clone, Copy)]
 pub struct CompileLimits {
-    /// Memory of its process.
+    /// The memory limit of the slot process.
     pub memory_bytes: u64,
-    /// How many cores it keeps busy.
+    /// The number of compiler threads.
     pub threads: usize,
 }
 
 /// An input of a unit, as a blob on this machine.
 #[derive(Debug, Clone)]
 pub struct InputFile {
-    /// Path below `/in`.
+    /// The path that the guest sees, relative to `/in`.
     pub guest_path: String,
-    /// The blob.
+    /// The path of the blob on the host.
     pub host_path: PathBuf,
-    /// BLAKE3 of the blob; checked when it is read.
+    /// The blob's digest, which is verified when the blob is read.
     pub digest: [u8; 32],
-    /// If it is private: what the blob is decrypted with, in the slot's memory only.
+    /// The decryption key of a private input. The plaintext exists only in the slot's memory.
     pub key: Option<InputKey>,
-    /// Whether all units of the job have it.
+    /// Whether all units of the job share this file.
     pub is_common: bool,
 }

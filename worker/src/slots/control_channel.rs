@@ -1,23 +1,23 @@
-//! The slot's control channel, as the child process reads it.
+//! The slot's end of the control channel, which carries checkpoint and drain commands (`v1::Wish`).
 //!
-//! The main thread does nothing else. Commands have their own pipe, so a run starts and ends without
-//! waking this thread, which would take longer than starting a guest. A command can therefore arrive
-//! before its run starts or after it ends, and carries the run's number.
+//! Only the main thread reads it. Commands have a separate pipe so that a run can start and end
+//! without waking that thread, which would take longer than starting a guest. A command can
+//! therefore arrive before its run starts or after it ends, so it carries the run's number.
 
 use std::io::{self, Read};
 use std::sync::{Arc, Mutex, PoisonError};
 
 use manyhands_proto::slot::v1;
+use manyhands_sandbox::Requests;
 
-use crate::sandbox::Requests;
 use crate::slots::frame;
 
 /// Delivers control commands to the latest run.
 #[derive(Debug, Default)]
-pub(super) struct ControlChannel(Mutex<Latest>);
+pub(super) struct ControlChannel(Mutex<LatestRun>);
 
 #[derive(Debug, Default)]
-struct Latest {
+struct LatestRun {
     number: u64,
     requests: Arc<Requests>,
 }
@@ -25,21 +25,23 @@ struct Latest {
 impl ControlChannel {
     /// The pending requests of run `number`; `None` if a later run is known.
     pub(super) fn requests(&self, number: u64) -> Option<Arc<Requests>> {
-        // Whoever panics ends the process.
+        // Poisoning does not matter, because any panic exits the process.
         let mut latest = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         if number > latest.number {
-            *latest = Latest { number, requests: Arc::default() };
+            *latest = LatestRun { number, requests: Arc::default() };
         }
         (number == latest.number).then(|| Arc::clone(&latest.requests))
     }
 
-    /// Listens until the worker is gone.
+    /// Delivers commands until the worker closes the pipe.
     pub(super) fn listen(&self, control_pipe: &mut impl Read) -> io::Result<()> {
-        while let Some(v1::Wish { run, wish }) = frame::read(control_pipe)? {
-            let wish = wish.ok_or_else(|| io::Error::other("an unknown wish"))?;
-            // A run that has ended needs nothing any more.
+        // `Wish` is the wire form of a run command.
+        while let Some(v1::Wish { run, wish: command }) = frame::read(control_pipe)? {
+            let command =
+                command.ok_or_else(|| io::Error::other("bug: unknown command from worker"))?;
+            // Ignore commands for a finished run.
             let Some(requests) = self.requests(run) else { continue };
-            match wish {
+            match command {
                 v1::wish::Wish::CheckpointNow(v1::CheckpointNow {}) => requests.checkpoint(),
                 v1::wish::Wish::Drain(v1::Drain {}) => requests.drain(),
             }
@@ -52,14 +54,14 @@ impl ControlChannel {
 mod tests {
     use super::*;
 
-    fn wish(run: u64, wish: v1::wish::Wish) -> Vec<u8> {
+    fn encode(run: u64, command: v1::wish::Wish) -> Vec<u8> {
         let mut bytes = Vec::new();
-        frame::write(&mut bytes, &v1::Wish { run, wish: Some(wish) }).unwrap();
+        frame::write(&mut bytes, &v1::Wish { run, wish: Some(command) }).unwrap();
         bytes
     }
 
     fn drain(run: u64) -> Vec<u8> {
-        wish(run, v1::wish::Wish::Drain(v1::Drain {}))
+        encode(run, v1::wish::Wish::Drain(v1::Drain {}))
     }
 
     #[test]
@@ -73,8 +75,8 @@ mod tests {
     fn command_reaches_the_current_run() {
         let channel = ControlChannel::default();
         let requests = channel.requests(1).unwrap();
-        let now = wish(1, v1::wish::Wish::CheckpointNow(v1::CheckpointNow {}));
-        channel.listen(&mut now.as_slice()).unwrap();
+        let checkpoint = encode(1, v1::wish::Wish::CheckpointNow(v1::CheckpointNow {}));
+        channel.listen(&mut checkpoint.as_slice()).unwrap();
         assert!(requests.take_checkpoint() && !requests.wants_drain());
     }
 

@@ -1,4 +1,5 @@
-//! A run in a slot, as the worker sees it: events come out, commands go in.
+//! The worker's side of one run in a slot: turns the slot's messages (notes) into events, applies
+//! control commands (`v1::Wish`), and enforces the CPU time limit.
 
 use std::io;
 use std::process::ExitStatus;
@@ -7,57 +8,57 @@ use std::time::Duration;
 use bytes::BytesMut;
 use manyhands_proto::convert::slot_note;
 use manyhands_proto::slot::v1;
+use manyhands_sandbox::checkpoint::Checkpointed;
+use manyhands_sandbox::{
+    AppError, AppErrorKind, HostError, HostErrorKind, Limit, Outcome, RunReport, Usage,
+};
 use tokio::sync::mpsc;
 use tokio::time::{Interval, MissedTickBehavior, interval, timeout};
 use tokio_stream::StreamExt;
 
-use crate::sandbox::checkpoint::Checkpointed;
-use crate::sandbox::{
-    AppError, AppErrorKind, HostError, HostErrorKind, Limit, Outcome, RunReport, Usage,
-};
-use crate::slots::claim::Claims;
 use crate::slots::command::RunSpec;
-use crate::slots::slot::Slot;
+use crate::slots::connection::Connection;
+use crate::slots::run_folders::RunFolders;
 use crate::slots::wire::WireError;
 use crate::slots::{process, wire};
 
-/// How often a running child's CPU time is looked at.
-const BEAT: Duration = Duration::from_secs(1);
-/// CPU time for reading and compiling a module, before the guest is called.
+/// The interval between checks of the process's CPU time.
+const TICK: Duration = Duration::from_secs(1);
+/// The CPU time allowed for loading and compiling a module before the guest starts.
 const COMPILE_TIME_MAX: Duration = Duration::from_secs(600);
-/// Capacity of the command queue.
 const COMMANDS_MAX: usize = 8;
-/// Longest wait until a command is written. It has a few bytes, so that hundreds find room before the process reads one.
-const HEAR_TIME_MAX: Duration = Duration::from_secs(5);
+/// The longest wait to write a control command. The pipe buffers hundreds of commands, so a timeout
+/// means that the slot has stopped reading.
+const CONTROL_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// Something that happened to a run.
+/// An event in a run.
 #[derive(Debug, Clone)]
 pub enum SlotEvent {
     /// The guest is about to be called.
     Started {
-        /// Steps already done, if it was resumed.
+        /// The number of steps already completed, if the run resumed from a checkpoint.
         step: u64,
     },
-    /// The run is alive; comes once a second.
+    /// The run is still in progress. Emitted once per second.
     Progress {
-        /// What the guest said last, in parts per million.
+        /// The progress that the guest last reported, in parts per million.
         ppm: u32,
-        /// CPU time since the run began, in milliseconds.
+        /// The CPU time since the run started, in milliseconds.
         cpu_ms: u64,
-        /// Steps done, as far as is known.
+        /// The last reported number of completed steps.
         step: u64,
     },
-    /// The guest's state is on disk.
+    /// A checkpoint was written to disk.
     Checkpointed(Checkpointed),
-    /// The run ended; nothing comes after this.
+    /// The run ended. This is the last event.
     Ended(RunReport),
-    /// The run was killed as was asked; nothing comes after this.
+    /// The run was killed by [`RunControl::kill`]. This is the last event.
     Killed,
 }
 
 /// A command to a running slot.
 #[derive(Debug, Clone, Copy)]
-enum ControlCommand {
+enum RunCommand {
     Pause,
     Resume,
     CheckpointNow,
@@ -65,119 +66,125 @@ enum ControlCommand {
     Kill,
 }
 
-/// Steers a run from elsewhere. A command to a finished run is ignored.
+/// A handle for controlling a run from another task. Commands to a finished run are ignored.
 #[derive(Debug, Clone)]
-pub struct RunControl(mpsc::Sender<ControlCommand>);
+pub struct RunControl(mpsc::Sender<RunCommand>);
 
 impl RunControl {
-    /// Stops the process where it is; its memory stays.
+    /// Suspends the process, which keeps its memory.
     pub async fn pause(&self) {
-        self.send(ControlCommand::Pause).await;
+        self.send(RunCommand::Pause).await;
     }
 
-    /// Lets a paused process go on.
+    /// Resumes a suspended process.
     pub async fn resume(&self) {
-        self.send(ControlCommand::Resume).await;
+        self.send(RunCommand::Resume).await;
     }
 
-    /// Asks a step program for a checkpoint at the end of the step under way.
+    /// Requests a checkpoint after a step program's current step.
     pub async fn checkpoint_now(&self) {
-        self.send(ControlCommand::CheckpointNow).await;
+        self.send(RunCommand::CheckpointNow).await;
     }
 
-    /// Asks a step program for a checkpoint at the end of the step under way, and to end with it. A
-    /// command does not hear it: let it end, or kill it. A paused run goes on, to get there.
+    /// Requests that a step program checkpoint and stop after its current step, resuming it if it
+    /// is paused. Other programs ignore this, so the caller must let them finish or kill them.
     pub async fn drain(&self) {
-        self.send(ControlCommand::Drain).await;
+        self.send(RunCommand::Drain).await;
     }
 
-    /// Ends the process at once.
+    /// Kills the process immediately.
     pub async fn kill(&self) {
-        self.send(ControlCommand::Kill).await;
+        self.send(RunCommand::Kill).await;
     }
 
-    async fn send(&self, command: ControlCommand) {
-        match self.0.send(command).await {
-            // An error means that the run has ended.
-            Ok(()) | Err(_) => {}
-        }
+    async fn send(&self, command: RunCommand) {
+        // An error means that the run has ended.
+        _ = self.0.send(command).await;
     }
 }
 
-/// What is known of a run under way.
+/// The CPU time and progress of a run.
 #[derive(Debug)]
 struct Meter {
-    /// CPU time of the process when the run, or its guest, began.
-    begun: Duration,
-    /// CPU time since then, as of the last beat.
+    /// The process's CPU time when the run started, or when its guest started.
+    baseline: Duration,
+    /// The CPU time used since `baseline`, as of the last tick.
     used: Duration,
     limit: Duration,
-    /// The limit once the guest is called.
-    granted: Duration,
+    /// The limit that applies once the guest starts.
+    guest_limit: Duration,
     is_started: bool,
     ppm: u32,
     step: u64,
 }
 
-/// A run under way.
+/// A run in progress.
 #[derive(Debug)]
 pub struct Run<'a> {
-    slot: &'a mut Slot,
+    connection: &'a mut Option<Connection>,
     control: RunControl,
-    commands: mpsc::Receiver<ControlCommand>,
-    beat: Interval,
+    commands: mpsc::Receiver<RunCommand>,
+    ticker: Interval,
     meter: Meter,
-    claims: Claims,
-    is_over: bool,
+    folders: RunFolders,
+    is_finished: bool,
     /// Whether this worker stopped the process.
     is_paused: bool,
 }
 
-/// What woke a run: for [`Run::react`].
+/// An input that [`Run::wait`] received, to be passed to [`Run::react`].
 #[derive(Debug)]
-pub struct Woken(Cause);
+pub struct Wakeup(Cause);
 
 #[derive(Debug)]
 enum Cause {
     Note(Option<io::Result<BytesMut>>),
-    Command(Option<ControlCommand>),
-    Beat,
+    Command(Option<RunCommand>),
+    Tick,
 }
 
 impl<'a> Run<'a> {
-    /// A run that was just ordered.
-    pub(super) fn new(slot: &'a mut Slot, spec: &RunSpec) -> Self {
-        let mut beat = interval(BEAT);
-        beat.set_missed_tick_behavior(MissedTickBehavior::Delay);
-        beat.reset();
+    /// Tracks a run whose order was just sent.
+    pub(super) fn new(connection: &'a mut Option<Connection>, spec: &RunSpec) -> Self {
+        let mut ticker = interval(TICK);
+        ticker.set_missed_tick_behavior(MissedTickBehavior::Delay);
+        ticker.reset();
         let (sender, commands) = mpsc::channel(COMMANDS_MAX);
-        let begun = slot.alive.as_ref().and_then(|alive| process::cpu_time(&alive.child));
+        let baseline = connection.as_ref().and_then(Connection::cpu_time);
         let only_compiles = spec.compile.is_some();
-        let granted = Duration::from_millis(spec.limits.cpu_ms);
+        let guest_limit = Duration::from_millis(spec.limits.cpu_ms);
         let meter = Meter {
-            begun: begun.unwrap_or_default(),
+            baseline: baseline.unwrap_or_default(),
             used: Duration::ZERO,
-            limit: if only_compiles { granted } else { COMPILE_TIME_MAX },
-            granted,
+            limit: if only_compiles { guest_limit } else { COMPILE_TIME_MAX },
+            guest_limit,
             is_started: only_compiles,
             ppm: 0,
             step: 0,
         };
-        let (control, claims) = (RunControl(sender), Claims::of(spec));
-        Self { slot, control, commands, beat, meter, claims, is_over: false, is_paused: false }
+        Self {
+            connection,
+            control: RunControl(sender),
+            commands,
+            ticker,
+            meter,
+            folders: RunFolders::new(spec),
+            is_finished: false,
+            is_paused: false,
+        }
     }
 
-    /// Steers this run from elsewhere. Commands are carried out by whoever waits in [`Run::next`].
+    /// Returns a control handle. Its commands take effect only while this run is being polled.
     #[must_use]
     pub fn control(&self) -> RunControl {
         self.control.clone()
     }
 
-    /// The next event; `None` after the last. Not to be dropped before it is there; who has to wait for other
-    /// things too does so beside [`Run::woken`].
+    /// Returns the next event, or `None` after the last. This is not cancel safe: in `select!`, use
+    /// [`Run::wait`] instead.
     pub async fn next(&mut self) -> Option<SlotEvent> {
-        while let Some(woken) = self.woken().await {
-            let event = self.react(woken).await;
+        while let Some(wakeup) = self.wait().await {
+            let event = self.react(wakeup).await;
             if event.is_some() {
                 return event;
             }
@@ -185,180 +192,174 @@ impl<'a> Run<'a> {
         None
     }
 
-    /// Waits until there is something for [`Run::react`]; `None` after the last event. May be dropped while it
-    /// waits.
-    pub async fn woken(&mut self) -> Option<Woken> {
-        if self.is_over {
+    /// Waits for an input for [`Run::react`], or returns `None` after the last event. Cancel safe.
+    pub async fn wait(&mut self) -> Option<Wakeup> {
+        if self.is_finished {
             return None;
         }
-        let alive = self.slot.alive.as_mut()?;
+        let connection = self.connection.as_mut()?;
         tokio::select! {
-            note = alive.notes.next() => Some(Woken(Cause::Note(note))),
-            command = self.commands.recv() => Some(Woken(Cause::Command(command))),
-            _ = self.beat.tick() => Some(Woken(Cause::Beat)),
+            note = connection.notes.next() => Some(Wakeup(Cause::Note(note))), // a slot message
+            command = self.commands.recv() => Some(Wakeup(Cause::Command(command))),
+            _ = self.ticker.tick() => Some(Wakeup(Cause::Tick)),
         }
     }
 
-    /// Does what is to be done now, and tells what came of it. Not to be dropped before it has ended: a process
-    /// that is being ended would be gone, and nobody told.
-    pub async fn react(&mut self, Woken(cause): Woken) -> Option<SlotEvent> {
+    /// Handles an input and returns the resulting event, if any. This is not cancel safe: the final
+    /// event of a process that is being killed would be lost.
+    pub async fn react(&mut self, Wakeup(cause): Wakeup) -> Option<SlotEvent> {
         match cause {
-            Cause::Note(Some(Ok(bytes))) => self.note(&bytes).await,
-            Cause::Note(Some(Err(error))) => Some(self.broken(&error.to_string()).await),
-            Cause::Note(None) => Some(self.died().await),
+            Cause::Note(Some(Ok(bytes))) => self.on_note(&bytes).await,
+            Cause::Note(Some(Err(error))) => Some(self.on_protocol_error(&error.to_string()).await),
+            Cause::Note(None) => Some(self.on_exit().await),
             Cause::Command(Some(command)) => self.apply(command).await,
             Cause::Command(None) => None,
-            Cause::Beat => self.on_beat().await,
+            Cause::Tick => self.on_tick().await,
         }
     }
 
-    async fn note(&mut self, bytes: &[u8]) -> Option<SlotEvent> {
-        let note = match slot_note(bytes) {
-            Ok(note) => note,
-            Err(error) => return Some(self.broken(&error.to_string()).await),
+    async fn on_note(&mut self, bytes: &[u8]) -> Option<SlotEvent> {
+        let result = match slot_note(bytes) {
+            Ok(note) => self.handle_note(note).map_err(|error| error.to_string()),
+            Err(error) => Err(error.to_string()),
         };
+        match result {
+            Ok(event) => event,
+            Err(message) => Some(self.on_protocol_error(&message).await),
+        }
+    }
+
+    fn handle_note(&mut self, note: v1::note::Note) -> Result<Option<SlotEvent>, WireError> {
         match note {
-            v1::note::Note::Ready(_) => Some(self.broken("it says twice what it is").await),
-            v1::note::Note::Started(started) => {
-                self.on_started(started.step);
-                Some(SlotEvent::Started { step: started.step })
+            v1::note::Note::Ready(_) => Err(WireError("the start-up message was sent twice")),
+            v1::note::Note::Started(v1::Started { step }) => {
+                self.on_started(step);
+                Ok(Some(SlotEvent::Started { step }))
             }
             v1::note::Note::Progress(progress) => {
                 (self.meter.ppm, self.meter.step) = (progress.ppm, progress.step);
-                None
+                Ok(None)
             }
-            v1::note::Note::Checkpointed(checkpointed) => {
-                let told = wire::to_checkpointed(&checkpointed);
-                match told.and_then(|kept| self.claims.checkpoint(kept)) {
-                    Ok(checkpointed) => Some(SlotEvent::Checkpointed(checkpointed)),
-                    Err(error) => Some(self.broken(&error.to_string()).await),
-                }
+            v1::note::Note::Checkpointed(message) => {
+                let checkpoint = wire::to_checkpointed(&message)?;
+                self.folders.check_checkpoint(&checkpoint)?;
+                Ok(Some(SlotEvent::Checkpointed(checkpoint)))
             }
-            v1::note::Note::Ended(ended) => match self.report(ended) {
-                Ok(report) => {
-                    self.is_over = true;
-                    Some(SlotEvent::Ended(report))
-                }
-                Err(error) => Some(self.broken(&error.to_string()).await),
-            },
+            v1::note::Note::Ended(message) => {
+                let report = wire::to_report(message)?;
+                self.folders.check_outcome(&report.outcome)?;
+                self.is_finished = true;
+                Ok(Some(SlotEvent::Ended(report)))
+            }
         }
     }
 
-    fn report(&self, ended: v1::Ended) -> Result<RunReport, WireError> {
-        let report = wire::to_report(ended)?;
-        self.claims.outcome(&report.outcome).map(|()| report)
-    }
-
-    /// From here on, CPU time is the guest's.
+    /// From now on, CPU time counts against the guest's limit.
     fn on_started(&mut self, step: u64) {
-        let now = self.slot.alive.as_ref().and_then(|alive| process::cpu_time(&alive.child));
+        let now = self.connection.as_ref().and_then(Connection::cpu_time);
         let meter = &mut self.meter;
-        meter.begun = now.unwrap_or(meter.begun);
+        meter.baseline = now.unwrap_or(meter.baseline);
         meter.used = Duration::ZERO;
-        meter.limit = meter.granted;
+        meter.limit = meter.guest_limit;
         meter.is_started = true;
         meter.step = step;
     }
 
-    async fn on_beat(&mut self) -> Option<SlotEvent> {
-        let child = &self.slot.alive.as_ref()?.child;
+    async fn on_tick(&mut self) -> Option<SlotEvent> {
+        let child = &self.connection.as_ref()?.child;
         let now = process::cpu_time(child)?;
         let meter = &mut self.meter;
-        if !self.is_paused && now.saturating_sub(meter.begun) == meter.used {
-            // If something else stopped it, its lease would be renewed without any progress.
+        if !self.is_paused && now.saturating_sub(meter.baseline) == meter.used {
+            // If another program stopped the process, its lease would be renewed without progress.
             process::resume(child);
         }
-        meter.used = now.saturating_sub(meter.begun);
+        meter.used = now.saturating_sub(meter.baseline);
         if meter.used > meter.limit {
-            return Some(self.out_of_time().await);
+            return Some(self.on_timeout().await);
         }
         let Meter { ppm, step, .. } = *meter;
         let cpu_ms = millis(meter.used);
         meter.is_started.then_some(SlotEvent::Progress { ppm, cpu_ms, step })
     }
 
-    async fn apply(&mut self, command: ControlCommand) -> Option<SlotEvent> {
-        let alive = self.slot.alive.as_mut()?;
-        let said = match command {
-            ControlCommand::Pause => {
+    async fn apply(&mut self, command: RunCommand) -> Option<SlotEvent> {
+        let connection = self.connection.as_mut()?;
+        let message = match command {
+            RunCommand::Pause => {
                 self.is_paused = true;
-                process::pause(&alive.child);
+                process::pause(&connection.child);
                 return None;
             }
-            ControlCommand::Resume => {
+            RunCommand::Resume => {
                 self.is_paused = false;
-                process::resume(&alive.child);
+                process::resume(&connection.child);
                 return None;
             }
-            ControlCommand::Kill => {
-                self.end().await;
+            RunCommand::Kill => {
+                self.kill_process().await;
                 return Some(SlotEvent::Killed);
             }
-            ControlCommand::CheckpointNow => v1::wish::Wish::CheckpointNow(v1::CheckpointNow {}),
-            ControlCommand::Drain => {
+            // `Wish` is the wire form of a run command.
+            RunCommand::CheckpointNow => v1::wish::Wish::CheckpointNow(v1::CheckpointNow {}),
+            RunCommand::Drain => {
                 self.is_paused = false;
-                process::resume(&alive.child);
+                process::resume(&connection.child);
                 v1::wish::Wish::Drain(v1::Drain {})
             }
         };
-        match timeout(HEAR_TIME_MAX, alive.send_control(said)).await {
-            // A socket that broke ends the notes too, and that will tell why.
+        match timeout(CONTROL_TIMEOUT, connection.send_control(message)).await {
+            // If the socket is broken, the note pipe closes too, which reports the cause.
             Ok(Ok(()) | Err(_)) => None,
-            Err(_elapsed) => Some(self.broken("nothing: it hears no wishes").await),
+            Err(_elapsed) => {
+                Some(self.on_protocol_error("the program's process stopped responding").await)
+            }
         }
     }
 
-    /// The process ended before the run did.
-    async fn died(&mut self) -> SlotEvent {
-        let (status, words) = self.end().await;
-        if status.is_some_and(process::ended_by_cpu_limit) && self.meter.is_started {
-            return self.ended(cpu_time_exceeded());
+    /// Handles a process that exited in the middle of a run.
+    async fn on_exit(&mut self) -> SlotEvent {
+        let (status, message) = self.kill_process().await;
+        if status.is_some_and(process::is_cpu_limit_exit) && self.meter.is_started {
+            return self.final_event(cpu_time_exceeded());
         }
-        let message = process::end_in_words(status, &words);
-        self.ended(Outcome::HostError(HostError::new(HostErrorKind::Slot, message)))
+        self.final_event(Outcome::HostError(HostError::new(HostErrorKind::Slot, message)))
     }
 
-    /// The process says what no slot would.
-    async fn broken(&mut self, what: &str) -> SlotEvent {
-        self.end().await;
-        self.ended(Outcome::HostError(HostError::new(HostErrorKind::Slot, what)))
+    /// Kills a process that violated the protocol.
+    async fn on_protocol_error(&mut self, message: &str) -> SlotEvent {
+        self.kill_process().await;
+        self.final_event(Outcome::HostError(HostError::new(HostErrorKind::Slot, message)))
     }
 
-    async fn out_of_time(&mut self) -> SlotEvent {
-        self.end().await;
+    async fn on_timeout(&mut self) -> SlotEvent {
+        self.kill_process().await;
         if self.meter.is_started {
-            return self.ended(cpu_time_exceeded());
+            return self.final_event(cpu_time_exceeded());
         }
         let message = format!("compiling took more than {} s", COMPILE_TIME_MAX.as_secs());
-        self.ended(Outcome::HostError(HostError::new(HostErrorKind::Module, message)))
+        self.final_event(Outcome::HostError(HostError::new(HostErrorKind::Module, message)))
     }
 
-    async fn end(&mut self) -> (Option<ExitStatus>, String) {
-        self.is_over = true;
-        match self.slot.alive.take() {
-            Some(alive) => alive.end().await,
+    async fn kill_process(&mut self) -> (Option<ExitStatus>, String) {
+        self.is_finished = true;
+        match self.connection.take() {
+            Some(connection) => connection.kill().await,
             None => (None, String::new()),
         }
     }
 
-    fn ended(&self, outcome: Outcome) -> SlotEvent {
+    fn final_event(&self, outcome: Outcome) -> SlotEvent {
         let usage =
             Usage { cpu_ms: millis(self.meter.used), steps: self.meter.step, ..Usage::default() };
-        SlotEvent::Ended(RunReport {
-            outcome,
-            usage,
-            state_hash: None,
-            log: String::new(),
-            left: Vec::new(),
-        })
+        SlotEvent::Ended(RunReport { usage, ..wire::empty_report(outcome) })
     }
 }
 
 impl Drop for Run<'_> {
-    /// A run that is given up leaves a process in an unknown state, so that goes too.
+    /// Kills the process of an abandoned run, because its state is unknown.
     fn drop(&mut self) {
-        if !self.is_over {
-            self.slot.alive = None;
+        if !self.is_finished {
+            *self.connection = None;
         }
     }
 }

@@ -1,7 +1,7 @@
-//! Orders and notes as messages, and back.
+//! Converts between the slot protocol's protobuf messages and the worker's types.
 //!
-//! A slot may have been taken over by its guest, so the worker reads notes as carefully as any input;
-//! what is not understood is a fault of the slot.
+//! An escaped guest may control the slot, so its messages are untrusted input. A `Note` is a
+//! message from the slot, and `furniture` is the guest's environment.
 
 use std::path::PathBuf;
 use std::time::Duration;
@@ -9,51 +9,53 @@ use std::time::Duration;
 use bytes::Bytes;
 use manyhands_core::job::private::InputKey;
 use manyhands_proto::slot::v1;
-
-use crate::os::{path, path_bytes};
-use crate::sandbox::checkpoint::Checkpointed;
-use crate::sandbox::{
+use manyhands_sandbox::checkpoint::Checkpointed;
+use manyhands_sandbox::{
     AppError, AppErrorKind, Content, GuestEnvironment, Halt, Halted, HostError, HostErrorKind,
     Limit, Limits, Outcome, Output, RunEvent, RunReport, Trap, Usage,
 };
+
+use crate::os::{decode_path, encode_path};
 use crate::slots::command::{CompileLimits, InputFile, RunSpec};
 
-/// The other end said something that has no meaning.
+/// A message that violates the slot protocol.
 #[derive(Debug, thiserror::Error)]
-#[error("invalid message of the slot: {0}")]
+#[error("internal error: invalid message to or from a program's process: {0}")]
 pub(super) struct WireError(pub(super) &'static str);
 
-pub(super) fn order(order: v1::order::Order) -> v1::Order {
-    v1::Order { order: Some(order) }
+/// A report with no usage, log or state hash.
+pub(super) fn empty_report(outcome: Outcome) -> RunReport {
+    let (usage, log) = (Usage::default(), String::new());
+    RunReport { outcome, usage, state_hash: None, log, left: Vec::new() }
 }
 
 pub(super) fn note(note: v1::note::Note) -> v1::Note {
     v1::Note { note: Some(note) }
 }
 
-/// An empty path stands for none.
+/// An empty path means `None`.
 fn optional_path(bytes: &[u8]) -> Option<PathBuf> {
-    (!bytes.is_empty()).then(|| path(bytes))
+    (!bytes.is_empty()).then(|| decode_path(bytes))
 }
 
 fn digest(bytes: &[u8]) -> Result<[u8; 32], WireError> {
-    bytes.try_into().map_err(|_length| WireError("a digest that is not 32 bytes long"))
+    bytes.try_into().map_err(|_length| WireError("a checksum is not 32 bytes long"))
 }
 
-/// No bytes stand for none.
+/// An empty key means `None`.
 fn optional_key(bytes: &[u8]) -> Result<Option<InputKey>, WireError> {
     if bytes.is_empty() {
         return Ok(None);
     }
-    let length = |_| WireError("a key that is not 32 bytes long");
-    bytes.try_into().map(|key| Some(InputKey(key))).map_err(length)
+    let wrong_length = |_| WireError("a key is not 32 bytes long");
+    bytes.try_into().map(|key| Some(InputKey(key))).map_err(wrong_length)
 }
 
 pub(super) fn from_spec(spec: &RunSpec, number: u64) -> v1::Run {
-    let optional = |path: &Option<PathBuf>| path.as_deref().map(path_bytes).unwrap_or_default();
+    let optional = |path: &Option<PathBuf>| path.as_deref().map(encode_path).unwrap_or_default();
     let inputs = spec.inputs.iter().map(|input| v1::Input {
         guest_path: input.guest_path.clone(),
-        host_path: path_bytes(&input.host_path),
+        host_path: encode_path(&input.host_path),
         digest: Bytes::copy_from_slice(&input.digest),
         key: input.key.map_or_else(Bytes::new, |key| Bytes::copy_from_slice(&key.0)),
         is_common: input.is_common,
@@ -61,11 +63,12 @@ pub(super) fn from_spec(spec: &RunSpec, number: u64) -> v1::Run {
     let Limits { memory_bytes, output_bytes, scratch_bytes, files, log_bytes, cpu_ms } =
         spec.limits;
     let inline = spec.inline_inputs.iter().cloned();
+    let inline = inline.map(|(guest_path, content)| v1::InlineInput { guest_path, content });
+    // `furniture` holds the guest's environment variables and output patterns.
+    let (halt, environment) = (spec.halt.as_ref(), spec.furniture.clone());
     v1::Run {
-        inline_inputs: inline
-            .map(|(guest_path, content)| v1::InlineInput { guest_path, content })
-            .collect(),
-        module_path: path_bytes(&spec.module_path),
+        inline_inputs: inline.collect(),
+        module_path: encode_path(&spec.module_path),
         module_digest: Bytes::copy_from_slice(&spec.module_digest),
         args: spec.args.clone(),
         stdin: spec.stdin.clone(),
@@ -83,17 +86,12 @@ pub(super) fn from_spec(spec: &RunSpec, number: u64) -> v1::Run {
         checkpoint_folder: optional(&spec.checkpoint_folder),
         checkpoint_interval_ms: u64::try_from(spec.checkpoint_interval.as_millis())
             .unwrap_or(u64::MAX),
-        output_folder: path_bytes(&spec.output_folder),
+        output_folder: encode_path(&spec.output_folder),
         wants_state_hash: spec.wants_state_hash,
-        halt: spec
-            .halt
-            .as_ref()
-            .map(|halt| v1::Halt { step: halt.step, folder: optional(&halt.folder) }),
+        halt: halt.map(|halt| v1::Halt { step: halt.step, folder: optional(&halt.folder) }),
         number,
-        furniture: spec
-            .furniture
-            .clone()
-            .map(|it| v1::Furniture { env: it.env, outputs: it.outputs }),
+        furniture: environment
+            .map(|GuestEnvironment { env, outputs }| v1::Furniture { env, outputs }),
         compile: spec.compile.map(|limits| v1::Compile {
             memory_bytes: limits.memory_bytes,
             threads: limits.threads as u64,
@@ -103,25 +101,22 @@ pub(super) fn from_spec(spec: &RunSpec, number: u64) -> v1::Run {
 }
 
 pub(super) fn to_spec(run: v1::Run) -> Result<RunSpec, WireError> {
-    let limits = run.limits.ok_or(WireError("a run without limits"))?;
+    let limits = run.limits.ok_or(WireError("the request has no resource limits"))?;
     let inputs = run.inputs.into_iter().map(|input| {
         Ok(InputFile {
-            host_path: path(&input.host_path),
+            host_path: decode_path(&input.host_path),
             digest: digest(&input.digest)?,
             key: optional_key(&input.key)?,
             is_common: input.is_common,
             guest_path: input.guest_path,
         })
     });
+    let inline = run.inline_inputs.into_iter().map(|input| (input.guest_path, input.content));
     Ok(RunSpec {
-        module_path: path(&run.module_path),
+        module_path: decode_path(&run.module_path),
         module_digest: digest(&run.module_digest)?,
         inputs: inputs.collect::<Result<_, _>>()?,
-        inline_inputs: run
-            .inline_inputs
-            .into_iter()
-            .map(|it| (it.guest_path, it.content))
-            .collect(),
+        inline_inputs: inline.collect(),
         seed: digest(&run.seed)?,
         args: run.args,
         stdin: run.stdin,
@@ -136,10 +131,12 @@ pub(super) fn to_spec(run: v1::Run) -> Result<RunSpec, WireError> {
         resume: optional_path(&run.resume_path),
         checkpoint_folder: optional_path(&run.checkpoint_folder),
         checkpoint_interval: Duration::from_millis(run.checkpoint_interval_ms),
-        output_folder: path(&run.output_folder),
+        output_folder: decode_path(&run.output_folder),
         wants_state_hash: run.wants_state_hash,
         halt: run.halt.map(|halt| Halt { step: halt.step, folder: optional_path(&halt.folder) }),
-        furniture: run.furniture.map(|it| GuestEnvironment { env: it.env, outputs: it.outputs }),
+        furniture: run
+            .furniture
+            .map(|v1::Furniture { env, outputs }| GuestEnvironment { env, outputs }),
         compile: run.compile.map(|limits| CompileLimits {
             memory_bytes: limits.memory_bytes,
             threads: usize::try_from(limits.threads).unwrap_or(1),
@@ -160,19 +157,19 @@ pub(super) fn from_event(event: RunEvent) -> v1::Note {
 
 fn from_checkpointed(checkpointed: &Checkpointed) -> v1::Checkpointed {
     v1::Checkpointed {
-        path: path_bytes(&checkpointed.path),
+        path: encode_path(&checkpointed.path),
         step: checkpointed.step,
         state_hash: Bytes::copy_from_slice(&checkpointed.state_hash),
         size_bytes: checkpointed.size_bytes,
     }
 }
 
-pub(super) fn to_checkpointed(from: &v1::Checkpointed) -> Result<Checkpointed, WireError> {
+pub(super) fn to_checkpointed(message: &v1::Checkpointed) -> Result<Checkpointed, WireError> {
     Ok(Checkpointed {
-        path: path(&from.path),
-        step: from.step,
-        state_hash: digest(&from.state_hash)?,
-        size_bytes: from.size_bytes,
+        path: decode_path(&message.path),
+        step: message.step,
+        state_hash: digest(&message.state_hash)?,
+        size_bytes: message.size_bytes,
     })
 }
 
@@ -184,11 +181,11 @@ fn from_halted(halted: &Halted) -> v1::Halted {
     }
 }
 
-fn to_halted(from: &v1::Halted) -> Result<Halted, WireError> {
+fn to_halted(message: &v1::Halted) -> Result<Halted, WireError> {
     Ok(Halted {
-        step: from.step,
-        state_hash: digest(&from.state_hash)?,
-        checkpoint: from.checkpoint.as_ref().map(to_checkpointed).transpose()?,
+        step: message.step,
+        state_hash: digest(&message.state_hash)?,
+        checkpoint: message.checkpoint.as_ref().map(to_checkpointed).transpose()?,
     })
 }
 
@@ -222,7 +219,7 @@ pub(super) fn from_report(report: RunReport) -> v1::Note {
 fn from_output(output: Output) -> v1::Output {
     let content = match output.content {
         Content::Inline(bytes) => v1::output::Content::Inline(bytes),
-        Content::File(path) => v1::output::Content::Path(path_bytes(&path)),
+        Content::File(path) => v1::output::Content::Path(encode_path(&path)),
     };
     v1::Output {
         name: output.name,
@@ -249,15 +246,14 @@ fn from_app_error(error: AppError) -> v1::AppError {
 
 pub(super) fn to_report(ended: v1::Ended) -> Result<RunReport, WireError> {
     use v1::ended::Outcome as O;
-    let outcome = match ended.outcome.ok_or(WireError("an end without outcome"))? {
+    let outcome = match ended.outcome.ok_or(WireError("the report lacks the exit status"))? {
         O::Success(success) => {
             let outputs = success.outputs.into_iter().map(to_output);
             Outcome::Success(outputs.collect::<Result<_, _>>()?)
         }
         O::AppError(error) => Outcome::AppError(to_app_error(error)?),
         O::HostError(error) => Outcome::HostError(HostError {
-            kind: HostErrorKind::from_name(&error.kind)
-                .ok_or(WireError("an unknown host error"))?,
+            kind: HostErrorKind::from_name(&error.kind).ok_or(WireError("unknown host error"))?,
             message: error.message,
         }),
         O::Drained(checkpointed) => Outcome::Drained(to_checkpointed(&checkpointed)?),
@@ -281,28 +277,28 @@ pub(super) fn to_report(ended: v1::Ended) -> Result<RunReport, WireError> {
 
 fn to_output(output: v1::Output) -> Result<Output, WireError> {
     let digest = digest(&output.digest)?;
-    let content = match output.content.ok_or(WireError("an output without content"))? {
+    let content = match output.content.ok_or(WireError("an output file has no data"))? {
         v1::output::Content::Inline(bytes) => {
-            // What is short is checked at once; who takes over a file hashes it anyway.
+            // Inline content is verified here. A file is hashed when it moves into the cache.
             if blake3::hash(&bytes) != digest || bytes.len() as u64 != output.size_bytes {
-                return Err(WireError("an output that is not what its digest says"));
+                return Err(WireError("an output has the wrong checksum or size"));
             }
             Content::Inline(bytes)
         }
-        v1::output::Content::Path(bytes) => Content::File(path(&bytes)),
+        v1::output::Content::Path(bytes) => Content::File(decode_path(&bytes)),
     };
     Ok(Output { name: output.name, digest, size_bytes: output.size_bytes, content })
 }
 
 fn to_app_error(error: v1::AppError) -> Result<AppError, WireError> {
     use v1::app_error::Kind;
-    let kind = match error.kind.ok_or(WireError("an app error without kind"))? {
+    let kind = match error.kind.ok_or(WireError("the cause of a failure is missing"))? {
         Kind::ExitCode(code) => AppErrorKind::Exit(code),
         Kind::Trap(name) => {
-            AppErrorKind::Trap(Trap::from_name(&name).ok_or(WireError("an unknown trap"))?)
+            AppErrorKind::Trap(Trap::from_name(&name).ok_or(WireError("unknown trap"))?)
         }
         Kind::Limit(name) => {
-            AppErrorKind::Limit(Limit::from_name(&name).ok_or(WireError("an unknown limit"))?)
+            AppErrorKind::Limit(Limit::from_name(&name).ok_or(WireError("unknown limit"))?)
         }
         Kind::StepValue(value) => AppErrorKind::Step(value),
     };

@@ -1,4 +1,4 @@
-//! SQL, and nothing else.
+//! The spool's SQLite database: its rows and queries.
 
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -6,15 +6,14 @@ use std::time::Duration;
 use manyhands_core::base::digest::Digest;
 use manyhands_core::base::id::{JobId, ReplicaId};
 use manyhands_core::unit::replica::CheckpointRef;
-use manyhands_core::worker::retained::Retained;
+use manyhands_core::worker::protocol;
+use manyhands_core::worker::retained::{Retained, UnitKey};
 use manyhands_proto::v1;
 use prost::Message;
-use rusqlite::{Connection, ErrorCode, OptionalExtension, Row, Transaction, params};
+use rusqlite::{Connection, ErrorCode, OptionalExtension, Params, Row, Transaction, params};
 use rusqlite_migration::{M, Migrations};
 
-use super::Change;
-
-/// Append-only: a released step is never edited.
+/// Append-only: a released migration is never edited.
 const MIGRATIONS: &[M<'_>] = &[M::up(include_str!("schema.sql"))];
 
 /// Number of migrations that this version knows, as SQLite's `user_version` counts them.
@@ -35,79 +34,115 @@ const CREATE_RETAINED: &str = "create table if not exists retained (
 pub enum DatabaseError {
     /// A newer version of this program wrote it.
     #[error(
-        "the spool {} was written by a newer version of this program (layout {found}, this one \
-         knows {VERSION}): run that version, or name another data folder",
+        "the database {} was written by a newer version of Manyhands (schema {found}, \
+         expected at most {VERSION}): run that version, or choose another data folder",
         path.display()
     )]
     Newer {
-        /// The database.
+        /// The database's path.
         path: PathBuf,
-        /// Its layout.
+        /// Its schema version.
         found: i64,
     },
-    /// The disk has no room left.
-    #[error("no space is left on the disk of {}: free some", .0.display())]
+    /// The disk is full.
+    #[error("no space left on the disk that holds {}: free some space", .0.display())]
     DiskFull(PathBuf),
-    /// Another program has the database.
-    #[error("the spool {} is locked by another program: stop that first", .0.display())]
+    /// Another program has locked the database.
+    #[error("the database {} is locked by another program: stop that program first", .0.display())]
     Locked(PathBuf),
-    /// A stored message cannot be read.
-    #[error("the spool {} is damaged: move it away, its leases will be given to others", .0.display())]
+    /// The file or a stored message is corrupt.
+    #[error("the database {} is corrupt: delete it to discard the saved work", .0.display())]
     Damaged(PathBuf),
-    /// Anything else that SQLite says.
-    #[error("the spool {} fails: {source}", path.display())]
+    /// Any other SQLite error.
+    #[error("cannot use the worker's database {}: {source}", path.display())]
     Sqlite {
-        /// The database.
+        /// The database's path.
         path: PathBuf,
-        /// What SQLite said.
+        /// The underlying error.
         source: rusqlite::Error,
     },
-    /// The layout could not be brought up to date.
-    #[error("the spool {} cannot be brought up to date: {source}", path.display())]
+    /// A schema migration failed.
+    #[error("cannot upgrade the worker's database {}: {source}", path.display())]
     Migration {
-        /// The database.
+        /// The database's path.
         path: PathBuf,
-        /// What went wrong.
+        /// The underlying error.
         source: rusqlite_migration::Error,
     },
 }
 
-/// Which coordinator this folder belongs to, and the host's number there.
+/// The coordinator that this folder belongs to, and the host's id there.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Enrolment {
-    /// The coordinator's key, or the address of one that has none.
+    /// As returned by `data_folder::coordinator_name`.
     pub(crate) coordinator: String,
-    /// The host's number.
     pub(crate) host: u64,
 }
 
-/// A lease that an earlier process held.
+/// A lease from the previous run.
 #[derive(Clone, Debug, PartialEq)]
-pub(crate) struct Held {
-    /// Its replica.
+pub(crate) struct StoredLease {
     pub(crate) replica: ReplicaId,
-    /// As granted.
     pub(crate) lease: v1::Lease,
-    /// How far this machine got.
+    /// The newest local checkpoint.
     pub(crate) checkpoint: Option<v1::Checkpoint>,
 }
 
-/// What an earlier process left.
+/// The spool's contents at startup.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(crate) struct Restored {
-    /// If the host was enrolled.
     pub(crate) enrolment: Option<Enrolment>,
-    /// Jobs of the leases.
+    /// The jobs of the stored leases.
     pub(crate) jobs: Vec<v1::LeasedJob>,
-    /// Leases without a report, in order of replicas.
-    pub(crate) held: Vec<Held>,
-    /// Reports that nobody acknowledged, oldest first.
+    /// Leases without a report, ordered by replica.
+    pub(crate) leases: Vec<StoredLease>,
+    /// Unacknowledged reports, oldest first.
     pub(crate) reports: Vec<(ReplicaId, v1::Report)>,
     /// Checkpoints of ended leases, oldest first.
     pub(crate) retained: Vec<Retained>,
 }
 
-/// An open database.
+/// One update to the spool.
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) enum Change {
+    /// The host was enrolled.
+    Enrolled(Enrolment),
+    /// The job of the leases that follow.
+    Job(v1::LeasedJob),
+    /// A lease was granted.
+    Leased(ReplicaId, v1::Lease),
+    /// A newer checkpoint was stored in the cache.
+    Checkpointed(ReplicaId, v1::Checkpoint),
+    /// The replica ended. Its report waits for the coordinator.
+    Finished(ReplicaId, v1::Report),
+    /// The replica's lease and report are no longer needed.
+    Settled(ReplicaId),
+    /// No lease of the job is held any more.
+    JobLeft(u64),
+    /// A checkpoint outlives its lease.
+    Retained(Retained),
+    /// The unit's retained checkpoint is no longer needed.
+    RetainedDropped(UnitKey),
+}
+
+impl From<protocol::Change> for Change {
+    /// Rows are stored as wire messages, which every release can read.
+    fn from(change: protocol::Change) -> Self {
+        use protocol::Change as Domain;
+        match change {
+            Domain::Enrolled(coordinator, host) => Self::Enrolled(Enrolment { coordinator, host }),
+            Domain::Job(job) => Self::Job(job.into()),
+            Domain::JobLeft(job) => Self::JobLeft(job.0),
+            Domain::Leased(grant) => Self::Leased(grant.lease.replica, grant.into()),
+            Domain::Checkpointed(replica, at) => Self::Checkpointed(replica, at.into()),
+            Domain::Finished(report) => Self::Finished(report.replica, report.into()),
+            Domain::Settled(replica) => Self::Settled(replica),
+            Domain::Retained(retained) => Self::Retained(retained),
+            Domain::RetainedDropped(unit) => Self::RetainedDropped(unit),
+        }
+    }
+}
+
 #[derive(Debug)]
 pub(super) struct Database {
     path: PathBuf,
@@ -116,37 +151,38 @@ pub(super) struct Database {
 
 impl Database {
     pub(super) fn open(path: &Path) -> Result<Self, DatabaseError> {
-        let failed = |source| named(path, source);
+        let to_error = |source| classify(path, source);
         let mut connection =
-            Connection::open(manyhands_os::disk::long_path(path)).map_err(failed)?;
-        connection.busy_timeout(Duration::from_secs(5)).map_err(failed)?;
-        // Before anything else: a database of a newer version stays as it is.
+            Connection::open(manyhands_os::disk::long_path(path)).map_err(to_error)?;
+        connection.busy_timeout(Duration::from_secs(5)).map_err(to_error)?;
+        // Check this first, so that a database from a newer version is not modified.
         let found = connection
             .pragma_query_value(None, "user_version", |row| row.get(0))
-            .map_err(failed)?;
+            .map_err(to_error)?;
         if found > VERSION {
             return Err(DatabaseError::Newer { path: path.to_owned(), found });
         }
-        connection.pragma_update(None, "journal_mode", "wal").map_err(failed)?;
-        connection.pragma_update(None, "synchronous", "full").map_err(failed)?;
-        // On macOS, only this makes a disk write what it was given (<https://sqlite.org/pragma.html#pragma_fullfsync>).
-        connection.pragma_update(None, "fullfsync", true).map_err(failed)?;
+        connection.pragma_update(None, "journal_mode", "wal").map_err(to_error)?;
+        connection.pragma_update(None, "synchronous", "full").map_err(to_error)?;
+        // Without this, macOS does not flush the drive's cache:
+        // <https://sqlite.org/pragma.html#pragma_fullfsync>
+        connection.pragma_update(None, "fullfsync", true).map_err(to_error)?;
         Migrations::from_slice(MIGRATIONS)
             .to_latest(&mut connection)
             .map_err(|source| DatabaseError::Migration { path: path.to_owned(), source })?;
-        connection.execute_batch(CREATE_RETAINED).map_err(failed)?;
+        connection.execute_batch(CREATE_RETAINED).map_err(to_error)?;
         Ok(Self { path: path.to_owned(), connection })
     }
 
     /// Makes all of `changes` durable, or none.
     pub(super) fn commit(&mut self, changes: &[Change]) -> Result<(), DatabaseError> {
-        let committed = self.connection.transaction().and_then(|transaction| {
+        let result = self.connection.transaction().and_then(|transaction| {
             for change in changes {
                 apply(&transaction, change)?;
             }
             transaction.commit()
         });
-        committed.map_err(|source| named(&self.path, source))
+        result.map_err(|source| classify(&self.path, source))
     }
 
     #[cfg(test)]
@@ -156,7 +192,7 @@ impl Database {
 
     pub(super) fn restore(&mut self) -> Result<Restored, DatabaseError> {
         let rows = self.connection.transaction().and_then(|transaction| read(&transaction));
-        rows.map_err(|source| named(&self.path, source))
+        rows.map_err(|source| classify(&self.path, source))
     }
 }
 
@@ -164,46 +200,40 @@ fn apply(transaction: &Transaction<'_>, change: &Change) -> rusqlite::Result<()>
     let (sql, replica, message) = match change {
         Change::Enrolled(Enrolment { coordinator, host }) => {
             let sql = "insert or replace into enrolment values (1, ?1, ?2)";
-            let mut statement = transaction.prepare_cached(sql)?;
-            return statement.execute(params![coordinator, host.cast_signed()]).map(|_| ());
+            return execute(transaction, sql, params![coordinator, host.cast_signed()]);
         }
         Change::Job(job) => {
-            let mut statement =
-                transaction.prepare_cached("insert or replace into job values (?1, ?2)")?;
             let row = params![job.job.cast_signed(), job.encode_to_vec()];
-            return statement.execute(row).map(|_| ());
+            return execute(transaction, "insert or replace into job values (?1, ?2)", row);
         }
         Change::JobLeft(job) => {
-            let mut statement = transaction.prepare_cached("delete from job where id = ?1")?;
-            return statement.execute([job.cast_signed()]).map(|_| ());
+            return execute(transaction, "delete from job where id = ?1", [job.cast_signed()]);
         }
         Change::Retained(Retained { unit: (manifest, index), checkpoint, lineage }) => {
             let sql = "insert or replace into retained values (null, ?1, ?2, ?3, ?4)";
             let checkpoint = v1::Checkpoint::from(*checkpoint).encode_to_vec();
             let lineage: Vec<u8> = lineage.iter().flat_map(|digest| digest.0).collect();
-            return transaction
-                .execute(sql, params![manifest.0, index, checkpoint, lineage])
-                .map(drop);
+            return execute(transaction, sql, params![manifest.0, index, checkpoint, lineage]);
         }
         Change::RetainedDropped((manifest, index)) => {
             let sql = "delete from retained where manifest = ?1 and unit = ?2";
-            return transaction.execute(sql, params![manifest.0, index]).map(drop);
+            return execute(transaction, sql, params![manifest.0, index]);
         }
         Change::Leased(replica, lease) => (INSERT_LEASE, replica, lease.encode_to_vec()),
         Change::Checkpointed(replica, checkpoint) => {
             (UPDATE_CHECKPOINT, replica, checkpoint.encode_to_vec())
         }
         Change::Finished(replica, report) => {
-            delete(transaction, DELETE_LEASE, *replica)?;
+            execute(transaction, DELETE_LEASE, key(*replica))?;
             (INSERT_REPORT, replica, report.encode_to_vec())
         }
         Change::Settled(replica) => {
-            delete(transaction, DELETE_LEASE, *replica)?;
-            return delete(transaction, DELETE_REPORT, *replica);
+            execute(transaction, DELETE_LEASE, key(*replica))?;
+            return execute(transaction, DELETE_REPORT, key(*replica));
         }
     };
     let (job, unit, number) = key(*replica);
-    transaction.prepare_cached(sql)?.execute(params![job, unit, number, message]).map(|_| ())
+    execute(transaction, sql, params![job, unit, number, message])
 }
 
 /// A renewed lease keeps its checkpoint.
@@ -216,11 +246,11 @@ const INSERT_REPORT: &str =
     "insert or replace into report (job, unit, number, message) values (?1, ?2, ?3, ?4)";
 const DELETE_REPORT: &str = "delete from report where job = ?1 and unit = ?2 and number = ?3";
 
-fn delete(transaction: &Transaction<'_>, sql: &str, replica: ReplicaId) -> rusqlite::Result<()> {
-    transaction.prepare_cached(sql)?.execute(key(replica)).map(|_| ())
+fn execute(transaction: &Transaction<'_>, sql: &str, row: impl Params) -> rusqlite::Result<()> {
+    transaction.prepare_cached(sql)?.execute(row).map(drop)
 }
 
-/// SQLite has no unsigned 64-bit number: a job's number keeps its bits.
+/// SQLite has no unsigned 64-bit type, so the job id is stored with the same bits as an `i64`.
 fn key(replica: ReplicaId) -> (i64, u32, u16) {
     (replica.unit.job.0.cast_signed(), replica.unit.index, replica.number)
 }
@@ -235,12 +265,12 @@ fn read(transaction: &Transaction<'_>) -> rusqlite::Result<Restored> {
         .prepare("select message from job order by id")?
         .query_map([], |row| message(row, 0))?
         .collect::<rusqlite::Result<_>>()?;
-    let held = transaction
+    let leases = transaction
         .prepare("select job, unit, number, message, checkpoint from lease order by 1, 2, 3")?
         .query_map([], |row| {
             let has_checkpoint = row.get_ref(4)? != rusqlite::types::ValueRef::Null;
             let checkpoint = has_checkpoint.then(|| message(row, 4)).transpose()?;
-            Ok(Held { replica: replica(row)?, lease: message(row, 3)?, checkpoint })
+            Ok(StoredLease { replica: replica(row)?, lease: message(row, 3)?, checkpoint })
         })?
         .collect::<rusqlite::Result<_>>()?;
     let reports = transaction
@@ -252,10 +282,10 @@ fn read(transaction: &Transaction<'_>) -> rusqlite::Result<Restored> {
         .query_map([], retained)?
         .filter_map(Result::transpose)
         .collect::<rusqlite::Result<_>>()?;
-    Ok(Restored { enrolment, jobs, held, reports, retained })
+    Ok(Restored { enrolment, jobs, leases, reports, retained })
 }
 
-/// Skips an invalid row: its unit is computed from the beginning.
+/// Skips an invalid row, in which case the unit restarts from the beginning.
 fn retained(row: &Row<'_>) -> rusqlite::Result<Option<Retained>> {
     let unit = (Digest(row.get(0)?), row.get(1)?);
     let (lineage, []) = row.get_ref(3)?.as_blob()?.as_chunks() else { return Ok(None) };
@@ -276,7 +306,7 @@ fn message<M: Message + Default>(row: &Row<'_>, column: usize) -> rusqlite::Resu
         .map_err(|error| rusqlite::Error::FromSqlConversionFailure(column, blob, Box::new(error)))
 }
 
-fn named(path: &Path, source: rusqlite::Error) -> DatabaseError {
+fn classify(path: &Path, source: rusqlite::Error) -> DatabaseError {
     let path = path.to_owned();
     if matches!(source, rusqlite::Error::FromSqlConversionFailure(..)) {
         return DatabaseError::Damaged(path);

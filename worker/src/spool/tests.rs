@@ -1,12 +1,13 @@
-//! The spool against a real database on disk.
+//! Tests the spool with a real database on disk.
 
-use manyhands_core::base::id::{JobId, UnitId};
+use manyhands_core::base::id::{JobId, ReplicaId, UnitId};
+use manyhands_proto::v1;
 use rusqlite::Connection;
 use tempfile::TempDir;
 
 use super::*;
 
-/// The greatest of each number.
+/// Every component has its maximum value.
 const REPLICA: ReplicaId =
     ReplicaId { unit: UnitId { job: JobId(u64::MAX), index: u32::MAX }, number: u16::MAX };
 
@@ -35,7 +36,7 @@ fn open(dir: &TempDir) -> (Spool, Restored) {
     Spool::open(&dir.path().join("spool.db")).unwrap()
 }
 
-/// Appends all, closes, and gives what the next process finds.
+/// Appends `changes`, closes the spool, and returns its contents after reopening.
 async fn reopened(dir: &TempDir, changes: impl IntoIterator<Item = Change>) -> Restored {
     let (mut spool, _) = open(dir);
     for change in changes {
@@ -46,40 +47,37 @@ async fn reopened(dir: &TempDir, changes: impl IntoIterator<Item = Change>) -> R
 }
 
 #[tokio::test]
-async fn what_was_appended_is_there_for_the_next_process() {
+async fn appended_changes_survive_reopening() {
     let dir = tempfile::tempdir().unwrap();
     let enrolment = Enrolment { coordinator: "key".into(), host: u64::MAX };
     let (finished, done) = report(5);
-    let restored = reopened(
-        &dir,
-        [
-            Change::Enrolled(enrolment.clone()),
-            Change::Job(job(1)),
-            Change::Job(job(u64::MAX)),
-            Change::Leased(REPLICA, lease(9)),
-            Change::Checkpointed(REPLICA, checkpoint(3)),
-            Change::Checkpointed(REPLICA, checkpoint(4)),
-            Change::Leased(finished, lease(1)),
-            Change::Finished(finished, done.clone()),
-            Change::Leased(replica(6), lease(1)),
-            Change::Settled(replica(6)),
-            Change::JobLeft(1),
-        ],
-    )
-    .await;
-    let held = Held { replica: REPLICA, lease: lease(9), checkpoint: Some(checkpoint(4)) };
-    let expect = Restored {
+    let changes = [
+        Change::Enrolled(enrolment.clone()),
+        Change::Job(job(1)),
+        Change::Job(job(u64::MAX)),
+        Change::Leased(REPLICA, lease(9)),
+        Change::Checkpointed(REPLICA, checkpoint(3)),
+        Change::Checkpointed(REPLICA, checkpoint(4)),
+        Change::Leased(finished, lease(1)),
+        Change::Finished(finished, done.clone()),
+        Change::Leased(replica(6), lease(1)),
+        Change::Settled(replica(6)), // removes the lease
+        Change::JobLeft(1),          // removes the job
+    ];
+    let restored = reopened(&dir, changes).await;
+    let stored = StoredLease { replica: REPLICA, lease: lease(9), checkpoint: Some(checkpoint(4)) };
+    let expected = Restored {
         enrolment: Some(enrolment),
         jobs: vec![job(u64::MAX)],
-        held: vec![held],
+        leases: vec![stored],
         reports: vec![(finished, done)],
         retained: Vec::new(),
     };
-    assert_eq!(restored, expect);
+    assert_eq!(restored, expected);
 }
 
 #[tokio::test]
-async fn reports_keep_their_order_and_go_when_settled() {
+async fn reports_keep_their_order_until_settled() {
     let dir = tempfile::tempdir().unwrap();
     let finish = |unit| {
         let (replica, report) = report(unit);
@@ -92,19 +90,22 @@ async fn reports_keep_their_order_and_go_when_settled() {
 }
 
 #[tokio::test]
-async fn a_renewed_lease_keeps_its_checkpoint() {
+async fn renewed_lease_keeps_its_checkpoint() {
     let dir = tempfile::tempdir().unwrap();
     let changes = [
         Change::Leased(REPLICA, lease(1)),
         Change::Checkpointed(REPLICA, checkpoint(3)),
         Change::Leased(REPLICA, lease(2)),
     ];
-    let held = reopened(&dir, changes).await.held;
-    assert_eq!(held, [Held { replica: REPLICA, lease: lease(2), checkpoint: Some(checkpoint(3)) }]);
+    let leases = reopened(&dir, changes).await.leases;
+    assert_eq!(
+        leases,
+        [StoredLease { replica: REPLICA, lease: lease(2), checkpoint: Some(checkpoint(3)) }]
+    );
 }
 
 #[tokio::test]
-async fn durable_counts_what_is_on_disk() {
+async fn changes_reported_as_durable_are_committed() {
     let dir = tempfile::tempdir().unwrap();
     let (mut spool, _) = open(&dir);
     let mut durable = spool.durable();
@@ -112,8 +113,8 @@ async fn durable_counts_what_is_on_disk() {
     for unit in 0..3000 {
         last = spool.append(Change::Leased(replica(unit), lease(1))).await.unwrap();
     }
-    durable.wait_for(|progress| progress.through >= last).await.unwrap();
-    // A second reader sees them while the first still writes: they are committed.
+    durable.wait_for(|progress| progress.last_durable >= last).await.unwrap();
+    // A second connection sees the rows while the spool is open, so they are committed.
     let reader = Connection::open(dir.path().join("spool.db")).unwrap();
     let rows: u32 = reader.query_row("select count(*) from lease", [], |row| row.get(0)).unwrap();
     assert_eq!(rows, 3000);
@@ -121,31 +122,30 @@ async fn durable_counts_what_is_on_disk() {
 }
 
 #[test]
-fn a_newer_database_is_refused_and_untouched() {
+fn newer_database_is_rejected_and_untouched() {
     let dir = tempfile::tempdir().unwrap();
     let path = dir.path().join("spool.db");
     let newer = Connection::open(&path).unwrap();
     newer.execute_batch("create table future (a); pragma user_version = 99;").unwrap();
     drop(newer);
     let before = std::fs::read(&path).unwrap();
-    let refused = Spool::open(&path).unwrap_err();
-    let expected = matches!(refused, SpoolError::Database(DatabaseError::Newer { found: 99, .. }));
-    assert!(expected, "{refused}");
+    let error = Spool::open(&path).unwrap_err();
+    let is_newer = matches!(error, SpoolError::Database(DatabaseError::Newer { found: 99, .. }));
+    assert!(is_newer, "{error}");
     assert_eq!(std::fs::read(&path).unwrap(), before);
 }
 
 #[test]
-fn damage_is_named() {
+fn corrupt_file_is_reported_as_damaged() {
     let dir = tempfile::tempdir().unwrap();
     let path = dir.path().join("spool.db");
-    std::fs::write(&path, "this is not a database, and it is longer than a header is ".repeat(9))
-        .unwrap();
-    let refused = Spool::open(&path).unwrap_err();
-    assert!(matches!(refused, SpoolError::Database(DatabaseError::Damaged(_))), "{refused}");
+    std::fs::write(&path, "not a database ".repeat(35)).unwrap();
+    let error = Spool::open(&path).unwrap_err();
+    assert!(matches!(error, SpoolError::Database(DatabaseError::Damaged(_))), "{error}");
 }
 
 #[tokio::test]
-async fn a_full_disk_is_named() {
+async fn full_disk_is_reported_as_disk_full() {
     let dir = tempfile::tempdir().unwrap();
     drop(open(&dir));
     // SQLite's own limit gives the same error as a disk without space.
@@ -154,6 +154,6 @@ async fn a_full_disk_is_named() {
     database.limit_pages(8);
     let text = "x".repeat(100_000);
     let enrolment = Enrolment { coordinator: text, host: 1 };
-    let refused = database.commit(&[Change::Enrolled(enrolment)]).unwrap_err();
-    assert!(matches!(refused, DatabaseError::DiskFull(_)), "{refused}");
+    let error = database.commit(&[Change::Enrolled(enrolment)]).unwrap_err();
+    assert!(matches!(error, DatabaseError::DiskFull(_)), "{error}");
 }

@@ -1,4 +1,4 @@
-//! A peer that speaks the coordinator's side of the wire and does exactly what a test tells it.
+//! A fake coordinator that sends exactly the messages that a test gives it.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -18,27 +18,27 @@ use tokio::task::JoinSet;
 use tokio_stream::wrappers::{ReceiverStream, TcpListenerStream};
 use tonic::{Request, Response, Status, Streaming};
 
-/// Longer than anything here takes, so that a hang fails.
-const PATIENCE: Duration = Duration::from_secs(60);
+/// Makes a hung test fail.
+const TIMEOUT: Duration = Duration::from_secs(60);
 
-/// Largest output in a report.
+/// The size limit for outputs that are sent inline in a report.
 pub(crate) const INLINE_BYTES_MAX: u64 = 1000;
 
 type Store = Arc<Mutex<BTreeMap<Bytes, Bytes>>>;
-type Attaching = (Streaming<v1::WorkerMessage>, Outbound);
+type Connection = (Streaming<v1::WorkerMessage>, Outbound);
 type Outbound = mpsc::Sender<Result<v1::CoordinatorMessage, Status>>;
 
-/// The peer. It ends with this value.
+/// The fake coordinator. Dropping it stops the server.
 pub(crate) struct Coordinator {
     pub(crate) addr: SocketAddr,
-    /// By digest; a test may put bytes under a digest that is not theirs.
+    /// Blobs by digest. A test may store bytes under the wrong digest.
     pub(crate) blobs: Store,
-    streams: mpsc::Receiver<Attaching>,
-    is_away: Arc<AtomicBool>,
+    streams: mpsc::Receiver<Connection>,
+    is_unavailable: Arc<AtomicBool>,
     _server: JoinSet<()>,
 }
 
-/// A worker's stream, welcomed.
+/// A worker's stream, after the handshake.
 pub(crate) struct Stream {
     pub(crate) hello: v1::Hello,
     incoming: Streaming<v1::WorkerMessage>,
@@ -48,9 +48,9 @@ pub(crate) struct Stream {
 #[derive(Clone)]
 struct Service {
     blobs: Store,
-    streams: mpsc::Sender<Attaching>,
+    streams: mpsc::Sender<Connection>,
     refuses: bool,
-    is_away: Arc<AtomicBool>,
+    is_unavailable: Arc<AtomicBool>,
 }
 
 impl Coordinator {
@@ -58,8 +58,8 @@ impl Coordinator {
         Self::listen(false).await
     }
 
-    /// One that enrols nobody.
-    pub(crate) async fn that_refuses() -> Self {
+    /// Starts a coordinator that refuses enrolment.
+    pub(crate) async fn start_refusing() -> Self {
         Self::listen(true).await
     }
 
@@ -68,12 +68,12 @@ impl Coordinator {
         let addr = listener.local_addr().unwrap();
         let (attaching, streams) = mpsc::channel(4);
         let blobs = Store::default();
-        let is_away = Arc::new(AtomicBool::new(false));
+        let is_unavailable = Arc::new(AtomicBool::new(false));
         let service = Service {
             blobs: Arc::clone(&blobs),
             streams: attaching,
             refuses,
-            is_away: Arc::clone(&is_away),
+            is_unavailable: Arc::clone(&is_unavailable),
         };
         let routes = tonic::service::Routes::new(WorkServer::new(service.clone()))
             .add_service(BlobsServer::new(service));
@@ -82,27 +82,27 @@ impl Coordinator {
             .serve_with_incoming(TcpListenerStream::new(listener));
         let mut server = JoinSet::new();
         server.spawn(async move { serving.await.unwrap() });
-        Self { addr, blobs, streams, is_away, _server: server }
+        Self { addr, blobs, streams, is_unavailable, _server: server }
     }
 
     pub(crate) fn invite(&self) -> String {
         format!("manyhands+plain://{}/", self.addr)
     }
 
-    /// From now on it takes no streams, or takes them again.
-    pub(crate) fn be_away(&self, is_away: bool) {
-        self.is_away.store(is_away, Ordering::Relaxed);
+    /// Sets whether new streams are rejected as unavailable.
+    pub(crate) fn set_unavailable(&self, is_unavailable: bool) {
+        self.is_unavailable.store(is_unavailable, Ordering::Relaxed);
     }
 
-    /// The next stream, after its Hello and the welcome.
+    /// Accepts the next stream, receives its `Hello` and sends `Welcome`.
     pub(crate) async fn accept(&mut self) -> Stream {
-        let attaching = tokio::time::timeout(PATIENCE, self.streams.recv());
-        let (mut incoming, outgoing) = attaching.await.expect("no worker came").unwrap();
+        let attaching = tokio::time::timeout(TIMEOUT, self.streams.recv());
+        let (mut incoming, outgoing) = attaching.await.expect("no worker connected").unwrap();
         let first = incoming.message().await.unwrap().unwrap();
-        let Some(In::Hello(hello)) = first.message else { panic!("no hello but {first:?}") };
+        let Some(In::Hello(hello)) = first.message else { panic!("expected hello, got {first:?}") };
         let stream = Stream { hello, incoming, outgoing };
         stream
-            .say(Out::Welcome(v1::Welcome {
+            .send(Out::Welcome(v1::Welcome {
                 host: 7,
                 heartbeat_ms: 1000,
                 inline_bytes_max: INLINE_BYTES_MAX,
@@ -127,24 +127,24 @@ impl Coordinator {
 }
 
 impl Stream {
-    pub(crate) async fn say(&self, message: Out) {
+    pub(crate) async fn send(&self, message: Out) {
         let message = v1::CoordinatorMessage { message: Some(message) };
         self.outgoing.send(Ok(message)).await.unwrap();
     }
 
     /// The next message; `None` at the end of the stream.
-    pub(crate) async fn hear(&mut self) -> Option<In> {
-        let message = tokio::time::timeout(PATIENCE, self.incoming.message());
-        message.await.expect("the worker is silent").ok()??.message
+    pub(crate) async fn receive(&mut self) -> Option<In> {
+        let message = tokio::time::timeout(TIMEOUT, self.incoming.message());
+        message.await.expect("timed out waiting for the worker").ok()??.message
     }
 
-    /// The next wish.
+    /// Waits for a lease request, and returns the number of leases requested.
     pub(crate) async fn want(&mut self) -> u32 {
         loop {
-            match self.hear().await {
-                Some(In::Want(want)) => return want.leases,
+            match self.receive().await {
+                Some(In::Want(want)) => return want.leases, // a lease request
                 Some(_) => {}
-                None => panic!("the stream ended before a wish"),
+                None => panic!("the stream ended before a lease request"),
             }
         }
     }
@@ -152,7 +152,7 @@ impl Stream {
     /// The next batch of reports.
     pub(crate) async fn reports(&mut self) -> v1::Reports {
         loop {
-            match self.hear().await {
+            match self.receive().await {
                 Some(In::Reports(reports)) => return reports,
                 Some(_) => {}
                 None => panic!("the stream ended before a report"),
@@ -160,7 +160,7 @@ impl Stream {
         }
     }
 
-    /// The only report of the next batch, which is acknowledged.
+    /// Acknowledges the next batch, and returns its only report.
     pub(crate) async fn report(&mut self) -> v1::Report {
         let batch = self.reports().await;
         self.acknowledge(batch.batch).await;
@@ -168,10 +168,10 @@ impl Stream {
         report
     }
 
-    /// The next renewal that brings a checkpoint.
+    /// Waits for a renewal with a checkpoint.
     pub(crate) async fn checkpoint(&mut self) -> v1::Checkpoint {
         loop {
-            match self.hear().await {
+            match self.receive().await {
                 Some(In::Renew(renew)) => {
                     let mut checkpoints = renew.renewals.into_iter().filter_map(|it| it.checkpoint);
                     if let Some(checkpoint) = checkpoints.next() {
@@ -186,11 +186,11 @@ impl Stream {
 
     pub(crate) async fn acknowledge(&self, batch: u64) {
         let acknowledged = v1::Acknowledged { batch, refused: Vec::new(), credit_micro: 5 };
-        self.say(Out::Acknowledged(acknowledged)).await;
+        self.send(Out::Acknowledged(acknowledged)).await;
     }
 
     pub(crate) async fn abort(&self, replica: v1::ReplicaId) {
-        self.say(Out::Abort(v1::Abort { replicas: vec![replica] })).await;
+        self.send(Out::Abort(v1::Abort { replicas: vec![replica] })).await;
     }
 }
 
@@ -222,22 +222,22 @@ impl Work for Service {
         &self,
         _request: Request<v1::KeptRequest>,
     ) -> Result<Response<v1::KeptReply>, Status> {
-        Err(Status::unimplemented("no worker asks for it"))
+        Err(Status::unimplemented("unused in these tests"))
     }
 
     async fn forget(
         &self,
         _request: Request<v1::ForgetRequest>,
     ) -> Result<Response<v1::ForgetReply>, Status> {
-        Err(Status::unimplemented("no worker asks for it"))
+        Err(Status::unimplemented("unused in these tests"))
     }
 
     async fn attach(
         &self,
         request: Request<Streaming<v1::WorkerMessage>>,
     ) -> Result<Response<Self::AttachStream>, Status> {
-        if self.is_away.load(Ordering::Relaxed) {
-            return Err(Status::unavailable("nobody is there"));
+        if self.is_unavailable.load(Ordering::Relaxed) {
+            return Err(Status::unavailable("simulated outage"));
         }
         let (outgoing, messages) = mpsc::channel(16);
         let gone = |_| Status::unavailable("the test is over");

@@ -1,14 +1,14 @@
-//! A whole worker, with real slot processes, against a coordinator that follows a script: the wire's
-//! contract as seen from the worker's side, kept and broken.
+//! Runs a complete worker, with real slot processes, against a scripted coordinator that either
+//! follows or violates the protocol.
 
-#![expect(clippy::unwrap_used, reason = "a test ends at the first surprise")]
+#![expect(clippy::unwrap_used, reason = "a panic fails the test")]
 
-mod bench;
-mod choosing;
 mod coordinator;
 mod governed;
+mod harness;
 mod hostile;
 mod recovery;
 mod replay;
+mod self_assigned;
 mod stale;
 mod work;

@@ -1,34 +1,34 @@
-//! Lost connections, killed workers, and folders that belong to others.
+//! Recovery from lost connections and worker restarts, and conflicts over the data folder.
 
-use manyhands_worker::{HomeError, Stop, WorkerError};
+use manyhands_worker::{DataFolderError, Stop, WorkerError};
 
-use super::bench::{Bench, COUNT, COUNT_STEPS, HELLO, LOOP, Worker, output, replica};
 use super::coordinator::Coordinator;
+use super::harness::{COUNT, COUNT_STEPS, HELLO, Harness, LOOP, Worker, output, replica};
 
 #[tokio::test]
-async fn a_report_is_sent_again_until_it_is_acknowledged() {
-    let mut bench = Bench::start().await;
-    bench.lease(HELLO, [3]).await;
-    let first = bench.stream.reports().await;
-    // Lost before the answer.
-    drop(bench.stream);
-    let mut stream = bench.coordinator.accept().await;
+async fn report_is_sent_again_until_it_is_acknowledged() {
+    let mut harness = Harness::start().await;
+    harness.lease(HELLO, [3]).await;
+    let first = harness.stream.reports().await;
+    // The connection is lost before the acknowledgement.
+    drop(harness.stream);
+    let mut stream = harness.coordinator.accept().await;
     assert_eq!(stream.hello.held, [replica(3)]);
     let second = stream.reports().await;
     assert_eq!(first.reports, second.reports);
     stream.acknowledge(second.batch).await;
-    bench.worker.status.wait_for(|status| status.reported == 1).await.unwrap();
+    harness.worker.status.wait_for(|status| status.reported == 1).await.unwrap();
     drop(stream);
-    assert_eq!(bench.coordinator.accept().await.hello.held, []);
+    assert_eq!(harness.coordinator.accept().await.hello.held, []);
 }
 
 #[tokio::test]
-async fn work_goes_on_without_a_coordinator() {
-    let mut bench = Bench::start().await;
-    bench.lease(HELLO, [1, 2]).await;
-    let first = bench.stream.reports().await;
-    drop(bench.stream);
-    let mut stream = bench.coordinator.accept().await;
+async fn work_continues_while_disconnected() {
+    let mut harness = Harness::start().await;
+    harness.lease(HELLO, [1, 2]).await;
+    let first = harness.stream.reports().await;
+    drop(harness.stream);
+    let mut stream = harness.coordinator.accept().await;
     let mut reports = Vec::new();
     while reports.len() < 2 {
         let batch = stream.reports().await;
@@ -41,54 +41,54 @@ async fn work_goes_on_without_a_coordinator() {
 }
 
 #[tokio::test]
-async fn a_stopped_worker_reports_what_it_had_when_it_is_back() {
-    let mut bench = Bench::start().await;
-    bench.lease(HELLO, [3]).await;
-    let before = bench.stream.reports().await;
-    bench.worker.stop(Stop::Now).await.unwrap();
-    let _worker = Worker::start(bench.dir.path(), &bench.coordinator.invite());
-    let mut stream = bench.coordinator.accept().await;
+async fn restarted_worker_resends_spooled_reports() {
+    let mut harness = Harness::start().await;
+    harness.lease(HELLO, [3]).await;
+    let before = harness.stream.reports().await;
+    harness.worker.stop(Stop::Now).await.unwrap();
+    let _worker = Worker::start(harness.dir.path(), &harness.coordinator.invite());
+    let mut stream = harness.coordinator.accept().await;
     assert_eq!(stream.hello.held, [replica(3)]);
     assert_eq!(stream.reports().await.reports, before.reports);
 }
 
 #[tokio::test]
-async fn a_stopped_worker_goes_on_with_what_it_held() {
-    let mut bench = Bench::start().await;
-    bench.lease(LOOP, [0]).await;
-    bench.worker.status.wait_for(|status| status.slots.iter().any(Option::is_some)).await.unwrap();
-    bench.worker.stop(Stop::Now).await.unwrap();
-    let mut worker = Worker::start(bench.dir.path(), &bench.coordinator.invite());
-    let stream = bench.coordinator.accept().await;
+async fn restarted_worker_continues_its_leases() {
+    let mut harness = Harness::start().await;
+    harness.lease(LOOP, [0]).await;
+    harness.worker.wait_until_running().await;
+    harness.worker.stop(Stop::Now).await.unwrap();
+    let mut worker = Worker::start(harness.dir.path(), &harness.coordinator.invite());
+    let stream = harness.coordinator.accept().await;
     assert_eq!(stream.hello.held, [replica(0)]);
     // It needs nothing from the coordinator to run it again.
-    worker.status.wait_for(|status| status.slots.iter().any(Option::is_some)).await.unwrap();
+    worker.wait_until_running().await;
     stream.abort(replica(0)).await;
     worker.status.wait_for(|status| status.slots.iter().all(Option::is_none)).await.unwrap();
 }
 
 #[tokio::test]
-async fn a_checkpoint_outlives_the_process() {
+async fn local_checkpoint_survives_restart() {
     let dir = tempfile::tempdir().unwrap();
     let mut coordinator = Coordinator::start().await;
     let config = || {
-        let written = manyhands_worker::config::Written {
+        let raw = manyhands_worker::config::RawConfig {
             invite: Some(coordinator.invite().parse().unwrap()),
             data_dir: Some(dir.path().to_owned()),
-            always: Some(true),
+            always: Some(true), // compute even while the machine is in use
             priority: Some(manyhands_worker::slots::Priority::Inherited),
             checkpoint_interval: Some(manyhands_core::base::time::Span::seconds(1)),
             ..Default::default()
         };
-        manyhands_worker::Config::new(written).unwrap()
+        manyhands_worker::Config::new(raw).unwrap()
     };
     let (first, second) = (config(), config());
     let worker = Worker::with(first);
     let mut stream = coordinator.accept().await;
-    let job = super::bench::Job::of(COUNT);
+    let job = super::harness::Job::new(COUNT);
     job.put(&coordinator);
-    stream.say(job.leases([0])).await;
-    // It is uploaded only after it was kept here.
+    stream.send(job.leases([0])).await;
+    // The worker stores a checkpoint locally before it uploads it.
     let checkpoint = stream.checkpoint().await;
     worker.stop(Stop::Now).await.unwrap();
     coordinator.blobs.lock().unwrap().remove(&checkpoint.digest);
@@ -102,26 +102,27 @@ async fn a_checkpoint_outlives_the_process() {
 
 #[tokio::test]
 async fn two_workers_do_not_share_a_folder() {
-    let bench = Bench::start().await;
-    let second = Worker::start(bench.dir.path(), &bench.coordinator.invite());
-    let refused = second.ended().await.unwrap_err();
-    assert!(matches!(refused, WorkerError::Home(HomeError::Busy(_))), "{refused}");
+    let harness = Harness::start().await;
+    let second = Worker::start(harness.dir.path(), &harness.coordinator.invite());
+    let refused = second.join().await.unwrap_err();
+    // `Home` wraps an error of the data folder.
+    assert!(matches!(refused, WorkerError::Home(DataFolderError::Busy(_))), "{refused}");
 }
 
 #[tokio::test]
-async fn a_folder_belongs_to_one_coordinator() {
-    let bench = Bench::start().await;
-    bench.worker.stop(Stop::Drain).await.unwrap();
+async fn folder_belongs_to_one_coordinator() {
+    let harness = Harness::start().await;
+    harness.worker.stop(Stop::Drain).await.unwrap();
     let key = "ivwhxdfoakdtjjz3jfchp7bcv5ewoqaqgqwxmxlkx2kvl6cwipda";
     let other = format!("manyhands://192.0.2.1:1/#{key}");
-    let refused = Worker::start(bench.dir.path(), &other).ended().await.unwrap_err();
+    let refused = Worker::start(harness.dir.path(), &other).join().await.unwrap_err();
     assert!(matches!(refused, WorkerError::OtherCoordinator { .. }), "{refused}");
 }
 
 #[tokio::test]
-async fn a_refused_host_says_why_and_ends() {
+async fn refused_worker_exits_with_reason() {
     let dir = tempfile::tempdir().unwrap();
-    let coordinator = Coordinator::that_refuses().await;
-    let refused = Worker::start(dir.path(), &coordinator.invite()).ended().await.unwrap_err();
+    let coordinator = Coordinator::start_refusing().await;
+    let refused = Worker::start(dir.path(), &coordinator.invite()).join().await.unwrap_err();
     assert!(refused.to_string().contains("an invite is needed"), "{refused}");
 }

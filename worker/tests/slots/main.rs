@@ -1,8 +1,8 @@
-//! Slot processes: real ones, running, dying and coming back.
+//! Integration tests with real slot processes.
 
-#![expect(clippy::unwrap_used, reason = "a test ends at the first surprise")]
+#![expect(clippy::unwrap_used, reason = "tests may panic")]
 
 mod compiling;
-mod dying;
+mod fixture;
 mod running;
-mod workbench;
+mod termination;

@@ -1,4 +1,4 @@
-//! What a slot does while all is well.
+//! Tests normal slot operation: inputs, outputs, pausing, checkpoints and process reuse.
 
 use std::fs;
 
@@ -10,13 +10,13 @@ use manyhands_worker::slots::{
     FRAME_BYTES_MAX, InputFile, RunSpec, Slot, SlotCommand, SlotError, SlotEvent,
 };
 
-use crate::workbench::{
-    Bench, COUNT, ENDLESS_STEPS, LOOP, SOON, TOUR_C, WALK, checkpointed, end, run, start, started,
-    state_of,
+use crate::fixture::{
+    COUNT, ENDLESS_STEPS, Fixture, LOOP, SHORT_INTERVAL, TOUR_C, WALK, finish, next_checkpoint,
+    process_state, run, start, wait_for_start,
 };
 
-fn with_input(bench: &Bench, bytes: &[u8]) -> RunSpec {
-    let host_path = bench.path("blob");
+fn input_spec(fixture: &Fixture, bytes: &[u8]) -> RunSpec {
+    let host_path = fixture.path("blob");
     fs::write(&host_path, bytes).unwrap();
     let digest = blake3::hash(bytes).into();
     let inputs = vec![InputFile {
@@ -26,77 +26,76 @@ fn with_input(bench: &Bench, bytes: &[u8]) -> RunSpec {
         key: None,
         is_common: false,
     }];
-    RunSpec { inputs, ..bench.spec(TOUR_C) }
+    RunSpec { inputs, ..fixture.spec(TOUR_C) }
 }
 
-/// One process runs replica after replica, of the same module and, once they are known here, of others.
+/// Once a slot has seen both modules, one process runs replicas of either.
 #[tokio::test]
-async fn a_warm_slot() {
-    let bench = Bench::new();
-    let mut slot = bench.slot();
-    let spec = with_input(&bench, b"5 4 3");
+async fn process_is_reused_across_runs() {
+    let fixture = Fixture::new();
+    let mut slot = fixture.slot();
+    let spec = input_spec(&fixture, b"5 4 3");
     let first = run(&mut slot, &spec).await;
-    let other = run(&mut slot, &bench.spec(WALK)).await;
-    let process = slot.process_id().unwrap();
-    let again = run(&mut slot, &with_input(&bench, b"5 4 3")).await;
-    assert_eq!(outputs(&first), outputs(&again));
+    let other = run(&mut slot, &fixture.spec(WALK)).await;
+    let pid = slot.process_id().unwrap();
+    let repeated = run(&mut slot, &input_spec(&fixture, b"5 4 3")).await;
+    assert_eq!(outputs(&first), outputs(&repeated));
     assert_eq!(first.log, "done\n");
     assert_eq!(other.usage.steps, 200);
     assert!(other.state_hash.is_some() && first.state_hash.is_none());
-    assert_eq!(slot.process_id(), Some(process));
+    assert_eq!(slot.process_id(), Some(pid));
 }
 
 #[tokio::test]
-async fn an_input_that_is_not_what_its_digest_says() {
-    let bench = Bench::new();
-    let spec = with_input(&bench, b"5 4 3");
-    fs::write(bench.path("blob"), b"5 4 4").unwrap();
-    let mut slot = bench.slot();
+async fn corrupt_or_missing_input_is_a_host_error() {
+    let fixture = Fixture::new();
+    let spec = input_spec(&fixture, b"5 4 3");
+    fs::write(fixture.path("blob"), b"5 4 4").unwrap();
+    let mut slot = fixture.slot();
     let Outcome::HostError(error) = run(&mut slot, &spec).await.outcome else { panic!() };
     assert_eq!(error.kind, HostErrorKind::Input);
     assert!(error.message.contains("`numbers.txt`"), "{error}");
-    fs::remove_file(bench.path("blob")).unwrap();
+    fs::remove_file(fixture.path("blob")).unwrap();
     assert_eq!(host_error(&run(&mut slot, &spec).await).kind, HostErrorKind::Input);
 }
 
-/// A private input lies on disk as ciphertext; the program reads it as it was.
+/// The blob on disk is ciphertext, and the program must read the plaintext.
 #[tokio::test]
-async fn a_private_input_is_decrypted_in_the_slot() {
-    let bench = Bench::new();
+async fn private_input_is_decrypted_in_the_slot() {
+    let fixture = Fixture::new();
     let digests = |report| Vec::from_iter(outputs(&report).iter().map(|output| output.digest));
-    let plain = run(&mut bench.slot(), &with_input(&bench, b"1 2 3\n")).await;
+    let plain = run(&mut fixture.slot(), &input_spec(&fixture, b"1 2 3\n")).await;
     let key = InputKey([7; 32]);
     let mut bytes = b"1 2 3\n".to_vec();
     Cipher::new(&key).apply(&mut bytes);
-    let mut spec = with_input(&bench, &bytes);
+    let mut spec = input_spec(&fixture, &bytes);
     spec.inputs[0].key = Some(key);
-    let private = run(&mut bench.slot(), &spec).await;
+    let private = run(&mut fixture.slot(), &spec).await;
     assert_eq!(digests(private), digests(plain));
     spec.inputs[0].digest[0] ^= 1;
-    let other = run(&mut bench.slot(), &spec).await;
+    let other = run(&mut fixture.slot(), &spec).await;
     assert_eq!(host_error(&other).kind, HostErrorKind::Input);
 }
 
 #[tokio::test]
-async fn a_module_that_is_gone() {
-    let bench = Bench::new();
-    let spec = bench.spec(WALK);
+async fn missing_module_is_a_host_error() {
+    let fixture = Fixture::new();
+    let spec = fixture.spec(WALK);
     fs::remove_file(&spec.module_path).unwrap();
-    let mut slot = bench.slot();
+    let mut slot = fixture.slot();
     assert_eq!(host_error(&run(&mut slot, &spec).await).kind, HostErrorKind::Module);
 }
 
-/// Outputs beyond a message come as files, with the digests of their bytes.
 #[tokio::test]
-async fn large_outputs() {
-    let bench = Bench::new();
+async fn large_outputs_are_returned_as_files() {
+    let fixture = Fixture::new();
     let numbers = "123456789\n".repeat(200_000);
-    let report = run(&mut bench.slot(), &with_input(&bench, numbers.as_bytes())).await;
+    let report = run(&mut fixture.slot(), &input_spec(&fixture, numbers.as_bytes())).await;
     let Outcome::Success(outputs) = report.outcome else { panic!("{report:?}") };
     assert_eq!(outputs.len(), 2);
     for output in outputs {
         let Content::File(path) = output.content else { panic!("{} is inline", output.name) };
-        assert!(path.starts_with(bench.path("out")));
+        assert!(path.starts_with(fixture.path("out")));
         let bytes = fs::read(path).unwrap();
         assert_eq!(bytes.len() as u64, output.size_bytes);
         assert_eq!(*blake3::hash(&bytes).as_bytes(), output.digest);
@@ -104,154 +103,151 @@ async fn large_outputs() {
 }
 
 #[tokio::test]
-async fn a_standard_input_beyond_the_frame() {
-    let bench = Bench::new();
+async fn oversized_stdin_is_rejected() {
+    let fixture = Fixture::new();
     let stdin = vec![b'x'; FRAME_BYTES_MAX].into();
-    let spec = RunSpec { stdin, ..bench.spec(WALK) };
-    let mut slot = bench.slot();
+    let spec = RunSpec { stdin, ..fixture.spec(WALK) };
+    let mut slot = fixture.slot();
     let error = slot.start(&spec).await.unwrap_err();
     assert!(matches!(error, SlotError::TooLong { .. }), "{error}");
-    run(&mut slot, &bench.spec(WALK)).await;
+    run(&mut slot, &fixture.spec(WALK)).await;
 }
 
-/// The process says for which processor it compiles; without a process, nobody says it.
 #[tokio::test]
-async fn a_slot_that_says_what_it_is() {
-    let bench = Bench::new();
-    let mut slot = bench.slot();
+async fn started_slot_reports_its_instruction_set() {
+    let fixture = Fixture::new();
+    let mut slot = fixture.slot();
     assert_eq!(slot.isa(), None);
     slot.warm_up().await.unwrap();
     assert_eq!(slot.isa(), Some(std::env::consts::ARCH));
 }
 
 #[tokio::test]
-async fn a_program_that_is_not_there() {
-    let bench = Bench::new();
-    let mut slot = Slot::new(SlotCommand { program: bench.path("nothing"), ..bench.command() });
-    let error = slot.start(&bench.spec(WALK)).await.unwrap_err();
+async fn missing_slot_executable_is_a_start_error() {
+    let fixture = Fixture::new();
+    let mut slot = Slot::new(SlotCommand { program: fixture.path("nothing"), ..fixture.command() });
+    let error = slot.start(&fixture.spec(WALK)).await.unwrap_err();
     assert!(matches!(error, SlotError::Start { .. }), "{error}");
 }
 
-/// A paused slot is stopped by the system; it goes on where it was.
 #[tokio::test]
-async fn paused_and_resumed() {
-    let bench = Bench::new();
-    let (mut slot, process) = bench.warm_slot().await;
-    let mut run = start(&mut slot, &bench.spec_of_text(ENDLESS_STEPS)).await;
+async fn paused_run_is_stopped_and_can_resume_or_drain() {
+    let fixture = Fixture::new();
+    let (mut slot, pid) = fixture.warm_slot().await;
+    let mut run = start(&mut slot, &fixture.wat_spec(ENDLESS_STEPS)).await;
     let control = run.control();
     control.pause().await;
-    // The next beat comes after the wish was carried out.
+    // The pause takes effect before the next progress event.
     assert!(matches!(run.next().await, Some(SlotEvent::Progress { .. })));
-    assert_eq!(state_of(process), 'T');
+    assert_eq!(process_state(pid), 'T');
     control.resume().await;
     control.checkpoint_now().await;
-    let first = checkpointed(&mut run).await;
-    assert_ne!(state_of(process), 'T');
+    let first = next_checkpoint(&mut run).await;
+    assert_ne!(process_state(pid), 'T');
     control.pause().await;
     control.drain().await;
-    let Outcome::Drained(last) = end(&mut run).await.outcome else { panic!("not drained") };
+    let Outcome::Drained(last) = finish(&mut run).await.outcome else { panic!("not drained") };
     assert!(last.step > first.step);
 }
 
 #[tokio::test]
-async fn checkpoints_by_interval() {
-    let bench = Bench::new();
-    let spec = RunSpec { checkpoint_interval: SOON, ..bench.spec_of_text(ENDLESS_STEPS) };
-    let mut slot = bench.slot();
+async fn checkpoints_are_written_periodically() {
+    let fixture = Fixture::new();
+    let spec = RunSpec { checkpoint_interval: SHORT_INTERVAL, ..fixture.wat_spec(ENDLESS_STEPS) };
+    let mut slot = fixture.slot();
     let mut run = start(&mut slot, &spec).await;
-    let (one, two) = (checkpointed(&mut run).await, checkpointed(&mut run).await);
-    assert!(one.step < two.step);
-    assert_ne!(one.state_hash, two.state_hash);
-    assert_eq!(one.path, two.path);
+    let (first, second) = (next_checkpoint(&mut run).await, next_checkpoint(&mut run).await);
+    assert!(first.step < second.step);
+    assert_ne!(first.state_hash, second.state_hash);
+    assert_eq!(first.path, second.path);
     run.control().kill().await;
     while let Some(event) = run.next().await {
         if let SlotEvent::Ended(report) = event {
             panic!("{report:?}");
         }
     }
-    assert!(two.path.exists());
+    assert!(second.path.exists());
 }
 
-/// Drained in the middle, resumed in another slot: as if it had run through.
 #[tokio::test]
-async fn drained_and_moved() {
-    let bench = Bench::new();
-    let spec = bench.spec_of_text(COUNT);
-    let whole = run(&mut bench.slot(), &spec).await;
-    let mut slot = bench.slot();
-    let mut run_here = start(&mut slot, &spec).await;
-    run_here.control().drain().await;
-    let Outcome::Drained(checkpoint) = end(&mut run_here).await.outcome else {
+async fn drained_run_resumes_in_another_slot() {
+    let fixture = Fixture::new();
+    let spec = fixture.wat_spec(COUNT);
+    let expected = run(&mut fixture.slot(), &spec).await;
+    let mut slot = fixture.slot();
+    let mut active = start(&mut slot, &spec).await;
+    active.control().drain().await;
+    let Outcome::Drained(checkpoint) = finish(&mut active).await.outcome else {
         panic!("not drained")
     };
-    drop(run_here);
-    let elsewhere = RunSpec { resume: Some(checkpoint.path), ..spec };
-    let mut other = bench.slot();
-    let mut rest = other.start(&elsewhere).await.unwrap();
-    assert_eq!(started(&mut rest).await, checkpoint.step);
-    let rest = end(&mut rest).await;
-    assert_eq!(rest.state_hash, whole.state_hash);
-    assert_eq!(outputs(&rest), outputs(&whole));
+    drop(active);
+    let resume_spec = RunSpec { resume: Some(checkpoint.path), ..spec };
+    let mut other = fixture.slot();
+    let mut resumed = other.start(&resume_spec).await.unwrap();
+    assert_eq!(wait_for_start(&mut resumed).await, checkpoint.step);
+    let actual = finish(&mut resumed).await;
+    assert_eq!(actual.state_hash, expected.state_hash);
+    assert_eq!(outputs(&actual), outputs(&expected));
 }
 
 #[tokio::test]
-async fn killed_as_asked() {
-    let bench = Bench::new();
-    let mut slot = bench.slot();
-    let mut run_here = start(&mut slot, &bench.spec_of_text(LOOP)).await;
-    run_here.control().kill().await;
-    assert!(matches!(run_here.next().await, Some(SlotEvent::Killed)));
-    assert!(run_here.next().await.is_none());
-    drop(run_here);
-    assert_eq!(run(&mut slot, &bench.spec(WALK)).await.usage.steps, 200);
+async fn kill_command_ends_the_run_and_the_slot_recovers() {
+    let fixture = Fixture::new();
+    let mut slot = fixture.slot();
+    let mut active = start(&mut slot, &fixture.wat_spec(LOOP)).await;
+    active.control().kill().await;
+    assert!(matches!(active.next().await, Some(SlotEvent::Killed)));
+    assert!(active.next().await.is_none());
+    drop(active);
+    assert_eq!(run(&mut slot, &fixture.spec(WALK)).await.usage.steps, 200);
 }
 
-/// Halted at a step, its state handed over, and replayed from there: as by one run.
+/// Replaying one step from a halt checkpoint must match a run from the start.
 #[tokio::test]
-async fn halted_and_replayed() {
-    let bench = Bench::new();
-    let spec = bench.spec(WALK);
+async fn halted_run_can_be_replayed() {
+    let fixture = Fixture::new();
+    let spec = fixture.spec(WALK);
     let halt = |step, folder| Some(Halt { step, folder });
-    let mut slot = bench.slot();
-    let to_the_half = RunSpec { halt: halt(100, Some(bench.path("out"))), ..spec.clone() };
-    let Outcome::Halted(half) = run(&mut slot, &to_the_half).await.outcome else {
+    let mut slot = fixture.slot();
+    let first_half = RunSpec { halt: halt(100, Some(fixture.path("out"))), ..spec.clone() };
+    let Outcome::Halted(half) = run(&mut slot, &first_half).await.outcome else {
         panic!("not halted")
     };
-    let kept = half.checkpoint.unwrap();
-    assert_eq!((half.step, kept.step, half.state_hash), (100, 100, kept.state_hash));
-    let one_step = RunSpec { halt: halt(101, None), resume: Some(kept.path), ..spec.clone() };
-    let Outcome::Halted(judged) = run(&mut slot, &one_step).await.outcome else {
+    let checkpoint = half.checkpoint.unwrap();
+    assert_eq!((half.step, checkpoint.step, half.state_hash), (100, 100, checkpoint.state_hash));
+    let one_step = RunSpec { halt: halt(101, None), resume: Some(checkpoint.path), ..spec.clone() };
+    let Outcome::Halted(replayed) = run(&mut slot, &one_step).await.outcome else {
         panic!("not halted")
     };
     let from_the_start = RunSpec { halt: halt(101, None), ..spec };
-    let Outcome::Halted(claimed) = run(&mut bench.slot(), &from_the_start).await.outcome else {
+    let Outcome::Halted(direct) = run(&mut fixture.slot(), &from_the_start).await.outcome else {
         panic!("not halted")
     };
-    assert_eq!(judged, claimed);
+    assert_eq!(replayed, direct);
 }
 
-fn kept(bench: &Bench) -> usize {
-    fs::read_dir(bench.path("compiled")).unwrap().count()
+fn count_compiled(fixture: &Fixture) -> usize {
+    fs::read_dir(fixture.path("compiled")).unwrap().count()
 }
 
-/// What one process compiles, others run as their own code: only one that no guest was in yet may keep it.
+/// Other slots execute cached code, so only a process that has never run a guest may write it.
 #[tokio::test]
-async fn a_new_module_goes_to_a_process_that_has_run_no_guest() {
-    let bench = Bench::new();
-    let mut slot = bench.slot();
-    run(&mut slot, &bench.spec(WALK)).await;
+async fn new_module_gets_a_new_process() {
+    let fixture = Fixture::new();
+    let mut slot = fixture.slot();
+    run(&mut slot, &fixture.spec(WALK)).await;
     let first = slot.process_id().unwrap();
-    assert_eq!(kept(&bench), 1);
-    run(&mut slot, &bench.spec(TOUR_C)).await;
+    assert_eq!(count_compiled(&fixture), 1);
+    run(&mut slot, &fixture.spec(TOUR_C)).await;
     let second = slot.process_id().unwrap();
     assert_ne!(first, second);
-    assert_eq!(kept(&bench), 2);
+    assert_eq!(count_compiled(&fixture), 2);
 
-    // Known here, so the process stays; what it has to compile once more it runs, and does not keep.
-    for entry in fs::read_dir(bench.path("compiled")).unwrap() {
+    // The slot knows this module, so it keeps its process, which recompiles without caching.
+    for entry in fs::read_dir(fixture.path("compiled")).unwrap() {
         fs::remove_file(entry.unwrap().path()).unwrap();
     }
-    let report = run(&mut slot, &bench.spec(WALK)).await;
+    let report = run(&mut slot, &fixture.spec(WALK)).await;
     assert!(matches!(report.outcome, Outcome::Success(_)), "{:?}", report.outcome);
-    assert_eq!((slot.process_id(), kept(&bench)), (Some(second), 0));
+    assert_eq!((slot.process_id(), count_compiled(&fixture)), (Some(second), 0));
 }

@@ -1,4 +1,5 @@
-//! Matches the axes of a stage with those of the stages and jobs that it reads.
+//! Matches the axes of a stage with those of the stages and jobs that it reads. An input *gathers*
+//! an axis if one unit reads the outputs for all values of that axis.
 
 use std::collections::BTreeSet;
 
@@ -7,52 +8,52 @@ use manyhands_core::job::manifest::dependency::{AxisMatch, Origin, Selection};
 use manyhands_core::job::manifest::{Artefact, Axis, Dependency, Manifest, Values};
 use toml::Spanned;
 
+use crate::job_file::raw::{Input, RawJob};
 use crate::job_file::source::SourceText;
 use crate::job_file::workflow_error::{WorkflowError, choices};
-use crate::job_file::written::{Input, Written};
 use crate::job_file::{JobFileError, axes};
 
-/// The axes of a stage while its inputs are read.
-pub(super) struct Grid<'a> {
+/// The axes of a stage, which grow as its inputs are resolved.
+pub(super) struct StageAxes<'a> {
     source: &'a SourceText,
-    /// Its own axes, then those that it takes over.
+    /// The axes that the stage declares, followed by the inherited ones.
     axes: Vec<Axis>,
-    own: usize,
-    /// The axis that counts generations.
+    declared_count: usize,
+    /// The index of the axis that counts generations.
     generations: Option<usize>,
-    /// The axes whose files its units read.
-    read: BTreeSet<String>,
+    /// The names of the axes whose files the stage's units read.
+    input_axes: BTreeSet<String>,
 }
 
-impl<'a> Grid<'a> {
+impl<'a> StageAxes<'a> {
     pub(super) fn new(
         source: &'a SourceText,
-        written: &Written,
+        raw: &RawJob,
         axes: Vec<Axis>,
     ) -> Result<Self, JobFileError> {
-        let origins = written.origins();
+        let origins = raw.origins();
         let mut generations: Option<usize> = None;
         for name in origins.iter().filter_map(|input| input.previous.as_ref()) {
-            let found = position(source, ("previous", "this job"), &axes, name)?;
-            if let Some(other) = generations.replace(found).filter(|other| *other != found) {
+            let index = position(source, "previous", "this job", &axes, name)?;
+            if let Some(other) = generations.replace(index).filter(|other| *other != index) {
                 let error = WorkflowError::TwoGenerationAxes(axes[other].name.clone());
                 return Err(source.error(name.span(), error.into()));
             }
         }
-        let inputs = written.input.iter().map(Spanned::get_ref).chain(&origins).map(|it| &it.axis);
-        let read = inputs.chain(written.stdin.iter().map(|it| &it.get_ref().axis)).flatten();
-        let read = read.map(|name| name.get_ref().clone()).collect();
-        Ok(Self { source, own: axes.len(), axes, generations, read })
+        let inputs = raw.input.iter().map(Spanned::get_ref).chain(&origins).map(|it| &it.axis);
+        let read = inputs.chain(raw.stdin.iter().map(|it| &it.get_ref().axis)).flatten();
+        let input_axes = read.map(|name| name.get_ref().clone()).collect();
+        Ok(Self { source, declared_count: axes.len(), axes, generations, input_axes })
     }
 
-    /// Which units of `producer` each unit reads. Takes over the axes that they share.
+    /// Determines which units of `producer` each unit reads, and inherits the shared axes.
     pub(super) fn select(
         &mut self,
-        written: &Spanned<Input>,
+        raw: &Spanned<Input>,
         producer: &Producer<'_>,
         is_first_only: bool,
     ) -> Result<Selection, JobFileError> {
-        let (input, theirs) = (written.get_ref(), &producer.manifest.draft().axes);
+        let (input, producer_axes) = (raw.get_ref(), &producer.manifest.draft().axes);
         if let Some(pairs) = &input.pairs {
             let pairs: BTreeSet<(u32, u32)> = pairs.iter().copied().collect();
             return Ok(Selection::Listed {
@@ -61,7 +62,7 @@ impl<'a> Grid<'a> {
             });
         }
         let find = |key, name: &Spanned<String>| {
-            position(self.source, (key, &producer.label), theirs, name)
+            position(self.source, key, &producer.label, producer_axes, name)
         };
         let grouped = input.group_by.iter().flat_map(Spanned::get_ref);
         let grouped: Vec<usize> =
@@ -71,18 +72,18 @@ impl<'a> Grid<'a> {
         }
         let gathers = input.gather || input.group_by.is_some();
         let mut matches = Vec::new();
-        for (number, axis) in theirs.iter().enumerate() {
+        for (number, axis) in producer_axes.iter().enumerate() {
             matches.push(match input.at.get(&axis.name) {
-                Some(value) => self.at(axis, value)?,
+                Some(value) => self.pin(axis, value)?,
                 None if gathers && !grouped.contains(&number) => {
                     AxisMatch::All(without_files(axis))
                 }
-                None => AxisMatch::Same(self.share(axis, is_first_only).ok_or_else(|| {
+                None => AxisMatch::Same(self.inherit(axis, is_first_only).ok_or_else(|| {
                     let error = WorkflowError::AxisConflict {
                         origin: producer.label.clone(),
                         axis: axis.name.clone(),
                     };
-                    self.source.error(written.span(), error.into())
+                    self.source.error(raw.span(), error.into())
                 })?),
             });
         }
@@ -94,47 +95,43 @@ impl<'a> Grid<'a> {
         Ok(Selection::Grid(matches))
     }
 
-    fn at(&self, axis: &Axis, written: &Spanned<toml::Value>) -> Result<AxisMatch, JobFileError> {
-        let value = axes::text(self.source, "input.at", written)?;
+    fn pin(&self, axis: &Axis, raw: &Spanned<toml::Value>) -> Result<AxisMatch, JobFileError> {
+        let value = axes::text(self.source, "input.at", raw)?;
         let length = u32::try_from(axis.values.count()).unwrap_or(u32::MAX);
-        let found = match (value.as_str(), &axis.values) {
+        let index = match (value.as_str(), &axis.values) {
             (_, Values::List(values))
-                if let Some(found) = values.iter().position(|it| *it == value) =>
+                if let Some(index) = values.iter().position(|it| *it == value) =>
             {
-                found.try_into().ok()
+                index.try_into().ok()
             }
             ("first", _) => Some(0),
             ("last", _) => length.checked_sub(1),
             _ => (0..length)
                 .find(|position| axis.values.text((*position).into()).as_ref() == Some(&value)),
         };
-        let unknown = || {
-            self.source.error(
-                written.span(),
-                WorkflowError::UnknownValue { axis: axis.name.clone(), value }.into(),
-            )
+        let Some(position) = index else {
+            let error = WorkflowError::UnknownValue { axis: axis.name.clone(), value };
+            return Err(self.source.error(raw.span(), error.into()));
         };
-        found.map(|position| AxisMatch::At { position, length }).ok_or_else(unknown)
+        Ok(AxisMatch::At { position, length })
     }
 
-    /// The number of this stage's equal axis; `None` if it has a different one of that name.
-    fn share(&mut self, theirs: &Axis, is_first_only: bool) -> Option<usize> {
-        let Some(number) = self.axes.iter().position(|axis| axis.name == theirs.name) else {
-            self.axes.push(if self.read.contains(&theirs.name) {
-                theirs.clone()
-            } else {
-                without_files(theirs)
-            });
+    /// Returns the index of this stage's matching axis, inheriting it if necessary. Returns `None`
+    /// if the stage has a different axis of the same name.
+    fn inherit(&mut self, other: &Axis, is_first_only: bool) -> Option<usize> {
+        let Some(number) = self.axes.iter().position(|axis| axis.name == other.name) else {
+            let is_read = self.input_axes.contains(&other.name);
+            self.axes.push(if is_read { other.clone() } else { without_files(other) });
             return Some(self.axes.len() - 1);
         };
         let is_pinned = is_first_only && self.generations == Some(number);
-        (!is_pinned && without_files(&self.axes[number]) == without_files(theirs)).then_some(number)
+        (!is_pinned && without_files(&self.axes[number]) == without_files(other)).then_some(number)
     }
 
-    /// The axes in their final order, to which the dependencies are adjusted.
+    /// Returns the axes in their final order, and updates the axis indices in `dependencies`.
     pub(super) fn finish(self, dependencies: &mut [Dependency]) -> Vec<Axis> {
-        let others = (self.own..self.axes.len())
-            .chain(0..self.own)
+        let others = (self.declared_count..self.axes.len())
+            .chain(0..self.declared_count)
             .filter(|it| Some(*it) != self.generations);
         let order: Vec<usize> = self.generations.into_iter().chain(others).collect();
         for dependency in dependencies {
@@ -154,7 +151,8 @@ impl<'a> Grid<'a> {
 
 fn position(
     source: &SourceText,
-    (key, origin): (&'static str, &str),
+    key: &'static str,
+    origin: &str,
     axes: &[Axis],
     name: &Spanned<String>,
 ) -> Result<usize, JobFileError> {
@@ -170,7 +168,6 @@ fn position(
     })
 }
 
-/// The files on an axis.
 pub(super) fn files(axis: &Axis) -> &[Artefact] {
     match &axis.values {
         Values::Files(files) => files,
@@ -178,7 +175,7 @@ pub(super) fn files(axis: &Axis) -> &[Artefact] {
     }
 }
 
-/// The axis with the names of its files in their place.
+/// Replaces an axis's files by their names.
 fn without_files(axis: &Axis) -> Axis {
     match files(axis) {
         [] => axis.clone(),
@@ -191,7 +188,7 @@ fn without_files(axis: &Axis) -> Axis {
 
 /// A stage or job that an input reads.
 pub(super) struct Producer<'a> {
-    /// What messages call it.
+    /// The name used in error messages.
     pub(super) label: String,
     /// The default folder of its gathered outputs.
     pub(super) folder: String,

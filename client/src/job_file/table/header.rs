@@ -1,35 +1,34 @@
 //! Finds the header of a table, which may follow a title or comments.
 //!
-//! Shape alone cannot tell a title above the header from a row of units below it. The job file
-//! can: the header is the line that names the most placeholders.
+//! A title above the header looks like a header above a row of measurement units. So the header is
+//! taken to be the line that contains most of the job file's placeholders.
 
 use std::collections::BTreeSet;
 
-/// What may stand between cells.
 const SEPARATORS: [u8; 4] = [b',', b';', b'\t', b'|'];
 
-/// The header is among this many non-empty lines.
+/// The header must be among this many non-empty lines.
 const SEARCH_LINES_MAX: usize = 100;
 
-/// A line at which the table may start.
+/// A candidate for the header line.
 #[derive(Clone, Copy)]
-pub(super) struct Start<'a> {
+pub(super) struct Candidate<'a> {
     /// The line number, from 1.
     pub(super) line: u64,
     /// This line and all that follow.
     pub(super) text: &'a str,
-    /// `None` stands for blanks.
+    /// `None` means whitespace.
     pub(super) separator: Option<u8>,
-    /// How many placeholders the line names.
+    /// The number of placeholders that the line contains.
     pub(super) matches: usize,
 }
 
-/// The first non-empty lines. `placeholders` are in lower case.
-pub(super) fn starts<'a>(mut text: &'a str, placeholders: &BTreeSet<String>) -> Vec<Start<'a>> {
-    let (mut starts, mut seen, mut declared) = (Vec::new(), BTreeSet::new(), None);
+/// Returns the first non-empty lines as header candidates. `placeholders` are in lower case.
+pub(super) fn scan<'a>(mut text: &'a str, placeholders: &BTreeSet<String>) -> Vec<Candidate<'a>> {
+    let (mut candidates, mut seen, mut declared) = (Vec::new(), BTreeSet::new(), None);
     for (line, raw) in (1..).zip(text.split_inclusive('\n')) {
         let content = raw.trim();
-        if starts.is_empty()
+        if candidates.is_empty()
             && let [b's' | b'S', b'e' | b'E', b'p' | b'P', b'=', separator] = content.as_bytes()
         {
             declared = Some(*separator);
@@ -38,14 +37,14 @@ pub(super) fn starts<'a>(mut text: &'a str, placeholders: &BTreeSet<String>) -> 
             // A repeated header must not turn the rows above it into a title.
             let is_new = seen.insert(content);
             let matches = if is_new { count_matches(raw, separator, placeholders) } else { 0 };
-            starts.push(Start { line, text, separator, matches });
+            candidates.push(Candidate { line, text, separator, matches });
         }
-        if starts.len() == SEARCH_LINES_MAX {
+        if candidates.len() == SEARCH_LINES_MAX {
             break;
         }
         text = &text[raw.len()..];
     }
-    starts
+    candidates
 }
 
 fn count_matches(line: &str, separator: Option<u8>, placeholders: &BTreeSet<String>) -> usize {
@@ -63,8 +62,8 @@ fn count_matches(line: &str, separator: Option<u8>, placeholders: &BTreeSet<Stri
 fn separator(line: &str) -> Option<u8> {
     let outside: Vec<u8> = line.split('"').step_by(2).flat_map(str::bytes).collect();
     let count = |separator: u8| outside.iter().filter(|byte| **byte == separator).count();
-    let most = SEPARATORS.into_iter().rev().max_by_key(|separator| count(*separator));
-    let most = most.filter(|separator| count(*separator) > 0);
-    let is_column = line.trim_start_matches('#').split_whitespace().count() < 2;
-    most.or_else(|| is_column.then_some(b','))
+    let best = SEPARATORS.into_iter().rev().max_by_key(|separator| count(*separator));
+    let best = best.filter(|separator| count(*separator) > 0);
+    let is_single_column = line.trim_start_matches('#').split_whitespace().count() < 2;
+    best.or_else(|| is_single_column.then_some(b','))
 }

@@ -1,11 +1,11 @@
-//! Rewrites numbers with decimal commas or thousands separators as programs read them.
+//! Normalises numbers with decimal commas or thousands separators, so that programs can parse them.
 //!
-//! `1.200` and `1,200` are ambiguous. The other cells of the column decide, or else the other
-//! columns. Every reading that the column's own fractions do not confirm gets a warning.
+//! `1.200` and `1,200` are ambiguous. They are read like the rest of their column, or else like the
+//! other columns. The user gets a warning unless fractions in the same column confirm the guess.
 
 use std::net::Ipv4Addr;
 
-use super::doubt::{Doubt, Why, is_missing};
+use super::warning::{Kind, Warning, is_missing};
 
 const THOUSANDS: [char; 8] = ['.', ',', ' ', '\u{a0}', '\u{2009}', '\u{202f}', '\'', '’'];
 
@@ -14,36 +14,36 @@ pub(super) fn is_number(cell: &str, decimal: char) -> bool {
     let is_digits = |text: &str| text.bytes().all(|byte| byte.is_ascii_digit());
     let cell = cell.strip_prefix(['-', '+']).unwrap_or(cell);
     let (mantissa, exponent) = cell.split_once(['e', 'E']).unwrap_or((cell, "0"));
-    let (whole, fraction) = mantissa.split_once(decimal).unwrap_or((mantissa, ""));
+    let (integer, fraction) = mantissa.split_once(decimal).unwrap_or((mantissa, ""));
     if exponent.parse::<i32>().is_err() || !is_digits(fraction) {
         return false;
     }
-    let Some(separator) = whole.chars().find(|it| !it.is_ascii_digit()) else {
-        return !whole.is_empty() || !fraction.is_empty();
+    let Some(separator) = integer.chars().find(|it| !it.is_ascii_digit()) else {
+        return !integer.is_empty() || !fraction.is_empty();
     };
-    let mut groups = whole.split(separator);
+    let mut groups = integer.split(separator);
     THOUSANDS.contains(&separator)
         && mantissa == cell
         && groups.next().is_some_and(|it| matches!(it.len(), 1..=3) && !it.starts_with('0'))
         && groups.all(|it| it.len() == 3 && is_digits(it))
 }
 
-/// A number with a decimal point and without thousands separators.
-fn plain(number: &str, decimal: char) -> impl Iterator<Item = char> {
-    let kept = number.chars().filter(move |it| *it == decimal || !THOUSANDS.contains(it));
-    kept.map(move |it| if it == decimal { '.' } else { it })
+/// Converts a number to use a decimal point and no thousands separators.
+fn to_plain_number(number: &str, decimal: char) -> impl Iterator<Item = char> {
+    let characters = number.chars().filter(move |it| *it == decimal || !THOUSANDS.contains(it));
+    characters.map(move |it| if it == decimal { '.' } else { it })
 }
 
-/// Rewrites zero-terminated `cells`. `lines` has the line of each row.
+/// Normalises zero-terminated `cells`. `lines` has each row's line number.
 pub(super) fn normalise(
     cells: &str,
     names: &[String],
     lines: &[u64],
     separator: Option<u8>,
-) -> (String, Vec<Doubt>) {
+) -> (String, Vec<Warning>) {
     let mut columns = vec![Column::default(); names.len()];
-    for (at, cell) in cells.split_terminator('\0').enumerate() {
-        columns[at % names.len()].add(lines[at / names.len()], cell);
+    for (index, cell) in cells.split_terminator('\0').enumerate() {
+        columns[index % names.len()].add(lines[index / names.len()], cell);
     }
     let mut table = Signs::default();
     for column in columns.iter().filter(|column| column.is_numeric()) {
@@ -54,13 +54,13 @@ pub(super) fn normalise(
     let mut rewritten = String::with_capacity(cells.len());
     for (decimal, cell) in decimals.iter().cycle().zip(cells.split_terminator('\0')) {
         match decimal.filter(|decimal| is_number(cell, *decimal)) {
-            Some(decimal) => rewritten.extend(plain(cell, decimal)),
+            Some(decimal) => rewritten.extend(to_plain_number(cell, decimal)),
             None => rewritten.push_str(cell),
         }
         rewritten.push('\0');
     }
     let named = columns.iter().zip(names);
-    (rewritten, named.filter_map(|(column, name)| column.doubt(name, table, separator)).collect())
+    (rewritten, named.filter_map(|(column, name)| column.warning(name, table, separator)).collect())
 }
 
 /// The decimal signs for which there is evidence.
@@ -84,16 +84,16 @@ impl Signs {
 
 #[derive(Clone, Default)]
 struct Column<'a> {
-    /// Numbers of digits only.
+    /// Cells that consist of digits only.
     integers: usize,
     texts: usize,
     /// Cells such as `N/A` or `none`, which a column of lists may have too.
     markers: usize,
-    /// From cells that have only one reading: `1,5`, `1.200.000`.
+    /// Evidence from unambiguous cells, such as `1,5` and `1.200.000`.
     signs: Signs,
-    /// From those among them that have a fraction.
+    /// Evidence from the unambiguous cells that have a fraction.
     fractions: Signs,
-    /// The first number that programs cannot read as written, with its line.
+    /// The first number that programs cannot parse as written, with its line.
     formatted: Option<(u64, &'a str)>,
     /// The first number like `1.200`.
     ambiguous_point: Option<(u64, &'a str)>,
@@ -142,37 +142,37 @@ impl<'a> Column<'a> {
     /// The decimal sign with which the column is rewritten; `None` leaves it as written.
     fn decimal(&self, table: Signs, separator: Option<u8>) -> Option<char> {
         self.formatted.or(self.ambiguous_point).filter(|_| self.is_numeric())?;
-        // Between commas or blanks, `1,5` may well be a list.
+        // In a table separated by commas or whitespace, `1,5` may be a list.
         let allows_comma = separator.is_some_and(|separator| separator != b',');
         let guess = (allows_comma && self.ambiguous_comma.is_some()).then_some(',');
-        let is_no_list = self.has_thousands || (guess.is_some() && !self.signs.point);
+        let is_not_a_list = self.has_thousands || (guess.is_some() && !self.signs.point);
         let decimal = self.signs.only_or(table.only_or(None).or(guess));
-        decimal.filter(|decimal| if *decimal == ',' { allows_comma } else { is_no_list })
+        decimal.filter(|decimal| if *decimal == ',' { allows_comma } else { is_not_a_list })
     }
 
-    fn doubt(&self, name: &str, table: Signs, separator: Option<u8>) -> Option<Doubt> {
-        let guessed = |(line, cell): (u64, &str), decimal| {
-            let read = plain(cell, decimal).collect();
-            Doubt { line, why: Why::Guessed { cell: cell.into(), column: name.into(), read } }
+    fn warning(&self, name: &str, table: Signs, separator: Option<u8>) -> Option<Warning> {
+        let guess_warning = |(line, cell): (u64, &str), decimal| {
+            let value = to_plain_number(cell, decimal).collect();
+            Warning { line, kind: Kind::Guessed { cell: cell.into(), column: name.into(), value } }
         };
         if let Some(decimal) = self.decimal(table, separator) {
             if self.fractions.comma || self.fractions.point {
-                let unsure = self.formatted.filter(|_| self.markers > 0);
-                return unsure.map(|cell| guessed(cell, decimal));
+                let uncertain = self.formatted.filter(|_| self.markers > 0);
+                return uncertain.map(|cell| guess_warning(cell, decimal));
             }
             let is_confirmed = decimal == ',' && table.only_or(None) == Some(',');
             let formatted =
                 self.formatted.filter(|_| !is_confirmed || self.ambiguous_comma.is_none());
             let changed = self.ambiguous_point.filter(|_| decimal == ',').or(formatted);
-            return changed.map(|cell| guessed(cell, decimal));
+            return changed.map(|cell| guess_warning(cell, decimal));
         }
         if let Some((line, cell)) = self.formatted {
-            let why = Why::Unconverted { cell: cell.into(), column: name.into() };
-            return Some(Doubt { line, why });
+            let kind = Kind::Unconverted { cell: cell.into(), column: name.into() };
+            return Some(Warning { line, kind });
         }
         let (line, cell) = self.ambiguous_point.filter(|_| !self.signs.point)?;
         // No number format prints both `800` and the fraction `1.200`.
         let looks_grouped = separator == Some(b';') || (self.integers > 0 && cell.ends_with('0'));
-        (table.comma || (!table.point && looks_grouped)).then(|| guessed((line, cell), '.'))
+        (table.comma || (!table.point && looks_grouped)).then(|| guess_warning((line, cell), '.'))
     }
 }

@@ -1,7 +1,7 @@
-//! Which jobs run the resumable form of their module.
+//! Tests which jobs run the resumable form of their module.
 
 use manyhands_core::job::requirement::Kind;
-use manyhands_prepare::resumable;
+use manyhands_passes::resumable;
 
 use super::{COMMAND, Folder};
 
@@ -9,14 +9,14 @@ fn kind(folder: &Folder, rest: &str) -> Kind {
     folder.job(rest).unwrap().manifest.draft().app.kind
 }
 
-fn marked(text: &str) -> Folder {
+fn resumable_by_default(text: &str) -> Folder {
     let mut module = wat::parse_str(text).unwrap();
     resumable::mark_as_default(&mut module);
-    Folder::new().put("a.wasm", &module)
+    Folder::new().file("a.wasm", &module)
 }
 
 #[test]
-fn existing_module_keeps_its_digest_unless_the_job_asks() {
+fn unmarked_module_is_unchanged_unless_checkpoint_is_true() {
     let folder = Folder::new();
     assert_eq!(folder.job("").unwrap().digest, folder.job("checkpoint = false").unwrap().digest);
     assert_eq!(kind(&folder, ""), Kind::Command);
@@ -24,16 +24,17 @@ fn existing_module_keeps_its_digest_unless_the_job_asks() {
 }
 
 #[test]
-fn new_build_is_resumable_unless_the_job_declines() {
-    let folder = marked(COMMAND);
+fn marked_module_is_resumable_unless_checkpoint_is_false() {
+    let folder = resumable_by_default(COMMAND);
     assert_eq!(kind(&folder, ""), Kind::Step);
     assert_eq!(kind(&folder, "checkpoint = false"), Kind::Command);
 }
 
 #[test]
-fn unsupported_module_is_an_error_only_if_the_job_asks() {
-    let folder = marked(
-        r#"(module (memory (export "memory") 1) (data "a") (func (export "_start") (data.drop 0)))"#,
+fn unsupported_module_is_an_error_only_if_checkpoint_is_true() {
+    let folder = resumable_by_default(
+        r#"(module (memory (export "memory") 1) (data "a")
+            (func (export "_start") (data.drop 0)))"#,
     );
     assert_eq!(kind(&folder, ""), Kind::Command);
     let error = folder.job("checkpoint = true").unwrap_err().to_string();
@@ -42,7 +43,7 @@ fn unsupported_module_is_an_error_only_if_the_job_asks() {
 
 #[test]
 fn long_cpu_limit_without_the_key_gets_a_hint() {
-    let hints = |rest| Folder::new().job(rest).unwrap().doubts.concat();
+    let hints = |rest| Folder::new().job(rest).unwrap().doubts.concat(); // the job's warnings
     assert!(hints("limits.cpu = \"10 h\"").contains("`checkpoint = true`"));
     for rest in ["", "limits.cpu = \"1 min\"", "checkpoint = false\nlimits.cpu = \"10 h\""] {
         assert_eq!(hints(rest), "", "{rest}");

@@ -1,12 +1,12 @@
-//! The manual has every key of a job file, and no other.
+//! Checks that the manual documents exactly the keys that the parser accepts.
 
 use std::collections::BTreeSet;
 
-use super::super::written::Written;
+use super::super::raw::RawJob;
 
 const MANUAL: &str = include_str!("../../../../docs/job-file.md");
 
-/// Tables of a job file with an unknown key in them, and how the manual calls their keys.
+/// For each TOML table: the prefix of its keys in the manual, and a sample with an unknown key.
 const TABLES: [(&str, &str); 7] = [
     ("", "zzz = 1"),
     ("axis.", "[[axis]]\nzzz = 1"),
@@ -17,31 +17,31 @@ const TABLES: [(&str, &str); 7] = [
     ("limits.", "[limits]\nzzz = 1"),
 ];
 
-fn read(text: &str) -> Result<Written, toml::de::Error> {
+fn read(text: &str) -> Result<RawJob, toml::de::Error> {
     toml::from_str(text)
 }
 
-/// The keys of a table, as the parser's refusal of another one lists them.
+/// Extracts a table's keys from the parser's "unknown field" error.
 fn keys(table: &str) -> Vec<String> {
-    let refusal = read(table).unwrap_err().message().to_owned();
-    let (_, list) = refusal.split_once("expected ").expect(&refusal);
+    let error = read(table).unwrap_err().message().to_owned();
+    let (_, list) = error.split_once("expected ").expect(&error);
     list.split('`').skip(1).step_by(2).map(str::to_owned).collect()
 }
 
 #[test]
-fn every_key_has_a_row() {
-    let known = TABLES.iter().flat_map(|(before, table)| {
-        keys(table).into_iter().map(move |key| format!("{before}{key}"))
+fn manual_lists_every_key() {
+    let accepted = TABLES.iter().flat_map(|(prefix, table)| {
+        keys(table).into_iter().map(move |key| format!("{prefix}{key}"))
     });
-    let known: BTreeSet<String> = known.collect();
+    let accepted: BTreeSet<String> = accepted.collect();
     let rows = MANUAL.lines().filter_map(|line| line.strip_prefix("| `")?.split('`').next());
-    let told: BTreeSet<String> = rows.map(str::to_owned).collect();
-    assert_eq!(told, known);
+    let documented: BTreeSet<String> = rows.map(str::to_owned).collect();
+    assert_eq!(documented, accepted);
 }
 
 #[test]
-fn the_example_is_a_job_file() {
+fn manual_example_parses() {
     let example = MANUAL.split("```toml\n").nth(1).and_then(|rest| rest.split("```").next());
-    let written = read(example.unwrap()).unwrap();
-    assert_eq!((written.axis.len(), written.input.len()), (2, 1));
+    let raw = read(example.unwrap()).unwrap();
+    assert_eq!((raw.axis.len(), raw.input.len()), (2, 1));
 }

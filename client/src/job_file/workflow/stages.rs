@@ -1,27 +1,27 @@
-//! Splits a job file into its stages, gives them the file's defaults, and sorts them.
+//! Splits a job file into its stages, applies the file's defaults to them, and sorts them.
 
 use manyhands_core::base::limits::STAGES_MAX;
 use toml::Spanned;
 
 use crate::job_file::JobFileError;
+use crate::job_file::raw::RawJob;
 use crate::job_file::source::SourceText;
 use crate::job_file::workflow_error::{WorkflowError, choices};
-use crate::job_file::written::Written;
 
-/// The stages with their names, each after those that it reads.
+/// Returns the stages with their names, in dependency order.
 pub(super) fn split(
     source: &SourceText,
-    mut file: Written,
-) -> Result<Vec<(String, Written)>, JobFileError> {
-    let written = std::mem::take(&mut file.stage);
-    if written.is_empty() {
-        return sorted(source, vec![(String::new(), file)]);
+    mut file: RawJob,
+) -> Result<Vec<(String, RawJob)>, JobFileError> {
+    let raw = std::mem::take(&mut file.stage);
+    if raw.is_empty() {
+        return sort_by_dependency(source, vec![(String::new(), file)]);
     }
     let fail = |span, error: WorkflowError| Err(source.error(span, error.into()));
-    if let Some(stage) = written.get(STAGES_MAX) {
-        return fail(stage.span(), WorkflowError::TooManyStages(written.len()));
+    if let Some(stage) = raw.get(STAGES_MAX) {
+        return fail(stage.span(), WorkflowError::TooManyStages(raw.len()));
     }
-    let own_keys = [
+    let stage_only_keys = [
         ("args", file.args.first().map(Spanned::span)),
         ("outputs", file.outputs.first().map(Spanned::span)),
         ("temporary", file.temporary.first().map(Spanned::span)),
@@ -29,11 +29,13 @@ pub(super) fn split(
         ("axis", file.axis.first().map(Spanned::span)),
         ("input", file.dependent_inputs().first().map(|(input, _)| input.span())),
     ];
-    if let Some((key, span)) = own_keys.into_iter().find_map(|(key, span)| Some((key, span?))) {
+    if let Some((key, span)) =
+        stage_only_keys.into_iter().find_map(|(key, span)| Some((key, span?)))
+    {
         return fail(span, WorkflowError::OutsideStage(key));
     }
-    let mut stages: Vec<(String, Written)> = Vec::new();
-    for stage in written.into_iter().map(Spanned::into_inner) {
+    let mut stages: Vec<(String, RawJob)> = Vec::new();
+    for stage in raw.into_iter().map(Spanned::into_inner) {
         let name = stage.name.get_ref().clone();
         if let Some(nested) = stage.stage.first() {
             return fail(nested.span(), WorkflowError::Nested);
@@ -46,50 +48,50 @@ pub(super) fn split(
         }
         stages.push((name, with_defaults(stage, &file)));
     }
-    sorted(source, stages)
+    sort_by_dependency(source, stages)
 }
 
-fn with_defaults(mut stage: Written, file: &Written) -> Written {
-    fn or<T: Clone>(own: &mut Option<T>, default: &Option<T>) {
-        *own = own.take().or_else(|| default.clone());
+fn with_defaults(mut stage: RawJob, file: &RawJob) -> RawJob {
+    fn inherit<T: Clone>(value: &mut Option<T>, default: &Option<T>) {
+        *value = value.take().or_else(|| default.clone());
     }
     match file.name.get_ref().as_str() {
-        // It is refused like the empty name of any job.
+        // Keep the name empty, so that manifest validation rejects it.
         "" => stage.name = file.name.clone(),
         name => *stage.name.get_mut() = format!("{name}/{}", stage.name.get_ref()),
     }
     if stage.module.span().is_empty() {
         stage.module = file.module.clone();
-        or(&mut stage.kind, &file.kind);
+        inherit(&mut stage.kind, &file.kind);
     }
-    // A stage's own choice of either replaces the file's choice of the other.
+    // `confidence` and `quorum.size` exclude each other, so a stage that sets one inherits neither.
     if stage.confidence.is_none() && stage.quorum.size.is_none() {
         (stage.confidence, stage.quorum.size) = (file.confidence.clone(), file.quorum.size.clone());
     }
-    or(&mut stage.description, &file.description);
-    or(&mut stage.checkpoint, &file.checkpoint);
-    or(&mut stage.profile, &file.profile);
-    or(&mut stage.browsers, &file.browsers);
-    or(&mut stage.seed, &file.seed);
-    or(&mut stage.memory, &file.memory);
-    or(&mut stage.priority, &file.priority);
-    or(&mut stage.quorum.replicas, &file.quorum.replicas);
-    or(&mut stage.limits.deadline, &file.limits.deadline);
-    or(&mut stage.limits.lease, &file.limits.lease);
-    or(&mut stage.limits.cpu, &file.limits.cpu);
-    or(&mut stage.limits.output, &file.limits.output);
-    or(&mut stage.limits.log, &file.limits.log);
+    inherit(&mut stage.description, &file.description);
+    inherit(&mut stage.checkpoint, &file.checkpoint);
+    inherit(&mut stage.profile, &file.profile);
+    inherit(&mut stage.browsers, &file.browsers);
+    inherit(&mut stage.seed, &file.seed);
+    inherit(&mut stage.memory, &file.memory);
+    inherit(&mut stage.priority, &file.priority);
+    inherit(&mut stage.quorum.replicas, &file.quorum.replicas);
+    inherit(&mut stage.limits.deadline, &file.limits.deadline);
+    inherit(&mut stage.limits.lease, &file.limits.lease);
+    inherit(&mut stage.limits.cpu, &file.limits.cpu);
+    inherit(&mut stage.limits.output, &file.limits.output);
+    inherit(&mut stage.limits.log, &file.limits.log);
     stage.private |= file.private;
     stage.env = file.env.clone().into_iter().chain(stage.env).collect();
     stage.input.splice(..0, file.input.iter().cloned());
     stage
 }
 
-/// Keeps the order of the file as far as the dependencies allow.
-fn sorted(
+/// Sorts the stages topologically, keeping the file's order where possible.
+fn sort_by_dependency(
     source: &SourceText,
-    stages: Vec<(String, Written)>,
-) -> Result<Vec<(String, Written)>, JobFileError> {
+    stages: Vec<(String, RawJob)>,
+) -> Result<Vec<(String, RawJob)>, JobFileError> {
     let mut reads: Vec<Vec<(usize, Spanned<String>)>> = Vec::new();
     for (_, stage) in &stages {
         let find = |name: Spanned<String>| {
@@ -103,26 +105,20 @@ fn sorted(
             };
             Ok((number, name))
         };
-        reads.push(
-            stage
-                .origins()
-                .into_iter()
-                .filter_map(|it| it.stage)
-                .map(find)
-                .collect::<Result<_, _>>()?,
-        );
+        let sources = stage.origins().into_iter().filter_map(|input| input.stage);
+        reads.push(sources.map(find).collect::<Result<_, _>>()?);
     }
     let mut order: Vec<usize> = Vec::new();
     while order.len() < stages.len() {
-        let unplaced = |stage: usize| reads[stage].iter().find(|(read, _)| !order.contains(read));
-        let left = || (0..stages.len()).filter(|stage| !order.contains(stage));
-        if let Some(next) = left().find(|stage| unplaced(*stage).is_none()) {
+        let unsorted = |stage: usize| reads[stage].iter().find(|(read, _)| !order.contains(read));
+        let remaining = || (0..stages.len()).filter(|stage| !order.contains(stage));
+        if let Some(next) = remaining().find(|stage| unsorted(*stage).is_none()) {
             order.push(next);
             continue;
         }
-        // Every stage that is left reads another one that is left, so this walk must come round.
-        let mut walk: Vec<usize> = left().take(1).collect();
-        while let Some((next, name)) = walk.last().and_then(|stage| unplaced(*stage)) {
+        // Every remaining stage reads another remaining stage, so this walk must find a cycle.
+        let mut walk: Vec<usize> = remaining().take(1).collect();
+        while let Some((next, name)) = walk.last().and_then(|stage| unsorted(*stage)) {
             if let Some(from) = walk.iter().position(|stage| stage == next) {
                 let names =
                     walk[from..].iter().chain([next]).map(|it| format!("`{}`", stages[*it].0));

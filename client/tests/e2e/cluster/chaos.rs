@@ -27,7 +27,7 @@ use crate::random::Random;
 
 const WORKERS: [&str; 2] = ["ada", "grace"];
 
-/// What the manual allows each coordinator.
+/// The documented limit of database connections per coordinator.
 const CONNECTIONS_MAX: usize = 20;
 
 /// The longest time that a fault lasts after its effect was seen.
@@ -49,7 +49,7 @@ enum Fault {
     LostObjects,
 }
 
-/// Each with what the scientist is told, and what the operator.
+/// Each fault, with the messages expected by the scientist and in the operator's log.
 const FAULTS: [(Fault, Option<[&str; 2]>); 8] = [
     (Fault::Switchover, None),
     (Fault::SilentHost, None),
@@ -57,7 +57,7 @@ const FAULTS: [(Fault, Option<[&str; 2]>); 8] = [
     (Fault::NoStandby, Some(["has no synchronous standby", "synchronous_standby_names"])),
     (Fault::ClosedConnections, None),
     (Fault::SlowBucket, None),
-    (Fault::SilentBucket, Some(["waits for its bucket", "bucket is unavailable"])),
+    (Fault::SilentBucket, Some(["is waiting for its bucket", "bucket is unavailable"])),
     (Fault::LostObjects, None),
 ];
 
@@ -82,11 +82,11 @@ fn jobs_end_after_server_faults() {
         if remaining.is_empty() {
             remaining.extend(FAULTS);
         }
-        let (fault, told) = remaining.swap_remove(chaos.random.index(remaining.len()));
+        let (fault, messages) = remaining.swap_remove(chaos.random.index(remaining.len()));
         let job = chaos.submit();
         println!("job {}, then {fault:?}", job.0);
         chaos.inject(fault);
-        if let Some([scientist, operator]) = told.filter(|_| seen.insert(fault)) {
+        if let Some([scientist, operator]) = messages.filter(|_| seen.insert(fault)) {
             chaos.cluster.grid.wait_until(|grid| {
                 let why = grid.run(&["why", "job", &job.0.to_string()]);
                 (stdout(&why) + &stderr(&why)).contains(scientist)
@@ -107,7 +107,7 @@ fn jobs_end_after_server_faults() {
     for host in chaos.cluster.grid.hosts().as_array().unwrap() {
         assert!(host["invalid"] == 0 && host["suspended"] == false, "{host}");
     }
-    assert!(!chaos.cluster.logs().contains("take-over"), "a standby was taken for a copy");
+    assert!(!chaos.cluster.logs().contains("take-over"), "a standby was mistaken for a copy");
 }
 
 impl Chaos {
@@ -122,7 +122,7 @@ impl Chaos {
         Self { cluster, servers, bucket, random: Random(seed), jobs: Vec::new() }
     }
 
-    /// Submits the next workload, as soon as the grid takes it.
+    /// Submits the next workload, retrying until the grid accepts it.
     fn submit(&mut self) -> JobNumber {
         let (grid, serial) = (&self.cluster.grid, self.jobs.len());
         let workload = Workload::ALL[serial % Workload::ALL.len()];
@@ -147,7 +147,7 @@ impl Chaos {
         }
     }
 
-    /// The outputs of a job. Fetching may find a loss, which the grid then repairs.
+    /// Returns a job's outputs. Fetching may detect a loss, which the grid then repairs.
     fn results(&self, job: JobNumber) -> BTreeMap<String, Vec<u8>> {
         let (grid, number) = (&self.cluster.grid, job.0.to_string());
         let folder = format!("results-{number}");

@@ -20,7 +20,7 @@ fn start(database: &str, bucket: &str) -> Grid {
 }
 
 /// Runs a subcommand of `coordinator` on the grid's own storage.
-fn upkeep(grid: &Grid, args: &[&str], code: i32) -> String {
+fn maintain(grid: &Grid, args: &[&str], code: i32) -> String {
     let (config, data) = (grid.text("coordinator.toml"), grid.text("coordinator"));
     let output =
         grid.run(&[&["coordinator"], args, &["--config", &config, "--data", &data]].concat());
@@ -28,11 +28,11 @@ fn upkeep(grid: &Grid, args: &[&str], code: i32) -> String {
     String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned()
 }
 
-/// A stopped grid with these settings, and with the scientist and some files of another.
+/// Creates a stopped grid with `settings` and the selected files of `grid`'s coordinator.
 fn copy_of(grid: &Grid, settings: &str, is_copied: impl Fn(&str) -> bool) -> Grid {
-    let (copy, mut own) = (Grid::stopped(settings), files(&grid.path("coordinator")));
-    own.retain(|name, _| is_copied(name));
-    write_files(&copy.path("coordinator"), &own);
+    let (copy, mut contents) = (Grid::stopped(settings), files(&grid.path("coordinator")));
+    contents.retain(|name, _| is_copied(name));
+    write_files(&copy.path("coordinator"), &contents);
     copy
 }
 
@@ -46,8 +46,8 @@ fn objects(database: &str, bucket: &str) -> BTreeMap<String, Vec<u8>> {
     names.lines().map(|name| (name.to_owned(), s3("GET", bucket, name, b""))).collect()
 }
 
-/// Starts a copy, and checks that it says what it is and stores nothing.
-fn assert_only_reads(copy: &mut Grid, reason: &str) {
+/// Starts a copied grid, and asserts that it is read-only and reports `reason`.
+fn assert_read_only(copy: &mut Grid, reason: &str) {
     copy.set_environment("coordinator", vec![("MANYHANDS_LOG", "info".into())]);
     copy.start_coordinator();
     let log = |grid: &Grid| fs::read_to_string(grid.path("coordinator.log")).unwrap();
@@ -57,12 +57,12 @@ fn assert_only_reads(copy: &mut Grid, reason: &str) {
     copy.join_as_scientist();
     let file = copy.dice(7, "").display().to_string();
     assert!(copy.fails(1, &["submit", &file]).contains(reason));
-    assert!(upkeep(copy, &["reconcile", "--delete-orphans"], 1).contains(reason));
+    assert!(maintain(copy, &["reconcile", "--delete-orphans"], 1).contains(reason));
 }
 
 #[test]
 #[ignore = "needs servers: run deploy/cluster/check.sh"]
-fn a_backup_under_load_restores_wherever_it_is_killed() {
+fn backup_under_load_restores_after_any_kill() {
     let mut grid = start(&new_database(), &new_bucket());
     ["ada", "grace"].iter().for_each(|name| grid.add_worker(name, name, ""));
     let private = submit_copies(&grid, "private");
@@ -71,7 +71,7 @@ fn a_backup_under_load_restores_wherever_it_is_killed() {
     let (backup, config) = (grid.text("backup"), grid.text("coordinator.toml"));
     let data = grid.text("coordinator");
     let args = ["coordinator", "backup", &backup, "--config", &config, "--data", &data];
-    let (mut random, mut took) = (Random(1), Duration::ZERO);
+    let (mut random, mut backup_time) = (Random(1), Duration::ZERO);
     for round in 0..=env::var("BACKUP_KILLS").map_or(3, |text| text.parse().unwrap()) {
         if round % 4 == 0 {
             // The load is replaced and paused, or each round would make the next one longer.
@@ -81,20 +81,20 @@ fn a_backup_under_load_restores_wherever_it_is_killed() {
             }
             load = grid.submit(&grid.dice(1_000_000 + round, ""));
             grid.wait_until(|grid| grid.job(load)["units"]["done"].as_u64() >= Some(20));
-            let began_at = Instant::now();
+            let started_at = Instant::now();
             grid.ok(&args);
-            took = began_at.elapsed();
+            backup_time = started_at.elapsed();
         } else {
             let before = grid.paid(load);
             grid.ok(&["release", &load.0.to_string()]);
             grid.wait_until(|grid| grid.paid(load) > before);
         }
         let killed = Process::start(&args);
-        thread::sleep(took * u32::try_from(random.below(1_100)).unwrap() / 1_000);
+        thread::sleep(backup_time * u32::try_from(random.below(1_100)).unwrap() / 1_000);
         killed.kill();
         grid.ok(&["hold", &load.0.to_string()]);
 
-        // Into a folder, and every other time into PostgreSQL and S3, with an interruption.
+        // Restores into a folder, or in even rounds into PostgreSQL and S3, with an interruption.
         let (database, bucket) = (new_database(), new_bucket());
         let is_shared = round % 2 == 0;
         let mut copy = Grid::stopped(&if is_shared {
@@ -113,7 +113,7 @@ fn a_backup_under_load_restores_wherever_it_is_killed() {
         if !is_shared || copy.path("coordinator/restore-incomplete").exists() {
             copy.ok(&restore);
         }
-        upkeep(&copy, &["scrub"], 0);
+        maintain(&copy, &["scrub"], 0);
         copy.start_coordinator();
         write_files(&copy.path("profile"), &files(&grid.path("profile")));
         copy.join_as_scientist();
@@ -126,50 +126,51 @@ fn a_backup_under_load_restores_wherever_it_is_killed() {
 
 #[test]
 #[ignore = "needs servers: run deploy/cluster/check.sh"]
-fn a_restored_dump_only_reads_until_it_takes_over() {
-    let (database, bucket, drill) = (new_database(), new_bucket(), new_database());
+fn restored_dump_is_read_only_until_it_takes_over() {
+    let (database, bucket, restored_database) = (new_database(), new_bucket(), new_database());
     let mut grid = start(&database, &bucket);
     grid.add_worker("ada", "ada", "");
     let job = grid.submit(&grid.dice(2, ""));
     let results = grid.finish(job);
-    dump(&database, &drill);
+    dump(&database, &restored_database);
     grid.finish(grid.submit(&grid.dice(3, "")));
-    let mut copy = copy_of(&grid, &format!("database = {drill:?}"), |it| it == "coordinator.key");
+    let mut copy =
+        copy_of(&grid, &format!("database = {restored_database:?}"), |it| it == "coordinator.key");
     write_files(&copy.path("profile"), &files(&grid.path("profile")));
-    assert_only_reads(&mut copy, "is a copy");
+    assert_read_only(&mut copy, "is a copy");
     assert!(copy.fetch(job) == results);
 
     // Its backup would lack the later job. The live grid's next sweep records that.
     let (config, data) = (copy.text("coordinator.toml"), copy.text("coordinator"));
     let scrub = ["coordinator", "scrub", "--config", &config, "--data", &data];
     copy.wait_until(|copy| !copy.run(&scrub).status.success());
-    assert!(upkeep(&copy, &["backup", &copy.text("backup")], 1).contains("an earlier state"));
+    assert!(maintain(&copy, &["backup", &copy.text("backup")], 1).contains("an outdated copy"));
 
-    // A backup goes into the same prefix only by a takeover too.
-    upkeep(&grid, &["backup", &grid.text("backup")], 0);
+    // Restoring a backup into the same prefix also requires a takeover.
+    maintain(&grid, &["backup", &grid.text("backup")], 0);
     let (backup, data) = (grid.text("backup"), grid.text("restored"));
     let restore = ["coordinator", "restore", &backup, "--data", &data, "--blobs", &bucket];
     assert!(grid.fails(1, &restore).contains("--take-over"));
 
     // The later job's manifest and three outputs are orphans.
-    assert!(upkeep(&copy, &["reconcile", "--take-over"], 0).contains("0 missing, 4 orphaned"));
-    upkeep(&grid, &["scrub"], 0);
+    assert!(maintain(&copy, &["reconcile", "--take-over"], 0).contains("0 missing, 4 orphaned"));
+    maintain(&grid, &["scrub"], 0);
     let file = copy.dice(7, "").display().to_string();
     copy.eventually(&["submit", &file]);
     let file = grid.dice(8, "").display().to_string();
-    grid.wait_until(|grid| grid.ok(&["why", "job", "1"]).contains("stores no files"));
+    grid.wait_until(|grid| grid.ok(&["why", "job", "1"]).contains("cannot store files"));
     assert!(grid.fails(1, &["submit", &file]).contains("is a copy"));
-    assert!(upkeep(&copy, &["reconcile", "--delete-orphans"], 0).contains("4 of them deleted"));
-    upkeep(&copy, &["scrub"], 0);
+    assert!(maintain(&copy, &["reconcile", "--delete-orphans"], 0).contains("4 of them deleted"));
+    maintain(&copy, &["scrub"], 0);
 }
 
 #[test]
 #[ignore = "needs servers: run deploy/cluster/check.sh"]
-fn a_copied_folder_and_a_promoted_clone_only_read() {
+fn copied_folder_and_promoted_clone_are_read_only() {
     let mut grid = Grid::start_with(&format!("blobs.bucket = {:?}", new_bucket()));
     grid.submit(&grid.dice(2, ""));
     grid.terminate_coordinator();
-    assert_only_reads(&mut copy_of(&grid, "", |_| true), "is a copy");
+    assert_read_only(&mut copy_of(&grid, "", |_| true), "is a copy");
     grid.start_coordinator();
     grid.submit(&grid.dice(3, ""));
 
@@ -181,12 +182,12 @@ fn a_copied_folder_and_a_promoted_clone_only_read() {
     grid.submit(&grid.dice(2, ""));
     servers.promote(1);
     let settings = format!("database = {:?}", servers.url_of(1));
-    assert_only_reads(&mut copy_of(&grid, &settings, |it| it == "coordinator.key"), "is a copy");
+    assert_read_only(&mut copy_of(&grid, &settings, |it| it == "coordinator.key"), "is a copy");
 }
 
 #[test]
 #[ignore = "needs servers: run deploy/cluster/check.sh"]
-fn objects_come_back_from_versions_and_from_a_replica() {
+fn objects_are_restored_from_versions_and_from_a_replica() {
     let (database, bucket, replica) = (new_database(), new_bucket(), new_bucket());
     let mut grid = start(&database, &bucket);
     grid.add_worker("ada", "ada", "");
@@ -204,16 +205,17 @@ fn objects_come_back_from_versions_and_from_a_replica() {
 
     delete_all();
     assert!(
-        upkeep(&grid, &["reconcile"], 1).contains("the manifest of job 1 is damaged or missing")
+        maintain(&grid, &["reconcile"], 1).contains("description of job 1 is damaged or missing")
     );
     put_all(&bucket);
-    assert!(upkeep(&grid, &["reconcile"], 0).contains("4 adopted, 0 missing, 0 orphaned"));
+    assert!(maintain(&grid, &["reconcile"], 0).contains("4 adopted, 0 missing, 0 orphaned"));
     delete_all();
-    assert!(upkeep(&grid, &["reconcile", "--replica", &replica], 0).contains("4 copied"));
+    assert!(maintain(&grid, &["reconcile", "--replica", &replica], 0).contains("4 copied"));
 
-    assert!(upkeep(&grid, &["reconcile", "--blobs", &replica], 2).contains("--take-over"));
+    assert!(maintain(&grid, &["reconcile", "--blobs", &replica], 2).contains("--take-over"));
     assert!(
-        upkeep(&grid, &["reconcile", "--blobs", &replica, "--take-over"], 0).contains("4 adopted")
+        maintain(&grid, &["reconcile", "--blobs", &replica, "--take-over"], 0)
+            .contains("4 adopted")
     );
     let settings = fs::read_to_string(grid.path("coordinator.toml")).unwrap();
     fs::write(grid.path("coordinator.toml"), settings.replace(&bucket, &replica)).unwrap();

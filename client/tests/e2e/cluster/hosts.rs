@@ -1,4 +1,4 @@
-//! Hosts that compute nothing, and remember which of their reports were acknowledged.
+//! Fake hosts that report results without computing, and record which were acknowledged.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::error::Error;
@@ -20,18 +20,18 @@ use tokio_stream::wrappers::UnboundedReceiverStream;
 
 use super::nodes::NODES;
 
-/// Two on each coordinator.
+/// Two hosts per coordinator.
 pub(super) const HOSTS: usize = 2 * NODES;
 
-/// Leases that a host asks for at a time.
+/// Leases per request.
 const BATCH: u32 = 4;
 
 /// Job, unit and replica number.
 pub(super) type Replica = [u64; 3];
 
-/// What the hosts have seen.
+/// Events that the hosts have recorded.
 #[derive(Default)]
-pub(super) struct Seen {
+pub(super) struct Events {
     pub(super) acknowledged: BTreeSet<Replica>,
     /// By host: when it last got leases, and how often its stream has ended.
     pub(super) leased_at: [Option<Instant>; HOSTS],
@@ -39,28 +39,29 @@ pub(super) struct Seen {
     pub(super) refusals: Vec<String>,
 }
 
-/// Host `n` uses coordinator `n % NODES`. Dropping this ends them.
+/// The running hosts, which stop when this is dropped. Host `n` uses coordinator `n % NODES`.
 pub(super) struct Hosts {
-    seen: Arc<Mutex<Seen>>,
+    events: Arc<Mutex<Events>>,
     _runtime: Runtime,
 }
 
 impl Hosts {
     pub(super) fn start(ports: [u16; NODES], key: PublicKey) -> Self {
-        let (runtime, seen) = (Runtime::new().unwrap(), Arc::<Mutex<Seen>>::default());
+        let (runtime, events) = (Runtime::new().unwrap(), Arc::<Mutex<Events>>::default());
         for number in 0..HOSTS {
             let address = format!("127.0.0.1:{}", ports[number % NODES]).parse().unwrap();
             let identity = Identity::from_seed(&[u8::try_from(number).unwrap(); 32]);
-            let (endpoint, seen) = (Endpoint::Pinned { address, key }, Arc::clone(&seen));
+            let (endpoint, events) = (Endpoint::Pinned { address, key }, Arc::clone(&events));
             let (manifests, unacknowledged) = Default::default();
-            runtime
-                .spawn(Host { number, identity, endpoint, seen, manifests, unacknowledged }.run());
+            runtime.spawn(
+                Host { number, identity, endpoint, events, manifests, unacknowledged }.run(),
+            );
         }
-        Self { seen, _runtime: runtime }
+        Self { events, _runtime: runtime }
     }
 
-    pub(super) fn seen(&self) -> MutexGuard<'_, Seen> {
-        self.seen.lock().unwrap()
+    pub(super) fn events(&self) -> MutexGuard<'_, Events> {
+        self.events.lock().unwrap()
     }
 }
 
@@ -68,9 +69,9 @@ struct Host {
     number: usize,
     identity: Identity,
     endpoint: Endpoint,
-    seen: Arc<Mutex<Seen>>,
+    events: Arc<Mutex<Events>>,
     manifests: BTreeMap<u64, Digest>,
-    /// By batch. As a worker does, it sends them again after a reconnect.
+    /// Reports by batch number. They are resent after a reconnect, as a real worker does.
     unacknowledged: BTreeMap<u64, v1::Reports>,
 }
 
@@ -78,7 +79,7 @@ impl Host {
     async fn run(mut self) {
         loop {
             drop(Box::pin(self.attach()).await);
-            self.seen.lock().unwrap().disconnects[self.number] += 1;
+            self.events.lock().unwrap().disconnects[self.number] += 1;
             tokio::time::sleep(Duration::from_millis(100)).await;
         }
     }
@@ -88,23 +89,24 @@ impl Host {
         let mut enrol = enrolment(&format!("host {}", self.number), "");
         enrol.capabilities.as_mut().unwrap().profiles = (1..=profile::DEPENDENT).collect();
         work.enrol(enrol).await?;
-        let (to, messages) = mpsc::unbounded_channel();
-        let say = |it| to.send(v1::WorkerMessage { message: Some(it) }).or(Err("the stream ended"));
+        let (sender, messages) = mpsc::unbounded_channel();
+        let send =
+            |it| sender.send(v1::WorkerMessage { message: Some(it) }).or(Err("the stream ended"));
         let want = || Out::Want(v1::Want { leases: BATCH, outlook: None, slots: None });
         let reports = self.unacknowledged.values().flat_map(|batch| &batch.reports);
         let held = reports.filter_map(|report| report.replica).collect();
-        say(Out::Hello(v1::Hello { held, ..Default::default() }))?;
-        self.unacknowledged.values().try_for_each(|batch| say(Out::Reports(batch.clone())))?;
-        say(want())?;
-        let mut from = work.attach(UnboundedReceiverStream::new(messages)).await?.into_inner();
-        while let Some(v1::CoordinatorMessage { message }) = from.message().await? {
+        send(Out::Hello(v1::Hello { held, ..Default::default() }))?;
+        self.unacknowledged.values().try_for_each(|batch| send(Out::Reports(batch.clone())))?;
+        send(want())?;
+        let mut stream = work.attach(UnboundedReceiverStream::new(messages)).await?.into_inner();
+        while let Some(v1::CoordinatorMessage { message }) = stream.message().await? {
             match message {
                 Some(In::Leases(leases)) => {
-                    self.seen.lock().unwrap().leased_at[self.number] = Some(Instant::now());
-                    say(Out::Reports(self.compute(leases)))?;
-                    say(want())?;
+                    self.events.lock().unwrap().leased_at[self.number] = Some(Instant::now());
+                    send(Out::Reports(self.compute(leases)))?;
+                    send(want())?;
                 }
-                Some(In::Acknowledged(told)) => self.acknowledged(told),
+                Some(In::Acknowledged(ack)) => self.acknowledged(ack),
                 _ => {}
             }
         }
@@ -118,7 +120,7 @@ impl Host {
         let report = |lease: v1::Lease| {
             let replica = lease.replica.unwrap();
             let mut report = success(replica, &replica.unit.to_le_bytes());
-            statement::state(&mut report, &self.manifests[&replica.job]).unwrap();
+            statement::attach(&mut report, &self.manifests[&replica.job]).unwrap();
             report
         };
         let number = self.unacknowledged.keys().last().map_or(0, |last| last + 1);
@@ -129,12 +131,13 @@ impl Host {
         batch
     }
 
-    fn acknowledged(&mut self, told: v1::Acknowledged) {
-        let batch = self.unacknowledged.remove(&told.batch).unwrap();
+    fn acknowledged(&mut self, ack: v1::Acknowledged) {
+        let batch = self.unacknowledged.remove(&ack.batch).unwrap();
         let replicas = batch.reports.into_iter().filter_map(|report| report.replica);
-        let taken = replicas.filter(|it| told.refused.iter().all(|no| no.replica != Some(*it)));
-        let mut seen = self.seen.lock().unwrap();
-        seen.acknowledged.extend(taken.map(|it| [it.job, it.unit.into(), it.number.into()]));
-        seen.refusals.extend(told.refused.into_iter().map(|refused| refused.reason));
+        let accepted =
+            replicas.filter(|it| ack.refused.iter().all(|refusal| refusal.replica != Some(*it)));
+        let mut events = self.events.lock().unwrap();
+        events.acknowledged.extend(accepted.map(|it| [it.job, it.unit.into(), it.number.into()]));
+        events.refusals.extend(ack.refused.into_iter().map(|refused| refused.reason));
     }
 }

@@ -10,11 +10,12 @@ use manyhands_test_support::servers::{new_bucket, psql};
 use nix::sys::signal::{Signal, kill};
 
 use crate::grid::Grid;
-use crate::process::{Environment, PATIENCE, Process};
+use crate::process::{Environment, Process, TIMEOUT};
 
 pub(super) const NODES: usize = 3;
 
-/// For connections to this address, the load balancer claims a public client. Nothing is sent there.
+/// The load balancer labels connections to this address as coming from `PUBLIC_CLIENT`. No traffic
+/// is sent to that client address.
 pub(super) const PUBLIC_FRONT: &str = "127.0.0.8";
 pub(super) const PUBLIC_CLIENT: Ipv4Addr = Ipv4Addr::new(93, 184, 216, 7);
 
@@ -83,7 +84,8 @@ impl Cluster {
         cluster
     }
 
-    /// All but the first start with an empty folder and the key, like a new container.
+    /// Starts a coordinator. All but the first get an empty folder and the key, like a new
+    /// container.
     pub(super) fn start_node(&mut self, node: usize) {
         let (grid, name) = (&self.grid, NAMES[node]);
         if node > 0 {
@@ -124,7 +126,7 @@ impl Cluster {
             "select epoch, address from leader join fence using (epoch)
              where epoch > {epoch} and expires_at > now()"
         );
-        let deadline = Instant::now() + PATIENCE;
+        let deadline = Instant::now() + TIMEOUT;
         loop {
             if let Some((epoch, address)) = psql(&self.database, &sql).split_once('|') {
                 let node = self.ports.iter().position(|it| address == format!("127.0.0.1:{it}"));

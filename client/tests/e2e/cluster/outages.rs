@@ -1,13 +1,12 @@
-//! What a grid does and says while one of its servers misbehaves.
+//! A grid's behaviour and messages while its database or bucket misbehaves.
 
-use std::fs;
 use std::io::{Read as _, Write as _};
 use std::net::{Shutdown, TcpStream};
 use std::process::Command;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::thread;
 use std::time::Duration;
+use std::{fs, thread};
 
 use futures_util::future::join_all;
 use manyhands_core::base::digest::Digest;
@@ -34,9 +33,9 @@ fn start(settings: &str, mut environment: Environment) -> Grid {
     grid
 }
 
-fn wait_for_log(grid: &Grid, words: &str) {
+fn wait_for_log(grid: &Grid, message: &str) {
     grid.wait_until(|grid| {
-        fs::read_to_string(grid.path("coordinator.log")).unwrap().contains(words)
+        fs::read_to_string(grid.path("coordinator.log")).unwrap().contains(message)
     });
 }
 
@@ -48,9 +47,10 @@ fn uploads_to_a_silent_bucket_do_not_cost_the_lease() {
     let leader = cluster.leader();
     let operator = Identity::load(&cluster.grid.path("coordinator/coordinator.key")).unwrap();
     let address = format!("127.0.0.1:{}", cluster.ports[leader.node]).parse().unwrap();
-    let leaders = Endpoint::Pinned { address, key: operator.public_key() };
+    let leader_endpoint = Endpoint::Pinned { address, key: operator.public_key() };
     let runtime = tokio::runtime::Runtime::new().unwrap();
-    let channels = runtime.block_on(join_all((0..6).map(|_| link::connect(&leaders, &operator))));
+    let channels =
+        runtime.block_on(join_all((0..6).map(|_| link::connect(&leader_endpoint, &operator))));
     let put = async |number: u32| {
         let data = number.to_le_bytes().to_vec();
         let head = Some(v1::PutHead { digest: digest_bytes(Digest::of(&data)), size_bytes: 4 });
@@ -123,13 +123,13 @@ fn failed_deletion_does_not_stop_the_sweep() {
 
 #[test]
 #[ignore = "needs servers: run deploy/cluster/check.sh"]
-fn watch_says_what_the_grid_waits_for_and_continues() {
+fn watch_reports_a_database_outage_and_continues() {
     let servers = Servers::start();
     let mut grid = start(&format!("database = {:?}", servers.url_of(0)), Vec::new());
     let watch = grid.watch(grid.submit(&grid.dice(2, "")));
     watch.wait_for(|line| line.contains("0 of 2"));
     servers.stop_server(0);
-    watch.wait_for(|line| line.contains("waits for its database"));
+    watch.wait_for(|line| line.contains("is waiting for its database"));
     servers.start_server(0);
     grid.eventually(&["jobs"]);
     grid.add_worker("ada", "ada", "");

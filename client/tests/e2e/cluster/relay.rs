@@ -60,7 +60,7 @@ fn copy(mut from: &TcpStream, mut to: &TcpStream, mut inspect: impl FnMut(&mut [
     [from, to].iter().for_each(|it| drop(it.shutdown(Shutdown::Both)));
 }
 
-/// A relay that can delay the server's answers, or withhold them.
+/// A relay that can delay or withhold the server's responses.
 pub(super) struct Valve {
     pub(super) port: u16,
     /// `None` while it is closed.

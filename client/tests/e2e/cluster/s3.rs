@@ -39,7 +39,7 @@ fn start(settings: &str, fails_every: usize) -> (Grid, Requests) {
             return drop(io::copy(&mut client, &mut io::sink()));
         }
         let is_blob = line.starts_with("GET") && line.contains("/blobs/");
-        // An object that is read wrongly twice would rightly count as damaged.
+        // Corrupts each object only once, because two bad reads would count as real damage.
         let mut damages = fault == Some(1) && is_blob && damaged.lock().unwrap().insert(line);
         if fault == Some(1) && !damages {
             return;
@@ -48,11 +48,11 @@ fn start(settings: &str, fails_every: usize) -> (Grid, Requests) {
         drop(
             server.write_all(head.replace("\r\n\r\n", "\r\nconnection: close\r\n\r\n").as_bytes()),
         );
-        pass(client, server, |answer| {
-            if damages && answer.len() > 2_000 {
-                (answer[1_999], damages) = (!answer[1_999], false);
+        pass(client, server, |response| {
+            if damages && response.len() > 2_000 {
+                (response[1_999], damages) = (!response[1_999], false);
             }
-            // The server has done it, and the answer is lost.
+            // The server executes the request, but its response is lost.
             !matches!(fault, Some(2 | 3))
         });
     });
@@ -79,7 +79,7 @@ fn count(requests: &Requests, method: &str, part: &str) -> usize {
 
 #[test]
 #[ignore = "needs servers: run deploy/cluster/check.sh"]
-fn with_a_failing_bucket_no_unit_fails_and_only_garbage_is_collected() {
+fn failing_bucket_fails_no_unit_and_only_garbage_is_collected() {
     let (mut grid, requests) = start("sweep = '1 s'\ngrace = '1 min'\nscrub = '10 s'", 5);
     let data = grid.text("coordinator");
     let garbage = grid.submit(&grid.dice(3, ""));
@@ -144,9 +144,9 @@ fn migration_rebuilds_a_lost_catalogue() {
         manyhands_os::disk::remove_file(&grid.path("coordinator").join(name)).unwrap();
     }
     let (data, copy) = (grid.text("coordinator"), grid.text("copy"));
-    let said = grid.ok(&["coordinator", "migrate", "--data", &data, "--to", &copy]);
+    let printed = grid.ok(&["coordinator", "migrate", "--data", &data, "--to", &copy]);
     // Three outputs, the manifest and the program.
-    assert!(said.contains(" 5 blobs"), "{said}");
-    let said = grid.ok(&["coordinator", "scrub", "--data", &copy]);
-    assert!(said.contains("5 blobs"), "{said}");
+    assert!(printed.contains(" 5 blobs"), "{printed}");
+    let printed = grid.ok(&["coordinator", "scrub", "--data", &copy]);
+    assert!(printed.contains("5 blobs"), "{printed}");
 }

@@ -19,10 +19,10 @@ pub(super) fn write(grid: &Grid) {
     fs::write(grid.path("coordinator/site/about.md"), ABOUT).unwrap();
 
     let (site, path) = split(&grid.ok(&["worker", "site", "--data", &grid.text("ada")]));
-    let head = site.ask("POST", &path, FORM, "").head;
+    let head = site.request("POST", &path, FORM, "").head;
     let cookie = head.split_once("set-cookie: ").unwrap().1.split(';').next().unwrap();
     let headers = format!("{FORM}Cookie: {cookie}\r\n");
-    site.ask("POST", "/me", &headers, "act=both&name=Ada+%C3%9Cbung&team=Night+Owls");
+    site.request("POST", "/me", &headers, "act=both&name=Ada+%C3%9Cbung&team=Night+Owls");
     check(grid);
 }
 
@@ -36,7 +36,7 @@ pub(super) fn check(grid: &Grid) {
     // Ada joined after the two liars.
     let ada = "/volunteers/3";
     for (path, text) in [("/", ABOUT), (ada, "Ada Übung"), (ada, "Night Owls")] {
-        let page = site.ask("GET", path, "", "").body;
+        let page = site.request("GET", path, "", "").body;
         assert!(page.contains(text), "{text} is not on {path}: {page}");
     }
 }
@@ -50,5 +50,5 @@ fn scientist(grid: &Grid) -> Value {
 fn split(link: &str) -> (Address, String) {
     let rest = link.trim().strip_prefix("http://").unwrap();
     let (place, path) = rest.split_at(rest.find('/').unwrap());
-    (Address { place: place.to_owned(), token: String::new() }, path.to_owned())
+    (Address { authority: place.to_owned(), token: String::new() }, path.to_owned())
 }

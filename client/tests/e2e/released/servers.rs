@@ -27,7 +27,7 @@ pub(super) fn open(fixture: &Path) -> Grid {
     }
     let dump = dir.path().join("cluster/postgres.sql");
     replace(&dump, BUCKET, &bucket);
-    succeed(Command::new("psql").args([&database, "-Xq", "-v", "ON_ERROR_STOP=1", "-f"]).arg(dump));
+    run_ok(Command::new("psql").args([&database, "-Xq", "-v", "ON_ERROR_STOP=1", "-f"]).arg(dump));
     let storage = dir.path().join("coordinator/storage.json");
     replace(&storage, BUCKET, &bucket);
     replace(&storage, DATABASE, &without_secrets(&database));
@@ -60,7 +60,7 @@ pub(super) fn write(fixture: &Path) {
     replace(&storage, &bucket, BUCKET);
     replace(&storage, &without_secrets(&database), DATABASE);
 
-    let dump = succeed(Command::new("pg_dump").args(["--no-owner", &database]));
+    let dump = run_ok(Command::new("pg_dump").args(["--no-owner", &database]));
     // Only some versions of psql know `\restrict`.
     let lines = dump.lines().filter(|it| !it.starts_with("\\restrict") && !it.starts_with("\\unr"));
     let dump: String = lines.map(|line| line.replace(&bucket, BUCKET) + "\n").collect();
@@ -77,8 +77,8 @@ pub(super) fn write(fixture: &Path) {
 
 /// The URL as `storage.json` has it.
 fn without_secrets(database: &str) -> String {
-    let (_, place) = database.split_once('@').unwrap();
-    format!("postgres://{}", place.split_once('?').unwrap().0)
+    let (_, address) = database.split_once('@').unwrap();
+    format!("postgres://{}", address.split_once('?').unwrap().0)
 }
 
 fn replace(path: &Path, old: &str, new: &str) {
@@ -87,7 +87,7 @@ fn replace(path: &Path, old: &str, new: &str) {
     fs::write(path, text.replace(old, new)).unwrap();
 }
 
-fn succeed(command: &mut Command) -> String {
+fn run_ok(command: &mut Command) -> String {
     let output = command.output().unwrap();
     assert!(output.status.success(), "{}", stderr(&output));
     stdout(&output)

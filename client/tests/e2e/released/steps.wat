@@ -1,5 +1,5 @@
-;; Begins with a random number, and makes a step of some milliseconds for each byte of its standard input: it mixes the byte in,
-;; and prints what came out. That is kept as `sum` at last.
+;; A step program that starts from a random number. Each step takes a few milliseconds, mixes in one
+;; byte of stdin and prints the state. The final state is written to the output `sum`.
 (module
   (import "manyhands" "progress" (func $progress (param i32)))
   (import "wasi_snapshot_preview1" "random_get" (func $random (param i32 i32) (result i32)))
@@ -10,7 +10,8 @@
   (import "wasi_snapshot_preview1" "path_open"
     (func $open (param i32 i32 i32 i32 i32 i64 i64 i32 i32) (result i32)))
   (memory (export "memory") 1)
-  ;; At 0 a vector of the byte at 24, at 8 one of the sum at 32; how much was read or written comes to 16, a file's number to 40.
+  ;; Memory: at 0 an iovec for the byte at 24, at 8 an iovec for the sum at 32, the number of bytes
+  ;; transferred at 16, and the opened descriptor at 40.
   (data (i32.const 0) "\18\00\00\00\01\00\00\00\20\00\00\00\08\00\00\00")
   (data (i32.const 48) "sum")
   (global $steps (mut i32) (i32.const 0))
@@ -36,6 +37,6 @@
       (br_if $more (local.get $left)))
     (call $print (i32.const 1))
     (global.set $steps (i32.add (global.get $steps) (i32.const 1)))
-    ;; Nobody knows how much there is to read: a ten-thousandth for each step.
+    ;; The input's length is unknown, so each step reports a progress of 0.01 %.
     (call $progress (i32.mul (global.get $steps) (i32.const 100)))
     (i32.const 0)))

@@ -39,7 +39,7 @@ fn finish(mut grid: Grid, folder: &Path) {
     assert_eq!(grid.job(JobNumber(1))["units"]["done"], 1);
     assert_eq!(grid.submit(&grid.path("workflow.toml")).0, JOB.0, "the job file changed meaning");
     grid.stop_coordinator();
-    grid.restart_worker("ada").wait_for(|line| line.starts_with("the coordinator is not there"));
+    grid.restart_worker("ada").wait_for(|line| line.starts_with("waiting for the coordinator"));
     grid.wait_until(|grid| {
         let status = grid.status("ada");
         let progress = progress(&status);

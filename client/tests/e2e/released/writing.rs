@@ -1,59 +1,61 @@
-//! Leaves the folder of a release, for all later ones to open:
+//! Writes a release's fixture, which all later releases must be able to open:
 //!
 //! ```text
-//! RELEASE=1.2 deploy/cluster/check.sh cargo test --workspace --test e2e -- --ignored leaves_the
+//! RELEASE=1.2 deploy/cluster/check.sh cargo test --workspace --test e2e -- --ignored write_release
 //! ```
 //!
-//! The program is this build's. What lies beside this file is what it is given: settings, job files, a guest.
+//! It runs this build with the settings, job files and guests in this folder.
 
 use std::path::Path;
 use std::{env, fs};
 
 use manyhands_coordinator::store::sqlite::SqliteStore;
 
-use super::{FOLDER, HALF_PPM, JOBS, LIARS, PLACE, command_line, people, progress, released};
-use super::{servers, workflow};
-use crate::colluders::is_out_for_good;
+use super::{
+    ADDRESS, COLLUDERS, FOLDER, JOBS, PROGRESS_PPM_MIN, command_line, people, progress, released,
+    servers, workflow,
+};
+use crate::colluders::is_banned;
 use crate::grid::{Grid, JobNumber, files};
 
-/// With ada as many as it takes to outvote the liars, who answer first.
+/// Together with ada, enough honest hosts to outvote the colluders, who report first.
 const OTHERS: [&str; 2] = ["grace", "emmy"];
 
 /// Steps of each unit of the open job. The coordinator goes away while the worker computes both
 /// long ones, and the worker is stopped when it has finished one of them.
 const STEPS: [usize; 5] = [1, 200, 2, 450, 3];
 
-/// More steps than anybody waits for.
-const WITHOUT_END: usize = 9_999;
+/// Enough steps that the unit outlasts the test.
+const ENDLESS_STEPS: usize = 9_999;
 
-/// What a machine makes anew for itself, or only while it runs.
-const PASSING: [&str; 5] = ["/lock", "/modules/", "/slots/", "-shm", ".log"];
+/// Parts of the paths of temporary and regenerated files, which a fixture omits.
+const TRANSIENT: [&str; 5] = ["/lock", "/modules/", "/slots/", "-shm", ".log"];
 
 #[test]
-#[ignore = "leaves a folder in tests/released"]
-fn leaves_the_folder_of_a_release() {
-    let release = env::var("RELEASE").expect("RELEASE says what the release is called");
-    let kept = released().join(release);
-    assert!(!kept.exists(), "what a release left is never changed");
+#[ignore = "writes a fixture to tests/released"]
+fn write_release_fixture() {
+    let release = env::var("RELEASE").expect("RELEASE must name the release");
+    let fixture = released().join(release);
+    assert!(!fixture.exists(), "an existing fixture must not change");
     let mut grid = Grid::start_with(include_str!("coordinator.toml"));
-    name_the_coordinator(&mut grid);
-    describe(&grid);
-    catch_two_liars(&mut grid);
+    install_record(&mut grid);
+    write_job_files(&grid);
+    catch_colluders(&mut grid);
     people::write(&grid);
     fs::write(grid.path("receipt.json"), grid.ok(&["receipt", "1", "--json"])).unwrap();
     grid.ok(&["ledger", "export", &grid.text("ledger.jsonl")]);
-    let said: Vec<String> = command_line().into_iter().collect();
-    fs::write(grid.path("command-line"), said.join("\n") + "\n").unwrap();
+    let entries: Vec<String> = command_line().into_iter().collect();
+    fs::write(grid.path("command-line"), entries.join("\n") + "\n").unwrap();
     stop_in_the_middle(&mut grid);
-    keep(&grid, &kept);
-    servers::write(&kept);
-    keep(&workflow::write(), &kept.join("workflow"));
-    servers::write(&kept.join("workflow"));
+    save_fixture(&grid, &fixture);
+    servers::write(&fixture);
+    save_fixture(&workflow::write(), &fixture.join("workflow"));
+    servers::write(&fixture.join("workflow"));
 }
 
-/// Gives the project a key of its own. Its record names a place where nobody ever is, since workers dial that too while their
-/// coordinator is away.
-fn name_the_coordinator(grid: &mut Grid) {
+/// Creates a project key and a coordinator record. The record lists an unused address, because
+/// workers dial it during an outage.
+fn install_record(grid: &mut Grid) {
     let [project, record] = ["project.key", "record"].map(|name| grid.text(name));
     grid.ok(&["project", "key", &project]);
     let address = fs::read_to_string(grid.path("coordinator/address")).unwrap();
@@ -63,12 +65,12 @@ fn name_the_coordinator(grid: &mut Grid) {
     let settings = fs::read(grid.path("coordinator.toml")).unwrap();
     grid.set(&format!("record = {record:?}\n"));
     grid.crash_coordinator();
-    // It has its own copy now, which counts for longer than the file.
+    // The coordinator has stored the record, and no longer needs the setting.
     fs::write(grid.path("coordinator.toml"), settings).unwrap();
 }
 
-/// Writes job files, and what they name.
-fn describe(grid: &Grid) {
+/// Writes the job files, their program and their inputs.
+fn write_job_files(grid: &Grid) {
     let text = |steps| "Many hands make light work. ".repeat(steps)[..steps].to_owned();
     let write = |name: &str, bytes: &[u8]| fs::write(grid.path(name), bytes).unwrap();
     write("finished.toml", include_bytes!("finished.toml"));
@@ -78,7 +80,7 @@ fn describe(grid: &Grid) {
     write("steps.wasm", &wat::parse_str(include_str!("steps.wat")).unwrap());
     write("points.csv", b"mass;place\n1.200,5;Ulm, Au\n");
     write("short.txt", text(1).as_bytes());
-    write("without-end.txt", text(WITHOUT_END).as_bytes());
+    write("without-end.txt", text(ENDLESS_STEPS).as_bytes());
     fs::create_dir(grid.path("open")).unwrap();
     for (unit, steps) in STEPS.into_iter().enumerate() {
         write(&format!("open/{unit}.txt"), text(steps).as_bytes());
@@ -91,10 +93,10 @@ fn submit(grid: &Grid, number: usize) -> JobNumber {
     job
 }
 
-/// One job believes them. The next one they have answered before anybody else does, and are out for good when the others have;
-/// then the first job is computed again.
-fn catch_two_liars(grid: &mut Grid) {
-    for name in LIARS {
+/// The first job accepts the colluders' results. They also compute the second job first, and are
+/// banned once the honest hosts report. The first job is then recomputed.
+fn catch_colluders(grid: &mut Grid) {
+    for name in COLLUDERS {
         grid.add_worker(name, name, "fault = \"lie\"");
     }
     let finished = submit(grid, 1);
@@ -102,27 +104,27 @@ fn catch_two_liars(grid: &mut Grid) {
     let caught = submit(grid, 2);
     grid.wait_until(|grid| {
         let leased = &grid.receipt(caught)["replicas"]["leased"];
-        *leased == LIARS.len() && grid.job(caught)["replicas_leased"] == 0
+        *leased == COLLUDERS.len() && grid.job(caught)["replicas_leased"] == 0
     });
     grid.add_worker("ada", "ada", include_str!("worker.toml"));
     for name in OTHERS {
         grid.add_worker(name, name, "");
     }
-    grid.wait_until(|grid| LIARS.iter().all(|name| is_out_for_good(grid, name)));
+    grid.wait_until(|grid| COLLUDERS.iter().all(|name| is_banned(grid, name)));
     grid.wait_until(|grid| grid.receipt(finished)["units"]["reopened"] == 2);
     grid.finish(finished);
     let cancelled = submit(grid, 3);
     grid.wait_until(|grid| grid.job(cancelled)["replicas_leased"] == 2);
     grid.ok(&["cancel", "3"]);
     grid.wait_until(|grid| grid.job(cancelled)["state"] == "cancelled");
-    for name in LIARS.iter().chain(&OTHERS) {
+    for name in COLLUDERS.iter().chain(&OTHERS) {
         grid.crash_worker(name);
         fs::remove_dir_all(grid.path(name)).unwrap();
         fs::remove_file(grid.path(&format!("{name}.toml"))).unwrap();
     }
 }
 
-/// First the coordinator goes away, and then the worker is stopped.
+/// Stops the coordinator and then the worker, in the middle of the open job.
 fn stop_in_the_middle(grid: &mut Grid) {
     grid.stop_worker("ada");
     let settings = fs::read_to_string(grid.path("ada.toml")).unwrap();
@@ -137,27 +139,27 @@ fn stop_in_the_middle(grid: &mut Grid) {
     grid.stop_coordinator();
     grid.wait_until(|grid| {
         let now = grid.status("ada");
-        now["held"]["reports"].as_u64() > Some(0) && progress(&now) >= HALF_PPM
+        now["held"]["reports"].as_u64() > Some(0) && progress(&now) >= PROGRESS_PPM_MIN
     });
     grid.stop_worker("ada");
 }
 
-/// Copies what lasts, as if the grid had been where all of them are said to have been.
-fn keep(grid: &Grid, kept: &Path) {
+/// Copies the persistent files to `fixture`, with placeholders for the folder and the address.
+fn save_fixture(grid: &Grid, fixture: &Path) {
     // A socket cannot be copied.
     fs::remove_file(grid.path("ada/control")).unwrap();
-    // Folds the log into the database: it would be larger than all the rest.
+    // Checkpoints the write-ahead log, which would be larger than all other files together.
     drop(SqliteStore::open(&grid.path("coordinator/coordinator.db")).unwrap());
-    let place = format!("127.0.0.1:{}", grid.port());
+    let address = format!("127.0.0.1:{}", grid.port());
     for (name, bytes) in files(&grid.path("")) {
-        if PASSING.iter().any(|part| name.contains(part)) {
+        if TRANSIENT.iter().any(|part| name.contains(part)) {
             continue;
         }
-        let path = kept.join(&name);
+        let path = fixture.join(&name);
         fs::create_dir_all(path.parent().unwrap()).unwrap();
         if name.ends_with(".toml") || name == "profile/coordinator" {
             let text = String::from_utf8(bytes).unwrap();
-            let text = text.replace(&grid.text(""), FOLDER).replace(&place, PLACE);
+            let text = text.replace(&grid.text(""), FOLDER).replace(&address, ADDRESS);
             fs::write(path, text).unwrap();
         } else {
             fs::write(path, bytes).unwrap();

@@ -32,8 +32,8 @@ fn extended_sweep_equals_a_full_run_and_outlives_its_source() {
     assert!(stderr(&refused).contains("cannot reuse job 1: `seed` differs"), "{refused:?}");
 
     grid.stop_worker("bert");
-    let said = grid.ok(&["submit", &dice(&grid, "seed = 0", wider), "--reuse", "1"]);
-    assert!(said.contains("4 of 8 units are reused"), "{said}");
+    let printed = grid.ok(&["submit", &dice(&grid, "seed = 0", wider), "--reuse", "1"]);
+    assert!(printed.contains("reused 4 of 8 units"), "{printed}");
     grid.ok(&["delete", "1", "--yes"]);
     grid.crash_coordinator();
     grid.restart_worker("bert");
@@ -93,11 +93,11 @@ fn other_scientists_can_neither_adjust_nor_reuse_a_job() {
     let wider = dice(&grid, "", "[1, 2]");
     let reuse = ["submit", &wider, "--reuse", "1"];
     for args in [&["hold", "1"][..], &["adjust", "1", "--priority", "1"], &reuse] {
-        assert!(other(args).contains("submitted by somebody else"), "{args:?}");
+        assert!(other(args).contains("belongs to another scientist"), "{args:?}");
     }
     let data = grid.text("coordinator");
     grid.ok(&["scientist", "eve", "--role", "operate", "--data", &data]);
     other(&["hold", "1"]);
     assert!(grid.ok(&["log", "--data", &data]).contains("held job 1"));
-    assert!(other(&reuse).contains("submitted by somebody else"));
+    assert!(other(&reuse).contains("belongs to another scientist"));
 }

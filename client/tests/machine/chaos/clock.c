@@ -1,5 +1,5 @@
 /* Preloaded into a process under test: shifts its system clock by the seconds that the file
- * $CLOCK_OFFSET holds. The file is mapped, so the test can step the clock while the process runs. */
+ * $CLOCK_OFFSET holds. The file is mapped, so the test can step the clock at any time. */
 #define _GNU_SOURCE
 #include <dlfcn.h>
 #include <fcntl.h>

@@ -55,7 +55,7 @@ pub(super) struct Clock {
 }
 
 impl Clock {
-    /// Keeps its files at `path`, with extensions.
+    /// Builds the preload library and its offset file, as `path` with different extensions.
     pub(super) fn new(path: &Path) -> Self {
         let (library, offset) = (path.with_extension("so"), path.with_extension("offset"));
         let source = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/machine/chaos/clock.c");
@@ -71,7 +71,7 @@ impl Clock {
         vec![("LD_PRELOAD", self.library.clone()), ("CLOCK_OFFSET", self.offset.clone())]
     }
 
-    /// Sets the clock so many seconds ahead of the real one.
+    /// Sets the clock `ahead_s` seconds ahead of the real one.
     pub(super) fn set(&self, ahead_s: i64) {
         let file = File::options().write(true).open(&self.offset).unwrap();
         file.write_all_at(&ahead_s.to_ne_bytes(), 0).unwrap();

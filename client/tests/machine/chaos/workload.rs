@@ -52,7 +52,8 @@ impl Workload {
             Self::Workflow => format!(
                 "module = 'copy.wasm'\n{quorum}\
                  [[stage]]\nname = 'run'\nstdin = {{ previous = 'step', first.axis = 'file' }}\n\
-                 axis = [{{ name = 'file', files = '[12].input' }}, {{ name = 'step', values = [1, 2, 3, 4] }}]\n\
+                 axis = [{{ name = 'file', files = '[12].input' }}, \
+                 {{ name = 'step', values = [1, 2, 3, 4] }}]\n\
                  [[stage]]\nname = 'last'\nstdin = {{ stage = 'run', at.step = 'last' }}"
             ),
         };

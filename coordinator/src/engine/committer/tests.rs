@@ -1,4 +1,4 @@
-//! A disk that is full for a while, and one that fails.
+//! Tests of the committer on a full disk and on a failing disk.
 
 use std::sync::Arc;
 
@@ -7,13 +7,13 @@ use manyhands_core::api::settings::Settings;
 use manyhands_core::base::key::Key;
 use manyhands_core::job::requirement::Capabilities;
 use manyhands_core::store::Store as _;
+use manyhands_store::SqliteStore;
 use tokio::sync::oneshot;
 
 use super::*;
-use crate::hub::Hub;
-use crate::store::sqlite::SqliteStore;
+use crate::engine::hub::Hub;
 
-const PLENTY: u32 = 1 << 30;
+const UNLIMITED_PAGES: u32 = 1 << 30;
 
 fn enrol(n: u32) -> Command {
     let mut key = [0; 32];
@@ -28,75 +28,66 @@ fn enrol(n: u32) -> Command {
         version: "z".to_owned(),
     };
     let nickname = "n".repeat(100);
-    Command::Enrol(Enrol {
-        key: Key(key),
-        nickname,
-        block: None,
-        capabilities,
-        token: None,
-        copied_from: None,
-    })
+    let (key, block, token, copied_from) = (Key(key), None, None, None);
+    Command::Enrol(Enrol { key, nickname, block, capabilities, token, copied_from })
 }
 
-/// Settles a group of enrolments and returns what each was told.
-fn settle(
+/// Executes a batch of enrolments and returns their outcomes.
+fn execute_batch(
     committer: &mut BatchCommitter<SqliteStore>,
-    group: std::ops::Range<u32>,
+    ids: std::ops::Range<u32>,
 ) -> Vec<Result<Reply, EngineError>> {
-    let (asks, answers): (Vec<_>, Vec<_>) = group
-        .map(|n| {
-            let (answer, told) = oneshot::channel();
-            ((enrol(n), Some(answer)), told)
-        })
-        .unzip();
-    committer.settle(asks).unwrap();
-    answers.into_iter().map(|told| told.blocking_recv().unwrap()).collect()
+    let (senders, receivers): (Vec<_>, Vec<_>) = ids.clone().map(|_| oneshot::channel()).unzip();
+    committer.execute_batch(ids.map(enrol).zip(senders.into_iter().map(Some)).collect()).unwrap();
+    receivers.into_iter().map(|receiver| receiver.blocking_recv().unwrap()).collect()
 }
 
 #[test]
-fn nothing_is_acknowledged_on_a_full_disk_and_service_continues_with_space() {
+fn full_disk_fails_the_batch_and_the_engine_recovers() {
     let dir = tempfile::tempdir().unwrap();
     let store = SqliteStore::open(&dir.path().join("c.db")).unwrap();
     let settings = Settings { open_enrolment: true, ..Settings::default() };
-    let (_mailbox, asks) = mpsc::channel(1);
-    let (flusher, _on_disk) =
+    let (_mailbox, inbox) = mpsc::channel(1);
+    let (flusher, _durability) =
         Flusher::start(WriteStore::log(&store).unwrap(), Hub::new(1), Arc::default()).unwrap();
-    let mut committer = BatchCommitter::new(Engine::new(settings, [7; 32]), store, asks, flusher);
-    assert!(settle(&mut committer, 0..3).iter().all(Result::is_ok));
+    let mut committer = BatchCommitter::new(Engine::new(settings, [7; 32]), store, inbox, flusher);
+    assert!(execute_batch(&mut committer, 0..3).iter().all(Result::is_ok));
 
-    // The first enrolments of the group would still fit; its last ones do not.
+    // The batch's first enrolments would still fit, but not its last.
     committer.store.limit_pages(30);
-    let told = settle(&mut committer, 3..1_000);
-    assert!(told.iter().all(|told| matches!(told, Err(EngineError::Full))), "{:?}", told[0]);
-    assert_eq!(committer.store.last_ids().unwrap().host, 3, "none of the group happened");
-    assert!(committer.is_behind);
+    let outcomes = execute_batch(&mut committer, 3..1_000);
+    let is_full = |outcome: &Result<_, _>| matches!(outcome, Err(EngineError::Full));
+    assert!(outcomes.iter().all(is_full), "{:?}", outcomes[0]);
+    assert_eq!(committer.store.last_ids().unwrap().host, 3, "the whole batch is rolled back");
+    assert!(committer.needs_recovery);
 
-    committer.store.limit_pages(PLENTY);
-    assert!(settle(&mut committer, 3..1_000).iter().all(Result::is_ok));
+    committer.store.limit_pages(UNLIMITED_PAGES);
+    assert!(execute_batch(&mut committer, 3..1_000).iter().all(Result::is_ok));
     assert_eq!(committer.store.last_ids().unwrap().host, 1_000);
-    assert!(!committer.is_behind, "effects that were swallowed have been derived again");
+    assert!(!committer.needs_recovery, "lost effects are regenerated");
 }
 
-/// No disk at all: it cannot be flushed.
+/// `/dev/null` stands in for a failing disk, since syncing it fails.
 #[cfg(target_os = "linux")]
 #[test]
-fn nothing_is_acknowledged_that_the_disk_did_not_take_and_the_engine_ends() {
+fn failed_flush_acknowledges_nothing_and_stops_the_engine() {
     let dir = tempfile::tempdir().unwrap();
     let store = SqliteStore::open(&dir.path().join("c.db")).unwrap();
     let settings = Settings { open_enrolment: true, ..Settings::default() };
     let log = std::fs::File::options().write(true).open("/dev/null").unwrap();
-    let (flusher, on_disk) = Flusher::start(Some(log), Hub::new(1), Arc::default()).unwrap();
-    let (mailbox, asks) = mpsc::channel(10);
-    let committer = BatchCommitter::new(Engine::new(settings, [7; 32]), store, asks, flusher);
-    let told = (0..10).map(|n| {
-        let (answer, told) = oneshot::channel();
-        mailbox.blocking_send(Ask { command: enrol(n), answer }).unwrap();
-        told
+    let (flusher, durability) = Flusher::start(Some(log), Hub::new(1), Arc::default()).unwrap();
+    let (mailbox, inbox) = mpsc::channel(10);
+    let committer = BatchCommitter::new(Engine::new(settings, [7; 32]), store, inbox, flusher);
+    let receivers = (0..10).map(|n| {
+        let (responder, receiver) = oneshot::channel();
+        mailbox.blocking_send(Envelope { command: enrol(n), responder }).unwrap();
+        receiver
     });
-    let told: Vec<_> = told.collect();
+    let receivers: Vec<_> = receivers.collect();
     drop(mailbox);
     assert!(matches!(committer.run(), Err(TransactionError::Flush(_))));
-    assert!(told.into_iter().all(|told| told.blocking_recv().is_err()), "nobody was answered");
+    let mut outcomes = receivers.into_iter().map(oneshot::Receiver::blocking_recv);
+    assert!(outcomes.all(|outcome| outcome.is_err()), "no caller gets a reply");
     let runtime = tokio::runtime::Builder::new_current_thread().build().unwrap();
-    assert_eq!(runtime.block_on(on_disk.reached()), Err(EngineError::Closed));
+    assert_eq!(runtime.block_on(durability.wait()), Err(EngineError::Closed));
 }

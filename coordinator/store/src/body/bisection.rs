@@ -1,4 +1,5 @@
-//! How far a bisection is.
+//! The stored state of a dispute's bisection. A `Moment` is a run's state after some step, and a
+//! `Class` identifies a result. `said` holds the parties' responses, and `told` a reported state.
 
 use manyhands_core::base::digest::Digest;
 use manyhands_core::store::StoreError;
@@ -6,13 +7,12 @@ use manyhands_core::trust::bisect::{Bisection, Claim, Moment};
 use manyhands_core::trust::statement::Class;
 use prost::{Message, Oneof};
 
-use super::dispute::two;
 use super::statement::ClassBody;
-use crate::codec::{corrupt, digest};
+use crate::codec::{corrupt, digest, exactly_two};
 
 #[derive(Clone, PartialEq, Message)]
 pub(super) struct BisectionBody {
-    /// Two, as what is said.
+    /// One claim and one response for each of the two parties.
     #[prost(message, repeated, tag = "1")]
     claims: Vec<ClaimBody>,
     #[prost(uint64, tag = "2")]
@@ -20,9 +20,9 @@ pub(super) struct BisectionBody {
     #[prost(bytes = "vec", optional, tag = "3")]
     agreed: Option<Vec<u8>>,
     #[prost(uint64, tag = "4")]
-    differ_at: u64,
+    differ_at: u64, // the first step count at which the parties are known to differ
     #[prost(message, repeated, tag = "5")]
-    said: Vec<SaidBody>,
+    responses: Vec<ResponseBody>,
 }
 
 #[derive(Clone, PartialEq, Message)]
@@ -30,34 +30,34 @@ struct ClaimBody {
     #[prost(message, required, tag = "1")]
     class: ClassBody,
     #[prost(uint64, tag = "2")]
-    ended_by: u64,
+    ended_by: u64, // the claimed total number of steps
     #[prost(message, optional, tag = "3")]
-    told: Option<ToldBody>,
+    state: Option<StateBody>,
 }
 
 #[derive(Clone, PartialEq, Message)]
-struct ToldBody {
+struct StateBody {
     #[prost(uint64, tag = "1")]
     calls: u64,
     #[prost(bytes = "vec", tag = "2")]
     state: Vec<u8>,
 }
 
-/// None of whoever was not asked.
+/// `moment` is `None` if the party was not asked.
 #[derive(Clone, PartialEq, Message)]
-struct SaidBody {
+struct ResponseBody {
     #[prost(message, optional, tag = "1")]
     moment: Option<MomentBody>,
 }
 
 #[derive(Clone, PartialEq, Message)]
 pub(super) struct MomentBody {
-    #[prost(oneof = "HowBody", tags = "1, 2")]
-    how: Option<HowBody>,
+    #[prost(oneof = "PhaseBody", tags = "1, 2")]
+    phase: Option<PhaseBody>,
 }
 
 #[derive(Clone, PartialEq, Oneof)]
-enum HowBody {
+enum PhaseBody {
     #[prost(bytes = "vec", tag = "1")]
     Running(Vec<u8>),
     #[prost(message, tag = "2")]
@@ -66,13 +66,15 @@ enum HowBody {
 
 impl From<&Bisection> for BisectionBody {
     fn from(bisection: &Bisection) -> Self {
-        let said = bisection.said.iter();
+        let responses = bisection.said.iter();
         Self {
             claims: bisection.claims.iter().map(ClaimBody::from).collect(),
             agreed_at: bisection.agreed_at,
             agreed: bisection.agreed.map(|state| state.0.to_vec()),
             differ_at: bisection.differ_at,
-            said: said.map(|said| SaidBody { moment: said.as_ref().map(Into::into) }).collect(),
+            responses: responses
+                .map(|it| ResponseBody { moment: it.as_ref().map(Into::into) })
+                .collect(),
         }
     }
 }
@@ -81,21 +83,23 @@ impl TryFrom<BisectionBody> for Bisection {
     type Error = StoreError;
 
     fn try_from(body: BisectionBody) -> Result<Self, StoreError> {
-        let said = body.said.into_iter().map(|said| said.moment.map(Moment::try_from).transpose());
+        let responses =
+            body.responses.into_iter().map(|it| it.moment.map(Moment::try_from).transpose());
         Ok(Self {
-            claims: two("claims", body.claims.into_iter().map(Claim::try_from))?,
+            claims: exactly_two("claims", body.claims.into_iter().map(Claim::try_from))?,
             agreed_at: body.agreed_at,
             agreed: body.agreed.as_deref().map(digest).transpose()?,
             differ_at: body.differ_at,
-            said: two("said", said)?,
+            said: exactly_two("responses", responses)?,
         })
     }
 }
 
 impl From<&Claim> for ClaimBody {
     fn from(claim: &Claim) -> Self {
-        let told = claim.told.map(|(calls, Digest(state))| ToldBody { calls, state: state.into() });
-        Self { class: claim.class.into(), ended_by: claim.ended_by, told }
+        let state =
+            claim.told.map(|(calls, Digest(state))| StateBody { calls, state: state.into() });
+        Self { class: claim.class.into(), ended_by: claim.ended_by, state }
     }
 }
 
@@ -103,22 +107,22 @@ impl TryFrom<ClaimBody> for Claim {
     type Error = StoreError;
 
     fn try_from(body: ClaimBody) -> Result<Self, StoreError> {
-        let told = body.told.map(|ToldBody { calls, state }| Ok((calls, digest(&state)?)));
+        let state = body.state.map(|StateBody { calls, state }| Ok((calls, digest(&state)?)));
         Ok(Self {
             class: Class::try_from(body.class)?,
             ended_by: body.ended_by,
-            told: told.transpose()?,
+            told: state.transpose()?,
         })
     }
 }
 
 impl From<&Moment> for MomentBody {
     fn from(moment: &Moment) -> Self {
-        let how = match *moment {
-            Moment::Running(Digest(state)) => HowBody::Running(state.into()),
-            Moment::Ended(class) => HowBody::Ended(class.into()),
+        let phase = match *moment {
+            Moment::Running(Digest(state)) => PhaseBody::Running(state.into()),
+            Moment::Ended(class) => PhaseBody::Ended(class.into()),
         };
-        Self { how: Some(how) }
+        Self { phase: Some(phase) }
     }
 }
 
@@ -126,10 +130,10 @@ impl TryFrom<MomentBody> for Moment {
     type Error = StoreError;
 
     fn try_from(body: MomentBody) -> Result<Self, StoreError> {
-        match body.how {
-            Some(HowBody::Running(state)) => Ok(Self::Running(digest(&state)?)),
-            Some(HowBody::Ended(class)) => Ok(Self::Ended(class.try_into()?)),
-            None => Err(corrupt("moment", "it neither runs nor has ended")),
+        match body.phase {
+            Some(PhaseBody::Running(state)) => Ok(Self::Running(digest(&state)?)),
+            Some(PhaseBody::Ended(class)) => Ok(Self::Ended(class.try_into()?)),
+            None => Err(corrupt("dispute", "a host's reported progress is missing")),
         }
     }
 }

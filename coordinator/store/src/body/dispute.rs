@@ -1,4 +1,5 @@
-//! A unit's disputes.
+//! The stored encoding of a unit's disputes. A question asks a host for a run's state after some
+//! step; it is `Called` until the host leases it. `UnderWay` is the active dispute.
 
 use manyhands_core::base::id::{HostId, UnitId, VolunteerId};
 use manyhands_core::base::time::Timestamp;
@@ -10,22 +11,22 @@ use prost::{Message, Oneof};
 
 use super::bisection::{BisectionBody, MomentBody};
 use super::replica::CheckpointBody;
-use crate::codec::{corrupt, narrow};
+use crate::codec::{corrupt, exactly_two, narrow};
 
-/// All but the unit.
+/// A `Dispute` without its unit id.
 #[derive(Clone, PartialEq, Message)]
 pub(crate) struct DisputeBody {
     #[prost(uint32, tag = "1")]
-    asked: u32,
+    question_count: u32,
     #[prost(message, optional, tag = "2")]
-    under_way: Option<UnderWayBody>,
+    active: Option<ActiveBody>,
     #[prost(message, repeated, tag = "3")]
     ended: Vec<EndedBody>,
 }
 
 #[derive(Clone, PartialEq, Message)]
-struct UnderWayBody {
-    /// Two.
+struct ActiveBody {
+    /// Exactly two entries.
     #[prost(message, repeated, tag = "1")]
     parties: Vec<PartyBody>,
     #[prost(message, required, tag = "2")]
@@ -62,7 +63,7 @@ struct QuestionBody {
     volunteer: u64,
     #[prost(uint32, tag = "4")]
     tries: u32,
-    /// None while it is leased.
+    /// `None` while leased.
     #[prost(oneof = "StageBody", tags = "5, 6, 7")]
     stage: Option<StageBody>,
 }
@@ -87,7 +88,7 @@ struct AnsweredBody {
 
 #[derive(Clone, PartialEq, Message)]
 struct EndedBody {
-    /// Two, as the findings.
+    /// Exactly two entries, like `findings`.
     #[prost(uint64, repeated, tag = "1")]
     hosts: Vec<u64>,
     #[prost(uint32, repeated, tag = "2")]
@@ -105,23 +106,23 @@ struct EndedBody {
 impl From<&Dispute> for DisputeBody {
     fn from(dispute: &Dispute) -> Self {
         Self {
-            asked: dispute.asked.into(),
-            under_way: dispute.under_way.as_ref().map(UnderWayBody::from),
+            question_count: dispute.asked.into(),
+            active: dispute.under_way.as_ref().map(ActiveBody::from),
             ended: dispute.ended.iter().map(EndedBody::from).collect(),
         }
     }
 }
 
-impl From<&UnderWay> for UnderWayBody {
-    fn from(under_way: &UnderWay) -> Self {
+impl From<&UnderWay> for ActiveBody {
+    fn from(active: &UnderWay) -> Self {
         Self {
-            parties: under_way.parties.iter().map(PartyBody::from).collect(),
-            bisection: (&under_way.bisection).into(),
-            rounds: under_way.rounds.into(),
-            until: under_way.until.0,
-            draw_at: under_way.draw_at.map(|at| at.0),
-            draws: under_way.draws,
-            questions: under_way.questions.iter().map(QuestionBody::from).collect(),
+            parties: active.parties.iter().map(PartyBody::from).collect(),
+            bisection: (&active.bisection).into(),
+            rounds: active.rounds.into(),
+            until: active.until.0,
+            draw_at: active.draw_at.map(|at| at.0),
+            draws: active.draws,
+            questions: active.questions.iter().map(QuestionBody::from).collect(),
         }
     }
 }
@@ -167,20 +168,20 @@ impl From<&Ended> for EndedBody {
     }
 }
 
-/// The disputes about `unit` from their column.
+/// Decodes the disputes of `unit`.
 pub(crate) fn dispute(unit: UnitId, body: &[u8]) -> Result<Dispute, StoreError> {
     let body = DisputeBody::decode(body).map_err(|error| corrupt("dispute", error))?;
     Ok(Dispute {
         unit,
-        asked: narrow("asked", body.asked)?,
-        under_way: body.under_way.map(under_way).transpose()?,
-        ended: body.ended.into_iter().map(ended).collect::<Result<_, _>>()?,
+        asked: narrow("question count", body.question_count)?,
+        under_way: body.active.map(decode_active).transpose()?,
+        ended: body.ended.into_iter().map(decode_ended).collect::<Result<_, _>>()?,
     })
 }
 
-fn under_way(body: UnderWayBody) -> Result<UnderWay, StoreError> {
+fn decode_active(body: ActiveBody) -> Result<UnderWay, StoreError> {
     Ok(UnderWay {
-        parties: two("parties", body.parties.into_iter().map(party))?,
+        parties: exactly_two("parties", body.parties.into_iter().map(party))?,
         bisection: body.bisection.try_into()?,
         rounds: narrow("rounds", body.rounds)?,
         until: Timestamp(body.until),
@@ -214,10 +215,10 @@ fn question(body: QuestionBody) -> Result<Question, StoreError> {
     })
 }
 
-fn ended(body: EndedBody) -> Result<Ended, StoreError> {
+fn decode_ended(body: EndedBody) -> Result<Ended, StoreError> {
     Ok(Ended {
-        hosts: two("hosts", body.hosts.into_iter().map(|host| Ok(HostId(host))))?,
-        findings: two("findings", body.findings.into_iter().map(finding))?,
+        hosts: exactly_two("hosts", body.hosts.into_iter().map(|host| Ok(HostId(host))))?,
+        findings: exactly_two("findings", body.findings.into_iter().map(finding))?,
         call: body.call,
         rounds: narrow("rounds", body.rounds)?,
         judges: body.judges.into_iter().map(HostId).collect(),
@@ -225,20 +226,10 @@ fn ended(body: EndedBody) -> Result<Ended, StoreError> {
     })
 }
 
-/// Exactly two of something.
-pub(super) fn two<T>(
-    what: &'static str,
-    items: impl Iterator<Item = Result<T, StoreError>>,
-) -> Result<[T; 2], StoreError> {
-    let items: Vec<T> = items.collect::<Result<_, _>>()?;
-    let count = items.len();
-    items.try_into().map_err(|_other| corrupt(what, format!("{count} where there are two")))
-}
-
 fn finding_number(finding: Finding) -> u32 {
     match finding {
-        Finding::Stands => 0,
-        Finding::Silent => 1,
+        Finding::Stands => 0, // not refuted
+        Finding::Silent => 1, // did not respond in time
         Finding::Contradicted => 2,
         Finding::Refuted => 3,
     }

@@ -1,4 +1,5 @@
-//! A host's row, with its leases.
+//! The stored encoding of a host and its leases. `Standing` is the host's trust record, whose
+//! `life` is its epoch. `Reopening` is the progress of rechecking the units that it voted on.
 
 use std::sync::Arc;
 
@@ -14,7 +15,7 @@ use prost::Message;
 
 use crate::codec::{block, block_bytes, corrupt, key, narrow, unit_id, unit_key, unsigned};
 
-/// A host but for its id and key.
+/// A `Host` without its id and key.
 #[derive(Clone, PartialEq, Message)]
 pub(crate) struct HostBody {
     #[prost(uint64, tag = "1")]
@@ -36,30 +37,30 @@ pub(crate) struct HostBody {
     enrolled_at: u64,
     #[prost(uint64, tag = "9")]
     seen_at: u64,
-    /// A unit's key.
+    /// A unit id, encoded by `unit_key`.
     #[prost(int64, optional, tag = "10")]
     reopen_from: Option<i64>,
-    /// Not in rows of earlier formats, where it was when the host was suspended.
+    /// Absent in older formats, where it equals `suspended_at`.
     #[prost(uint64, optional, tag = "11")]
     reopen_since: Option<u64>,
-    /// Until when it is suspended, if it is not for good.
+    /// The end of the suspension; `None` if it is permanent.
     #[prost(uint64, optional, tag = "12")]
     until: Option<u64>,
-    /// The key of the unit that it was suspended for.
+    /// The unit that caused the suspension, encoded by `unit_key`.
     #[prost(int64, optional, tag = "13")]
     suspended_for: Option<i64>,
-    /// Not in rows of earlier formats.
+    /// Absent in older formats.
     #[prost(message, optional, tag = "14")]
-    standing: Option<StandingBody>,
-    /// Empty on own networks, and in rows of earlier formats.
+    trust: Option<TrustBody>,
+    /// The public address block. Empty on the operator's networks, and in older formats.
     #[prost(bytes = "vec", tag = "15")]
     block: Vec<u8>,
     #[prost(message, optional, tag = "16")]
-    pardoned: Option<DecidedBody>,
+    pardoned: Option<DecisionBody>,
     #[prost(uint64, optional, tag = "17")]
     forgotten_at: Option<u64>,
     #[prost(message, optional, tag = "18")]
-    revoked: Option<DecidedBody>,
+    revoked: Option<DecisionBody>,
     #[prost(message, optional, tag = "19")]
     errors: Option<ErrorsBody>,
 }
@@ -84,9 +85,9 @@ struct BackoffBody {
     retry_at: u64,
 }
 
-/// What an operator decided about a host, and why.
+/// The time and reason of an operator's decision about a host.
 #[derive(Clone, PartialEq, Message)]
-struct DecidedBody {
+struct DecisionBody {
     #[prost(uint64, tag = "1")]
     at: u64,
     #[prost(string, tag = "2")]
@@ -94,13 +95,13 @@ struct DecidedBody {
 }
 
 #[derive(Clone, Copy, PartialEq, Message)]
-struct StandingBody {
+struct TrustBody {
     #[prost(uint32, tag = "1")]
-    life: u32,
+    epoch: u32,
     #[prost(uint32, tag = "2")]
-    compared: u32,
+    compared: u32, // results that matched a verified result
     #[prost(uint32, tag = "3")]
-    strikes: u32,
+    strikes: u32, // results that differed from a quorum
     #[prost(uint32, tag = "4")]
     pardoned: u32,
 }
@@ -142,7 +143,7 @@ struct LeaseBody {
 impl From<&Host> for HostBody {
     fn from(host: &Host) -> Self {
         let Counters { valid, invalid, error, expired } = host.counters;
-        let Standing { life, compared, strikes, pardoned } = host.standing;
+        let Standing { life: epoch, compared, strikes, pardoned } = host.standing;
         let (suspended_at, until, unit) = match host.state {
             HostState::Active => (None, None, None),
             HostState::Suspended { suspended_at, until, unit } => (Some(suspended_at), until, unit),
@@ -157,16 +158,16 @@ impl From<&Host> for HostBody {
             suspended_for: unit.map(unit_key),
             reopen_from: host.reopening.as_ref().map(|reopening| unit_key(reopening.from)),
             reopen_since: host.reopening.as_ref().map(|reopening| reopening.since.0),
-            standing: Some(StandingBody { life, compared, strikes, pardoned }),
+            trust: Some(TrustBody { epoch, compared, strikes, pardoned }),
             counters: vec![valid, invalid, error, expired],
             errors: host.errors.as_deref().map(ErrorsBody::from),
             credit: host.credit.0,
-            pardoned: host.pardoned.as_deref().map(DecidedBody::from),
+            pardoned: host.pardoned.as_deref().map(DecisionBody::from),
             leases: host.leases.iter().map(LeaseBody::from).collect(),
             enrolled_at: host.enrolled_at.0,
             seen_at: host.seen_at.0,
             forgotten_at: host.forgotten_at.map(|at| at.0),
-            revoked: host.revoked.as_deref().map(DecidedBody::from),
+            revoked: host.revoked.as_deref().map(DecisionBody::from),
         }
     }
 }
@@ -174,13 +175,12 @@ impl From<&Host> for HostBody {
 /// Id, key, body.
 type Columns = (i64, Vec<u8>, Vec<u8>);
 
-/// A host from its columns.
 pub(crate) fn host(columns: Columns) -> Result<Host, StoreError> {
     let (id, public_key, body) = columns;
     let body = HostBody::decode(&*body).map_err(|error| corrupt("host", error))?;
     let counters = counters(&body.counters)?;
     let (state, reopening) = (state(&body)?, reopening(&body)?);
-    let standing = body.standing.map_or_else(|| earlier_standing(state, counters), Standing::from);
+    let standing = body.trust.map_or_else(|| legacy_standing(state, counters), Standing::from);
     Ok(Host {
         id: HostId(unsigned("host id", id)?),
         key: key(&public_key)?,
@@ -218,9 +218,9 @@ fn reopening(body: &HostBody) -> Result<Option<Reopening>, StoreError> {
     Ok(Some(Reopening { since: Timestamp(since), from: unit_id(from)? }))
 }
 
-/// Of a row from before hosts had a standing: replicas were leased in life 0, so whoever was
-/// suspended since is in another one.
-fn earlier_standing(state: HostState, counters: Counters) -> Standing {
+/// Derives the trust record for a row that predates it. All replicas of that time belong to epoch
+/// (`life`) 0, so a suspended host moves to epoch 1.
+fn legacy_standing(state: HostState, counters: Counters) -> Standing {
     match state {
         HostState::Active => Standing { strikes: counters.invalid, ..Standing::default() },
         HostState::Suspended { .. } => Standing { life: 1, ..Standing::default() },
@@ -255,22 +255,22 @@ impl From<ErrorsBody> for HostErrors {
     }
 }
 
-impl From<&Decided> for DecidedBody {
-    fn from(decided: &Decided) -> Self {
-        Self { at: decided.at.0, reason: decided.reason.clone() }
+impl From<&Decided> for DecisionBody {
+    fn from(decision: &Decided) -> Self {
+        Self { at: decision.at.0, reason: decision.reason.clone() }
     }
 }
 
-impl From<DecidedBody> for Decided {
-    fn from(body: DecidedBody) -> Self {
+impl From<DecisionBody> for Decided {
+    fn from(body: DecisionBody) -> Self {
         Self { at: Timestamp(body.at), reason: body.reason }
     }
 }
 
-impl From<StandingBody> for Standing {
-    fn from(body: StandingBody) -> Self {
-        let StandingBody { life, compared, strikes, pardoned } = body;
-        Self { life, compared, strikes, pardoned }
+impl From<TrustBody> for Standing {
+    fn from(body: TrustBody) -> Self {
+        let TrustBody { epoch, compared, strikes, pardoned } = body;
+        Self { life: epoch, compared, strikes, pardoned }
     }
 }
 

@@ -1,4 +1,4 @@
-//! A job's row.
+//! The stored encoding of a job.
 
 use manyhands_core::base::digest::Digest;
 use manyhands_core::base::id::{HostId, JobId};
@@ -20,7 +20,7 @@ use super::raised_limits::RaisedBody;
 use super::workflow::WorkflowBody;
 use crate::codec::{corrupt, digest, key, unsigned};
 
-/// A job but for its id, manifest, submitter, state and what it holds.
+/// A `Job` without its id, manifest, submitter, state and stored size.
 #[derive(Clone, PartialEq, Message)]
 pub(crate) struct JobBody {
     #[prost(bytes = "vec", tag = "1")]
@@ -36,7 +36,7 @@ pub(crate) struct JobBody {
     #[prost(uint32, tag = "6")]
     profile: u32,
     #[prost(message, required, tag = "7")]
-    /// As in a manifest: numbers of either are never reused.
+    /// Shares the manifest's wire message, whose field numbers are never reused either.
     policy: v1::Policy,
     /// Waiting, open, validated, done, failed, cancelled.
     #[prost(uint32, repeated, tag = "8")]
@@ -48,36 +48,36 @@ pub(crate) struct JobBody {
     submitted_at: u64,
     #[prost(uint64, optional, tag = "11")]
     ended_at: Option<u64>,
-    /// Of a job whose units are gone through.
+    /// The next unit to cancel or retry.
     #[prost(uint32, tag = "12")]
     sweep_next: u32,
-    /// The secret of the order in which units are begun.
+    /// The secret seed of the order in which units start.
     #[prost(uint64, optional, tag = "13")]
     order: Option<u64>,
+    /// The number of hosts that have audit counts in this job.
     #[prost(uint32, tag = "14")]
-    parts: u32,
-    /// Units that were begun before the order came to them.
+    host_count: u32,
+    /// The number of units that started out of order.
     #[prost(uint32, tag = "16")]
-    begun_ahead: u32,
-    /// Of a job whose audits are drawn.
+    started_ahead: u32,
+    /// Present while the job's audits are being chosen.
     #[prost(message, optional, tag = "15")]
     settling: Option<SettlingBody>,
-    /// None in earlier formats: then units are begun in their order.
+    /// Absent in older formats, whose units start in index order.
     #[prost(message, optional, tag = "17")]
     file_axis: Option<FileAxisBody>,
-    /// The lengths of its grid's axes. None in earlier formats, as if all units were on one axis.
+    /// The lengths of the sweep's axes. Empty in older formats, which implies a single axis.
     #[prost(uint32, repeated, tag = "18")]
     shape: Vec<u32>,
-    /// Of a job whose units are gone through: to be computed again, not to be cancelled.
+    /// Distinguishes retrying from cancelling, which share the state `JOB_SWEEPING`.
     #[prost(bool, tag = "19")]
     is_retried: bool,
     #[prost(message, optional, tag = "40")]
     raised: Option<RaisedBody>,
-    /// Of a job that was deleted.
     #[prost(message, optional, tag = "20")]
     deleted: Option<DeletedBody>,
     #[prost(uint64, optional, tag = "21")]
-    held_at: Option<u64>,
+    held_at: Option<u64>, // when the job was put on hold
     #[prost(uint64, optional, tag = "22")]
     reuse_source: Option<u64>,
     #[prost(uint32, tag = "23")]
@@ -85,9 +85,9 @@ pub(crate) struct JobBody {
     #[prost(uint32, tag = "24")]
     reused: u32,
     #[prost(uint64, optional, tag = "25")]
-    fetched_end: Option<u64>,
+    fetched_end: Option<u64>, // `ended_at` when all results were last fetched
     #[prost(uint64, optional, tag = "26")]
-    announced_for: Option<u64>,
+    announced_for: Option<u64>, // the announced time of deletion
     #[prost(message, optional, tag = "27")]
     workflow: Option<WorkflowBody>,
     #[prost(bool, tag = "28")]
@@ -98,7 +98,7 @@ pub(crate) struct JobBody {
 struct DeletedBody {
     #[prost(uint64, tag = "1")]
     at: u64,
-    /// Another job may have it by now, so it is not in its column.
+    /// Stored here because a new job may reuse the digest in the unique `manifest` column.
     #[prost(bytes = "vec", tag = "2")]
     manifest: Vec<u8>,
 }
@@ -106,7 +106,7 @@ struct DeletedBody {
 #[derive(Clone, Copy, PartialEq, Message)]
 struct FileAxisBody {
     #[prost(uint32, tag = "1")]
-    stride: u32,
+    stride: u32, // consecutive units with the same file
     #[prost(uint32, tag = "2")]
     files: u32,
 }
@@ -118,37 +118,37 @@ struct SettlingBody {
     #[prost(uint32, tag = "2")]
     next: u32,
     #[prost(uint32, tag = "3")]
-    owed: u32,
+    owed: u32, // audits still to draw
     #[prost(uint32, tag = "4")]
-    unseen: u32,
+    unseen: u32, // results still to scan
 }
 
-/// Column of an open job.
+/// The value of the `state` column for an open job. The other values follow.
 pub(crate) const JOB_OPEN: i64 = 0;
-/// Column of a job whose units are gone through, to be taken back or opened again.
-pub(crate) const JOB_SWEPT: i64 = 1;
+/// The job's units are being cancelled or retried in batches.
+pub(crate) const JOB_SWEEPING: i64 = 1;
 const JOB_CANCELLED: i64 = 2;
 const JOB_FINISHED: i64 = 3;
-/// Column of a job whose audits are drawn.
+/// The job's audits are being chosen.
 pub(crate) const JOB_SETTLING: i64 = 4;
-/// Columns of deleted jobs begin here: this one's units are emptied.
+/// The outputs of a deleted job are being removed. This and higher values mark deleted jobs.
 pub(crate) const JOB_DELETING: i64 = 5;
 const JOB_DELETED: i64 = 6;
 
-/// A job's state as a column.
 pub(crate) fn job_state_column(job: &Job) -> i64 {
     match job.state {
         JobState::Cancelling { .. } if job.deleted_at.is_some() => JOB_DELETING,
         _ if job.deleted_at.is_some() => JOB_DELETED,
         JobState::Open => JOB_OPEN,
-        JobState::Settling(_) => JOB_SETTLING,
-        JobState::Cancelling { .. } | JobState::Retrying { .. } => JOB_SWEPT,
+        JobState::Settling(_) => JOB_SETTLING, // drawing its final audits
+        JobState::Cancelling { .. } | JobState::Retrying { .. } => JOB_SWEEPING,
         JobState::Cancelled => JOB_CANCELLED,
         JobState::Finished => JOB_FINISHED,
     }
 }
 
-/// What the column of manifests says: each is there once, so a deleted job has something else that nobody asks for.
+/// The value of the unique `manifest` column. A deleted job gets a placeholder, so that its
+/// manifest can be submitted again.
 pub(crate) fn manifest_column(job: &Job) -> Digest {
     match job.deleted_at {
         Some(_) => Digest::of(&[&job.manifest.0[..], &job.id.0.to_le_bytes()].concat()),
@@ -183,8 +183,8 @@ impl From<&Job> for JobBody {
             ended_at: job.ended_at.map(|at| at.0),
             sweep_next,
             order: job.order.0,
-            begun_ahead: job.begun_ahead,
-            parts: job.parts,
+            started_ahead: job.begun_ahead,
+            host_count: job.parts, // hosts with audit counts
             held_at: job.held_at.map(|at| at.0),
             reuse_source: job.reusing.map(|cursor| cursor.source.0),
             reuse_next: job.reusing.map_or(0, |cursor| cursor.next),
@@ -214,15 +214,13 @@ impl From<Settling> for SettlingBody {
 
 impl From<FileAxis> for FileAxisBody {
     fn from(axis: FileAxis) -> Self {
-        let FileAxis { stride, files } = axis;
-        Self { stride, files }
+        Self { stride: axis.stride, files: axis.files }
     }
 }
 
 impl From<FileAxisBody> for FileAxis {
     fn from(body: FileAxisBody) -> Self {
-        let FileAxisBody { stride, files } = body;
-        Self { stride, files }
+        Self { stride: body.stride, files: body.files }
     }
 }
 
@@ -233,10 +231,9 @@ impl From<SettlingBody> for Settling {
     }
 }
 
-/// Id, manifest, submitter, state, body, what it holds.
+/// Id, manifest, submitter, state, body, stored bytes.
 type Columns = (i64, Vec<u8>, Vec<u8>, i64, Vec<u8>, i64);
 
-/// A job from its columns.
 pub(crate) fn job(columns: Columns) -> Result<Job, StoreError> {
     let (id, manifest, submitter, state, body, stored_bytes) = columns;
     let body = JobBody::decode(&*body).map_err(|error| corrupt("job", error))?;
@@ -262,9 +259,9 @@ pub(crate) fn job(columns: Columns) -> Result<Job, StoreError> {
         },
         order: Order(body.order),
         file_axis: body.file_axis.map(FileAxis::from),
-        begun_ahead: body.begun_ahead,
-        parts: body.parts,
-        state: state_of(state, body.sweep_next, retry, body.settling)?,
+        begun_ahead: body.started_ahead,
+        parts: body.host_count,
+        state: decode_state(state, body.sweep_next, retry, body.settling)?,
         counts: counts(&body.counts)?,
         tally: tally(&body.tally)?,
         stored_bytes: unsigned("stored_bytes", stored_bytes)?,
@@ -285,7 +282,7 @@ pub(crate) fn job(columns: Columns) -> Result<Job, StoreError> {
     })
 }
 
-fn state_of(
+fn decode_state(
     column: i64,
     next: u32,
     retry: Option<RaisedLimits>,
@@ -294,8 +291,8 @@ fn state_of(
     match (column, settling) {
         (JOB_OPEN, None) => Ok(JobState::Open),
         (JOB_SETTLING, Some(settling)) => Ok(JobState::Settling(settling.into())),
-        (JOB_SWEPT, None) if let Some(raised) = retry => Ok(JobState::Retrying { next, raised }),
-        (JOB_SWEPT | JOB_DELETING, None) => Ok(JobState::Cancelling { next }),
+        (JOB_SWEEPING, None) if let Some(raised) = retry => Ok(JobState::Retrying { next, raised }),
+        (JOB_SWEEPING | JOB_DELETING, None) => Ok(JobState::Cancelling { next }),
         (JOB_CANCELLED | JOB_DELETED, None) => Ok(JobState::Cancelled),
         (JOB_FINISHED, None) => Ok(JobState::Finished),
         (other, _) => Err(corrupt("job state", other)),
@@ -314,7 +311,7 @@ fn counts(numbers: &[u32]) -> Result<Counts, StoreError> {
 fn tally(numbers: &[u32]) -> Result<Tally, StoreError> {
     let (&[leased, valid, invalid], later) =
         numbers.split_first_chunk().ok_or_else(|| corrupt("tally", numbers.len()))?;
-    // Earlier formats knew of no units that were opened again, or of no newcomers.
+    // Older formats lack the `reopened` and `compared` counters.
     let (reopened, compared) = match *later {
         [] => (0, 0),
         [reopened] => (reopened, 0),
@@ -330,7 +327,7 @@ mod tests {
 
     use super::*;
 
-    /// A policy as databases have had it from the beginning.
+    /// A policy as the first release encoded it.
     const STORED: [u8; 44] = [
         8, 2, 0x10, 8, 0x18, 0x80, 0x88, 0xb2, 0xa0, 2, 0x20, 0xc0, 0xcf, 0x24, 0x28, 0x80, 0xb8,
         0x99, 0x29, 0x30, 0x80, 0x80, 0x80, 0x20, 0x38, 0x80, 0x80, 4, 0x40, 3, 0x4a, 0x0c, 8,
@@ -338,7 +335,7 @@ mod tests {
     ];
 
     #[test]
-    fn a_policy_is_written_and_read_as_ever() {
+    fn policy_encoding_is_stable() {
         let confidence =
             Confidence { error_ppb: 1_000_000, hostile_ppm: 200_000, colluding_ppm: 150_000 };
         let policy = Policy { confidence: Some(confidence), priority: 3, ..Policy::default() };

@@ -1,4 +1,4 @@
-//! A replica, inside its unit's row.
+//! The stored encoding of a replica, which is part of its unit's row.
 
 use manyhands_core::base::digest::Digest;
 use manyhands_core::base::id::{HostId, VolunteerId};
@@ -13,7 +13,7 @@ use prost::{Message, Oneof};
 use super::statement::ProofBody;
 use crate::codec::{block, block_bytes, corrupt, digest, narrow};
 
-/// A replica but for its number, which is its position.
+/// A `Replica` without its number, which is its index in the unit.
 #[derive(Clone, PartialEq, Message)]
 pub(super) struct ReplicaBody {
     #[prost(uint64, tag = "1")]
@@ -23,36 +23,36 @@ pub(super) struct ReplicaBody {
     #[prost(uint32, tag = "3")]
     chain: u32,
     #[prost(uint64, repeated, tag = "4")]
-    lineage: Vec<u64>,
+    lineage: Vec<u64>, // volunteers whose checkpoints this replica continues
     #[prost(uint64, tag = "5")]
     leased_at: u64,
     #[prost(message, optional, tag = "6")]
     resumed_from: Option<CheckpointBody>,
     #[prost(message, optional, tag = "7")]
     checkpoint: Option<CheckpointBody>,
-    /// None while it is leased.
+    /// `None` while leased.
     #[prost(oneof = "EndBody", tags = "8, 9, 10, 11, 12, 23")]
     end: Option<EndBody>,
-    /// Not in rows of the first format, where exactly the valid ones were paid.
+    /// Absent in the first format, in which exactly the valid replicas earned credit.
     #[prost(bool, optional, tag = "13")]
     is_paid: Option<bool>,
     #[prost(uint32, tag = "14")]
-    life: u32,
-    /// In rows of earlier formats every answer counts.
+    epoch: u32,
+    /// Whether the result has no vote (`!is_voice`). In older formats, every result has one.
     #[prost(bool, tag = "15")]
     is_only_compared: bool,
-    /// In rows of earlier formats units wait for everybody.
+    /// Whether the unit stopped waiting for this replica. Always false in older formats.
     #[prost(bool, tag = "24")]
     is_overtaken: bool,
-    /// Of replicas that their hosts chose themselves.
+    /// The host's commitment to its result. Empty unless the replica is self-assigned.
     #[prost(bytes = "vec", tag = "22")]
-    sealed: Vec<u8>,
+    commitment: Vec<u8>,
     #[prost(message, optional, tag = "20")]
-    signed: Option<ProofBody>,
-    /// Empty on own networks, and in rows of earlier formats.
+    proof: Option<ProofBody>,
+    /// The public address block. Empty on the operator's networks, and in older formats.
     #[prost(bytes = "vec", tag = "21")]
     block: Vec<u8>,
-    /// 0 if it does not count against its unit, and in rows of earlier formats.
+    /// 0 if the replica does not count toward the unit's failure limit, and in older formats.
     #[prost(uint32, tag = "40")]
     failure: u32,
 }
@@ -78,7 +78,7 @@ struct SuccessBody {
     #[prost(message, repeated, tag = "1")]
     outputs: Vec<OutputBody>,
     #[prost(bytes = "vec", tag = "2")]
-    answer: Vec<u8>,
+    outputs_digest: Vec<u8>,
     #[prost(message, required, tag = "3")]
     usage: UsageBody,
     #[prost(uint32, tag = "4")]
@@ -147,13 +147,13 @@ impl From<&Replica> for ReplicaBody {
             resumed_from: replica.resumed_from.as_deref().map(CheckpointBody::from),
             checkpoint: replica.checkpoint.as_deref().map(CheckpointBody::from),
             end: end_body(&replica.state),
-            sealed: replica.sealed.as_deref().map_or_else(Vec::new, |sealed| sealed.0.to_vec()),
+            commitment: replica.sealed.as_deref().map_or_else(Vec::new, |hash| hash.0.to_vec()),
             is_paid: Some(replica.is_paid),
-            life: replica.life,
+            epoch: replica.life, // the host's trust epoch
             failure: failure_number(replica.failure),
-            is_only_compared: !replica.is_voice,
+            is_only_compared: !replica.is_voice, // a "voice" is a vote
             is_overtaken: replica.is_overtaken,
-            signed: replica.signed.as_deref().map(ProofBody::from),
+            proof: replica.signed.as_deref().map(ProofBody::from),
         }
     }
 }
@@ -164,7 +164,7 @@ fn end_body(state: &ReplicaState) -> Option<EndBody> {
         ReplicaState::Success { outputs, answer, usage, verdict } => {
             EndBody::Success(SuccessBody {
                 outputs: outputs.iter().map(OutputBody::from).collect(),
-                answer: answer.0.to_vec(),
+                outputs_digest: answer.0.to_vec(),
                 usage: usage.into(),
                 verdict: verdict_number(*verdict),
             })
@@ -184,15 +184,15 @@ fn end_body(state: &ReplicaState) -> Option<EndBody> {
     })
 }
 
-/// The replica at position `at` of its unit.
-pub(super) fn replica(at: usize, body: ReplicaBody) -> Result<Replica, StoreError> {
+/// Decodes the replica at `index` in its unit.
+pub(super) fn replica(index: usize, body: ReplicaBody) -> Result<Replica, StoreError> {
     let state = body.end.map_or(Ok(ReplicaState::Leased), state)?;
     let replica = Replica {
-        number: narrow("replica number", at)?,
+        number: narrow("replica number", index)?,
         host: HostId(body.host),
         volunteer: VolunteerId(body.volunteer),
         block: block(&body.block)?,
-        life: body.life,
+        life: body.epoch,
         failure: failure(body.failure)?,
         is_voice: !body.is_only_compared,
         is_overtaken: body.is_overtaken,
@@ -201,16 +201,16 @@ pub(super) fn replica(at: usize, body: ReplicaBody) -> Result<Replica, StoreErro
         leased_at: Timestamp(body.leased_at),
         resumed_from: body.resumed_from.map(CheckpointRef::try_from).transpose()?.map(Box::new),
         checkpoint: body.checkpoint.map(CheckpointRef::try_from).transpose()?.map(Box::new),
-        sealed: sealed(&body.sealed)?,
+        sealed: commitment(&body.commitment)?,
         is_paid: body.is_paid.unwrap_or(false),
-        signed: body.signed.map(Proof::try_from).transpose()?.map(Box::new),
+        signed: body.proof.map(Proof::try_from).transpose()?.map(Box::new),
         state,
     };
     let is_valid = replica.verdict() == Some(Verdict::Valid);
     Ok(Replica { is_paid: body.is_paid.unwrap_or(is_valid), ..replica })
 }
 
-fn sealed(bytes: &[u8]) -> Result<Option<Box<Digest>>, StoreError> {
+fn commitment(bytes: &[u8]) -> Result<Option<Box<Digest>>, StoreError> {
     (!bytes.is_empty()).then(|| digest(bytes).map(Box::new)).transpose()
 }
 
@@ -218,7 +218,7 @@ fn state(end: EndBody) -> Result<ReplicaState, StoreError> {
     Ok(match end {
         EndBody::Success(body) => ReplicaState::Success {
             outputs: body.outputs.into_iter().map(Output::try_from).collect::<Result<_, _>>()?,
-            answer: digest(&body.answer)?,
+            answer: digest(&body.outputs_digest)?,
             usage: body.usage.into(),
             verdict: verdict(body.verdict)?,
         },

@@ -1,4 +1,5 @@
-//! What hosts signed: the proof inside a replica's row, and contradictions.
+//! The stored encodings of hosts' signatures, and of evidence that a host signed conflicting
+//! results.
 
 use manyhands_core::base::digest::Digest;
 use manyhands_core::base::id::JobId;
@@ -11,19 +12,19 @@ use prost::Message;
 
 use crate::codec::{corrupt, digest, key, narrow};
 
-/// A signature, and the way to it.
+/// A signature and the Merkle path from the statement to the signed root.
 #[derive(Clone, PartialEq, Message)]
 pub(super) struct ProofBody {
     #[prost(bytes = "vec", tag = "1")]
     signature: Vec<u8>,
     #[prost(uint32, tag = "2")]
-    at: u32,
-    /// 32 bytes each.
+    leaf: u32,
+    /// The sibling hashes, 32 bytes each.
     #[prost(bytes = "vec", tag = "3")]
-    beside: Vec<u8>,
+    siblings: Vec<u8>,
 }
 
-/// Two statements of one host.
+/// Two conflicting statements by one host.
 #[derive(Clone, PartialEq, Message)]
 pub(crate) struct EvidenceBody {
     #[prost(message, required, tag = "1")]
@@ -46,7 +47,7 @@ struct StatementBody {
     number: u32,
     #[prost(bool, tag = "6")]
     is_error: bool,
-    /// Of the outputs or the error.
+    /// The digest of the outputs or of the error.
     #[prost(bytes = "vec", tag = "7")]
     digest: Vec<u8>,
     #[prost(uint64, tag = "8")]
@@ -55,12 +56,12 @@ struct StatementBody {
     proof: ProofBody,
 }
 
-/// An answer, where no row of an older format has its parts one by one.
+/// Identifies a result. `StatementBody` inlines these fields, to stay compatible with older rows.
 #[derive(Clone, PartialEq, Message)]
 pub(super) struct ClassBody {
     #[prost(bool, tag = "1")]
     is_error: bool,
-    /// Of the outputs or the error.
+    /// The digest of the outputs or of the error.
     #[prost(bytes = "vec", tag = "2")]
     digest: Vec<u8>,
     #[prost(uint64, tag = "3")]
@@ -69,8 +70,8 @@ pub(super) struct ClassBody {
 
 impl From<&Proof> for ProofBody {
     fn from(proof: &Proof) -> Self {
-        let beside = proof.path.beside().iter().flat_map(|digest| digest.0).collect();
-        Self { signature: proof.signature.0.to_vec(), at: proof.path.at().into(), beside }
+        let siblings = proof.path.siblings().iter().flat_map(|digest| digest.0).collect();
+        Self { signature: proof.signature.0.to_vec(), leaf: proof.path.index().into(), siblings }
     }
 }
 
@@ -80,16 +81,17 @@ impl TryFrom<ProofBody> for Proof {
     fn try_from(body: ProofBody) -> Result<Self, StoreError> {
         let signature = body.signature.as_slice().try_into();
         let signature = signature.map_err(|error| corrupt("signature", error))?;
-        let beside: Vec<Digest> = body.beside.chunks(32).map(digest).collect::<Result<_, _>>()?;
-        let path = Path::from_parts(narrow("position", body.at)?, beside);
-        let path = path.ok_or_else(|| corrupt("path", body.at))?;
+        let siblings: Vec<Digest> =
+            body.siblings.chunks(32).map(digest).collect::<Result<_, _>>()?;
+        let path = Path::from_parts(narrow("position", body.leaf)?, siblings);
+        let path = path.ok_or_else(|| corrupt("path", body.leaf))?;
         Ok(Self { signature: Signature(signature), path })
     }
 }
 
 impl From<&Equivocation> for EvidenceBody {
-    fn from(of: &Equivocation) -> Self {
-        Self { first: (&of.first).into(), second: (&of.second).into() }
+    fn from(evidence: &Equivocation) -> Self {
+        Self { first: (&evidence.first).into(), second: (&evidence.second).into() }
     }
 }
 
@@ -125,15 +127,14 @@ impl TryFrom<ClassBody> for Class {
     type Error = StoreError;
 
     fn try_from(body: ClassBody) -> Result<Self, StoreError> {
-        let (said, work) = (digest(&body.digest)?, body.work);
+        let (hash, work) = (digest(&body.digest)?, body.work);
         Ok(match body.is_error {
-            true => Self::Error { error: said, work },
-            false => Self::Outputs { answer: said, work },
+            true => Self::Error { error: hash, work },
+            false => Self::Outputs { answer: hash, work },
         })
     }
 }
 
-/// A contradiction from its column.
 pub(crate) fn evidence(body: &[u8]) -> Result<Equivocation, StoreError> {
     let body = EvidenceBody::decode(body).map_err(|error| corrupt("evidence", error))?;
     Ok(Equivocation { first: statement(body.first)?, second: statement(body.second)? })

@@ -1,4 +1,5 @@
-//! A unit's row, with its replicas.
+//! The stored encoding of a unit and its replicas. A unit's `turn` is its audit assignment, and its
+//! `test` is the kind of check that its result gets.
 
 use manyhands_core::base::id::HostId;
 use manyhands_core::base::time::Timestamp;
@@ -13,15 +14,15 @@ use super::replica::{ReplicaBody, replica};
 use super::workflow::DataflowBody;
 use crate::codec::{corrupt, narrow, unit_id, unit_key, unsigned};
 
-/// A unit but for its id, the kind of its state, `ready_at`, and whose turn it is.
+/// A `WorkUnit` without the fields that have columns; see [`Columns`].
 #[derive(Clone, PartialEq, Message)]
 pub(crate) struct UnitBody {
-    /// Of a validated or done unit.
+    /// The canonical replica's number, if the unit is validated or done.
     #[prost(uint32, tag = "1")]
     canonical: u32,
     #[prost(message, repeated, tag = "2")]
     replicas: Vec<ReplicaBody>,
-    /// Of a failed unit.
+    /// The reason, if the unit has failed.
     #[prost(oneof = "FailBody", tags = "3, 4, 5, 41, 12")]
     fail: Option<FailBody>,
     #[prost(uint32, tag = "6")]
@@ -67,10 +68,10 @@ struct NoAgreement {
     #[prost(uint32, tag = "1")]
     replicas: u32,
     #[prost(uint32, tag = "2")]
-    answers: u32,
+    answers: u32, // the number of different results
 }
 
-/// A unit's state as a column; partial indexes name 1 and 6.
+/// The value of the `state` column. Partial indexes depend on the values 1 and 6.
 pub(crate) fn unit_state_column(state: &UnitState) -> i64 {
     match state {
         UnitState::Open => 0,
@@ -112,7 +113,7 @@ impl From<&WorkUnit> for UnitBody {
             replicas,
             fail,
             reopened: unit.reopened.into(),
-            draws: unit.turn.map_or(0, |turn| turn.draws),
+            draws: unit.turn.map_or(0, |audit| audit.draws),
             test: test_number(unit.test),
             first: unit.first.into(),
             reused_from: unit.reused_from.map(unit_key),
@@ -162,7 +163,6 @@ impl TryFrom<FailBody> for FailReason {
 /// Id, state, `ready_at`, `turn_host`, `draw_at`, body.
 type Columns = (i64, i64, Option<i64>, Option<i64>, Option<i64>, Vec<u8>);
 
-/// A unit from its columns.
 pub(crate) fn unit(columns: Columns) -> Result<WorkUnit, StoreError> {
     let (id, state, ready_at, turn_host, draw_at, body) = columns;
     let UnitBody {
@@ -182,10 +182,10 @@ pub(crate) fn unit(columns: Columns) -> Result<WorkUnit, StoreError> {
     let mut unit = WorkUnit {
         id: unit_id(id)?,
         reused_from: reused_from.map(unit_id).transpose()?,
-        state: state_of(state, narrow("canonical", canonical)?, fail)?,
+        state: decode_state(state, narrow("canonical", canonical)?, fail)?,
         ready_at: ready_at.map(Timestamp),
-        turn: draw_at.map(|at| turn(turn_host, at, draws)).transpose()?,
-        test: test_of(test)?,
+        turn: draw_at.map(|at| audit(turn_host, at, draws)).transpose()?,
+        test: decode_test(test)?,
         replicas: numbered.map(|(at, body)| replica(at, body)).collect::<Result<_, _>>()?,
         reopened: narrow("reopened", reopened)?,
         first: narrow("first", first)?,
@@ -196,7 +196,7 @@ pub(crate) fn unit(columns: Columns) -> Result<WorkUnit, StoreError> {
     Ok(unit)
 }
 
-fn turn(host: Option<i64>, draw_at: i64, draws: u32) -> Result<AuditAssignment, StoreError> {
+fn audit(host: Option<i64>, draw_at: i64, draws: u32) -> Result<AuditAssignment, StoreError> {
     let host = host.map(|host| unsigned("turn_host", host)).transpose()?.map(HostId);
     Ok(AuditAssignment { host, draw_at: Timestamp(unsigned("draw_at", draw_at)?), draws })
 }
@@ -204,14 +204,14 @@ fn turn(host: Option<i64>, draw_at: i64, draws: u32) -> Result<AuditAssignment, 
 fn test_number(test: Test) -> u32 {
     match test {
         Test::None => 0,
-        Test::Second => 1,
+        Test::Second => 1, // recomputation by a second host
         Test::Audit => 2,
         Test::Vote => 3,
         Test::Sample => 4,
     }
 }
 
-fn test_of(number: u32) -> Result<Test, StoreError> {
+fn decode_test(number: u32) -> Result<Test, StoreError> {
     match number {
         0 => Ok(Test::None),
         1 => Ok(Test::Second),
@@ -222,7 +222,11 @@ fn test_of(number: u32) -> Result<Test, StoreError> {
     }
 }
 
-fn state_of(column: i64, canonical: u16, fail: Option<FailBody>) -> Result<UnitState, StoreError> {
+fn decode_state(
+    column: i64,
+    canonical: u16,
+    fail: Option<FailBody>,
+) -> Result<UnitState, StoreError> {
     Ok(match (column, fail) {
         (0, None) => UnitState::Open,
         (1, None) => UnitState::Validated { canonical },

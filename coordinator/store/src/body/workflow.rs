@@ -1,4 +1,4 @@
-//! The parts of rows that concern workflows, the links of a job, and queued updates.
+//! The stored encodings of workflow state, of links between jobs, and of queued updates.
 
 use manyhands_core::base::id::JobId;
 use manyhands_core::job::manifest::{Dependencies, Dependency};
@@ -116,7 +116,7 @@ impl TryFrom<DataflowBody> for Dataflow {
 pub(crate) struct LinksBody {
     #[prost(uint32, repeated, tag = "1")]
     lengths: Vec<u32>,
-    /// As in a manifest.
+    /// Shares the manifest's wire message.
     #[prost(message, repeated, tag = "2")]
     dependencies: Vec<v1::Dependency>,
     #[prost(uint64, repeated, tag = "3")]
@@ -151,10 +151,10 @@ pub(crate) fn links((body,): (Vec<u8>,)) -> Result<Links, StoreError> {
 pub(crate) struct UpdateBody {
     #[prost(uint64, tag = "1")]
     job: u64,
-    /// Which scope it has; see [`update`].
+    /// The `Scope` variant; see [`update`].
     #[prost(uint32, tag = "2")]
     kind: u32,
-    /// The scope's numbers, in their order.
+    /// The variant's numeric fields, in order.
     #[prost(uint32, repeated, tag = "3")]
     numbers: Vec<u32>,
     #[prost(int64, tag = "4")]
@@ -164,8 +164,8 @@ pub(crate) struct UpdateBody {
 impl From<Update> for UpdateBody {
     fn from(update: Update) -> Self {
         let (kind, numbers, predecessor) = match update.scope {
-            Scope::Dependents { of, is_changed, dependency, nth } => {
-                (0, vec![is_changed.into(), dependency, nth], unit_key(of))
+            Scope::Dependents { of: unit, is_changed, dependency, nth } => {
+                (0, vec![is_changed.into(), dependency, nth], unit_key(unit))
             }
             Scope::Units { from, until } => (1, vec![from, until], 0),
             Scope::RestoreInputs(index) => (2, vec![index], 0),

@@ -1,29 +1,29 @@
-//! Copies beside a writer that never rests.
+//! Tests that database copies are consistent during concurrent writes and after crashes.
 
 use std::sync::atomic::{AtomicI64, Ordering};
 use std::thread;
 
 use super::*;
 
-/// Rows of a page each.
+/// Each row fills about one page.
 const ROWS: i64 = 500;
 
-/// A database whose log is folded in whenever it has so many pages; never for 0.
+/// Creates a database that checkpoints every `log_pages` pages, or never if that is 0.
 fn accounts(path: &Path, log_pages: u32) -> Connection {
     let connection = Connection::open(path).unwrap();
-    let made = format!(
-        "pragma journal_mode = wal; pragma synchronous = off; pragma wal_autocheckpoint = {log_pages};
-         pragma journal_size_limit = 20000;
-         create table account (id integer primary key, amount, filling);
+    let schema = format!(
+        "pragma journal_mode = wal; pragma synchronous = off;
+         pragma wal_autocheckpoint = {log_pages}; pragma journal_size_limit = 20000;
+         create table account (id integer primary key, amount, padding);
          create table transfer (id integer primary key);
          with recursive n(id) as (select 0 union all select id + 1 from n limit {ROWS})
          insert into account select id, 0, zeroblob(3000) from n"
     );
-    connection.execute_batch(&made).unwrap();
+    connection.execute_batch(&schema).unwrap();
     connection
 }
 
-/// Adds its number to two accounts that are far apart.
+/// Adds `number` to two accounts on distant pages, in one transaction.
 fn transfer(connection: &Connection, number: i64) {
     let (one, other) = (number * 37 % ROWS, (number * 37 + ROWS / 2) % ROWS);
     let sql = format!(
@@ -33,18 +33,18 @@ fn transfer(connection: &Connection, number: i64) {
     connection.execute_batch(&sql).unwrap();
 }
 
-/// How many transfers a copy has, each of them whole.
+/// Counts the transfers in a copy, and asserts that none is partial.
 fn transfers(copy: &Path) -> i64 {
-    assert!(!log_of(copy).unwrap().exists());
+    assert!(!wal_path(copy).unwrap().exists());
     let copy = Connection::open(copy).unwrap();
-    let ask = |sql| copy.query_row(sql, [], |row| row.get::<_, i64>(0)).unwrap();
-    let count = ask("select count(*) from transfer");
-    assert_eq!(ask("select sum(amount) from account"), count * (count + 1));
+    let query = |sql| copy.query_row(sql, [], |row| row.get::<_, i64>(0)).unwrap();
+    let count = query("select count(*) from transfer");
+    assert_eq!(query("select sum(amount) from account"), count * (count + 1));
     count
 }
 
 #[test]
-fn a_copy_is_of_one_moment_however_often_the_log_is_folded_in() {
+fn copy_is_consistent_despite_concurrent_checkpoints() {
     for log_pages in [1, 7, 100] {
         let dir = tempfile::tempdir().unwrap();
         let (from, to) = (&dir.path().join("from"), &dir.path().join("to"));
@@ -77,7 +77,7 @@ fn files_left_by_a_crash_are_copied_with_their_log() {
 
 #[cfg(unix)]
 #[test]
-fn what_is_only_in_the_log_is_copied_also_through_a_link() {
+fn log_is_copied_through_a_symlink() {
     let dir = tempfile::tempdir().unwrap();
     let [from, link, to] = ["from", "link", "to"].map(|name| dir.path().join(name));
     let writer = accounts(&from, 0);
@@ -88,19 +88,19 @@ fn what_is_only_in_the_log_is_copied_also_through_a_link() {
 }
 
 #[test]
-fn what_a_broken_off_copy_left_does_not_get_into_the_next() {
+fn stale_log_at_the_destination_is_ignored() {
     let dir = tempfile::tempdir().unwrap();
     let [from, other, to] = ["from", "other", "to"].map(|name| dir.path().join(name));
     drop(accounts(&from, 0));
     let writer = accounts(&other, 0);
     transfer(&writer, 1);
-    fs::copy(log_of(&other).unwrap(), dir.path().join("to-wal")).unwrap();
+    fs::copy(wal_path(&other).unwrap(), dir.path().join("to-wal")).unwrap();
     copy_database(&from, &to).unwrap();
     assert_eq!(transfers(&to), 0);
 }
 
 #[test]
-fn a_damaged_page_is_found() {
+fn damaged_page_is_detected() {
     let dir = tempfile::tempdir().unwrap();
     let [from, to] = ["from", "to"].map(|name| dir.path().join(name));
     drop(accounts(&from, 0));

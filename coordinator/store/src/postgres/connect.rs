@@ -1,7 +1,8 @@
-//! Finds the server of a URL that takes writes, and connects to it.
+//! Connects to the writable server among those that a database URL lists.
 //!
-//! Each address has its own timeout, which also covers TLS and authentication. The last good one is
-//! tried first, so a silent server delays only the first connection after a failover.
+//! Each address has its own timeout, which also covers TLS and authentication. The address that
+//! last worked is tried first, so an unresponsive server delays only the first connection after a
+//! failover.
 
 use std::net::IpAddr;
 
@@ -15,8 +16,8 @@ use super::runtime::RUNTIME;
 use super::url::{DatabaseUrl, Server};
 use crate::sql::Result;
 
-/// A role's or database's setting stays with a backend for life, and a pooler would hand that
-/// backend out again.
+/// Terminates a backend that is read-only by a role or database setting. The setting lasts as long
+/// as the backend, which a pooler would otherwise reuse.
 const END_READ_ONLY_BACKEND: &str = "
     select pg_terminate_backend(pg_backend_pid()) from pg_settings
     where name = 'default_transaction_read_only' and setting = 'on'
@@ -25,7 +26,7 @@ const END_READ_ONLY_BACKEND: &str = "
 /// Why one address cannot be used.
 type Refusal = (Outage, String);
 
-/// A connection without any settings. Dropping it closes the socket.
+/// A raw connection without session settings. Dropping it closes the socket.
 pub(super) struct Link {
     pub(super) client: Client,
     pub(super) server: Server,
@@ -59,15 +60,18 @@ impl Link {
         application: &str,
     ) -> std::result::Result<Self, Refusal> {
         let limit = url.connect_timeout();
-        let late = || (Outage::Unreachable, format!("no answer within {} s", limit.as_secs()));
-        let mut refusal = (Outage::Unreachable, "its name has no address".to_owned());
-        let mut addresses = timeout(limit, resolve(server)).await.map_err(|_elapsed| late())??;
+        let timeout_error =
+            || (Outage::Unreachable, format!("no response within {} s", limit.as_secs()));
+        let mut refusal =
+            (Outage::Unreachable, "the host name does not resolve to an address".to_owned());
+        let mut addresses =
+            timeout(limit, resolve(server)).await.map_err(|_elapsed| timeout_error())??;
         addresses.sort_by_key(|it| !url.is_preferred(it));
         for server in addresses {
             match timeout(limit, Self::open_address(url, server, application)).await {
                 Ok(Ok(link)) => return Ok(link),
                 Ok(Err(refused)) => refusal = refused,
-                Err(_elapsed) => refusal = late(),
+                Err(_elapsed) => refusal = timeout_error(),
             }
         }
         Err(refusal)
@@ -91,7 +95,7 @@ impl Link {
         Ok(link)
     }
 
-    /// The first value that the statements return. It prepares nothing, so it passes any pooler.
+    /// Returns the first value of the result. Uses no prepared statement, so any pooler accepts it.
     pub(super) async fn text(&self, sql: &str) -> Result<String> {
         let messages = self.client.simple_query(sql).await.map_err(failed)?;
         let first = messages.iter().find_map(|message| match message {
@@ -113,14 +117,14 @@ impl Drop for Link {
     }
 }
 
-/// The server once for each of its addresses.
+/// Resolves the host name, returning one `Server` per address.
 async fn resolve(server: &Server) -> std::result::Result<Vec<Server>, Refusal> {
     match (&server.host, server.address) {
         (Host::Tcp(name), None) => {
-            let found = tokio::net::lookup_host((name.as_str(), server.port)).await;
-            let found = found.map_err(|error| (Outage::Unreachable, error.to_string()))?;
+            let result = tokio::net::lookup_host((name.as_str(), server.port)).await;
+            let result = result.map_err(|error| (Outage::Unreachable, error.to_string()))?;
             let at = |address: IpAddr| Server { address: Some(address), ..server.clone() };
-            Ok(found.map(|it| at(it.ip())).collect())
+            Ok(result.map(|it| at(it.ip())).collect())
         }
         _ => Ok(vec![server.clone()]),
     }

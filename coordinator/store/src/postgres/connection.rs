@@ -14,8 +14,9 @@ use crate::sql::{Result, Sql, ToSql, Visit};
 /// How long a statement may take by default.
 const TIMEOUT: Duration = Duration::from_secs(30);
 
-/// Ends this connection's earlier backends, and counts those that wait for a standby. Such a
-/// backend notices neither a timeout nor a closed socket, so each retry would leave another one.
+/// Terminates this connection's earlier backends, and counts the backends that are waiting for a
+/// standby. A waiting backend notices neither a timeout nor a closed socket, so each retry would
+/// leak one.
 const END_EARLIER_BACKENDS: &str = "
     select count(*) filter (where wait_event = 'SyncRep'),
            count(case when application_name = current_setting('application_name')
@@ -26,19 +27,19 @@ const END_EARLIER_BACKENDS: &str = "
 #[derive(Debug)]
 pub struct Postgres {
     pub(super) url: DatabaseUrl,
-    /// The application name of its backends, and of no others.
+    /// A unique `application_name` that identifies this connection's backends.
     name: String,
     timeout: Duration,
     session: RefCell<Option<Session>>,
     has_connected: Cell<bool>,
     /// When a backend was last seen to wait for a synchronous standby.
     standby_awaited_at: Cell<Option<Instant>>,
-    /// A new session would commit the rest of an open transaction by itself.
+    /// Prevents reconnecting, which would autocommit the rest of the transaction.
     is_in_transaction: Cell<bool>,
 }
 
 impl Postgres {
-    /// Connects with the first statement.
+    /// Creates a lazy connection, which connects on the first statement.
     #[must_use]
     pub fn new(url: &DatabaseUrl) -> Self {
         Self {
@@ -52,7 +53,7 @@ impl Postgres {
         }
     }
 
-    /// Gives up on each statement after this time. Connecting has a timeout of its own.
+    /// Sets the statement timeout. Connecting has a separate timeout.
     #[must_use]
     pub fn with_timeout(self, timeout: Duration) -> Self {
         Self { timeout, ..self }
@@ -75,10 +76,11 @@ impl Postgres {
         let result = block_on(within(self.timeout, call(&session)));
         match result.as_ref().err().and_then(Outage::of) {
             None => drop(self.session.replace(Some(session))),
+            // `Silent`: a statement timed out.
             Some(Outage::Silent) if awaits_standby => {
                 return Err(Outage::NoStandby.error(
-                    "PostgreSQL's commits wait for a synchronous standby: start it, or change \
-                     `synchronous_standby_names`",
+                    "PostgreSQL's commits are waiting for a synchronous standby: start it, or \
+                     change `synchronous_standby_names`",
                 ));
             }
             Some(_) => {}

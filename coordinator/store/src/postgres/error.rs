@@ -1,11 +1,11 @@
-//! Failures of PostgreSQL, and which of them are outages that the grid waits out.
+//! PostgreSQL errors, and their classification as temporary outages.
 
 use std::error::Error;
 
 use manyhands_core::store::StoreError;
 use tokio_postgres::error::SqlState;
 
-/// Why the database cannot be used for now. It is displayed as a predicate of "the database".
+/// A temporary outage. Its `Display` text completes the sentence "the database …".
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Outage {
     /// No connection can be made, or one was lost.
@@ -42,7 +42,7 @@ impl Outage {
     }
 }
 
-#[expect(clippy::needless_pass_by_value, reason = "given to map_err")]
+#[expect(clippy::needless_pass_by_value, reason = "passed to map_err")]
 pub(super) fn failed(error: tokio_postgres::Error) -> StoreError {
     let text = format!("PostgreSQL: {}", describe(&error));
     let is_fatal = error.as_db_error().is_some_and(|it| it.severity() == "FATAL");
@@ -58,12 +58,12 @@ pub(super) fn message(text: impl Into<String>) -> StoreError {
     StoreError::Backend(text.into().into())
 }
 
-/// The server's detail is left out, because it quotes rows.
+/// Describes an error for users. The server's `DETAIL` field is omitted, because it quotes rows.
 pub(super) fn describe(error: &tokio_postgres::Error) -> String {
     match (error.as_db_error(), error.source()) {
         (Some(error), _) => error.message().to_owned(),
         (None, Some(cause)) if cause.to_string() == "password missing" => {
-            "it needs a password: set PGPASSWORD, or put it in the URL".to_owned()
+            "the server requires a password: set PGPASSWORD, or put it in the URL".to_owned()
         }
         (None, Some(cause)) => format!("{error}: {cause}"),
         (None, None) => error.to_string(),

@@ -5,7 +5,8 @@ use std::sync::LazyLock;
 use tokio::runtime::{Builder, Runtime};
 use tokio::task::JoinHandle;
 
-/// Apart from the services' runtime, so that a flood of calls cannot delay a commit or a renewal.
+/// Separate from the RPC runtime, so that a flood of calls cannot delay a commit or a lease
+/// renewal.
 pub(super) static RUNTIME: LazyLock<Runtime> = LazyLock::new(|| {
     let mut builder = Builder::new_multi_thread();
     builder.worker_threads(1).thread_name("storage").enable_all();
@@ -15,11 +16,11 @@ pub(super) static RUNTIME: LazyLock<Runtime> = LazyLock::new(|| {
 /// Polls a future on this thread until it ends. A background thread drives its sockets and timers.
 pub fn block_on<F: Future>(future: F) -> F::Output {
     let _context = RUNTIME.enter();
-    // Within another runtime's task, an exhausted budget would wait for that task to yield.
+    // Inside another runtime's task, an exhausted coop budget would block this call forever.
     futures_executor::block_on(tokio::task::unconstrained(future))
 }
 
-/// Runs statements on a thread that may block. These threads are not the services' either.
+/// Runs `task` on this runtime's blocking pool, which is separate from the RPC runtime's.
 pub fn spawn_blocking<T: Send + 'static>(
     task: impl FnOnce() -> T + Send + 'static,
 ) -> JoinHandle<T> {

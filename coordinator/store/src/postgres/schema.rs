@@ -5,21 +5,22 @@ use super::error::message;
 use crate::recount;
 use crate::sql::{Queries as _, Result, Sql};
 
-/// Append only: a database's format is how many of these it has run.
+/// Append only: a database's format is the number of migrations that it has run.
 const MIGRATIONS: [fn(&Postgres) -> Result<()>; 3] = [
     |database| database.execute_batch(include_str!("../../migrations/postgres/0001_start.sql")),
     recount::repair_jobs,
     |database| database.execute_batch(include_str!("../../migrations/postgres/0003_keys.sql")),
 ];
 
-/// The advisory lock under which coordinators that start together migrate one at a time: "MHND".
+/// Takes the advisory lock that serialises concurrent migrations. Its key is "MHND" in ASCII.
 const LOCK: &str = "select pg_advisory_xact_lock(1296584260)";
 
 impl Postgres {
-    /// Brings the tables up to date, in one transaction.
+    /// Runs pending migrations in one transaction.
     ///
     /// # Errors
-    /// If the database is of a later release, or has other tables of the same names.
+    ///
+    /// If the database has a newer format, or unrelated tables with the same names.
     pub fn migrate(&self) -> Result<()> {
         let encoding: Option<String> = self.one("show server_encoding", (), |(name,)| Ok(name))?;
         if !matches!(encoding.as_deref(), Some("UTF8" | "SQL_ASCII")) {
@@ -28,8 +29,8 @@ impl Postgres {
         self.atomically(|| {
             self.execute_batch(LOCK)?;
             self.execute_batch("create table if not exists manyhands_format (step bigint)")?;
-            let found = self.format()?;
-            for (step, run) in (1_u32..).zip(MIGRATIONS).filter(|it| u64::from(it.0) > found) {
+            let format = self.format()?;
+            for (step, run) in (1_u32..).zip(MIGRATIONS).filter(|it| u64::from(it.0) > format) {
                 run(self)?;
                 self.execute("insert into manyhands_format values (?1)", [step])?;
             }
@@ -37,26 +38,27 @@ impl Postgres {
         })
     }
 
-    /// How many migrations the database has run; zero if it has no tables.
+    /// The number of migrations that the database has run; zero if it has no tables.
     ///
     /// # Errors
-    /// If it is of a later release.
+    ///
+    /// If the database has a newer format.
     pub fn format(&self) -> Result<u64> {
         if self.number("select count(to_regclass('manyhands_format'))", ())? == Some(0) {
             return Ok(0);
         }
-        let found = self.number("select count(*) from manyhands_format", ())?.unwrap_or(0);
-        let known = MIGRATIONS.len() as u64;
-        if found > known {
+        let format = self.number("select count(*) from manyhands_format", ())?.unwrap_or(0);
+        let supported = MIGRATIONS.len() as u64;
+        if format > supported {
             return Err(message(format!(
-                "the database has format {found}, and this version knows up to {known}: start the \
-                 newer version that migrated it"
+                "the database has format {format}, but this version supports only up to \
+                 {supported}; start the newer version that migrated it"
             )));
         }
-        Ok(found)
+        Ok(format)
     }
 
-    /// Applies to a copy of this database's rows the migrations that it has not run itself.
+    /// Applies this database's pending data migrations to a copy of its rows.
     pub fn migrate_copy(&self, copy: &impl Sql) -> Result<()> {
         if self.format()? < 2 { recount::repair_jobs(copy) } else { Ok(()) }
     }

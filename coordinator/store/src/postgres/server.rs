@@ -1,4 +1,4 @@
-//! Questions about the server behind a URL: is it fit for a grid, and which database is it?
+//! Checks a PostgreSQL server's configuration, and identifies its database.
 
 use std::time::Duration;
 
@@ -15,18 +15,18 @@ const BACKEND: &str = "select pg_backend_pid()";
 const POOLER_TIMEOUT: Duration = Duration::from_secs(30);
 
 impl Postgres {
-    /// Fails behind a pooler that shares backends between connections. Prepared statements, our
-    /// settings and the eviction of a former leader all need a backend of their own.
+    /// Fails behind a pooler that shares backends between connections. Prepared statements, session
+    /// settings and the eviction of a former leader all need a dedicated backend.
     pub fn check_pooler(&self) -> Result<()> {
         let has_own_backend = async {
             let first = Link::open(&self.url, "manyhands").await?;
             let second = Link::open(&self.url, "manyhands").await?;
-            let own = first.text(BACKEND).await?;
-            // A pooler gives the backend to the other connection, or takes its backends in turn.
-            Ok(second.text(&format!("begin; {BACKEND}")).await? != own
-                && first.text(BACKEND).await? == own
+            let pid = first.text(BACKEND).await?;
+            // A pooler would lend the backend to the second connection, or rotate its backends.
+            Ok(second.text(&format!("begin; {BACKEND}")).await? != pid
+                && first.text(BACKEND).await? == pid
                 && second.text("commit").await.is_ok()
-                && first.text(BACKEND).await? == own)
+                && first.text(BACKEND).await? == pid)
         };
         match block_on(within(POOLER_TIMEOUT, has_own_backend))? {
             true => Ok(()),
@@ -45,8 +45,8 @@ impl Postgres {
         Ok(self.number(sql, ())? > Some(0))
     }
 
-    /// Names this database. A standby and any other physical copy have the same name; a restored
-    /// dump has another.
+    /// Identifies this database. Standbys and other physical copies share the identifier; a
+    /// restored dump gets a new one.
     pub fn lineage(&self) -> Result<String> {
         let system = match self.text("select system_identifier::text from pg_control_system()") {
             // Some providers do not allow this function.
@@ -57,7 +57,7 @@ impl Postgres {
         Ok(format!("{system}/{}", self.text(oid)?))
     }
 
-    /// Names the running server, until it restarts.
+    /// Identifies the server process. The value changes when the server restarts.
     pub fn instance(&self) -> Result<String> {
         self.text("select extract(epoch from pg_postmaster_start_time())::text")
     }

@@ -1,4 +1,4 @@
-//! One server process, with our settings and its prepared statements.
+//! A PostgreSQL session: one backend with its settings and prepared statements.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -13,7 +13,8 @@ use super::url::DatabaseUrl;
 use super::value::{Param, translate};
 use crate::sql::Result;
 
-/// - Commits must be durable, also on a synchronous standby, whatever the server's default is.
+/// Session settings, for these reasons:
+/// - Commits must be durable, including on a synchronous standby, whatever the server's default is.
 /// - Every query has an index, and a plan that was cached while a table was small must not scan it.
 /// - The server drops the locks and the backends of a coordinator that is frozen or cut off.
 const SETTINGS: &str = "
@@ -25,7 +26,6 @@ const SETTINGS: &str = "
     select set_config('idle_session_timeout', '0', false)
     where current_setting('idle_session_timeout', true) is not null";
 
-/// See the module.
 pub(super) struct Session {
     pub(super) link: Link,
     statements: Mutex<BTreeMap<String, Statement>>,
@@ -72,7 +72,7 @@ impl fmt::Debug for Session {
 }
 
 pub(super) async fn within<T>(time: Duration, call: impl Future<Output = Result<T>>) -> Result<T> {
-    let late = || format!("PostgreSQL did not answer within {} s", time.as_secs());
-    let answered = tokio::time::timeout(time, call).await;
-    answered.unwrap_or_else(|_elapsed| Err(Outage::Silent.error(late())))
+    let timeout_message = || format!("PostgreSQL did not answer within {} s", time.as_secs());
+    let result = tokio::time::timeout(time, call).await;
+    result.unwrap_or_else(|_elapsed| Err(Outage::Silent.error(timeout_message())))
 }

@@ -22,12 +22,12 @@ pub(super) struct Tls {
     pub(super) certificate: Option<PathBuf>,
     /// `sslkey`. Without it, the key is in the certificate's file.
     pub(super) key: Option<PathBuf>,
-    /// `sslmode=verify-ca`. It needs `authorities`: anybody gets a public authority's certificate.
+    /// `sslmode=verify-ca`. Requires `authorities`, since anyone can get a public CA's certificate.
     pub(super) ignores_name: bool,
 }
 
 impl Tls {
-    /// Reads the files anew, so that renewed certificates need no restart.
+    /// Rereads the files on each call, so that renewed certificates need no restart.
     pub(super) fn connector(&self, is_used: bool) -> Result<MakeRustlsConnect, String> {
         let provider = Arc::new(rustls::crypto::ring::default_provider());
         let builder = ClientConfig::builder_with_provider(Arc::clone(&provider));
@@ -63,16 +63,16 @@ impl Tls {
             _ if !roots.is_empty() => Ok(roots),
             Some(path) => Err(format!("sslrootcert: {} has no certificate", path.display())),
             None => Err("this system has no certificate authorities: install the package \
-                         ca-certificates, or name one with `sslrootcert`"
+                         ca-certificates, or specify one with `sslrootcert`"
                 .to_owned()),
         }
     }
 }
 
 fn certificates(parameter: &str, path: &Path) -> Result<Vec<CertificateDer<'static>>, String> {
-    let found =
+    let result =
         CertificateDer::pem_file_iter(path).map_err(|it| unreadable(parameter, path, it))?;
-    Ok(found.flatten().collect())
+    Ok(result.flatten().collect())
 }
 
 fn unreadable(parameter: &str, path: &Path, error: impl Display) -> String {

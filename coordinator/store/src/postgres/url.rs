@@ -16,7 +16,7 @@ use super::tls::Tls;
 
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// How long data may stay unacknowledged, and a connection silent, before it is probed or closed.
+/// The TCP user timeout, and the idle time before keepalive probes start.
 const TCP_TIMEOUT: Duration = Duration::from_secs(15);
 
 /// A `postgres://` URL.
@@ -37,16 +37,16 @@ pub(super) struct Server {
     pub(super) port: u16,
 }
 
-/// Why a text is no database URL. It quotes nothing of the text, which may have a password.
+/// An invalid database URL. Messages never quote the URL, which may contain a password.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum UrlError {
-    /// It cannot be parsed.
+    /// The URL cannot be parsed.
     #[error(
         "write the database as postgres://USER:PASSWORD@HOST:PORT/NAME, and percent-encode \
          characters such as @, / and ? in the password"
     )]
     Syntax,
-    /// It has a parameter that the client does not know, or an invalid value.
+    /// The URL has an unknown parameter or an invalid value.
     #[error(
         "the database URL has an invalid port or parameter; the usual parameters are `sslmode`, \
          `sslrootcert`, `sslcert`, `sslkey`, `host` and `connect_timeout`"
@@ -61,7 +61,7 @@ impl FromStr for DatabaseUrl {
         let text = text.trim();
         let (base, query) = text.split_once('?').unwrap_or((text, ""));
         let rest = base.strip_prefix("postgres://").or_else(|| base.strip_prefix("postgresql://"));
-        // Otherwise a part of the password would be taken for the host or the name, and be logged.
+        // Reject a stray `@`, or part of the password would be parsed as a host or name and logged.
         let (authority, name) = rest.map(|it| it.split_once('/').unwrap_or((it, ""))).unzip();
         let is_ambiguous = authority.is_none_or(|it| it.matches('@').count() > 1)
             || name.is_some_and(|it| it.contains('@'))
@@ -119,7 +119,7 @@ impl DatabaseUrl {
         Some((tcp_name(self.config.get_hosts().first()?)?, port))
     }
 
-    /// The same server and user, and another database.
+    /// Returns a URL for another database on the same server.
     #[must_use]
     pub fn with_name(&self, name: &str) -> Self {
         let mut other = self.clone();
@@ -127,14 +127,14 @@ impl DatabaseUrl {
         other
     }
 
-    /// Each server with the database's name, as `HOST:PORT/NAME`.
+    /// The address of the database on each server, as `HOST:PORT/NAME`.
     #[must_use]
     pub fn addresses(&self) -> Vec<String> {
         let name = self.config.get_dbname().unwrap_or_default();
         self.servers().iter().map(|server| format!("{server}/{name}")).collect()
     }
 
-    /// The servers in their order, but the preferred one first.
+    /// The servers in URL order, except that the preferred server comes first.
     pub(super) fn servers(&self) -> Vec<Server> {
         let (ports, addresses) = (self.config.get_ports(), self.config.get_hostaddrs());
         let server = |(index, host): (usize, &Host)| Server {

@@ -1,4 +1,4 @@
-//! Converts statements and values from their SQLite form.
+//! Translates statements and values from SQLite's form to PostgreSQL's.
 
 use std::error::Error;
 use std::fmt;
@@ -21,7 +21,7 @@ impl Param {
         let convert = |param: &&dyn ToSql| match param.to_sql().map_err(backend)? {
             ToSqlOutput::Owned(value) => Ok(Self::One(value)),
             ToSqlOutput::Borrowed(value) => owned(value).map(Self::One),
-            _ => Err(corrupt("parameter", "only SQLite has this type")),
+            _ => Err(corrupt("parameter", "unsupported SQL type; this is a bug in Manyhands")),
         };
         params.iter().map(convert).collect()
     }
@@ -31,7 +31,7 @@ fn owned(value: ValueRef<'_>) -> Result<Value> {
     rusqlite::types::FromSql::column_result(value).map_err(|error| corrupt("value", error))
 }
 
-/// The client logs parameters at the debug level, and some are secrets.
+/// Hides the value: the client logs parameters at the debug level, and some are secrets.
 impl fmt::Debug for Param {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str("_")

@@ -2,13 +2,13 @@
 //!
 //! No other connection changes the engine's rows, so cached rows stay valid. Lease requests and
 //! reports read only from memory, unless they miss. A row that changes several times in a
-//! transaction is sent once, and the rows of the large tables go as arrays.
+//! transaction is sent once, and the rows of the large tables are sent as arrays.
 
 mod cache;
 mod index;
 mod pipeline;
 mod reads;
-mod standing;
+mod trusted;
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -31,7 +31,7 @@ use self::cache::Cache;
 use self::index::{Index, set_member};
 pub use self::pipeline::Commit;
 use self::pipeline::Pipeline;
-use self::standing::StandingSample;
+use self::trusted::TrustedSample;
 use super::url::DatabaseUrl;
 use crate::codec::{signed, unit_key};
 use crate::sql::{Queries as _, Result, Value};
@@ -60,17 +60,19 @@ const APPEND_LEDGER: &str = "
     select * from unnest(?1::bigint[], ?2::bigint[], ?3::bigint[], ?4::bigint[], ?5::bigint[],
                          ?6::bigint[], ?7::bigint[], ?8::bigint[], ?9::bytea[])";
 
-const ADD_VOUCHERS: &str = "
+/// Adds to the credit totals per job and host.
+const ADD_CREDIT_TOTALS: &str = "
     insert into voucher (job, host, volunteer, replicas, credit)
     select * from unnest(?1::bigint[], ?2::bigint[], ?3::bigint[], ?4::bigint[], ?5::bigint[])
     on conflict (job, host) do update
     set replicas = voucher.replicas + excluded.replicas, credit = voucher.credit + excluded.credit";
 
-const VOUCH: &str = "
+/// Records which hosts voted for which units.
+const ADD_VOTES: &str = "
     insert into vouched (host, unit) select * from unnest(?1::bigint[], ?2::bigint[])
     on conflict do nothing";
 
-/// See the module. A transaction begins by itself, with the first write after a commit.
+/// The leader's store. The first write after a commit implicitly begins a transaction.
 #[derive(Debug)]
 pub struct Writer {
     store: SqlStore<Pipeline>,
@@ -81,30 +83,30 @@ pub struct Writer {
 #[derive(Debug)]
 struct Memory {
     index: Index,
-    standing: StandingSample,
+    trusted: TrustedSample,
     last_ids: LastIds,
     head: Head,
     jobs: Cache<JobId, Job>,
     units: Cache<UnitId, WorkUnit>,
-    /// The highest index of a job's units that has a row. Later ones need no lookup.
+    /// The highest unit index that has a row, per job. Higher indexes need no lookup.
     last_units: Cache<JobId, u32>,
     hosts: Cache<HostId, Host>,
-    /// A hint: the host may have been forgotten since, which changes its key.
+    /// Only a hint: erasing a host changes its key.
     host_ids: Cache<Key, HostId>,
-    parts: Cache<(JobId, HostId), HostJobStats>,
+    job_stats: Cache<(JobId, HostId), HostJobStats>,
     accounts: Cache<Key, Account>,
     stored_bytes: Cache<Key, u64>,
     links: Cache<JobId, Arc<Links>>,
-    /// Rows that are only ever inserted, and that the database does not have yet.
+    /// Append-only rows that have not been sent yet.
     grants: RefCell<Vec<LedgerRow>>,
-    vouches: RefCell<Vec<(HostId, UnitId)>>,
+    votes: RefCell<Vec<(HostId, UnitId)>>,
 }
 
 impl Memory {
     fn load(store: &SqlStore<Pipeline>) -> Result<Self> {
         Ok(Self {
             index: Index::load(store.connection())?,
-            standing: StandingSample::default(),
+            trusted: TrustedSample::default(),
             last_ids: store.last_ids()?,
             head: store.ledger_head()?,
             jobs: Cache::new(|_| 1 << 10),
@@ -112,12 +114,12 @@ impl Memory {
             last_units: Cache::new(|_| 0),
             hosts: Cache::new(|host| 512 + host.leases.len() * size_of::<Lease>()),
             host_ids: Cache::new(|_| 0),
-            parts: Cache::new(|_| 0),
+            job_stats: Cache::new(|_| 0),
             accounts: Cache::new(|account| account.name.len()),
             stored_bytes: Cache::new(|_| 0),
             links: Cache::new(|_| 256 << 10),
             grants: RefCell::default(),
-            vouches: RefCell::default(),
+            votes: RefCell::default(),
         })
     }
 
@@ -127,7 +129,7 @@ impl Memory {
         self.last_units.trim();
         self.hosts.trim();
         self.host_ids.trim();
-        self.parts.trim();
+        self.job_stats.trim();
         self.accounts.trim();
         self.stored_bytes.trim();
         self.links.trim();
@@ -141,27 +143,29 @@ fn unit_bytes(unit: &WorkUnit) -> usize {
 }
 
 impl Writer {
-    /// Takes over the database for an epoch from [`lease::acquire`](super::lease::acquire). When
-    /// this returns, no earlier writer commits anything any more.
+    /// Takes over the database for an epoch from [`lease::acquire`](super::lease::acquire). Once
+    /// this returns, no earlier writer can commit.
     ///
     /// # Errors
+    ///
     /// If the database fails, or a later epoch has taken over.
     pub fn open(url: &DatabaseUrl, epoch: u64) -> Result<Self> {
         let store = SqlStore::new(Pipeline::open(url, epoch)?);
         Ok(Self { memory: Memory::load(&store)?, store })
     }
 
-    /// Starts to commit everything since the last commit. Later writes may follow at once.
+    /// Starts committing the current transaction. The next one can begin immediately.
     pub fn commit(&mut self) -> Result<Commit> {
         self.database()?;
         self.memory.trim();
         Ok(self.store.connection.commit())
     }
 
-    /// Forgets everything since the last commit.
+    /// Discards all writes since the last commit.
     ///
     /// # Errors
-    /// If the database fails. The writer is then of no more use.
+    ///
+    /// If the database fails. The writer is then unusable.
     pub fn rollback(&mut self) -> Result<()> {
         self.store.connection.rollback()?;
         self.store.recent.clear();
@@ -169,7 +173,7 @@ impl Writer {
         Ok(())
     }
 
-    /// Fails if the connection is lost. The writer is then of no more use.
+    /// Fails if the connection is lost. The writer is then unusable.
     pub fn check_connection(&self) -> Result<()> {
         self.store.connection.check()
     }
@@ -197,33 +201,36 @@ impl Writer {
             Write::PutHost(host) => {
                 self.memory.last_ids.host = self.memory.last_ids.host.max(host.id.0);
                 self.memory.host_ids.offer(host.key, &host.id);
-                self.memory.standing.put(&host);
+                self.memory.trusted.put(&host);
                 self.memory.hosts.set_dirty(host.id, *host);
             }
-            Write::PutPart(part) => self.memory.parts.set_dirty((part.job, part.host), part),
-            Write::Vouch { host, unit } => self.memory.vouches.get_mut().push((host, unit)),
+            // A host's audit counts in a job.
+            Write::PutPart(stats) => {
+                self.memory.job_stats.set_dirty((stats.job, stats.host), stats)
+            }
+            Write::Vouch { host, unit } => self.memory.votes.get_mut().push((host, unit)),
             Write::AppendLedger(row) => {
                 self.memory.head = Head { rows: row.seq, chain: row.chain };
                 match row.entry.kind {
                     Kind::Grant => self.memory.grants.get_mut().push(row),
-                    // Sums do not fall below zero, so the order matters.
+                    // Totals are clamped at zero, so a revocation must follow the earlier grants.
                     Kind::TakeBack => self.database()?.write(Write::AppendLedger(row))?,
                 }
             }
-            rare => {
-                self.note(&rare);
-                self.store.write(rare)?;
+            other => {
+                self.update_caches(&other);
+                self.store.write(other)?;
             }
         }
         Ok(())
     }
 
     fn put_job(&mut self, job: Job) -> Result<()> {
-        if let Some(old) = self.job(job.id)? {
-            let sum = self.stored_bytes(&old.submitter)?.saturating_sub(old.stored_bytes);
+        if let Some(old) = self.cached_job(job.id)? {
+            let sum = self.cached_stored_bytes(&old.submitter)?.saturating_sub(old.stored_bytes);
             self.memory.stored_bytes.set(old.submitter, sum);
         }
-        let sum = self.stored_bytes(&job.submitter)?.saturating_add(job.stored_bytes);
+        let sum = self.cached_stored_bytes(&job.submitter)?.saturating_add(job.stored_bytes);
         let memory = &mut self.memory;
         memory.stored_bytes.set(job.submitter, sum);
         memory.last_ids.job = memory.last_ids.job.max(job.id.0);
@@ -233,17 +240,27 @@ impl Writer {
         Ok(())
     }
 
-    /// Updates the memory for a write that goes to the database as a statement of its own.
-    fn note(&mut self, write: &Write) {
+    /// Updates the caches for a write that is sent as a separate statement.
+    fn update_caches(&mut self, write: &Write) {
         let Memory { last_ids, index, accounts, links, .. } = &mut self.memory;
         match write {
-            Write::PutLinks(job, new) => links.set(*job, Arc::clone(new)),
+            Write::PutLinks(job, new) => links.set(*job, Arc::clone(new)), // job dependencies
             Write::PutAccount(account) => accounts.set(account.key, account.clone()),
             Write::PutDispute(dispute) => index.put_dispute(dispute),
             Write::PutVolunteer(it) => last_ids.volunteer = last_ids.volunteer.max(it.id.0),
-            Write::KeepAct(act) => last_ids.act = last_ids.act.max(act.number),
+            // Only the number of an audit log entry ("act") is tracked in memory.
+            Write::KeepAct(log_entry) => last_ids.act = last_ids.act.max(log_entry.number),
             _ => {}
         }
+    }
+
+    fn cached_job(&self, id: JobId) -> Result<Option<Job>> {
+        self.memory.jobs.get(id, || self.database()?.job(id))
+    }
+
+    fn cached_stored_bytes(&self, submitter: &Key) -> Result<u64> {
+        let load = || self.database()?.stored_bytes(submitter).map(Some);
+        Ok(self.memory.stored_bytes.get(*submitter, load)?.unwrap_or(0))
     }
 
     fn last_unit(&self, job: JobId) -> Result<Option<u32>> {
@@ -255,36 +272,36 @@ impl Writer {
         })
     }
 
-    /// The database, with all changed rows queued ahead of any query.
+    /// Queues all changed rows, so that later queries see them, and returns the database.
     fn database(&self) -> Result<&SqlStore<Pipeline>> {
         let (memory, pipeline) = (&self.memory, &self.store.connection);
         for job in memory.jobs.drain_dirty(|job| Box::new(job.clone())) {
             self.store.write(Write::PutJob(job))?;
         }
-        for part in memory.parts.drain_dirty(|part| *part) {
-            self.store.write(Write::PutPart(part))?;
+        for stats in memory.job_stats.drain_dirty(|stats| *stats) {
+            self.store.write(Write::PutPart(stats))?;
         }
         pipeline.push_rows(PUT_UNITS, memory.units.drain_dirty(columns::unit).into_iter());
         pipeline.push_rows(PUT_HOSTS, memory.hosts.drain_dirty(columns::host).into_iter());
         let grants = memory.grants.take();
         pipeline.push_rows(APPEND_LEDGER, grants.iter().map(columns::ledger));
-        pipeline.push_rows(ADD_VOUCHERS, vouchers(&grants));
-        let vouch =
+        pipeline.push_rows(ADD_CREDIT_TOTALS, credit_totals(&grants));
+        let vote =
             |(host, unit): (HostId, UnitId)| [signed(host.0), unit_key(unit)].map(Value::from);
-        pipeline.push_rows(VOUCH, memory.vouches.take().into_iter().map(vouch));
+        pipeline.push_rows(ADD_VOTES, memory.votes.take().into_iter().map(vote));
         Ok(&self.store)
     }
 }
 
 /// Sums grants by job and host.
-fn vouchers(grants: &[LedgerRow]) -> impl Iterator<Item = [Value; 5]> {
+fn credit_totals(grants: &[LedgerRow]) -> impl Iterator<Item = [Value; 5]> {
     let mut sums: BTreeMap<[i64; 2], [i64; 3]> = BTreeMap::new();
     for LedgerRow { entry, .. } in grants {
         let key = [entry.replica.unit.job.0, entry.host.0].map(signed);
         let [_, replicas, credit] =
             sums.entry(key).or_insert_with(|| [signed(entry.volunteer.0), 0, 0]);
         *replicas += 1;
-        *credit += columns::summand(entry);
+        *credit += columns::capped_amount(entry);
     }
     sums.into_iter().map(|([job, host], [volunteer, replicas, credit])| {
         [job, host, volunteer, replicas, credit].map(Value::from)

@@ -1,4 +1,4 @@
-//! Replaying a ledger from its first row: whether it is whole, and what each host has by its end.
+//! Replays a ledger from its first row, to verify it and compute each host's balance.
 
 use std::collections::BTreeMap;
 
@@ -6,23 +6,23 @@ use super::{BrokenChain, Entry, Head, Kind, LedgerRow};
 use crate::base::id::{HostId, ReplicaId, VolunteerId};
 use crate::credit::MicroCredits;
 
-/// What one host, or one volunteer, was granted and gave back.
+/// The credit totals of one host or volunteer.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Account {
-    /// All that was ever granted.
+    /// The sum of all grants.
     pub granted: MicroCredits,
-    /// What of it was taken back.
+    /// The sum of all revocations.
     pub taken_back: MicroCredits,
 }
 
 impl Account {
-    /// What stands.
+    /// The balance: grants minus revocations.
     #[must_use]
-    pub fn standing(&self) -> MicroCredits {
+    pub fn balance(&self) -> MicroCredits {
         self.granted.minus(self.taken_back)
     }
 
-    fn book(&mut self, entry: &Entry) {
+    fn apply(&mut self, entry: &Entry) {
         let side = match entry.kind {
             Kind::Grant => &mut self.granted,
             Kind::TakeBack => &mut self.taken_back,
@@ -31,84 +31,84 @@ impl Account {
     }
 }
 
-/// A ledger as far as it was read. It remembers every grant that stands, some 60 bytes each: only
-/// so can it tell that nobody is paid twice.
+/// The state of a replay. It stores each unrevoked grant (about 60 bytes) to detect double payment.
 #[derive(Clone, Debug)]
 pub struct Replay {
     head: Head,
-    standing: BTreeMap<ReplicaId, (HostId, MicroCredits)>,
+    grants: BTreeMap<ReplicaId, (HostId, MicroCredits)>,
     hosts: BTreeMap<HostId, (VolunteerId, Account)>,
 }
 
-/// A row that no honest ledger has in its place.
+/// Why a ledger row is invalid.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum RowError {
-    /// It does not follow the row before.
+    /// The row does not follow the previous row.
     #[error(transparent)]
     Chain(#[from] BrokenChain),
-    /// The replica has a grant that stands.
-    #[error("it pays for replica {0} a second time")]
+    /// The replica already has an unrevoked grant.
+    #[error("the row grants credit for replica {0} a second time")]
     PaidTwice(ReplicaId),
-    /// There is nothing to be taken back.
-    #[error("it takes back what replica {0} does not have")]
+    /// The replica has no grant to revoke.
+    #[error("the row revokes credit for replica {0}, but that replica has no credit")]
     NotPaid(ReplicaId),
-    /// Another host got it, or another amount.
+    /// The revocation's host or amount differs from the grant's.
     #[error(
-        "it takes {amount} for replica {replica} from host {host}, and host {from} got {paid} for it"
+        "the row revokes {amount} from host {host} for replica {replica}, but host {from} was \
+         granted {paid}"
     )]
     OtherGrant {
         /// The replica.
         replica: ReplicaId,
-        /// From whom it is taken.
+        /// The host in the revocation.
         host: HostId,
-        /// How much.
+        /// The amount in the revocation.
         amount: MicroCredits,
-        /// Who got it.
+        /// The host in the grant.
         from: HostId,
-        /// How much it was.
+        /// The amount in the grant.
         paid: MicroCredits,
     },
-    /// A host changed hands, which none ever does.
-    #[error("it says that host {host} belongs to volunteer {now}, an earlier row says to {before}")]
+    /// The host's volunteer changed, which never happens in a valid ledger.
+    #[error("the row assigns host {host} to volunteer {now}, but it belongs to volunteer {before}")]
     OtherVolunteer {
         /// The host.
         host: HostId,
-        /// Whose it is by this row.
+        /// The volunteer in this row.
         now: VolunteerId,
-        /// Whose it was before.
+        /// The volunteer in earlier rows.
         before: VolunteerId,
     },
 }
 
 impl Default for Replay {
     fn default() -> Self {
-        Self { head: Head::EMPTY, standing: BTreeMap::new(), hosts: BTreeMap::new() }
+        Self { head: Head::EMPTY, grants: BTreeMap::new(), hosts: BTreeMap::new() }
     }
 }
 
 impl Replay {
-    /// Goes on by one row.
+    /// Verifies and applies the next row.
     ///
     /// # Errors
-    /// What is wrong with it. What was read before it stays as it was.
+    /// The row is invalid. The replay's state is unchanged.
     pub fn follow(&mut self, row: &LedgerRow) -> Result<(), RowError> {
         let entry = &row.entry;
         let mut head = self.head;
         head.follow(row)?;
         self.check(entry)?;
         match entry.kind {
-            Kind::Grant => self.standing.insert(entry.replica, (entry.host, entry.amount)),
-            Kind::TakeBack => self.standing.remove(&entry.replica),
+            Kind::Grant => self.grants.insert(entry.replica, (entry.host, entry.amount)),
+            Kind::TakeBack => self.grants.remove(&entry.replica),
         };
-        let none = (entry.volunteer, Account::default());
-        self.hosts.entry(entry.host).or_insert(none).1.book(entry);
+        let empty = (entry.volunteer, Account::default());
+        self.hosts.entry(entry.host).or_insert(empty).1.apply(entry);
         self.head = head;
         Ok(())
     }
 
     fn check(&self, entry: &Entry) -> Result<(), RowError> {
         let Entry { kind, replica, host, volunteer, amount, .. } = *entry;
-        match (kind, self.standing.get(&replica)) {
+        match (kind, self.grants.get(&replica)) {
             (Kind::Grant, Some(_)) => return Err(RowError::PaidTwice(replica)),
             (Kind::TakeBack, None) => return Err(RowError::NotPaid(replica)),
             (Kind::TakeBack, Some(&(from, paid))) if (from, paid) != (host, amount) => {
@@ -124,19 +124,19 @@ impl Replay {
         }
     }
 
-    /// Where it is.
+    /// The head after the rows applied so far.
     #[must_use]
     pub fn head(&self) -> Head {
         self.head
     }
 
-    /// Every host that the ledger names, with who lends it.
+    /// The volunteer and totals of every host in the ledger.
     #[must_use]
     pub fn hosts(&self) -> &BTreeMap<HostId, (VolunteerId, Account)> {
         &self.hosts
     }
 
-    /// Every volunteer that the ledger names.
+    /// The totals of every volunteer in the ledger.
     #[must_use]
     pub fn volunteers(&self) -> BTreeMap<VolunteerId, Account> {
         let mut volunteers: BTreeMap<VolunteerId, Account> = BTreeMap::new();

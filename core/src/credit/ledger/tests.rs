@@ -1,4 +1,4 @@
-//! Chains that hold, and every way to break one.
+//! Tests of valid ledgers, and of every way to corrupt one.
 
 use proptest::prelude::*;
 
@@ -27,9 +27,9 @@ fn replay(rows: &[LedgerRow]) -> Result<Replay, RowError> {
     Ok(replay)
 }
 
-/// The layout of what is hashed is for good: a change needs another context.
+/// The hashed layout is permanent: changing it requires a new hash domain.
 #[test]
-fn the_hash_of_a_row_is_known() {
+fn row_hash_layout_is_stable() {
     let row = rows([entry(Kind::Grant, 2, 3, 5)])[0];
     let bytes = [
         [0; 32].as_slice(),
@@ -49,7 +49,7 @@ fn the_hash_of_a_row_is_known() {
 }
 
 #[test]
-fn what_is_taken_back_does_not_stand() {
+fn revocation_reduces_balance() {
     use Kind::{Grant, TakeBack};
     let rows = rows([
         entry(Grant, 0, 1, 5),
@@ -60,13 +60,13 @@ fn what_is_taken_back_does_not_stand() {
     ]);
     let replay = replay(&rows).unwrap();
     let account = replay.hosts()[&HostId(1)].1;
-    assert_eq!((account.granted.0, account.taken_back.0, account.standing().0), (19, 5, 14));
-    assert_eq!(replay.volunteers()[&VolunteerId(102)].standing().0, 5);
+    assert_eq!((account.granted.0, account.taken_back.0, account.balance().0), (19, 5, 14));
+    assert_eq!(replay.volunteers()[&VolunteerId(102)].balance().0, 5);
     assert_eq!(replay.head().rows, 5);
 }
 
 #[test]
-fn a_ledger_that_pays_wrongly_is_refused_although_its_chain_holds() {
+fn invalid_payments_are_refused_despite_valid_chain() {
     use Kind::{Grant, TakeBack};
     let refused = |entries: &[Entry]| replay(&rows(entries.iter().copied())).unwrap_err();
     let replica = JobId(1).unit(7).replica(0);
@@ -74,8 +74,8 @@ fn a_ledger_that_pays_wrongly_is_refused_although_its_chain_holds() {
     assert_eq!(refused(&[first, first]), RowError::PaidTwice(replica));
     assert_eq!(refused(&[first, entry(Grant, 0, 2, 5)]), RowError::PaidTwice(replica));
     assert_eq!(refused(&[entry(TakeBack, 0, 1, 5)]), RowError::NotPaid(replica));
-    let back = entry(TakeBack, 0, 1, 5);
-    assert_eq!(refused(&[first, back, back]), RowError::NotPaid(replica));
+    let revocation = entry(TakeBack, 0, 1, 5);
+    assert_eq!(refused(&[first, revocation, revocation]), RowError::NotPaid(replica));
     for other in [entry(TakeBack, 0, 1, 4), entry(TakeBack, 0, 2, 5)] {
         assert!(matches!(refused(&[first, other]), RowError::OtherGrant { .. }));
     }
@@ -92,7 +92,7 @@ fn ledgers() -> impl Strategy<Value = Vec<LedgerRow>> {
 }
 
 proptest! {
-    /// Each field of each row is under the hash of that row.
+    /// A row's hash covers all of its fields.
     #[test]
     fn any_changed_field_is_found_in_its_row(
         rows in ledgers(), at: prop::sample::Index, field in 0..8, bit in 0_u32..16,
@@ -112,26 +112,26 @@ proptest! {
             _ => flip(&mut row.entry.at.0),
         }
         let mut head = Head::EMPTY;
-        let found = changed.iter().position(|row| head.follow(row).is_err());
-        prop_assert_eq!(found, Some(at));
+        let first_invalid = changed.iter().position(|row| head.follow(row).is_err());
+        prop_assert_eq!(first_invalid, Some(at));
     }
 
-    /// A ledger with rows moved, dropped or put in has another head or breaks on the way.
+    /// Moving, dropping or inserting rows breaks the chain or changes the head.
     #[test]
     fn any_moved_dropped_or_added_row_is_found(
-        rows in ledgers(), a: prop::sample::Index, b: prop::sample::Index, how in 0..3,
+        rows in ledgers(), a: prop::sample::Index, b: prop::sample::Index, mutation in 0..3,
     ) {
-        let whole = *rows.last().unwrap();
+        let last_row = *rows.last().unwrap();
         let mut changed = rows.clone();
         let (a, b) = (a.index(rows.len()), b.index(rows.len()));
-        match how {
+        match mutation {
             0 => changed.swap(a, b),
             1 => drop(changed.remove(a)),
             _ => changed.insert(b, rows[a]),
         }
         let mut head = Head::EMPTY;
-        let holds = changed.iter().all(|row| head.follow(row).is_ok());
-        let is_same = holds && head == Head { rows: whole.seq, chain: whole.chain };
+        let is_valid = changed.iter().all(|row| head.follow(row).is_ok());
+        let is_same = is_valid && head == Head { rows: last_row.seq, chain: last_row.chain };
         prop_assert_eq!(is_same, changed == rows);
     }
 }

@@ -8,35 +8,35 @@ use crate::api::reply::Reply;
 use crate::base::id::{HostId, JobId};
 use crate::base::limits::{DEADLINE_MS_MAX, LEASE_MS_MIN};
 use crate::base::time::Span;
-use crate::engine::ground::check;
-use crate::engine::ground::context::{Context, Decision};
-use crate::engine::ground::rows::Rows;
+use crate::engine::state::check;
+use crate::engine::state::context::{Context, Decision};
+use crate::engine::state::rows::Rows;
 use crate::host::lease::Lease;
 use crate::job::Job;
 use crate::store::{Store, StoreError};
-use crate::unit::dispute::is_question;
+use crate::unit::dispute::is_question as is_dispute_question;
 
-pub(in crate::engine) struct Loaded {
+pub(crate) struct Loaded {
     rows: Rows,
     holders: BTreeSet<HostId>,
 }
 
-pub(in crate::engine) fn load(
+pub(crate) fn load(
     store: &dyn Store,
     adjust: &Adjust,
     cx: &Context<'_>,
 ) -> Result<Result<Loaded, Refusal>, StoreError> {
     let Some(job) = store.job(adjust.job)? else { return Ok(Err(Refusal::UnknownJob(adjust.job))) };
-    if let Err(refusal) = may_adjust(&job, adjust) {
+    if let Err(refusal) = validate(&job, adjust) {
         return Ok(Err(refusal));
     }
-    let (mut rows, holders) = (Rows::default(), cx.crowd.holders(job.id, cx.now));
+    let (mut rows, holders) = (Rows::default(), cx.tracker.holders(job.id, cx.now));
     rows.add_job(job);
     holders.iter().try_for_each(|host| rows.load_host(store, *host))?;
     Ok(Ok(Loaded { rows, holders }))
 }
 
-fn may_adjust(job: &Job, adjust: &Adjust) -> Result<(), Refusal> {
+fn validate(job: &Job, adjust: &Adjust) -> Result<(), Refusal> {
     if job.submitter != adjust.by {
         return Err(Refusal::NotSubmitter(job.id));
     }
@@ -45,14 +45,14 @@ fn may_adjust(job: &Job, adjust: &Adjust) -> Result<(), Refusal> {
     }
     // Priority and deadline also apply to a later retry.
     let is_for_retry = adjust.is_held.is_none() && job.counts.done < job.units_total;
-    if (job.is_ended() || job.is_taken_back()) && !is_for_retry {
+    if (job.is_ended() || job.is_cancelled()) && !is_for_retry {
         return Err(Refusal::Ended(job.id));
     }
     let within = |it: Span| check::within("deadline_ms", it.0, LEASE_MS_MIN.0, DEADLINE_MS_MAX.0);
     adjust.deadline_ms.map_or(Ok(()), within)
 }
 
-pub(in crate::engine) fn decide(
+pub(crate) fn decide(
     loaded: Result<Loaded, Refusal>,
     adjust: Adjust,
     cx: &mut Context<'_>,
@@ -76,17 +76,17 @@ pub(in crate::engine) fn decide(
         }
         _ => {}
     }
-    cx.effects.changed(adjust.job);
+    cx.effects.job_changed(adjust.job);
     Decision { reply: Reply::Adjusted, writes: loaded.rows.into_writes() }
 }
 
-/// Hosts finish the replicas that they have started, and return the others.
+/// Puts a job on hold. Hosts finish the replicas that they have started, and return the others.
 fn hold(loaded: &mut Loaded, job: JobId, cx: &mut Context<'_>) {
     loaded.rows.job_mut(job).held_at = Some(cx.now);
     for host in &loaded.holders {
         let leases = loaded.rows.host(*host).leases.iter();
         for lease in leases.filter(|lease| is_replica_of(lease, job)) {
-            cx.effects.call_back(*host, lease.replica);
+            cx.effects.recall(*host, lease.replica);
         }
     }
 }
@@ -94,18 +94,18 @@ fn hold(loaded: &mut Loaded, job: JobId, cx: &mut Context<'_>) {
 /// A longer deadline extends the running leases. A shorter one applies to new leases only.
 fn set_deadline(loaded: &mut Loaded, job: JobId, deadline: Span, cx: &Context<'_>) {
     let policy = &mut loaded.rows.job_mut(job).policy;
-    let gained = deadline.minus(policy.deadline_ms);
+    let extension = deadline.minus(policy.deadline_ms);
     policy.deadline_ms = deadline;
     policy.lease_ms = policy.lease_ms.max(cx.settings.lease_min).min(deadline);
-    for host in loaded.holders.iter().filter(|_| gained > Span::ZERO) {
+    for host in loaded.holders.iter().filter(|_| extension > Span::ZERO) {
         let leases = loaded.rows.host_mut(*host).leases.iter_mut();
         for lease in leases.filter(|lease| is_replica_of(lease, job)) {
-            let extended = lease.hard_deadline_at.plus(gained).min(cx.now.plus(deadline));
+            let extended = lease.hard_deadline_at.plus(extension).min(cx.now.plus(deadline));
             lease.hard_deadline_at = lease.hard_deadline_at.max(extended);
         }
     }
 }
 
 fn is_replica_of(lease: &Lease, job: JobId) -> bool {
-    lease.replica.unit.job == job && !is_question(lease.replica)
+    lease.replica.unit.job == job && !is_dispute_question(lease.replica)
 }

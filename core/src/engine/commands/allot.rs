@@ -1,4 +1,4 @@
-//! The operator says what a scientist may have.
+//! Changes a scientist's quota.
 
 use crate::account::Account;
 use crate::account::quota::{Change, Quota};
@@ -6,53 +6,53 @@ use crate::api::command::Allot;
 use crate::api::refusal::Refusal;
 use crate::api::reply::Reply;
 use crate::base::limits::JOBS_OPEN_MAX;
-use crate::engine::ground::check;
-use crate::engine::ground::context::{Context, Decision};
+use crate::engine::state::check;
+use crate::engine::state::context::{Context, Decision};
 use crate::job::Job;
 use crate::schedule::share::SHARE_MAX;
 use crate::store::{Store, StoreError, Write};
 
-pub(in crate::engine) struct Loaded {
+pub(crate) struct Loaded {
     account: Option<Account>,
-    /// Their open jobs.
+    /// The scientist's open jobs.
     jobs: Vec<Job>,
 }
 
-pub(in crate::engine) fn load(store: &dyn Store, allot: &Allot) -> Result<Loaded, StoreError> {
+pub(crate) fn load(store: &dyn Store, allot: &Allot) -> Result<Loaded, StoreError> {
     let mut jobs = store.jobs_open(JOBS_OPEN_MAX)?;
     jobs.retain(|job| job.submitter == allot.scientist);
     Ok(Loaded { account: store.account(&allot.scientist)?, jobs })
 }
 
-pub(in crate::engine) fn decide(loaded: Loaded, allot: &Allot, cx: &mut Context<'_>) -> Decision {
+pub(crate) fn decide(loaded: Loaded, allot: &Allot, cx: &mut Context<'_>) -> Decision {
     let Some(account) = loaded.account else {
         return Decision::refuse(Refusal::UnknownScientist(allot.scientist));
     };
-    let terms = match changed(account.terms, &allot.changes) {
-        Ok(terms) => terms,
+    let quota = match apply_changes(account.terms, &allot.changes) {
+        Ok(quota) => quota,
         Err(refusal) => return Decision::refuse(refusal),
     };
-    if terms == account.terms {
-        return Decision { reply: Reply::Allotted(terms), writes: Vec::new() };
+    if quota == account.terms {
+        return Decision::reply_only(Reply::Allotted(quota));
     }
-    // There may be room now for what was held back, and nobody else tells the hosts that wait.
+    // The new quota may unblock work, and no other event would announce it to waiting hosts.
     for job in &loaded.jobs {
         cx.effects.work_ready(job.id, job.counts.waiting.saturating_add(job.counts.open));
     }
-    let writes = vec![Write::PutAccount(Account { terms, ..account })];
-    Decision { reply: Reply::Allotted(terms), writes }
+    let writes = vec![Write::PutAccount(Account { terms: quota, ..account })];
+    Decision { reply: Reply::Allotted(quota), writes }
 }
 
-fn changed(terms: Quota, changes: &[Change]) -> Result<Quota, Refusal> {
+fn apply_changes(quota: Quota, changes: &[Change]) -> Result<Quota, Refusal> {
     check::batch("changes", changes.len())?;
-    changes.iter().copied().try_fold(terms, Quota::with)
+    changes.iter().copied().try_fold(quota, Quota::with)
 }
 
 impl Quota {
-    /// These terms with a change.
+    /// Returns this quota with one change applied.
     ///
     /// # Errors
-    /// If a value is out of its bounds.
+    /// If the new value is out of range.
     pub fn with(self, change: Change) -> Result<Self, Refusal> {
         Ok(match change {
             Change::Share(share) if share > SHARE_MAX => {
@@ -72,12 +72,12 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_change_leaves_the_rest_as_it_was() {
-        let terms = Quota::default().with(Change::JobsMax(Some(3))).unwrap();
-        let terms = terms.with(Change::Share(0)).unwrap();
-        assert_eq!(terms, Quota { share: 0, jobs_max: Some(3), ..Quota::default() });
-        assert_eq!(terms.with(Change::JobsMax(None)).unwrap().jobs_max, None);
-        let error = terms.with(Change::Share(SHARE_MAX + 1)).unwrap_err();
+    fn change_affects_only_its_own_field() {
+        let quota = Quota::default().with(Change::JobsMax(Some(3))).unwrap();
+        let quota = quota.with(Change::Share(0)).unwrap();
+        assert_eq!(quota, Quota { share: 0, jobs_max: Some(3), ..Quota::default() });
+        assert_eq!(quota.with(Change::JobsMax(None)).unwrap().jobs_max, None);
+        let error = quota.with(Change::Share(SHARE_MAX + 1)).unwrap_err();
         assert_eq!(error.to_string(), "share is 1000001; it must be between 0 and 1000000");
     }
 }

@@ -1,20 +1,13 @@
-//! The owner decides who helps to run the grid.
+//! Grants or removes a scientist's administrative role.
 
 use crate::account::Account;
 use crate::api::command::Appoint;
 use crate::api::refusal::Refusal;
 use crate::api::reply::Reply;
-use crate::engine::ground::context::Decision;
-use crate::store::{Store, StoreError, Write};
+use crate::engine::state::context::Decision;
+use crate::store::Write;
 
-pub(in crate::engine) fn load(
-    store: &dyn Store,
-    appoint: Appoint,
-) -> Result<Option<Account>, StoreError> {
-    store.account(&appoint.scientist)
-}
-
-pub(in crate::engine) fn decide(account: Option<Account>, appoint: Appoint) -> Decision {
+pub(crate) fn decide(account: Option<Account>, appoint: Appoint) -> Decision {
     let Appoint { scientist, rank } = appoint;
     let Some(account) = account.filter(|account| !account.is_revoked()) else {
         return Decision::refuse(Refusal::UnknownScientist(scientist));

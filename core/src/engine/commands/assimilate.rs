@@ -1,35 +1,31 @@
-//! The outputs of these units are in their job's hands: the units are done.
+//! Marks validated units as done, once their job has their outputs.
 
 use crate::api::reply::{Assimilated, Reply};
 use crate::base::id::UnitId;
 use crate::base::limits::BATCH_MAX;
-use crate::engine::ground::check;
-use crate::engine::ground::context::{Context, Decision};
-use crate::engine::ground::rows::Rows;
+use crate::engine::state::check;
+use crate::engine::state::context::{Context, Decision};
+use crate::engine::state::rows::Rows;
 use crate::engine::unit::advance::end_job_if_last;
 use crate::store::{Store, StoreError};
 use crate::unit::UnitState;
 use crate::unit::replica::Replica;
 
-pub(in crate::engine) fn load(store: &dyn Store, units: &[UnitId]) -> Result<Rows, StoreError> {
+pub(crate) fn load(store: &dyn Store, units: &[UnitId]) -> Result<Rows, StoreError> {
     let mut rows = Rows::default();
-    units.iter().take(BATCH_MAX).try_for_each(|unit| rows.find_unit(store, *unit))?;
+    units.iter().take(BATCH_MAX).try_for_each(|unit| rows.load_unit(store, *unit))?;
     Ok(rows)
 }
 
-pub(in crate::engine) fn decide(
-    mut rows: Rows,
-    units: &[UnitId],
-    cx: &mut Context<'_>,
-) -> Decision {
+pub(crate) fn decide(mut rows: Rows, units: &[UnitId], cx: &mut Context<'_>) -> Decision {
     if let Err(refusal) = check::batch("units", units.len()) {
         return Decision::refuse(refusal);
     }
-    let assimilated = units.iter().map(|unit| one(&mut rows, *unit, cx)).collect();
+    let assimilated = units.iter().map(|unit| assimilate_unit(&mut rows, *unit, cx)).collect();
     Decision { reply: Reply::Assimilated(assimilated), writes: rows.into_writes() }
 }
 
-fn one(rows: &mut Rows, id: UnitId, cx: &mut Context<'_>) -> Assimilated {
+fn assimilate_unit(rows: &mut Rows, id: UnitId, cx: &mut Context<'_>) -> Assimilated {
     let canonical = match rows.unit(id).map(|unit| &unit.state) {
         Some(UnitState::Validated { canonical }) => *canonical,
         Some(UnitState::Done { .. }) => return Assimilated::AlreadyDone,
@@ -40,9 +36,7 @@ fn one(rows: &mut Rows, id: UnitId, cx: &mut Context<'_>) -> Assimilated {
             | UnitState::Failed { .. }
             | UnitState::Cancelled,
         )
-        | None => {
-            return Assimilated::NotValidated(id);
-        }
+        | None => return Assimilated::NotValidated(id),
     };
     let unit = rows.unit_mut(id);
     unit.state = UnitState::Done { canonical };

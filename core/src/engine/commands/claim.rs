@@ -1,115 +1,99 @@
-//! A host comes back that chose units itself while there was no coordinator, and asks for them by number.
+//! Grants leases for the units that a host assigned to itself during a coordinator outage.
 //!
-//! What it gets are leases like any others, so that reports, credit and blame are those of all work. What is
-//! different is what its answer is worth: `audit.rs` has a second host asked about every one of them.
-//! `worker/selfchosen/SELFCHOSEN.md` says why that is enough.
+//! These are ordinary leases, so reports, credit and blame work as usual. The difference is that
+//! `unit/sampling.rs` has a second host check every such result. `worker/selfchosen/SELFCHOSEN.md`
+//! explains why that is sufficient.
 
 use std::collections::BTreeMap;
 
-use super::request::{lease, name};
-use crate::api::command::{Claim, Request};
+use super::request::{Lessee, add_grants, lease};
+use crate::api::command::Claim;
 use crate::api::refusal::Refusal;
 use crate::api::reply::{Claimed, LeaseGrant, Leased, Reply};
 use crate::base::digest::Digest;
 use crate::base::id::{HostId, UnitId};
 use crate::base::limits::{BATCH_MAX, LEASES_PER_HOST_MAX};
-use crate::engine::ground::check;
-use crate::engine::ground::context::{Context, Decision};
-use crate::engine::ground::rows::Rows;
-use crate::engine::work::draw::is_founding;
+use crate::engine::state::context::{Context, Decision};
+use crate::engine::state::rows::Rows;
+use crate::engine::state::{check, grant};
+use crate::engine::work::draw::is_bootstrapping;
 use crate::engine::work::role::Role;
 use crate::host::Host;
-use crate::host::availability::AvailabilityForecast;
-use crate::host::lease::Lease;
 use crate::job::{Job, JobState};
 use crate::store::{Store, StoreError};
 use crate::trust::Plan;
 use crate::unit::WorkUnit;
 
-pub(in crate::engine) struct Loaded {
+pub(crate) struct Loaded {
     rows: Rows,
     has_job: bool,
-    /// Whether hardly anybody has standing in the job.
-    is_founding: bool,
+    /// Whether too few hosts are trusted for any result to be accepted alone.
+    is_bootstrapping: bool,
 }
 
-pub(in crate::engine) fn load(
+pub(crate) fn load(
     store: &dyn Store,
     claim: &Claim,
     cx: &Context<'_>,
 ) -> Result<Loaded, StoreError> {
-    let mut loaded = Loaded { rows: Rows::default(), has_job: false, is_founding: false };
+    let mut loaded = Loaded { rows: Rows::default(), has_job: false, is_bootstrapping: false };
     let Some(job) = store.job(claim.job)? else { return Ok(loaded) };
     loaded.has_job = true;
-    loaded.is_founding = is_founding(store, &job, cx)?;
+    loaded.is_bootstrapping = is_bootstrapping(store, &job, cx)?;
     loaded.rows.add_job(job);
-    if loaded.rows.find_host(store, claim.host)? {
+    if loaded.rows.try_load_host(store, claim.host)? {
         for (index, _) in claim.units.iter().take(BATCH_MAX) {
-            loaded.rows.find_unit_and_hosts(store, claim.job.unit(*index))?;
+            loaded.rows.load_unit_and_hosts(store, claim.job.unit(*index))?;
         }
     }
     Ok(loaded)
 }
 
-pub(in crate::engine) fn decide(loaded: Loaded, claim: &Claim, cx: &mut Context<'_>) -> Decision {
-    if let Err(refusal) = may_claim(&loaded, claim, cx) {
+pub(crate) fn decide(loaded: Loaded, claim: &Claim, cx: &mut Context<'_>) -> Decision {
+    if let Err(refusal) = validate(&loaded, claim, cx) {
         return Decision::refuse(refusal);
     }
     let Loaded { mut rows, .. } = loaded;
     rows.host_mut(claim.host).block = claim.block;
     rows.host_mut(claim.host).seen_at = cx.now;
-    // What it asks for it has computed already.
-    let (host, block) = (claim.host, claim.block);
-    let request = Request { host, count: 1, block, outlook: AvailabilityForecast::ALWAYS };
+    let lessee = Lessee { host: claim.host, role: Role::Trusted, may_share: false };
     let (mut leased, mut taken) = (Leased::default(), Vec::new());
     for (index, sealed) in claim.units.iter().copied().collect::<BTreeMap<u32, Digest>>() {
         let unit = claim.job.unit(index);
-        if let Some(grant) = granted(&rows, unit, claim.host, &sealed) {
-            name(&mut leased, claim.job, &rows, [grant]);
+        if let Some(grant) = existing_grant(&rows, unit, claim.host, &sealed) {
+            add_grants(&mut leased, claim.job, &rows, [grant]);
             continue;
         }
-        if !is_free(&rows, unit, rows.host(claim.host)) {
+        if !is_claimable(&rows, unit, rows.host(claim.host)) {
             taken.push(unit);
             continue;
         }
         let job = rows.job_mut(claim.job);
         job.counts.waiting -= 1;
         job.counts.open += 1;
-        job.begun_ahead += 1;
-        rows.new_unit(WorkUnit::new(unit));
-        let grant = lease(&mut rows, unit, request, (Role::Believed, false), cx);
-        if let Some(replica) = rows.unit_mut(unit).replica_mut(grant.replica.number) {
-            replica.sealed = Some(Box::new(sealed));
+        job.begun_ahead += 1; // `begun_ahead`: units started out of order
+        rows.create_unit(WorkUnit::new(unit));
+        let grant = lease(&mut rows, unit, lessee, cx);
+        if let Some(replica) = rows.replica_mut(grant.replica) {
+            replica.sealed = Some(Box::new(sealed)); // `sealed`: commitment hash
         }
-        name(&mut leased, claim.job, &rows, [grant]);
+        add_grants(&mut leased, claim.job, &rows, [grant]);
     }
     let reply = Reply::Claimed(Claimed { leased, taken });
     Decision { reply, writes: rows.into_writes() }
 }
 
-/// The lease that the host holds for this very answer: it says again what it said, as our reply was lost.
-fn granted(rows: &Rows, unit: UnitId, host: HostId, sealed: &Digest) -> Option<LeaseGrant> {
-    let replica = rows
-        .unit(unit)?
-        .replicas
-        .iter()
-        .find(|replica| replica.host == host && replica.sealed.as_deref() == Some(sealed))?;
-    let replica = unit.replica(replica.number);
-    let Lease { deadline_at, hard_deadline_at, .. } = *rows.host(host).lease(replica)?;
-    let raised = rows.unit(unit)?.raised_limits();
-    Some(LeaseGrant {
-        replica,
-        deadline_at,
-        hard_deadline_at,
-        resume_from: None,
-        replay: None,
-        raised,
-        inputs: None,
-    })
+/// Finds the host's lease for the same commitment. A host repeats its claim if the reply was lost.
+fn existing_grant(rows: &Rows, id: UnitId, host: HostId, sealed: &Digest) -> Option<LeaseGrant> {
+    let unit = rows.unit(id)?;
+    let mut replicas = unit.replicas.iter();
+    let replica = replicas.find(|it| it.host == host && it.sealed.as_deref() == Some(sealed))?;
+    let lease = rows.host(host).lease(id.replica(replica.number))?;
+    Some(grant::new(*lease, unit.raised_limits()))
 }
 
-/// Whether the unit is one that nobody ever had, and the host may hold one more.
-fn is_free(rows: &Rows, unit: UnitId, host: &Host) -> bool {
+/// Whether the unit was never leased, and the host may hold another lease.
+fn is_claimable(rows: &Rows, unit: UnitId, host: &Host) -> bool {
     let job = rows.job(unit.job);
     job.state == JobState::Open
         && unit.index < job.units_total
@@ -117,21 +101,22 @@ fn is_free(rows: &Rows, unit: UnitId, host: &Host) -> bool {
         && host.leases.len() < LEASES_PER_HOST_MAX
 }
 
-fn may_claim(loaded: &Loaded, claim: &Claim, cx: &Context<'_>) -> Result<(), Refusal> {
-    let Loaded { rows, has_job, is_founding } = loaded;
+fn validate(loaded: &Loaded, claim: &Claim, cx: &Context<'_>) -> Result<(), Refusal> {
+    let Loaded { rows, has_job, is_bootstrapping } = loaded;
     if !has_job {
         return Err(Refusal::UnknownJob(claim.job));
     }
-    let host = rows.find(claim.host).ok_or(Refusal::UnknownHost(claim.host))?;
+    let host = rows.get_host(claim.host).ok_or(Refusal::UnknownHost(claim.host))?;
     check::active(host, cx.now)?;
     check::batch("units", claim.units.len())?;
     let job: &Job = rows.job(claim.job);
-    let misfit = |misfit| Refusal::Misfit { job: job.id, misfit };
-    host.fits(job).map_err(misfit)?;
-    // Where equal voices of whoever asks make an answer, two who choose alike would make one.
+    host.fits(job).map_err(|misfit| Refusal::Misfit { job: job.id, misfit })?;
+    // In a job with a quorum, two colluding hosts could self-assign the same unit and decide it.
     let plan = job.policy.confidence.as_ref().map(Plan::new);
+    // `NotSelfChosen` means that the job does not allow self-assignment.
     let plan = plan.ok_or(Refusal::NotSelfChosen(claim.job))?;
-    if *is_founding || !host.has_standing(plan.probation) {
+    if *is_bootstrapping || !host.is_trusted(plan.probation) {
+        // `NoStanding` means that the host is not trusted yet.
         return Err(Refusal::NoStanding { host: claim.host, job: claim.job });
     }
     Ok(())

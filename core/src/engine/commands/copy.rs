@@ -1,7 +1,7 @@
 //! Copies a batch of results from a source job, and advances the cursor in the same transaction.
 //!
-//! A reused unit gets its own row, so it outlives the source job. Its hosts vouch for it as they do
-//! for the original, so it is computed again if one of them is caught. They are not paid again.
+//! A reused unit gets its own row, so it outlives the source job. It depends on the same hosts as
+//! the original, so it is recomputed if one of them is caught. They are not paid again.
 
 use std::collections::BTreeSet;
 
@@ -9,41 +9,33 @@ use crate::api::command::CopyResults;
 use crate::api::reply::Reply;
 use crate::base::id::UnitId;
 use crate::base::limits::REUSE_BATCH;
-use crate::engine::ground::check;
-use crate::engine::ground::context::{Context, Decision};
-use crate::engine::ground::rows::Rows;
+use crate::engine::state::check;
+use crate::engine::state::context::{Context, Decision};
+use crate::engine::state::rows::Rows;
 use crate::engine::unit::advance::end_job_if_last;
 use crate::job::{JobState, ReuseCursor};
 use crate::store::{Store, StoreError};
 use crate::unit::replica::{Replica, ReplicaState, Verdict};
-use crate::unit::transition;
-use crate::unit::{UnitState, WorkUnit};
+use crate::unit::{UnitState, WorkUnit, transition};
 
-/// `None` if the batch is stale, for example because the job was cancelled.
-pub(in crate::engine) fn load(
-    store: &dyn Store,
-    batch: &CopyResults,
-) -> Result<Option<Rows>, StoreError> {
+/// Returns `None` if the batch is stale, for example because the job was cancelled.
+pub(crate) fn load(store: &dyn Store, batch: &CopyResults) -> Result<Option<Rows>, StoreError> {
     let job = store.job(batch.job)?.filter(|job| job.reusing == Some(batch.from));
     let Some(job) = job else { return Ok(None) };
     let mut rows = Rows::default();
     rows.add_job(job);
     for (index, source) in batch.pairs.iter().take(REUSE_BATCH) {
-        rows.find_unit(store, batch.job.unit(*index))?;
-        rows.find_unit_and_hosts(store, batch.from.source.unit(*source))?;
+        rows.load_unit(store, batch.job.unit(*index))?;
+        rows.load_unit_and_hosts(store, batch.from.source.unit(*source))?;
     }
     Ok(Some(rows))
 }
 
-pub(in crate::engine) fn decide(
-    rows: Option<Rows>,
-    batch: &CopyResults,
-    cx: &mut Context<'_>,
-) -> Decision {
+pub(crate) fn decide(rows: Option<Rows>, batch: &CopyResults, cx: &mut Context<'_>) -> Decision {
     if let Err(refusal) = check::within("pairs", batch.pairs.len() as u64, 0, REUSE_BATCH as u64) {
         return Decision::refuse(refusal);
     }
-    let Some(mut rows) = rows else { return Decision { reply: Reply::Copied, writes: Vec::new() } };
+    let Some(mut rows) = rows else { return Decision::reply_only(Reply::Copied) };
     let units_total = rows.job(batch.job).units_total;
     for (index, source) in &batch.pairs {
         let id = batch.job.unit(*index);
@@ -63,16 +55,16 @@ pub(in crate::engine) fn decide(
     Decision { reply: Reply::Copied, writes: rows.into_writes() }
 }
 
-/// A done unit with the result of `source`, if that result is still valid.
+/// Builds a done unit with the result of `source`, if that result is still valid.
 fn copy(rows: &Rows, source: UnitId, id: UnitId) -> Option<WorkUnit> {
     let unit = rows.unit(source)?;
     let (canonical, job) = (unit.canonical()?, rows.job(source.job));
     // A cancelled job keeps the results of hosts that were caught.
-    let spoilt = rows.spoilt_chains(source);
-    let counts = |replica: &Replica| !spoilt.contains(&replica.chain);
+    let tainted = rows.tainted_chains(source);
+    let is_untainted = |replica: &Replica| !tainted.contains(&replica.chain);
     let is_valid = match unit.reused_from {
-        Some(_) => spoilt.is_empty(),
-        None => transition::stands(unit, &job.policy, counts),
+        Some(_) => tainted.is_empty(),
+        None => transition::is_supported(unit, &job.policy, is_untainted),
     };
     // The source had finished, but may have been reopened since.
     let is_audited =
@@ -81,17 +73,18 @@ fn copy(rows: &Rows, source: UnitId, id: UnitId) -> Option<WorkUnit> {
         return None;
     }
     let mut copy = WorkUnit { raised: unit.raised.clone(), ..WorkUnit::new(id) };
-    let votes = unit.voices().filter(|it| counts(it) && it.verdict() == Some(Verdict::Valid));
+    let votes = unit.voters().filter(|it| is_untainted(it) && it.verdict() == Some(Verdict::Valid));
     for vote in votes {
         // Hosts whose checkpoints the vote continued have contributed to it.
         let chain = copy.next_number();
         let earlier =
             unit.replicas.iter().filter(|it| it.chain == vote.chain && it.number != vote.number);
         for replica in earlier {
-            let replica = unpaid(replica, copy.next_number(), chain);
+            let replica = copy_replica(replica, copy.next_number(), chain);
+            // `is_voice` is set if the replica counts as a vote.
             copy.add(Replica { is_voice: false, state: ReplicaState::Aborted, ..replica });
         }
-        copy.add(unpaid(vote, copy.next_number(), chain));
+        copy.add(copy_replica(vote, copy.next_number(), chain));
     }
     let first = copy.first_valid()?.number;
     copy.replica_mut(first)?.state = canonical.state.clone();
@@ -101,14 +94,15 @@ fn copy(rows: &Rows, source: UnitId, id: UnitId) -> Option<WorkUnit> {
     Some(copy)
 }
 
-/// Signatures and checkpoints are bound to the source's manifest, so they are left out.
-fn unpaid(replica: &Replica, number: u16, chain: u16) -> Replica {
+/// Copies a replica without its credit, or its signatures and checkpoints, which are bound to the
+/// source's manifest.
+fn copy_replica(replica: &Replica, number: u16, chain: u16) -> Replica {
     Replica {
         number,
         chain,
         is_paid: false,
         signed: None,
-        sealed: None,
+        sealed: None, // commitment hash
         resumed_from: None,
         checkpoint: None,
         ..replica.clone()
@@ -125,6 +119,6 @@ fn insert(rows: &mut Rows, unit: WorkUnit) {
     job.counts.waiting -= 1;
     job.counts.done += 1;
     job.reused += 1;
-    unit.hosts().for_each(|host| rows.vouch(host, unit.id));
-    rows.new_unit(unit);
+    unit.hosts().for_each(|host| rows.record_vote(host, unit.id));
+    rows.create_unit(unit);
 }

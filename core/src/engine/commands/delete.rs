@@ -1,37 +1,37 @@
-//! A scientist deletes a job that has ended: nobody finds it any more, and its files may go.
+//! Deletes a job that has ended. Queries no longer find it, and its blobs can be swept.
 //!
-//! The rows of its units stay, without what was written in them: credit, standing and evidence rest on who answered what.
-//! `Expire` empties them, a bounded number at a time.
+//! Its unit rows remain, because credit, trust and evidence depend on who reported which result.
+//! `Expire` removes their inline outputs, in batches.
 
 use crate::api::command::Delete;
 use crate::api::refusal::Refusal;
 use crate::api::reply::Reply;
 use crate::base::id::JobId;
-use crate::engine::ground::context::{Context, Decision};
-use crate::engine::ground::rows::Rows;
+use crate::engine::state::context::{Context, Decision};
+use crate::engine::state::rows::Rows;
 use crate::job::{Job, JobState};
 use crate::query::jobs_reusing;
 use crate::store::{Store, StoreError};
 
-pub(in crate::engine) struct Loaded {
+pub(crate) struct Loaded {
     rows: Rows,
-    is_known: bool,
+    exists: bool,
     /// A job that is copying results from this one.
     reader: Option<JobId>,
 }
 
-pub(in crate::engine) fn load(store: &dyn Store, delete: &Delete) -> Result<Loaded, StoreError> {
+pub(crate) fn load(store: &dyn Store, delete: &Delete) -> Result<Loaded, StoreError> {
     let mut rows = Rows::default();
     let job = store.job(delete.job)?;
-    job.iter().flat_map(connected).try_for_each(|other| rows.load_job(store, other))?;
-    let is_known = job.map(|job| rows.add_job(job)).is_some();
+    job.iter().flat_map(dependencies).try_for_each(|other| rows.load_job(store, other))?;
+    let exists = job.map(|job| rows.add_job(job)).is_some();
     let reader = jobs_reusing(store)?.into_iter().find(|(_, cursor)| cursor.source == delete.job);
-    Ok(Loaded { rows, is_known, reader: reader.map(|(job, _)| job) })
+    Ok(Loaded { rows, exists, reader: reader.map(|(job, _)| job) })
 }
 
-pub(in crate::engine) fn decide(loaded: Loaded, delete: Delete, cx: &mut Context<'_>) -> Decision {
-    let Loaded { mut rows, is_known, reader } = loaded;
-    if !is_known {
+pub(crate) fn decide(loaded: Loaded, delete: Delete, cx: &mut Context<'_>) -> Decision {
+    let Loaded { mut rows, exists, reader } = loaded;
+    if !exists {
         return Decision::refuse(Refusal::UnknownJob(delete.job));
     }
     let job = rows.job(delete.job);
@@ -50,7 +50,7 @@ pub(in crate::engine) fn decide(loaded: Loaded, delete: Delete, cx: &mut Context
     if let Some(by) = job.needed_by() {
         return Decision::refuse(Refusal::Needed { job: delete.job, by });
     }
-    for other in connected(job) {
+    for other in dependencies(job) {
         let other = &mut rows.job_mut(other).workflow;
         other.readers.retain(|reader| *reader != delete.job);
         other.member_of.retain(|workflow| *workflow != delete.job);
@@ -59,12 +59,12 @@ pub(in crate::engine) fn decide(loaded: Loaded, delete: Delete, cx: &mut Context
     job.deleted_at = Some(cx.now);
     job.state = JobState::Cancelling { next: 0 };
     job.stored_bytes = 0;
-    cx.effects.due(cx.now);
-    cx.effects.changed(delete.job);
+    cx.effects.expire_at(cx.now);
+    cx.effects.job_changed(delete.job);
     Decision { reply: Reply::Deleted, writes: rows.into_writes() }
 }
 
-/// The jobs that this one needs.
-fn connected(job: &Job) -> Vec<JobId> {
+/// The jobs that this job reads or has as stages.
+fn dependencies(job: &Job) -> Vec<JobId> {
     [job.workflow.sources.as_slice(), &job.workflow.stages].concat()
 }

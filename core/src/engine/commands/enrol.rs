@@ -1,6 +1,5 @@
-//! A host joins, or says hello again. The same key is always the same host, and a host that is
-//! known needs no invite. One that is forgotten
-//! never comes back.
+//! Registers a host, or updates it when it reconnects. A key always identifies the same host, and a
+//! registered host needs no invite. An erased host cannot enrol again.
 
 use std::sync::Arc;
 
@@ -11,24 +10,24 @@ use crate::api::reply::Reply;
 use crate::base::id::{HostId, VolunteerId};
 use crate::base::limits::{MEMORY_BYTES_MAX, PROFILES_MAX};
 use crate::credit::MicroCredits;
-use crate::engine::ground::context::{Context, Decision};
-use crate::engine::ground::{admission, check};
+use crate::engine::state::context::{Context, Decision};
+use crate::engine::state::{admission, check};
 use crate::host::volunteer::Volunteer;
 use crate::host::{Counters, Host, HostState, Standing};
 use crate::job::requirement::Capabilities;
 use crate::store::{LastIds, Store, StoreError, Write};
 
-pub(in crate::engine) struct Loaded {
+pub(crate) struct Loaded {
     host: Option<Host>,
     invite: Option<Invite>,
-    /// The volunteer whom the invite names, if they are known.
+    /// The volunteer that the invite names, if they already exist.
     volunteer: Option<Volunteer>,
-    /// The host whose folder was copied.
+    /// The host whose data folder was copied to this machine.
     original: Option<Host>,
     last: LastIds,
 }
 
-pub(in crate::engine) fn load(store: &dyn Store, enrol: &Enrol) -> Result<Loaded, StoreError> {
+pub(crate) fn load(store: &dyn Store, enrol: &Enrol) -> Result<Loaded, StoreError> {
     let invite = enrol.token.as_ref().map_or(Ok(None), |token| store.invite(token))?;
     let volunteer = match invite.as_ref().map(|invite| &invite.role) {
         Some(Role::Host { volunteer: Some(name) }) => store.volunteer_by_name(name)?,
@@ -39,26 +38,34 @@ pub(in crate::engine) fn load(store: &dyn Store, enrol: &Enrol) -> Result<Loaded
     Ok(Loaded { host, invite, volunteer, original, last })
 }
 
-pub(in crate::engine) fn decide(loaded: Loaded, enrol: Enrol, cx: &Context<'_>) -> Decision {
-    if let Err(refusal) = may_enrol(loaded.host.as_ref(), &enrol) {
+pub(crate) fn decide(loaded: Loaded, enrol: Enrol, cx: &Context<'_>) -> Decision {
+    if let Err(refusal) = validate(loaded.host.as_ref(), &enrol) {
         return Decision::refuse(refusal);
     }
     if let Some(host) = loaded.host {
-        return greet(host, enrol, cx);
+        return update_host(host, enrol, cx);
     }
-    join(loaded, enrol, cx).unwrap_or_else(Decision::refuse)
+    create_host(loaded, enrol, cx).unwrap_or_else(Decision::refuse)
 }
 
-fn may_enrol(host: Option<&Host>, enrol: &Enrol) -> Result<(), Refusal> {
-    host.map_or(Ok(()), check::remembered)?;
-    // A tab's key was admitted without an invite, so it must not become a worker's.
+fn validate(host: Option<&Host>, enrol: &Enrol) -> Result<(), Refusal> {
+    host.map_or(Ok(()), check::not_erased)?;
+    // A browser tab's key was admitted without an invite, so it must not become a worker's.
     if host.is_some_and(|host| host.capabilities.is_browser() != enrol.capabilities.is_browser()) {
         return Err(Refusal::InviteNeeded);
     }
-    check_enrolment(enrol)
+    let Capabilities { slots, memory_bytes, profiles, isa, os, version, .. } = &enrol.capabilities;
+    check::name("nickname", &enrol.nickname)?;
+    check::name("isa", isa)?;
+    check::name("os", os)?;
+    check::name("version", version)?;
+    check::within("slots", (*slots).into(), 1, u16::MAX.into())?;
+    // A machine may have more memory than a unit can use.
+    check::within("memory_bytes", *memory_bytes, 1, MEMORY_BYTES_MAX.saturating_mul(1_024))?;
+    check::within("profiles", profiles.len() as u64, 1, PROFILES_MAX as u64)
 }
 
-fn greet(mut host: Host, enrol: Enrol, cx: &Context<'_>) -> Decision {
+fn update_host(mut host: Host, enrol: Enrol, cx: &Context<'_>) -> Decision {
     let reply = Reply::Enrolled { host: host.id, volunteer: host.volunteer };
     (host.nickname, host.block) = (enrol.nickname, enrol.block);
     host.capabilities = Arc::new(enrol.capabilities);
@@ -69,16 +76,16 @@ fn greet(mut host: Host, enrol: Enrol, cx: &Context<'_>) -> Decision {
     Decision { reply, writes: vec![Write::PutHost(Box::new(host))] }
 }
 
-fn join(loaded: Loaded, enrol: Enrol, cx: &Context<'_>) -> Result<Decision, Refusal> {
+fn create_host(loaded: Loaded, enrol: Enrol, cx: &Context<'_>) -> Result<Decision, Refusal> {
     let mut writes = Vec::new();
     let mut name = None;
     let original =
         loaded.original.filter(|host| host.is_active() && !host.capabilities.is_browser());
     let original = original.map(|host| host.volunteer);
     let invite = admission::redeem(loaded.invite.clone(), cx);
-    let copied = original.filter(|_| invite.is_err() && !cx.settings.open_enrolment);
-    if copied.is_some() {
-        // Its invite admitted the machine that it was copied from, and was for no more.
+    let inherited = original.filter(|_| invite.is_err() && !cx.settings.open_enrolment);
+    if inherited.is_some() {
+        // The copied invite was valid only for the original host, which now vouches for this one.
     } else if enrol.token.is_some() {
         let invite = invite?;
         name = match &invite.role {
@@ -89,8 +96,8 @@ fn join(loaded: Loaded, enrol: Enrol, cx: &Context<'_>) -> Result<Decision, Refu
     } else if !cx.settings.open_enrolment && !enrol.capabilities.is_browser() {
         return Err(Refusal::InviteNeeded);
     }
-    let known = copied.or_else(|| loaded.volunteer.map(|volunteer| volunteer.id));
-    let volunteer = known.unwrap_or_else(|| {
+    let existing = inherited.or_else(|| loaded.volunteer.map(|volunteer| volunteer.id));
+    let volunteer = existing.unwrap_or_else(|| {
         let id = VolunteerId(loaded.last.volunteer + 1);
         writes.push(Write::PutVolunteer(Volunteer { id, name, joined_at: cx.now }));
         id
@@ -117,16 +124,4 @@ fn join(loaded: Loaded, enrol: Enrol, cx: &Context<'_>) -> Result<Decision, Refu
         forgotten_at: None,
     })));
     Ok(Decision { reply: Reply::Enrolled { host, volunteer }, writes })
-}
-
-fn check_enrolment(enrol: &Enrol) -> Result<(), Refusal> {
-    let Capabilities { slots, memory_bytes, profiles, isa, os, version, .. } = &enrol.capabilities;
-    check::name("nickname", &enrol.nickname)?;
-    check::name("isa", isa)?;
-    check::name("os", os)?;
-    check::name("version", version)?;
-    check::within("slots", (*slots).into(), 1, u16::MAX.into())?;
-    // A machine may well have more; a unit cannot use it.
-    check::within("memory_bytes", *memory_bytes, 1, MEMORY_BYTES_MAX.saturating_mul(1_024))?;
-    check::within("profiles", profiles.len() as u64, 1, PROFILES_MAX as u64)
 }

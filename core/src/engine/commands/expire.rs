@@ -1,114 +1,105 @@
-//! Does what is due: leases that ended, units of suspended hosts and of jobs that are cancelled or computed again, hosts that
-//! were suspended for a while, audits at the end of a job, lots that fall, units whose pause is over.
+//! Runs all timed work that is due: lease expiry, the end of suspensions, rechecks of caught hosts'
+//! units, job sweeps, audit selection, auditor draws, dispute timeouts, rebalancing, and the
+//! announcement of units whose backoff has ended.
 //!
-//! One `Expire` touches a bounded number of units; if more is due, the engine asks for another one
-//! at once.
+//! One `Expire` touches a bounded number of units. If more work is due, the engine requests another
+//! one immediately.
 
 use super::sweep::Sweep;
 use crate::api::reply::Reply;
 use crate::base::id::{HostId, JobId, ReplicaId};
 use crate::base::limits::{EXPIRE_BATCH, EXPIRE_HOSTS, JOBS_OPEN_MAX};
 use crate::base::time::Timestamp;
-use crate::engine::ground::context::{Context, Decision};
-use crate::engine::ground::rows::Rows;
+use crate::engine::state::context::{Context, Decision};
+use crate::engine::state::rows::Rows;
 use crate::engine::trust::reopen::{self, Reopening};
 use crate::engine::trust::{audit, judge, question};
-use crate::engine::unit::advance::{advance, announce};
+use crate::engine::unit::advance::{advance, reannounce};
 use crate::engine::work::balance;
 use crate::engine::work::draw::{self, Draws};
 use crate::host::{Host, HostState};
 use crate::store::{Store, StoreError};
-use crate::unit::dispute::is_question;
+use crate::unit::dispute::is_question as is_dispute_question;
 use crate::unit::replica::{Failure, ReplicaState};
 
-pub(in crate::engine) struct Loaded {
+pub(crate) struct Loaded {
     rows: Rows,
-    /// Leases that have ended.
-    due: Vec<ReplicaId>,
-    /// Hosts that have something due.
+    /// Leases that have reached their deadline.
+    expired: Vec<ReplicaId>,
+    /// Hosts with an expired lease, an ended suspension or a pending recheck.
     hosts: Vec<HostId>,
-    /// Units of a suspended host.
     reopening: Option<Reopening>,
-    /// The units of a job that is cancelled or computed again, as far as they are looked at this time.
     sweep: Option<Sweep>,
-    /// Answers among which audits are to be drawn.
     audits: Option<audit::Page>,
     draws: Draws,
-    disputes: judge::Due,
-    /// What others are to compute for whoever holds it.
-    balance: balance::Found,
-    /// Units whose pause is over, by job.
+    disputes: judge::DueDisputes,
+    moves: balance::Moves,
+    /// The number of units whose backoff has ended, per job.
     waking: Vec<(JobId, u32)>,
 }
 
-pub(in crate::engine) fn load(
-    store: &dyn Store,
-    cx: &mut Context<'_>,
-) -> Result<Loaded, StoreError> {
+pub(crate) fn load(store: &dyn Store, cx: &mut Context<'_>) -> Result<Loaded, StoreError> {
     let mut rows = Rows::default();
-    let mut due: Vec<ReplicaId> = Vec::new();
+    let mut expired: Vec<ReplicaId> = Vec::new();
     let mut reopening = None;
     let mut hosts = Vec::new();
     for host in store.hosts_due(cx.now, EXPIRE_HOSTS)? {
         if reopening.is_none() {
             reopening = reopen::load(store, &mut rows, &host)?;
         }
-        due.extend(host.leases.iter().filter(|lease| lease.is_due(cx.now)).map(|l| l.replica));
+        expired.extend(host.leases.iter().filter(|lease| lease.is_due(cx.now)).map(|l| l.replica));
         hosts.push(host.id);
         rows.add_host(host);
-        if due.len() >= EXPIRE_BATCH {
+        if expired.len() >= EXPIRE_BATCH {
             break;
         }
     }
-    due.truncate(EXPIRE_BATCH);
-    for replica in &due {
-        rows.find_unit_and_hosts(store, replica.unit)?;
+    expired.truncate(EXPIRE_BATCH);
+    for replica in &expired {
+        rows.load_unit_and_hosts(store, replica.unit)?;
     }
     let sweep = Sweep::load(store, &mut rows)?;
     let audits = audit::load(store, &mut rows)?;
     let draws = draw::load(store, &mut rows, &hosts, cx)?;
     let disputes = judge::load(store, &mut rows, &hosts, cx)?;
-    let balance = balance::load(store, &mut rows, cx)?;
-    let waking = store.units_waking(*cx.announced_until, cx.now)?;
-    Ok(Loaded { rows, due, hosts, reopening, sweep, audits, draws, disputes, balance, waking })
+    let moves = balance::load(store, &mut rows, cx)?;
+    let waking = store.units_waking(*cx.announced_until, cx.now)?; // `units_waking`: becoming ready
+    Ok(Loaded { rows, expired, hosts, reopening, sweep, audits, draws, disputes, moves, waking })
 }
 
-pub(in crate::engine) fn decide(loaded: Loaded, cx: &mut Context<'_>) -> Decision {
-    let Loaded { mut rows, due, hosts, reopening, sweep, audits, draws, .. } = loaded;
-    let Loaded { disputes, balance, waking, .. } = loaded;
-    hosts.into_iter().for_each(|host| let_on(&mut rows, host, cx.now));
-    for replica in &due {
-        expire(&mut rows, *replica, cx);
+pub(crate) fn decide(loaded: Loaded, cx: &mut Context<'_>) -> Decision {
+    let Loaded { mut rows, expired, hosts, reopening, sweep, audits, draws, .. } = loaded;
+    let Loaded { disputes, moves, waking, .. } = loaded;
+    hosts.into_iter().for_each(|host| end_suspension(&mut rows, host, cx.now));
+    for replica in &expired {
+        expire_lease(&mut rows, *replica, cx);
     }
     if let Some(reopening) = reopening {
         reopen::reopen(&mut rows, &reopening, cx);
     }
     if let Some(sweep) = sweep {
-        sweep.go_on(&mut rows, cx);
+        sweep.run(&mut rows, cx);
     }
     if let Some(audits) = audits {
-        audit::settle(&mut rows, audits, cx);
+        audit::select(&mut rows, audits, cx);
     }
     draw::draw(&mut rows, draws, cx);
-    judge::move_on(&mut rows, &disputes, cx);
-    balance::balance(&mut rows, balance, cx);
+    judge::process(&mut rows, &disputes, cx);
+    balance::apply(&mut rows, moves, cx);
     for (job, count) in waking {
         cx.effects.work_ready(job, count);
     }
-    while let Some(host) = cx.crowd.wakeups.pop_due(cx.now) {
+    while let Some(host) = cx.tracker.wakeups.pop_due(cx.now) {
         cx.effects.refill(host);
     }
-    // Also back, if the machine's clock was set back: what is announced twice does no harm.
+    // This moves backwards if the clock was set back. Announcing a unit twice is harmless.
     *cx.announced_until = cx.now;
-    Decision { reply: Reply::Expired { leases: due.len() }, writes: rows.into_writes() }
+    Decision { reply: Reply::Expired { leases: expired.len() }, writes: rows.into_writes() }
 }
 
-/// When there is something to expire next; now, if this time there was too much for one go.
-pub(in crate::engine) fn next_at(
-    store: &dyn Store,
-    now: Timestamp,
-) -> Result<Option<Timestamp>, StoreError> {
-    let swept = store.jobs_swept(JOBS_OPEN_MAX)?;
+/// The time of the next `Expire`. It is `now` if the last one left work unfinished.
+pub(crate) fn next_at(store: &dyn Store, now: Timestamp) -> Result<Option<Timestamp>, StoreError> {
+    let swept = store.jobs_swept(JOBS_OPEN_MAX)?; // jobs being cancelled, retried or deleted
     if swept.iter().any(|job| job.sweep_next().is_some()) {
         return Ok(Some(now));
     }
@@ -120,8 +111,8 @@ pub(in crate::engine) fn next_at(
     Ok(times.flatten().min().map(|at| at.max(now)))
 }
 
-/// A host that was suspended for a while may try again.
-fn let_on(rows: &mut Rows, host: HostId, now: Timestamp) {
+/// Reactivates a host whose temporary suspension has ended.
+fn end_suspension(rows: &mut Rows, host: HostId, now: Timestamp) {
     match rows.host(host).state {
         HostState::Suspended { until: Some(until), .. } if until <= now => {
             rows.host_mut(host).state = HostState::Active;
@@ -130,34 +121,33 @@ fn let_on(rows: &mut Rows, host: HostId, now: Timestamp) {
     }
 }
 
-fn expire(rows: &mut Rows, id: ReplicaId, cx: &mut Context<'_>) {
-    if is_question(id) {
-        return question::lapse(rows, id, cx);
+fn expire_lease(rows: &mut Rows, id: ReplicaId, cx: &mut Context<'_>) {
+    if is_dispute_question(id) {
+        return question::expire(rows, id, cx);
     }
-    let Some(replica) = rows.unit(id.unit).and_then(|unit| unit.replica(id.number)) else {
-        return;
-    };
-    let (number, host) = (id.number, replica.host);
+    let Some(host) = rows.replica(id).map(|replica| replica.host) else { return };
     let host = rows.host_mut(host);
     // An earlier item of this batch may have ended the unit, and with it the lease.
     let Some(lease) = host.release(id) else { return };
     let is_overdue = lease.deadline_at == lease.hard_deadline_at
-        && cx.crowd.is_working(host.id)
+        && cx.tracker.is_working(host.id)
         && !host.capabilities.is_browser();
-    let state = lost(host);
+    let state = record_expiry(host);
     cx.effects.abort(host.id, id);
-    if let Some(replica) = rows.unit_mut(id.unit).replica_mut(number) {
+    if let Some(replica) = rows.replica_mut(id) {
         replica.state = state;
+        // `is_voice` is set if the replica counts as a vote.
         if !replica.is_voice {
-            return announce(rows, id.unit, cx);
+            return reannounce(rows, id.unit, cx);
         }
         replica.failure = is_overdue.then_some(Failure::Deadline);
     }
     advance(rows, id, cx);
 }
 
-/// A host that was suspended or forgotten did not miss its deadline: its leases were taken back.
-fn lost(host: &mut Host) -> ReplicaState {
+/// Counts an expiry against the host, and returns the replica's new state. An inactive host did not
+/// miss its deadline: the engine ended its leases.
+fn record_expiry(host: &mut Host) -> ReplicaState {
     if !host.is_active() {
         return ReplicaState::Aborted;
     }

@@ -1,5 +1,5 @@
-//! Submits a job that reuses the results of an earlier one. The job hands out no work until
-//! `copy.rs` has gone through all of its units.
+//! Submits a job that reuses the results of an earlier one. The job grants no leases until
+//! `copy.rs` has processed all of its units.
 
 use super::submit;
 use crate::account::Account;
@@ -7,16 +7,16 @@ use crate::api::command::Extend;
 use crate::api::refusal::Refusal;
 use crate::api::reply::Reply;
 use crate::base::id::JobId;
-use crate::engine::ground::context::{Context, Decision};
+use crate::engine::state::context::{Context, Decision};
 use crate::job::{Job, JobState, ReuseCursor};
 use crate::store::{Store, StoreError, Write};
 
-pub(in crate::engine) struct Loaded {
+pub(crate) struct Loaded {
     submit: submit::Loaded,
     source: Option<Job>,
 }
 
-pub(in crate::engine) fn load(
+pub(crate) fn load(
     store: &dyn Store,
     extend: &Extend,
     cx: &Context<'_>,
@@ -25,12 +25,8 @@ pub(in crate::engine) fn load(
     Ok(Loaded { submit: submit::load(store, &extend.submit, cx)?, source })
 }
 
-pub(in crate::engine) fn decide(
-    loaded: &Loaded,
-    extend: &Extend,
-    cx: &mut Context<'_>,
-) -> Decision {
-    if let Err(refusal) = may_extend(loaded, extend) {
+pub(crate) fn decide(loaded: &Loaded, extend: &Extend, cx: &mut Context<'_>) -> Decision {
+    if let Err(refusal) = validate(loaded, extend) {
         return Decision::refuse(refusal);
     }
     let mut decision = submit::decide(&loaded.submit, &extend.submit, cx);
@@ -39,29 +35,29 @@ pub(in crate::engine) fn decide(
         (Reply::Submitted { .. }, Some(job))
             if job.state == JobState::Open && job.counts.waiting > 0 && job.id != extend.source =>
         {
-            cx.effects.changed(job.id);
-            if written(&mut decision, job.id).is_none() {
+            cx.effects.job_changed(job.id);
+            if find_written_job(&mut decision, job.id).is_none() {
                 decision.writes.push(Write::PutJob(Box::new(job.clone())));
             }
             job.id
         }
         _ => return decision,
     };
-    if let Some(job) = written(&mut decision, id) {
+    if let Some(job) = find_written_job(&mut decision, id) {
         job.reusing.get_or_insert(ReuseCursor { source: extend.source, next: 0 });
     }
     decision
 }
 
-/// The job as the decision stores it, if it does.
-fn written(decision: &mut Decision, id: JobId) -> Option<&mut Job> {
+/// Finds the job among the decision's writes, at any position.
+fn find_written_job(decision: &mut Decision, id: JobId) -> Option<&mut Job> {
     decision.writes.iter_mut().find_map(|write| {
         let Write::PutJob(job) = write else { return None };
         (job.id == id).then_some(&mut **job)
     })
 }
 
-fn may_extend(loaded: &Loaded, extend: &Extend) -> Result<(), Refusal> {
+fn validate(loaded: &Loaded, extend: &Extend) -> Result<(), Refusal> {
     let source = loaded.source.as_ref().ok_or(Refusal::UnknownJob(extend.source))?;
     if source.deleted_at.is_some() {
         return Err(Refusal::Deleted(source.id));
@@ -80,7 +76,9 @@ fn may_extend(loaded: &Loaded, extend: &Extend) -> Result<(), Refusal> {
     if source.policy.confidence.is_some() && source.state != JobState::Finished {
         return Err(Refusal::NotAudited(source.id));
     }
-    // The copies count as stored by the new job.
-    let has_room = |it: &Account| it.may_submit(0, loaded.submit.held, source.stored_bytes);
-    loaded.submit.account.as_ref().map_or(Ok(()), has_room).map_err(Refusal::Reached)
+    // The copied results count towards the scientist's storage quota.
+    let may_store =
+        |it: &Account| it.may_submit(0, loaded.submit.stored_bytes, source.stored_bytes);
+    // `Reached` means that a quota is exhausted.
+    loaded.submit.account.as_ref().map_or(Ok(()), may_store).map_err(Refusal::Reached)
 }

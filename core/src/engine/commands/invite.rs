@@ -1,13 +1,13 @@
-//! Lets somebody join: the owner of the coordinator makes an invite.
+//! Creates an invite.
 
 use crate::account::invite::{Invite, Role};
 use crate::api::refusal::Refusal;
 use crate::api::reply::Reply;
-use crate::engine::ground::check;
-use crate::engine::ground::context::{Context, Decision};
+use crate::engine::state::check;
+use crate::engine::state::context::{Context, Decision};
 use crate::store::Write;
 
-pub(in crate::engine) fn decide(invite: Invite, cx: &Context<'_>) -> Decision {
+pub(crate) fn decide(invite: Invite, cx: &Context<'_>) -> Decision {
     if let Err(refusal) = check_invite(&invite, cx) {
         return Decision::refuse(refusal);
     }

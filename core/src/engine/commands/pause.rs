@@ -1,12 +1,12 @@
-//! The operator lets hosts finish what they have, and gives out nothing more for a while. The
-//! engine does not store this: a new one is paused only if its driver says so again.
+//! Pauses or resumes the grid. While it is paused, hosts finish their leases but get no new ones.
+//! The flag is not stored, so the driver must send it again to a new engine.
 
 use crate::api::reply::Reply;
 use crate::base::limits::JOBS_OPEN_MAX;
-use crate::engine::ground::context::{Context, Decision};
+use crate::engine::state::context::{Context, Decision};
 use crate::store::{Store, StoreError};
 
-pub(in crate::engine) fn pause(
+pub(crate) fn decide(
     store: &dyn Store,
     is_paused: bool,
     cx: &mut Context<'_>,
@@ -17,5 +17,5 @@ pub(in crate::engine) fn pause(
             cx.effects.work_ready(job.id, job.counts.waiting.saturating_add(job.counts.open));
         }
     }
-    Ok(Decision { reply: Reply::Noted, writes: Vec::new() })
+    Ok(Decision::reply_only(Reply::Noted)) // `Noted`: plain acknowledgement
 }

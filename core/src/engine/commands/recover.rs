@@ -1,4 +1,4 @@
-//! The effects that a crash may have swallowed, derived again from what is stored.
+//! Rebuilds the host tracker and the pending effects from the store after a restart.
 
 use crate::api::effect::Effect;
 use crate::base::limits::{BATCH_MAX, JOBS_OPEN_MAX, PAGE_MAX};
@@ -7,9 +7,9 @@ use crate::schedule::host_tracker::HostTracker;
 use crate::store::{Store, StoreError};
 use crate::unit::dispute::Dispute;
 
-/// Units to assimilate, parties and judges that are called, and jobs to ask for work of. Lost aborts need nothing: a host that was not
-/// told hears it at its next renewal.
-pub(in crate::engine) fn lost_effects(store: &dyn Store) -> Result<Vec<Effect>, StoreError> {
+/// Derives the effects that a crash may have lost: assimilations, prompts for dispute questions,
+/// and announcements of work. Aborts are not needed, since a host finds out at its next renewal.
+pub(crate) fn lost_effects(store: &dyn Store) -> Result<Vec<Effect>, StoreError> {
     let mut effects = Vec::new();
     let mut after = None;
     loop {
@@ -18,14 +18,14 @@ pub(in crate::engine) fn lost_effects(store: &dyn Store) -> Result<Vec<Effect>, 
         after = Some(*last);
         effects.push(Effect::Assimilate { units });
     }
-    // Whoever does not come loses by it, so they are called again.
+    // A host that misses its question loses its trust, so prompt it again.
     let mut after = None;
     loop {
         let disputes = store.disputes(after, PAGE_MAX)?;
         let Some(last) = disputes.last() else { break };
         after = Some(last.unit);
-        let called = disputes.iter().flat_map(Dispute::called);
-        effects.extend(called.map(|host| Effect::Turn { host }));
+        let hosts = disputes.iter().flat_map(Dispute::called);
+        effects.extend(hosts.map(|host| Effect::Turn { host })); // `Turn`: a prompt
     }
     for job in store.jobs_open(JOBS_OPEN_MAX)? {
         let units = job.counts.waiting.saturating_add(job.counts.open);
@@ -36,18 +36,15 @@ pub(in crate::engine) fn lost_effects(store: &dyn Store) -> Result<Vec<Effect>, 
 }
 
 /// Rebuilds the lease holders and the absent workers. No host counts as connected yet.
-pub(in crate::engine) fn crowd(
-    store: &dyn Store,
-    now: Timestamp,
-) -> Result<HostTracker, StoreError> {
-    let mut crowd = HostTracker::starting(now);
+pub(crate) fn host_tracker(store: &dyn Store, now: Timestamp) -> Result<HostTracker, StoreError> {
+    let mut tracker = HostTracker::new(now);
     let mut after = None;
     loop {
         let hosts = store.hosts(after, PAGE_MAX)?;
-        let Some(last) = hosts.last() else { return Ok(crowd) };
+        let Some(last) = hosts.last() else { return Ok(tracker) };
         after = Some(last.id);
         for host in &hosts {
-            crowd.keep(host, now);
+            tracker.sync_leases(host, now);
         }
     }
 }

@@ -1,8 +1,7 @@
-//! A host is still computing: its leases go on. A hundred of them cost one row, unless they bring
-//! checkpoints.
+//! Renews a host's leases. A whole batch writes only the host's row, unless it has checkpoints.
 //!
-//! A lease that expired meanwhile is given again, as long as nobody else took the unit up: when a
-//! network or the coordinator was away for an hour, hours of work are not thrown after it.
+//! An expired lease is restored if no other host has taken over the unit, so that a network or
+//! coordinator outage does not waste hours of work.
 
 use crate::api::command::{Renew, Renewal};
 use crate::api::refusal::Refusal;
@@ -10,9 +9,9 @@ use crate::api::reply::{Renewed, Reply};
 use crate::base::id::{HostId, ReplicaId};
 use crate::base::limits::{BATCH_MAX, CHECKPOINT_BYTES_MAX, LEASES_PER_HOST_MAX};
 use crate::base::time::Timestamp;
-use crate::engine::ground::check;
-use crate::engine::ground::context::{Context, Decision};
-use crate::engine::ground::rows::Rows;
+use crate::engine::state::check;
+use crate::engine::state::context::{Context, Decision};
+use crate::engine::state::rows::Rows;
 use crate::engine::unit::advance::advance;
 use crate::engine::unit::late;
 use crate::host::Host;
@@ -22,41 +21,36 @@ use crate::job::requirement::Kind;
 use crate::store::{Store, StoreError};
 use crate::unit::replica::{CheckpointRef, ReplicaState};
 
-/// All of it.
 const PROGRESS_PPM_MAX: u64 = 1_000_000;
 
-pub(in crate::engine) fn load(store: &dyn Store, renew: &Renew) -> Result<Rows, StoreError> {
+pub(crate) fn load(store: &dyn Store, renew: &Renew) -> Result<Rows, StoreError> {
     let mut rows = Rows::default();
-    if !rows.find_host(store, renew.host)? {
+    if !rows.try_load_host(store, renew.host)? {
         return Ok(rows);
     }
     for renewal in renew.renewals.iter().take(BATCH_MAX) {
         let is_held = rows.host(renew.host).lease(renewal.replica).is_some();
-        if is_held {
-            rows.load_job(store, renewal.replica.unit.job)?;
-        }
         if !is_held {
-            rows.find_unit_and_hosts(store, renewal.replica.unit)?;
-        } else if renewal.checkpoint.is_some() {
-            rows.find_unit(store, renewal.replica.unit)?;
+            rows.load_unit_and_hosts(store, renewal.replica.unit)?;
+            continue;
+        }
+        rows.load_job(store, renewal.replica.unit.job)?;
+        if renewal.checkpoint.is_some() {
+            rows.load_unit(store, renewal.replica.unit)?;
         }
     }
     Ok(rows)
 }
 
-pub(in crate::engine) fn decide(mut rows: Rows, renew: &Renew, cx: &mut Context<'_>) -> Decision {
-    let refusal = match rows.find(renew.host) {
-        None => Err(Refusal::UnknownHost(renew.host)),
-        Some(host) => {
-            check::remembered(host).and_then(|()| check::batch("renewals", renew.renewals.len()))
-        }
-    };
-    if let Err(refusal) = refusal {
+pub(crate) fn decide(mut rows: Rows, renew: &Renew, cx: &mut Context<'_>) -> Decision {
+    let host = rows.get_host(renew.host).ok_or(Refusal::UnknownHost(renew.host));
+    let batch = check::batch("renewals", renew.renewals.len());
+    if let Err(refusal) = host.and_then(check::not_erased).and(batch) {
         return Decision::refuse(refusal);
     }
     rows.host_mut(renew.host).seen_at = cx.now;
     let renewals = renew.renewals.iter();
-    let renewed = renewals.map(|renewal| match one(&mut rows, renew.host, renewal, cx) {
+    let renewed = renewals.map(|renewal| match renew_lease(&mut rows, renew.host, renewal, cx) {
         Ok(deadline_at) => Renewed::Until(deadline_at),
         Err(refusal) => Renewed::Lost(refusal),
     });
@@ -64,7 +58,7 @@ pub(in crate::engine) fn decide(mut rows: Rows, renew: &Renew, cx: &mut Context<
     Decision { reply, writes: rows.into_writes() }
 }
 
-fn one(
+fn renew_lease(
     rows: &mut Rows,
     id: HostId,
     renewal: &Renewal,
@@ -73,39 +67,38 @@ fn one(
     let Renewal { replica, progress_ppm, checkpoint } = *renewal;
     let host = rows.host(id);
     check::active(host, cx.now)?;
-    let held = host.lease(replica).map(|lease| lease.hard_deadline_at);
-    let hard_deadline_at = held.map_or_else(|| revivable(rows, host, replica), Ok)?;
+    let held_until = host.lease(replica).map(|lease| lease.hard_deadline_at);
+    let hard_deadline_at = held_until.map_or_else(|| check_revivable(rows, host, replica), Ok)?;
     if hard_deadline_at <= cx.now {
         return Err(Refusal::LeaseExpired(replica));
     }
     check::within("progress_ppm", progress_ppm.into(), 0, PROGRESS_PPM_MAX)?;
-    // Nobody resumes from the state of a tab.
+    // A browser tab's checkpoints are never resumed, so they are not stored.
     if let Some(checkpoint) = checkpoint.filter(|_| !host.capabilities.is_browser()) {
-        keep(rows, renewal, checkpoint)?;
+        store_checkpoint(rows, renewal, checkpoint)?;
     }
     let mut lease = Lease { replica, deadline_at: cx.now, hard_deadline_at, progress_ppm };
     lease.renew(&rows.job(replica.unit.job).policy, cx.now);
     rows.host_mut(id).hold(lease);
-    if held.is_none() {
+    if held_until.is_none() {
         revive(rows, lease, cx);
     }
     Ok(lease.deadline_at)
 }
 
-/// The hard deadline of a lease that expired and may be given again: the unit wants a replica, and
-/// this one still has its vote.
-fn revivable(rows: &Rows, host: &Host, id: ReplicaId) -> Result<Timestamp, Refusal> {
+/// Returns the hard deadline of an expired lease, if it can be restored: the unit needs a replica,
+/// and this one still has its vote.
+fn check_revivable(rows: &Rows, host: &Host, id: ReplicaId) -> Result<Timestamp, Refusal> {
     let unit = rows.unit(id.unit).ok_or(Refusal::UnknownLease(id))?;
     let replica = unit.replica(id.number).ok_or(Refusal::UnknownLease(id))?;
     if replica.host != host.id {
         return Err(Refusal::WrongHost { replica: id, host: host.id });
     }
     let job = rows.job(id.unit.job);
-    let is_wanted = unit.ready_at.is_some() && job.state == JobState::Open;
-    let is_its_life = replica.life == host.standing.life;
-
-    let has_room = host.leases.len() < LEASES_PER_HOST_MAX;
-    if late::may_renew(unit, replica) && is_wanted && is_its_life && has_room {
+    let is_needed = unit.ready_at.is_some() && job.state == JobState::Open;
+    let is_same_epoch = replica.life == host.standing.life; // `life`: trust epoch
+    let has_capacity = host.leases.len() < LEASES_PER_HOST_MAX;
+    if late::may_renew(unit, replica) && is_needed && is_same_epoch && has_capacity {
         return Ok(replica.leased_at.plus(job.policy.deadline_ms));
     }
     Err(Refusal::LeaseExpired(id))
@@ -113,15 +106,15 @@ fn revivable(rows: &Rows, host: &Host, id: ReplicaId) -> Result<Timestamp, Refus
 
 fn revive(rows: &mut Rows, lease: Lease, cx: &mut Context<'_>) {
     let id = lease.replica;
-    if let Some(replica) = rows.unit_mut(id.unit).replica_mut(id.number) {
+    if let Some(replica) = rows.replica_mut(id) {
         replica.state = ReplicaState::Leased;
     }
-    cx.effects.due(lease.deadline_at);
+    cx.effects.expire_at(lease.deadline_at);
     advance(rows, id, cx);
 }
 
-/// Remembers a checkpoint that is further than the last one; an older one came late.
-fn keep(rows: &mut Rows, renewal: &Renewal, new: CheckpointRef) -> Result<(), Refusal> {
+/// Stores a checkpoint, unless the replica already has one at the same or a later step.
+fn store_checkpoint(rows: &mut Rows, renewal: &Renewal, new: CheckpointRef) -> Result<(), Refusal> {
     let replica = renewal.replica;
     let kind = rows.job(replica.unit.job).requirement.kind;
     match kind {
@@ -129,11 +122,11 @@ fn keep(rows: &mut Rows, renewal: &Renewal, new: CheckpointRef) -> Result<(), Re
         Kind::Command => return Err(Refusal::NoCheckpoints { replica, kind }),
     }
     check::within("checkpoint.bytes", new.bytes, 1, CHECKPOINT_BYTES_MAX)?;
-    let row = rows.unit(replica.unit).and_then(|unit| unit.replica(replica.number));
-    if row.and_then(|row| row.checkpoint.as_deref()).is_some_and(|known| known.step >= new.step) {
+    let stored = rows.replica(replica).and_then(|row| row.checkpoint.as_deref());
+    if stored.is_some_and(|stored| stored.step >= new.step) {
         return Ok(());
     }
-    if let Some(row) = rows.unit_mut(replica.unit).replica_mut(replica.number) {
+    if let Some(row) = rows.replica_mut(replica) {
         row.checkpoint = Some(Box::new(new));
     }
     Ok(())

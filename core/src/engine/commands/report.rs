@@ -1,4 +1,4 @@
-//! A host ends leases: outcomes are noted, and units that have a quorum now are validated.
+//! Records the outcomes that a host reports, and validates the units that now have a quorum.
 
 use crate::api::command::{Outcome, ReplicaReport, Report, Signed};
 use crate::api::refusal::Refusal;
@@ -6,52 +6,48 @@ use crate::api::reply::{Reply, Reported};
 use crate::base::counter;
 use crate::base::id::{HostId, JobId, ReplicaId};
 use crate::base::limits::BATCH_MAX;
-use crate::engine::ground::context::{Context, Decision};
-use crate::engine::ground::rows::Rows;
-use crate::engine::ground::{check, outcome};
+use crate::engine::state::context::{Context, Decision};
+use crate::engine::state::rows::Rows;
+use crate::engine::state::{check, outcome};
 use crate::engine::trust::compare::compare;
 use crate::engine::trust::question;
-use crate::engine::trust::reopen::has_answer;
-use crate::engine::unit::advance::{advance, announce};
+use crate::engine::trust::reopen::has_result;
+use crate::engine::unit::advance::{advance, reannounce};
 use crate::engine::unit::{equivocation, late};
 use crate::engine::work::fair_share;
 use crate::host::Host;
-use crate::host::errors::HostErrors;
+use crate::host::errors::{HostErrors, Pauses};
 use crate::store::{Store, StoreError};
 use crate::trust::commitment::{Commitment, Salt};
-use crate::unit::dispute::is_question;
+use crate::unit::dispute::is_question as is_dispute_question;
 use crate::unit::replica::{Failure, Replica, ReplicaState, Usage, Verdict, answer};
 use crate::unit::{UnitState, WorkUnit};
 
-pub(in crate::engine) fn load(store: &dyn Store, report: &Report) -> Result<Rows, StoreError> {
+pub(crate) fn load(store: &dyn Store, report: &Report) -> Result<Rows, StoreError> {
     let mut rows = Rows::default();
-    if rows.find_host(store, report.host)? {
+    if rows.try_load_host(store, report.host)? {
         for item in report.reports.iter().take(BATCH_MAX) {
-            rows.find_unit_and_hosts(store, item.replica.unit)?;
+            rows.load_unit_and_hosts(store, item.replica.unit)?;
         }
     }
     Ok(rows)
 }
 
-pub(in crate::engine) fn decide(mut rows: Rows, report: Report, cx: &mut Context<'_>) -> Decision {
-    let refusal = match rows.find(report.host) {
-        None => Err(Refusal::UnknownHost(report.host)),
-        Some(host) => {
-            check::remembered(host).and_then(|()| check::batch("reports", report.reports.len()))
-        }
-    };
-    if let Err(refusal) = refusal {
+pub(crate) fn decide(mut rows: Rows, report: Report, cx: &mut Context<'_>) -> Decision {
+    let host = rows.get_host(report.host).ok_or(Refusal::UnknownHost(report.host));
+    let batch = check::batch("reports", report.reports.len());
+    if let Err(refusal) = host.and_then(check::not_erased).and(batch) {
         return Decision::refuse(refusal);
     }
     rows.host_mut(report.host).seen_at = cx.now;
     let reports = report.reports.into_iter();
-    let reported =
-        reports.map(|item| one(&mut rows, report.host, item, cx).unwrap_or_else(Reported::Refused));
+    let reported = reports
+        .map(|item| report_one(&mut rows, report.host, item, cx).unwrap_or_else(Reported::Refused));
     let reply = Reply::Reported(reported.collect());
     Decision { reply, writes: rows.into_writes() }
 }
 
-fn one(
+fn report_one(
     rows: &mut Rows,
     host: HostId,
     item: ReplicaReport,
@@ -61,55 +57,56 @@ fn one(
     check::active(rows.host(host), cx.now)?;
     let unit = rows.unit(id.unit).ok_or(Refusal::UnknownLease(id))?;
     equivocation::check_manifest(rows, id, item.signed.as_deref())?;
-    if is_question(id) {
-        return question::take(rows, host, item, cx);
+    if is_dispute_question(id) {
+        return question::report(rows, host, item, cx);
     }
     let ReplicaReport { outcome, signed, salt, .. } = item;
     let replica = unit.replica(id.number).ok_or(Refusal::UnknownLease(id))?;
     if replica.host != host {
-        // Somebody else has it since it was given back, and this is told again.
-        let is_known = outcome == Outcome::Returned;
-        return is_known
-            .then_some(Reported::Duplicate)
-            .ok_or(Refusal::WrongHost { replica: id, host });
+        // The return may be a repeat, and the replica's number since reused for another host.
+        let is_repeat = outcome == Outcome::Returned;
+        let refusal = Refusal::WrongHost { replica: id, host };
+        return if is_repeat { Ok(Reported::Duplicate) } else { Err(refusal) };
     }
-    if !is_awaited(unit, replica) {
-        let told = already(id, replica, &outcome);
-        equivocation::keep(rows, id, id, &outcome, signed);
-        return told;
+    if !accepts_report(unit, replica) {
+        let reply = check_repeat(id, replica, &outcome);
+        equivocation::record_evidence(rows, id, id, &outcome, signed);
+        return reply;
     }
-    // A unit that its host chose stays marked, or the host could retake it and be believed alone.
+    // A self-assigned replica must leave a trace, or its host could lease the unit again and have
+    // its result accepted unchecked.
+    // `sealed` is the commitment hash of a self-assigned replica.
     if outcome == Outcome::Returned && replica.sealed.is_none() {
-        give_back(rows, id, cx);
+        return_replica(rows, id, cx);
         return Ok(Reported::Accepted);
     }
-    // Its lease had ended, and others have answered since.
-    let is_late = replica.is_voice && unit.state != UnitState::Open;
+    // The lease had expired, and other hosts have decided the unit since.
+    let is_late = replica.is_voice && unit.state != UnitState::Open; // `is_voice`: counts as a vote
     let policy = rows.job(id.unit.job).policy;
     outcome::check(id, &outcome, &policy)?;
-    check_sealed(rows, id, replica, &outcome, salt.as_deref())?;
-    // What went on from a checkpoint tells of a part only.
+    check_commitment(rows, id, replica, &outcome, salt.as_deref())?;
+    // A resumed run covers only part of the unit, so it would distort the estimate.
     if let (Outcome::Success { usage, .. }, None) = (&outcome, &replica.resumed_from) {
-        cx.estimates.note(rows.job(id.unit.job), id.unit.index, host, *usage);
+        cx.estimates.record(rows.job(id.unit.job), id.unit.index, host, *usage);
     }
-    fair_share::take_in(rows, id, &outcome, cx);
+    fair_share::charge_report(rows, id, &outcome, cx);
     end_lease(rows, id, outcome, signed, cx);
-    let Some(replica) = rows.unit_mut(id.unit).replica_mut(id.number) else {
+    let Some(replica) = rows.replica_mut(id) else {
         return Ok(Reported::Accepted);
     };
     if is_late {
-        replica.comes_late();
+        replica.remove_vote();
     }
     if replica.is_voice {
         advance(rows, id, cx);
     } else {
         compare(rows, id, cx);
-        announce(rows, id.unit, cx);
+        reannounce(rows, id.unit, cx);
     }
     Ok(Reported::Accepted)
 }
 
-/// Notes how a replica ended, and that its host does not have it any more.
+/// Records a replica's outcome, and removes the lease from its host.
 fn end_lease(
     rows: &mut Rows,
     id: ReplicaId,
@@ -117,27 +114,25 @@ fn end_lease(
     signed: Option<Box<Signed>>,
     cx: &mut Context<'_>,
 ) {
-    let failure = failure(rows, id, &outcome);
-    let Some(host) = rows.unit(id.unit).and_then(|unit| Some(unit.replica(id.number)?.host)) else {
-        return;
-    };
+    let failure = classify_failure(rows, id, &outcome);
+    let Some(host) = rows.replica(id).map(|replica| replica.host) else { return };
     let host = rows.host_mut(host);
     let was_expired = host.release(id).is_none();
-    note_health(host, id.unit.job, &outcome, cx);
-    let Some(replica) = rows.unit_mut(id.unit).replica_mut(id.number) else { return };
-    replica.state = ended(outcome);
+    update_host_errors(host, id.unit.job, &outcome, cx);
+    let Some(replica) = rows.replica_mut(id) else { return };
+    replica.state = replica_state(outcome);
     if replica.is_lost() {
         replica.failure = failure.or(replica.failure);
         return;
     }
     (replica.signed, replica.failure) = (signed.map(|signed| Box::new(signed.proof)), None);
     if was_expired {
-        late::abort_retake(rows, id, cx);
+        late::abort_newer_attempt(rows, id, cx);
     }
 }
 
-/// Whether an outcome counts against the unit's limit of replicas.
-fn failure(rows: &Rows, id: ReplicaId, outcome: &Outcome) -> Option<Failure> {
+/// Classifies the outcome as a failure, if it counts against the unit's limit of replicas.
+fn classify_failure(rows: &Rows, id: ReplicaId, outcome: &Outcome) -> Option<Failure> {
     let unit = rows.unit(id.unit)?;
     let replica = unit.replica(id.number).filter(|replica| replica.is_voice)?;
     if rows.host(replica.host).capabilities.is_browser() {
@@ -148,17 +143,17 @@ fn failure(rows: &Rows, id: ReplicaId, outcome: &Outcome) -> Option<Failure> {
     }
     let was_healthy = rows.host(replica.host).backoff(id.unit.job).is_none();
     let is_first =
-        !unit.failed_by(Failure::HostError).any(|it| it.party().is_one_with(replica.party()));
+        !unit.failed_by(Failure::HostError).any(|it| it.party().is_same_party(replica.party()));
     (was_healthy && is_first).then_some(Failure::HostError)
 }
 
-/// A host error extends the host's backoff in the job, and a run that ended otherwise resets it.
-fn note_health(host: &mut Host, job: JobId, outcome: &Outcome, cx: &mut Context<'_>) {
+/// Extends the host's backoff in the job after a host error, and resets it after a result.
+fn update_host_errors(host: &mut Host, job: JobId, outcome: &Outcome, cx: &mut Context<'_>) {
     match outcome {
         Outcome::HostError { message } => {
             host.counters.error = host.counters.error.saturating_add(1);
-            let pauses = (cx.settings.backoff_base, cx.settings.backoff_max);
-            let errors = HostErrors::after(host.errors.take(), job, message, pauses, cx.now);
+            let pauses = Pauses { base: cx.settings.backoff_base, max: cx.settings.backoff_max };
+            let errors = HostErrors::with_error(host.errors.take(), job, message, &pauses, cx.now);
             host.errors = Some(Box::new(errors));
         }
         Outcome::Success { .. } | Outcome::AppError { .. } => {
@@ -171,32 +166,32 @@ fn note_health(host: &mut Host, job: JobId, outcome: &Outcome, cx: &mut Context<
     }
 }
 
-/// A replica that was not begun is as if its host never had it.
-fn give_back(rows: &mut Rows, id: ReplicaId, cx: &mut Context<'_>) {
-    let Some(replica) = rows.unit_mut(id.unit).replica_mut(id.number) else { return };
-    let (host, is_voice) = (replica.host, replica.is_voice);
-    let is_newcomers = !is_voice && !replica.is_overtaken;
-    replica.give_back();
-    fair_share::undo(rows.job(id.unit.job), cx);
+/// Undoes the lease of a replica that was returned unstarted.
+fn return_replica(rows: &mut Rows, id: ReplicaId, cx: &mut Context<'_>) {
+    let Some(replica) = rows.replica_mut(id) else { return };
+    let (host, has_vote) = (replica.host, replica.is_voice);
+    let is_probation = !has_vote && !replica.is_overtaken;
+    replica.return_unstarted();
+    fair_share::refund(rows.job(id.unit.job), cx);
     rows.host_mut(host).release(id);
     let tally = &mut rows.job_mut(id.unit.job).tally;
     tally.leased = counter::minus(tally.leased, 1);
-    tally.compared = counter::minus(tally.compared, u32::from(is_newcomers));
-    if is_voice {
+    tally.compared = counter::minus(tally.compared, u32::from(is_probation));
+    if has_vote {
         advance(rows, id, cx);
     } else {
-        announce(rows, id.unit, cx);
+        reannounce(rows, id.unit, cx);
     }
 }
 
-/// Whether a report of this replica still counts: it is leased, or it is late and there is
-/// something to compare it with or to count it for.
-fn is_awaited(unit: &WorkUnit, replica: &Replica) -> bool {
+/// Whether a report for this replica can still be accepted: it is leased, or it has expired and its
+/// result can still be counted or compared.
+fn accepts_report(unit: &WorkUnit, replica: &Replica) -> bool {
     match &replica.state {
         ReplicaState::Leased => true,
         ReplicaState::Expired => {
-            let is_of_use = unit.state == UnitState::Open || has_answer(unit);
-            is_of_use && late::may_report(unit, replica)
+            let is_useful = unit.state == UnitState::Open || has_result(unit);
+            is_useful && late::may_report(unit, replica)
         }
         ReplicaState::Success { .. }
         | ReplicaState::AppError { .. }
@@ -206,22 +201,23 @@ fn is_awaited(unit: &WorkUnit, replica: &Replica) -> bool {
     }
 }
 
-/// The same report again is fine, since the first reply may have been lost.
-fn already(id: ReplicaId, replica: &Replica, outcome: &Outcome) -> Result<Reported, Refusal> {
+/// Checks a report for a replica that has already ended. Repeating a report is allowed, since the
+/// first reply may have been lost.
+fn check_repeat(id: ReplicaId, replica: &Replica, outcome: &Outcome) -> Result<Reported, Refusal> {
     let (is_same, refusal) = match &replica.state {
-        ReplicaState::Success { answer: known, usage: Usage { work, .. }, .. } => (
+        ReplicaState::Success { answer: recorded, usage: Usage { work, .. }, .. } => (
             matches!(outcome, Outcome::Success { outputs, usage }
-                if *known == answer(outputs) && *work == usage.work),
+                if *recorded == answer(outputs) && *work == usage.work),
             Refusal::ReportedDifferently(id),
         ),
-        ReplicaState::AppError { error: known, usage: Usage { work, .. }, .. } => (
+        ReplicaState::AppError { error: recorded, usage: Usage { work, .. }, .. } => (
             matches!(outcome, Outcome::AppError { error, usage, .. }
-                if known == error && *work == usage.work),
+                if recorded == error && *work == usage.work),
             Refusal::ReportedDifferently(id),
         ),
-        ReplicaState::HostError { message: known } => (
-            matches!(outcome, Outcome::HostError { message } if known == message)
-                || outcome.machine_limit().is_some_and(|limit| *known == limit.to_string()),
+        ReplicaState::HostError { message: recorded } => (
+            matches!(outcome, Outcome::HostError { message } if recorded == message)
+                || outcome.machine_limit().is_some_and(|limit| *recorded == limit.to_string()),
             Refusal::ReportedDifferently(id),
         ),
         ReplicaState::Aborted => (matches!(outcome, Outcome::Aborted), Refusal::LeaseExpired(id)),
@@ -229,7 +225,7 @@ fn already(id: ReplicaId, replica: &Replica, outcome: &Outcome) -> Result<Report
             (false, Refusal::LeaseExpired(id))
         }
     };
-    // Whoever gives back what was taken from them agrees.
+    // Returning a replica whose lease has already ended is harmless.
     if is_same || matches!(outcome, Outcome::Returned) {
         Ok(Reported::Duplicate)
     } else {
@@ -237,7 +233,7 @@ fn already(id: ReplicaId, replica: &Replica, outcome: &Outcome) -> Result<Report
     }
 }
 
-fn ended(outcome: Outcome) -> ReplicaState {
+fn replica_state(outcome: Outcome) -> ReplicaState {
     if let Some(limit) = outcome.machine_limit() {
         return ReplicaState::HostError { message: limit.to_string() };
     }
@@ -252,13 +248,13 @@ fn ended(outcome: Outcome) -> ReplicaState {
             ReplicaState::AppError { error, message, usage, verdict }
         }
         Outcome::HostError { message } => ReplicaState::HostError { message },
-        // Refused before, where it was not asked for.
+        // `outcome::check` has already refused `Replayed` for ordinary replicas.
         Outcome::Aborted | Outcome::Returned | Outcome::Replayed { .. } => ReplicaState::Aborted,
     }
 }
 
-/// Whether an answer to a unit that its host chose itself is the one that it had before it came back.
-fn check_sealed(
+/// Checks that the result of a self-assigned unit matches the commitment in its host's claim.
+fn check_commitment(
     rows: &Rows,
     id: ReplicaId,
     replica: &Replica,
@@ -269,7 +265,8 @@ fn check_sealed(
         return Ok(());
     };
     let (manifest, host) = (rows.job(id.unit.job).manifest, rows.host(replica.host).key);
-    let made = Commitment { manifest, unit: id.unit.index, host, sealed: *sealed };
-    let is_opened = salt.is_some_and(|salt| made.opens_to(class, salt));
-    if is_opened { Ok(()) } else { Err(Refusal::NotAsSealed(id)) }
+    let commitment = Commitment { manifest, unit: id.unit.index, host, sealed: *sealed };
+    let is_match = salt.is_some_and(|salt| commitment.opens_to(class, salt));
+    // `NotAsSealed` means that the result differs from the host's commitment.
+    if is_match { Ok(()) } else { Err(Refusal::NotAsSealed(id)) }
 }

@@ -1,8 +1,7 @@
-//! A scientist has what failed or was cancelled computed again, and nothing else. `Expire` opens the units, a bounded
-//! number at a time.
+//! Retries a job's failed and cancelled units. `Expire` reopens them, in batches.
 //!
-//! What hosts did for a unit before keeps its credit and has no voice any more: who failed may be asked again, or a small
-//! room would soon have nobody left to ask.
+//! Their earlier replicas keep their credit but lose their votes. Their hosts become eligible
+//! again, since a small grid would otherwise soon run out of hosts.
 
 use crate::account::Account;
 use crate::api::command::Retry;
@@ -10,44 +9,43 @@ use crate::api::refusal::Refusal;
 use crate::api::reply::Reply;
 use crate::base::id::UnitId;
 use crate::base::limits::JOBS_OPEN_MAX;
-use crate::engine::ground::context::{Context, Decision};
-use crate::engine::ground::rows::Rows;
-use crate::engine::trust::reopen::look_again;
-use crate::engine::unit::advance::{block, leave};
-use crate::engine::unit::settle::{Answer, account, release};
+use crate::engine::state::context::{Context, Decision};
+use crate::engine::state::rows::Rows;
+use crate::engine::trust::reopen::recheck;
+use crate::engine::unit::advance::{block, count_as_open};
+use crate::engine::unit::settle::{ResultChange, abort_leases, update_host_stats};
 use crate::job::raised_limits::RaisedLimits;
 use crate::job::workflow::Scope;
 use crate::job::{Job, JobState};
 use crate::store::{Store, StoreError};
 use crate::unit::replica::Failure;
-use crate::unit::transition;
-use crate::unit::{FailReason, UnitState};
+use crate::unit::{FailReason, UnitState, transition};
 
-pub(in crate::engine) struct Loaded {
+pub(crate) struct Loaded {
     rows: Rows,
-    is_known: bool,
+    exists: bool,
     account: Option<Account>,
-    open: usize,
-    /// Open jobs of the submitter.
-    own: usize,
+    open_jobs: usize,
+    submitter_open_jobs: usize,
 }
 
-pub(in crate::engine) fn load(store: &dyn Store, retry: &Retry) -> Result<Loaded, StoreError> {
+pub(crate) fn load(store: &dyn Store, retry: &Retry) -> Result<Loaded, StoreError> {
     let mut rows = Rows::default();
     let job = store.job(retry.job)?;
-    let is_known = job.map(|job| rows.add_job(job)).is_some();
+    let exists = job.map(|job| rows.add_job(job)).is_some();
     let open = store.jobs_open(JOBS_OPEN_MAX)?;
     Ok(Loaded {
         rows,
-        is_known,
+        exists,
         account: store.account(&retry.by)?,
-        own: open.iter().filter(|job| job.submitter == retry.by).count(),
-        open: open.len() + store.jobs_swept(JOBS_OPEN_MAX)?.len(),
+        submitter_open_jobs: open.iter().filter(|job| job.submitter == retry.by).count(),
+        // `jobs_swept` lists the jobs that are being cancelled, retried or deleted.
+        open_jobs: open.len() + store.jobs_swept(JOBS_OPEN_MAX)?.len(),
     })
 }
 
-pub(in crate::engine) fn decide(loaded: Loaded, retry: Retry, cx: &mut Context<'_>) -> Decision {
-    if !loaded.is_known {
+pub(crate) fn decide(loaded: Loaded, retry: Retry, cx: &mut Context<'_>) -> Decision {
+    if !loaded.exists {
         return Decision::refuse(Refusal::UnknownJob(retry.job));
     }
     let job = loaded.rows.job(retry.job);
@@ -58,46 +56,49 @@ pub(in crate::engine) fn decide(loaded: Loaded, retry: Retry, cx: &mut Context<'
         return Decision::refuse(Refusal::Deleted(retry.job));
     }
     let units = job.counts.failed.saturating_add(job.counts.cancelled);
-    // A job that was cancelled as its last units were validated must be open for a retraction.
+    // A workflow job that was cancelled as its last units were validated has nothing to retry, but
+    // must still reopen so that retractions can reach it.
     let is_linked = job.workflow.is_dependent || job.has_dependents();
     let stays_closed = job.state != JobState::Cancelled || !is_linked;
     if units == 0 && stays_closed {
-        return Decision { reply: Reply::Retrying { units }, writes: Vec::new() };
+        return Decision::reply_only(Reply::Retrying { units });
     }
-    if let Err(refusal) = has_room(&loaded, job) {
+    if let Err(refusal) = check_job_limits(&loaded, job) {
         return Decision::refuse(refusal);
     }
     let mut rows = loaded.rows;
     let job = rows.job_mut(retry.job);
     (job.state, job.ended_at) = (JobState::Retrying { next: 0, raised: retry.raised }, None);
-    cx.effects.due(cx.now);
-    cx.effects.changed(retry.job);
+    cx.effects.expire_at(cx.now);
+    cx.effects.job_changed(retry.job);
     Decision { reply: Reply::Retrying { units }, writes: rows.into_writes() }
 }
 
-/// A job that had ended counts as another open one.
-fn has_room(loaded: &Loaded, job: &Job) -> Result<(), Refusal> {
+/// Checks the limits on open jobs, if the retry reopens a job that had ended.
+fn check_job_limits(loaded: &Loaded, job: &Job) -> Result<(), Refusal> {
     if !job.is_ended() {
         return Ok(());
     }
     if let Some(account) = &loaded.account {
-        account.may_submit(loaded.own as u64, 0, 0).map_err(Refusal::Reached)?;
+        // `Reached` means that a quota is exhausted.
+        account.may_submit(loaded.submitter_open_jobs as u64, 0, 0).map_err(Refusal::Reached)?;
     }
-    let is_full = loaded.open >= JOBS_OPEN_MAX;
+    let is_full = loaded.open_jobs >= JOBS_OPEN_MAX;
     if is_full { Err(Refusal::TooManyJobs { max: JOBS_OPEN_MAX }) } else { Ok(()) }
 }
 
-/// Opens a unit again that has ended without outputs. While a job is taken back its answers are left as they are, so others
-/// are looked at too: a host may have been caught since. It must be loaded with its hosts.
-pub(in crate::engine) fn compute_again(
+/// Restarts a unit that ended without outputs. A unit with a result is rechecked instead, because
+/// rechecks skip cancelled jobs and one of its hosts may have been caught meanwhile. The unit must
+/// be loaded with its hosts.
+pub(crate) fn restart_unit(
     rows: &mut Rows,
     id: UnitId,
     raised: RaisedLimits,
     cx: &mut Context<'_>,
 ) {
     if rows.unit(id).is_some_and(|unit| unit.canonical().is_some()) {
-        if !rows.spoilt_chains(id).is_empty() {
-            look_again(rows, id, cx);
+        if !rows.tainted_chains(id).is_empty() {
+            recheck(rows, id, cx);
         }
         return;
     }
@@ -114,14 +115,15 @@ pub(in crate::engine) fn compute_again(
     if rows.job(id.job).workflow.is_dependent {
         return block(rows, id, cx);
     }
-    leave(rows, id);
-    account(rows, id, Answer::Falls);
+    count_as_open(rows, id);
+    update_host_stats(rows, id, ResultChange::Withdrawn);
     let aborted = transition::retry(rows.unit_mut(id), cx.now);
-    release(rows, id, &aborted, cx);
+    abort_leases(rows, id, &aborted, cx);
 }
 
-/// All units with a row were looked at. What is left of the cancelled ones nobody ever had, and now they wait again.
-pub(in crate::engine) fn hand_out(job: &mut Job, cx: &mut Context<'_>) {
+/// Reopens the job after the sweep. The units still counted as cancelled were never leased, so they
+/// return to waiting.
+pub(crate) fn finish_sweep(job: &mut Job, cx: &mut Context<'_>) {
     job.state = JobState::Open;
     job.counts.waiting += std::mem::take(&mut job.counts.cancelled);
     cx.effects.work_ready(job.id, job.counts.waiting.saturating_add(job.counts.open));

@@ -1,86 +1,85 @@
-//! Goes through all units of a job that is cancelled, to take them back, or computed again, to open those that have no
-//! outputs, or deleted, to forget what they wrote. Each time a bounded number; the job's state says where to go on.
+//! Sweeps over all units of a job that is being cancelled, retried or deleted. Each `Expire`
+//! handles one batch, and the job's state stores the cursor.
 
 use super::retry;
 use crate::base::id::{JobId, UnitId};
 use crate::base::limits::{EXPIRE_BATCH, JOBS_OPEN_MAX};
-use crate::engine::ground::context::Context;
-use crate::engine::ground::rows::Rows;
+use crate::engine::state::context::Context;
+use crate::engine::state::rows::Rows;
 use crate::engine::unit::advance::{cancel, end_job_if_last};
 use crate::job::raised_limits::RaisedLimits;
 use crate::job::{Job, JobState};
 use crate::store::{Store, StoreError};
 use crate::unit::{UnitState, WorkUnit};
 
-/// The next units of one job.
-pub(in crate::engine) struct Sweep {
+/// One batch of a sweep.
+pub(crate) struct Sweep {
     job: JobId,
-    aim: Aim,
-    /// Those that it is about.
+    action: Action,
+    /// The units in the batch that the action applies to.
     units: Vec<UnitId>,
-    /// Where to go on.
+    /// The index at which the next batch starts.
     next: u32,
 }
 
-/// What is to become of the units.
 #[derive(Clone, Copy)]
-enum Aim {
-    /// Those without an answer are cancelled.
-    TakeBack,
-    /// Those that ended without outputs are computed again, and so are answers that do not stand any more.
-    OpenAgain(RaisedLimits),
-    /// What they wrote is forgotten.
-    Empty,
+enum Action {
+    /// Cancels the open units.
+    Cancel,
+    /// Restarts the units that ended without outputs, and those whose result has lost its quorum.
+    Retry(RaisedLimits),
+    /// Deletes the units' inline outputs.
+    ClearOutputs,
 }
 
 impl Sweep {
-    /// Reads the next units of the first job that has any to be looked at.
-    pub(in crate::engine) fn load(
-        store: &dyn Store,
-        rows: &mut Rows,
-    ) -> Result<Option<Self>, StoreError> {
+    /// Loads the next batch of the first job that has a sweep in progress.
+    pub(crate) fn load(store: &dyn Store, rows: &mut Rows) -> Result<Option<Self>, StoreError> {
+        // `jobs_swept` lists the jobs that are being cancelled, retried or deleted.
         for job in store.jobs_swept(JOBS_OPEN_MAX)? {
-            let (Some(from), Some(aim)) = (job.sweep_next(), Aim::of(&job)) else { continue };
+            let (Some(from), Some(action)) = (job.sweep_next(), Action::new(&job)) else {
+                continue;
+            };
             let (id, units_total) = (job.id, job.units_total);
             let page = store.units(id, from, EXPIRE_BATCH)?;
-            let after = page.last().filter(|_| page.len() == EXPIRE_BATCH);
-            let next = after.map_or(units_total, |unit| unit.id.index.saturating_add(1));
+            let last = page.last().filter(|_| page.len() == EXPIRE_BATCH);
+            let next = last.map_or(units_total, |unit| unit.id.index.saturating_add(1));
             rows.add_job(job);
             let mut units = Vec::new();
-            for unit in page.into_iter().filter(|unit| aim.is_for(unit)) {
+            for unit in page.into_iter().filter(|unit| action.applies_to(unit)) {
                 units.push(unit.id);
                 rows.add_unit_and_hosts(store, unit)?;
             }
-            return Ok(Some(Self { job: id, aim, units, next }));
+            return Ok(Some(Self { job: id, action, units, next }));
         }
         Ok(None)
     }
 
-    /// Does it to these units.
-    pub(in crate::engine) fn go_on(self, rows: &mut Rows, cx: &mut Context<'_>) {
+    /// Applies the action to the batch, and advances the job's cursor.
+    pub(crate) fn run(self, rows: &mut Rows, cx: &mut Context<'_>) {
         for unit in self.units {
-            // Something else in this batch may have ended it.
-            if !rows.unit(unit).is_some_and(|unit| self.aim.is_for(unit)) {
+            // An earlier step of this `Expire` may have ended the unit.
+            if !rows.unit(unit).is_some_and(|unit| self.action.applies_to(unit)) {
                 continue;
             }
-            match self.aim {
-                Aim::TakeBack => cancel(rows, unit, cx),
-                Aim::OpenAgain(raised) => retry::compute_again(rows, unit, raised, cx),
-                Aim::Empty => rows.unit_mut(unit).forget_inline_outputs(),
+            match self.action {
+                Action::Cancel => cancel(rows, unit, cx),
+                Action::Retry(raised) => retry::restart_unit(rows, unit, raised, cx),
+                Action::ClearOutputs => rows.unit_mut(unit).forget_inline_outputs(),
             }
         }
         let job = rows.job_mut(self.job);
-        match self.aim {
-            Aim::TakeBack => job.state = JobState::Cancelling { next: self.next },
-            Aim::OpenAgain(raised) if self.next < job.units_total => {
+        match self.action {
+            Action::Cancel => job.state = JobState::Cancelling { next: self.next },
+            Action::Retry(raised) if self.next < job.units_total => {
                 job.state = JobState::Retrying { next: self.next, raised };
             }
-            Aim::OpenAgain(_) => retry::hand_out(job, cx),
-            Aim::Empty if self.next < job.units_total => {
+            Action::Retry(_) => retry::finish_sweep(job, cx),
+            Action::ClearOutputs if self.next < job.units_total => {
                 job.state = JobState::Cancelling { next: self.next };
                 return;
             }
-            Aim::Empty => {
+            Action::ClearOutputs => {
                 job.state = JobState::Cancelled;
                 return;
             }
@@ -89,30 +88,30 @@ impl Sweep {
     }
 }
 
-impl Aim {
-    fn of(job: &Job) -> Option<Self> {
+impl Action {
+    fn new(job: &Job) -> Option<Self> {
         match job.state {
-            JobState::Cancelling { .. } if job.deleted_at.is_some() => Some(Self::Empty),
-            JobState::Cancelling { .. } => Some(Self::TakeBack),
-            JobState::Retrying { raised, .. } => Some(Self::OpenAgain(raised)),
+            JobState::Cancelling { .. } if job.deleted_at.is_some() => Some(Self::ClearOutputs),
+            JobState::Cancelling { .. } => Some(Self::Cancel),
+            JobState::Retrying { raised, .. } => Some(Self::Retry(raised)),
             JobState::Open | JobState::Settling(_) | JobState::Cancelled | JobState::Finished => {
                 None
             }
         }
     }
 
-    fn is_for(self, unit: &WorkUnit) -> bool {
+    fn applies_to(self, unit: &WorkUnit) -> bool {
         match (self, &unit.state) {
-            (Self::TakeBack, UnitState::Open)
+            (Self::Cancel, UnitState::Open)
             | (
-                Self::OpenAgain(_),
+                Self::Retry(_),
                 UnitState::Failed { .. }
                 | UnitState::Cancelled
                 | UnitState::Validated { .. }
                 | UnitState::Done { .. },
             ) => true,
-            (Self::TakeBack | Self::OpenAgain(_), _) => false,
-            (Self::Empty, _) => unit.has_inline_outputs(),
+            (Self::Cancel | Self::Retry(_), _) => false,
+            (Self::ClearOutputs, _) => unit.has_inline_outputs(),
         }
     }
 }

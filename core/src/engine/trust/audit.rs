@@ -1,130 +1,123 @@
-//! The audits that each host owes, drawn when the job has all its answers; `sampling.rs` has those that are checked before.
-//! `trust/TRUST.md` says how many and why.
+//! Selects the results to audit once a job has all of them, host by host, while the job is
+//! *settling*. `unit/sampling.rs` selects those that are checked earlier. `trust/TRUST.md` derives
+//! the number of audits that each host owes.
 
 use rand_core::Rng;
 
-use super::reopen::{has_answer, open_again};
+use super::reopen::{has_result, reopen_unit};
 use crate::base::backoff::below;
 use crate::base::counter;
 use crate::base::id::{HostId, JobId, UnitId};
-use crate::base::limits::{AUDIT_BATCH, PARTS_BATCH};
-use crate::engine::ground::context::Context;
-use crate::engine::ground::rows::Rows;
+use crate::base::limits::{AUDIT_BATCH, JOB_STATS_BATCH};
+use crate::engine::state::context::Context;
+use crate::engine::state::rows::Rows;
 use crate::job::{JobState, Settling};
 use crate::store::{Store, StoreError};
 use crate::trust::Plan;
 use crate::trust::job_stats::Test;
 use crate::unit::WorkUnit;
 
-/// Some answers of a job that has all of them.
-pub(in crate::engine) struct Page {
+/// A batch of one host's results in a settling job.
+pub(crate) struct Page {
     job: JobId,
-    /// Where this goes on.
-    at: Settling,
+    /// The position of the pass over the job's hosts and results.
+    cursor: Settling,
     units: Vec<UnitId>,
-    /// Whether these are the last ones of their host.
+    /// Whether this is the host's last batch.
     is_host_done: bool,
     /// Whether there are no more hosts.
     is_last: bool,
 }
 
-/// Reads the next answers among which audits are to be drawn.
-pub(in crate::engine) fn load(
-    store: &dyn Store,
-    rows: &mut Rows,
-) -> Result<Option<Page>, StoreError> {
+/// Loads the next batch of results from which to select audits.
+pub(crate) fn load(store: &dyn Store, rows: &mut Rows) -> Result<Option<Page>, StoreError> {
     let Some(job) = store.jobs_settling(1)?.pop() else { return Ok(None) };
-    let (JobState::Settling(at), Some(confidence)) = (job.state, job.policy.confidence) else {
+    let (JobState::Settling(cursor), Some(confidence)) = (job.state, job.policy.confidence) else {
         return Ok(None);
     };
     let (id, plan) = (job.id, Plan::new(&confidence));
     rows.add_job(job);
-    let mut page = Page { job: id, at, units: Vec::new(), is_host_done: true, is_last: false };
-    if page.at.owed == 0 {
+    let mut page = Page { job: id, cursor, units: Vec::new(), is_host_done: true, is_last: false };
+    if page.cursor.owed == 0 {
         page.is_last = !next_host(store, &mut page, &plan)?;
     }
-    if page.at.owed > 0 {
+    if page.cursor.owed > 0 {
         load_units(store, rows, &mut page)?;
     }
     Ok(Some(page))
 }
 
-/// Goes to the next host that is owed audits; whether there may be one.
+/// Moves the cursor to the next host that owes audits. Returns false if there are no more.
 fn next_host(store: &dyn Store, page: &mut Page, plan: &Plan) -> Result<bool, StoreError> {
-    let parts = store.parts(page.job, page.at.host, PARTS_BATCH)?;
-    let owing = parts.iter().find(|part| plan.audits_owed(part) > 0);
-    if let Some(part) = owing.or_else(|| parts.last()) {
-        page.at = Settling {
-            host: part.host,
+    let stats = store.parts(page.job, page.cursor.host, JOB_STATS_BATCH)?;
+    let next = stats.iter().find(|host_stats| plan.audits_owed(host_stats) > 0);
+    if let Some(host_stats) = next.or_else(|| stats.last()) {
+        page.cursor = Settling {
+            host: host_stats.host,
             next: 0,
-            owed: plan.audits_owed(part),
-            unseen: counter::minus(part.alone(), part.audited),
+            owed: plan.audits_owed(host_stats),
+            unseen: counter::minus(host_stats.unsampled(), host_stats.audited),
         };
     }
-    Ok(owing.is_some() || parts.len() == PARTS_BATCH)
+    Ok(next.is_some() || stats.len() == JOB_STATS_BATCH)
 }
 
 fn load_units(store: &dyn Store, rows: &mut Rows, page: &mut Page) -> Result<(), StoreError> {
-    let from = page.job.unit(page.at.next);
-    let mut units = store.units_vouched(page.at.host, from, AUDIT_BATCH)?;
-    let is_full = units.len() == AUDIT_BATCH;
+    let from = page.job.unit(page.cursor.next);
+    // `units_vouched` lists the units that the host voted for.
+    let mut units = store.units_vouched(page.cursor.host, from, AUDIT_BATCH)?;
     units.retain(|unit| unit.job == page.job);
-    page.is_host_done = !is_full || units.len() < AUDIT_BATCH;
-    units.iter().try_for_each(|unit| rows.find_unit_and_hosts(store, *unit))?;
+    page.is_host_done = units.len() < AUDIT_BATCH;
+    units.iter().try_for_each(|unit| rows.load_unit_and_hosts(store, *unit))?;
     page.units = units;
     Ok(())
 }
 
-/// Draws audits among the answers that were read, and ends the job if none is owed any more.
-pub(in crate::engine) fn settle(rows: &mut Rows, page: Page, cx: &mut Context<'_>) {
-    let Page { job, mut at, units, is_host_done, is_last } = page;
+/// Selects audits from the batch. After the last batch, finishes the job if none is outstanding.
+pub(crate) fn select(rows: &mut Rows, page: Page, cx: &mut Context<'_>) {
+    let Page { job, mut cursor, units, is_host_done, is_last } = page;
     for id in &units {
-        if rows.unit(*id).is_some_and(|unit| may_be_audited(unit, at.host)) {
-            choose(rows, *id, &mut at, cx);
+        let is_candidate = rows.unit(*id).is_some_and(|unit| may_be_audited(unit, cursor.host));
+        if is_candidate && select_next(&mut cursor, cx.rng) {
+            reopen_unit(rows, *id, Test::Audit, cx);
         }
     }
-    at.next = units.last().map_or(at.next, |unit| unit.index.saturating_add(1));
+    cursor.next = units.last().map_or(cursor.next, |unit| unit.index.saturating_add(1));
     if is_host_done {
-        (at.owed, at.unseen) = (0, 0);
+        (cursor.owed, cursor.unseen) = (0, 0);
     }
-    // What this has opened may have ended the settling already.
+    // Reopening a unit may already have ended the settling.
     let job = rows.job_mut(job);
     if !matches!(job.state, JobState::Settling(_)) {
         return;
     }
     let has_ended = job.counts.ended() == job.units_total;
-    cx.effects.changed(job.id);
+    cx.effects.job_changed(job.id);
     job.state = match (is_last, has_ended) {
-        (false, _) => JobState::Settling(at),
+        (false, _) => JobState::Settling(cursor),
         (true, false) => JobState::Open,
         (true, true) => JobState::Finished,
     };
     job.ended_at = (job.state == JobState::Finished).then_some(cx.now);
     if job.ended_at.is_some() {
         (job.held_at, job.reusing) = (None, None);
-        cx.effects.ended(job.id);
+        cx.effects.job_ended(job.id);
         cx.job_changed(job);
     }
 }
 
-/// Whether the answer rests on the word of this host first of all, and was not looked at by chance yet.
+/// Whether this host first reported the unit's result, and it has not been checked at random yet.
 fn may_be_audited(unit: &WorkUnit, host: HostId) -> bool {
-    unit.believed() == Some(host) && has_answer(unit) && unit.test.may_be_audited()
+    unit.attributed_host() == Some(host) && has_result(unit) && unit.test.may_be_audited()
 }
 
-fn choose(rows: &mut Rows, id: UnitId, at: &mut Settling, cx: &mut Context<'_>) {
-    if is_chosen(at, cx.rng) {
-        open_again(rows, id, Test::Audit, cx);
-    }
-}
-
-/// Whether the next answer is among those that are owed: of `unseen` ones exactly `owed` are, and each set
-/// of so many is equally likely.
-fn is_chosen(at: &mut Settling, rng: &mut impl Rng) -> bool {
-    let is_chosen = below(at.unseen.into(), rng) < u64::from(at.owed);
-    at.unseen = counter::minus(at.unseen, 1);
-    at.owed -= u32::from(is_chosen);
-    is_chosen
+/// Decides whether to audit the next result. Exactly `owed` of the `unseen` results are selected,
+/// and every such subset is equally likely (selection sampling).
+fn select_next(cursor: &mut Settling, rng: &mut impl Rng) -> bool {
+    let is_selected = below(cursor.unseen.into(), rng) < u64::from(cursor.owed);
+    cursor.unseen = counter::minus(cursor.unseen, 1);
+    cursor.owed -= u32::from(is_selected);
+    is_selected
 }
 
 #[cfg(test)]
@@ -136,31 +129,32 @@ mod tests {
 
     use super::*;
 
-    /// The positions that are chosen of so many.
-    fn chosen(owed: u32, unseen: u32, rng: &mut ChaCha8Rng) -> Vec<u32> {
-        let mut at = Settling { owed, unseen, ..Settling::default() };
-        (0..unseen).filter(|_| is_chosen(&mut at, rng)).collect()
+    /// The positions selected out of `unseen` results.
+    fn selection(owed: u32, unseen: u32, rng: &mut ChaCha8Rng) -> Vec<u32> {
+        let mut cursor = Settling { owed, unseen, ..Settling::default() };
+        (0..unseen).filter(|_| select_next(&mut cursor, rng)).collect()
     }
 
     #[test]
-    fn exactly_as_many_are_chosen_as_are_owed() {
+    fn selects_exactly_the_number_of_audits_owed() {
         let mut rng = ChaCha8Rng::seed_from_u64(3);
         for unseen in 0..40 {
             for owed in 0..=unseen {
-                assert_eq!(chosen(owed, unseen, &mut rng).len(), owed as usize, "{owed} {unseen}");
+                let count = selection(owed, unseen, &mut rng).len();
+                assert_eq!(count, owed as usize, "{owed} of {unseen}");
             }
         }
     }
 
-    /// Of five answers two are owed: each of the ten pairs comes up in a tenth of all draws.
+    /// With two audits among five results, each of the ten pairs occurs in a tenth of all draws.
     #[test]
-    fn each_set_of_answers_is_equally_likely() {
+    fn every_subset_is_equally_likely() {
         let mut rng = ChaCha8Rng::seed_from_u64(4);
-        let mut times: BTreeMap<Vec<u32>, u32> = BTreeMap::new();
+        let mut counts: BTreeMap<Vec<u32>, u32> = BTreeMap::new();
         for _ in 0..20_000 {
-            *times.entry(chosen(2, 5, &mut rng)).or_default() += 1;
+            *counts.entry(selection(2, 5, &mut rng)).or_default() += 1;
         }
-        assert_eq!(times.len(), 10);
-        assert!(times.values().all(|times| times.abs_diff(2_000) < 200), "{times:?}");
+        assert_eq!(counts.len(), 10);
+        assert!(counts.values().all(|count| count.abs_diff(2_000) < 200), "{counts:?}");
     }
 }

@@ -1,6 +1,6 @@
-//! Hosts are asked how a run stands after some calls: parties of a dispute both at the same time, its
-//! judges as they are drawn. Each question is a lease, and so is renewed, reported and lost like
-//! any other.
+//! Leases the questions of a dispute, and handles the responses. A question asks a party or a judge
+//! for the program's state after a given step. Each question is a lease, so it is renewed, reported
+//! and expired like any other.
 
 use super::ruling;
 use crate::api::command::{Outcome, ReplicaReport};
@@ -9,21 +9,20 @@ use crate::api::reply::{LeaseGrant, Reported};
 use crate::base::id::{HostId, ReplicaId, UnitId};
 use crate::base::limits::{CHECKPOINT_BYTES_MAX, QUESTION_TRIES_MAX, QUESTIONS_FROM};
 use crate::base::time::Timestamp;
-use crate::engine::ground::context::Context;
-use crate::engine::ground::rows::Rows;
-use crate::engine::ground::{check, outcome};
+use crate::engine::state::context::Context;
+use crate::engine::state::rows::Rows;
+use crate::engine::state::{check, grant, outcome};
 use crate::engine::unit::advance::advance;
-use crate::engine::unit::asking::{ask, call, note_due};
-use crate::engine::unit::dispute::goes_on;
-use crate::engine::unit::equivocation;
+use crate::engine::unit::dispute_questions::{new_question, schedule_timeout, start_round};
+use crate::engine::unit::{dispute, equivocation};
 use crate::host::lease::{Lease, Replay};
 use crate::trust::bisect::{Moment, Next};
 use crate::unit::dispute::{Question, Stage, UnderWay};
 use crate::unit::replica::{CheckpointRef, Replica};
 use crate::unit::validate::Rule;
 
-/// Leases the question for which this host was called.
-pub(in crate::engine) fn lease(
+/// Leases the pending question that is assigned to this host, if there is one.
+pub(crate) fn lease(
     rows: &mut Rows,
     id: UnitId,
     host: HostId,
@@ -31,10 +30,10 @@ pub(in crate::engine) fn lease(
 ) -> Option<LeaseGrant> {
     let policy = rows.job(id.job).policy;
     let under_way = rows.dispute_mut(id).under_way.as_mut()?;
-    let called = |question: &&mut Question| {
+    let is_pending = |question: &&mut Question| {
         question.host == host && matches!(question.stage, Stage::Called { .. })
     };
-    let question = under_way.questions.iter_mut().find(called)?;
+    let question = under_way.questions.iter_mut().find(is_pending)?;
     question.stage = Stage::Leased;
     let replica = id.replica(question.number);
     let mut lease = Lease::new(replica, &policy, cx.now);
@@ -44,45 +43,35 @@ pub(in crate::engine) fn lease(
         Next::Ask { calls } => (calls, true),
         Next::Judge { calls, .. } => (calls, false),
     };
-    let resume_from = state_for(under_way, host);
-    cx.effects.due(lease.deadline_at);
+    let resume_from = agreed_state(under_way, host);
+    cx.effects.expire_at(lease.deadline_at);
     rows.host_mut(host).hold(lease);
-    let Lease { deadline_at, hard_deadline_at, .. } = lease;
     let replay = Some(Replay { until_step, keep_state });
-    let raised = rows.unit(id)?.raised_limits();
-    Some(LeaseGrant {
-        replica,
-        deadline_at,
-        hard_deadline_at,
-        resume_from,
-        replay,
-        raised,
-        inputs: None,
-    })
+    Some(LeaseGrant { resume_from, replay, ..grant::new(lease, rows.unit(id)?.raised_limits()) })
 }
 
-/// The agreed state, of whoever handed it over; a party gets its own back if it can.
-fn state_for(under_way: &UnderWay, host: HostId) -> Option<CheckpointRef> {
+/// The last state on which both parties agreed. A party gets its own upload if there is one.
+fn agreed_state(under_way: &UnderWay, host: HostId) -> Option<CheckpointRef> {
     let [first, second] = &under_way.parties;
-    let (own, other) = if second.host == host { (second, first) } else { (first, second) };
-    own.state.or(other.state)
+    let (preferred, other) = if second.host == host { (second, first) } else { (first, second) };
+    preferred.state.or(other.state)
 }
 
-/// Takes the report on a question.
-pub(in crate::engine) fn take(
+/// Handles the report for a question.
+pub(crate) fn report(
     rows: &mut Rows,
     host: HostId,
     item: ReplicaReport,
     cx: &mut Context<'_>,
 ) -> Result<Reported, Refusal> {
     let ReplicaReport { replica: id, outcome, signed, .. } = item;
-    let question = *find(rows, id)?;
+    let question = *find_question(rows, id)?;
     if question.host != host {
         return Err(Refusal::WrongHost { replica: id, host });
     }
     match question.stage {
         Stage::Leased => {}
-        Stage::Answered { moment, .. } if word(&outcome) == Some(moment) => {
+        Stage::Answered { moment, .. } if reported_state(&outcome) == Some(moment) => {
             return Ok(Reported::Duplicate);
         }
         Stage::Answered { .. } => return Err(Refusal::ReportedDifferently(id)),
@@ -91,28 +80,28 @@ pub(in crate::engine) fn take(
     outcome::check(id, &outcome, &rows.job(id.unit.job).policy)?;
     let state = check_state(rows, id, &outcome)?;
     rows.host_mut(host).release(id);
-    match word(&outcome) {
+    match reported_state(&outcome) {
         Some(moment) => {
-            if let Some(said) = party_replica(rows, id, host) {
-                equivocation::keep(rows, said, id, &outcome, signed);
+            if let Some(earlier) = party_replica(rows, id, host) {
+                equivocation::record_evidence(rows, earlier, id, &outcome, signed);
             }
-            set(rows, id, Stage::Answered { moment, state });
+            set_stage(rows, id, Stage::Answered { moment, state });
         }
-        None => give_back(rows, id, &outcome, cx),
+        None => retry_or_abandon(rows, id, &outcome, cx),
     }
     proceed(rows, id.unit, cx);
     Ok(Reported::Accepted)
 }
 
-fn find(rows: &Rows, id: ReplicaId) -> Result<&Question, Refusal> {
+fn find_question(rows: &Rows, id: ReplicaId) -> Result<&Question, Refusal> {
     let dispute = rows.dispute(id.unit).ok_or(Refusal::UnknownLease(id))?;
-    let is_new = id.number - QUESTIONS_FROM >= dispute.asked;
-    let gone = if is_new { Refusal::UnknownLease(id) } else { Refusal::LeaseExpired(id) };
-    dispute.questions().find(|question| question.number == id.number).ok_or(gone)
+    let is_unknown = id.number - QUESTIONS_FROM >= dispute.asked;
+    let refusal = if is_unknown { Refusal::UnknownLease(id) } else { Refusal::LeaseExpired(id) };
+    dispute.questions().find(|question| question.number == id.number).ok_or(refusal)
 }
 
-/// How the run stands by this outcome, if it says so.
-fn word(outcome: &Outcome) -> Option<Moment> {
+/// The program state that this outcome reports, if any.
+fn reported_state(outcome: &Outcome) -> Option<Moment> {
     match outcome {
         _ if outcome.machine_limit().is_some() => None,
         Outcome::Replayed { state_hash, .. } => Some(Moment::Running(*state_hash)),
@@ -121,7 +110,7 @@ fn word(outcome: &Outcome) -> Option<Moment> {
     }
 }
 
-/// The state that was handed over, which must be the one that is told of.
+/// Returns the uploaded state, if any, after checking it against the reported hash and the step.
 fn check_state(
     rows: &Rows,
     id: ReplicaId,
@@ -136,45 +125,45 @@ fn check_state(
     if state.state_hash == *state_hash && Some(state.step) == calls {
         return Ok(Some(*state));
     }
-    Err(Refusal::OtherState(id))
+    Err(Refusal::OtherState(id)) // `OtherState`: wrong step or hash
 }
 
-/// The replica of the party that is asked, if it is one.
+/// The host's disputed replica, if the host is a party and not a judge.
 fn party_replica(rows: &Rows, id: ReplicaId, host: HostId) -> Option<ReplicaId> {
     let under_way = rows.dispute(id.unit)?.under_way.as_ref()?;
     let party = under_way.parties.iter().find(|party| party.host == host)?;
     Some(id.unit.replica(party.replica))
 }
 
-fn set(rows: &mut Rows, id: ReplicaId, stage: Stage) {
+fn set_stage(rows: &mut Rows, id: ReplicaId, stage: Stage) {
     let under_way = rows.dispute_mut(id.unit).under_way.as_mut();
     if let Some(question) = under_way.and_then(|under_way| under_way.question_mut(id.number)) {
         question.stage = stage;
     }
 }
 
-/// A party is called again, some times: its machine was switched off, or never heard of the question.
-/// Of judges, there are others.
-fn give_back(rows: &mut Rows, id: ReplicaId, outcome: &Outcome, cx: &mut Context<'_>) {
-    let Ok(old) = find(rows, id).copied() else { return };
+/// Handles a question that ended without a response. A party is asked again a few times, since it
+/// may have been switched off or missed the question. A judge is replaced instead.
+fn retry_or_abandon(rows: &mut Rows, id: ReplicaId, outcome: &Outcome, cx: &mut Context<'_>) {
+    let Ok(old) = find_question(rows, id).copied() else { return };
     if matches!(outcome, Outcome::HostError { .. }) {
         let counters = &mut rows.host_mut(old.host).counters;
         counters.error = counters.error.saturating_add(1);
     }
     if party_replica(rows, id, old.host).is_none() || old.tries >= QUESTION_TRIES_MAX {
-        return set(rows, id, Stage::Unanswered);
+        return set_stage(rows, id, Stage::Unanswered);
     }
-    let again = Question { tries: old.tries + 1, ..call(rows, id.unit, old.host, cx) };
+    let retry = Question { tries: old.tries + 1, ..new_question(rows, id.unit, old.host, cx) };
     let under_way = rows.dispute_mut(id.unit).under_way.as_mut();
     if let Some(question) = under_way.and_then(|under_way| under_way.question_mut(id.number)) {
-        *question = again;
+        *question = retry;
     }
-    note_due(rows, id.unit, cx);
+    schedule_timeout(rows, id.unit, cx);
 }
 
-/// The lease on a question has ended without a word.
-pub(in crate::engine) fn lapse(rows: &mut Rows, id: ReplicaId, cx: &mut Context<'_>) {
-    let Ok(question) = find(rows, id).copied() else { return };
+/// Handles the expiry of a question's lease.
+pub(crate) fn expire(rows: &mut Rows, id: ReplicaId, cx: &mut Context<'_>) {
+    let Ok(question) = find_question(rows, id).copied() else { return };
     let host = rows.host_mut(question.host);
     // An earlier item of this batch may have ended the dispute, and with it the lease.
     if host.release(id).is_none() {
@@ -182,54 +171,56 @@ pub(in crate::engine) fn lapse(rows: &mut Rows, id: ReplicaId, cx: &mut Context<
     }
     host.counters.expired = host.counters.expired.saturating_add(u32::from(host.is_active()));
     cx.effects.abort(question.host, id);
-    set(rows, id, Stage::Unanswered);
+    set_stage(rows, id, Stage::Unanswered);
     proceed(rows, id.unit, cx);
 }
 
-/// Those who were called and are `late` will not be waited for.
-pub(in crate::engine) fn lapse_calls(
+/// Stops waiting for the unleased questions that `cancels` selects, given their deadline.
+pub(crate) fn cancel_pending(
     rows: &mut Rows,
     id: UnitId,
-    late: impl Fn(&Question, Timestamp) -> bool,
+    cancels: impl Fn(&Question, Timestamp) -> bool,
     cx: &mut Context<'_>,
 ) {
     for question in rows.dispute_mut(id).under_way.iter_mut().flat_map(|it| &mut it.questions) {
         match question.stage {
-            Stage::Called { until } if late(question, until) => question.stage = Stage::Unanswered,
+            Stage::Called { until } if cancels(question, until) => {
+                question.stage = Stage::Unanswered
+            }
             Stage::Called { .. } | Stage::Leased | Stage::Answered { .. } | Stage::Unanswered => {}
         }
     }
     proceed(rows, id, cx);
 }
 
-/// Goes on once everything is said that was asked.
-pub(in crate::engine) fn proceed(rows: &mut Rows, id: UnitId, cx: &mut Context<'_>) {
-    let spoilt = rows.spoilt_chains(id);
-    let counts = |replica: &Replica| !spoilt.contains(&replica.chain);
-    if !goes_on(rows, id, counts) {
+/// Advances the dispute if it has all the responses that it needs.
+pub(crate) fn proceed(rows: &mut Rows, id: UnitId, cx: &mut Context<'_>) {
+    let tainted = rows.tainted_chains(id);
+    let is_untainted = |replica: &Replica| !tainted.contains(&replica.chain);
+    if !dispute::is_active(rows, id, is_untainted) {
         return advance(rows, id.replica(0), cx);
     }
     let Rule::Trust(plan) = Rule::of(&rows.job(id.job).policy) else { return };
     let Some(under_way) = &mut rows.dispute_mut(id).under_way else { return };
-    let words = under_way.words();
-    match (under_way.bisection.next(), words.as_slice()) {
+    let responses = under_way.responses();
+    match (under_way.bisection.next(), responses.as_slice()) {
         (Next::Ask { calls }, [first, second]) if !under_way.is_awaited() => {
             under_way.rounds = under_way.rounds.saturating_add(1);
-            match under_way.bisection.told([*first, *second]) {
-                Some(findings) => ruling::rule(rows, id, findings, calls, cx),
+            match under_way.bisection.record_responses([*first, *second]) {
+                Some(findings) => ruling::apply(rows, id, findings, calls, cx),
                 None => {
-                    keep_states(under_way, calls);
-                    ask(rows, id, cx);
+                    store_states(under_way, calls);
+                    start_round(rows, id, cx);
                 }
             }
         }
         (Next::Ask { .. }, _) => {}
         (Next::Judge { calls, .. }, _) => {
-            match under_way.bisection.judged(words.into_iter().flatten(), plan.lead) {
-                Some(findings) => ruling::rule(rows, id, findings, calls, cx),
+            match under_way.bisection.judged(responses.into_iter().flatten(), plan.lead) {
+                Some(findings) => ruling::apply(rows, id, findings, calls, cx),
                 None if !under_way.is_awaited() && under_way.draw_at.is_none() => {
                     under_way.draw_at = Some(cx.now);
-                    note_due(rows, id, cx);
+                    schedule_timeout(rows, id, cx);
                 }
                 None => {}
             }
@@ -237,8 +228,8 @@ pub(in crate::engine) fn proceed(rows: &mut Rows, id: UnitId, cx: &mut Context<'
     }
 }
 
-/// If both agreed, what they handed over is where the next ones begin.
-fn keep_states(under_way: &mut UnderWay, calls: u64) {
+/// If both parties agreed on this step, stores their uploaded states as the next starting point.
+fn store_states(under_way: &mut UnderWay, calls: u64) {
     if under_way.bisection.agreed_at != calls {
         return;
     }

@@ -1,39 +1,37 @@
-//! A host was suspended: the units that rest on its word are opened again, also those that are done.
-//! So is a unit whose answer is to be tested after all.
+//! Reopens units that already had a result, even if they are done: because a host that they depend
+//! on was suspended, or because the result was selected for a check.
 //!
-//! When a host is pardoned, the same units are gone through once more: what others confirm is paid again.
+//! When a host is pardoned, its units are rechecked too, and confirmed results regain their credit.
 //!
-//! A host keeps the place up to which its units were looked at, and `Expire` takes a bounded
-//! number at a time.
+//! The host's row stores a cursor into its units, and each `Expire` processes one batch.
 
 use crate::base::counter;
 use crate::base::id::{HostId, UnitId};
 use crate::base::limits::REOPEN_BATCH;
-use crate::engine::ground::context::Context;
-use crate::engine::ground::rows::Rows;
-use crate::engine::unit::advance::{advance, leave};
+use crate::engine::state::context::Context;
+use crate::engine::state::rows::Rows;
+use crate::engine::unit::advance::{advance, count_as_open};
 use crate::engine::unit::payment;
-use crate::engine::unit::settle::{Answer, account};
+use crate::engine::unit::settle::{ResultChange, update_host_stats};
 use crate::host::Host;
 use crate::job::JobState;
 use crate::job::workflow::Scope;
 use crate::store::{Store, StoreError};
 use crate::trust::job_stats::Test;
 use crate::unit::replica::{Replica, Verdict};
-use crate::unit::transition;
-use crate::unit::{FailReason, UnitState, WorkUnit};
+use crate::unit::{FailReason, UnitState, WorkUnit, transition};
 
-/// Some units that a host vouched for that was suspended.
+/// A batch of the units that depend on a suspended or pardoned host.
 #[derive(Debug)]
-pub(in crate::engine) struct Reopening {
+pub(crate) struct Reopening {
     host: HostId,
     units: Vec<UnitId>,
-    /// Where to go on.
+    /// The start of the next batch, if there is one.
     next: Option<UnitId>,
 }
 
-/// Reads the next units of a host, if it has any to be looked at.
-pub(in crate::engine) fn load(
+/// Loads the host's next batch of units, if it has any to recheck.
+pub(crate) fn load(
     store: &dyn Store,
     rows: &mut Rows,
     host: &Host,
@@ -41,17 +39,18 @@ pub(in crate::engine) fn load(
     let Some(from) = host.reopening.as_ref().map(|reopening| reopening.from) else {
         return Ok(None);
     };
+    // `units_vouched` lists the units that the host voted for.
     let units = store.units_vouched(host.id, from, REOPEN_BATCH)?;
-    units.iter().try_for_each(|unit| rows.find_unit_and_hosts(store, *unit))?;
+    units.iter().try_for_each(|unit| rows.load_unit_and_hosts(store, *unit))?;
     let last = units.last().filter(|_| units.len() == REOPEN_BATCH);
     let next = last.map(|unit| unit.after());
     Ok(Some(Reopening { host: host.id, units, next }))
 }
 
-/// Opens those again that no longer have their quorum.
-pub(in crate::engine) fn reopen(rows: &mut Rows, reopening: &Reopening, cx: &mut Context<'_>) {
+/// Rechecks the batch, and advances the host's cursor.
+pub(crate) fn reopen(rows: &mut Rows, reopening: &Reopening, cx: &mut Context<'_>) {
     for unit in &reopening.units {
-        look_again(rows, *unit, cx);
+        recheck(rows, *unit, cx);
     }
     let host = rows.host_mut(reopening.host);
     match (&mut host.reopening, reopening.next) {
@@ -60,73 +59,73 @@ pub(in crate::engine) fn reopen(rows: &mut Rows, reopening: &Reopening, cx: &mut
     }
 }
 
-/// Opens the unit again if it has lost its quorum. It must be loaded with its hosts.
-pub(in crate::engine) fn look_again(rows: &mut Rows, id: UnitId, cx: &mut Context<'_>) {
-    let spoilt = rows.spoilt_chains(id);
+/// Reopens the unit if it has lost its quorum. It must be loaded with its hosts.
+pub(crate) fn recheck(rows: &mut Rows, id: UnitId, cx: &mut Context<'_>) {
+    let tainted = rows.tainted_chains(id);
     let Some(unit) = rows.unit(id) else { return };
     let job = rows.job(id.job);
-    let is_taken_back = job.is_taken_back();
+    let is_cancelled = job.is_cancelled();
     if unit.reused_from.is_some() {
-        if !is_taken_back && !spoilt.is_empty() {
+        if !is_cancelled && !tainted.is_empty() {
             discard_reused(rows, id, cx);
         }
         return;
     }
-    let counts = |replica: &Replica| !spoilt.contains(&replica.chain);
-    let has_answer = has_answer(unit);
-    if has_answer && transition::stands(unit, &job.policy, counts) {
-        let stands = unit.first_valid().and_then(Replica::class);
-        return payment::settle_with_caught(rows, id, stands, cx.now);
+    let is_untainted = |replica: &Replica| !tainted.contains(&replica.chain);
+    let has_result = has_result(unit);
+    if has_result && transition::is_supported(unit, &job.policy, is_untainted) {
+        let accepted = unit.first_valid().and_then(Replica::class);
+        return payment::reconcile_caught_hosts(rows, id, accepted, cx.now);
     }
-    let test = test_left(unit, counts);
-    payment::settle_with_caught(rows, id, None, cx.now);
-    if is_taken_back || !has_answer {
+    let test = remaining_test(unit, is_untainted);
+    payment::reconcile_caught_hosts(rows, id, None, cx.now);
+    if is_cancelled || !has_result {
         return;
     }
     let job = rows.job_mut(id.job);
     job.tally.reopened = job.tally.reopened.saturating_add(1);
     let unit = rows.unit_mut(id);
     unit.reopened = unit.reopened.saturating_add(1);
-    open_again(rows, id, test, cx);
+    reopen_unit(rows, id, test, cx);
 }
 
-/// How a unit that has lost a voice is tested from now on. A test was of an answer: if nobody is left who gave one,
-/// whoever does next is tested by a lot of their own.
-pub(in crate::engine) fn test_left(unit: &WorkUnit, counts: impl Fn(&Replica) -> bool) -> Test {
-    let has_answer = unit.voices().any(|replica| counts(replica) && replica.class().is_some());
-    if has_answer { unit.test.inherited() } else { Test::None }
+/// The test for a unit that has lost a vote. A test applies to a result, so if no result is left,
+/// the next one gets a new random draw.
+pub(crate) fn remaining_test(unit: &WorkUnit, is_untainted: impl Fn(&Replica) -> bool) -> Test {
+    let has_result = unit.voters().any(|it| is_untainted(it) && it.class().is_some());
+    if has_result { unit.test.inherited() } else { Test::None }
 }
 
-/// Takes back that a unit has an answer, and from now on tests it so.
-pub(in crate::engine) fn open_again(rows: &mut Rows, id: UnitId, test: Test, cx: &mut Context<'_>) {
+/// Withdraws a unit's accepted result, and sets the test that it must now pass.
+pub(crate) fn reopen_unit(rows: &mut Rows, id: UnitId, test: Test, cx: &mut Context<'_>) {
     let job = rows.job_mut(id.job);
     let has_confidence = job.policy.confidence.is_some();
     if job.state == JobState::Finished {
         job.state = JobState::Open;
         job.ended_at = None;
     }
-    leave(rows, id);
-    account(rows, id, Answer::Falls);
+    count_as_open(rows, id);
+    update_host_stats(rows, id, ResultChange::Withdrawn);
     let unit = rows.unit_mut(id);
-    let taken_back = transition::reopen(unit);
+    let withdrawn = transition::reopen(unit);
     unit.test = test;
     if has_confidence {
         unit.reserve_votes_for_draw();
     }
-    for (number, verdict) in &taken_back {
-        take_back(rows, id, *number, *verdict);
+    for (number, verdict) in &withdrawn {
+        revert_verdict(rows, id, *number, *verdict);
     }
-    cx.effects.changed(id.job);
+    cx.effects.job_changed(id.job);
     if rows.job(id.job).workflow.is_dependent {
         cx.update(id.job, Scope::RestoreInputs(id.index));
     }
-    // As after an answer: nothing broke that would want a pause.
-    let answered = taken_back.first().map_or(0, |(number, _)| *number);
-    advance(rows, id.replica(answered), cx);
+    // Advance as after a normal report, since no failure calls for a backoff.
+    let first = withdrawn.first().map_or(0, |(number, _)| *number);
+    advance(rows, id.replica(first), cx);
 }
 
-/// Whether the unit has ended because a quorum said so.
-pub(in crate::engine) fn has_answer(unit: &WorkUnit) -> bool {
+/// Whether the unit has ended with an accepted result, which may be a failure of the program.
+pub(crate) fn has_result(unit: &WorkUnit) -> bool {
     match &unit.state {
         UnitState::Validated { .. } | UnitState::Done { .. } => true,
         UnitState::Failed { reason: FailReason::App { .. } } => true,
@@ -138,11 +137,10 @@ pub(in crate::engine) fn has_answer(unit: &WorkUnit) -> bool {
     }
 }
 
-/// What a verdict had counted is counted again with the next one. Credit is a matter of its own: see
-/// [`payment`].
-fn take_back(rows: &mut Rows, id: UnitId, number: u16, verdict: Verdict) {
-    let Some(replica) = rows.unit(id).and_then(|unit| unit.replica(number)) else { return };
-    let (host, began_it) = (replica.host, replica.lineage.is_empty());
+/// Reverts the counters of a withdrawn verdict. Credit is handled separately, in [`payment`].
+fn revert_verdict(rows: &mut Rows, id: UnitId, number: u16, verdict: Verdict) {
+    let Some(replica) = rows.replica(id.replica(number)) else { return };
+    let (host, began_chain) = (replica.host, replica.lineage.is_empty());
     let tally = &mut rows.job_mut(id.job).tally;
     match verdict {
         Verdict::Inconclusive => {}
@@ -153,7 +151,7 @@ fn take_back(rows: &mut Rows, id: UnitId, number: u16, verdict: Verdict) {
         }
         Verdict::Invalid => {
             tally.invalid = counter::minus(tally.invalid, 1);
-            if began_it {
+            if began_chain {
                 let host = rows.host_mut(host);
                 host.counters.invalid = counter::minus(host.counters.invalid, 1);
                 host.standing.strikes = host.standing.strikes.saturating_sub(1);
@@ -162,14 +160,14 @@ fn take_back(rows: &mut Rows, id: UnitId, number: u16, verdict: Verdict) {
     }
 }
 
-/// Computes a reused unit from scratch. Its copied votes cannot be compared with new ones: without
-/// a seed, the unit has other random numbers in this job.
+/// Recomputes a reused unit from scratch. Its copied votes cannot be compared with new ones:
+/// without an explicit seed, the unit gets different random numbers in this job.
 fn discard_reused(rows: &mut Rows, id: UnitId, cx: &mut Context<'_>) {
-    leave(rows, id);
+    count_as_open(rows, id);
     let job = rows.job_mut(id.job);
     job.reused -= 1;
     job.tally.reopened = job.tally.reopened.saturating_add(1);
     *rows.unit_mut(id) = WorkUnit { reopened: 1, ..WorkUnit::new(id) };
     cx.unit_changed(rows.job(id.job), id.index, true);
-    open_again(rows, id, Test::None, cx);
+    reopen_unit(rows, id, Test::None, cx);
 }

@@ -1,20 +1,19 @@
-//! A dispute ends: what was found of each party, and what follows.
+//! Applies the findings of a finished dispute to its parties and judges.
 
-use super::reopen::test_left;
+use super::reopen::remaining_test;
 use crate::base::id::{HostId, UnitId};
-use crate::engine::ground::context::Context;
-use crate::engine::ground::rows::Rows;
+use crate::engine::state::context::Context;
+use crate::engine::state::rows::Rows;
 use crate::engine::unit::advance::advance;
-use crate::engine::unit::blame;
-use crate::engine::unit::dispute::{NOTHING, end};
+use crate::engine::unit::{blame, dispute};
 use crate::trust::bisect::{Finding, Moment, Next};
 use crate::trust::dispute::{Opinion, opinion};
 use crate::unit::dispute::UnderWay;
 use crate::unit::replica::Replica;
 use crate::unit::validate::Rule;
 
-/// Does what follows from what was found about this call.
-pub(in crate::engine) fn rule(
+/// Ends the dispute with these findings about step `call`, and penalises the hosts at fault.
+pub(crate) fn apply(
     rows: &mut Rows,
     id: UnitId,
     findings: [Finding; 2],
@@ -23,8 +22,8 @@ pub(in crate::engine) fn rule(
 ) {
     let Rule::Trust(plan) = Rule::of(&rows.job(id.job).policy) else { return };
     let Some(under_way) = rows.dispute(id).and_then(|it| it.under_way.clone()) else { return };
-    let (right, wrong) = judges(&under_way, plan.lead);
-    end(rows, id, findings, &right, cx);
+    let (right, wrong) = split_judges(&under_way, plan.lead);
+    dispute::end(rows, id, findings, &right, cx);
     if let Some(ended) = rows.dispute_mut(id).ended.last_mut() {
         ended.call = call;
     }
@@ -33,8 +32,7 @@ pub(in crate::engine) fn rule(
             Finding::Stands => {}
             Finding::Silent => distrust(rows, id, party.replica),
             Finding::Contradicted | Finding::Refuted => {
-                let replica = rows.unit(id).and_then(|unit| unit.replica(party.replica)).cloned();
-                if let Some(replica) = replica {
+                if let Some(replica) = rows.replica(id.replica(party.replica)).cloned() {
                     blame::blame(rows, id, &replica, cx);
                 }
             }
@@ -43,47 +41,43 @@ pub(in crate::engine) fn rule(
     for judge in wrong {
         blame::blame_judge(rows, id, judge, cx);
     }
-    forget_test(rows, id);
+    update_test(rows, id);
     advance(rows, id.replica(under_way.parties[0].replica), cx);
 }
 
-/// Judges who said what was settled, and those who said something else.
-fn judges(under_way: &UnderWay, lead: u8) -> (Vec<HostId>, Vec<HostId>) {
-    match under_way.bisection.next() {
-        Next::Ask { .. } => return Default::default(),
-        Next::Judge { .. } => {}
-    }
-    let words = under_way.words();
-    let Opinion::Settled(settled) = opinion(words.iter().flatten().copied(), lead) else {
+/// Splits the judges into those that agree with the majority's verdict and those that do not.
+fn split_judges(under_way: &UnderWay, lead: u8) -> (Vec<HostId>, Vec<HostId>) {
+    let Next::Judge { .. } = under_way.bisection.next() else { return Default::default() };
+    let responses = under_way.responses();
+    let Opinion::Settled(settled) = opinion(responses.iter().flatten().copied(), lead) else {
         return Default::default();
     };
-    let judges = under_way.questions.iter().zip(words);
-    let said = judges.filter_map(|(question, word)| Some((question.host, word?)));
-    let (right, wrong): (Vec<(HostId, Moment)>, Vec<_>) =
-        said.partition(|(_, word)| *word == settled);
-    let hosts = |of: Vec<(HostId, Moment)>| of.into_iter().map(|(host, _)| host).collect();
+    let judges = under_way.questions.iter().zip(responses);
+    let votes = judges.filter_map(|(question, state)| Some((question.host, state?)));
+    let (right, wrong): (Vec<_>, Vec<_>) = votes.partition(|(_, state)| *state == settled);
+    let hosts = |votes: Vec<(HostId, Moment)>| votes.into_iter().map(|(host, _)| host).collect();
     (hosts(right), hosts(wrong))
 }
 
-/// A host did not repeat its answer. That is no proof of a lie, so what it answered elsewhere stands; here
-/// it is compared from now on, as a newcomer's is, and a newcomer it is elsewhere.
+/// Handles a party that did not respond. That proves no lie, so its other results remain valid. But
+/// its result for this unit loses its vote, and the host returns to probation.
 fn distrust(rows: &mut Rows, id: UnitId, number: u16) {
     let Some(replica) = rows.unit_mut(id).replica_mut(number) else { return };
-    replica.is_voice = false;
+    replica.is_voice = false; // `is_voice`: counts as a vote
     let host = replica.host;
-    rows.host_mut(host).standing.compared = 0;
+    rows.host_mut(host).standing.compared = 0; // `standing`: trust record
 }
 
-/// A voice was lost.
-fn forget_test(rows: &mut Rows, id: UnitId) {
-    let spoilt = rows.spoilt_chains(id);
-    let counts = |replica: &Replica| !spoilt.contains(&replica.chain);
+/// Updates how the unit is tested, after it has lost a vote.
+fn update_test(rows: &mut Rows, id: UnitId) {
+    let tainted = rows.tainted_chains(id);
+    let is_untainted = |replica: &Replica| !tainted.contains(&replica.chain);
     let unit = rows.unit_mut(id);
-    unit.test = test_left(unit, counts);
+    unit.test = remaining_test(unit, is_untainted);
 }
 
-/// Ends what is under way, and finds nothing: whole copies settle the unit.
-pub(in crate::engine) fn give_up(rows: &mut Rows, id: UnitId, cx: &mut Context<'_>) {
-    end(rows, id, NOTHING, &[], cx);
+/// Ends the dispute without findings, so that full replicas decide the unit.
+pub(crate) fn give_up(rows: &mut Rows, id: UnitId, cx: &mut Context<'_>) {
+    dispute::cancel(rows, id, cx);
     advance(rows, id.replica(0), cx);
 }

@@ -1,40 +1,41 @@
-//! What the move of one unit means for its hosts, its job and the ledger.
+//! Applies a unit's state transitions, and their consequences for hosts, the job and the ledger.
 
-use super::settle::{release, settle};
+use super::settle::{abort_leases, settle};
 use super::{dispute, sampling};
 use crate::base::backoff;
 use crate::base::id::{JobId, ReplicaId, UnitId};
 use crate::base::time::Timestamp;
-use crate::engine::ground::context::{Change, Context};
-use crate::engine::ground::rows::Rows;
+use crate::engine::state::context::{Change, Context};
+use crate::engine::state::rows::Rows;
 use crate::job::{Counts, JobState, Settling};
 use crate::unit::replica::{Failure, Replica, ReplicaState};
 use crate::unit::transition::{self, Transition};
 use crate::unit::{UnitState, WorkUnit};
 
-/// Moves a unit on after one of its replicas changed, with everything that hangs on it. The unit,
-/// its job and the hosts of its replicas must be loaded.
-pub(in crate::engine) fn advance(rows: &mut Rows, changed: ReplicaId, cx: &mut Context<'_>) {
+/// Advances a unit after one of its replicas has changed. The unit, its job and the hosts of its
+/// replicas must be loaded.
+pub(crate) fn advance(rows: &mut Rows, changed: ReplicaId, cx: &mut Context<'_>) {
     let id = changed.unit;
-    let spoilt = rows.spoilt_chains(id);
-    let counts = |replica: &Replica| !spoilt.contains(&replica.chain);
-    sampling::draw(rows, id, counts, cx);
-    if dispute::holds(rows, id, counts, cx) {
+    let tainted = rows.tainted_chains(id);
+    let is_untainted = |replica: &Replica| !tainted.contains(&replica.chain);
+    sampling::draw(rows, id, is_untainted, cx);
+    if dispute::continue_or_open(rows, id, is_untainted, cx) {
         return;
     }
     let (unit, job) = rows.unit_in_job(id);
     let was_ready = unit.ready_at.is_some();
-    // Any other change may let hosts have the unit that were refused before.
-    let is_plain_answer = unit.replica(changed.number).is_some_and(|it| it.class().is_some())
-        && !unit.copies().any(Replica::is_lost);
+    // Any other kind of change may make the unit available to hosts that were refused before.
+    let is_plain_result = unit.replica(changed.number).is_some_and(|it| it.class().is_some())
+        && !unit.attempts().any(Replica::is_lost);
     let retry_at = retry_at(unit, changed.number, cx);
-    match transition::advance(unit, &job.policy, retry_at, counts) {
+    match transition::advance(unit, &job.policy, retry_at, is_untainted) {
         Transition::Waits => {}
-        Transition::Wants { from } if from > cx.now => cx.effects.due(from),
-        // One call goes to all who wait, until somebody takes a replica and so calls for the next.
-        Transition::Wants { .. } if was_ready && is_plain_answer => {}
+        Transition::Wants { from } if from > cx.now => cx.effects.expire_at(from),
+        // Already announced. The waiting hosts pass that offer on until one of them takes a
+        // replica, which announces the next.
+        Transition::Wants { .. } if was_ready && is_plain_result => {}
         Transition::Wants { .. } => cx.effects.work_ready(id.job, 1),
-        Transition::WantsByTurn { draw_at } => cx.effects.due(draw_at),
+        Transition::WantsByTurn { draw_at } => cx.effects.expire_at(draw_at),
         Transition::Validated(settlement) => {
             settle(rows, id, &settlement, cx);
             let counts = &mut rows.job_mut(id.job).counts;
@@ -49,15 +50,15 @@ pub(in crate::engine) fn advance(rows: &mut Rows, changed: ReplicaId, cx: &mut C
     }
 }
 
-/// Offers a ready unit again, after a party's replica without a vote has ended.
-pub(in crate::engine) fn announce(rows: &Rows, id: UnitId, cx: &mut Context<'_>) {
+/// Announces a ready unit again, after a replica without a vote has ended.
+pub(crate) fn reannounce(rows: &Rows, id: UnitId, cx: &mut Context<'_>) {
     if rows.unit(id).is_some_and(|unit| unit.ready_at.is_some()) {
         cx.effects.work_ready(id.job, 1);
     }
 }
 
 /// Fails an open unit that too few hosts can finish within a machine-dependent limit.
-pub(in crate::engine) fn fail_over_limit(rows: &mut Rows, id: UnitId, cx: &mut Context<'_>) {
+pub(crate) fn fail_over_limit(rows: &mut Rows, id: UnitId, cx: &mut Context<'_>) {
     transition::give_up(rows.unit_mut(id), 0);
     count_failed(rows, id, cx);
 }
@@ -71,15 +72,15 @@ fn count_failed(rows: &mut Rows, id: UnitId, cx: &mut Context<'_>) {
     end_job_if_last(rows, id.job, cx);
 }
 
-/// Moves a unit from the count of its state to the job's count of open units.
-pub(in crate::engine) fn leave(rows: &mut Rows, id: UnitId) {
+/// Moves a unit from the job's counter for its current state to the counter of open units.
+pub(crate) fn count_as_open(rows: &mut Rows, id: UnitId) {
     let state = rows.unit(id).map_or(UnitState::Open, |unit| unit.state.clone());
     let counts = &mut rows.job_mut(id.job).counts;
     counts.open += 1;
-    *count_of(counts, &state) -= 1;
+    *counter_for(counts, &state) -= 1;
 }
 
-fn count_of<'a>(counts: &'a mut Counts, state: &UnitState) -> &'a mut u32 {
+fn counter_for<'a>(counts: &'a mut Counts, state: &UnitState) -> &'a mut u32 {
     match state {
         UnitState::Blocked | UnitState::Released => &mut counts.waiting,
         UnitState::Open => &mut counts.open,
@@ -90,52 +91,52 @@ fn count_of<'a>(counts: &'a mut Counts, state: &UnitState) -> &'a mut u32 {
     }
 }
 
-/// Starts a dependent unit anew, to wait for its predecessors. Its replicas keep their verdicts and
-/// their credit. It must be loaded with its hosts.
-pub(in crate::engine) fn block(rows: &mut Rows, id: UnitId, cx: &mut Context<'_>) {
+/// Resets a dependent unit to wait for its predecessors. Its replicas keep their verdicts and their
+/// credit. The unit must be loaded with its hosts.
+pub(crate) fn block(rows: &mut Rows, id: UnitId, cx: &mut Context<'_>) {
     let Some(state) = rows.unit(id).map(|unit| unit.state.clone()) else { return };
     let job = rows.job_mut(id.job);
     if !matches!(state, UnitState::Blocked | UnitState::Released) {
-        *count_of(&mut job.counts, &state) -= 1;
-        // As for units without a row.
+        *counter_for(&mut job.counts, &state) -= 1;
+        // A blocked unit is counted like a unit without a row.
         *if job.may_release() { &mut job.counts.waiting } else { &mut job.counts.cancelled } += 1;
     }
     let aborted = transition::block(rows.unit_mut(id));
-    release(rows, id, &aborted, cx);
-    cx.effects.changed(id.job);
+    abort_leases(rows, id, &aborted, cx);
+    cx.effects.job_changed(id.job);
 }
 
-/// Takes an open unit of a cancelled job back.
-pub(in crate::engine) fn cancel(rows: &mut Rows, id: UnitId, cx: &mut Context<'_>) {
+/// Cancels an open unit of a cancelled job.
+pub(crate) fn cancel(rows: &mut Rows, id: UnitId, cx: &mut Context<'_>) {
     dispute::cancel(rows, id, cx);
     let aborted = transition::cancel(rows.unit_mut(id));
     rows.unit_mut(id).edit_dataflow(|it| it.previous = None);
-    release(rows, id, &aborted, cx);
+    abort_leases(rows, id, &aborted, cx);
     let counts = &mut rows.job_mut(id.job).counts;
     counts.open -= 1;
     counts.cancelled += 1;
 }
 
 /// Ends the job if all its units have ended.
-pub(in crate::engine) fn end_job_if_last(rows: &mut Rows, id: JobId, cx: &mut Context<'_>) {
-    cx.effects.changed(id);
+pub(crate) fn end_job_if_last(rows: &mut Rows, id: JobId, cx: &mut Context<'_>) {
+    cx.effects.job_changed(id);
     let job = rows.job(id);
-    // That a deleted job has ended is said by who empties its units.
+    // A deleted job is ended by the sweep that clears its units.
     if job.deleted_at.is_some() || job.is_ended() || job.counts.ended() < job.units_total {
         return;
     }
-    // Its own later generations may have to follow the unit that has just ended.
-    let is_own =
+    // The unit that has just ended may still affect later generations of the same job.
+    let is_in_job =
         |change: &Change| matches!(change, Change::Unit { id: unit, .. } if unit.job == id);
-    let has_own = job.workflow.generation_units.is_some() && cx.changes.iter().any(is_own);
-    if job.state == JobState::Open && (has_own || job.workflow.updates > 0) {
+    let is_pending = job.workflow.generation_units.is_some() && cx.changes.iter().any(is_in_job);
+    if job.state == JobState::Open && (is_pending || job.workflow.updates > 0) {
         return;
     }
     let job = rows.job_mut(id);
     job.state = match job.state {
-        // First the audits that are owed.
+        // The final audits must be drawn before the job can finish.
         JobState::Open if job.policy.confidence.is_some() => {
-            cx.effects.due(cx.now);
+            cx.effects.expire_at(cx.now);
             job.state = JobState::Settling(Settling::default());
             return;
         }
@@ -145,16 +146,16 @@ pub(in crate::engine) fn end_job_if_last(rows: &mut Rows, id: JobId, cx: &mut Co
     };
     job.ended_at = Some(cx.now);
     (job.held_at, job.reusing) = (None, None);
-    cx.effects.ended(id);
+    cx.effects.job_ended(id);
     if job.state == JobState::Cancelled {
         cx.job_changed(job);
     }
 }
 
-/// A unit pauses after a host error or an expiry. The pause doubles with each of its failures,
-/// since what broke one machine may break the next.
+/// The earliest time for the unit's next replica. After a host error or an expiry there is a delay
+/// that doubles with each failure, since a unit that broke one host may break the next.
 fn retry_at(unit: &WorkUnit, changed: u16, cx: &mut Context<'_>) -> Timestamp {
-    let has_pause = match unit.replica(changed).map(|replica| &replica.state) {
+    let needs_backoff = match unit.replica(changed).map(|replica| &replica.state) {
         Some(ReplicaState::HostError { .. } | ReplicaState::Expired) => true,
         Some(
             ReplicaState::Aborted
@@ -165,7 +166,7 @@ fn retry_at(unit: &WorkUnit, changed: u16, cx: &mut Context<'_>) -> Timestamp {
         )
         | None => false,
     };
-    if !has_pause {
+    if !needs_backoff {
         return cx.now;
     }
     let failures = u32::try_from(unit.failed_by(Failure::HostError).count()).unwrap_or(u32::MAX);

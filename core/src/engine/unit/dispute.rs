@@ -1,103 +1,97 @@
-//! Two hosts gave different answers to a unit of a step program: before whole copies settle that, both are
-//! asked how their runs went. `trust/BISECTION.md` says what this proves, and when it is worth it.
+//! Opens and ends disputes. When two hosts report different results for a step program, both are
+//! questioned about intermediate states before more full replicas are spent on the unit.
+//! `trust/BISECTION.md` explains what this proves, and when it pays off.
 //!
-//! `asking.rs` asks, `question.rs` hears, `judge.rs` has judges drawn, `ruling.rs` does what follows.
+//! `dispute_questions.rs` creates the questions. In the `trust` layer, `question.rs` handles the
+//! responses, `judge.rs` draws judges, and `ruling.rs` applies the findings.
+//!
+//! Throughout, `is_untainted` selects the replicas whose chains include no caught host.
 
-use super::asking::{ask, take_back};
+use super::dispute_questions::{abort_questions, start_round};
 use crate::base::id::{HostId, UnitId};
 use crate::base::limits::{DISPUTES_MAX, LEASES_PER_HOST_MAX};
 use crate::base::time::Timestamp;
-use crate::engine::ground::context::Context;
-use crate::engine::ground::rows::Rows;
+use crate::engine::state::context::Context;
+use crate::engine::state::rows::Rows;
 use crate::host::Host;
 use crate::job::{Job, JobState};
 use crate::trust::bisect::{Bisection, Claim, Finding};
 use crate::trust::job_stats::Test;
 use crate::unit::dispute::{Ended, Party, UnderWay};
 use crate::unit::replica::{Replica, ReplicaState};
-use crate::unit::transition;
-use crate::unit::{UnitState, WorkUnit};
+use crate::unit::{UnitState, WorkUnit, transition};
 
-/// That neither party was found wrong.
-pub(in crate::engine) const NOTHING: [Finding; 2] = [Finding::Stands; 2];
+/// The findings of a dispute that proved neither party wrong.
+const NO_FINDINGS: [Finding; 2] = [Finding::Stands; 2]; // `Stands`: not proved wrong
 
-/// Whether a dispute keeps the unit from wanting whole copies: because one is under way, or begins
-/// now. One that has become idle ends.
-pub(in crate::engine) fn holds(
+/// Ends the current dispute if it has become pointless, and opens a new one if possible. Returns
+/// whether a dispute is now active, in which case the unit gets no further replicas.
+pub(crate) fn continue_or_open(
     rows: &mut Rows,
     id: UnitId,
-    counts: impl Fn(&Replica) -> bool + Copy,
+    is_untainted: impl Fn(&Replica) -> bool + Copy,
     cx: &mut Context<'_>,
 ) -> bool {
-    if goes_on(rows, id, counts) {
+    if is_active(rows, id, is_untainted) {
         return true;
     }
-    end(rows, id, NOTHING, &[], cx);
-    open(rows, id, counts, cx)
-}
-
-/// Whether one is under way and may still find something.
-pub(in crate::engine) fn goes_on(
-    rows: &Rows,
-    id: UnitId,
-    counts: impl Fn(&Replica) -> bool + Copy,
-) -> bool {
-    let under_way = rows.dispute(id).and_then(|dispute| dispute.under_way.as_ref());
-    let (Some(under_way), Some(unit)) = (under_way, rows.unit(id)) else { return false };
-    let is_voice = |party: &Party| {
-        unit.replica(party.replica).is_some_and(|replica| replica.is_voice && counts(replica))
-    };
-    is_open(unit, rows.job(id.job), counts) && under_way.parties.iter().all(is_voice)
-}
-
-/// Whether the question which answer is right is open, and a lead would have to settle it.
-fn is_open(unit: &WorkUnit, job: &Job, counts: impl Fn(&Replica) -> bool) -> bool {
-    let has_lead = match unit.test {
-        Test::Second | Test::Sample | Test::Audit => true,
-        // Where all are voted on, one dissenter costs one copy.
-        Test::None | Test::Vote => false,
-    };
-    let is_served = match job.state {
-        JobState::Open | JobState::Settling(_) | JobState::Retrying { .. } => true,
-        JobState::Cancelling { .. } | JobState::Cancelled | JobState::Finished => false,
-    };
-    has_lead
-        && is_served
-        && unit.state == UnitState::Open
-        && transition::standing(unit, &job.policy, counts).is_none()
-}
-
-/// Opens one, if two hosts can be asked who gave different answers; whether it did.
-fn open(
-    rows: &mut Rows,
-    id: UnitId,
-    counts: impl Fn(&Replica) -> bool + Copy,
-    cx: &mut Context<'_>,
-) -> bool {
-    let Some(under_way) = begun(rows, id, counts, cx.now) else { return false };
+    cancel(rows, id, cx);
+    let Some(under_way) = new_dispute(rows, id, is_untainted, cx.now) else { return false };
     rows.dispute_mut(id).under_way = Some(under_way);
     let unit = rows.unit_mut(id);
-    (unit.ready_at, unit.turn) = (None, None);
-    ask(rows, id, cx);
+    (unit.ready_at, unit.turn) = (None, None); // `turn`: audit assignment
+    start_round(rows, id, cx);
     true
 }
 
-/// A dispute between the first two who differ and can be asked.
-fn begun(
+/// Whether the unit has a dispute in progress that can still decide something.
+pub(crate) fn is_active(
     rows: &Rows,
     id: UnitId,
-    counts: impl Fn(&Replica) -> bool + Copy,
+    is_untainted: impl Fn(&Replica) -> bool + Copy,
+) -> bool {
+    let under_way = rows.dispute(id).and_then(|dispute| dispute.under_way.as_ref());
+    let (Some(under_way), Some(unit)) = (under_way, rows.unit(id)) else { return false };
+    let has_vote = |party: &Party| {
+        // `is_voice` is set if the replica counts as a vote.
+        unit.replica(party.replica).is_some_and(|replica| replica.is_voice && is_untainted(replica))
+    };
+    is_contested(unit, rows.job(id.job), is_untainted) && under_way.parties.iter().all(has_vote)
+}
+
+/// Whether the unit has no accepted result yet, and one result must win by a lead.
+fn is_contested(unit: &WorkUnit, job: &Job, is_untainted: impl Fn(&Replica) -> bool) -> bool {
+    let needs_lead = match unit.test {
+        Test::Second | Test::Sample | Test::Audit => true,
+        // When every host votes, a dissenter costs only one more replica.
+        Test::None | Test::Vote => false,
+    };
+    let is_running = match job.state {
+        JobState::Open | JobState::Settling(_) | JobState::Retrying { .. } => true,
+        JobState::Cancelling { .. } | JobState::Cancelled | JobState::Finished => false,
+    };
+    needs_lead
+        && is_running
+        && unit.state == UnitState::Open
+        && transition::supported_result(unit, &job.policy, is_untainted).is_none()
+}
+
+/// Creates a dispute between the first two reachable hosts that disagree.
+fn new_dispute(
+    rows: &Rows,
+    id: UnitId,
+    is_untainted: impl Fn(&Replica) -> bool + Copy,
     now: Timestamp,
 ) -> Option<UnderWay> {
     let (unit, job) = (rows.unit(id)?, rows.job(id.job));
-    if !job.may_have_disputes() || !is_open(unit, job, counts) || !may_be_another(rows, id) {
+    if !job.may_have_disputes() || !is_contested(unit, job, is_untainted) || !may_open(rows, id) {
         return None;
     }
-    let voices = unit.voices().filter(|replica| counts(replica) && replica.class().is_some());
-    let mut able = voices.filter(|replica| may_be_asked(rows.host(replica.host), job, now));
-    let first = able.next()?;
-    let second = able.find(|replica| replica.class() != first.class())?;
-    let party = |of: &Replica| Party { replica: of.number, host: of.host, state: None };
+    let votes = unit.voters().filter(|replica| is_untainted(replica) && replica.class().is_some());
+    let mut reachable = votes.filter(|replica| is_reachable(rows.host(replica.host), job, now));
+    let first = reachable.next()?;
+    let second = reachable.find(|replica| replica.class() != first.class())?;
+    let party = |vote: &Replica| Party { replica: vote.number, host: vote.host, state: None };
     Some(UnderWay {
         parties: [party(first), party(second)],
         bisection: Bisection::open([claim(first)?, claim(second)?])?,
@@ -109,22 +103,22 @@ fn begun(
     })
 }
 
-/// After one that found nothing, and after many, whole copies settle the unit.
-fn may_be_another(rows: &Rows, id: UnitId) -> bool {
+/// After an inconclusive dispute, or [`DISPUTES_MAX`] of them, only full replicas decide the unit.
+fn may_open(rows: &Rows, id: UnitId) -> bool {
     let ended = rows.dispute(id).map_or(&[][..], |dispute| &dispute.ended);
     ended.len() < DISPUTES_MAX && !ended.iter().any(Ended::found_nothing)
 }
 
-/// Whether a party is likely to answer. Whoever is not here is not asked, so that nobody loses their
-/// standing for having been switched off; whole copies find out whether they lied.
-fn may_be_asked(host: &Host, job: &Job, now: Timestamp) -> bool {
+/// Whether a host is likely to respond. Absent hosts are not questioned, so that they do not lose
+/// their trust for being switched off. Full replicas reveal whether they were wrong.
+fn is_reachable(host: &Host, job: &Job, now: Timestamp) -> bool {
     host.is_active()
-        && host.was_seen_lately(job.policy.lease_ms, now)
+        && host.was_seen_recently(job.policy.lease_ms, now)
         && host.leases.len() < LEASES_PER_HOST_MAX
         && host.fits(job).is_ok()
 }
 
-/// What a replica's host stands for. A call that fails does not come back, and so is not among the steps.
+/// What a replica claims about its run. A failing step never returns, so `steps` excludes it.
 fn claim(replica: &Replica) -> Option<Claim> {
     let ended_by = match &replica.state {
         ReplicaState::Success { usage, .. } => usage.steps.max(1),
@@ -135,18 +129,18 @@ fn claim(replica: &Replica) -> Option<Claim> {
         | ReplicaState::Expired
         | ReplicaState::Returned => return None,
     };
-    let told =
-        replica.checkpoint.as_ref().map(|checkpoint| (checkpoint.step, checkpoint.state_hash));
-    Some(Claim { class: replica.class()?, ended_by, told })
+    let checkpoint = replica.checkpoint.as_ref().map(|it| (it.step, it.state_hash));
+    // `told` is a state that the party reported earlier.
+    Some(Claim { class: replica.class()?, ended_by, told: checkpoint })
 }
 
-/// Gives up what is under way, because the unit is taken back.
-pub(in crate::engine) fn cancel(rows: &mut Rows, id: UnitId, cx: &mut Context<'_>) {
-    end(rows, id, NOTHING, &[], cx);
+/// Ends the active dispute, if any, without findings.
+pub(crate) fn cancel(rows: &mut Rows, id: UnitId, cx: &mut Context<'_>) {
+    end(rows, id, NO_FINDINGS, &[], cx);
 }
 
-/// Ends what is under way with these findings.
-pub(in crate::engine) fn end(
+/// Ends the active dispute, if any, with these findings.
+pub(crate) fn end(
     rows: &mut Rows,
     id: UnitId,
     findings: [Finding; 2],
@@ -156,7 +150,7 @@ pub(in crate::engine) fn end(
     if rows.dispute(id).is_none_or(|dispute| dispute.under_way.is_none()) {
         return;
     }
-    take_back(rows, id, cx);
+    abort_questions(rows, id, cx);
     let dispute = rows.dispute_mut(id);
     if let Some(UnderWay { parties, bisection, rounds, .. }) = dispute.under_way.take() {
         dispute.ended.push(Ended {

@@ -1,76 +1,75 @@
-//! What a replica is paid when a quorum agrees with it, and what is taken back if that turns out to
-//! be wrong, or given back if that was.
+//! Grants credit for confirmed replicas, and revokes or restores it when verdicts change.
 //!
-//! A replica is paid while one grant for it stands, and never has two. The amount follows from what
-//! it counted and from its job's policy, so what is taken back is just what was paid.
+//! A replica has at most one active grant. The amount depends only on its work count and its job's
+//! policy, so a revocation always equals the grant.
 
 use crate::base::counter;
 use crate::base::id::{ReplicaId, UnitId};
 use crate::base::time::Timestamp;
 use crate::credit::ledger::{Entry, Kind};
 use crate::credit::{self, MicroCredits};
-use crate::engine::ground::rows::Rows;
+use crate::engine::state::rows::Rows;
 use crate::trust::statement::Class;
 use crate::unit::replica::Replica;
 
-/// Pays for a replica, unless it is paid.
-pub(in crate::engine) fn pay(rows: &mut Rows, id: ReplicaId, now: Timestamp) {
-    book(rows, id, Kind::Grant, now);
+/// Grants credit for a replica, unless it already has a grant.
+pub(crate) fn pay(rows: &mut Rows, id: ReplicaId, now: Timestamp) {
+    post_entry(rows, id, Kind::Grant, now);
 }
 
-/// Takes back what a replica was paid, if it was.
-pub(in crate::engine) fn take_back(rows: &mut Rows, id: ReplicaId, now: Timestamp) {
-    book(rows, id, Kind::TakeBack, now);
+/// Revokes a replica's credit, if it has any.
+pub(crate) fn revoke(rows: &mut Rows, id: ReplicaId, now: Timestamp) {
+    post_entry(rows, id, Kind::TakeBack, now);
 }
 
-/// Sees to the pay of replicas of hosts that were caught since: they have no voice any more, and so get
-/// no verdict.
+/// Updates the credit of replicas whose hosts were caught after leasing them. Such replicas have no
+/// vote, and therefore get no verdict.
 ///
-/// Where nothing `stands` without them, what their voices were paid is taken back. Their partners keep
-/// theirs: if they lied, the next quorum will say so. Where something stands, who said something else
-/// loses what they were paid, and who said the same and was pardoned is paid.
-pub(in crate::engine) fn settle_with_caught(
+/// If the unit has no `accepted` result without them, their credit is revoked. Their partners keep
+/// theirs until a new quorum refutes them. If it has one, a replica that differs loses its credit,
+/// and one that agrees is paid if its host was pardoned.
+pub(crate) fn reconcile_caught_hosts(
     rows: &mut Rows,
     unit: UnitId,
-    stands: Option<Class>,
+    accepted: Option<Class>,
     now: Timestamp,
 ) {
     let replicas = rows.unit(unit).map(|unit| unit.replicas.as_slice()).unwrap_or_default();
-    let due = |replica: &Replica| {
+    let kind_for = |replica: &Replica| {
         let standing = rows.host(replica.host).standing;
         if replica.life == standing.life || replica.class().is_none() {
             return None;
         }
-        let is_pardoned = replica.life < standing.pardoned;
-        match stands {
-            None => replica.is_voice.then_some(Kind::TakeBack),
-            Some(_) if replica.class() == stands => is_pardoned.then_some(Kind::Grant),
+        let is_pardoned = replica.life < standing.pardoned; // `life`: trust epoch
+        match accepted {
+            None => replica.is_voice.then_some(Kind::TakeBack), // `is_voice`: counts as a vote
+            Some(_) if replica.class() == accepted => is_pardoned.then_some(Kind::Grant),
             Some(_) => Some(Kind::TakeBack),
         }
     };
-    let due: Vec<_> = replicas.iter().filter_map(|r| Some((r.number, due(r)?))).collect();
-    for (number, kind) in due {
-        book(rows, unit.replica(number), kind, now);
+    let entries: Vec<_> =
+        replicas.iter().filter_map(|it| Some((it.number, kind_for(it)?))).collect();
+    for (number, kind) in entries {
+        post_entry(rows, unit.replica(number), kind, now);
     }
 }
 
-fn book(rows: &mut Rows, id: ReplicaId, kind: Kind, at: Timestamp) {
+fn post_entry(rows: &mut Rows, id: ReplicaId, kind: Kind, at: Timestamp) {
     let is_paid = match kind {
         Kind::Grant => true,
         Kind::TakeBack => false,
     };
-    let unit = rows.unit(id.unit);
-    let Some(replica) = unit.and_then(|unit| unit.replica(id.number)) else { return };
+    let Some(replica) = rows.replica(id) else { return };
     if replica.is_paid == is_paid {
         return;
     }
     let (host, volunteer) = (replica.host, replica.volunteer);
-    let amount = worth(rows, id, replica);
+    let amount = credit_for(rows, id, replica);
     if !is_paid && amount == MicroCredits(0) {
-        // Nothing is nothing. And what was granted for time, before work was counted, stays.
+        // Nothing to revoke. This also preserves credit that old releases granted for time.
         return;
     }
-    if let Some(replica) = rows.unit_mut(id.unit).replica_mut(id.number) {
+    if let Some(replica) = rows.replica_mut(id) {
         replica.is_paid = is_paid;
     }
     let row = rows.host_mut(host);
@@ -81,7 +80,7 @@ fn book(rows: &mut Rows, id: ReplicaId, kind: Kind, at: Timestamp) {
     rows.append(Entry { kind, replica: id, host, volunteer, amount, at });
 }
 
-fn worth(rows: &Rows, id: ReplicaId, replica: &Replica) -> MicroCredits {
+fn credit_for(rows: &Rows, id: ReplicaId, replica: &Replica) -> MicroCredits {
     let cpu_ms_max = rows.job(id.unit.job).policy.cpu_ms_max.0;
     credit::claim(replica.usage().unwrap_or_default().work, cpu_ms_max)
 }

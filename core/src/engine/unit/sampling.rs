@@ -1,50 +1,53 @@
-//! Which answers are checked as soon as they are there. `trust/TRUST.md` says how many and why.
+//! Randomly selects results for an immediate second replica. `trust/TRUST.md` derives the rate.
 
 use crate::base::backoff::below;
 use crate::base::id::UnitId;
-use crate::engine::ground::context::Context;
-use crate::engine::ground::rows::Rows;
+use crate::engine::state::context::Context;
+use crate::engine::state::rows::Rows;
 use crate::trust::Plan;
 use crate::trust::job_stats::Test;
 use crate::unit::replica::Replica;
-use crate::unit::transition;
-use crate::unit::{UnitState, WorkUnit};
+use crate::unit::{UnitState, WorkUnit, transition};
 
-/// All of something, in millionths.
+/// One whole, in parts per million.
 const PPM: u64 = 1_000_000;
 
-/// Draws whether an answer is checked at once that would stand alone now. The lot falls when the answer is
-/// there, and not before, so nobody can know it when they answer.
-pub(in crate::engine) fn draw(
+/// Decides whether to check a result that would otherwise be accepted alone. The draw happens only
+/// after the report, so a host cannot know its outcome while computing.
+pub(crate) fn draw(
     rows: &mut Rows,
     id: UnitId,
-    counts: impl Fn(&Replica) -> bool + Copy,
+    is_untainted: impl Fn(&Replica) -> bool + Copy,
     cx: &mut Context<'_>,
 ) {
     let job = rows.job(id.job);
     let Some(plan) = job.policy.confidence.as_ref().map(Plan::new) else { return };
     let Some(unit) = rows.unit(id) else { return };
-    let is_open = unit.state == UnitState::Open && unit.test == Test::None;
-    if !is_open {
+    let is_untested = unit.state == UnitState::Open && unit.test == Test::None;
+    if !is_untested {
         return;
     }
-    let Some(standing) = transition::standing(unit, &job.policy, counts) else { return };
-    // Whoever chose a unit may have chosen what to say. A second host is asked, and that is no audit, or true
-    // answers to units of one's own choice would use up those of others.
-    if unit.voices().any(|replica| replica.sealed.is_some()) {
-        return check(rows.unit_mut(id), Test::Second);
+    let Some(result) = transition::supported_result(unit, &job.policy, is_untainted) else {
+        return;
+    };
+    // A host may have picked a self-assigned unit in order to forge it, so these are always
+    // checked. The check does not count as an audit, or correct self-assigned results could use up
+    // the audits of a host's other results.
+    // `sealed` is the commitment hash of a self-assigned replica.
+    if unit.voters().any(|replica| replica.sealed.is_some()) {
+        return require_test(rows.unit_mut(id), Test::Second); // `Second`: recheck by a second host
     }
-    let said_so = |replica: &&Replica| counts(replica) && replica.class() == Some(standing);
-    let Some(believed) = unit.voices().find(said_so).map(|replica| replica.host) else { return };
-    let hosts = job.parts.max(plan.founders());
-    let part = rows.part(id.job, believed);
-    let rate = plan.sample_ppm(part, u64::from(job.units_total / hosts.max(1)));
+    let agrees = |replica: &&Replica| is_untainted(replica) && replica.class() == Some(result);
+    let Some(host) = unit.voters().find(agrees).map(|replica| replica.host) else { return };
+    let hosts = job.parts.max(plan.founders()); // `parts`: hosts with audit counts
+    let stats = rows.host_stats(id.job, host);
+    let rate = plan.sample_ppm(stats, u64::from(job.units_total / hosts.max(1)));
     if below(PPM, cx.rng) < u64::from(rate) {
-        check(rows.unit_mut(id), Test::Sample);
+        require_test(rows.unit_mut(id), Test::Sample);
     }
 }
 
-fn check(unit: &mut WorkUnit, test: Test) {
+fn require_test(unit: &mut WorkUnit, test: Test) {
     unit.test = test;
     unit.reserve_votes_for_draw();
 }

@@ -1,13 +1,14 @@
-//! Hosts idle, and others hold what they have not begun, or are slow or silent. What was not begun is called back; of what was,
-//! idle hosts compute another copy, if that is likely to end sooner.
+//! Moves work from busy hosts to idle ones. Unstarted replicas are recalled. A running replica on a
+//! slow or unresponsive host is *overtaken*: an idle host computes a duplicate, if that is likely
+//! to finish sooner.
 //!
-//! A copy is an ordinary replica, given as any other: in a job with a confidence who checks an answer is still drawn. Whose answer
-//! comes first counts, and whoever answers later is paid if they agree.
+//! A duplicate is an ordinary replica, so in a job with a confidence its auditor is still drawn at
+//! random. The first result gets the vote, and the later one is paid if it agrees.
 
 use crate::base::id::{HostId, ReplicaId};
 use crate::base::time::Span;
-use crate::engine::ground::context::Context;
-use crate::engine::ground::rows::Rows;
+use crate::engine::state::context::Context;
+use crate::engine::state::rows::Rows;
 use crate::engine::unit::advance::advance;
 use crate::host::Host;
 use crate::job::{Job, JobState};
@@ -18,123 +19,127 @@ use crate::unit::eligibility::Eligibility;
 use crate::unit::replica::{Replica, ReplicaState};
 use crate::unit::{UnitState, WorkUnit};
 
-/// Replicas that one look considers, at most.
-const LOOKED_AT_MAX: usize = 64;
+/// Maximum number of replicas that one scan considers.
+const REPLICAS_MAX: usize = 64;
 
-/// Idle hosts that are considered for them.
+/// Maximum number of idle hosts that one scan considers.
 const IDLE_MAX: usize = 16;
 
-/// What a host would begin so soon is not called back.
-const SOON: Span = Span(500);
+/// A replica that would start within this time is not recalled.
+const RECALL_WAIT_MIN: Span = Span(500);
 
-/// A copy is made only if it is likely to end before this share of what the first one still takes, in percent.
-const SOONER_PERCENT: u64 = 66;
+/// A duplicate must be estimated to need less than this share of the original's remaining time.
+const RUN_PERCENT_MAX: u64 = 66;
 
-/// And only if it is likely to end so much sooner: anything else is not worth the work.
-const SOONER_MIN: Span = Span::seconds(1);
+/// A duplicate must also save at least this much time to be worth the extra work.
+const SAVING_MIN: Span = Span::seconds(1);
 
-/// What one look found.
+/// The moves that one rebalancing scan found.
 #[derive(Default)]
-pub(in crate::engine) struct Found {
-    is_look: bool,
-    called: Vec<PendingReplica>,
+pub(crate) struct Moves {
+    has_scanned: bool,
+    recalled: Vec<PendingReplica>,
     overtaken: Vec<PendingReplica>,
 }
 
-/// A host has nothing to do: what others hold is looked at.
-pub(in crate::engine) fn look_soon(cx: &mut Context<'_>) {
-    let at = cx.crowd.look_soon(cx.now);
-    cx.effects.due(at);
+/// Schedules a rebalancing scan, because a host has become idle.
+pub(crate) fn schedule_scan(cx: &mut Context<'_>) {
+    let at = cx.tracker.schedule_rebalance(cx.now);
+    cx.effects.expire_at(at);
 }
 
-/// Looks at what others hold, if it is time to.
-pub(in crate::engine) fn load(
+/// Scans other hosts' leases for work to move, if a scan is due.
+pub(crate) fn load(
     store: &dyn Store,
     rows: &mut Rows,
     cx: &Context<'_>,
-) -> Result<Found, StoreError> {
-    if cx.crowd.looks_at().is_none_or(|at| at > cx.now) {
-        return Ok(Found::default());
+) -> Result<Moves, StoreError> {
+    if cx.tracker.rebalance_at().is_none_or(|at| at > cx.now) {
+        return Ok(Moves::default());
     }
-    let mut found = Found { is_look: true, ..Found::default() };
-    let lacking: usize = cx.crowd.idle().map(|(_, slots)| slots).sum();
-    let idle: Vec<HostId> = cx.crowd.idle().map(|(host, _)| host).take(IDLE_MAX).collect();
+    let mut moves = Moves { has_scanned: true, ..Moves::default() };
+    let idle_slots: usize = cx.tracker.idle().map(|(_, slots)| slots).sum();
+    let idle: Vec<HostId> = cx.tracker.idle().map(|(host, _)| host).take(IDLE_MAX).collect();
     idle.iter().try_for_each(|host| rows.load_host(store, *host))?;
-    let most = lacking.min(LOOKED_AT_MAX);
-    for awaited in cx.crowd.in_store(cx.now).into_iter().take(LOOKED_AT_MAX) {
-        if found.called.len() < most && awaited.left.minus(awaited.run) > SOON {
-            let taker = taker(store, rows, awaited, &idle, cx)?;
-            found.called.extend(taker.map(|_run| awaited));
+    let limit = idle_slots.min(REPLICAS_MAX);
+    for pending in cx.tracker.recallable(cx.now).into_iter().take(REPLICAS_MAX) {
+        if moves.recalled.len() < limit && pending.left.minus(pending.run) > RECALL_WAIT_MIN {
+            let run = best_run_time(store, rows, pending, &idle, cx)?;
+            moves.recalled.extend(run.map(|_| pending));
         }
     }
-    for awaited in cx.crowd.slowest(cx.now, LOOKED_AT_MAX) {
-        if found.called.len() + found.overtaken.len() >= most {
+    for pending in cx.tracker.slowest(cx.now, REPLICAS_MAX) {
+        if moves.recalled.len() + moves.overtaken.len() >= limit {
             break;
         }
-        let is_called = found.called.iter().any(|called| called.replica == awaited.replica);
-        let worth = Span(awaited.left.0 / 100 * SOONER_PERCENT).min(awaited.left.minus(SOONER_MIN));
-        let taker = taker(store, rows, awaited, &idle, cx)?.filter(|run| *run < worth);
-        found.overtaken.extend(taker.filter(|_| !is_called).map(|_run| awaited));
+        let is_recalled = moves.recalled.iter().any(|recalled| recalled.replica == pending.replica);
+        let run_max =
+            Span(pending.left.0 / 100 * RUN_PERCENT_MAX).min(pending.left.minus(SAVING_MIN));
+        let run = best_run_time(store, rows, pending, &idle, cx)?.filter(|run| *run < run_max);
+        moves.overtaken.extend(run.filter(|_| !is_recalled).map(|_| pending));
     }
-    Ok(found)
+    Ok(moves)
 }
 
-/// How long the quickest of the idle hosts takes for a unit that another one holds; none if it is for none of them.
-fn taker(
+/// The shortest estimated run time of the unit on an eligible idle host. `None` if there is no such
+/// host, or the replica can no longer be moved.
+fn best_run_time(
     store: &dyn Store,
     rows: &mut Rows,
-    awaited: PendingReplica,
+    pending: PendingReplica,
     idle: &[HostId],
     cx: &Context<'_>,
 ) -> Result<Option<Span>, StoreError> {
-    let id = awaited.replica;
-    rows.find_unit_and_hosts(store, id.unit)?;
+    let id = pending.replica;
+    rows.load_unit_and_hosts(store, id.unit)?;
     let Some(unit) = rows.unit(id.unit) else { return Ok(None) };
     let job = rows.job(id.unit.job);
-    let is_awaited = |replica: &Replica| {
+    let is_movable = |replica: &Replica| {
+        // `is_voice` is set if the replica counts as a vote.
         replica.state == ReplicaState::Leased && replica.is_voice && !replica.is_overtaken
     };
     let is_open = unit.state == UnitState::Open && job.state == JobState::Open && !job.is_paused();
-    if !is_open || !unit.replica(id.number).is_some_and(is_awaited) {
+    if !is_open || !unit.replica(id.number).is_some_and(is_movable) {
         return Ok(None);
     }
-    let able = idle.iter().filter(|host| may_have(rows.host(**host), unit, job));
-    let runs = able.filter_map(|host| cx.estimates.of(job.id, id.unit.index, *host));
+    let eligible = idle.iter().filter(|host| is_eligible(rows.host(**host), unit, job));
+    let runs = eligible.filter_map(|host| cx.estimates.run_time(job.id, id.unit.index, *host));
     Ok(runs.min())
 }
 
-fn may_have(host: &Host, unit: &WorkUnit, job: &Job) -> bool {
+fn is_eligible(host: &Host, unit: &WorkUnit, job: &Job) -> bool {
     let plan = job.policy.confidence.as_ref().map(Plan::new);
     host.is_active()
         && unit.eligibility(host) <= Eligibility::Interrupted
         && !host.keeps_failing(job.id)
-        && plan.is_none_or(|plan| host.has_standing(plan.probation))
+        && plan.is_none_or(|plan| host.is_trusted(plan.probation))
         && host.fits(job).is_ok()
 }
 
-/// Calls back what was found, and lets others compute the rest, too.
-pub(in crate::engine) fn balance(rows: &mut Rows, found: Found, cx: &mut Context<'_>) {
-    if !found.is_look {
+/// Recalls and overtakes the replicas that the scan found.
+pub(crate) fn apply(rows: &mut Rows, moves: Moves, cx: &mut Context<'_>) {
+    if !moves.has_scanned {
         return;
     }
-    let has_found = !found.called.is_empty() || !found.overtaken.is_empty();
-    for PendingReplica { host, replica, .. } in found.called {
-        cx.effects.call_back(host, replica);
-        cx.crowd.called(host, cx.now);
+    let has_moves = !moves.recalled.is_empty() || !moves.overtaken.is_empty();
+    for PendingReplica { host, replica, .. } in moves.recalled {
+        cx.effects.recall(host, replica);
+        cx.tracker.record_recall(host, cx.now);
     }
-    for PendingReplica { host, replica, .. } in found.overtaken {
-        overtake(rows, (host, replica), cx);
+    for PendingReplica { host, replica, .. } in moves.overtaken {
+        overtake(rows, host, replica, cx);
     }
-    cx.crowd.looked(has_found, cx.now);
+    cx.tracker.finish_rebalance(has_moves, cx.now);
 }
 
-/// The unit waits for this replica no longer. A program with steps goes on elsewhere from where its host saved it, if that one
-/// computes nothing now; else its host may still be the first to answer.
-fn overtake(rows: &mut Rows, (host, id): (HostId, ReplicaId), cx: &mut Context<'_>) {
+/// Lets the unit get another replica in place of this one. If the host has stopped and left a
+/// checkpoint, the replica is aborted so that another host can resume it. Otherwise it keeps
+/// running, and may still finish first.
+fn overtake(rows: &mut Rows, host: HostId, id: ReplicaId, cx: &mut Context<'_>) {
     let has_confidence = rows.job(id.unit.job).policy.confidence.is_some();
-    let is_working = cx.crowd.is_working(host);
-    let Some(replica) = rows.unit_mut(id.unit).replica_mut(id.number) else { return };
-    // It may have expired, or its unit ended, earlier in this command.
+    let is_working = cx.tracker.is_working(host);
+    let Some(replica) = rows.replica_mut(id) else { return };
+    // The replica may have expired, or its unit ended, earlier in this command.
     if replica.state != ReplicaState::Leased || !replica.is_voice {
         return;
     }

@@ -1,8 +1,9 @@
-//! Who checks an answer is drawn by lot, so that nobody can choose whom they audit: not by asking
-//! more often, nor by fetching in bursts, nor by giving leases back.
+//! Draws auditors at random, so that a host cannot choose whom it audits by polling often, fetching
+//! in bursts or returning leases.
 //!
-//! Hosts are drawn by the share of the job that they did, because the bound of `trust/TRUST.md` is
-//! about shares of the work. Whoever is drawn has some time to come; then the lot falls again.
+//! Hosts are weighted by their share of the job's results, because the error bound in
+//! `trust/TRUST.md` is in terms of shares of the work. If an auditor does not lease its unit in
+//! time, another one is drawn.
 
 use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
@@ -12,9 +13,9 @@ use crate::base::backoff::{self, below};
 use crate::base::id::{HostId, JobId, UnitId};
 use crate::base::limits::{DRAW_BATCH, LEASES_PER_HOST_MAX};
 use crate::base::time::{Span, Timestamp};
-use crate::engine::ground::audit_deadlines::AuditDeadlines;
-use crate::engine::ground::context::Context;
-use crate::engine::ground::rows::Rows;
+use crate::engine::state::audit_deadlines::AuditDeadlines;
+use crate::engine::state::context::Context;
+use crate::engine::state::rows::Rows;
 use crate::engine::unit::advance::{advance, fail_over_limit};
 use crate::engine::work::fallback::Voters;
 use crate::engine::work::hold;
@@ -27,46 +28,45 @@ use crate::trust::job_stats::Test;
 use crate::unit::eligibility::Eligibility;
 use crate::unit::party::Parties;
 use crate::unit::replica::{Failure, Replica};
-use crate::unit::transition;
-use crate::unit::{AuditAssignment, WorkUnit};
+use crate::unit::{AuditAssignment, WorkUnit, transition};
 
-/// Hosts among which one is drawn: so many by the work that they did, and as many by nothing.
+/// The size of each of the two candidate samples: one weighted by work, and one uniform.
 const CANDIDATES: usize = 16;
 
-/// Draws for one vote that are only among parties that never had the unit.
+/// The number of draws for one vote that consider only parties that never had the unit.
 const NEW_ONLY_DRAWS: u32 = 3;
 
-/// A host of standing that was not heard of for so long is none.
-pub(in crate::engine) const STANDING_SEEN: Span = Span::hours(7 * 24);
+/// A host that was not seen for this long no longer counts as an available party.
+pub(crate) const RECENTLY_SEEN: Span = Span::hours(7 * 24);
 
-/// Units for which a host is to be drawn.
+/// The audit draws that are due in one `Expire`.
 #[derive(Default)]
-pub(in crate::engine) struct Draws {
+pub(crate) struct Draws {
     units: Vec<UnitId>,
-    /// Hosts that were drawn, have not come, and will not.
+    /// Assigned auditors that have not leased their unit, and are not expected to.
     absent: BTreeSet<HostId>,
-    /// Units for which such hosts were drawn.
-    gone: Vec<UnitId>,
-    /// Units that no host of standing can finish within a machine-dependent limit.
+    /// Units assigned to absent or inactive auditors.
+    orphaned: Vec<UnitId>,
+    /// Units that no trusted host can finish within a machine-dependent limit.
     over_limit: BTreeSet<UnitId>,
     candidates: BTreeMap<JobId, Candidates>,
-    queues: AuditDeadlines,
+    deadlines: AuditDeadlines,
 }
 
-/// Hosts of which one may be drawn for a unit of a job.
+/// A random sample of possible auditors for one job.
 #[derive(Default)]
-pub(in crate::engine) struct Candidates {
-    /// A host as often as it was met among those who answered.
-    pub(in crate::engine) by_work: Vec<HostId>,
-    /// Hosts from anywhere.
-    pub(in crate::engine) others: Vec<HostId>,
-    /// Hardly anybody has standing, so nobody is believed alone.
-    is_founding: bool,
+pub(crate) struct Candidates {
+    /// Hosts sampled from the job's results. A host appears once per sampled result.
+    pub(crate) by_work: Vec<HostId>,
+    /// Hosts sampled regardless of their work.
+    pub(crate) others: Vec<HostId>,
+    /// Whether too few hosts are trusted for any result to be accepted alone.
+    is_bootstrapping: bool,
 }
 
-/// Reads some units whose lot is to fall now, and candidates for each of their jobs; and those that wait in
-/// vain for one of these hosts.
-pub(in crate::engine) fn load(
+/// Loads a batch of units whose draw is due, and candidates for each of their jobs. Also loads the
+/// units assigned to any of `hosts` that is no longer active.
+pub(crate) fn load(
     store: &dyn Store,
     rows: &mut Rows,
     hosts: &[HostId],
@@ -74,89 +74,87 @@ pub(in crate::engine) fn load(
 ) -> Result<Draws, StoreError> {
     let units = store.units_to_draw(cx.now, DRAW_BATCH)?;
     let mut draws = Draws { units, ..Draws::default() };
-    let suspended: Vec<_> = hosts.iter().filter(|host| !rows.host(**host).is_active()).collect();
-    for host in suspended {
-        draws.gone.extend(forgone(store, rows, *host)?);
+    let inactive: Vec<_> = hosts.iter().filter(|host| !rows.host(**host).is_active()).collect();
+    for host in inactive {
+        draws.orphaned.extend(load_assigned(store, rows, *host)?);
     }
-    let mut looked_at = BTreeSet::new();
+    let mut checked = BTreeSet::new();
     for unit in &draws.units {
-        rows.find_unit_and_hosts(store, *unit)?;
+        rows.load_unit_and_hosts(store, *unit)?;
         if let Entry::Vacant(vacant) = draws.candidates.entry(unit.job) {
-            let found = vacant.insert(candidates(store, rows, unit.job, cx)?);
-            draws.queues.load(store, found.by_work.iter().chain(&found.others))?;
+            let sample = vacant.insert(candidates(store, rows, unit.job, cx)?);
+            draws.deadlines.load(store, sample.by_work.iter().chain(&sample.others))?;
         }
         if let Some(row) = rows.unit(*unit).filter(|it| it.failed_by(Failure::Limit).count() > 0) {
             let (job, mut units) = (rows.job(unit.job), vec![row.clone()]);
-            Voters { store, job, probation: probation(job) }.keep_over_limit(&mut units, cx)?;
+            Voters { store, job, probation: probation(job) }.retain_over_limit(&mut units, cx)?;
             draws.over_limit.extend(units.iter().map(|unit| unit.id));
         }
-        let drawn = rows.unit(*unit).and_then(|unit| unit.turn?.host);
-        if let Some(host) = drawn.filter(|host| looked_at.insert(*host)) {
+        let auditor = rows.unit(*unit).and_then(|unit| unit.turn?.host); // `turn`: audit assignment
+        if let Some(host) = auditor.filter(|host| checked.insert(*host)) {
             rows.load_host(store, host)?;
-            if will_not_come(rows.host(host), rows.job(unit.job), cx.now) {
+            if is_absent(rows.host(host), rows.job(unit.job), cx.now) {
                 draws.absent.insert(host);
-                draws.gone.extend(forgone(store, rows, host)?);
+                draws.orphaned.extend(load_assigned(store, rows, host)?);
             }
         }
     }
     Ok(draws)
 }
 
-/// Units that wait for this host.
-pub(in crate::engine) fn forgone(
+/// Loads a batch of the units that this host was assigned to audit.
+pub(crate) fn load_assigned(
     store: &dyn Store,
     rows: &mut Rows,
     host: HostId,
 ) -> Result<Vec<UnitId>, StoreError> {
+    // `units_of_turn` lists the audits assigned to the host.
     let units = store.units_of_turn(host, DRAW_BATCH)?;
     let ids = units.iter().map(|unit| unit.id).collect();
     units.into_iter().try_for_each(|unit| rows.add_unit_and_hosts(store, unit))?;
     Ok(ids)
 }
 
-/// Whether a host that was drawn and has not come is not on its way either: it computes nothing, or is silent.
-fn will_not_come(host: &Host, job: &Job, now: Timestamp) -> bool {
-    !host.is_active() || host.leases.is_empty() || !host.was_seen_lately(job.policy.lease_ms, now)
+/// Whether an auditor that has not leased its unit is unlikely to: it is inactive, holds no leases,
+/// or has not been seen recently.
+fn is_absent(host: &Host, job: &Job, now: Timestamp) -> bool {
+    !host.is_active() || host.leases.is_empty() || !host.was_seen_recently(job.policy.lease_ms, now)
 }
 
 impl Candidates {
-    fn leave_out(&mut self, absent: &BTreeSet<HostId>) {
+    fn exclude(&mut self, absent: &BTreeSet<HostId>) {
         self.by_work.retain(|host| !absent.contains(host));
         self.others.retain(|host| !absent.contains(host));
     }
 
-    /// Those of another instruction set.
-    fn but(&self, rows: &Rows, isa: &str) -> Self {
+    /// The candidates with an instruction set other than `isa`.
+    fn without_isa(&self, rows: &Rows, isa: &str) -> Self {
         let is_other = |host: &&HostId| rows.host(**host).capabilities.isa != isa;
-        let others = |hosts: &[HostId]| hosts.iter().filter(is_other).copied().collect();
-        Self {
-            by_work: others(&self.by_work),
-            others: others(&self.others),
-            is_founding: self.is_founding,
-        }
+        let filter = |hosts: &[HostId]| hosts.iter().filter(is_other).copied().collect();
+        Self { by_work: filter(&self.by_work), others: filter(&self.others), ..*self }
     }
 }
 
-/// Reads candidates for units of a job, by chance.
-pub(in crate::engine) fn candidates(
+/// Samples and loads possible auditors for a job.
+pub(crate) fn candidates(
     store: &dyn Store,
     rows: &mut Rows,
     job: JobId,
     cx: &mut Context<'_>,
 ) -> Result<Candidates, StoreError> {
-    let mut found =
-        Candidates { is_founding: is_founding(store, rows.job(job), cx)?, ..Candidates::default() };
+    let is_bootstrapping = is_bootstrapping(store, rows.job(job), cx)?;
+    let mut sample = Candidates { is_bootstrapping, ..Candidates::default() };
     let units_total = rows.job(job).units_total;
     for _ in 0..CANDIDATES {
         let from = u32::try_from(below(units_total.into(), cx.rng)).unwrap_or(0);
         let unit = store.units(job, from, 1)?.pop();
-        // Work that hosts chose themselves or dropped must not make them likelier to be drawn.
-        let given = |unit: WorkUnit| {
-            let mut voices = unit.voices().filter(|replica| replica.sealed.is_none());
-            voices.find(|replica| replica.class().is_some()).map(|replica| replica.host)
+        // Self-assigned and dropped units must not raise a host's odds of being drawn.
+        let first_reporter = |unit: WorkUnit| {
+            // `sealed` is the commitment hash of a self-assigned replica.
+            let mut votes = unit.voters().filter(|replica| replica.sealed.is_none());
+            votes.find(|replica| replica.class().is_some()).map(|replica| replica.host)
         };
-        let host = unit.and_then(given);
-        found.by_work.extend(host);
+        sample.by_work.extend(unit.and_then(first_reporter));
     }
     let hosts_total = store.last_ids()?.host;
     let after = HostId(below(hosts_total, cx.rng));
@@ -164,206 +162,185 @@ pub(in crate::engine) fn candidates(
     if others.len() < CANDIDATES {
         others.extend(store.hosts(None, CANDIDATES - others.len())?);
     }
-    // Most rows may be closed tabs and finished pilots.
+    // Most rows may belong to closed tabs and finished cluster pilot jobs.
     let is_sample = hosts_total > CANDIDATES as u64;
-    if is_sample && !others.iter().any(|host| may_check(host, rows.job(job), cx)) {
+    if is_sample && !others.iter().any(|host| may_audit(host, rows.job(job), cx)) {
         others = connected_sample(store, cx)?;
     }
     for host in others {
-        found.others.push(host.id);
+        sample.others.push(host.id);
         rows.add_host(host);
     }
-    found.by_work.iter().try_for_each(|host| rows.load_host(store, *host))?;
-    Ok(found)
+    sample.by_work.iter().try_for_each(|host| rows.load_host(store, *host))?;
+    Ok(sample)
 }
 
-/// Working hosts, each as likely as any other.
+/// A uniform sample of the working hosts.
 fn connected_sample(store: &dyn Store, cx: &mut Context<'_>) -> Result<Vec<Host>, StoreError> {
-    let working: Vec<HostId> = cx.crowd.working().collect();
+    let working: Vec<HostId> = cx.tracker.working().collect();
     let from = usize::try_from(below(working.len() as u64, cx.rng)).unwrap_or(0);
     let sample = working.iter().cycle().skip(from).take(CANDIDATES.min(working.len()));
     sample.filter_map(|host| store.host(*host).transpose()).collect()
 }
 
-/// Whether so few have standing that nobody is believed alone.
-pub(in crate::engine) fn is_founding(
+/// Whether too few parties are trusted for any result to be accepted alone.
+pub(crate) fn is_bootstrapping(
     store: &dyn Store,
     job: &Job,
     cx: &Context<'_>,
 ) -> Result<bool, StoreError> {
     let Some(confidence) = &job.policy.confidence else { return Ok(false) };
     let plan = Plan::new(confidence);
-    let founders = plan.founders() as usize;
-    let seen_since = cx.now.minus(STANDING_SEEN);
-    if cx.crowd.has_many_absent() {
-        // The store would go through all the departed hosts that once had standing.
+    let founders = plan.founders() as usize; // `founders`: trusted parties required
+    let seen_since = cx.now.minus(RECENTLY_SEEN);
+    if cx.tracker.has_many_absent() {
+        // Try the working hosts first: the store query would scan all departed trusted hosts.
         let mut parties = Parties::default();
-        for id in cx.crowd.working().take(founders * CANDIDATES) {
-            let counts = |it: &&Host| it.has_standing(plan.probation) && it.seen_at >= seen_since;
-            store.host(id)?.iter().filter(counts).for_each(|host| parties.add(host));
+        for id in cx.tracker.working().take(founders * CANDIDATES) {
+            let is_trusted = |it: &&Host| it.is_trusted(plan.probation) && it.seen_at >= seen_since;
+            store.host(id)?.iter().filter(is_trusted).for_each(|host| parties.add(host));
             if parties.count() >= founders {
                 return Ok(false);
             }
         }
     }
+    // `parties_of_standing` counts the independent trusted parties.
     Ok(store.parties_of_standing(plan.probation, seen_since, founders)? < founders)
 }
 
-/// Lets the lots fall.
-pub(in crate::engine) fn draw(rows: &mut Rows, draws: Draws, cx: &mut Context<'_>) {
-    let Draws { units, absent, gone, over_limit, mut candidates, mut queues } = draws;
-    // Drawn again now, they would be waited for no longer than until the next look.
-    candidates.values_mut().for_each(|found| found.leave_out(&absent));
-    for id in &gone {
-        forgo(rows, *id, cx);
+/// Performs the loaded draws.
+pub(crate) fn draw(rows: &mut Rows, draws: Draws, cx: &mut Context<'_>) {
+    let Draws { units, absent, orphaned, over_limit, mut candidates, mut deadlines } = draws;
+    // An absent host that was drawn again would only miss another deadline.
+    candidates.values_mut().for_each(|sample| sample.exclude(&absent));
+    for id in &orphaned {
+        redraw_if_absent(rows, *id, cx);
     }
     for id in &units {
-        // An earlier item of this batch may have moved it.
-        let turn = rows.unit(*id).and_then(|unit| unit.turn);
-        if turn.is_none_or(|turn| turn.draw_at > cx.now) {
+        // An earlier item of this batch may have changed the unit.
+        let audit = rows.unit(*id).and_then(|unit| unit.turn);
+        if audit.is_none_or(|audit| audit.draw_at > cx.now) {
             continue;
         }
-        // Nobody gets work of a job whose audits are still being drawn: whoever was drawn now would come
-        // in vain. That takes a moment, and what is to be drawn stays so.
+        // A settling job grants no leases, so an auditor drawn now would get nothing. Settling is
+        // brief, and the draw remains due until it ends.
         if matches!(rows.job(id.job).state, JobState::Settling(_)) {
             continue;
         }
         match candidates.get(&id.job) {
             _ if rows.job(id.job).is_paused() => hold::postpone(rows, *id, cx),
-            Some(candidates) if candidates.is_founding => vote(rows, *id, cx),
+            Some(candidates) if candidates.is_bootstrapping => open_to_vote(rows, *id, cx),
             Some(_) if over_limit.contains(id) => fail_over_limit(rows, *id, cx),
-            Some(candidates) => one(rows, *id, candidates, &mut queues, cx),
+            Some(candidates) => draw_auditor(rows, *id, candidates, &mut deadlines, cx),
             None => {}
         }
     }
 }
 
-/// Whoever was drawn will not come: the lot falls again at once.
-pub(in crate::engine) fn forgo(rows: &mut Rows, id: UnitId, cx: &mut Context<'_>) {
-    let turn = rows.unit(id).and_then(|unit| unit.turn);
-    let drawn = turn.and_then(|turn| rows.find(turn.host?));
-    // An earlier item of this batch may have moved the unit.
-    if drawn.is_none_or(|host| !will_not_come(host, rows.job(id.job), cx.now)) {
+/// Makes the unit's next draw due now, if its auditor is not expected to lease it.
+pub(crate) fn redraw_if_absent(rows: &mut Rows, id: UnitId, cx: &mut Context<'_>) {
+    let audit = rows.unit(id).and_then(|unit| unit.turn);
+    let auditor = audit.and_then(|audit| rows.get_host(audit.host?));
+    // An earlier item of this batch may have changed the unit.
+    if auditor.is_none_or(|host| !is_absent(host, rows.job(id.job), cx.now)) {
         return;
     }
-    if let Some(turn) = &mut rows.unit_mut(id).turn {
-        turn.draw_at = cx.now;
-        cx.effects.due(cx.now);
+    if let Some(audit) = &mut rows.unit_mut(id).turn {
+        audit.draw_at = cx.now;
+        cx.effects.expire_at(cx.now);
     }
 }
 
-/// Nobody can be believed now: the unit is for whoever asks, and its answer has to lead.
-fn vote(rows: &mut Rows, id: UnitId, cx: &mut Context<'_>) {
+/// Opens the unit to a vote by any hosts, because too few are trusted to draw an auditor.
+fn open_to_vote(rows: &mut Rows, id: UnitId, cx: &mut Context<'_>) {
     let unit = rows.unit_mut(id);
     (unit.test, unit.turn) = (Test::Vote, None);
     let last = unit.next_number().saturating_sub(1);
     advance(rows, id.replica(last), cx);
 }
 
-fn one(
+/// Draws an auditor for one unit, or schedules another draw if no candidate is eligible.
+fn draw_auditor(
     rows: &mut Rows,
     id: UnitId,
-    all: &Candidates,
-    queues: &mut AuditDeadlines,
+    candidates: &Candidates,
+    deadlines: &mut AuditDeadlines,
     cx: &mut Context<'_>,
 ) {
-    let spoilt = rows.spoilt_chains(id);
+    let tainted = rows.tainted_chains(id);
     let (unit, job) = rows.unit_in_job(id);
-    let counts = |replica: &Replica| !spoilt.contains(&replica.chain);
-    if transition::standing(unit, &job.policy, counts).is_some() {
-        // Whoever kept the dispute up was caught meanwhile.
+    let is_untainted = |replica: &Replica| !tainted.contains(&replica.chain);
+    if transition::supported_result(unit, &job.policy, is_untainted).is_some() {
+        // The dissenting host was caught in the meantime, so the result is accepted.
         let last = unit.next_number().saturating_sub(1);
         return advance(rows, id.replica(last), cx);
     }
-    let Some(turn) = unit.turn else { return };
-    let drawn = match crossed(rows, id, cx) {
-        Some(audited) => choose(rows, id, turn, &all.but(rows, &audited.isa), cx)
-            .or_else(|| choose(rows, id, turn, all, cx)),
-        None => choose(rows, id, turn, all, cx),
+    let Some(previous) = unit.turn else { return };
+    let other_isa = cross_audited(rows, id, cx).map(|it| candidates.without_isa(rows, &it.isa));
+    let mut choose = |among: &Candidates, worst| {
+        let mut samples = [&among.by_work, &among.others].into_iter();
+        samples.find_map(|sample| pick(rows, id, sample, worst, cx))
     };
-    let drawn = drawn.or_else(|| choose_again(rows, id, turn, all, cx));
-    let draws = turn.draws.saturating_add(1);
-    let wait = if let Some(host) = drawn {
-        cx.effects.turn(host);
-        queues.wait(rows.host(host), rows.job(id.job).policy.lease_ms)
+    let mut auditor = other_isa.and_then(|among| choose(&among, Eligibility::New));
+    auditor = auditor.or_else(|| choose(candidates, Eligibility::New));
+    if auditor.is_none() && previous.draws >= NEW_ONLY_DRAWS {
+        auditor = choose(candidates, Eligibility::LastResort);
+    }
+    let draws = previous.draws.saturating_add(1);
+    let timeout = if let Some(host) = auditor {
+        cx.effects.prompt(host);
+        deadlines.assign(rows.host(host), rows.job(id.job).policy.lease_ms)
     } else {
         backoff::pause(cx.settings.backoff_base, cx.settings.backoff_max, draws, cx.rng)
     };
-    let draw_at = cx.now.plus(wait);
-    cx.effects.due(draw_at);
-    rows.unit_mut(id).turn = Some(AuditAssignment { host: drawn, draw_at, draws });
+    let draw_at = cx.now.plus(timeout);
+    cx.effects.expire_at(draw_at);
+    rows.unit_mut(id).turn = Some(AuditAssignment { host: auditor, draw_at, draws });
 }
 
-/// What the audited host offers, if the lot says that its auditor is to be of another instruction set. It
-/// falls with each draw, so after the answer, and only for audits: who decides a dispute is drawn by
-/// work alone.
-fn crossed(rows: &Rows, id: UnitId, cx: &mut Context<'_>) -> Option<Arc<Capabilities>> {
+/// Randomly decides whether the auditor should have a different instruction set, and if so returns
+/// the audited host's capabilities. This is decided at each draw, so after the report, and only for
+/// audits: a host that decides a dispute is drawn by work alone.
+fn cross_audited(rows: &Rows, id: UnitId, cx: &mut Context<'_>) -> Option<Arc<Capabilities>> {
     let unit = rows.unit(id)?;
-    let mut answers = unit.voices().filter(|replica| replica.class().is_some());
-    let audited = answers.next()?;
-    let is_audit = unit.test.is_by_chance() && answers.next().is_none();
-    let is_crossed = is_audit && below(Plan::CROSSED_PER.into(), cx.rng) == 0;
-    is_crossed.then(|| Arc::clone(&rows.host(audited.host).capabilities))
+    let mut results = unit.voters().filter(|replica| replica.class().is_some());
+    let audited = results.next()?;
+    let is_audit = unit.test.is_by_chance() && results.next().is_none();
+    let is_cross_audit = is_audit && below(Plan::CROSSED_PER.into(), cx.rng) == 0;
+    is_cross_audit.then(|| Arc::clone(&rows.host(audited.host).capabilities))
 }
 
-/// One of the candidates, those first who were drawn by work.
-fn choose(
-    rows: &Rows,
-    id: UnitId,
-    turn: AuditAssignment,
-    all: &Candidates,
-    cx: &mut Context<'_>,
-) -> Option<HostId> {
-    [&all.by_work, &all.others]
-        .into_iter()
-        .find_map(|among| pick(rows, (id, turn), among, Eligibility::New, cx))
-}
-
-/// One of the candidates that had the unit before, once several draws have found no other.
-fn choose_again(
-    rows: &Rows,
-    id: UnitId,
-    turn: AuditAssignment,
-    all: &Candidates,
-    cx: &mut Context<'_>,
-) -> Option<HostId> {
-    if turn.draws < NEW_ONLY_DRAWS {
-        return None;
-    }
-    [&all.by_work, &all.others]
-        .into_iter()
-        .find_map(|among| pick(rows, (id, turn), among, Eligibility::LastResort, cx))
-}
-
-/// One of these who may check the unit, by chance; not the one who did not come.
+/// Picks a random host from `sample` whose eligibility is `worst` or better. The auditor that has
+/// just missed its deadline is excluded.
 fn pick(
     rows: &Rows,
-    (id, turn): (UnitId, AuditAssignment),
-    among: &[HostId],
+    id: UnitId,
+    sample: &[HostId],
     worst: Eligibility,
     cx: &mut Context<'_>,
 ) -> Option<HostId> {
     let (unit, job) = (rows.unit(id)?, rows.job(id.job));
-    let hosts = among.iter().map(|host| rows.host(*host));
+    let previous = unit.turn.and_then(|audit| audit.host);
+    let hosts = sample.iter().map(|host| rows.host(*host));
     let hosts = hosts.filter(|host| {
-        unit.eligibility(host) <= worst && may_check(host, job, cx) && turn.host != Some(host.id)
+        unit.eligibility(host) <= worst && may_audit(host, job, cx) && previous != Some(host.id)
     });
-    let able: Vec<HostId> = hosts.map(|host| host.id).collect();
-    let at = below(able.len() as u64, cx.rng);
-    able.get(usize::try_from(at).unwrap_or(0)).copied()
+    let eligible: Vec<HostId> = hosts.map(|host| host.id).collect();
+    let at = below(eligible.len() as u64, cx.rng);
+    eligible.get(usize::try_from(at).unwrap_or(0)).copied()
 }
 
-/// How many compared answers give a host standing in the job.
-pub(in crate::engine) fn probation(job: &Job) -> u32 {
+/// The number of confirmed results that a host needs to be trusted in the job.
+pub(crate) fn probation(job: &Job) -> u32 {
     job.policy.confidence.as_ref().map_or(0, |confidence| Plan::new(confidence).probation)
 }
 
-/// Whether the host may check answers in the job.
-pub(in crate::engine) fn may_check(host: &Host, job: &Job, cx: &Context<'_>) -> bool {
+/// Whether the host may audit results of the job.
+pub(crate) fn may_audit(host: &Host, job: &Job, cx: &Context<'_>) -> bool {
     host.is_active()
-        && host.has_standing(probation(job))
+        && host.is_trusted(probation(job))
         && host.paused_until(job.id, cx.now).is_none()
-        && cx.crowd.is_expected(host, job.policy.lease_ms, cx.now)
+        && cx.tracker.is_expected(host, job.policy.lease_ms, cx.now)
         && host.leases.len() < LEASES_PER_HOST_MAX
         && host.fits(job).is_ok()
 }
@@ -376,7 +353,7 @@ mod tests {
     use super::*;
     use crate::api::settings::Settings;
     use crate::base::digest::Digest;
-    use crate::engine::ground::effects::Effects;
+    use crate::engine::state::effects::Effects;
     use crate::host::Standing;
     use crate::schedule::Schedule;
     use crate::schedule::estimate::Estimates;
@@ -385,11 +362,11 @@ mod tests {
     use crate::store::conformance::rows as samples;
     use crate::unit::replica::{ReplicaState, Usage, Verdict};
 
-    /// A job, a unit that host 1 answered and that is to be audited, and hosts of these instruction sets
-    /// beside it, from 2 on.
+    /// Creates a job with one unit to audit, reported by host 1. Hosts 2 and up have the
+    /// instruction sets in `isas`.
     fn rows(test: Test, isas: &[&str]) -> (Rows, UnitId) {
         let mut rows = Rows::default();
-        let job = Job { state: JobState::Open, ..samples::sure_job(1) };
+        let job = Job { state: JobState::Open, ..samples::job_with_confidence(1) };
         let id = job.id.unit(0);
         let state = ReplicaState::Success {
             outputs: Vec::new(),
@@ -414,12 +391,12 @@ mod tests {
         (rows, id)
     }
 
-    /// How often each of hosts 2 to 5 is drawn, in so many draws.
-    fn drawn(test: Test, isas: [&str; 4], draws: u32) -> [u32; 4] {
+    /// Counts how often each of hosts 2 to 5 is chosen in `draws` draws.
+    fn count_draws(test: Test, isas: [&str; 4], draws: u32) -> [u32; 4] {
         let (mut rows, id) = rows(test, &isas);
         let by_work = (2..6).map(HostId).collect();
-        let all = Candidates { by_work, others: Vec::new(), is_founding: false };
-        let mut announced_until = Timestamp(0);
+        let candidates = Candidates { by_work, others: Vec::new(), is_bootstrapping: false };
+
         let mut cx = Context {
             frontiers: &mut BTreeMap::new(),
             changes: Vec::new(),
@@ -428,42 +405,42 @@ mod tests {
             rng: &mut ChaCha8Rng::seed_from_u64(7),
             schedule: &mut Schedule::default(),
             estimates: &mut Estimates::default(),
-            crowd: &mut HostTracker::default(),
+            tracker: &mut HostTracker::default(),
             locality: &mut Locality::default(),
             repairs: &mut BTreeSet::new(),
             is_paused: &mut false,
-            announced_until: &mut announced_until,
+            announced_until: &mut Timestamp(0),
             effects: Effects::default(),
         };
-        let mut times = [0; 4];
+        let mut counts = [0; 4];
         for _ in 0..draws {
             rows.unit_mut(id).turn =
                 Some(AuditAssignment { host: None, draw_at: cx.now, draws: 0 });
-            one(&mut rows, id, &all, &mut AuditDeadlines::default(), &mut cx);
-            let host = rows.unit(id).and_then(|unit| unit.turn).and_then(|turn| turn.host);
-            let Some(HostId(host)) = host else { panic!("nobody was drawn") };
-            times[usize::try_from(host - 2).unwrap()] += 1;
+            draw_auditor(&mut rows, id, &candidates, &mut AuditDeadlines::default(), &mut cx);
+            let host = rows.unit(id).and_then(|unit| unit.turn).and_then(|audit| audit.host);
+            let Some(HostId(host)) = host else { panic!("no auditor was drawn") };
+            counts[usize::try_from(host - 2).unwrap()] += 1;
         }
-        times
+        counts
     }
 
-    /// One of four is of another instruction set. It gets its quarter, and of the rest the part that is
-    /// crossed: never more, whatever it claims to be.
+    /// One of four hosts has a different instruction set. It gets its quarter of the audits plus
+    /// the cross-architecture fraction of the rest, and no more, whatever it claims to be.
     #[test]
-    fn a_part_of_the_audits_goes_to_another_instruction_set() {
+    fn fraction_of_audits_goes_to_another_instruction_set() {
         const DRAWS: u32 = 64_000;
-        let times = drawn(Test::Audit, ["x86_64", "x86_64", "aarch64", "x86_64"], DRAWS);
+        let counts = count_draws(Test::Audit, ["x86_64", "x86_64", "aarch64", "x86_64"], DRAWS);
         let expected = DRAWS / 4 + DRAWS * 3 / 4 / Plan::CROSSED_PER;
-        assert!(times[2].abs_diff(expected) < 400, "{times:?}, of which {expected}");
-        let even = drawn(Test::Audit, ["x86_64"; 4], DRAWS);
-        assert!(even.iter().all(|times| times.abs_diff(DRAWS / 4) < 400), "{even:?}");
+        assert!(counts[2].abs_diff(expected) < 400, "{counts:?}, expected {expected}");
+        let even = count_draws(Test::Audit, ["x86_64"; 4], DRAWS);
+        assert!(even.iter().all(|count| count.abs_diff(DRAWS / 4) < 400), "{even:?}");
     }
 
-    /// Whoever can cause a check or a dispute cannot choose among whom it is drawn.
+    /// A host that can trigger a check or a dispute must not be able to narrow the set of checkers.
     #[test]
-    fn only_audits_are_crossed() {
+    fn only_audits_prefer_another_instruction_set() {
         let isas = ["x86_64", "x86_64", "aarch64", "x86_64"];
-        let times = drawn(Test::Second, isas, 64_000);
-        assert!(times[2].abs_diff(16_000) < 400, "{times:?}");
+        let counts = count_draws(Test::Second, isas, 64_000);
+        assert!(counts[2].abs_diff(16_000) < 400, "{counts:?}");
     }
 }

@@ -4,106 +4,98 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use crate::account::quota::Quota;
 use crate::api::command::Outcome;
-use crate::api::reply::Idle;
 use crate::base::counter;
 use crate::base::digest::Digest;
 use crate::base::id::{HostId, ReplicaId, UnitId};
 use crate::base::key::Key;
 use crate::base::limits::JOBS_OPEN_MAX;
 use crate::base::time::Span;
-use crate::engine::ground::context::Context;
-use crate::engine::ground::rows::Rows;
+use crate::engine::state::context::Context;
+use crate::engine::state::rows::Rows;
 use crate::job::Job;
-use crate::query::{begun, overfull};
+use crate::query::{storage_wait, units_in_progress};
 use crate::store::{Store, StoreError};
 use crate::unit::WorkUnit;
 use crate::unit::replica::{Output, Replica};
 
-/// What a unit is expected to take of whose job nobody has reported one.
-const UNKNOWN: Span = Span::seconds(1);
+/// The assumed run time of a unit until its job's first report.
+const DEFAULT_RUN: Span = Span::seconds(1);
 
 /// Open jobs that may be leased, in fair-share order.
-pub(in crate::engine) struct FairShareQueue {
-    /// Those first whose turn it is.
-    pub(in crate::engine) jobs: Vec<Job>,
-    /// How many more units may be begun of the jobs of those scientists of whom the operator bounds it.
-    pub(in crate::engine) spare: Spare,
-    /// Whether there are others, whose scientists have as much stored as they may.
-    pub(in crate::engine) is_held_back: bool,
+pub(crate) struct FairShareQueue {
+    pub(crate) jobs: Vec<Job>,
+    pub(crate) quotas: UnitQuotas,
+    /// Whether any job was left out because its scientist has exceeded their storage quota.
+    pub(crate) has_over_quota: bool,
 }
 
-/// How many more units each scientist's jobs may begin, if that is bounded.
+/// The number of units that each scientist with a quota may still start.
 #[derive(Default)]
-pub(in crate::engine) struct Spare(BTreeMap<Key, usize>);
+pub(crate) struct UnitQuotas(BTreeMap<Key, usize>);
 
-impl Spare {
-    fn new(jobs: &[Job], bounds: &BTreeMap<Key, u32>, cx: &Context<'_>) -> Self {
+impl UnitQuotas {
+    fn new(jobs: &[Job], limits: &BTreeMap<Key, u32>, cx: &Context<'_>) -> Self {
         // A held job stops counting when its last replica has ended, or it would block the others.
-        let is_running = |job: &Job| job.held_at.is_none() || cx.crowd.has_leases(job.id);
-        let spare = |(key, max): (&Key, &u32)| {
-            let begun = begun(jobs.iter().filter(|job| job.submitter == *key && is_running(job)));
-            (*key, (*max as usize).saturating_sub(begun as usize))
+        let is_running = |job: &Job| job.held_at.is_none() || cx.tracker.has_leases(job.id);
+        let remaining = |(key, max): (&Key, &u32)| {
+            let used =
+                units_in_progress(jobs.iter().filter(|it| it.submitter == *key && is_running(it)));
+            (*key, (*max as usize).saturating_sub(used as usize))
         };
-        Self(bounds.iter().map(spare).collect())
+        Self(limits.iter().map(remaining).collect())
     }
 
-    /// How many more units of the job may be begun.
-    pub(in crate::engine) fn of(&self, job: &Job) -> usize {
+    /// The number of the job's waiting units that may start.
+    pub(crate) fn available(&self, job: &Job) -> usize {
         let waiting = job.counts.waiting as usize;
-        self.0.get(&job.submitter).map_or(waiting, |spare| waiting.min(*spare))
+        self.0.get(&job.submitter).map_or(waiting, |remaining| waiting.min(*remaining))
     }
 
-    /// So many are begun.
-    pub(in crate::engine) fn take(&mut self, job: &Job, units: usize) {
-        if let Some(spare) = self.0.get_mut(&job.submitter) {
-            *spare = counter::minus(*spare, units);
+    /// Deducts started units from the quota of the job's scientist.
+    pub(crate) fn consume(&mut self, job: &Job, units: usize) {
+        if let Some(remaining) = self.0.get_mut(&job.submitter) {
+            *remaining = counter::minus(*remaining, units);
         }
     }
 }
 
-/// Reads the open jobs and brings them into line.
-pub(in crate::engine) fn form(
-    store: &dyn Store,
-    cx: &mut Context<'_>,
-) -> Result<FairShareQueue, StoreError> {
+/// Loads the open jobs, and sorts them into fair-share order.
+pub(crate) fn load(store: &dyn Store, cx: &mut Context<'_>) -> Result<FairShareQueue, StoreError> {
     let mut jobs = store.jobs_open(JOBS_OPEN_MAX)?;
     let scientists: BTreeSet<_> = jobs.iter().map(|job| job.submitter).collect();
-    let (mut shares, mut bounds) = (BTreeMap::new(), BTreeMap::new());
+    let (mut shares, mut limits) = (BTreeMap::new(), BTreeMap::new());
     for key in &scientists {
         let account = store.account(key)?;
-        let is_full = account.as_ref().map_or(Ok(None), |account| overfull(store, account))?;
-        if is_full.is_none() {
-            let terms = account.map_or_else(Quota::default, |account| account.terms);
-            shares.insert(*key, terms.share);
-            bounds.extend(terms.units_max.map(|max| (*key, max)));
+        let wait = account.as_ref().map_or(Ok(None), |account| storage_wait(store, account))?;
+        if wait.is_none() {
+            // `terms` is the scientist's quota.
+            let quota = account.map_or_else(Quota::default, |account| account.terms);
+            shares.insert(*key, quota.share);
+            limits.extend(quota.units_max.map(|max| (*key, max)));
         }
     }
     jobs.retain(|job| shares.contains_key(&job.submitter));
-    let is_held_back = shares.len() < scientists.len();
-    let spare = Spare::new(&jobs, &bounds, cx);
-    Ok(FairShareQueue { jobs: cx.schedule.order(jobs, &shares), spare, is_held_back })
+    let has_over_quota = shares.len() < scientists.len();
+    let quotas = UnitQuotas::new(&jobs, &limits, cx);
+    Ok(FairShareQueue { jobs: cx.schedule.order(jobs, &shares), quotas, has_over_quota })
 }
 
-/// Why a host gets nothing, where jobs may be held back.
-pub(in crate::engine) fn idle(found: Idle, is_held_back: bool) -> Idle {
-    if is_held_back && found == Idle::NoJobs { Idle::StorageFull } else { found }
+/// Charges a job's scientist the estimated run time of newly leased units.
+pub(crate) fn charge_leases(job: &Job, units: &[UnitId], host: HostId, cx: &mut Context<'_>) {
+    let run =
+        |unit: &UnitId| cx.estimates.run_time(job.id, unit.index, host).unwrap_or(DEFAULT_RUN);
+    let total = units.iter().map(run).fold(Span::ZERO, Span::plus);
+    cx.schedule.begin(job, units.len() as u64, total);
 }
 
-/// These units of a job are leased to a host.
-pub(in crate::engine) fn begin(job: &Job, units: &[UnitId], host: HostId, cx: &mut Context<'_>) {
-    let run = |unit: &UnitId| cx.estimates.of(job.id, unit.index, host).unwrap_or(UNKNOWN);
-    let all = units.iter().map(run).fold(Span::ZERO, Span::plus);
-    cx.schedule.begin(job, units.len() as u64, all);
-}
-
-/// A lease was given back before it began: it cost nothing.
-pub(in crate::engine) fn undo(job: &Job, cx: &mut Context<'_>) {
+/// Refunds the charge for a lease that was returned unstarted.
+pub(crate) fn refund(job: &Job, cx: &mut Context<'_>) {
     cx.schedule.end(job, Span::ZERO);
 }
 
-/// A replica has ended so, and is not changed yet: its scientist is charged for the time that it took, and its outputs count
-/// as stored.
-pub(in crate::engine) fn take_in(
+/// Charges a replica's scientist for its actual run time, and counts its outputs as stored. Call
+/// this before recording the outcome in the replica.
+pub(crate) fn charge_report(
     rows: &mut Rows,
     id: ReplicaId,
     outcome: &Outcome,
@@ -111,9 +103,10 @@ pub(in crate::engine) fn take_in(
 ) {
     let Some(unit) = rows.unit(id.unit) else { return };
     let Some(replica) = unit.replica(id.number) else { return };
-    // One program runs on one core, so whoever tells of more time than has passed does not tell the truth.
-    let passed = cx.now.since(replica.leased_at);
-    let expected = cx.estimates.of(id.unit.job, id.unit.index, replica.host).unwrap_or(UNKNOWN);
+    // A program runs on one core, so its CPU time cannot exceed the elapsed time.
+    let elapsed = cx.now.since(replica.leased_at);
+    let expected =
+        cx.estimates.run_time(id.unit.job, id.unit.index, replica.host).unwrap_or(DEFAULT_RUN);
     let (used, outputs) = match outcome {
         Outcome::Success { outputs, usage } => (Span(usage.cpu_ms), outputs.as_slice()),
         Outcome::AppError { usage, .. } => (Span(usage.cpu_ms), [].as_slice()),
@@ -123,18 +116,18 @@ pub(in crate::engine) fn take_in(
         | Outcome::Replayed { .. } => (expected, [].as_slice()),
     };
     let bytes = new_bytes(unit, outputs);
-    cx.schedule.end(rows.job(id.unit.job), used.min(passed));
+    cx.schedule.end(rows.job(id.unit.job), used.min(elapsed));
     if bytes > 0 && rows.job(id.unit.job).deleted_at.is_none() {
         let job = rows.job_mut(id.unit.job);
         job.stored_bytes = job.stored_bytes.saturating_add(bytes);
     }
 }
 
-/// How much of the outputs no replica of the unit has written before. Those that agree are held once.
+/// The size of the outputs that the unit does not have yet. Equal outputs are stored only once.
 fn new_bytes(unit: &WorkUnit, outputs: &[Output]) -> u64 {
-    let held = unit.replicas.iter().flat_map(Replica::outputs).map(|output| output.digest);
-    let held: BTreeSet<Digest> = held.collect();
-    let new = outputs.iter().filter(|output| !held.contains(&output.digest));
+    let stored = unit.replicas.iter().flat_map(Replica::outputs).map(|output| output.digest);
+    let stored: BTreeSet<Digest> = stored.collect();
+    let new = outputs.iter().filter(|output| !stored.contains(&output.digest));
     let new: BTreeMap<Digest, u64> = new.map(|output| (output.digest, output.bytes)).collect();
     new.values().fold(0, |sum, bytes| sum.saturating_add(*bytes))
 }

@@ -1,9 +1,9 @@
-//! Decisions that depend on who else could compute a unit. They keep a small grid from waiting for
-//! a volunteer that it does not have.
+//! Scheduling decisions that depend on which other hosts could compute a unit. They keep a small
+//! grid from waiting for a volunteer that it does not have.
 
 use crate::base::id::HostId;
 use crate::base::time::Span;
-use crate::engine::ground::context::Context;
+use crate::engine::state::context::Context;
 use crate::host::Host;
 use crate::job::Job;
 use crate::job::requirement::Kind;
@@ -14,23 +14,23 @@ use crate::unit::eligibility::Eligibility;
 use crate::unit::party::Parties;
 use crate::unit::validate::Rule;
 
-/// Connected hosts with a good outlook that are read to find enough parties among them.
+/// Maximum number of hosts read while searching for parties that can finish a unit in time.
 const RELIABLE_MAX: usize = 64;
 
-/// A host that has been away for longer is taken to be gone for good.
+/// A host that has been absent for longer is assumed to have left permanently.
 const ABSENCE_MAX: Span = Span::hours(30 * 24);
 
 /// The hosts that can vote in a job.
-pub(in crate::engine) struct Voters<'a> {
-    pub(in crate::engine) store: &'a dyn Store,
-    pub(in crate::engine) job: &'a Job,
-    /// Compared answers that a host needs in order to vote.
-    pub(in crate::engine) probation: u32,
+pub(crate) struct Voters<'a> {
+    pub(crate) store: &'a dyn Store,
+    pub(crate) job: &'a Job,
+    /// The number of confirmed results that a host needs before it can vote.
+    pub(crate) probation: u32,
 }
 
 impl Voters<'_> {
-    /// Keeps the units for which no available host is better than a last resort.
-    pub(in crate::engine) fn keep_unserved(
+    /// Retains the units for which no available host is better than a last resort.
+    pub(crate) fn retain_unserved(
         &self,
         units: &mut Vec<WorkUnit>,
         cx: &Context<'_>,
@@ -40,28 +40,29 @@ impl Voters<'_> {
         })
     }
 
-    /// Keeps the units that must fail: hosts reached a machine-dependent limit on them, and no
+    /// Retains the units that must fail: hosts reached a machine-dependent limit on them, and no
     /// other host is left to try.
     ///
-    /// If as many hosts as must agree reached the limit and none finished, the limit is probably
-    /// too low, and only available hosts are waited for. Otherwise a slow host must not fail a unit
-    /// while a faster one is switched off, and that one is waited for until [`ABSENCE_MAX`].
-    pub(in crate::engine) fn keep_over_limit(
+    /// If a quorum's worth of hosts reached the limit and none finished, the limit is probably too
+    /// low, so only available hosts are waited for. If some host did finish, a slow host must not
+    /// fail the unit while a faster one is switched off, so absent hosts are waited for up to
+    /// [`ABSENCE_MAX`].
+    pub(crate) fn retain_over_limit(
         &self,
         units: &mut Vec<WorkUnit>,
         cx: &Context<'_>,
     ) -> Result<(), StoreError> {
-        let answers = |unit: &WorkUnit| unit.voices().filter(|it| it.class().is_some()).count();
+        let results = |unit: &WorkUnit| unit.voters().filter(|it| it.class().is_some()).count();
         units.retain(|unit| {
-            let reached = unit.hosts_over_limit();
-            reached > 0
+            let over_limit = unit.hosts_over_limit();
+            over_limit > 0
                 && unit.leased().next().is_none()
-                && reached + answers(unit) >= Rule::of(&self.job.policy).voices_min(unit)
+                && over_limit + results(unit) >= Rule::of(&self.job.policy).votes_min(unit)
         });
         self.remove_served(units, cx, |unit, host| {
-            let is_awaited = match answers(unit) {
+            let is_awaited = match results(unit) {
                 0 => self.is_available(host, cx),
-                _ => cx.crowd.absence(host, cx.now) <= ABSENCE_MAX,
+                _ => cx.tracker.absence(host, cx.now) <= ABSENCE_MAX,
             };
             is_awaited && unit.eligibility(host) < Eligibility::Barred
         })
@@ -69,7 +70,7 @@ impl Voters<'_> {
 
     /// Whether the quorum can still be reached if `host` continues another party's checkpoint,
     /// which leaves the two of them one vote.
-    pub(in crate::engine) fn can_share_vote(
+    pub(crate) fn can_share_vote(
         &self,
         unit: &WorkUnit,
         host: &Host,
@@ -79,42 +80,39 @@ impl Voters<'_> {
         if !is_foreign || self.job.policy.confidence.is_some() || host.capabilities.is_browser() {
             return Ok(false);
         }
-        let votes = unit.voices().filter(|replica| !replica.is_lost()).count();
+        let votes = unit.voters().filter(|replica| !replica.is_lost()).count();
         let missing = usize::from(self.job.policy.quorum).saturating_sub(votes + 1);
-        let mut spare = Parties::default();
+        let mut other_parties = Parties::default();
         if missing > 0 {
             self.scan(cx, |other| {
-                let is_new = !unit.knows(other.party()) && !other.party().is_one_with(host.party());
-                let is_present = cx.crowd.is_expected(other, self.job.policy.lease_ms, cx.now);
+                let is_new =
+                    !unit.knows(other.party()) && !other.party().is_same_party(host.party());
+                let is_present = cx.tracker.is_expected(other, self.job.policy.lease_ms, cx.now);
                 if is_new && is_present && !other.keeps_failing(self.job.id) {
-                    spare.add(other);
+                    other_parties.add(other);
                 }
-                spare.count() >= missing
+                other_parties.count() >= missing
             })?;
         }
-        Ok(spare.count() >= missing)
+        Ok(other_parties.count() >= missing)
     }
 
-    /// Whether enough working parties expect to finish a unit in time.
-    pub(in crate::engine) fn has_reliable(
-        &self,
-        needed: usize,
-        cx: &Context<'_>,
-    ) -> Result<bool, StoreError> {
-        if !has_unstarted(self.store, self.job)? && !cx.crowd.has_leases(self.job.id) {
-            // Whoever they are, none of them has taken the job's last units.
+    /// Whether at least `needed` working parties expect to finish a unit in time.
+    pub(crate) fn has_reliable(&self, needed: usize, cx: &Context<'_>) -> Result<bool, StoreError> {
+        if !has_unstarted(self.store, self.job)? && !cx.tracker.has_leases(self.job.id) {
+            // Whatever their forecasts, none of them has taken the job's last units.
             return Ok(false);
         }
         let mut reliable = Parties::default();
-        let likely = |host: &HostId| {
-            let run = cx.estimates.of(self.job.id, self.job.fresh_next().unwrap_or(0), *host);
+        let can_finish = |host: &HostId| {
+            let run = cx.estimates.run_time(self.job.id, self.job.fresh_next().unwrap_or(0), *host);
             let (policy, is_step) = (self.job.policy, self.job.requirement.kind == Kind::Step);
             run.is_none_or(|run| {
                 run <= policy.cpu_ms_max
-                    && cx.crowd.outlook(*host).can_end(run, policy.deadline_ms, is_step)
+                    && cx.tracker.availability(*host).can_end(run, policy.deadline_ms, is_step)
             })
         };
-        for id in cx.crowd.working().filter(likely).take(RELIABLE_MAX) {
+        for id in cx.tracker.working().filter(can_finish).take(RELIABLE_MAX) {
             let host = self.store.host(id)?;
             host.iter()
                 .filter(|it| self.can_vote(it) && self.is_available(it, cx))
@@ -126,14 +124,14 @@ impl Voters<'_> {
         Ok(false)
     }
 
-    /// Whether the host works, and is connected or has been away for less than a lease.
+    /// Whether the host is healthy, and is connected or has been absent for at most one lease.
     fn is_available(&self, host: &Host, cx: &Context<'_>) -> bool {
         !host.keeps_failing(self.job.id)
-            && cx.crowd.absence(host, cx.now) <= self.job.policy.lease_ms
+            && cx.tracker.absence(host, cx.now) <= self.job.policy.lease_ms
     }
 
     fn can_vote(&self, host: &Host) -> bool {
-        host.is_active() && host.has_standing(self.probation) && host.fits(self.job).is_ok()
+        host.is_active() && host.is_trusted(self.probation) && host.fits(self.job).is_ok()
     }
 
     fn remove_served(
@@ -151,16 +149,16 @@ impl Voters<'_> {
         })
     }
 
-    /// Visits the voters until `is_done` says so.
+    /// Visits the voters until `is_done` returns true.
     fn scan(
         &self,
         cx: &Context<'_>,
         mut is_done: impl FnMut(&Host) -> bool,
     ) -> Result<(), StoreError> {
-        for id in cx.crowd.roster() {
+        for id in cx.tracker.roster() {
             let voter = self.store.host(id)?.filter(|host| self.can_vote(host));
-            // Nothing waits for a tab that does not compute.
-            let is_awaited = |it: &Host| !it.capabilities.is_browser() || cx.crowd.is_working(id);
+            // No decision waits for a browser tab that is closed or paused.
+            let is_awaited = |it: &Host| !it.capabilities.is_browser() || cx.tracker.is_working(id);
             if voter.is_some_and(|host| is_awaited(&host) && is_done(&host)) {
                 break;
             }

@@ -1,14 +1,18 @@
-//! Which of the units that nobody ever had a request gets.
+//! Chooses the *fresh* units for a request: those that were never leased.
 //!
-//! First those whose file the host has, as far as it was leased it here, then those of a file that is next in turn,
-//! then those that come next in the order of the job. `LOCALITY.md` says why, and for whom not.
+//! Units whose input file the host already has come first, then those of the next file in
+//! round-robin order, then the next ones in job order. Without input files, the longest units come
+//! first. Units that start out of job order are skipped when the order reaches them. See
+//! `LOCALITY.md` for the reasons and the exceptions.
+//!
+//! A *band* is the set of units in one range of one axis, such as all units that read one file.
 
 use std::collections::BTreeSet;
 
 use super::lease_budget::LeaseBudget;
 use super::role::Role;
 use crate::base::id::{HostId, JobId, UnitId};
-use crate::engine::ground::rows::Rows;
+use crate::engine::state::rows::Rows;
 use crate::job::Job;
 use crate::job::file_axis::FileAxis;
 use crate::job::order::Order;
@@ -18,130 +22,135 @@ use crate::schedule::locality::Locality;
 use crate::store::{Store, StoreError};
 use crate::unit::WorkUnit;
 
-/// Units begun ahead of the order that one request passes over, at most, when it needs those behind them.
-const AHEAD_LOOKED_AT_MAX: u32 = 1_024;
+/// Maximum number of already started units that one request skips to reach the fresh ones.
+const SKIPS_MAX: u32 = 1_024;
 
-/// The same, for each unit that it took for its file, that one included, so that they are not all passed over at the end.
-const PASSED_PER_UNIT: u32 = 2;
+/// For each unit taken out of order, a request skips this many started units (including that one),
+/// so that they do not pile up for the end of the job.
+const SKIPS_PER_UNIT: u32 = 2;
 
-/// Units that were begun already which one request looks at in vain for those of a file.
-const BEGUN_LOOKED_AT_MAX: u32 = 64;
+/// Maximum number of already started units that one request examines while searching bands.
+const MISSES_MAX: u32 = 64;
 
-/// In a job with fewer units they are given in its order.
-const SWEEP_MIN: u32 = 64;
+/// Jobs with fewer units are not reordered by length.
+const REORDER_UNITS_MIN: u32 = 64;
 
-/// Files that one request looks at in turn. Of most of them is known how far they were begun.
-const FILES_LOOKED_AT_MAX: u32 = 256;
+/// Maximum number of files that one request tries. Most of them have a cursor, and need no reads.
+const FILES_MAX: u32 = 256;
 
-/// Units that nobody ever had, for one request.
+/// The fresh units chosen for one request.
 #[derive(Debug, Default)]
-pub(in crate::engine) struct Fresh {
-    /// Their indices: those that were chosen for their file, then those that come next in the order.
+pub(crate) struct Fresh {
+    /// The unit indexes: first those chosen out of order, then those that follow in job order.
     units: Vec<u32>,
-    /// How many were chosen for their file.
-    chosen: u32,
-    /// How many units begun ahead of the order, those just chosen included, the order passes over.
-    passed: u32,
-    /// Whether it ended before it had looked at all.
-    pub(in crate::engine) has_unseen: bool,
+    /// The number of units chosen out of order.
+    out_of_order: u32,
+    /// The number of out-of-order units, including those just chosen, that the job order skipped.
+    skipped: u32,
+    /// Whether the search stopped at its skip limit.
+    pub(crate) is_truncated: bool,
 }
 
-/// What one lease request may still be given.
-pub(in crate::engine) struct AllocationBudget<'a> {
-    pub(in crate::engine) room: &'a mut LeaseBudget,
-    /// How many units of the job may be begun.
-    pub(in crate::engine) may_begin: usize,
-    pub(in crate::engine) estimates: &'a Estimates,
-    pub(in crate::engine) host: HostId,
+/// The limits on the fresh units that one request can get from one job.
+pub(crate) struct AllocationBudget<'a> {
+    pub(crate) leases: &'a mut LeaseBudget,
+    /// The maximum number of units that may start.
+    pub(crate) units_max: usize,
+    pub(crate) estimates: &'a Estimates,
+    pub(crate) host: HostId,
 }
 
 impl AllocationBudget<'_> {
-    /// Takes room for a unit of the job, if there is some. One like which none was answered yet may take a thousand times longer than
-    /// expected, so that it does not wait behind others.
-    fn take(&mut self, job: &Job, index: u32) -> bool {
-        let run = self.estimates.of(job.id, index, self.host);
-        let is_guess = job.units_total >= SWEEP_MIN && !self.estimates.knows(job.id, index);
-        let has_room = self.room.has_room_for(run) && (!is_guess || self.room.has_slot());
-        if has_room {
-            self.room.take(run);
+    /// Reserves budget for a unit, and returns whether it fits. If no similar unit was reported
+    /// yet, it may take a thousand times longer than estimated, so it needs a free slot.
+    fn try_reserve(&mut self, job: &Job, index: u32) -> bool {
+        let run = self.estimates.run_time(job.id, index, self.host);
+        let is_uncertain =
+            job.units_total >= REORDER_UNITS_MIN && !self.estimates.has_samples_near(job.id, index);
+        let fits = self.leases.fits(run) && (!is_uncertain || self.leases.has_free_slot());
+        if fits {
+            self.leases.consume(run);
         }
-        has_room
+        fits
+    }
+
+    fn is_full(&self, chosen: usize) -> bool {
+        self.leases.is_full() || chosen >= self.units_max
     }
 }
 
 impl Fresh {
-    /// How many units there are.
-    pub(in crate::engine) fn count(&self) -> usize {
+    pub(crate) fn count(&self) -> usize {
         self.units.len()
     }
 }
 
-/// Finds as many units of the job as the host may have, of those that wait.
-pub(in crate::engine) fn find(
+/// Chooses as many of the job's waiting units as the budget allows.
+pub(crate) fn find(
     store: &dyn Store,
     job: &Job,
     role: Role,
-    mut purse: AllocationBudget<'_>,
+    mut budget: AllocationBudget<'_>,
     locality: &mut Locality,
 ) -> Result<Fresh, StoreError> {
     let mut fresh = Fresh::default();
-    let (left, found) = (BEGUN_LOOKED_AT_MAX, &mut fresh.units);
-    let choosing = Choosing { store, job, purse: &mut purse, left, found };
+    let units = &mut fresh.units;
+    let search = BandSearch { store, job, budget: &mut budget, misses_left: MISSES_MAX, units };
     match axis(job, role) {
-        Some(axis) => choosing.choose_by_file(axis, locality)?,
-        None if role == Role::Voter => choosing.choose_by_length(locality)?,
-        // Its order is secret.
+        Some(axis) => search.choose_by_file(axis, locality)?,
+        None if role == Role::Voter => search.choose_by_length(locality)?,
+        // A job with a confidence must follow its secret order.
         None => {}
     }
-    fresh.chosen = u32::try_from(fresh.units.len()).unwrap_or(u32::MAX);
-    follow(store, job, &mut purse, &mut fresh)?;
+    fresh.out_of_order = u32::try_from(fresh.units.len()).unwrap_or(u32::MAX);
+    fill_in_order(store, job, &mut budget, &mut fresh)?;
     Ok(fresh)
 }
 
-/// The axis of the job's files, where a host may be preferred that has one of them.
-pub(in crate::engine) fn axis(job: &Job, role: Role) -> Option<FileAxis> {
+/// The job's file axis, if locality scheduling applies to a host in this role.
+pub(crate) fn axis(job: &Job, role: Role) -> Option<FileAxis> {
     match role {
         Role::Voter => job.file_axis,
-        // Whoever mostly got fresh units of files that it has would know the others for audits.
-        Role::Founder | Role::Believed | Role::Newcomer | Role::Repairer => None,
+        // If its fresh units mostly used its own files, a host could identify the rest as audits.
+        Role::Founder | Role::Trusted | Role::Newcomer | Role::Repairer => None,
     }
 }
 
-/// Makes rows for the units.
-pub(in crate::engine) fn begin(rows: &mut Rows, id: JobId, fresh: &Fresh) -> Vec<UnitId> {
+/// Creates rows for the chosen units, and updates the job's counters.
+pub(crate) fn start(rows: &mut Rows, id: JobId, fresh: &Fresh) -> Vec<UnitId> {
     let job = rows.job_mut(id);
     let count = u32::try_from(fresh.units.len()).unwrap_or(u32::MAX);
     job.counts.waiting -= count;
     job.counts.open += count;
-    job.begun_ahead += fresh.chosen;
-    job.begun_ahead -= fresh.passed;
-    let begun: Vec<UnitId> = fresh.units.iter().map(|index| id.unit(*index)).collect();
-    begun.iter().for_each(|unit| rows.new_unit(WorkUnit::new(*unit)));
-    begun
+    job.begun_ahead += fresh.out_of_order; // `begun_ahead`: units started out of order
+    job.begun_ahead -= fresh.skipped;
+    let started: Vec<UnitId> = fresh.units.iter().map(|index| id.unit(*index)).collect();
+    started.iter().for_each(|unit| rows.create_unit(WorkUnit::new(*unit)));
+    started
 }
 
-/// Goes on in the order of the job, to the units that are still wanted, and passes over what was begun ahead of it.
-fn follow(
+/// Fills the remaining budget in job order, skipping the units that started out of order.
+fn fill_in_order(
     store: &dyn Store,
     job: &Job,
-    purse: &mut AllocationBudget<'_>,
+    budget: &mut AllocationBudget<'_>,
     fresh: &mut Fresh,
 ) -> Result<(), StoreError> {
-    let ahead = job.begun_ahead.saturating_add(fresh.chosen);
-    let mut begun = Begun { store, job, next: None };
+    let started_early = job.begun_ahead.saturating_add(fresh.out_of_order);
+    let mut started = StartedUnits { store, job, next: None };
     let chosen: BTreeSet<u32> = fresh.units.iter().copied().collect();
     for nth in job.order_at()..job.units_total {
-        let is_full = purse.room.is_full() || fresh.units.len() >= purse.may_begin;
-        let tidied = fresh.chosen.saturating_mul(PASSED_PER_UNIT);
-        if fresh.passed >= if is_full { tidied } else { AHEAD_LOOKED_AT_MAX } {
-            fresh.has_unseen = !is_full;
+        let is_full = budget.is_full(fresh.units.len());
+        let extra_skips = fresh.out_of_order.saturating_mul(SKIPS_PER_UNIT);
+        if fresh.skipped >= if is_full { extra_skips } else { SKIPS_MAX } {
+            fresh.is_truncated = !is_full;
             break;
         }
         let index = job.order.index(nth, job.units_total);
-        let may_be_begun = fresh.passed < ahead;
-        if may_be_begun && (chosen.contains(&index) || begun.has(index)?) {
-            fresh.passed += 1;
-        } else if is_full || !purse.take(job, index) {
+        let may_have_started = fresh.skipped < started_early;
+        if may_have_started && (chosen.contains(&index) || started.contains(index)?) {
+            fresh.skipped += 1;
+        } else if is_full || !budget.try_reserve(job, index) {
             break;
         } else {
             fresh.units.push(index);
@@ -150,82 +159,83 @@ fn follow(
     Ok(())
 }
 
-/// Which units of a job were begun, for whoever goes through them in its order.
-struct Begun<'a> {
+/// Tests whether units have started, for a caller that iterates in job order.
+struct StartedUnits<'a> {
     store: &'a dyn Store,
     job: &'a Job,
-    /// The first begun one from where was looked last; none if there is none.
+    /// The cached index of the next started unit, or `Some(None)` if there are no more.
     next: Option<Option<u32>>,
 }
 
-impl Begun<'_> {
-    /// Most jobs go in the order of their numbers, and few units are begun ahead of it: then one look tells of many.
-    fn has(&mut self, index: u32) -> Result<bool, StoreError> {
+impl StartedUnits<'_> {
+    /// Most jobs run in index order with few units started early, so one read answers many calls.
+    fn contains(&mut self, index: u32) -> Result<bool, StoreError> {
         if self.job.order != Order(None) {
             return Ok(self.store.unit(self.job.id.unit(index))?.is_some());
         }
         if self.next.is_none_or(|next| next.is_some_and(|next| next < index)) {
-            let found = self.store.units(self.job.id, index, 1)?;
-            self.next = Some(found.first().map(|unit| unit.id.index));
+            let page = self.store.units(self.job.id, index, 1)?;
+            self.next = Some(page.first().map(|unit| unit.id.index));
         }
         Ok(self.next == Some(Some(index)))
     }
 }
 
-/// The choice of units that are given ahead of the order.
-struct Choosing<'a, 'b> {
+/// A search for fresh units to start out of job order.
+struct BandSearch<'a, 'b> {
     store: &'a dyn Store,
     job: &'a Job,
-    purse: &'a mut AllocationBudget<'b>,
-    /// So many units may still be looked at in vain.
-    left: u32,
-    found: &'a mut Vec<u32>,
+    budget: &'a mut AllocationBudget<'b>,
+    /// The number of already started units that may still be examined.
+    misses_left: u32,
+    units: &'a mut Vec<u32>,
 }
 
-impl Choosing<'_, '_> {
-    /// Units of files that the host has, then of the one that is next in turn.
+impl BandSearch<'_, '_> {
+    /// Chooses units of the files that the host has, then of further files in round-robin order.
     fn choose_by_file(mut self, axis: FileAxis, locality: &mut Locality) -> Result<(), StoreError> {
-        for file in locality.files(self.purse.host, self.job.id) {
-            self.take_of(file, axis.band(file), locality)?;
+        for file in locality.files(self.budget.host, self.job.id) {
+            self.take_from_band(file, axis.band(file), locality)?;
         }
-        for _ in 0..axis.files.min(FILES_LOOKED_AT_MAX) {
-            if self.is_over() {
+        for _ in 0..axis.files.min(FILES_MAX) {
+            if self.is_done() {
                 break;
             }
             let file = locality.next_file(self.job.id, axis.files);
-            self.take_of(file, axis.band(file), locality)?;
+            self.take_from_band(file, axis.band(file), locality)?;
         }
         Ok(())
     }
 
-    /// The longest units, so that a job does not end with them (Graham, *Bounds on multiprocessing timing anomalies*, 1969); before
-    /// them those of which nothing is known yet, which may be longer.
+    /// Chooses the longest units, so that the job does not end with them (Graham, *Bounds on
+    /// multiprocessing timing anomalies*, 1969). Bands without reports go first, since they may be
+    /// longer still.
     fn choose_by_length(mut self, locality: &mut Locality) -> Result<(), StoreError> {
-        if !self.purse.room.is_metered() || self.job.units_total < SWEEP_MIN {
+        if !self.budget.leases.is_metered() || self.job.units_total < REORDER_UNITS_MIN {
             return Ok(());
         }
-        let (unknown, known) = self.purse.estimates.by_length(self.job);
-        let turn = match u32::try_from(unknown.len()) {
+        let (unsampled, sampled) = self.budget.estimates.by_length(self.job);
+        let offset = match u32::try_from(unsampled.len()) {
             Ok(count) if count > 0 => locality.next_file(self.job.id, count) as usize,
             Ok(_) | Err(_) => 0,
         };
-        for (number, band) in unknown.iter().cycle().skip(turn).take(unknown.len()) {
-            if self.is_over() || !self.purse.room.has_slot() {
+        for (number, band) in unsampled.iter().cycle().skip(offset).take(unsampled.len()) {
+            if self.is_done() || !self.budget.leases.has_free_slot() {
                 break;
             }
-            self.take_of(*number, *band, locality)?;
+            self.take_from_band(*number, *band, locality)?;
         }
-        for (number, band) in &known {
-            if self.is_over() {
+        for (number, band) in &sampled {
+            if self.is_done() {
                 break;
             }
-            self.take_of(*number, *band, locality)?;
+            self.take_from_band(*number, *band, locality)?;
         }
         Ok(())
     }
 
-    /// Takes units of one band, from where it is known that some may be left.
-    fn take_of(
+    /// Takes fresh units from one band, starting at its cursor.
+    fn take_from_band(
         &mut self,
         number: u32,
         band: Band,
@@ -233,54 +243,54 @@ impl Choosing<'_, '_> {
     ) -> Result<(), StoreError> {
         let units = band.units(self.job.units_total);
         let mut nth = locality.next_unit(self.job.id, number);
-        while nth < units && !self.is_over() {
-            if self.is_begun(band, nth)? {
-                nth = self.behind(band, nth, units)?;
+        while nth < units && !self.is_done() {
+            if self.is_started(band, nth)? {
+                nth = self.skip_run(band, nth, units)?;
             } else {
                 let index = band.unit(nth);
-                if index.is_some_and(|index| !self.purse.take(self.job, index)) {
-                    // Shorter ones may wait behind what runs.
+                if index.is_some_and(|index| !self.budget.try_reserve(self.job, index)) {
+                    // A shorter unit from another band may still fit into the host's queue.
                     break;
                 }
-                self.found.extend(index);
+                self.units.extend(index);
                 nth += 1;
             }
         }
-        locality.note_next(self.job.id, number, nth);
+        locality.advance_cursor(self.job.id, number, nth);
         Ok(())
     }
 
-    /// Where the begun units of a band end that follow the `begun` one: by steps that double, then by halves, since its
-    /// units are begun one after the other. Where they were not, some that nobody had are behind it; those
-    /// are given in the order of the job.
-    fn behind(&mut self, band: Band, mut begun: u32, units: u32) -> Result<u32, StoreError> {
+    /// Finds the end of the run of started units that includes position `started`, by exponential
+    /// and then binary search. A band's units normally start in sequence. If they did not, this may
+    /// skip fresh units, which are later leased in job order.
+    fn skip_run(&mut self, band: Band, mut started: u32, units: u32) -> Result<u32, StoreError> {
         let mut step = 1;
-        while begun.saturating_add(step) < units && self.is_begun(band, begun + step)? {
-            begun += step;
+        while started.saturating_add(step) < units && self.is_started(band, started + step)? {
+            started += step;
             step *= 2;
         }
-        let mut end = begun.saturating_add(step).min(units);
-        while end - begun > 1 && self.left > 0 {
-            let middle = begun + (end - begun) / 2;
-            if self.is_begun(band, middle)? {
-                begun = middle;
+        let mut end = started.saturating_add(step).min(units);
+        while end - started > 1 && self.misses_left > 0 {
+            let middle = started + (end - started) / 2;
+            if self.is_started(band, middle)? {
+                started = middle;
             } else {
                 end = middle;
             }
         }
-        Ok(begun + 1)
+        Ok(started + 1)
     }
 
-    fn is_over(&self) -> bool {
-        self.left == 0 || self.purse.room.is_full() || self.found.len() >= self.purse.may_begin
+    fn is_done(&self) -> bool {
+        self.misses_left == 0 || self.budget.is_full(self.units.len())
     }
 
-    /// Whether a unit of the band has a row or is just being taken. Counts what it looks at in vain.
-    fn is_begun(&mut self, band: Band, nth: u32) -> Result<bool, StoreError> {
+    /// Whether a unit of the band has a row or was just chosen. Each such unit counts as a miss.
+    fn is_started(&mut self, band: Band, nth: u32) -> Result<bool, StoreError> {
         let Some(index) = band.unit(nth) else { return Ok(true) };
-        let is_found = self.found.contains(&index);
-        let is_begun = is_found || self.store.unit(self.job.id.unit(index))?.is_some();
-        self.left = self.left.saturating_sub(u32::from(is_begun));
-        Ok(is_begun)
+        let is_chosen = self.units.contains(&index);
+        let is_started = is_chosen || self.store.unit(self.job.id.unit(index))?.is_some();
+        self.misses_left = self.misses_left.saturating_sub(u32::from(is_started));
+        Ok(is_started)
     }
 }

@@ -5,17 +5,18 @@
 use crate::base::id::{HostId, UnitId};
 use crate::base::limits::DRAW_BATCH;
 use crate::base::time::Span;
-use crate::engine::ground::context::Context;
-use crate::engine::ground::rows::Rows;
+use crate::engine::state::context::Context;
+use crate::engine::state::rows::Rows;
 use crate::store::{Store, StoreError};
 
-/// An audit is postponed by the time on hold divided by this, within [`POSTPONED`]. So a long hold
-/// causes few writes, and a release needs no pass over the job's units.
+/// An audit is postponed by the time on hold divided by this, within the limits below. So a long
+/// hold causes few writes, and a release needs no pass over the job's units.
 const HOLD_DIVISOR: u64 = 10;
-const POSTPONED: (Span, Span) = (Span::seconds(1), Span::minutes(5));
+const DELAY_MIN: Span = Span::seconds(1);
+const DELAY_MAX: Span = Span::minutes(5);
 
 /// Loads the audits of paused jobs that are assigned to this host.
-pub(in crate::engine) fn assigned(
+pub(crate) fn load_assigned(
     store: &dyn Store,
     rows: &mut Rows,
     host: HostId,
@@ -32,11 +33,12 @@ pub(in crate::engine) fn assigned(
 }
 
 /// Unassigns the unit's auditor and schedules another draw.
-pub(in crate::engine) fn postpone(rows: &mut Rows, id: UnitId, cx: &mut Context<'_>) {
-    let held = rows.job(id.job).held_at.map_or(Span::ZERO, |at| cx.now.since(at));
-    let draw_at = cx.now.plus(Span(held.0 / HOLD_DIVISOR).clamp(POSTPONED.0, POSTPONED.1));
-    if let Some(turn) = &mut rows.unit_mut(id).turn {
-        (turn.host, turn.draw_at) = (None, draw_at);
-        cx.effects.due(draw_at);
+pub(crate) fn postpone(rows: &mut Rows, id: UnitId, cx: &mut Context<'_>) {
+    let on_hold = rows.job(id.job).held_at.map_or(Span::ZERO, |at| cx.now.since(at));
+    let draw_at = cx.now.plus(Span(on_hold.0 / HOLD_DIVISOR).clamp(DELAY_MIN, DELAY_MAX));
+    // `turn` is the unit's audit assignment.
+    if let Some(audit) = &mut rows.unit_mut(id).turn {
+        (audit.host, audit.draw_at) = (None, draw_at);
+        cx.effects.expire_at(draw_at);
     }
 }

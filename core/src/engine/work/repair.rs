@@ -5,40 +5,40 @@
 
 use crate::base::limits::REPLICAS_MAX;
 use crate::base::time::Span;
-use crate::engine::ground::context::Context;
+use crate::engine::state::context::Context;
 use crate::host::Host;
 use crate::job::Job;
 use crate::unit::WorkUnit;
 use crate::unit::replica::{Replica, ReplicaState, Verdict};
 
-/// How long a host that failed to recompute a unit leaves it to others.
+/// The delay before a host that failed to recompute a unit may try again.
 const RETRY_AFTER: Span = Span::minutes(1);
 
-/// Whether another replica can restore the unit's outputs, and none is under way. A reused result
-/// was computed with the random numbers of its source job, and is repaired there.
-pub(in crate::engine) fn is_repairable(unit: &WorkUnit, job: &Job) -> bool {
-    // If the recorded answer itself is damaged, an honest host would differ from it.
-    let stands = unit.canonical().and_then(Replica::class);
-    let mut valid = unit.voices().filter(|replica| replica.verdict() == Some(Verdict::Valid));
+/// Whether another replica can restore the unit's outputs, and none is running. A reused result was
+/// computed with the random numbers of its source job, and is repaired there.
+pub(crate) fn is_repairable(unit: &WorkUnit, job: &Job) -> bool {
+    // If the recorded result itself is damaged, an honest host would disagree with it.
+    let canonical = unit.canonical().and_then(Replica::class);
+    let mut valid = unit.voters().filter(|replica| replica.verdict() == Some(Verdict::Valid));
     job.deleted_at.is_none()
         && job.held_at.is_none()
-        && stands.is_some()
-        && valid.all(|replica| replica.class() == stands)
+        && canonical.is_some()
+        && valid.all(|replica| replica.class() == canonical)
         && unit.reused_from.is_none()
-        && unit.copies().filter(|it| !it.is_lost()).count() < 2 * usize::from(REPLICAS_MAX)
-        && unit.copies().all(|replica| replica.state != ReplicaState::Leased)
+        && unit.attempts().filter(|it| !it.is_lost()).count() < 2 * usize::from(REPLICAS_MAX)
+        && unit.attempts().all(|replica| replica.state != ReplicaState::Leased)
 }
 
-/// Whether the host can run the unit, and has not given another answer to it or just failed at it.
+/// Whether the host can run the unit, and has neither disagreed about it nor just failed on it.
 pub(super) fn may_repair(host: &Host, unit: &WorkUnit, job: &Job, cx: &Context<'_>) -> bool {
-    let stands = unit.canonical().and_then(Replica::class);
-    let bars = |replica: &Replica| match replica.class() {
+    let canonical = unit.canonical().and_then(Replica::class);
+    let disqualifies = |replica: &Replica| match replica.class() {
         None => replica.host_error().is_some() && cx.now.since(replica.leased_at) < RETRY_AFTER,
-        answer => answer != stands,
+        result => result != canonical,
     };
     host.fits(job).is_ok()
         && !host.capabilities.is_browser()
         && unit.raised_limits().fits(&host.capabilities).is_ok()
         && host.paused_until(job.id, cx.now).is_none()
-        && !unit.copies().filter(|replica| replica.host == host.id).any(bars)
+        && !unit.attempts().filter(|replica| replica.host == host.id).any(disqualifies)
 }

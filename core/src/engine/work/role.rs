@@ -1,25 +1,24 @@
-//! What a host is in a job.
+//! The role in which a host computes a replica.
 
-/// See the module.
+/// Determines which units a host gets from a job, and whether its results are votes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(in crate::engine) enum Role {
-    /// One voice of a quorum.
+pub(crate) enum Role {
+    /// A host in a job with a quorum.
     Voter,
-    /// One voice of many, while hardly anybody has standing.
+    /// A host in a job with a confidence while too few hosts are trusted, so that all of them vote.
     Founder,
-    /// Believed: it has standing.
-    Believed,
-    /// Compared, not believed: it gets units that have an answer.
+    /// A host that has passed probation, and whose result is accepted alone.
+    Trusted,
+    /// A host on probation. It recomputes units that already have a result, for comparison.
     Newcomer,
-    /// Recomputes the lost outputs of a done unit.
+    /// A host that recomputes the lost outputs of a done unit.
     Repairer,
 }
 
 impl Role {
-    /// Whether its answers count.
-    pub(in crate::engine) fn is_voice(self) -> bool {
+    pub(crate) fn has_vote(self) -> bool {
         match self {
-            Self::Voter | Self::Founder | Self::Believed => true,
+            Self::Voter | Self::Founder | Self::Trusted => true,
             Self::Newcomer | Self::Repairer => false,
         }
     }

@@ -3,21 +3,21 @@
 use super::pass::Pass;
 use super::scan::{self, Inputs, Ready};
 use crate::base::id::UnitId;
-use crate::engine::ground::context::Context;
+use crate::engine::state::context::Context;
 use crate::engine::unit::advance::block;
 use crate::job::JobState;
 use crate::job::workflow::Scope;
 use crate::store::StoreError;
 use crate::unit::{FailReason, UnitState, WorkUnit};
 
-/// Why a unit is evaluated.
+/// The reason why a unit is evaluated.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Cause {
     /// A predecessor has a new result, or has lost its result.
     Changed,
     /// A predecessor was reopened, and has its earlier result again.
     Confirmed,
-    /// Its job, or one that it reads, has changed as a whole.
+    /// The unit's job, or a job that it reads, has changed as a whole.
     Sweep,
 }
 
@@ -28,11 +28,11 @@ pub(super) fn unit(
     cx: &mut Context<'_>,
 ) -> Result<(), StoreError> {
     pass.charge(1);
-    pass.rows.find_unit(pass.store, id)?;
+    pass.rows.load_unit(pass.store, id)?;
     let may_release = pass.rows.job(id.job).may_release();
     let state = pass.rows.unit(id).map_or(UnitState::Blocked, |unit| unit.state.clone());
-    let started_with = pass.rows.unit(id).and_then(WorkUnit::inputs);
-    let is_settled = match state {
+    let recorded_inputs = pass.rows.unit(id).and_then(WorkUnit::inputs);
+    let is_unaffected = match state {
         UnitState::Cancelled => true,
         UnitState::Blocked => {
             !may_release && pass.rows.unit(id).and_then(WorkUnit::previous).is_none()
@@ -41,9 +41,9 @@ pub(super) fn unit(
         | UnitState::Open
         | UnitState::Validated { .. }
         | UnitState::Done { .. }
-        | UnitState::Failed { .. } => cause == Cause::Confirmed && started_with.is_some(),
+        | UnitState::Failed { .. } => cause == Cause::Confirmed && recorded_inputs.is_some(),
     };
-    if is_settled {
+    if is_unaffected {
         return Ok(());
     }
     match scan::inputs(pass, id, cx)? {
@@ -58,7 +58,7 @@ pub(super) fn unit(
         // Cancelling a job destroys no result that was computed from it.
         Inputs::Missing(_) if cause == Cause::Sweep && matches!(state, UnitState::Done { .. }) => {}
         Inputs::Missing(message) => fail(pass, id, message, cx)?,
-        Inputs::Ready(ready) if started_with == Some(ready.digest()) => {}
+        Inputs::Ready(ready) if recorded_inputs == Some(ready.digest()) => {}
         Inputs::Ready(ready) => {
             if state != UnitState::Blocked {
                 retract(pass, id, cx)?;
@@ -71,14 +71,14 @@ pub(super) fn unit(
     Ok(())
 }
 
-/// Withdraws whatever the unit has computed or is computing, and tells its dependents.
+/// Discards the unit's results and running replicas, and notifies its dependents.
 fn retract(pass: &mut Pass<'_>, id: UnitId, cx: &mut Context<'_>) -> Result<(), StoreError> {
     let Some(unit) = pass.rows.unit(id) else { return Ok(()) };
     if unit.state == UnitState::Blocked && unit.previous().is_none() {
         return Ok(());
     }
     let had_ended = !unit.replicas.is_empty() || matches!(unit.state, UnitState::Failed { .. });
-    pass.rows.find_unit_and_hosts(pass.store, id)?;
+    pass.rows.load_unit_and_hosts(pass.store, id)?;
     block(&mut pass.rows, id, cx);
     let unit = pass.rows.unit_mut(id);
     unit.edit_dataflow(|it| it.previous = None);
@@ -103,12 +103,12 @@ fn fail(
     if !pass.rows.job(id.job).may_release() {
         return Ok(());
     }
-    row(pass, id).state = failed;
+    row_or_create(pass, id).state = failed;
     let job = pass.rows.job_mut(id.job);
     job.counts.waiting -= 1;
     job.counts.failed += 1;
     cx.unit_changed(job, id.index, true);
-    cx.effects.changed(id.job);
+    cx.effects.job_changed(id.job);
     Ok(())
 }
 
@@ -121,22 +121,22 @@ fn release(
 ) -> Result<(), StoreError> {
     let is_cancelled = |it: &&UnitId| pass.rows.job(it.job).state == JobState::Cancelled;
     if let Some(predecessor) = ready.discarded.iter().find(is_cancelled) {
-        return fail(pass, id, scan::cancelled(*predecessor), cx);
+        return fail(pass, id, scan::cancelled_message(*predecessor), cx);
     }
     if !ready.discarded.is_empty() {
         ready.discarded.iter().for_each(|it| cx.update(it.job, Scope::Recompute(it.index)));
         return Ok(());
     }
-    let unit = row(pass, id);
+    let unit = row_or_create(pass, id);
     unit.state = UnitState::Released;
     unit.edit_dataflow(|it| it.inputs = Some(ready.digest()));
-    ready.largest.1.into_iter().for_each(|host| cx.locality.note_successor(host, id));
+    ready.largest_hosts.into_iter().for_each(|host| cx.locality.record_successor(host, id));
     cx.effects.work_ready(id.job, 1);
     Ok(())
 }
 
-/// The row of a blocked unit, which is created if it has none.
-fn row<'a>(pass: &'a mut Pass<'_>, id: UnitId) -> &'a mut WorkUnit {
-    pass.rows.new_unit(WorkUnit::new(id));
+/// Returns the row of a blocked unit, creating it if needed.
+fn row_or_create<'a>(pass: &'a mut Pass<'_>, id: UnitId) -> &'a mut WorkUnit {
+    pass.rows.create_unit(WorkUnit::new(id));
     pass.rows.unit_mut(id)
 }

@@ -1,9 +1,9 @@
-//! Reads a unit's predecessors, to find out whether it can be computed and from what.
+//! Reads a unit's predecessors, to determine whether its inputs are ready.
 
 use super::pass::Pass;
 use crate::base::digest::Digest;
 use crate::base::id::{HostId, UnitId};
-use crate::engine::ground::context::Context;
+use crate::engine::state::context::Context;
 use crate::host::errors::one_line;
 use crate::job::manifest::dependency::{InputsHasher, Predecessor};
 use crate::job::workflow::Links;
@@ -12,25 +12,25 @@ use crate::store::StoreError;
 use crate::unit::replica::{Replica, Verdict};
 use crate::unit::{FailReason, UnitState, WorkUnit};
 
-/// A scan that ends before this many predecessors is not worth remembering.
+/// A scan that stops before this many predecessors is cheap to repeat, so it is not saved.
 const FRONTIER_MIN: u32 = 8;
 
-/// Units whose scan is remembered.
+/// Maximum number of units whose scan position (*frontier*) is saved.
 const FRONTIERS_MAX: usize = 131_072;
 
-/// Outputs that a message names.
-const NAMES_SHOWN: usize = 5;
+/// Maximum number of output names listed in an error message.
+const NAMES_MAX: usize = 5;
 
-/// What a unit's predecessors allow.
+/// The state of a unit's inputs.
 pub(super) enum Inputs {
-    /// One of them has not ended.
+    /// A predecessor has not ended.
     Pending {
-        /// Whether that one still has its earlier result.
+        /// Whether that predecessor still has its earlier result.
         has_result: bool,
     },
-    /// All have ended, and an input is missing for this reason.
+    /// All predecessors have ended, and an input is missing for this reason.
     Missing(String),
-    /// All are done.
+    /// All predecessors are done.
     Ready(Box<Ready>),
 }
 
@@ -39,8 +39,10 @@ pub(super) struct Ready {
     hasher: InputsHasher,
     /// Predecessors whose output was discarded.
     pub(super) discarded: Vec<UnitId>,
-    /// The size of the largest input that is a blob, and the hosts that computed it.
-    pub(super) largest: (u64, Vec<HostId>),
+    /// The size of the largest input that is a blob.
+    largest_bytes: u64,
+    /// The hosts that computed that input.
+    pub(super) largest_hosts: Vec<HostId>,
 }
 
 impl Ready {
@@ -49,8 +51,8 @@ impl Ready {
     }
 }
 
-/// Each predecessor that ends causes a scan. Those of a large fan-in resume where the last one
-/// stopped, so that they read each predecessor twice in all.
+/// Scans a unit's predecessors. Each one that ends triggers a scan, so with a large fan-in a scan
+/// resumes where the last one stopped. Each predecessor is then read twice in total.
 pub(super) fn inputs(
     pass: &mut Pass<'_>,
     id: UnitId,
@@ -63,10 +65,10 @@ pub(super) fn inputs(
         for (position, input) in (skip..).zip(links.dependencies.predecessors_from(id.index, skip))
         {
             match read(pass, &links, input, &mut ready)? {
-                Found::Output => {}
-                Found::Missing(message) => missing = missing.or(Some(message)),
-                Found::Pending { has_result } => {
-                    remember(id, position, cx);
+                Input::Output => {}
+                Input::Missing(message) => missing = missing.or(Some(message)),
+                Input::Pending { has_result } => {
+                    save_frontier(id, position, cx);
                     return Ok(Inputs::Pending { has_result });
                 }
             }
@@ -77,7 +79,7 @@ pub(super) fn inputs(
     }
 }
 
-fn remember(id: UnitId, position: u32, cx: &mut Context<'_>) {
+fn save_frontier(id: UnitId, position: u32, cx: &mut Context<'_>) {
     if position >= FRONTIER_MIN {
         cx.frontiers.insert(id, position);
     }
@@ -86,7 +88,7 @@ fn remember(id: UnitId, position: u32, cx: &mut Context<'_>) {
     }
 }
 
-enum Found {
+enum Input {
     Output,
     Missing(String),
     Pending { has_result: bool },
@@ -97,22 +99,24 @@ fn read(
     links: &Links,
     input: Predecessor,
     ready: &mut Ready,
-) -> Result<Found, StoreError> {
+) -> Result<Input, StoreError> {
     let id = links.jobs[input.dependency].unit(input.unit);
     let name = &links.dependencies.list()[input.dependency].output;
     pass.peek(id, |unit, rows| {
         let job = rows.job(id.job);
         match unit.map(|unit| (unit, &unit.state)) {
-            Some((unit, UnitState::Done { .. })) if is_verified(job) => add(unit, name, ready),
-            Some((_, UnitState::Failed { reason: FailReason::Input { message } })) => {
-                Found::Missing(message.clone())
+            Some((unit, UnitState::Done { .. })) if is_verified(job) => {
+                add_input(unit, name, ready)
             }
-            Some((_, UnitState::Failed { reason })) => Found::Missing(format!(
+            Some((_, UnitState::Failed { reason: FailReason::Input { message } })) => {
+                Input::Missing(message.clone())
+            }
+            Some((_, UnitState::Failed { reason })) => Input::Missing(format!(
                 "it depends on unit {id}, which failed: {}",
-                one_line(&reason.to_string())
+                one_line(&reason.stored_text())
             )),
-            _ if job.state == JobState::Cancelled => Found::Missing(cancelled(id)),
-            _ => Found::Pending { has_result: unit.and_then(WorkUnit::result).is_some() },
+            _ if job.state == JobState::Cancelled => Input::Missing(cancelled_message(id)),
+            _ => Input::Pending { has_result: unit.and_then(WorkUnit::result).is_some() },
         }
     })
 }
@@ -122,28 +126,29 @@ fn is_verified(job: &Job) -> bool {
     job.policy.confidence.is_none() || job.state == JobState::Finished
 }
 
-/// Why a unit cannot have an input from this one.
-pub(super) fn cancelled(predecessor: UnitId) -> String {
+/// The failure message for a unit that depends on a cancelled job.
+pub(super) fn cancelled_message(predecessor: UnitId) -> String {
     let job = predecessor.job;
     format!("it depends on job {job}, which was cancelled; `manyhands retry {job}` resumes both")
 }
 
-fn add(unit: &WorkUnit, name: &str, ready: &mut Ready) -> Found {
+fn add_input(unit: &WorkUnit, name: &str, ready: &mut Ready) -> Input {
     let Some(output) = unit.output(name) else {
-        let written = unit.result().into_iter().flat_map(Replica::outputs).take(NAMES_SHOWN);
-        let written: Vec<String> = written.map(|it| format!("`{}`", it.name)).collect();
-        let written = if written.is_empty() { "nothing".to_owned() } else { written.join(", ") };
-        return Found::Missing(format!(
-            "it depends on `{name}` of unit {}, which did not write that file; it wrote {written}",
+        let names = unit.result().into_iter().flat_map(Replica::outputs).take(NAMES_MAX);
+        let names: Vec<String> = names.map(|it| format!("`{}`", it.name)).collect();
+        let names = if names.is_empty() { "nothing".to_owned() } else { names.join(", ") };
+        return Input::Missing(format!(
+            "it depends on `{name}` of unit {}, which did not write that file; it wrote {names}",
             unit.id
         ));
     };
     ready.hasher.add(&output.digest, output.bytes);
     if unit.discarded().iter().any(|it| it == name) {
         ready.discarded.push(unit.id);
-    } else if output.inline.is_none() && output.bytes > ready.largest.0 {
-        let valid = unit.voices().filter(|it| it.verdict() == Some(Verdict::Valid));
-        ready.largest = (output.bytes, valid.map(|it| it.host).collect());
+    } else if output.inline.is_none() && output.bytes > ready.largest_bytes {
+        let valid = unit.voters().filter(|it| it.verdict() == Some(Verdict::Valid));
+        ready.largest_bytes = output.bytes;
+        ready.largest_hosts = valid.map(|it| it.host).collect();
     }
-    Found::Output
+    Input::Output
 }

@@ -3,16 +3,16 @@
 use super::pass::Pass;
 use crate::base::id::{JobId, UnitId};
 use crate::base::limits::EXPIRE_BATCH;
-use crate::engine::ground::context::Context;
-use crate::engine::unit::advance::{block, leave};
-use crate::engine::unit::settle::release;
+use crate::engine::state::context::Context;
+use crate::engine::unit::advance::{block, count_as_open};
+use crate::engine::unit::settle::abort_leases;
 use crate::job::workflow::Scope;
 use crate::store::StoreError;
 use crate::unit::replica::Replica;
 use crate::unit::{UnitState, WorkUnit, transition};
 
-/// Discards the temporary outputs of a batch of units, while the job and its readers are complete.
-/// Returns where to continue.
+/// Discards the temporary outputs of a batch of units, if the job and its readers are complete.
+/// Returns the index at which to continue.
 pub(super) fn discard(
     pass: &mut Pass<'_>,
     id: JobId,
@@ -34,12 +34,12 @@ pub(super) fn discard(
         discard_unit(pass, unit_id);
     }
     pass.rows.job_mut(id).workflow.is_discarded = next.is_none();
-    cx.effects.changed(id);
+    cx.effects.job_changed(id);
     Ok(next)
 }
 
 fn discard_unit(pass: &mut Pass<'_>, id: UnitId) {
-    // A reused result had the random numbers of another job, so it cannot be recomputed.
+    // A reused result was computed with another job's random numbers, so it cannot be recomputed.
     let Some(unit) = pass.rows.unit(id).filter(|unit| unit.reused_from.is_none()) else { return };
     let job = pass.rows.job(id.job);
     let outputs = unit.canonical().into_iter().flat_map(Replica::outputs);
@@ -50,15 +50,15 @@ fn discard_unit(pass: &mut Pass<'_>, id: UnitId) {
     if names.is_empty() {
         return;
     }
-    let before = unit.discarded_bytes();
+    let bytes_before = unit.discarded_bytes();
     let unit = pass.rows.unit_mut(id);
     unit.discard(names);
-    let freed = unit.discarded_bytes().saturating_sub(before);
+    let freed = unit.discarded_bytes().saturating_sub(bytes_before);
     let job = pass.rows.job_mut(id.job);
     job.stored_bytes = job.stored_bytes.saturating_sub(freed);
 }
 
-/// Makes a unit that must be computed again wait, if one of its inputs was discarded.
+/// Blocks a unit that must be recomputed, if one of its inputs was discarded.
 pub(super) fn restore_inputs(
     pass: &mut Pass<'_>,
     id: UnitId,
@@ -68,11 +68,10 @@ pub(super) fn restore_inputs(
     pass.charge(1);
     for input in links.dependencies.predecessors(id.index) {
         let name = &links.dependencies.list()[input.dependency].output;
-        let is_gone = |unit: &WorkUnit| unit.discarded().contains(name);
-        if pass.peek(links.jobs[input.dependency].unit(input.unit), |unit, _| {
-            unit.is_some_and(is_gone)
-        })? {
-            pass.rows.find_unit_and_hosts(pass.store, id)?;
+        let is_discarded = |unit: &WorkUnit| unit.discarded().contains(name);
+        let predecessor = links.jobs[input.dependency].unit(input.unit);
+        if pass.peek(predecessor, |unit, _| unit.is_some_and(is_discarded))? {
+            pass.rows.load_unit_and_hosts(pass.store, id)?;
             let is_started =
                 |unit: &WorkUnit| matches!(unit.state, UnitState::Open | UnitState::Done { .. });
             if pass.rows.unit(id).is_some_and(is_started) {
@@ -84,14 +83,14 @@ pub(super) fn restore_inputs(
     Ok(())
 }
 
-/// Computes a done unit again whose outputs were discarded.
+/// Recomputes a done unit whose outputs were discarded.
 pub(super) fn recompute_discarded(
     pass: &mut Pass<'_>,
     id: UnitId,
     cx: &mut Context<'_>,
 ) -> Result<(), StoreError> {
     pass.charge(1);
-    pass.rows.find_unit_and_hosts(pass.store, id)?;
+    pass.rows.load_unit_and_hosts(pass.store, id)?;
     let is_due = |unit: &WorkUnit| {
         matches!(unit.state, UnitState::Done { .. }) && !unit.discarded().is_empty()
     };
@@ -101,20 +100,19 @@ pub(super) fn recompute_discarded(
     Ok(())
 }
 
-/// Starts a unit anew with the same inputs. Its dependents keep their results, unless the new one
-/// differs.
+/// Restarts a unit with the same inputs. Its dependents keep their results, unless its own changes.
 fn recompute(pass: &mut Pass<'_>, id: UnitId, cx: &mut Context<'_>) {
-    if pass.rows.job(id.job).is_taken_back() {
+    if pass.rows.job(id.job).is_cancelled() {
         return;
     }
-    pass.rows.unit_mut(id).keep_result();
+    pass.rows.unit_mut(id).save_previous_result();
     if pass.rows.job(id.job).workflow.is_dependent {
         block(&mut pass.rows, id, cx);
         return cx.update(id.job, Scope::Units { from: id.index, until: id.index + 1 });
     }
-    leave(&mut pass.rows, id);
+    count_as_open(&mut pass.rows, id);
     let aborted = transition::retry(pass.rows.unit_mut(id), cx.now);
-    release(&mut pass.rows, id, &aborted, cx);
+    abort_leases(&mut pass.rows, id, &aborted, cx);
     cx.effects.work_ready(id.job, 1);
-    cx.effects.changed(id.job);
+    cx.effects.job_changed(id.job);
 }

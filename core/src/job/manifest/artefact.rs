@@ -1,4 +1,4 @@
-//! The program of a job and the blobs that it names.
+//! The program of a job and the blobs that the job refers to.
 
 use crate::base::digest::Digest;
 use crate::job::private::Salt;
@@ -9,49 +9,49 @@ use crate::job::requirement::Kind;
 pub struct AppVersion {
     /// The wasm module.
     pub module: Digest,
-    /// Its size.
+    /// The size in bytes.
     pub module_bytes: u64,
-    /// How it is run.
+    /// Whether the program is a command or a step program.
     pub kind: Kind,
-    /// The most memory that it may use; a host that cannot reserve it does not get a unit.
+    /// The memory limit. Hosts that cannot reserve this much get no units.
     pub memory_bytes_max: u64,
-    /// The determinism profile that it was prepared for.
+    /// The sandbox profile that it was prepared for.
     pub profile: u32,
 }
 
 /// A named blob.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Artefact {
-    /// Its name for people and for `{axis}` placeholders, such as a file's.
+    /// The display name, usually a file name. It also fills `{axis}` placeholders.
     pub name: String,
-    /// Its name by content.
+    /// The digest of the content.
     pub digest: Digest,
-    /// Its size.
+    /// The size in bytes.
     pub bytes: u64,
-    /// If it is private: then these bytes are ciphertext.
+    /// Set for a private input, whose blob is ciphertext.
     pub salt: Option<Salt>,
 }
 
 /// One file under `/in`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Input {
-    /// Where the program finds it, relative to `/in`.
+    /// The file's path, relative to `/in`.
     pub path: String,
-    /// Which blob it is.
+    /// The source of the file's content.
     pub source: Source,
 }
 
-/// Which blob a unit reads.
+/// The source of an input file.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Source {
-    /// The same for every unit.
+    /// One blob that all units read.
     Fixed(Artefact),
     /// The unit's value on the axis of that name, whose values are artefacts.
     Axis(String),
 }
 
 impl Source {
-    /// Whether all units have the same bytes from it.
+    /// Whether all units read the same blob.
     #[must_use]
     pub const fn is_fixed(&self) -> bool {
         matches!(self, Self::Fixed(_))

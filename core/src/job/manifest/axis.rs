@@ -1,53 +1,54 @@
 //! One dimension of a job's grid.
 
-use super::artefact::Artefact;
-use super::table::Table;
 use std::collections::BTreeMap;
 
-/// One dimension of a job's grid.
+use super::artefact::Artefact;
+use super::table::Table;
+
+/// A named parameter and the values that it takes.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Axis {
-    /// What placeholders and sources call it.
+    /// The name that placeholders and input sources refer to.
     pub name: String,
-    /// What it runs through.
+    /// The parameter's values.
     pub values: Values,
 }
 
-/// What an axis runs through, in this order.
+/// The values of an axis, in order.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Values {
-    /// Texts, one by one.
+    /// A list of strings.
     List(Vec<String>),
-    /// Whole numbers from `start` by `step`, as far as they do not pass `end`.
+    /// Integers from `start` to `end`, in increments of `step`.
     Range {
-        /// The first one.
+        /// The first value.
         start: i64,
-        /// The last one, if a step falls on it.
+        /// The inclusive end.
         end: i64,
-        /// The distance, not zero; below zero it counts down.
+        /// The increment; nonzero, and negative to count down.
         step: i64,
     },
-    /// Blobs, one by one.
+    /// A list of files.
     Files(Vec<Artefact>),
-    /// Rows of a table, one by one.
+    /// The rows of a table.
     Table(Table),
 }
 
 impl Axis {
-    /// What the values are called that it gives to a unit: its own name, or those of its columns.
+    /// The parameter names that the axis defines: its own name, or its table's column names.
     pub fn titles(&self) -> impl Iterator<Item = &str> {
-        let (own, columns) = match &self.values {
+        let (axis_name, columns) = match &self.values {
             Values::Table(table) => (None, table.columns()),
             Values::List(_) | Values::Range { .. } | Values::Files(_) => {
                 (Some(self.name.as_str()), [].as_slice())
             }
         };
-        own.into_iter().chain(columns.iter().map(String::as_str))
+        axis_name.into_iter().chain(columns.iter().map(String::as_str))
     }
 }
 
 impl Values {
-    /// How many there are; zero for a range that its step leads away from.
+    /// The number of values; zero for a range whose step leads away from its end.
     #[must_use]
     pub fn count(&self) -> u64 {
         match self {
@@ -58,7 +59,7 @@ impl Values {
         }
     }
 
-    /// The value at `position` as a text, of a table the row's number from 1; `None` if there are not so many.
+    /// The value at `position` as text, or a table's 1-based row number; `None` if out of range.
     #[must_use]
     pub fn text(&self, position: u64) -> Option<String> {
         match self {
@@ -72,28 +73,27 @@ impl Values {
         }
     }
 
-    /// The mean size of files; zero for anything else.
-    pub(super) fn bytes_each(&self) -> u64 {
-        match self {
-            Self::Files(artefacts) => {
-                let sum = artefacts.iter().fold(0_u64, |sum, file| sum.saturating_add(file.bytes));
-                sum / self.count().max(1)
-            }
-            Self::List(_) | Self::Range { .. } | Self::Table(_) => 0,
-        }
+    pub(super) fn mean_file_bytes(&self) -> u64 {
+        let sum = self.files().iter().fold(0_u64, |sum, file| sum.saturating_add(file.bytes));
+        sum / self.count().max(1)
     }
 
     /// The artefact at `position`, if these are artefacts.
     #[must_use]
     pub fn artefact(&self, position: u64) -> Option<&Artefact> {
+        self.files().get(usize::try_from(position).ok()?)
+    }
+
+    /// The files on this axis; empty if its values are not files.
+    pub(super) fn files(&self) -> &[Artefact] {
         match self {
-            Self::Files(artefacts) => artefacts.get(usize::try_from(position).ok()?),
-            Self::List(_) | Self::Range { .. } | Self::Table(_) => None,
+            Self::Files(files) => files,
+            Self::List(_) | Self::Range { .. } | Self::Table(_) => &[],
         }
     }
 }
 
-/// In 128 bits, since the distance of two 64-bit numbers does not fit into 64.
+/// Uses 128 bits, because the difference of two `i64` values can overflow.
 fn range_count(start: i64, end: i64, step: i64) -> u64 {
     let (distance, step) = (i128::from(end) - i128::from(start), i128::from(step));
     if step == 0 || (distance != 0 && distance.signum() != step.signum()) {
@@ -102,7 +102,7 @@ fn range_count(start: i64, end: i64, step: i64) -> u64 {
     u64::try_from(distance / step + 1).unwrap_or(u64::MAX)
 }
 
-/// What placeholders stand for: the value on each axis, and in each column of a table.
+/// The placeholder values: one for each axis and each table column.
 pub(super) fn texts<'a>(grid: &[(&'a Axis, u64)]) -> BTreeMap<&'a str, String> {
     let mut texts = BTreeMap::new();
     for (axis, position) in grid {
@@ -150,7 +150,7 @@ mod tests {
     }
 
     #[test]
-    fn ranges_that_lead_nowhere_are_empty() {
+    fn ranges_with_zero_or_opposite_step_are_empty() {
         assert_eq!(texts(1, 5, 0), [""; 0]);
         assert_eq!(texts(1, 5, -1), [""; 0]);
     }

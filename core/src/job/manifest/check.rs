@@ -6,6 +6,7 @@ use super::artefact::Source;
 use super::axis::{Axis, Values};
 use super::draft::Draft;
 use super::error::ManifestError;
+use super::output_pattern::STDOUT;
 use super::profile;
 use super::table::Table;
 use super::template::Template;
@@ -15,9 +16,6 @@ use crate::base::limits::{
     OUTPUTS_MAX, PRIVATE_INPUTS_MAX, UNITS_MAX,
 };
 use crate::base::path;
-
-/// The name under which standard output is an output of every unit.
-const STDOUT: &str = "stdout";
 
 /// Checks everything that does not depend on the axes.
 pub(super) fn plain_fields(draft: &Draft) -> Result<(), ManifestError> {
@@ -33,7 +31,7 @@ pub(super) fn plain_fields(draft: &Draft) -> Result<(), ManifestError> {
     paths("outputs", draft.outputs.iter().map(String::as_str), &[STDOUT])
 }
 
-/// Checks the axes, and counts the units that they make.
+/// Checks the axes, and returns the number of units.
 pub(super) fn grid(axes: &[Axis]) -> Result<u32, ManifestError> {
     count("axes", axes.len(), AXES_MAX)?;
     let mut seen = BTreeSet::new();
@@ -54,7 +52,6 @@ pub(super) fn grid(axes: &[Axis]) -> Result<u32, ManifestError> {
     }
 }
 
-/// The names of columns, if the axis has any.
 fn columns(axis: &Axis) -> impl Iterator<Item = &str> {
     let columns = match &axis.values {
         Values::Table(table) => table.columns(),
@@ -63,16 +60,16 @@ fn columns(axis: &Axis) -> impl Iterator<Item = &str> {
     columns.iter().map(String::as_str)
 }
 
-/// So many names are shown to whoever wrote one that does not exist.
+/// The number of names that an unknown-axis error lists.
 const NAMES_SHOWN: usize = 12;
 
-/// Reads the arguments, and checks that every axis they name is there.
+/// Parses the arguments, and checks that the axes that they refer to exist.
 pub(super) fn args(draft: &Draft) -> Result<Vec<Template>, ManifestError> {
     let args = draft.args.iter().enumerate();
     args.map(|(at, text)| template(format!("args[{at}]"), text, &draft.axes)).collect()
 }
 
-/// Reads the environment in the same way.
+/// Parses and checks the environment variables.
 pub(super) fn env(draft: &Draft) -> Result<Vec<(String, Template)>, ManifestError> {
     count("env", draft.env.len(), ENV_MAX)?;
     let read = |(name, text): (&String, &String)| {
@@ -105,16 +102,16 @@ pub(super) fn template(
     let unknown = template.axes().find(|name| !is_known(name)).map(str::to_owned);
     match unknown {
         Some(axis) => {
-            let known = known(axes.iter().flat_map(Axis::titles));
+            let known = list_names(axes.iter().flat_map(Axis::titles));
             Err(ManifestError::UnknownAxis { field, axis, known })
         }
         None => Ok(template),
     }
 }
 
-/// Checks that workers of the draft's profile know all that it asks for.
+/// Checks that the draft's sandbox profile supports all features that it uses.
 pub(super) fn profile(draft: &Draft) -> Result<(), ManifestError> {
-    let (profile, needed) = (draft.app.profile, profile::FURNISHED);
+    let (profile, needed) = (draft.app.profile, profile::WORKING_FOLDER);
     match profile::need(draft) {
         Some(need) if profile < needed => Err(ManifestError::Profile { profile, need, needed }),
         Some(_) | None => Ok(()),
@@ -139,11 +136,8 @@ pub(super) fn privacy(draft: &Draft) -> Result<(), ManifestError> {
         Source::Fixed(artefact) => Some(artefact),
         Source::Axis(_) => None,
     });
-    let along = draft.axes.iter().flat_map(|axis| match &axis.values {
-        Values::Files(artefacts) => artefacts.as_slice(),
-        Values::List(_) | Values::Range { .. } | Values::Table(_) => &[],
-    });
-    match fixed.chain(along).find(|artefact| artefact.salt.is_some()) {
+    let axis_files = draft.axes.iter().flat_map(|axis| axis.values.files());
+    match fixed.chain(axis_files).find(|artefact| artefact.salt.is_some()) {
         Some(artefact) => Err(ManifestError::NoSecret { name: artefact.name.clone() }),
         None => Ok(()),
     }
@@ -161,19 +155,19 @@ pub(super) fn source(field: &str, source: &Source, axes: &[Axis]) -> Result<(), 
             Err(ManifestError::NoFiles { field, axis })
         }
         None => {
-            let known = known(axes.iter().map(|axis| axis.name.as_str()));
+            let known = list_names(axes.iter().map(|axis| axis.name.as_str()));
             Err(ManifestError::UnknownAxis { field, axis, known })
         }
     }
 }
 
-/// A lease brings the key of each private input.
+/// Limits the number of private inputs, because a lease carries the key of each.
 pub(super) fn private_count(inputs: usize) -> Result<(), ManifestError> {
     count("private inputs", inputs, PRIVATE_INPUTS_MAX)
 }
 
-/// The first names that could have been meant.
-fn known<'a>(names: impl Iterator<Item = &'a str>) -> String {
+/// Lists the available names for an error message.
+fn list_names<'a>(names: impl Iterator<Item = &'a str>) -> String {
     let names: Vec<String> = names
         .filter(|name| !name.is_empty())
         .take(NAMES_SHOWN)
@@ -222,11 +216,11 @@ pub(super) fn paths<'a>(
     reserved: &[&'a str],
 ) -> Result<(), ManifestError> {
     let mut seen: BTreeSet<&str> = reserved.iter().copied().collect();
-    for one in all {
-        path::check(one)
+    for entry in all {
+        path::check(entry)
             .map_err(|source| ManifestError::Path { field: field.to_owned(), source })?;
-        if !seen.insert(one) {
-            return Err(ManifestError::Twice { field, name: one.to_owned() });
+        if !seen.insert(entry) {
+            return Err(ManifestError::Twice { field, name: entry.to_owned() });
         }
     }
     Ok(())

@@ -36,8 +36,9 @@ impl InputsHasher {
     }
 }
 
-/// Identifies what the unit of an index computes: its manifest, and its inputs if it is dependent.
-/// Statements and checkpoints name it, so they do not carry over when an input is corrected.
+/// The digest that, with a unit's index, identifies its computation: the manifest, and the inputs
+/// if the unit is dependent. Signed results and checkpoints include this digest, so they become
+/// invalid when an input is corrected.
 #[must_use]
 pub fn question(manifest: Digest, inputs: Option<Digest>) -> Digest {
     let Some(inputs) = inputs else { return manifest };

@@ -1,4 +1,4 @@
-//! A job as somebody wrote it.
+//! A job description before validation.
 
 use std::collections::BTreeMap;
 
@@ -11,35 +11,35 @@ use crate::job::policy::Policy;
 /// A description of a job as it was written, not yet checked.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Draft {
-    /// The job's name for people.
+    /// The job's display name.
     pub name: String,
-    /// What it is for.
+    /// The job's purpose.
     pub description: String,
     /// The program.
     pub app: AppVersion,
     /// Arguments of the program. `{axis}` stands for the unit's value on that axis; `{{` and `}}`
     /// for single braces.
     pub args: Vec<String>,
-    /// What the program finds in its environment, with placeholders as in `args`.
+    /// Environment variables, with placeholders as in `args`.
     pub env: BTreeMap<String, String>,
-    /// What the program finds under `/in`, and from profile 3 on in its working folder, too.
+    /// Input files. They appear under `/in` and, from profile 3 on, in the working folder.
     pub inputs: Vec<Input>,
-    /// What the program reads from its standard input.
+    /// The standard input.
     pub stdin: Option<Source>,
-    /// Files that it is expected to write, and that are kept: paths below `/out`, and from profile 3 on also patterns and
-    /// folders, and files of the working folder. Standard output is always an output.
+    /// The output files to save: paths below `/out` and, from profile 3 on, also patterns, folders
+    /// and files in the working folder. Standard output is always saved.
     pub outputs: Vec<String>,
     /// The grid: one unit for each combination of values, the first axis changing slowest. Without
     /// axes there is one unit.
     pub axes: Vec<Axis>,
-    /// How the units are replicated and bounded.
+    /// The verification settings and per-unit limits.
     pub policy: Policy,
     /// The commitment to the job's secret, if it has private inputs.
     pub secret: Option<Digest>,
 }
 
 impl Draft {
-    /// The axis of the largest files that units read and share, of a draft that was checked.
+    /// The axis with the largest input files that several units share. The draft must be valid.
     pub(super) fn file_axis(&self, units_total: u32) -> Option<FileAxis> {
         let is_read = |axis: &Axis| {
             let mut sources = self.inputs.iter().map(|input| &input.source).chain(&self.stdin);
@@ -49,7 +49,7 @@ impl Draft {
         for axis in self.axes.iter().rev() {
             let count = axis.values.count();
             if is_read(axis) && count < u64::from(units_total) {
-                let bytes = axis.values.bytes_each();
+                let bytes = axis.values.mean_file_bytes();
                 best = best.max(Some((bytes, stride, count)));
             }
             stride = stride.saturating_mul(count);

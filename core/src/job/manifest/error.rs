@@ -1,43 +1,43 @@
-//! Why a draft is no manifest.
+//! Errors from validating a job's draft.
 
 use super::template::TemplateError;
 use crate::base::limits::{EDGES_MAX, INPUTS_MAX};
 use crate::base::path::PathError;
 use crate::job::policy::PolicyError;
 
-/// The first thing that is wrong with a draft: the field, what was found, what is allowed.
+/// The first problem found in a draft.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ManifestError {
     /// A text is too long.
-    #[error("{field} has {bytes} bytes; the most is {max}")]
+    #[error("{field} has {bytes} bytes; the limit is {max}")]
     TooLong {
         /// The field.
         field: String,
-        /// How long it is.
+        /// The actual length.
         bytes: usize,
-        /// How long it may be.
+        /// The maximum length.
         max: usize,
     },
-    /// A text that is needed is empty.
+    /// A required text is empty.
     #[error("{field} is empty")]
     Empty {
         /// The field.
         field: String,
     },
     /// A text cannot be passed to a program or shown.
-    #[error("{field} holds a control character")]
+    #[error("{field} contains a control character")]
     Control {
         /// The field.
         field: String,
     },
     /// A list is too long.
-    #[error("{field} has {count} entries; the most is {max}")]
+    #[error("{field} has {count} entries; the limit is {max}")]
     TooMany {
         /// The field.
         field: String,
-        /// How many it has.
+        /// The actual number of entries.
         count: usize,
-        /// How many it may have.
+        /// The maximum number of entries.
         max: usize,
     },
     /// A number is out of its bounds.
@@ -45,59 +45,59 @@ pub enum ManifestError {
     OutOfBounds {
         /// The field.
         field: &'static str,
-        /// What it is.
+        /// The actual value.
         value: u64,
-        /// The least that is allowed.
+        /// The minimum.
         min: u64,
-        /// The most that is allowed.
+        /// The maximum.
         max: u64,
     },
     /// Two entries of a list have the same name.
-    #[error("{field} names {name:?} twice")]
+    #[error("{field}: {name:?} appears twice")]
     Twice {
         /// The field.
         field: &'static str,
         /// The name.
         name: String,
     },
-    /// An axis runs through nothing, so there would be no unit.
+    /// An axis has no values.
     #[error("axis {axis:?} has no values, so the job would have no units")]
     EmptyAxis {
         /// The axis.
         axis: String,
     },
     /// The grid is too large.
-    #[error("the axes make {units} work units; the most is {max}")]
+    #[error("the job would have {units} units; the limit is {max}")]
     TooManyUnits {
         /// How many units the grid has.
         units: u128,
-        /// How many it may have.
+        /// The maximum number of units.
         max: u32,
     },
-    /// A placeholder or source names an axis that is not there.
+    /// A placeholder or source refers to an axis that does not exist.
     #[error("{field} refers to axis {axis:?}, which the job does not have: {known}")]
     UnknownAxis {
         /// The field.
         field: String,
         /// The name that it refers to.
         axis: String,
-        /// The names that there are, in words.
+        /// A phrase that lists the available names.
         known: String,
     },
-    /// A source names an axis whose values are no artefacts.
-    #[error("{field} takes its bytes from axis {axis:?}, whose values are not files")]
+    /// A source refers to an axis whose values are not files.
+    #[error("{field} reads a file from axis {axis:?}, whose values are not files")]
     NoFiles {
         /// The field.
         field: String,
         /// The axis.
         axis: String,
     },
-    /// An argument cannot be read.
+    /// An argument cannot be parsed.
     #[error("{field}: {source}")]
     Template {
         /// The field.
         field: String,
-        /// What is wrong.
+        /// The syntax error.
         source: TemplateError,
     },
     /// A path is not safe.
@@ -105,27 +105,27 @@ pub enum ManifestError {
     Path {
         /// The field.
         field: String,
-        /// What is wrong.
+        /// The problem with the path.
         source: PathError,
     },
-    /// No variable of an environment can be called so.
-    #[error("env: {name:?} cannot be the name of a variable: it is empty, or has `=` in it")]
+    /// An environment variable has an invalid name.
+    #[error("env: {name:?} is not a valid variable name: it is empty or contains `=`")]
     Variable {
         /// The name.
         name: String,
     },
-    /// Workers of its profile do not know what it asks for.
-    #[error("app.profile is {profile}, but the job has {need}, which needs {needed}")]
+    /// The job uses a feature that its sandbox profile lacks.
+    #[error("app.profile is {profile}, but the job has {need}, which needs profile {needed}")]
     Profile {
-        /// What the draft says.
+        /// The draft's profile.
         profile: u32,
-        /// What it asks for.
+        /// The unsupported feature.
         need: &'static str,
         /// The first profile that has it.
         needed: u32,
     },
     /// An input is private and the job has no secret.
-    #[error("{name:?} is private, but the manifest has no commitment to a secret")]
+    #[error("{name:?} is private, but the job was submitted without an encryption secret")]
     NoSecret {
         /// Its name.
         name: String,
@@ -133,7 +133,7 @@ pub enum ManifestError {
     /// An input from other units is invalid.
     #[error(transparent)]
     Dependency(#[from] DependencyError),
-    /// A knob of the policy is out of its bounds.
+    /// A policy setting is out of range.
     #[error(transparent)]
     Policy(#[from] PolicyError),
 }
@@ -142,49 +142,49 @@ pub enum ManifestError {
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum DependencyError {
     /// A job with generations has no axis.
-    #[error("an input comes from the previous generation, but the job has no axis")]
+    #[error("an input reads the previous generation, but the job has no axis to count generations")]
     NoGenerations,
     /// The axes of the two jobs cannot be matched.
-    #[error("an input's axes do not fit the axes of the job")]
+    #[error("an input reads another job's outputs, but the two jobs' axes do not match")]
     Axes,
     /// The path of gathered files names an axis on which they do not differ.
     #[error(
-        "`path` has `{{{0}}}`, which is not a gathered axis: it can name only axes on which a \
-         unit's inputs differ"
+        "`path` cannot use `{{{0}}}`: all the files that a unit gathers have the same value on \
+         that axis; use an axis on which they differ"
     )]
     NotGathered(String),
     /// Listed pairs are out of range or out of order.
-    #[error("`pairs` must name units that exist, each pair once and in ascending order")]
+    #[error("`pairs` must refer to existing units, without duplicates and in ascending order")]
     Pairs,
     /// One unit has too many inputs.
     #[error(
-        "a unit would read {0} files; the most is {INPUTS_MAX}: combine them in two stages, the \
+        "a unit would read {0} files; the limit is {INPUTS_MAX}: combine them in two stages, the \
          first one with `group_by`"
     )]
     FanIn(u64),
     /// All units together have too many inputs.
-    #[error("all units together would read {0} outputs of other units; the most is {EDGES_MAX}")]
+    #[error("all units together would read {0} outputs of other units; the limit is {EDGES_MAX}")]
     Edges(u64),
     /// There are too many dependencies, or listed pairs.
-    #[error("the job has {count} {what}; the most is {max}")]
+    #[error("the job has {count} {what}; the limit is {max}")]
     TooMany {
-        /// What there are too many of.
+        /// The kind of item.
         what: &'static str,
-        /// How many there are.
+        /// The number of items.
         count: usize,
         /// The limit.
         max: usize,
     },
-    /// The job does not keep an output that its next generation reads.
-    #[error("the next generation reads {0:?}, which is not in `outputs`")]
+    /// The job does not save an output that its next generation reads.
+    #[error("an input reads {0:?} from the previous generation, but `outputs` does not list it")]
     NotKept(String),
     /// Several files would be the standard input.
     #[error("stdin is one file, so it cannot gather the outputs of several units")]
     GatheredStdin,
     /// No error bound is known for dependent units.
     #[error(
-        "`confidence` cannot be used by units that read other units: one unaudited error would \
-         spread to all later units, so no error bound holds; use `quorum.size`"
+        "`confidence` cannot be used when units read the outputs of other units, because one \
+         undetected error would spread to all later units; use `quorum.size` instead"
     )]
     Confidence,
 }

@@ -3,8 +3,7 @@
 use std::borrow::Cow;
 use std::collections::BTreeSet;
 
-use super::axis::positions;
-use super::axis::{Axis, Values};
+use super::axis::{Axis, Values, positions};
 use super::seed::{cells, repeat_at, repeats};
 
 /// Maps the units of a target sweep to those of a source sweep. Its size grows with the lengths of
@@ -39,13 +38,13 @@ impl GridMap {
     /// to the nth replicate, so no source unit is used twice.
     pub(crate) fn find(&self, source: &[Axis], target: &[Axis], index: u32) -> Option<u32> {
         let positions = positions(target, index);
-        let mut found = 0;
+        let mut source_index = 0;
         for (map, axis) in self.0.iter().zip(source) {
             let (target, position) = positions.get(map.target)?;
-            found =
-                found * axis.values.count() + map.find(&axis.values, &target.values, *position)?;
+            source_index = source_index * axis.values.count()
+                + map.find(&axis.values, &target.values, *position)?;
         }
-        found.try_into().ok()
+        source_index.try_into().ok()
     }
 }
 
@@ -64,16 +63,16 @@ impl AxisMap {
 
     fn find(&self, source: &Values, target: &Values, position: u64) -> Option<u64> {
         let row: Vec<_> = cells(target, position).collect();
-        let wanted = || self.columns.iter().map(|column| Cow::Borrowed(row[*column].as_ref()));
+        let key = || self.columns.iter().map(|column| Cow::Borrowed(row[*column].as_ref()));
         let repeat = repeat_at(&self.repeats, position);
-        let found = if let Values::Range { start, step, .. } = source {
+        let source_index = if let Values::Range { start, step, .. } = source {
             let value: i64 = row.first().filter(|_| repeat == 0)?.parse().ok()?;
             let distance = i128::from(value) - i128::from(*start);
             u32::try_from(distance.checked_div((*step).into())?).ok()?
         } else {
-            let first = self.sorted.partition_point(|at| cells(source, (*at).into()).lt(wanted()));
+            let first = self.sorted.partition_point(|at| cells(source, (*at).into()).lt(key()));
             *self.sorted.get(first + repeat as usize)?
         };
-        cells(source, found.into()).eq(wanted()).then_some(found.into())
+        cells(source, source_index.into()).eq(key()).then_some(source_index.into())
     }
 }

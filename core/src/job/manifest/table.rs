@@ -1,4 +1,4 @@
-//! A table as an axis: each row is a value, and each column has a name of its own.
+//! A table as an axis: each row is one value, and each column is a named parameter.
 
 /// Rows of a table, with a text in each column.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -9,25 +9,26 @@ pub struct Table {
     rows: Vec<u32>,
 }
 
-/// Cells that are no table.
+/// Why a table is invalid.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum TableError {
     /// There is no column.
     #[error("it has no columns")]
     NoColumns,
     /// The last row is cut off.
-    #[error("its last row is not whole")]
+    #[error("its last row is incomplete")]
     Ragged,
-    /// The cells have more bytes than can be counted.
-    #[error("its cells have 4 GiB or more")]
+    /// The cells take 4 GiB or more.
+    #[error("its cells total 4 GiB or more")]
     TooLarge,
 }
 
 impl Table {
-    /// A table of `cells`: row by row, each cell ended by a zero byte, which no argument of a program can have.
+    /// Builds a table from row-major `cells`. Each cell ends with a zero byte, which cannot occur
+    /// in a program's argument.
     ///
     /// # Errors
-    /// [`TableError`].
+    /// There are no columns, the last row is incomplete, or the cells are too large.
     pub fn new(columns: Vec<String>, cells: String) -> Result<Self, TableError> {
         if columns.is_empty() {
             return Err(TableError::NoColumns);
@@ -36,18 +37,18 @@ impl Table {
         let ends = (0..length).zip(cells.bytes()).filter(|(_, byte)| *byte == 0);
         let starts = std::iter::once(0).chain(ends.map(|(at, _)| at + 1));
         let mut rows: Vec<u32> = starts.step_by(columns.len()).collect();
-        // What would begin behind the last whole row.
-        let is_whole = rows.pop() == Some(length);
-        if is_whole { Ok(Self { columns, cells, rows }) } else { Err(TableError::Ragged) }
+        // The last offset is the end of the last complete row.
+        let is_complete = rows.pop() == Some(length);
+        if is_complete { Ok(Self { columns, cells, rows }) } else { Err(TableError::Ragged) }
     }
 
-    /// What the columns are called.
+    /// The column names.
     #[must_use]
     pub fn columns(&self) -> &[String] {
         &self.columns
     }
 
-    /// Calls the column `from` by another name.
+    /// Renames a column.
     pub fn rename(&mut self, from: &str, to: &str) {
         if let Some(column) = self.columns.iter_mut().find(|column| *column == from) {
             to.clone_into(column);
@@ -60,13 +61,13 @@ impl Table {
         &self.cells
     }
 
-    /// How many rows there are.
+    /// The number of rows.
     #[must_use]
     pub fn count(&self) -> u64 {
         self.rows.len() as u64
     }
 
-    /// The cells of the row at `position`, in the order of the columns; none if there are not so many rows.
+    /// The cells of the row at `position`, in column order; empty if out of range.
     pub fn row(&self, position: u64) -> impl Iterator<Item = &str> {
         let start = usize::try_from(position).ok().and_then(|position| self.rows.get(position));
         let rest = start.and_then(|start| self.cells.get(*start as usize..)).unwrap_or_default();
@@ -92,7 +93,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_cut_off_is_no_table() {
+    fn incomplete_tables_are_refused() {
         assert_eq!(table("").map(|table| table.count()), Ok(0));
         for cells in ["1", "1\0", "1\0x", "1\0x\0y\0"] {
             assert_eq!(table(cells), Err(TableError::Ragged), "{cells:?}");

@@ -14,19 +14,19 @@ enum Part {
     Axis(String),
 }
 
-/// A template that cannot be read.
+/// A syntax error in a template.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum TemplateError {
     /// `{` without `}`.
     #[error("`{{` is never closed; write `{{{{` for a brace")]
     Open,
     /// `}` without `{`.
-    #[error("`}}` was never opened; write `}}}}` for a brace")]
+    #[error("`}}` has no matching `{{`; write `}}}}` for a literal brace")]
     Close,
 }
 
 impl Template {
-    /// Reads a template: `{name}` is a placeholder, `{{` and `}}` are braces.
+    /// Parses a template: `{name}` is a placeholder, `{{` and `}}` are braces.
     ///
     /// # Errors
     /// If the braces do not match.
@@ -55,7 +55,7 @@ impl Template {
         Ok(Self { parts })
     }
 
-    /// The axes that it names.
+    /// The axis names in the placeholders.
     pub fn axes(&self) -> impl Iterator<Item = &str> {
         self.parts.iter().filter_map(|part| match part {
             Part::Axis(name) => Some(name.as_str()),
@@ -63,8 +63,8 @@ impl Template {
         })
     }
 
-    /// The argument with each placeholder replaced by its value; one without a value by nothing,
-    /// which a checked manifest does not have.
+    /// Fills in the placeholders. A missing value, which validation rules out, becomes an empty
+    /// string.
     #[must_use]
     pub fn fill(&self, values: &BTreeMap<&str, String>) -> String {
         let fill = |part: &Part| match part {

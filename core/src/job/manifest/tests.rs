@@ -1,4 +1,4 @@
-//! What a manifest says of its units, and what a draft may not say.
+//! Tests of draft validation, and of the units that a manifest defines.
 
 use std::collections::BTreeMap;
 
@@ -69,7 +69,7 @@ fn the_first_axis_changes_slowest() {
 }
 
 #[test]
-fn a_unit_knows_its_values_and_blobs() {
+fn unit_has_its_values_and_blobs() {
     let unit = Manifest::new(draft()).unwrap().unit(4).unwrap();
     let value = |name: &str, text: &str| (name.to_owned(), text.to_owned());
     assert_eq!(unit.values, [value("file", "b.fil"), value("n", "2")]);
@@ -106,11 +106,11 @@ fn empty_and_oversized_grids_are_refused() {
     let end = i64::from(UNITS_MAX);
     check(
         |draft| draft.axes[1].values = Values::Range { start: 1, end, step: 1 },
-        "the axes make 20000000 work units; the most is 10000000",
+        "the job would have 20000000 units; the limit is 10000000",
     );
     let widest = Values::Range { start: i64::MIN, end: i64::MAX, step: 1 };
     let message =
-        format!("the axes make {} work units; the most is 10000000", u128::from(u64::MAX) * 2);
+        format!("the job would have {} units; the limit is 10000000", u128::from(u64::MAX) * 2);
     check(|draft| draft.axes[1].values = widest, &message);
 }
 
@@ -122,29 +122,29 @@ fn references_to_axes_are_checked() {
     );
     check(
         |draft| draft.inputs[1].source = Source::Axis("n".to_owned()),
-        "inputs[\"data.fil\"] takes its bytes from axis \"n\", whose values are not files",
+        "inputs[\"data.fil\"] reads a file from axis \"n\", whose values are not files",
     );
     check(
         |draft| draft.stdin = Some(Source::Axis("m".to_owned())),
         "stdin refers to axis \"m\", which the job does not have: it has \"file\", \"n\"",
     );
-    check(|draft| draft.axes[1].name = "file".to_owned(), "axes names \"file\" twice");
+    check(|draft| draft.axes[1].name = "file".to_owned(), "axes: \"file\" appears twice");
 }
 
 #[test]
-fn fields_are_named_with_their_limits() {
+fn errors_state_field_and_limit() {
     check(|draft| draft.name = String::new(), "name is empty");
-    check(|draft| draft.name = "a\nb".to_owned(), "name holds a control character");
-    check(|draft| draft.name = "x".repeat(129), "name has 129 bytes; the most is 128");
+    check(|draft| draft.name = "a\nb".to_owned(), "name contains a control character");
+    check(|draft| draft.name = "x".repeat(129), "name has 129 bytes; the limit is 128");
     check(
         |draft| draft.args = vec![String::new(); ARGS_MAX + 1],
-        "args has 257 entries; the most is 256",
+        "args has 257 entries; the limit is 256",
     );
     check(
         |draft| draft.args[1] = "{file".to_owned(),
         "args[1]: `{` is never closed; write `{{` for a brace",
     );
-    check(|draft| draft.outputs = vec!["stdout".to_owned()], "outputs names \"stdout\" twice");
+    check(|draft| draft.outputs = vec!["stdout".to_owned()], "outputs: \"stdout\" appears twice");
     check(
         |draft| draft.outputs = vec!["../up".to_owned()],
         "outputs: \"../up\" is not a plain relative path; use parts such as a/b.txt, without `..`",
@@ -177,7 +177,7 @@ fn private_inputs_need_a_secret_and_have_keys_in_the_order_of_inputs() {
 }
 
 #[test]
-fn units_that_share_a_file_are_known_from_the_grid() {
+fn file_axis_groups_units_that_share_a_file() {
     let axis_after = |change: &dyn Fn(&mut Draft)| {
         let mut draft = draft();
         change(&mut draft);
@@ -192,27 +192,27 @@ fn units_that_share_a_file_are_known_from_the_grid() {
     };
     assert_eq!(axis_after(&|_| {}), Some(FileAxis { stride: 3, files: 2 }));
     assert_eq!(axis_after(&|draft| draft.axes.reverse()), Some(FileAxis { stride: 1, files: 2 }));
-    // Nobody shares a file of which there is one for each unit, and nobody fetches one that no unit reads.
+    // There is no file axis if every unit has its own file, or if no unit reads the files.
     let single = axis("n", Values::Range { start: 1, end: 1, step: 1 });
     assert_eq!(axis_after(&|draft| draft.axes[1] = single.clone()), None);
     assert_eq!(axis_after(&|draft| draft.inputs.truncate(1)), None);
 }
 
 #[test]
-fn of_several_axes_of_files_that_of_the_largest_counts() {
+fn file_axis_prefers_largest_files() {
     let mut draft = draft();
     let large = Artefact { bytes: 1_000, ..artefact("c.fil") };
     draft.axes[1] = axis("n", Values::Files(vec![large.clone(), large]));
     draft.stdin = Some(Source::Axis("n".to_owned()));
-    let found = Manifest::new(draft.clone()).unwrap().file_axis();
-    assert_eq!(found, Some(FileAxis { stride: 1, files: 2 }));
+    let file_axis = Manifest::new(draft.clone()).unwrap().file_axis();
+    assert_eq!(file_axis, Some(FileAxis { stride: 1, files: 2 }));
     draft.stdin = None;
-    let found = Manifest::new(draft).unwrap().file_axis();
-    assert_eq!(found, Some(FileAxis { stride: 2, files: 2 }));
+    let file_axis = Manifest::new(draft).unwrap().file_axis();
+    assert_eq!(file_axis, Some(FileAxis { stride: 2, files: 2 }));
 }
 
-/// A draft that asks for more than the first profile has.
-fn furnished() -> Draft {
+/// A draft that uses features beyond the first profile.
+fn extended_draft() -> Draft {
     let columns = ["mass", "spin"].map(str::to_owned).to_vec();
     let table = Table::new(columns, "1.5\0up\0two\0down\0".to_owned()).unwrap();
     let mut draft = Draft {
@@ -223,13 +223,13 @@ fn furnished() -> Draft {
         inputs: vec![],
         ..draft()
     };
-    draft.app.profile = profile::FURNISHED;
+    draft.app.profile = profile::WORKING_FOLDER;
     draft
 }
 
 #[test]
-fn a_row_of_a_table_is_a_value_in_each_column() {
-    let manifest = Manifest::new(furnished()).unwrap();
+fn table_row_sets_one_value_per_column() {
+    let manifest = Manifest::new(extended_draft()).unwrap();
     assert_eq!(manifest.units_total(), 4);
     let unit = manifest.unit(2).unwrap();
     assert_eq!(unit.args, ["two:down", "row 2"]);
@@ -240,7 +240,7 @@ fn a_row_of_a_table_is_a_value_in_each_column() {
 
 #[test]
 fn a_unit_is_found_by_its_values() {
-    let manifest = Manifest::new(furnished()).unwrap();
+    let manifest = Manifest::new(extended_draft()).unwrap();
     let find = |pairs: &[(&str, &str)]| {
         let pairs: Vec<_> = pairs.iter().map(|(a, b)| ((*a).to_owned(), (*b).to_owned())).collect();
         manifest.find(&pairs).map_err(|(name, value)| format!("{name}={value}"))
@@ -254,15 +254,17 @@ fn a_unit_is_found_by_its_values() {
 }
 
 #[test]
-fn workers_of_the_first_profile_get_nothing_that_they_do_not_know() {
+fn first_profile_refuses_newer_features() {
     let refused = |change: fn(&mut Draft)| {
-        let mut draft = Draft { args: vec![], ..furnished() };
+        let mut draft = Draft { args: vec![], ..extended_draft() };
         draft.app.profile = profile::FIRST;
         change(&mut draft);
         Manifest::new(draft).map(|_| ()).map_err(|error| error.to_string())
     };
-    let told = |need: &str| Err(format!("app.profile is 2, but the job has {need}, which needs 3"));
-    assert_eq!(refused(|_| {}), told("a table"));
+    let profile_error = |need: &str| {
+        Err(format!("app.profile is 2, but the job has {need}, which needs profile 3"))
+    };
+    assert_eq!(refused(|_| {}), profile_error("a table"));
     assert_eq!(
         refused(|draft| draft.axes.clear()),
         Err("env.SPIN refers to axis \"spin\", which the job does not have: it has none".to_owned())
@@ -271,7 +273,7 @@ fn workers_of_the_first_profile_get_nothing_that_they_do_not_know() {
         draft.axes.clear();
         draft.env.clear();
     };
-    assert_eq!(refused(plain), told("patterns in `outputs`"));
+    assert_eq!(refused(plain), profile_error("patterns in `outputs`"));
     let named = |draft: &mut Draft| {
         draft.axes.clear();
         draft.env.clear();
@@ -283,7 +285,7 @@ fn workers_of_the_first_profile_get_nothing_that_they_do_not_know() {
 #[test]
 fn a_large_program_needs_a_machine_that_can_compile_it() {
     let needed = |profile, module_bytes| {
-        let mut draft = furnished();
+        let mut draft = extended_draft();
         (draft.app.profile, draft.app.module_bytes) = (profile, module_bytes);
         draft.app.memory_bytes_max = 64 << 20;
         if profile == profile::FIRST {
@@ -292,14 +294,14 @@ fn a_large_program_needs_a_machine_that_can_compile_it() {
         }
         Manifest::new(draft).unwrap().requirement().memory_bytes_max >> 20
     };
-    assert_eq!(needed(profile::FURNISHED, 1 << 20), 64);
-    assert_eq!(needed(profile::FURNISHED, 64 << 20), 28 * 64);
+    assert_eq!(needed(profile::WORKING_FOLDER, 1 << 20), 64);
+    assert_eq!(needed(profile::WORKING_FOLDER, 64 << 20), 28 * 64);
     assert_eq!(needed(profile::FIRST, 64 << 20), 64);
 }
 
 #[test]
-fn a_folder_is_kept_where_programs_have_one_of_their_own() {
-    let mut draft = furnished();
+fn folder_outputs_need_profile_with_working_folder() {
+    let mut draft = extended_draft();
     let manifest = Manifest::new(draft.clone()).unwrap();
     assert!(manifest.keeps("logs/a.txt") && manifest.keeps("plots/1.png"));
     draft.app.profile = profile::FIRST;
@@ -316,18 +318,20 @@ fn names_of_columns_and_variables_are_checked() {
             *draft = Draft {
                 axes: vec![
                     axis("n", list(&["1"])),
-                    axis("mass", furnished().axes[0].values.clone()),
+                    axis("mass", extended_draft().axes[0].values.clone()),
                 ],
-                ..furnished()
+                ..extended_draft()
             }
         },
-        "axes names \"mass\" twice",
+        "axes: \"mass\" appears twice",
     );
     check(
         |draft| {
-            *draft =
-                Draft { env: BTreeMap::from([("A=B".to_owned(), String::new())]), ..furnished() }
+            *draft = Draft {
+                env: BTreeMap::from([("A=B".to_owned(), String::new())]),
+                ..extended_draft()
+            }
         },
-        "env: \"A=B\" cannot be the name of a variable: it is empty, or has `=` in it",
+        "env: \"A=B\" is not a valid variable name: it is empty or contains `=`",
     );
 }

@@ -1,4 +1,4 @@
-//! What one unit of a manifest is.
+//! Derives the specification of one unit from a manifest.
 
 use std::collections::BTreeMap;
 
@@ -10,16 +10,16 @@ use super::template::Template;
 use crate::base::digest::Digest;
 use crate::job::private::Salt;
 
-/// Everything that a worker needs to run one unit, beside the program.
+/// Everything that a worker needs to run one unit, apart from the program.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct UnitSpec {
     /// Its position in the grid.
     pub index: u32,
-    /// The value on each axis, in the order of the axes; of a table, that in each column.
+    /// The name and value of each parameter, in axis order. A table has one parameter per column.
     pub values: Vec<(String, String)>,
     /// The arguments, without the program's name.
     pub args: Vec<String>,
-    /// Variables of the environment, beside those that every program finds.
+    /// Environment variables, in addition to the defaults.
     pub env: Vec<(String, String)>,
     /// Paths under `/in`, each with its blob.
     pub inputs: Vec<(String, Artefact)>,
@@ -36,13 +36,13 @@ impl UnitSpec {
         }
     }
 
-    /// The salts of its private inputs, in the order of its inputs, that of the standard input last.
+    /// The salts of the private inputs, in input order, with the standard input last.
     pub fn salts(&self) -> impl Iterator<Item = Salt> {
         self.inputs.iter().map(|(_, artefact)| artefact).chain(&self.stdin).filter_map(|it| it.salt)
     }
 }
 
-/// The seed of all randomness inside a unit: every replica of it sees the same.
+/// The seed of all randomness inside a unit: all of its replicas get the same seed.
 #[must_use]
 pub fn unit_seed(manifest: &Digest, index: u32) -> [u8; 32] {
     let mut hasher = blake3::Hasher::new_derive_key("manyhands 2026 seed of a work unit v1");
@@ -50,7 +50,7 @@ pub fn unit_seed(manifest: &Digest, index: u32) -> [u8; 32] {
     hasher.finalize().into()
 }
 
-/// Computes unit `index`, which is there.
+/// Builds the specification of unit `index`, which must exist.
 pub(super) fn spec(
     draft: &Draft,
     args: &[Template],
@@ -75,7 +75,7 @@ pub(super) fn spec(
         env: env.collect(),
         inputs: inputs.filter_map(|i| Some((i.path.clone(), artefact(&i.source)?))).collect(),
         stdin: draft.stdin.as_ref().and_then(artefact),
-        values: named(&draft.axes, &texts),
+        values: named_values(&draft.axes, &texts),
     };
     if dependencies.generation_units().is_some_and(|units| index < units) {
         for dependency in dependencies.list() {
@@ -87,39 +87,39 @@ pub(super) fn spec(
     unit
 }
 
-/// The first unit that has these values, by the names of axes and columns; an error names the first that no unit has.
+/// Finds the first unit with these parameter values. The error is the first unmatched pair.
 pub(super) fn find<'a>(
     axes: &[Axis],
-    wanted: &'a [(String, String)],
+    values: &'a [(String, String)],
 ) -> Result<u32, &'a (String, String)> {
     let unknown = |(name, _): &&(String, String)| {
         !axes.iter().any(|axis| axis.name == *name || axis.titles().any(|title| title == *name))
     };
-    if let Some(pair) = wanted.iter().find(unknown) {
+    if let Some(pair) = values.iter().find(unknown) {
         return Err(pair);
     }
     let mut index = 0;
     for axis in axes {
-        let own: Vec<&(String, String)> = wanted
+        let constraints: Vec<&(String, String)> = values
             .iter()
             .filter(|(name, _)| axis.name == *name || axis.titles().any(|title| title == *name))
             .collect();
-        let has = |position: u64, (name, value): &(String, String)| {
+        let has_value = |position: u64, (name, value): &(String, String)| {
             texts(&[(axis, position)]).get(name.as_str()) == Some(value)
         };
-        let position = match own.as_slice() {
+        let position = match constraints.as_slice() {
             [] => 0,
             [first, ..] => (0..axis.values.count())
-                .find(|position| own.iter().all(|pair| has(*position, pair)))
+                .find(|position| constraints.iter().all(|pair| has_value(*position, pair)))
                 .ok_or(*first)?,
         };
         index = index * axis.values.count() + position;
     }
-    // A checked manifest has no more units than fit.
+    // A validated manifest's unit count fits a `u32`.
     Ok(u32::try_from(index).unwrap_or(u32::MAX))
 }
 
-fn named(axes: &[Axis], texts: &BTreeMap<&str, String>) -> Vec<(String, String)> {
+fn named_values(axes: &[Axis], texts: &BTreeMap<&str, String>) -> Vec<(String, String)> {
     let value = |name: &str| (name.to_owned(), texts.get(name).cloned().unwrap_or_default());
     axes.iter().flat_map(Axis::titles).map(value).collect()
 }

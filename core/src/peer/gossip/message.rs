@@ -1,16 +1,16 @@
-//! What hosts tell each other of what is new.
+//! Messages and events of the gossip protocol.
 
 use crate::base::digest::Digest;
 use crate::base::key::{Key, Signature};
 use crate::base::time::{Span, Timestamp};
 use crate::peer::SKEW_MAX;
 
-/// Most blobs that one piece of news names.
+/// Maximum blobs in one news item.
 pub const NEWS_BLOBS_MAX: usize = 16;
-/// How long news is news.
+/// Lifetime of a news item.
 pub const NEWS_LIFE: Span = Span::hours(1);
 
-/// A coordinator says which blobs are new. Its signature is checked before it comes here.
+/// A coordinator's announcement of new blobs. The driver has verified its signature.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct News {
     project: Key,
@@ -20,19 +20,19 @@ pub struct News {
     signature: Signature,
 }
 
-/// Why something is no news.
+/// Why a news item is malformed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum NewsError {
-    /// None, or too many.
-    #[error("blobs: has {0} items where 1 to {NEWS_BLOBS_MAX} are allowed")]
+    /// The item lists no blobs, or too many.
+    #[error("a peer announced {0} files in one message; it must announce 1 to {NEWS_BLOBS_MAX}")]
     Blobs(usize),
 }
 
 impl News {
-    /// News, if it is written as such.
+    /// Validates and creates a news item.
     ///
     /// # Errors
-    /// When it names nothing, or too much.
+    /// If `blobs` is empty or too long.
     pub fn new(
         project: Key,
         coordinator: Key,
@@ -46,25 +46,25 @@ impl News {
         Ok(Self { project, coordinator, blobs, issued_at, signature })
     }
 
-    /// The project.
+    /// The project's key.
     #[must_use]
     pub fn project(&self) -> &Key {
         &self.project
     }
 
-    /// Who says so.
+    /// The key of the issuing coordinator.
     #[must_use]
     pub fn coordinator(&self) -> &Key {
         &self.coordinator
     }
 
-    /// What is new.
+    /// The announced blobs.
     #[must_use]
     pub fn blobs(&self) -> &[Digest] {
         &self.blobs
     }
 
-    /// Since when.
+    /// The time of issue.
     #[must_use]
     pub fn issued_at(&self) -> Timestamp {
         self.issued_at
@@ -76,7 +76,7 @@ impl News {
         &self.signature
     }
 
-    /// Its name, and what the coordinator signs. Who signs it again has no second name for it.
+    /// The item's id, which the coordinator signs. It does not depend on the signature.
     #[must_use]
     pub fn id(&self) -> Digest {
         let mut hasher = blake3::Hasher::new();
@@ -89,38 +89,38 @@ impl News {
         Digest(hasher.finalize().into())
     }
 
-    /// Whether it is neither old nor yet to come.
+    /// Whether the item is neither expired nor dated in the future.
     #[must_use]
     pub fn is_news(&self, now: Timestamp) -> bool {
         self.issued_at <= now.plus(SKEW_MAX) && now.since(self.issued_at) <= NEWS_LIFE
     }
 }
 
-/// What neighbours say to each other.
+/// A message between neighbours.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Message {
-    /// The sender knows these.
+    /// The sender has the items with these ids.
     Offer(Vec<Digest>),
-    /// The sender wants these, of those that it was offered.
+    /// Requests offered items by id.
     Want(Vec<Digest>),
-    /// The news itself.
+    /// A news item.
     Tell(Box<News>),
 }
 
-/// Something that happened to the shell.
+/// An input from the driver.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Event {
-    /// There is a link to a peer.
+    /// A peer connected.
     Joined(Key),
-    /// A link has ended.
+    /// A peer disconnected.
     Left(Key),
-    /// A coordinator told this host.
+    /// A coordinator sent news to this host.
     Found(News),
-    /// A neighbour said something.
+    /// A neighbour sent a message.
     Heard {
-        /// Who.
+        /// The sender.
         from: Key,
-        /// What.
+        /// The message.
         message: Message,
     },
 }

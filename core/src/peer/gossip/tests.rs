@@ -1,4 +1,4 @@
-//! News among a few hosts, told as stories.
+//! Gossip scenarios with a few hosts.
 
 use std::collections::VecDeque;
 
@@ -21,86 +21,85 @@ fn news(blob: u16, issued_at: Timestamp) -> News {
     News::new(key(9), key(200), blobs, issued_at, Signature([0; 64])).unwrap()
 }
 
-/// Hosts that hear each other at once, and a count of the news that was sent.
+/// Hosts with instant message delivery, and a count of the news items sent.
 struct Swarm {
     hosts: BTreeMap<Key, Gossip>,
-    under_way: VecDeque<(Key, Send)>,
-    told: usize,
+    in_flight: VecDeque<(Key, Send)>,
+    news_sent: usize,
     rng: ChaCha8Rng,
 }
 
 impl Swarm {
-    fn new(hosts: std::ops::Range<u8>, unasked: usize) -> Self {
+    fn new(hosts: std::ops::Range<u8>, push_fanout: usize) -> Self {
         Self {
-            hosts: hosts.map(|number| (key(number), Gossip::new(unasked))).collect(),
-            under_way: VecDeque::new(),
-            told: 0,
+            hosts: hosts.map(|number| (key(number), Gossip::new(push_fanout))).collect(),
+            in_flight: VecDeque::new(),
+            news_sent: 0,
             rng: ChaCha8Rng::seed_from_u64(1),
         }
     }
 
-    fn happens(&mut self, at: u8, event: Event) {
+    fn dispatch(&mut self, at: u8, event: Event) {
         self.step(key(at), event);
-        while let Some((from, Send { to, message })) = self.under_way.pop_front() {
-            self.told += usize::from(matches!(message, Message::Tell(_)));
-            self.step(to, Event::Heard { from, message });
+        while let Some((from, Send { to, message })) = self.in_flight.pop_front() {
+            self.news_sent += usize::from(matches!(message, Message::Tell(_))); // `Tell`: send
+            self.step(to, Event::Heard { from, message }); // `Heard`: message received
         }
     }
 
     fn step(&mut self, at: Key, event: Event) {
         let Some(host) = self.hosts.get_mut(&at) else { return };
         let sends = host.handle(event, NOW, &mut self.rng);
-        self.under_way.extend(sends.into_iter().map(|send| (at, send)));
+        self.in_flight.extend(sends.into_iter().map(|send| (at, send)));
     }
 
     fn link(&mut self, a: u8, b: u8) {
-        // Both ends know of the link before either says anything.
+        // Both ends register the link before any message is delivered.
         let first =
             self.hosts.get_mut(&key(a)).unwrap().handle(Event::Joined(key(b)), NOW, &mut self.rng);
-        self.under_way.extend(first.into_iter().map(|send| (key(a), send)));
-        self.happens(b, Event::Joined(key(a)));
+        self.in_flight.extend(first.into_iter().map(|send| (key(a), send)));
+        self.dispatch(b, Event::Joined(key(a)));
     }
 
-    fn knowing(&self, news: &News) -> usize {
+    fn count_informed(&self, news: &News) -> usize {
         self.hosts.values().filter(|host| host.knows(&news.id())).count()
     }
 }
 
 #[test]
-fn news_reaches_everybody_though_all_have_many_neighbours() {
-    // What nobody sends unasked comes once; each host sends it unasked to one more.
-    for (unasked, told_max) in [(0, 19), (1, 19 + 20)] {
-        let mut swarm = Swarm::new(0..20, unasked);
+fn news_reaches_all_hosts_with_few_duplicates() {
+    // Without pushes each host receives the item once. Pushing adds one send per host.
+    for (push_fanout, sent_max) in [(0, 19), (1, 19 + 20)] {
+        let mut swarm = Swarm::new(0..20, push_fanout);
         for a in 0..20 {
             (0..a).for_each(|b| swarm.link(a, b));
         }
         let news = news(1, NOW);
-        swarm.happens(3, Event::Found(news.clone()));
-        assert_eq!(swarm.knowing(&news), 20);
-        assert!(swarm.told <= told_max, "{}", swarm.told);
-        let told = swarm.told;
-        swarm.happens(3, Event::Found(news));
-        assert_eq!(swarm.told, told);
+        swarm.dispatch(3, Event::Found(news.clone()));
+        assert_eq!(swarm.count_informed(&news), 20);
+        assert!(swarm.news_sent <= sent_max, "{}", swarm.news_sent);
+        let news_sent = swarm.news_sent;
+        swarm.dispatch(3, Event::Found(news));
+        assert_eq!(swarm.news_sent, news_sent);
     }
 }
 
 #[test]
-fn halves_that_were_apart_come_together() {
+fn partitions_exchange_news_when_reconnected() {
     let mut swarm = Swarm::new(0..10, UNASKED);
     for (a, b) in [(0, 1), (1, 2), (2, 3), (3, 4), (5, 6), (6, 7), (7, 8), (8, 9)] {
         swarm.link(a, b);
     }
     let (one, other) = (news(1, NOW), news(2, NOW));
-    swarm.happens(0, Event::Found(one.clone()));
-    swarm.happens(9, Event::Found(other.clone()));
-    assert_eq!((swarm.knowing(&one), swarm.knowing(&other)), (5, 5));
+    swarm.dispatch(0, Event::Found(one.clone()));
+    swarm.dispatch(9, Event::Found(other.clone()));
+    assert_eq!((swarm.count_informed(&one), swarm.count_informed(&other)), (5, 5));
     swarm.link(4, 5);
-    assert_eq!((swarm.knowing(&one), swarm.knowing(&other)), (10, 10));
+    assert_eq!((swarm.count_informed(&one), swarm.count_informed(&other)), (10, 10));
 }
 
-/// A neighbour that offers and does not send costs a second, and then another one is asked.
 #[test]
-fn who_offers_and_does_not_send_is_passed_over() {
+fn unanswered_request_moves_to_the_next_neighbour() {
     let mut host = Gossip::default();
     let mut rng = ChaCha8Rng::seed_from_u64(1);
     let mut handle = |host: &mut Gossip, event| host.handle(event, NOW, &mut rng);
@@ -109,17 +108,17 @@ fn who_offers_and_does_not_send_is_passed_over() {
     }
     let id = news(1, NOW).id();
     let offer = |from| Event::Heard { from: key(from), message: Message::Offer(vec![id]) };
-    let asks = |to| vec![Send { to: key(to), message: Message::Want(vec![id]) }];
-    assert_eq!(handle(&mut host, offer(1)), asks(1));
+    let request_to = |to| vec![Send { to: key(to), message: Message::Want(vec![id]) }];
+    assert_eq!(handle(&mut host, offer(1)), request_to(1));
     assert_eq!(handle(&mut host, offer(1)), []);
     assert_eq!((handle(&mut host, offer(2)), handle(&mut host, offer(3))), (vec![], vec![]));
     assert_eq!(host.tick(NOW.plus(Span(999))), []);
-    assert_eq!(host.tick(NOW.plus(WANT_MAX)), asks(2));
-    // One that leaves is not waited for.
-    assert_eq!(handle(&mut host, Event::Left(key(2))), asks(3));
+    assert_eq!(host.tick(NOW.plus(WANT_MAX)), request_to(2));
+    // A disconnect retries the request immediately.
+    assert_eq!(handle(&mut host, Event::Left(key(2))), request_to(3));
     assert_eq!(handle(&mut host, Event::Left(key(3))), []);
-    // Nobody else has it: the next who offers it is asked.
-    assert_eq!(handle(&mut host, offer(1)), asks(1));
+    // With no source left, the next offer triggers a new request.
+    assert_eq!(handle(&mut host, offer(1)), request_to(1));
 }
 
 #[test]
@@ -139,25 +138,25 @@ fn a_flood_is_bounded() {
         let message = Message::Offer(ids.collect());
         host.handle(Event::Heard { from: key(1), message }, NOW, &mut rng);
     }
-    assert_eq!(host.wanted.len(), IDS_MAX);
+    assert_eq!(host.pending.len(), IDS_MAX);
     for blob in 0..1_000 {
         let issued_at = NOW.minus(Span::minutes(30)).plus(Span(blob.into()));
         host.handle(Event::Found(news(blob, issued_at)), NOW, &mut rng);
     }
     assert_eq!(host.news.len(), NEWS_MAX);
-    // The newest are kept, and are sent once to each.
+    // The newest items are retained, and sent once per neighbour.
     let newest = news(999, NOW.minus(Span::minutes(30)).plus(Span(999)));
     assert!(host.knows(&newest.id()));
     let want = || Event::Heard { from: key(5), message: Message::Want(vec![newest.id()]) };
     let first = host.handle(want(), NOW, &mut rng).len();
     assert!(first <= 1 && host.handle(want(), NOW, &mut rng).is_empty());
-    // A stranger gets nothing.
+    // A host that is not a neighbour gets no response.
     let want = Event::Heard { from: key(150), message: Message::Want(vec![newest.id()]) };
     assert_eq!(host.handle(want, NOW, &mut rng), []);
 }
 
 #[test]
-fn old_news_is_no_news() {
+fn expired_and_future_news_is_ignored() {
     let mut host = Gossip::default();
     let mut rng = ChaCha8Rng::seed_from_u64(1);
     let (old, early) = (NOW.minus(NEWS_LIFE).minus(Span(1)), NOW.plus(SKEW_MAX).plus(Span(1)));
@@ -173,8 +172,8 @@ fn old_news_is_no_news() {
 }
 
 #[test]
-fn news_names_a_few_blobs() {
-    let of = |blobs| News::new(key(9), key(200), blobs, NOW, Signature([0; 64]));
-    assert_eq!(of(vec![]), Err(NewsError::Blobs(0)));
-    assert_eq!(of(vec![Digest([0; 32]); 17]), Err(NewsError::Blobs(17)));
+fn blob_count_is_validated() {
+    let with_blobs = |blobs| News::new(key(9), key(200), blobs, NOW, Signature([0; 64]));
+    assert_eq!(with_blobs(vec![]), Err(NewsError::Blobs(0)));
+    assert_eq!(with_blobs(vec![Digest([0; 32]); 17]), Err(NewsError::Blobs(17)));
 }

@@ -1,4 +1,4 @@
-//! What is a record, and what of it is signed.
+//! Tests of record validation, witness merging and digests.
 
 use proptest::prelude::*;
 
@@ -9,7 +9,7 @@ use crate::peer::address::PORT_MIN;
 const PROJECT: Key = Key([9; 32]);
 const NOW: Timestamp = Timestamp(1_700_000_000_000);
 
-fn at(last: u8, port: u16) -> PeerAddress {
+fn address(last: u8, port: u16) -> PeerAddress {
     PeerAddress::new([198, 51, 100, last].into(), port).unwrap()
 }
 
@@ -22,41 +22,41 @@ fn witness(by: u8, address: PeerAddress) -> Witness {
 }
 
 fn signed(witnesses: Vec<Witness>) -> Result<SignedRecord, RecordError> {
-    SignedRecord::new(record(vec![at(1, 2_000)]).unwrap(), Signature([0; 64]), witnesses)
+    SignedRecord::new(record(vec![address(1, 2_000)]).unwrap(), Signature([0; 64]), witnesses)
 }
 
 #[test]
-fn a_list_of_addresses_is_written_in_one_way() {
+fn addresses_must_be_sorted_unique_and_of_one_reach() {
     let check = |addresses: Vec<PeerAddress>, error| assert_eq!(record(addresses), Err(error));
     check(vec![], RecordError::Addresses(0));
-    let many = (0..5).map(|last| at(last, 2_000)).collect();
+    let many = (0..5).map(|last| address(last, 2_000)).collect();
     check(many, RecordError::Addresses(5));
-    check(vec![at(2, 2_000), at(1, 2_000)], RecordError::Order);
-    check(vec![at(1, 2_000), at(1, 2_000)], RecordError::Order);
-    let inside = PeerAddress::new([10, 0, 0, 1].into(), 2_000).unwrap();
-    check(vec![inside, at(1, 2_000)], RecordError::Mixed);
-    assert_eq!(record(vec![inside]).unwrap().reach(), Reach::Site);
+    check(vec![address(2, 2_000), address(1, 2_000)], RecordError::Order);
+    check(vec![address(1, 2_000), address(1, 2_000)], RecordError::Order);
+    let private_address = PeerAddress::new([10, 0, 0, 1].into(), 2_000).unwrap();
+    check(vec![private_address, address(1, 2_000)], RecordError::Mixed);
+    assert_eq!(record(vec![private_address]).unwrap().reach(), Reach::Site);
 }
 
 #[test]
-fn only_others_witness_only_what_is_there() {
-    let (here, elsewhere) = (at(1, 2_000), at(2, 2_000));
-    assert!(signed(vec![witness(2, here), witness(3, here)]).is_ok());
+fn invalid_witnesses_are_rejected() {
+    let (listed, unlisted) = (address(1, 2_000), address(2, 2_000));
+    assert!(signed(vec![witness(2, listed), witness(3, listed)]).is_ok());
     for bad in [
-        vec![witness(1, here)],
-        vec![witness(2, elsewhere)],
-        vec![witness(2, here), witness(2, here)],
-        vec![witness(3, here), witness(2, here)],
+        vec![witness(1, listed)],
+        vec![witness(2, unlisted)],
+        vec![witness(2, listed), witness(2, listed)],
+        vec![witness(3, listed), witness(2, listed)],
     ] {
         assert_eq!(signed(bad), Err(RecordError::Witness));
     }
-    let crowd = (2..11).map(|by| witness(by, here)).collect();
-    assert_eq!(signed(crowd), Err(RecordError::Witnesses(9)));
+    let flood = (2..11).map(|by| witness(by, listed)).collect();
+    assert_eq!(signed(flood), Err(RecordError::Witnesses(9)));
 }
 
 #[test]
-fn a_record_counts_for_its_project_in_its_time_give_or_take_a_clock() {
-    let record = record(vec![at(1, 2_000)]).unwrap();
+fn check_enforces_project_and_expiry_with_clock_skew() {
+    let record = record(vec![address(1, 2_000)]).unwrap();
     let check = |after_ms: u64| record.check(&PROJECT, Timestamp(NOW.0 + after_ms));
     let hour = Span::hours(1).0;
     assert_eq!((check(0), check(hour), check(hour + SKEW_MAX.0)), (Ok(()), Ok(()), Ok(())));
@@ -65,52 +65,52 @@ fn a_record_counts_for_its_project_in_its_time_give_or_take_a_clock() {
     assert_eq!(record.check(&Key([8; 32]), NOW), Err(RecordError::Project));
     let before = NOW.minus(Span::hours(30));
     assert_eq!(record.check(&PROJECT, before), Err(RecordError::LivesTooLong(Span::hours(31))));
-    let absurd = Record { expires_at: Timestamp(u64::MAX), ..record };
-    assert!(matches!(absurd.check(&PROJECT, NOW), Err(RecordError::LivesTooLong(_))));
+    let far_future = Record { expires_at: Timestamp(u64::MAX), ..record };
+    assert!(matches!(far_future.check(&PROJECT, NOW), Err(RecordError::LivesTooLong(_))));
 }
 
 #[test]
-fn a_visit_counts_for_a_day_and_not_if_it_is_yet_to_come() {
-    let seen = witness(2, at(1, 2_000));
-    let check = |now: Timestamp| seen.is_fresh(now);
+fn witness_is_fresh_for_a_day() {
+    let visit = witness(2, address(1, 2_000));
+    let check = |now: Timestamp| visit.is_fresh(now);
     assert!(check(NOW) && check(NOW.plus(VISIT_LIFE_MAX)) && check(NOW.minus(SKEW_MAX)));
     assert!(!check(NOW.minus(SKEW_MAX).minus(Span(1))));
     assert!(!check(NOW.plus(VISIT_LIFE_MAX).plus(SKEW_MAX).plus(Span(1))));
 }
 
-/// Witnesses that count are never displaced; those that do not are never taken.
+/// Accepted witnesses are never displaced, and rejected ones are never added.
 #[test]
-fn copies_of_a_record_are_joined() {
-    let here = at(1, 2_000);
-    let mut kept = signed(vec![witness(2, here), witness(3, here)]).unwrap();
-    let later = Witness { seen_at: NOW.plus(Span(5)), ..witness(3, here) };
-    let others = [later, witness(4, here), witness(5, here), witness(4, at(2, 2_000))];
-    kept.join(&others, |witness| witness.by != Key([5; 32]));
-    assert_eq!(kept.witnesses(), [witness(2, here), later, witness(4, here)]);
-    let crowd: Vec<Witness> = (10..40).map(|by| witness(by, here)).collect();
-    kept.join(&crowd, |_| true);
-    assert_eq!(kept.witnesses().len(), WITNESSES_MAX);
-    assert_eq!(kept.witnesses()[..3], [witness(2, here), later, witness(4, here)]);
-    kept.join(&[], |witness| witness.by == Key([4; 32]));
-    assert_eq!(kept.witnesses(), [witness(4, here)]);
+fn merge_adds_only_accepted_witnesses() {
+    let listed = address(1, 2_000);
+    let mut stored = signed(vec![witness(2, listed), witness(3, listed)]).unwrap();
+    let later = Witness { seen_at: NOW.plus(Span(5)), ..witness(3, listed) };
+    let others = [later, witness(4, listed), witness(5, listed), witness(4, address(2, 2_000))];
+    stored.merge(&others, |witness| witness.by != Key([5; 32]));
+    assert_eq!(stored.witnesses(), [witness(2, listed), later, witness(4, listed)]);
+    let flood: Vec<Witness> = (10..40).map(|by| witness(by, listed)).collect();
+    stored.merge(&flood, |_| true);
+    assert_eq!(stored.witnesses().len(), WITNESSES_MAX);
+    assert_eq!(stored.witnesses()[..3], [witness(2, listed), later, witness(4, listed)]);
+    stored.merge(&[], |witness| witness.by == Key([4; 32]));
+    assert_eq!(stored.witnesses(), [witness(4, listed)]);
 }
 
 fn addresses() -> impl Strategy<Value = Vec<PeerAddress>> {
     let v4 = any::<[u8; 4]>().prop_map(std::net::IpAddr::from);
     let v6 = any::<[u8; 16]>().prop_map(std::net::IpAddr::from);
-    let one = (prop_oneof![v4, v6], PORT_MIN..)
+    let single = (prop_oneof![v4, v6], PORT_MIN..)
         .prop_filter_map("no address", |(ip, port)| PeerAddress::new(ip, port).ok());
-    prop::collection::btree_set(one, 1..=ADDRESSES_MAX)
+    prop::collection::btree_set(single, 1..=ADDRESSES_MAX)
         .prop_map(|set| set.into_iter().collect::<Vec<_>>())
 }
 
 fn records() -> impl Strategy<Value = Record> {
-    let of =
+    let build =
         |(project, key, addresses, seq, expires_at): ([u8; 32], [u8; 32], Vec<_>, u64, u64)| {
             Record::new(Key(project), Key(key), addresses, seq, Timestamp(expires_at)).ok()
         };
     let parts = (any::<[u8; 32]>(), any::<[u8; 32]>(), addresses(), any::<u64>(), any::<u64>());
-    parts.prop_filter_map("mixed", of)
+    parts.prop_filter_map("mixed", build)
 }
 
 proptest! {
@@ -129,7 +129,7 @@ proptest! {
     }
 
     #[test]
-    fn neither_a_visit_nor_a_record_passes_for_the_other(record in records(), seen_at: u64) {
+    fn visit_and_record_digests_differ(record in records(), seen_at: u64) {
         let address = record.addresses()[0];
         let visit = Visit {
             project: record.project, key: record.key, address, seen_at: Timestamp(seen_at),

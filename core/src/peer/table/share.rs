@@ -1,4 +1,4 @@
-//! What a host passes on to others.
+//! Selects the records that a host shares with other peers.
 
 use std::collections::BTreeSet;
 
@@ -6,42 +6,42 @@ use rand_core::Rng;
 
 use super::super::VISIT_LIFE_MAX;
 use super::super::address::Reach;
-use super::super::answer::chosen;
 use super::super::record::SignedRecord;
+use super::super::sample::sample_records;
 use super::Table;
 use crate::base::key::Key;
 use crate::base::time::Timestamp;
 
-/// Who asks.
+/// The peer that requests records.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Asker {
-    /// Its key.
+    /// The peer's key.
     pub key: Key,
-    /// How far away its link comes from.
+    /// The scope of the peer's connection.
     pub reach: Reach,
 }
 
 impl Table {
-    /// At most [`ANSWER_MAX`](crate::peer::ANSWER_MAX) records, by chance, of those among `holders` that this host has itself been
-    /// linked to lately. A host passes on nothing that it has only heard, so what is told cannot spread
-    /// faster than it is true. What is private goes only to who asks from as near.
+    /// Up to [`ANSWER_MAX`](crate::peer::ANSWER_MAX) random records of `holders` that this host has
+    /// recently connected to. Second-hand records are never shared, so false ones cannot spread.
+    /// Private addresses go only to local peers.
     #[must_use]
     pub fn share(
         &self,
-        asker: Asker,
+        peer: Asker,
         holders: &BTreeSet<Key>,
         now: Timestamp,
         rng: &mut impl Rng,
     ) -> Vec<SignedRecord> {
-        let may_know = |name: &super::Name| {
-            name.key != asker.key && name.reach >= asker.reach && holders.contains(&name.key)
+        let is_shareable = |name: &super::Name| {
+            name.key != peer.key && name.reach >= peer.reach && holders.contains(&name.key)
         };
-        let known = self.entries.iter().filter(|(name, _)| may_know(name));
-        let seen = known.filter_map(|(_, entry)| {
-            let link = entry.linked.filter(|link| now.since(link.at) <= VISIT_LIFE_MAX)?;
+        let entries = self.entries.iter().filter(|(name, _)| is_shareable(name));
+        let recent = entries.filter_map(|(_, entry)| {
+            let dial = entry.last_dial.filter(|dial| now.since(dial.at) <= VISIT_LIFE_MAX)?;
             let record = entry.record.as_ref().filter(|it| !it.record().has_expired(now))?;
-            Some((link.address, record))
+            Some((dial.address, record))
         });
-        chosen(seen.collect(), rng)
+        sample_records(recent.collect(), rng)
     }
 }

@@ -1,44 +1,49 @@
-//! What a host tells its owner of the peers that it knows.
+//! A read-only view of the peer table, for status output.
 
 use super::super::address::PeerAddress;
 use super::entry::Source;
 use super::{Name, Table};
 use crate::base::time::Timestamp;
 
-/// How a host came to know a peer.
+/// How a host learned of a peer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Why {
-    /// It was told by somebody, or saw it on this network.
+pub enum Provenance {
+    /// From a record or a LAN announcement.
     Told(Source),
-    /// It has been linked to it before it was switched off.
+    /// From disk: the host connected to the peer before its last restart.
     Remembered,
 }
 
-/// A peer, as an owner may want to see it.
+/// Summary of a known peer.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Acquaintance {
-    /// Who, and how far away.
+pub struct PeerInfo {
+    /// The peer's key and address scope.
     pub name: Name,
-    /// How it came to be known.
-    pub why: Why,
-    /// Where it last answered, or else where it is said to be.
+    /// How this host learned of the peer.
+    pub why: Provenance,
+    /// The address of the last successful dial, or else an advertised one.
     pub address: Option<PeerAddress>,
-    /// When it last answered this host's dial.
+    /// The time of the last successful dial.
     pub linked_at: Option<Timestamp>,
-    /// Dials in vain since.
+    /// Failed dials since the last success.
     pub failures: u32,
 }
 
 impl Table {
-    /// Everybody who is known.
-    pub fn acquaintances(&self) -> impl Iterator<Item = Acquaintance> {
+    /// All known peers.
+    pub fn peers(&self) -> impl Iterator<Item = PeerInfo> {
         self.entries.iter().map(|(name, entry)| {
-            let said = entry.sighting.or_else(|| entry.addresses().first().copied());
-            Acquaintance {
+            let advertised = entry.announced.or_else(|| entry.addresses().first().copied());
+            let why = if entry.is_restored {
+                Provenance::Remembered
+            } else {
+                Provenance::Told(entry.source)
+            };
+            PeerInfo {
                 name: *name,
-                why: if entry.is_remembered { Why::Remembered } else { Why::Told(entry.source) },
-                address: entry.linked.map(|link| link.address).or(said),
-                linked_at: entry.linked.map(|link| link.at),
+                why,
+                address: entry.last_dial.map(|dial| dial.address).or(advertised),
+                linked_at: entry.last_dial.map(|dial| dial.at),
                 failures: entry.failures,
             }
         })

@@ -1,33 +1,34 @@
-//! Lengths and speeds as logarithms: units of one job may differ ten thousandfold, and what is learned of them are
-//! ratios.
+//! Fixed-point logarithms for lengths and speeds. The units of one job may differ by a factor of
+//! ten thousand, and the estimator works with ratios.
 
-/// A binary logarithm in parts of [`DOUBLE`]. Between two powers of two it is a straight line, so that it is the same on
-/// every machine, and [`number`](Self::number) leads back.
+/// A base-2 logarithm, scaled by [`DOUBLE`]. It interpolates linearly between powers of two, so it
+/// is identical on every machine and [`value`](Self::value) can invert it.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Log(pub(super) i32);
 
+/// The number of fractional bits.
 const BITS: u32 = 8;
 
-/// What is added to the logarithm of a number that doubles.
+/// The logarithm of 2.
 pub(super) const DOUBLE: i32 = 1 << BITS;
 
 impl Log {
-    /// The logarithm of a number; 0 is taken for 1.
+    /// The logarithm of `number`, treating 0 as 1.
     #[must_use]
-    pub(super) fn of(number: u64) -> Self {
+    pub(super) fn new(number: u64) -> Self {
         let number = number.max(1);
         let power = number.ilog2();
         let rest = number - (1 << power);
-        let part = if power >= BITS { rest >> (power - BITS) } else { rest << (BITS - power) };
-        Self(i32::try_from((u64::from(power) << BITS) | part).unwrap_or(i32::MAX))
+        let fraction = if power >= BITS { rest >> (power - BITS) } else { rest << (BITS - power) };
+        Self(i32::try_from((u64::from(power) << BITS) | fraction).unwrap_or(i32::MAX))
     }
 
-    /// The number whose logarithm this is; 0 if it is less than 1, and the largest there is if it is more.
+    /// The inverse of [`new`](Self::new). Saturates at 0 and `u64::MAX`.
     #[must_use]
-    pub(super) fn number(self) -> u64 {
+    pub(super) fn value(self) -> u64 {
         let Ok(log) = u32::try_from(self.0) else { return 0 };
-        let (power, part) = (log >> BITS, u64::from(log & (DOUBLE.unsigned_abs() - 1)));
-        let scaled = u64::from(DOUBLE.unsigned_abs()) + part;
+        let (power, fraction) = (log >> BITS, u64::from(log & (DOUBLE.unsigned_abs() - 1)));
+        let scaled = u64::from(DOUBLE.unsigned_abs()) + fraction;
         match power {
             0..BITS => scaled >> (BITS - power),
             BITS..64 => scaled << (power - BITS),
@@ -53,19 +54,19 @@ mod tests {
     use super::*;
 
     #[test]
-    fn numbers_come_back_to_within_half_a_percent() {
+    fn round_trip_is_within_half_a_percent() {
         for number in [1, 2, 3, 5, 255, 256, 257, 1_000, 4_999, 1 << 20, 987_654_321, 1 << 62] {
-            let back = Log::of(number).number();
-            assert!(back <= number && number - back <= number / 200, "{number} became {back}");
+            let value = Log::new(number).value();
+            assert!(value <= number && number - value <= number / 200, "{number} became {value}");
         }
-        assert_eq!((Log::of(0), Log(-1).number()), (Log(0), 0));
-        assert_eq!(Log(i32::MAX).number(), u64::MAX);
+        assert_eq!((Log::new(0), Log(-1).value()), (Log(0), 0));
+        assert_eq!(Log(i32::MAX).value(), u64::MAX);
     }
 
     #[test]
-    fn products_are_sums() {
-        let product = Log::of(1 << 20).times(Log::of(8)).over(Log::of(2));
-        assert_eq!(product, Log::of(1 << 22));
-        assert_eq!(Log::of(6).over(Log::of(3)).0, DOUBLE);
+    fn times_and_over_multiply_and_divide() {
+        let product = Log::new(1 << 20).times(Log::new(8)).over(Log::new(2));
+        assert_eq!(product, Log::new(1 << 22));
+        assert_eq!(Log::new(6).over(Log::new(3)).0, DOUBLE);
     }
 }

@@ -7,8 +7,8 @@ use crate::base::id::HostId;
 use crate::base::time::Timestamp;
 use crate::host::Host;
 
-/// A worker is expected back for as long as it has been a member. So a lab machine that is off for
-/// the weekend ranks before any number of pilots that ran for an hour and have finished since.
+/// A worker that was a member for some time is expected back within that much time. So a lab
+/// machine that is off for the weekend outranks any number of one-hour cluster pilot jobs.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Absent {
     expected_until: BTreeMap<HostId, Timestamp>,
@@ -16,7 +16,7 @@ pub(super) struct Absent {
 }
 
 impl Absent {
-    /// Adds or updates a host. Nothing waits for a closed tab, so that is left out.
+    /// Adds or updates a host. Browser tabs are skipped, as no decision waits for a closed tab.
     pub(super) fn insert(&mut self, host: &Host) {
         self.remove(host.id);
         if !host.capabilities.is_browser() {

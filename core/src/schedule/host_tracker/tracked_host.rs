@@ -8,40 +8,51 @@ use crate::base::time::{Span, Timestamp};
 use crate::host::Host;
 use crate::host::availability::AvailabilityForecast;
 
-/// Work that a host keeps in store for each slot, beyond what runs: enough that no slot waits for the network.
-pub const STOCK: Span = Span::seconds(10);
+/// The amount of work that a host queues per slot, so that no slot waits for the network.
+pub const PREFETCH: Span = Span::seconds(10);
 
-/// Who is away is taken to stay away for as long again as it has been, and at least so long.
-const AWAY_MIN: Span = Span::seconds(30);
+/// A stalled host is assumed to stay stalled as long again as it has been, and at least this long.
+const STALL_MIN: Span = Span::seconds(30);
 
-/// A host that was called to give something back is not called again before.
-const CALL_AGAIN: Span = Span::seconds(5);
+/// Minimum time between two recalls from the same host.
+const RECALL_INTERVAL: Span = Span::seconds(5);
 
-/// What a host says of itself when it comes, and when that changes.
+/// The state that a host announces when it connects, and whenever that state changes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Presence {
-    /// Who.
+    /// The announcing host.
     pub host: HostId,
-    /// How many replicas it computes side by side now; 0 while it rests.
+    /// The number of replicas that it can run concurrently now; 0 while it is paused.
     pub slots: u16,
-    /// Whether it gives back what it has not begun, when it is called to.
+    /// Whether it returns unstarted replicas when they are recalled.
     pub gives_back: bool,
 }
 
 /// A leased replica and its expected remaining time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct PendingReplica {
-    /// What it holds.
+    /// The leased replica.
     pub replica: ReplicaId,
-    /// Who holds it.
+    /// The lease holder.
     pub host: HostId,
-    /// How long it takes, once it is begun.
+    /// The estimated run time, once started.
     pub run: Span,
-    /// How long it is likely to be still until it ends.
+    /// The estimated time until the replica ends, including time in the host's queue.
     pub left: Span,
 }
 
-/// How many leases of each job the tracked hosts hold.
+/// A host's slots and queued work.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Capacity {
+    /// The number of slots.
+    pub slots: usize,
+    /// The number of slots without a lease.
+    pub free_slots: usize,
+    /// The estimated run time of the leases that are waiting for a slot.
+    pub queued: Span,
+}
+
+/// The number of leases that the tracked hosts hold, per job.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct LeaseCounts(BTreeMap<JobId, usize>);
 
@@ -63,210 +74,209 @@ impl LeaseCounts {
     }
 }
 
-/// The state of one host.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct TrackedHost {
-    /// Replicas that it computes side by side now.
+    /// The number of replicas that it can run concurrently now.
     slots: u16,
-    /// Whether it is connected.
-    pub(super) is_here: bool,
-    gives_back: bool,
-    /// Slots for which there was nothing when it asked.
-    pub(super) lacks: u16,
-    /// It was served, and may have more when less than this is in store, or nothing is in a slot.
-    pub(super) served_until: Option<Span>,
-    /// Since when it computes nothing, being away or at rest.
-    still_since: Option<Timestamp>,
-    pub(super) called_at: Option<Timestamp>,
-    pub(super) outlook: AvailabilityForecast,
-    held: Vec<Held>,
+    pub(super) is_connected: bool,
+    supports_recall: bool,
+    /// The number of slots that its last request left empty.
+    pub(super) idle_slots: u16,
+    /// If set, the host is due for a refill when it has a free slot, or less queued work than this.
+    pub(super) refill_threshold: Option<Span>,
+    /// The time since which it has been disconnected or paused.
+    stalled_since: Option<Timestamp>,
+    pub(super) recalled_at: Option<Timestamp>,
+    pub(super) availability: AvailabilityForecast,
+    leases: Vec<TrackedLease>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-struct Held {
+struct TrackedLease {
     replica: ReplicaId,
     run: Span,
-    begun_at: Option<Timestamp>,
+    started_at: Option<Timestamp>,
 }
 
 impl TrackedHost {
-    /// A host of which only leases are known, as after a restart: it may be here or not.
-    pub(super) fn unmet(now: Timestamp) -> Self {
+    /// Creates a host that is not known to be connected, such as a lease holder after a restart.
+    pub(super) fn new(now: Timestamp) -> Self {
         Self {
             slots: 0,
-            is_here: false,
-            gives_back: false,
-            lacks: 0,
-            served_until: None,
-            still_since: Some(now),
-            called_at: None,
-            outlook: AvailabilityForecast::ALWAYS,
-            held: Vec::new(),
+            is_connected: false,
+            supports_recall: false,
+            idle_slots: 0,
+            refill_threshold: None,
+            stalled_since: Some(now),
+            recalled_at: None,
+            availability: AvailabilityForecast::ALWAYS,
+            leases: Vec::new(),
         }
     }
 
-    pub(super) fn comes(&mut self, presence: Presence, now: Timestamp) {
+    pub(super) fn connect(&mut self, presence: Presence, now: Timestamp) {
         if presence.slots > 0 {
-            self.goes_on(now);
+            self.resume(now);
         }
-        (self.is_here, self.slots) = (true, presence.slots);
-        self.gives_back = presence.gives_back;
-        self.lacks = self.lacks.min(presence.slots);
+        (self.is_connected, self.slots) = (true, presence.slots);
+        self.supports_recall = presence.gives_back;
+        self.idle_slots = self.idle_slots.min(presence.slots);
         if presence.slots == 0 {
-            self.still_since = self.still_since.or(Some(now));
+            self.stalled_since = self.stalled_since.or(Some(now));
         }
     }
 
-    pub(super) fn goes(&mut self, now: Timestamp) {
-        (self.is_here, self.lacks, self.served_until) = (false, 0, None);
-        self.still_since = self.still_since.or(Some(now));
+    pub(super) fn disconnect(&mut self, now: Timestamp) {
+        (self.is_connected, self.idle_slots, self.refill_threshold) = (false, 0, None);
+        self.stalled_since = self.stalled_since.or(Some(now));
     }
 
-    /// It asks, so it is here, with its `usual` slots if it never said how many.
-    pub(super) fn meet(&mut self, usual: u16, now: Timestamp) {
-        if !self.is_here {
-            self.goes_on(now);
-            (self.is_here, self.slots) = (true, usual);
+    /// Marks a host that sent a request as connected, with `default_slots` if it announced none.
+    pub(super) fn ensure_connected(&mut self, default_slots: u16, now: Timestamp) {
+        if !self.is_connected {
+            self.resume(now);
+            (self.is_connected, self.slots) = (true, default_slots);
         }
     }
 
-    /// What it had begun goes on where it stood still.
-    fn goes_on(&mut self, now: Timestamp) {
-        let Some(since) = self.still_since.take() else { return };
-        let paused = now.since(since);
-        let begun = self.held.iter_mut().filter_map(|held| held.begun_at.as_mut());
-        begun.for_each(|at| *at = at.plus(paused));
+    /// Ends a stall, and shifts the start times of running leases by its length.
+    fn resume(&mut self, now: Timestamp) {
+        let Some(since) = self.stalled_since.take() else { return };
+        let stall = now.since(since);
+        let started = self.leases.iter_mut().filter_map(|lease| lease.started_at.as_mut());
+        started.for_each(|at| *at = at.plus(stall));
     }
 
-    pub(super) fn take(&mut self, replica: ReplicaId, run: Span, leases: &mut LeaseCounts) {
-        self.release(|held| held == replica, leases);
-        leases.add(replica);
-        self.held.push(Held { replica, run, begun_at: None });
-        self.lacks = 0;
+    pub(super) fn add_lease(&mut self, replica: ReplicaId, run: Span, counts: &mut LeaseCounts) {
+        self.release(|lease| lease == replica, counts);
+        counts.add(replica);
+        self.leases.push(TrackedLease { replica, run, started_at: None });
+        self.idle_slots = 0;
     }
 
-    /// Forgets what it holds no lease on any more, and takes up what nobody has told of; whether it may have more now.
-    pub(super) fn keep(&mut self, host: &Host, now: Timestamp, leases: &mut LeaseCounts) -> bool {
-        let before = self.held.len();
-        self.release(|held| host.lease(held).is_none(), leases);
-        let is_less = self.held.len() < before;
-        if self.held.len() < host.leases.len() {
-            self.find(host, leases);
+    /// Drops ended leases and adds untracked ones. Returns whether the host is due for a refill.
+    pub(super) fn sync(&mut self, host: &Host, now: Timestamp, counts: &mut LeaseCounts) -> bool {
+        let old_count = self.leases.len();
+        self.release(|lease| host.lease(lease).is_none(), counts);
+        let has_fewer = self.leases.len() < old_count;
+        if self.leases.len() < host.leases.len() {
+            self.add_untracked(host, counts);
         }
-        self.begin(now);
-        is_less && self.is_hungry()
+        self.start_queued(now);
+        has_fewer && self.take_refill()
     }
 
-    fn release(&mut self, is_gone: impl Fn(ReplicaId) -> bool, leases: &mut LeaseCounts) {
-        let gone = self.held.extract_if(.., |held| is_gone(held.replica));
-        gone.for_each(|held| leases.remove(held.replica));
+    fn release(&mut self, has_ended: impl Fn(ReplicaId) -> bool, counts: &mut LeaseCounts) {
+        let ended = self.leases.extract_if(.., |lease| has_ended(lease.replica));
+        ended.for_each(|lease| counts.remove(lease.replica));
     }
 
-    fn find(&mut self, host: &Host, leases: &mut LeaseCounts) {
-        for lease in &host.leases {
-            if !self.held.iter().any(|held| held.replica == lease.replica) {
-                leases.add(lease.replica);
-                self.held.push(Held { replica: lease.replica, run: STOCK, begun_at: None });
+    fn add_untracked(&mut self, host: &Host, counts: &mut LeaseCounts) {
+        for replica in host.leases.iter().map(|lease| lease.replica) {
+            if !self.leases.iter().any(|lease| lease.replica == replica) {
+                counts.add(replica);
+                self.leases.push(TrackedLease { replica, run: PREFETCH, started_at: None });
             }
         }
     }
 
-    /// What comes next begins in slots that have nothing to do.
-    pub(super) fn begin(&mut self, now: Timestamp) {
-        let begun = self.held.iter().filter(|held| held.begun_at.is_some()).count();
-        let free = usize::from(self.present_slots()).saturating_sub(begun);
-        let waiting = self.held.iter_mut().filter(|held| held.begun_at.is_none());
-        waiting.take(free).for_each(|held| held.begun_at = Some(now));
+    /// Assumes that queued leases start as soon as slots are free.
+    pub(super) fn start_queued(&mut self, now: Timestamp) {
+        let started = self.leases.iter().filter(|lease| lease.started_at.is_some()).count();
+        let free = usize::from(self.active_slots()).saturating_sub(started);
+        let queued = self.leases.iter_mut().filter(|lease| lease.started_at.is_none());
+        queued.take(free).for_each(|lease| lease.started_at = Some(now));
     }
 
-    pub(super) fn present_slots(&self) -> u16 {
-        if self.is_here { self.slots } else { 0 }
+    pub(super) fn active_slots(&self) -> u16 {
+        if self.is_connected { self.slots } else { 0 }
     }
 
-    pub(super) fn is_resting(&self) -> bool {
-        self.is_here && self.slots == 0
+    pub(super) fn is_paused(&self) -> bool {
+        self.is_connected && self.slots == 0
     }
 
-    pub(super) fn is_forgettable(&self) -> bool {
-        !self.is_here && self.held.is_empty()
+    pub(super) fn is_unused(&self) -> bool {
+        !self.is_connected && self.leases.is_empty()
     }
 
-    fn waiting(&self) -> impl DoubleEndedIterator<Item = &Held> {
-        self.held.iter().filter(|held| held.begun_at.is_none())
+    fn queued(&self) -> impl DoubleEndedIterator<Item = &TrackedLease> {
+        self.leases.iter().filter(|lease| lease.started_at.is_none())
     }
 
-    pub(super) fn holds(&self) -> bool {
-        !self.held.is_empty()
+    pub(super) fn has_leases(&self) -> bool {
+        !self.leases.is_empty()
     }
 
-    pub(super) fn has_stock(&self) -> bool {
-        self.waiting().next().is_some()
+    pub(super) fn has_queued(&self) -> bool {
+        self.queued().next().is_some()
     }
 
-    /// How much work waits for a slot; what is long counts as no more than a slot may have in store.
-    fn stock(&self) -> Span {
-        self.waiting().fold(Span::ZERO, |sum, held| sum.plus(held.run.min(STOCK)))
+    /// The queued work. Each lease counts as at most [`PREFETCH`].
+    fn queued_work(&self) -> Span {
+        self.queued().fold(Span::ZERO, |sum, lease| sum.plus(lease.run.min(PREFETCH)))
     }
 
-    pub(super) fn room(&self, usual: u16) -> (usize, usize, Span) {
-        let slots = usize::from(if self.is_here { self.slots } else { usual });
-        (slots, slots.saturating_sub(self.held.len()), self.stock())
+    pub(super) fn capacity(&self, default_slots: u16) -> Capacity {
+        let slots = usize::from(if self.is_connected { self.slots } else { default_slots });
+        let free_slots = slots.saturating_sub(self.leases.len());
+        Capacity { slots, free_slots, queued: self.queued_work() }
     }
 
-    fn is_hungry(&mut self) -> bool {
-        let has_free = self.held.len() < usize::from(self.present_slots());
-        let is_hungry = self.served_until.is_some_and(|until| has_free || self.stock() < until);
-        if is_hungry {
-            self.served_until = None;
+    /// Returns whether the host is due for a refill, and if so clears its threshold.
+    fn take_refill(&mut self) -> bool {
+        let has_free = self.leases.len() < usize::from(self.active_slots());
+        let is_due = self.refill_threshold.is_some_and(|min| has_free || self.queued_work() < min);
+        if is_due {
+            self.refill_threshold = None;
         }
-        is_hungry
+        is_due
     }
 
-    pub(super) fn may_be_called(&self, now: Timestamp) -> bool {
-        let is_time = self.called_at.is_none_or(|at| now.since(at) >= CALL_AGAIN);
-        self.is_here && self.gives_back && is_time
+    pub(super) fn may_recall(&self, now: Timestamp) -> bool {
+        let is_allowed = self.recalled_at.is_none_or(|at| now.since(at) >= RECALL_INTERVAL);
+        self.is_connected && self.supports_recall && is_allowed
     }
 
-    /// What it has not begun, the last first, with how long all before that is likely to take.
-    pub(super) fn in_store(&self, host: HostId, now: Timestamp) -> Vec<PendingReplica> {
-        let begun: usize = self.held.len() - self.waiting().count();
-        let mut held: Vec<PendingReplica> = self.held(host, now).skip(begun).collect();
-        held.reverse();
-        held
+    /// The unstarted replicas, in reverse queue order.
+    pub(super) fn unstarted(&self, host: HostId, now: Timestamp) -> Vec<PendingReplica> {
+        let started: usize = self.leases.len() - self.queued().count();
+        let mut replicas: Vec<PendingReplica> = self.pending(host, now).skip(started).collect();
+        replicas.reverse();
+        replicas
     }
 
-    /// What it holds, in the order in which it comes to it, with how long each is likely to take still.
-    pub(super) fn held(
+    /// All leased replicas in execution order, each with its estimated remaining time.
+    pub(super) fn pending(
         &self,
         host: HostId,
         now: Timestamp,
     ) -> impl Iterator<Item = PendingReplica> {
-        let away = self.still_since.map_or(Span::ZERO, |since| now.since(since).max(AWAY_MIN));
-        let now = self.still_since.unwrap_or(now);
+        let stall = self.stalled_since.map_or(Span::ZERO, |since| now.since(since).max(STALL_MIN));
+        let now = self.stalled_since.unwrap_or(now);
         let slots = u64::from(self.slots.max(1));
-        let begun = self.held.iter().filter(|held| held.begun_at.is_some());
-        let waiting = self.waiting().scan(Span::ZERO, move |before, held| {
-            let left = Span(before.0 / slots).plus(held.run);
-            *before = before.plus(held.run);
-            Some((held, left))
+        let started = self.leases.iter().filter(|lease| lease.started_at.is_some());
+        let queued = self.queued().scan(Span::ZERO, move |work_ahead, lease| {
+            let left = Span(work_ahead.0 / slots).plus(lease.run);
+            *work_ahead = work_ahead.plus(lease.run);
+            Some((lease, left))
         });
-        let running = begun.map(move |held| (held, held.left(now)));
-        let next_free = self.held.iter().filter(|held| held.begun_at.is_some());
-        let next_free = next_free.map(|held| held.left(now)).min().unwrap_or_default();
-        let waiting = waiting.map(move |(held, left)| (held, left.plus(next_free)));
-        running.chain(waiting).map(move |(held, left)| PendingReplica {
-            replica: held.replica,
+        let running = started.map(move |lease| (lease, lease.time_left(now)));
+        let next_free = running.clone().map(|(_, left)| left).min().unwrap_or_default();
+        let queued = queued.map(move |(lease, left)| (lease, left.plus(next_free)));
+        running.chain(queued).map(move |(lease, left)| PendingReplica {
+            replica: lease.replica,
             host,
-            run: held.run,
-            left: left.plus(away),
+            run: lease.run,
+            left: left.plus(stall),
         })
     }
 }
 
-impl Held {
-    /// What is over its time is taken to need half as long again as it has run.
-    fn left(&self, now: Timestamp) -> Span {
-        let ran = self.begun_at.map_or(Span::ZERO, |at| now.since(at));
-        if ran < self.run { self.run.minus(ran) } else { Span(ran.0 / 2) }
+impl TrackedLease {
+    /// The estimated remaining run time. An overdue lease is assumed to need half its elapsed time.
+    fn time_left(&self, now: Timestamp) -> Span {
+        let elapsed = self.started_at.map_or(Span::ZERO, |at| now.since(at));
+        if elapsed < self.run { self.run.minus(elapsed) } else { Span(elapsed.0 / 2) }
     }
 }

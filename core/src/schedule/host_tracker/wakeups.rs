@@ -1,11 +1,11 @@
-//! When hosts should ask for work again, because work that was withheld from them becomes theirs.
+//! Timers that make a host repeat its lease request when withheld work becomes available to it.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::base::id::HostId;
 use crate::base::time::Timestamp;
 
-/// The earliest wakeup of each host. A restart may lose them, since every host then asks anew.
+/// The earliest wakeup of each host. A restart can lose them, since all hosts then send requests.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Wakeups {
     by_host: BTreeMap<HostId, Timestamp>,

@@ -1,21 +1,22 @@
-//! For how many slots each project fetches.
+//! Divides a machine's slots among projects, to decide how much work each one fetches.
 
-/// For how many of the machine's slots a project of that share is to have leases, where the others that have work have
-/// those shares. Together they are at most one for each project more than there are slots: every project with a
-/// share has work for one slot at least, and one that is alone has work for all.
+/// The number of slots for which a project should hold leases, given its share and the shares of
+/// the other projects that have work.
 ///
-/// A project without a share fetches nothing while another one that has a share has work.
+/// The result is rounded up, so every project with a share has work for at least one slot, and the
+/// total exceeds `slots` by at most one per project. A project with a share of 0 fetches nothing
+/// while a project with a share has work.
 #[must_use]
 pub fn slots_for(share: u32, others: &[u32], slots: u32) -> u32 {
-    let has_rival = others.iter().any(|other| *other > 0);
-    let (share, others): (u64, u64) = match (share, has_rival) {
+    let others_have_share = others.iter().any(|other| *other > 0);
+    let (share, others): (u64, u64) = match (share, others_have_share) {
         (0, true) => return 0,
-        // Those that have no share are equals.
+        // Projects that all have a share of 0 split the slots equally.
         (0, false) => (1, others.len() as u64),
         (share, _) => (share.into(), others.iter().map(|other| u64::from(*other)).sum()),
     };
-    let part = (u64::from(slots) * share).div_ceil(share + others);
-    u32::try_from(part).unwrap_or(slots)
+    let portion = (u64::from(slots) * share).div_ceil(share + others);
+    u32::try_from(portion).unwrap_or(slots)
 }
 
 #[cfg(test)]
@@ -30,14 +31,14 @@ mod tests {
     }
 
     #[test]
-    fn who_is_alone_has_all_slots() {
+    fn only_project_gets_all_slots() {
         assert_eq!([slots_for(1, &[], 8), slots_for(0, &[], 8)], [8, 8]);
         assert_eq!(slots_for(1, &[0, 0], 8), 8);
         assert_eq!(slots_for(5, &[5], 0), 0);
     }
 
     #[test]
-    fn who_has_no_share_fetches_only_beside_its_equals() {
+    fn zero_share_fetches_only_if_all_shares_are_zero() {
         assert_eq!(slots_for(0, &[1], 8), 0);
         assert_eq!(slots_for(0, &[0], 8), 4);
     }

@@ -1,9 +1,22 @@
-//! The cases. Each begins with an empty store and panics if something is not as it should be.
+//! General conformance cases. Each starts with an empty store and panics on a mismatch.
+
+#[doc(hidden)]
+pub use {
+    contributions_are_summed_by_host as vouchers_are_summed_by_host,
+    engine_completes_a_job as an_engine_works_over_it,
+    last_ids_are_the_largest as ids_go_on_after_the_largest,
+    newly_ready_units_are_counted_by_job as waking_units_are_counted_by_job,
+    reads_match_the_memory_store as it_agrees_with_the_memory_store,
+    rollback_discards_writes as what_was_rolled_back_never_was,
+    units_are_found_by_voter as units_are_found_by_who_vouched,
+    writes_survive_reopening as what_was_written_survives_reopening,
+};
 
 use super::rows::{
-    self, account, digest, grant, host, invites, job, key, part, ready, unit, volunteer,
+    self, account, digest, grant, host, invites, job, job_stats, key, put_host, put_job, ready,
+    unit, volunteer,
 };
-use super::{Fixture, story, twin};
+use super::{Fixture, differential, engine_run};
 use crate::base::id::{HostId, JobId, UnitId, VolunteerId};
 use crate::base::time::Timestamp;
 use crate::credit::ledger::{Entry, Head, Kind};
@@ -25,24 +38,24 @@ pub fn an_empty_store_has_nothing(fixture: &mut dyn Fixture) -> Outcome {
     assert_eq!(store.next_ready_at(Timestamp(0))?, None);
     assert_eq!(store.ledger(0, 10)?, []);
     assert_eq!(store.ledger_head()?, Head::EMPTY);
-    assert_eq!(store.vouchers(JobId(1), 10)?, []);
+    assert_eq!(store.vouchers(JobId(1), 10)?, []); // `vouchers`: contributing hosts
+    // `units_vouched` lists the units that the host voted for.
     assert_eq!(store.units_vouched(HostId(1), JobId(0).unit(0), 10)?, []);
     Ok(())
 }
 
-/// Rows of every kind, in every state, with every field.
+/// Every kind of row is read back unchanged, in every state.
 pub fn every_row_is_read_back(fixture: &mut dyn Fixture) -> Outcome {
     let store = fixture.store();
     let mut hosts = vec![host(1, &[]), host(2, &[7, 6])];
     hosts.extend(rows::hosts());
-    let (ada, nobody) = (volunteer(1, Some("Ada")), volunteer(2, None));
-    let mut writes: Vec<Write> =
-        rows::jobs().into_iter().map(Box::new).map(Write::PutJob).collect();
+    let (ada, anonymous) = (volunteer(1, Some("Ada")), volunteer(2, None));
+    let mut writes: Vec<Write> = rows::jobs().into_iter().map(put_job).collect();
     writes.extend(rows::units(JobId(1)).into_iter().map(Write::PutUnit));
-    writes.extend(hosts.iter().cloned().map(Box::new).map(Write::PutHost));
-    writes.extend([ada.clone(), nobody.clone()].map(Write::PutVolunteer));
+    writes.extend(hosts.iter().cloned().map(put_host));
+    writes.extend([ada.clone(), anonymous.clone()].map(Write::PutVolunteer));
     writes.extend(invites().into_iter().map(Write::PutInvite));
-    writes.push(Write::PutPart(part(1, 2)));
+    writes.push(Write::PutPart(job_stats(1, 2))); // `PutPart`: a host's audit counts
     writes.push(Write::PutAccount(account(1)));
     store.apply(writes)?;
 
@@ -59,51 +72,48 @@ pub fn every_row_is_read_back(fixture: &mut dyn Fixture) -> Outcome {
     }
     assert_eq!(store.volunteer_by_name("Ada")?, Some(ada));
     assert_eq!(store.volunteer_by_name("Bob")?, None);
-    assert_eq!(store.volunteer(VolunteerId(2))?, Some(nobody));
+    assert_eq!(store.volunteer(VolunteerId(2))?, Some(anonymous));
     for invite in invites() {
         assert_eq!(store.invite(&invite.token)?, Some(invite));
     }
-    assert_eq!(store.part(JobId(1), HostId(2))?, Some(part(1, 2)));
-    assert_eq!(store.part(JobId(2), HostId(1))?, None);
+    assert_eq!(store.part(JobId(1), HostId(2))?, Some(job_stats(1, 2)));
+    assert_eq!(store.part(JobId(2), HostId(1))?, None); // `part`: a host's audit counts
     assert_eq!(store.account(&key(1))?, Some(account(1)));
     assert_eq!((store.account(&key(2))?, store.invite(&digest(1))?), (None, None));
     Ok(())
 }
 
-/// The last put of an id is what is read, also when both come in one batch.
+/// The last put of an id wins, even within one batch.
 pub fn a_put_replaces_the_row(fixture: &mut dyn Fixture) -> Outcome {
     let store = fixture.store();
     let id = JobId(1).unit(3);
     store.apply(vec![Write::PutUnit(unit(id)), Write::PutUnit(ready(id, 5))])?;
     assert_eq!(store.unit(id)?, Some(ready(id, 5)));
-    store.apply(vec![
-        Write::PutHost(Box::new(host(1, &[9]))),
-        Write::PutHost(Box::new(host(1, &[]))),
-    ])?;
+    store.apply(vec![put_host(host(1, &[9])), put_host(host(1, &[]))])?;
     assert_eq!(store.host(HostId(1))?, Some(host(1, &[])));
     assert_eq!(store.next_deadline_at()?, None);
     Ok(())
 }
 
-/// The largest id of each kind, whatever the order of writing.
-pub fn ids_go_on_after_the_largest(fixture: &mut dyn Fixture) -> Outcome {
+/// `last_ids` returns the largest id of each kind, regardless of write order.
+pub fn last_ids_are_the_largest(fixture: &mut dyn Fixture) -> Outcome {
     let store = fixture.store();
     store.apply(vec![
-        Write::PutJob(Box::new(job(7))),
-        Write::PutJob(Box::new(job(2))),
-        Write::PutHost(Box::new(host(3, &[]))),
+        put_job(job(7)),
+        put_job(job(2)),
+        put_host(host(3, &[])),
         Write::PutVolunteer(volunteer(5, None)),
     ])?;
     assert_eq!(store.last_ids()?, LastIds { job: 7, host: 3, volunteer: 5, act: 0 });
     Ok(())
 }
 
-/// Pages of jobs, of everybody and of one submitter.
+/// Jobs are paged newest first, optionally filtered by submitter.
 pub fn jobs_are_paged_newest_first(fixture: &mut dyn Fixture) -> Outcome {
     let store = fixture.store();
-    let own = |id| Job { submitter: key(5), ..job(id) };
-    let jobs = [job(1), own(2), job(3), own(4), own(5)];
-    store.apply(jobs.map(Box::new).map(Write::PutJob).to_vec())?;
+    let selected = |id| Job { submitter: key(5), ..job(id) };
+    let jobs = [job(1), selected(2), job(3), selected(4), selected(5)];
+    store.apply(jobs.map(put_job).to_vec())?;
     let ids = |jobs: Vec<Job>| jobs.iter().map(|job| job.id.0).collect::<Vec<_>>();
     assert_eq!(ids(store.jobs(None, None, 2)?), [5, 4]);
     assert_eq!(ids(store.jobs(None, Some(JobId(4)), 2)?), [3, 2]);
@@ -113,62 +123,62 @@ pub fn jobs_are_paged_newest_first(fixture: &mut dyn Fixture) -> Outcome {
     Ok(())
 }
 
-/// Open jobs and those that are being cancelled, as they change.
+/// The lists of open jobs and of jobs being cancelled (`jobs_swept`) follow state changes.
 pub fn jobs_are_found_by_state(fixture: &mut dyn Fixture) -> Outcome {
     let store = fixture.store();
     let ids = |jobs: Vec<Job>| jobs.iter().map(|job| job.id.0).collect::<Vec<_>>();
-    store.apply((1..6).rev().map(job).map(Box::new).map(Write::PutJob).collect())?;
+    store.apply((1..6).rev().map(job).map(put_job).collect())?;
     assert_eq!(ids(store.jobs_open(3)?), [1, 2, 3]);
     assert_eq!(ids(store.jobs_swept(3)?), [0; 0]);
-    let into = |state, id| Write::PutJob(Box::new(Job { state, ..job(id) }));
+    let put = |state, id| put_job(Job { state, ..job(id) });
     let cancelling = JobState::Cancelling { next: 0 };
-    store.apply(vec![into(cancelling, 4), into(JobState::Finished, 2), into(cancelling, 1)])?;
+    store.apply(vec![put(cancelling, 4), put(JobState::Finished, 2), put(cancelling, 1)])?;
     assert_eq!(ids(store.jobs_open(9)?), [3, 5]);
     assert_eq!(ids(store.jobs_swept(9)?), [1, 4]);
-    store.apply(vec![into(JobState::Cancelled, 1)])?;
+    store.apply(vec![put(JobState::Cancelled, 1)])?;
     assert_eq!(ids(store.jobs_swept(9)?), [4]);
     Ok(())
 }
 
-/// A job that was deleted keeps its number and its row; its manifest may become another job.
+/// A deleted job keeps its id and its row, and its manifest can be submitted again.
 pub fn deleted_jobs_are_found_by_number_only(fixture: &mut impl Fixture) -> Result<(), StoreError> {
     let store = fixture.store();
     let deleted = |state| Job { state, deleted_at: Some(Timestamp(9)), ..job(1) };
-    store.apply(vec![Write::PutJob(Box::new(job(1))), Write::PutJob(Box::new(job(2)))])?;
-    let swept = deleted(JobState::Cancelling { next: 3 });
-    store.apply(vec![Write::PutJob(Box::new(swept.clone()))])?;
-    assert_eq!(store.jobs_swept(9)?, std::slice::from_ref(&swept));
-    assert_eq!(store.job(JobId(1))?, Some(swept));
+    store.apply(vec![put_job(job(1)), put_job(job(2))])?;
+    let deleting = deleted(JobState::Cancelling { next: 3 });
+    store.apply(vec![put_job(deleting.clone())])?;
+    assert_eq!(store.jobs_swept(9)?, std::slice::from_ref(&deleting));
+    assert_eq!(store.job(JobId(1))?, Some(deleting));
     assert_eq!(store.job_by_manifest(&job(1).manifest)?, None);
     assert_eq!(store.jobs(None, None, 9)?, [job(2)]);
     assert_eq!(store.jobs(Some(&job(1).submitter), None, 9)?, [job(2)]);
 
-    let again = Job { manifest: job(1).manifest, ..job(3) };
-    let gone = deleted(JobState::Cancelled);
-    let writes = [again.clone(), gone.clone()].map(Box::new).map(Write::PutJob);
+    let resubmitted = Job { manifest: job(1).manifest, ..job(3) };
+    let cancelled = deleted(JobState::Cancelled);
+    let writes = [resubmitted.clone(), cancelled.clone()].map(put_job);
     store.apply(writes.to_vec())?;
-    assert_eq!(store.job_by_manifest(&again.manifest)?, Some(again));
-    assert_eq!(store.job(JobId(1))?, Some(gone));
+    assert_eq!(store.job_by_manifest(&resubmitted.manifest)?, Some(resubmitted));
+    assert_eq!(store.job(JobId(1))?, Some(cancelled));
     assert_eq!(store.jobs_swept(9)?, []);
     assert_eq!(store.last_ids()?.job, 3);
     Ok(())
 }
 
-/// Pages of one job's units, up to the largest index there is.
+/// A job's units are paged by index, up to `u32::MAX`.
 pub fn units_are_paged_by_index(fixture: &mut dyn Fixture) -> Outcome {
     let store = fixture.store();
     let others = [JobId(1).unit(u32::MAX), JobId(3).unit(0)];
-    let own = [0, 1, 5, u32::MAX].map(|index| JobId(2).unit(index));
-    let all = own.into_iter().chain(others);
+    let selected = [0, 1, 5, u32::MAX].map(|index| JobId(2).unit(index));
+    let all = selected.into_iter().chain(others);
     store.apply(all.rev().map(|id| Write::PutUnit(unit(id))).collect())?;
-    assert_eq!(unit_ids(store.units(JobId(2), 0, 9)?), own);
-    assert_eq!(unit_ids(store.units(JobId(2), 0, 2)?), own[..2]);
-    assert_eq!(unit_ids(store.units(JobId(2), 2, 9)?), own[2..]);
+    assert_eq!(unit_ids(store.units(JobId(2), 0, 9)?), selected);
+    assert_eq!(unit_ids(store.units(JobId(2), 0, 2)?), selected[..2]);
+    assert_eq!(unit_ids(store.units(JobId(2), 2, 9)?), selected[2..]);
     assert_eq!(unit_ids(store.units(JobId(4), 0, 9)?), []);
     Ok(())
 }
 
-/// Units that want a replica now, and only those.
+/// Only units that need a replica now are returned, in index order.
 pub fn ready_units_are_found_in_order(fixture: &mut dyn Fixture) -> Outcome {
     let store = fixture.store();
     let at = |index| JobId(2).unit(index);
@@ -191,14 +201,14 @@ pub fn ready_units_are_found_in_order(fixture: &mut dyn Fixture) -> Outcome {
     Ok(())
 }
 
-/// Units whose pause ends within a span, and when the next one does.
-pub fn waking_units_are_counted_by_job(fixture: &mut dyn Fixture) -> Outcome {
+/// `units_waking` counts each job's units that become ready within a time range.
+pub fn newly_ready_units_are_counted_by_job(fixture: &mut dyn Fixture) -> Outcome {
     let store = fixture.store();
     let units = [(1, 0, 10), (1, 1, 20), (1, 2, 30), (2, 0, 20), (2, 1, 21)];
     let row = |(job, index, at)| Write::PutUnit(ready(JobId(job).unit(index), at));
     store.apply(units.map(row).to_vec())?;
-    let waking = store.units_waking(Timestamp(10), Timestamp(21))?;
-    assert_eq!(waking, [(JobId(1), 1), (JobId(2), 2)]);
+    let counts = store.units_waking(Timestamp(10), Timestamp(21))?;
+    assert_eq!(counts, [(JobId(1), 1), (JobId(2), 2)]);
     assert_eq!(store.units_waking(Timestamp(30), Timestamp(99))?, []);
     assert_eq!(store.next_ready_at(Timestamp(0))?, Some(Timestamp(10)));
     assert_eq!(store.next_ready_at(Timestamp(10))?, Some(Timestamp(20)));
@@ -206,7 +216,7 @@ pub fn waking_units_are_counted_by_job(fixture: &mut dyn Fixture) -> Outcome {
     Ok(())
 }
 
-/// Validated units of all jobs, page by page.
+/// The validated units of all jobs are paged by id, and omitted once they are done.
 pub fn validated_units_are_found_until_they_are_done(fixture: &mut dyn Fixture) -> Outcome {
     let store = fixture.store();
     let ids = [JobId(1).unit(8), JobId(2).unit(0), JobId(2).unit(3)];
@@ -221,24 +231,24 @@ pub fn validated_units_are_found_until_they_are_done(fixture: &mut dyn Fixture) 
     Ok(())
 }
 
-/// Hosts by the first of their leases' ends.
+/// Hosts are ordered by their earliest lease deadline.
 pub fn hosts_are_due_by_their_first_deadline(fixture: &mut dyn Fixture) -> Outcome {
     let store = fixture.store();
     let hosts = [host(1, &[30, 99]), host(2, &[]), host(3, &[50, 20]), host(4, &[31])];
-    store.apply(hosts.clone().map(Box::new).map(Write::PutHost).to_vec())?;
+    store.apply(hosts.clone().map(put_host).to_vec())?;
     assert_eq!(store.next_deadline_at()?, Some(Timestamp(20)));
     let ids = |hosts: Vec<Host>| hosts.iter().map(|host| host.id.0).collect::<Vec<_>>();
     assert_eq!(ids(store.hosts_due(Timestamp(30), 9)?), [3, 1]);
     assert_eq!(ids(store.hosts_due(Timestamp(30), 1)?), [3]);
     assert_eq!(ids(store.hosts_due(Timestamp(19), 9)?), [0; 0]);
-    store.apply(vec![Write::PutHost(Box::new(host(3, &[50])))])?;
+    store.apply(vec![put_host(host(3, &[50]))])?;
     assert_eq!(ids(store.hosts_due(Timestamp(50), 9)?), [1, 4, 3]);
     assert_eq!(ids(store.hosts(None, 3)?), [1, 2, 3]);
     assert_eq!(ids(store.hosts(Some(HostId(2)), 3)?), [3, 4]);
     Ok(())
 }
 
-/// Rows of the ledger in the order of appending, page by page, and where it ends.
+/// Ledger rows are paged in append order, and the head follows each append.
 pub fn the_ledger_keeps_its_order(fixture: &mut dyn Fixture) -> Outcome {
     let store = fixture.store();
     let mut head = Head::EMPTY;
@@ -257,17 +267,17 @@ pub fn the_ledger_keeps_its_order(fixture: &mut dyn Fixture) -> Outcome {
     Ok(())
 }
 
-/// Who has credit for a job: nobody from whom all was taken back.
-pub fn vouchers_are_summed_by_host(fixture: &mut dyn Fixture) -> Outcome {
+/// A job's contributors (`vouchers`) exclude hosts whose credit was all revoked.
+pub fn contributions_are_summed_by_host(fixture: &mut dyn Fixture) -> Outcome {
     let store = fixture.store();
     let mut head = Head::EMPTY;
     let mut row = |job: u64, index, host, kind| {
         let entry = Entry { kind, ..grant(JobId(job).unit(index).replica(0), host) };
         Write::AppendLedger(head.append(entry))
     };
-    let (paid, back) = (Kind::Grant, Kind::TakeBack);
+    let (paid, revoked) = (Kind::Grant, Kind::TakeBack);
     store.apply(vec![row(1, 0, 7, paid), row(1, 1, 3, paid), row(2, 0, 3, paid)])?;
-    store.apply(vec![row(1, 2, 7, paid), row(1, 3, 5, paid), row(1, 3, 5, back)])?;
+    store.apply(vec![row(1, 2, 7, paid), row(1, 3, 5, paid), row(1, 3, 5, revoked)])?;
     let voucher = |host, replicas| Voucher {
         host: HostId(host),
         volunteer: VolunteerId(host + 100),
@@ -275,76 +285,73 @@ pub fn vouchers_are_summed_by_host(fixture: &mut dyn Fixture) -> Outcome {
     };
     assert_eq!(store.vouchers(JobId(1), 9)?, [voucher(3, 1), voucher(7, 2)]);
     assert_eq!(store.vouchers(JobId(1), 1)?, [voucher(3, 1)]);
-    store.apply(vec![row(1, 0, 7, back), row(1, 3, 5, paid)])?;
+    store.apply(vec![row(1, 0, 7, revoked), row(1, 3, 5, paid)])?;
     assert_eq!(store.vouchers(JobId(1), 9)?, [voucher(3, 1), voucher(5, 1), voucher(7, 1)]);
     Ok(())
 }
 
-/// The units of a host in order, each once however often it was noted.
-pub fn units_are_found_by_who_vouched(fixture: &mut dyn Fixture) -> Outcome {
+/// The units that a host voted for are returned in order, without duplicates.
+pub fn units_are_found_by_voter(fixture: &mut dyn Fixture) -> Outcome {
     let store = fixture.store();
-    let vouch = |host, unit| Write::Vouch { host: HostId(host), unit };
-    let own = [JobId(1).unit(4), JobId(1).unit(u32::MAX), JobId(2).unit(0)];
-    let all = own.into_iter().rev().chain(own).map(|unit| vouch(7, unit));
-    store.apply(all.chain([vouch(6, JobId(1).unit(5)), vouch(8, JobId(1).unit(5))]).collect())?;
-    let found = |from, limit| store.units_vouched(HostId(7), from, limit);
-    assert_eq!(found(JobId(0).unit(0), 9)?, own);
-    assert_eq!(found(JobId(0).unit(0), 2)?, own[..2]);
-    assert_eq!(found(own[0].after(), 9)?, own[1..]);
-    assert_eq!(found(own[1].after(), 9)?, own[2..]);
-    assert_eq!(found(own[2].after(), 9)?, []);
+    let vote = |host, unit| Write::Vouch { host: HostId(host), unit };
+    let selected = [JobId(1).unit(4), JobId(1).unit(u32::MAX), JobId(2).unit(0)];
+    let all = selected.into_iter().rev().chain(selected).map(|unit| vote(7, unit));
+    store.apply(all.chain([vote(6, JobId(1).unit(5)), vote(8, JobId(1).unit(5))]).collect())?;
+    let lookup = |from, limit| store.units_vouched(HostId(7), from, limit);
+    assert_eq!(lookup(JobId(0).unit(0), 9)?, selected);
+    assert_eq!(lookup(JobId(0).unit(0), 2)?, selected[..2]);
+    assert_eq!(lookup(selected[0].after(), 9)?, selected[1..]);
+    assert_eq!(lookup(selected[1].after(), 9)?, selected[2..]);
+    assert_eq!(lookup(selected[2].after(), 9)?, []);
     Ok(())
 }
 
-/// Of a host that contradicted itself, the first proof is kept.
+/// Only the first proof of equivocation is retained for each host.
 pub fn the_first_evidence_of_each_host_stays(fixture: &mut dyn Fixture) -> Outcome {
     let store = fixture.store();
-    let keep = |host, work| Write::KeepEvidence {
+    let evidence = |host, work| Write::KeepEvidence {
         host: HostId(host),
         of: Box::new(rows::equivocation(work)),
     };
-    store.apply(vec![keep(2, 1), keep(2, 2), keep(1, u64::MAX)])?;
-    store.apply(vec![keep(1, 4)])?;
-    let found = [1, 2, 3].map(|host| store.evidence(HostId(host)));
-    let [first, second, none] = found;
+    store.apply(vec![evidence(2, 1), evidence(2, 2), evidence(1, u64::MAX)])?;
+    store.apply(vec![evidence(1, 4)])?;
+    let lookup = [1, 2, 3].map(|host| store.evidence(HostId(host)));
+    let [first, second, none] = lookup;
     assert_eq!(first?, Some(rows::equivocation(u64::MAX)));
     assert_eq!(second?, Some(rows::equivocation(1)));
     assert_eq!(none?, None);
     Ok(())
 }
 
-/// Rows of every kind are there after closing and opening.
-pub fn what_was_written_survives_reopening(fixture: &mut dyn Fixture) -> Outcome {
-    fixture.store().apply(twin::one_of_each())?;
+/// Every kind of row still exists after the store is reopened.
+pub fn writes_survive_reopening(fixture: &mut dyn Fixture) -> Outcome {
+    fixture.store().apply(differential::one_of_each())?;
     fixture.reopen();
-    twin::assert_has_one_of_each(fixture.store())
+    differential::assert_equal(fixture.store(), &differential::one_of_each())
 }
 
-/// A transaction that is given up leaves no trace, in no row and in no index.
-pub fn what_was_rolled_back_never_was(fixture: &mut dyn Fixture) -> Outcome {
-    let before =
-        [Write::PutJob(Box::new(job(9))), Write::PutHost(Box::new(host(9, &[40])))].to_vec();
+/// A rolled-back transaction changes no row and no index.
+pub fn rollback_discards_writes(fixture: &mut dyn Fixture) -> Outcome {
+    let before = [put_job(job(9)), put_host(host(9, &[40]))].to_vec();
     fixture.store().apply(before.clone())?;
     let mut applied = Ok(());
     fixture.roll_back(&mut |store| {
-        let change = vec![
-            Write::PutJob(Box::new(Job { state: JobState::Finished, ..job(9) })),
-            Write::PutHost(Box::new(host(9, &[10]))),
-        ];
-        applied = store.apply(change).and_then(|()| store.apply(twin::one_of_each()));
+        let change =
+            vec![put_job(Job { state: JobState::Finished, ..job(9) }), put_host(host(9, &[10]))];
+        applied = store.apply(change).and_then(|()| store.apply(differential::one_of_each()));
     });
     applied?;
-    twin::assert_equal(fixture.store(), &before)
+    differential::assert_equal(fixture.store(), &before)
 }
 
-/// A small job from submission to its end, with all invariants checked.
-pub fn an_engine_works_over_it(fixture: &mut dyn Fixture) -> Outcome {
-    story::compute_a_job(fixture)
+/// The engine runs a small job from submission to completion, and all invariants hold.
+pub fn engine_completes_a_job(fixture: &mut dyn Fixture) -> Outcome {
+    engine_run::compute_a_job(fixture)
 }
 
-/// Many random writes, with every read compared to the memory store's.
-pub fn it_agrees_with_the_memory_store(fixture: &mut dyn Fixture) -> Outcome {
-    twin::compare_random_writes(fixture.store())
+/// After many random writes, every read returns the same as on the memory store.
+pub fn reads_match_the_memory_store(fixture: &mut dyn Fixture) -> Outcome {
+    differential::compare_random_writes(fixture.store())
 }
 
 fn unit_ids(units: Vec<WorkUnit>) -> Vec<UnitId> {

@@ -1,5 +1,10 @@
-//! The cases of disputes. Each begins with an empty store and panics if something is not as it should
-//! be.
+//! Conformance cases for disputes. Each starts with an empty store and panics on a mismatch.
+
+#[doc(hidden)]
+pub use {
+    active_dispute as calling,
+    questions_are_found_by_host_and_time as calls_are_found_by_host_and_time,
+};
 
 use super::Fixture;
 use super::rows::digest;
@@ -14,20 +19,20 @@ use crate::unit::replica::CheckpointRef;
 
 type Outcome = Result<(), StoreError>;
 
-/// A dispute of which everything is there, and in which these hosts are called until then.
+/// An active dispute with every field set, and a question for each `(host, deadline)` in `pending`.
 #[must_use]
-pub fn calling(unit: UnitId, called: &[(u64, u64)]) -> Dispute {
-    let state = |of| CheckpointRef {
-        digest: digest(of),
+pub fn active_dispute(unit: UnitId, pending: &[(u64, u64)]) -> Dispute {
+    let state = |seed| CheckpointRef {
+        digest: digest(seed),
         step: u64::MAX,
         bytes: 1 << 33,
-        state_hash: digest(of + 1),
+        state_hash: digest(seed + 1),
     };
     let outputs = Class::Outputs { answer: digest(1), work: 1 << 60 };
     let error = Class::Error { error: digest(2), work: 3 };
     let claims = [
         Claim { class: outputs, ended_by: u64::MAX, told: Some((7, digest(3))) },
-        Claim { class: error, ended_by: 9, told: None },
+        Claim { class: error, ended_by: 9, told: None }, // `told`: a state reported earlier
     ];
     let question = |number: u16, host: u64, stage| Question {
         number: QUESTIONS_FROM + number,
@@ -43,10 +48,10 @@ pub fn calling(unit: UnitId, called: &[(u64, u64)]) -> Dispute {
         question(302, 52, answered(Moment::Ended(error), None)),
         question(303, 53, Stage::Unanswered),
     ];
-    questions.extend((400..).zip(called).map(|(number, (host, until))| {
+    questions.extend((400..).zip(pending).map(|(number, (host, until))| {
         question(number, *host, Stage::Called { until: Timestamp(*until) })
     }));
-    let under_way = UnderWay {
+    let active = UnderWay {
         parties: [
             Party { replica: 300, host: HostId(60), state: Some(state(6)) },
             Party { replica: 1, host: HostId(1 << 40), state: None },
@@ -56,7 +61,7 @@ pub fn calling(unit: UnitId, called: &[(u64, u64)]) -> Dispute {
             agreed_at: 4,
             agreed: Some(digest(8)),
             differ_at: 1 << 40,
-            said: [Some(Moment::Ended(outputs)), None],
+            said: [Some(Moment::Ended(outputs)), None], // `said`: each party's response
         },
         rounds: 300,
         until: Timestamp(1_000),
@@ -64,11 +69,11 @@ pub fn calling(unit: UnitId, called: &[(u64, u64)]) -> Dispute {
         draws: 70_000,
         questions,
     };
-    Dispute { unit, asked: 500, under_way: Some(under_way), ended: ended() }
+    Dispute { unit, asked: 500, under_way: Some(active), ended: past_disputes() }
 }
 
-fn ended() -> Vec<Ended> {
-    let one = |findings, judges: &[u64]| Ended {
+fn past_disputes() -> Vec<Ended> {
+    let past_dispute = |findings, judges: &[u64]| Ended {
         hosts: [HostId(70), HostId(71)],
         findings,
         call: 1 << 50,
@@ -76,27 +81,26 @@ fn ended() -> Vec<Ended> {
         judges: judges.iter().map(|host| HostId(*host)).collect(),
         ended_at: Timestamp(1_700_000_001_000),
     };
-    let (stands, silent) = (Finding::Stands, Finding::Silent);
-    let (wrong, against_itself) = (Finding::Refuted, Finding::Contradicted);
-    vec![one([stands, silent], &[]), one([wrong, against_itself], &[1, 1 << 40])]
+    let (stands, silent) = (Finding::Stands, Finding::Silent); // `Stands`: not proved wrong
+    let (refuted, contradicted) = (Finding::Refuted, Finding::Contradicted);
+    vec![past_dispute([stands, silent], &[]), past_dispute([refuted, contradicted], &[1, 1 << 40])]
 }
 
-/// The write of a dispute.
 pub(super) fn put(dispute: Dispute) -> Write {
     Write::PutDispute(Box::new(dispute))
 }
 
-/// A dispute that is over.
-pub(super) fn over(unit: UnitId) -> Dispute {
-    Dispute { asked: 3, ended: ended(), ..Dispute::new(unit) }
+/// A record whose disputes have all ended.
+pub(super) fn ended_dispute(unit: UnitId) -> Dispute {
+    Dispute { asked: 3, ended: past_disputes(), ..Dispute::new(unit) }
 }
 
-/// Each by its unit, all in order.
+/// Disputes are read by unit, and paged in unit order.
 pub fn disputes_are_found_by_unit(fixture: &mut dyn Fixture) -> Outcome {
     let store = fixture.store();
     let at = |index| JobId(1).unit(index);
     let first = Dispute::new(at(3));
-    let all = [calling(at(4), &[(1, 20)]), over(JobId(2).unit(0)), first.clone()];
+    let all = [active_dispute(at(4), &[(1, 20)]), ended_dispute(JobId(2).unit(0)), first.clone()];
     store.apply(all.clone().map(put).to_vec())?;
     let [second, third, _] = all;
     assert_eq!(store.dispute(at(4))?, Some(second.clone()));
@@ -106,27 +110,28 @@ pub fn disputes_are_found_by_unit(fixture: &mut dyn Fixture) -> Outcome {
     Ok(())
 }
 
-/// Who is called and what is due, as both change.
-pub fn calls_are_found_by_host_and_time(fixture: &mut dyn Fixture) -> Outcome {
+/// The indexes of pending questions and deadlines follow updates.
+pub fn questions_are_found_by_host_and_time(fixture: &mut dyn Fixture) -> Outcome {
     let store = fixture.store();
     let at = |index| JobId(1).unit(index);
     let disputes = [
-        calling(at(0), &[(5, 30), (6, 40)]),
-        calling(at(1), &[]),
-        calling(at(2), &[(5, 20)]),
-        over(at(3)),
+        active_dispute(at(0), &[(5, 30), (6, 40)]),
+        active_dispute(at(1), &[]),
+        active_dispute(at(2), &[(5, 20)]),
+        ended_dispute(at(3)),
     ];
     store.apply(disputes.map(put).to_vec())?;
+    // `disputes_calling` lists the disputes that have a question for the host.
     assert_eq!(store.disputes_calling(HostId(5), 9)?, [at(0), at(2)]);
     assert_eq!(store.disputes_calling(HostId(5), 1)?, [at(0)]);
     assert_eq!(store.disputes_calling(HostId(6), 9)?, [at(0)]);
-    assert_eq!(store.disputes_calling(HostId(50), 9)?, [], "it has come");
+    assert_eq!(store.disputes_calling(HostId(50), 9)?, [], "already leased");
     assert_eq!(store.disputes_due(Timestamp(19), 9)?, [] as [UnitId; 0]);
     assert_eq!(store.disputes_due(Timestamp(30), 9)?, [at(2), at(0)]);
     assert_eq!(store.disputes_due(Timestamp(1_000), 9)?, [at(2), at(0), at(1)]);
     assert_eq!(store.next_dispute_at()?, Some(Timestamp(20)));
-    let changed = [calling(at(0), &[(6, 50)]), over(at(2)), calling(at(3), &[(5, 60)])];
-    store.apply(changed.map(put).to_vec())?;
+    let (first, last) = (active_dispute(at(0), &[(6, 50)]), active_dispute(at(3), &[(5, 60)]));
+    store.apply([first, ended_dispute(at(2)), last].map(put).to_vec())?;
     assert_eq!(store.disputes_calling(HostId(5), 9)?, [at(3)]);
     assert_eq!(store.next_dispute_at()?, Some(Timestamp(50)));
     assert_eq!(store.disputes_due(Timestamp(99), 1)?, [at(0)]);

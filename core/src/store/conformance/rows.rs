@@ -1,7 +1,12 @@
-//! Rows to store: each field has a value of its own, so that none can be mixed up.
+//! Sample rows. Fields have distinct values, so that a store that swaps two of them fails.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
+
+#[doc(hidden)]
+pub use {
+    audited_unit as turn, job_stats as part, job_with_confidence as sure_job, log_entry as act,
+};
 
 use crate::account::Account;
 use crate::account::invite::{Invite, Role};
@@ -27,11 +32,20 @@ use crate::job::requirement::{Capabilities, Kind, Requirement};
 use crate::job::shape::Shape;
 use crate::job::workflow::WorkflowState;
 use crate::job::{Counts, Expiry, Job, JobState, ReuseCursor, Settling, Tally};
+use crate::store::Write;
 use crate::trust::Confidence;
 use crate::trust::job_stats::{HostJobStats, Test};
 use crate::trust::statement::{Class, Equivocation, Path, Proof, SignedStatement, Statement};
 use crate::unit::replica::{CheckpointRef, Failure, Output, Replica, ReplicaState, Usage, Verdict};
 use crate::unit::{AuditAssignment, FailReason, UnitState, WorkUnit};
+
+pub(super) fn put_job(job: Job) -> Write {
+    Write::PutJob(Box::new(job))
+}
+
+pub(super) fn put_host(host: Host) -> Write {
+    Write::PutHost(Box::new(host))
+}
 
 /// A digest that is different for each number.
 #[must_use]
@@ -60,7 +74,7 @@ pub fn job(id: u64) -> Job {
         shape: Shape::new([50, 20_000]),
         order: Order(None),
         file_axis: Some(FileAxis { stride: 50, files: 20_000 }),
-        begun_ahead: 0,
+        begun_ahead: 0, // units started out of order
         parts: 0,
         state: JobState::Open,
         counts: Counts {
@@ -96,13 +110,13 @@ pub fn jobs() -> Vec<Job> {
         Job { state: JobState::Retrying { next: 5, raised: RAISED }, ..job(6) },
         Job { state: JobState::Cancelled, ended_at, ..job(3) },
         Job { state: JobState::Finished, ended_at, submitter: key(1_001), ..job(4) },
-        sure_job(5),
+        job_with_confidence(5),
     ]
 }
 
 /// A job with a confidence, whose audits are being drawn.
 #[must_use]
-pub fn sure_job(id: u64) -> Job {
+pub fn job_with_confidence(id: u64) -> Job {
     let confidence =
         Confidence { error_ppb: 1_000_001, hostile_ppm: 200_002, colluding_ppm: 100_003 };
     let settling = Settling { host: HostId(1 << 40), next: 5, owed: 6, unseen: 7 };
@@ -132,15 +146,15 @@ pub fn replica(number: u16) -> Replica {
         host: HostId(10 + u64::from(number)),
         volunteer: VolunteerId(20 + u64::from(number)),
         block: Some(AddressBlock::V4([198, 51, number.to_le_bytes()[0]])),
-        life: 0,
-        is_voice: true,
+        life: 0,        // trust epoch
+        is_voice: true, // counts as a vote
         is_overtaken: false,
         chain: number,
         lineage: Vec::new(),
         leased_at: Timestamp(1_700_000_000_100),
         resumed_from: None,
         checkpoint: None,
-        sealed: (number == 3).then(|| Box::new(digest(33))),
+        sealed: (number == 3).then(|| Box::new(digest(33))), // `sealed`: commitment hash
         is_paid: false,
         signed: None,
         failure: None,
@@ -160,12 +174,12 @@ pub fn ready(id: UnitId, ready_at: u64) -> WorkUnit {
     WorkUnit { ready_at: Some(Timestamp(ready_at)), ..unit(id) }
 }
 
-/// An open unit whose next replica is for this host, or for one that is drawn then.
+/// An open unit whose next replica is reserved for `host`, with the next draw at `draw_at`.
 #[must_use]
-pub fn turn(id: UnitId, host: Option<u64>, draw_at: u64) -> WorkUnit {
-    let turn =
+pub fn audited_unit(id: UnitId, host: Option<u64>, draw_at: u64) -> WorkUnit {
+    let audit =
         AuditAssignment { host: host.map(HostId), draw_at: Timestamp(draw_at), draws: 70_000 };
-    WorkUnit { turn: Some(turn), ..unit(id) }
+    WorkUnit { turn: Some(audit), ..unit(id) } // `turn`: audit assignment
 }
 
 /// A unit in each state, one of them with a replica in each state.
@@ -183,8 +197,8 @@ pub fn units(job: JobId) -> Vec<WorkUnit> {
             reused_from: Some(JobId(77).unit(5)),
             ..unit(job.unit(2))
         },
-        WorkUnit { test: Test::Second, ..turn(job.unit(7), Some(3), 1_700_000_000_201) },
-        WorkUnit { test: Test::Audit, ..turn(job.unit(8), None, 1_700_000_000_202) },
+        WorkUnit { test: Test::Second, ..audited_unit(job.unit(7), Some(3), 1_700_000_000_201) },
+        WorkUnit { test: Test::Audit, ..audited_unit(job.unit(8), None, 1_700_000_000_202) },
         WorkUnit { test: Test::Vote, raised: Some(Box::new(RAISED)), ..unit(job.unit(9)) },
         WorkUnit { test: Test::Sample, ..unit(job.unit(10)) },
         failed(3, FailReason::App { message: message.clone() }),
@@ -248,22 +262,22 @@ fn replicas() -> Vec<Replica> {
 
 /// A signature, and a path of this length.
 fn proof(levels: u64) -> Proof {
-    let beside = (0..levels).map(digest).collect();
-    let path = Path::from_parts(1, beside).unwrap_or_default();
+    let siblings = (0..levels).map(digest).collect();
+    let path = Path::from_parts(1, siblings).unwrap_or_default();
     Proof { signature: Signature([9; 64]), path }
 }
 
-/// A host that first said that its replica failed, then that it took so much work.
+/// Two contradicting statements by one host: a failure, and a success with this work count.
 #[must_use]
 pub fn equivocation(work: u64) -> Equivocation {
-    let says = |class, levels| SignedStatement {
+    let signed_statement = |class, levels| SignedStatement {
         key: key(1),
         statement: Statement { manifest: digest(2), replica: JobId(3).unit(4).replica(5), class },
         proof: proof(levels),
     };
     Equivocation {
-        first: says(Class::Error { error: digest(6), work: 0 }, 0),
-        second: says(Class::Outputs { answer: digest(7), work }, 10),
+        first: signed_statement(Class::Error { error: digest(6), work: 0 }, 0),
+        second: signed_statement(Class::Outputs { answer: digest(7), work }, 10),
     }
 }
 
@@ -348,13 +362,14 @@ pub fn forgotten(id: u64, volunteer: u64) -> Host {
     host
 }
 
-/// What a host answered of a job.
+/// A host's audit counts in a job.
 #[must_use]
-pub fn part(job: u64, host: u64) -> HostJobStats {
+pub fn job_stats(job: u64, host: u64) -> HostJobStats {
+    // `believed` counts the host's accepted results.
     HostJobStats { job: JobId(job), host: HostId(host), believed: u32::MAX, sampled: 7, audited: 9 }
 }
 
-/// A volunteer, perhaps with a name.
+/// A volunteer with an optional name.
 #[must_use]
 pub fn volunteer(id: u64, name: Option<&str>) -> Volunteer {
     let name = name.map(str::to_owned);
@@ -377,31 +392,32 @@ pub fn invites() -> Vec<Invite> {
     ]
 }
 
-/// A scientist with every bound.
+/// A scientist with every quota limit set.
 #[must_use]
 pub fn account(number: u64) -> Account {
     let admitted_at = Timestamp(1_700_000_000_700);
-    let terms = Quota {
+    let quota = Quota {
         share: 70_000,
         jobs_max: Some(0),
         units_max: Some(u32::MAX),
         stored_bytes_max: Some(1 << 40),
     };
+    // `Look` is the read-only role, and `Own` the owner role.
     let ranks = [None, Some(Rank::Look), Some(Rank::Operate), Some(Rank::Own)];
     Account {
         key: key(number),
         name: format!("Scientist {number}"),
         admitted_at,
-        terms,
+        terms: quota,
         rank: ranks[usize::try_from(number % 4).unwrap_or(0)],
         revoked_at: (number % 5 == 4).then_some(Timestamp(1_700_000_000_710)),
     }
 }
 
-/// Something that was decided.
+/// An audit log entry.
 #[must_use]
-pub fn act(number: u64) -> AuditLogEntry {
-    let what = format!("gave host {number} work again: \u{fc}berpr\u{fc}ft");
+pub fn log_entry(number: u64) -> AuditLogEntry {
+    let what = format!("pardoned host {number}: \u{fc}berpr\u{fc}ft");
     let scientist = (number % 2 == 1).then(|| key(number + 1));
     AuditLogEntry {
         number,
@@ -412,7 +428,7 @@ pub fn act(number: u64) -> AuditLogEntry {
     }
 }
 
-/// A grant.
+/// A ledger entry that grants credit.
 #[must_use]
 pub fn grant(replica: ReplicaId, host: u64) -> Entry {
     Entry {

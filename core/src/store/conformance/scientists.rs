@@ -1,7 +1,10 @@
-//! The cases about scientists and what they have.
+//! Conformance cases for accounts, invites, the audit log and storage totals.
+
+#[doc(hidden)]
+pub use audit_log_is_paged_newest_first as acts_are_paged_from_the_newest;
 
 use super::Fixture;
-use super::rows::{account, act, invites, job, key};
+use super::rows::{account, invites, job, key, log_entry};
 use crate::account::Account;
 use crate::account::quota::Quota;
 use crate::job::{Job, JobState};
@@ -9,12 +12,12 @@ use crate::store::{StoreError, Write};
 
 type Outcome = Result<(), StoreError>;
 
-/// Pages of scientists, whatever the order of writing.
+/// Accounts are paged by key, regardless of write order.
 pub fn accounts_are_paged_by_key(fixture: &mut dyn Fixture) -> Outcome {
     let store = fixture.store();
     assert_eq!(store.accounts(None, 9)?, []);
     let mut all: Vec<Account> = (1..6).map(account).collect();
-    all[3].terms = Quota::default();
+    all[3].terms = Quota::default(); // `terms`: the quota
     store.apply(all.iter().cloned().map(Write::PutAccount).collect())?;
     all.sort_by_key(|account| account.key);
     assert_eq!(store.accounts(None, 9)?, all);
@@ -24,7 +27,7 @@ pub fn accounts_are_paged_by_key(fixture: &mut dyn Fixture) -> Outcome {
     Ok(())
 }
 
-/// Pages of invites, whatever the order of writing.
+/// Invites are paged by token digest, regardless of write order.
 pub fn invites_are_paged(fixture: &mut dyn Fixture) -> Outcome {
     let store = fixture.store();
     let mut all = invites();
@@ -36,24 +39,24 @@ pub fn invites_are_paged(fixture: &mut dyn Fixture) -> Outcome {
     Ok(())
 }
 
-/// What was decided last comes first.
-pub fn acts_are_paged_from_the_newest(fixture: &mut dyn Fixture) -> Outcome {
+/// The audit log (whose entries are `act`s) is paged newest first.
+pub fn audit_log_is_paged_newest_first(fixture: &mut dyn Fixture) -> Outcome {
     let store = fixture.store();
-    store.apply((1..5).map(|number| Write::KeepAct(act(number))).collect())?;
+    store.apply((1..5).map(|number| Write::KeepAct(log_entry(number))).collect())?;
     assert_eq!(store.last_ids()?.act, 4);
-    assert_eq!(store.acts(None, 2)?, [act(4), act(3)]);
-    assert_eq!(store.acts(Some(3), 9)?, [act(2), act(1)]);
+    assert_eq!(store.acts(None, 2)?, [log_entry(4), log_entry(3)]); // `acts`: audit log entries
+    assert_eq!(store.acts(Some(3), 9)?, [log_entry(2), log_entry(1)]);
     Ok(())
 }
 
-/// Of all jobs of a submitter, whatever became of them, as they are now.
+/// The total covers the current size of all of a submitter's jobs, in any state.
 pub fn stored_bytes_are_summed_by_submitter(fixture: &mut dyn Fixture) -> Outcome {
     let store = fixture.store();
-    let holds = |id, submitter, stored_bytes| {
+    let put_job = |id, submitter, stored_bytes| {
         Write::PutJob(Box::new(Job { submitter: key(submitter), stored_bytes, ..job(id) }))
     };
-    store.apply(vec![holds(1, 5, 100), holds(2, 6, 7), holds(3, 5, 20)])?;
-    assert_eq!([5, 6, 7].map(|by| store.stored_bytes(&key(by)).ok()), [120, 7, 0].map(Some));
+    store.apply(vec![put_job(1, 5, 100), put_job(2, 6, 7), put_job(3, 5, 20)])?;
+    assert_eq!([5, 6, 7].map(|id| store.stored_bytes(&key(id)).ok()), [120, 7, 0].map(Some));
     let ended = Job { submitter: key(5), stored_bytes: 1, state: JobState::Finished, ..job(1) };
     store.apply(vec![Write::PutJob(Box::new(ended))])?;
     assert_eq!(store.stored_bytes(&key(5))?, 21);

@@ -11,8 +11,8 @@ use crate::trust::Plan;
 use crate::trust::job_stats::HostJobStats;
 use crate::unit::WorkUnit;
 
-/// Every part of every job with a confidence counts the units that rest on its host's word, and the job
-/// those parts; and a finished job owes no audits.
+/// In a job with a confidence, each host's counts match the units attributed to it, and `job.parts`
+/// is the number of such hosts. A finished job has no outstanding audits.
 pub(super) fn check(
     store: &dyn Store,
     units: &[WorkUnit],
@@ -20,22 +20,24 @@ pub(super) fn check(
 ) -> Result<(), Violation> {
     for (id, job) in jobs {
         let Some(confidence) = &job.policy.confidence else { continue };
-        let mut found: BTreeMap<HostId, HostJobStats> = BTreeMap::new();
+        let mut derived: BTreeMap<HostId, HostJobStats> = BTreeMap::new();
         for unit in units.iter().filter(|unit| unit.id.job == *id) {
-            let Some(host) = unit.believed() else { continue };
-            let part = found.entry(host).or_insert_with(|| HostJobStats::new(*id, host));
-            *part = part.with(unit.test);
+            let Some(host) = unit.attributed_host() else { continue };
+            let stats = derived.entry(host).or_insert_with(|| HostJobStats::new(*id, host));
+            *stats = stats.with(unit.test);
         }
-        let parts = store.parts(*id, HostId(0), PAGE_MAX)?;
-        let kept: Vec<HostJobStats> = parts.into_iter().filter(|part| part.believed > 0).collect();
-        let found: Vec<HostJobStats> = found.into_values().collect();
-        ensure(kept == found, format_args!("job {id}: parts {kept:?}, by its units {found:?}"))?;
-        let parts = format_args!("job {id}: counts {} parts of {}", job.parts, found.len());
-        ensure(job.parts as usize == found.len(), parts)?;
+        let rows = store.parts(*id, HostId(0), PAGE_MAX)?;
+        // `believed` counts the host's accepted results.
+        let stored: Vec<HostJobStats> =
+            rows.into_iter().filter(|stats| stats.believed > 0).collect();
+        let derived: Vec<HostJobStats> = derived.into_values().collect();
+        ensure!(stored == derived, "job {id}: stored {stored:?}, derived {derived:?}")?;
+        let hosts = derived.len();
+        ensure!(job.parts as usize == hosts, "job {id}: {} hosts, not {hosts}", job.parts)?;
         let plan = Plan::new(confidence);
-        let owes = |part: &HostJobStats| plan.audits_owed(part) > 0;
-        let is_settled = job.state != JobState::Finished || !found.iter().any(owes);
-        ensure(is_settled, format_args!("job {id} has finished and owes audits"))?;
+        let owes = |stats: &HostJobStats| plan.audits_owed(stats) > 0;
+        let is_settled = job.state != JobState::Finished || !derived.iter().any(owes);
+        ensure!(is_settled, "job {id} has finished and owes audits")?;
     }
     Ok(())
 }

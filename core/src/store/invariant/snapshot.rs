@@ -1,4 +1,4 @@
-//! Everything in a store, read page by page.
+//! Reads an entire store into memory.
 
 use std::collections::BTreeMap;
 
@@ -10,7 +10,7 @@ use crate::store::{Store, StoreError};
 use crate::unit::WorkUnit;
 use crate::unit::dispute::Dispute;
 
-/// All of it at one moment.
+/// All jobs, units, hosts and disputes of a store.
 #[derive(Debug, Default)]
 pub(super) struct Snapshot {
     pub(super) jobs: BTreeMap<JobId, Job>,
@@ -21,7 +21,7 @@ pub(super) struct Snapshot {
 
 pub(super) fn read(store: &dyn Store) -> Result<Snapshot, StoreError> {
     let mut snapshot = Snapshot::default();
-    // Those that were deleted are not listed.
+    // Jobs are read by id, because listings omit deleted jobs.
     for job in (1..=store.last_ids()?.job).map(JobId) {
         snapshot.jobs.extend(store.job(job)?.map(|row| (job, row)));
         let mut from = Some(0);
@@ -31,23 +31,15 @@ pub(super) fn read(store: &dyn Store) -> Result<Snapshot, StoreError> {
             snapshot.units.extend(page);
         }
     }
-    let mut after = None;
-    while let Some(last) = {
-        let page = store.hosts(after, PAGE_MAX)?;
-        let last = page.last().map(|host| host.id);
+    while let page = store.hosts(snapshot.hosts.keys().last().copied(), PAGE_MAX)?
+        && !page.is_empty()
+    {
         snapshot.hosts.extend(page.into_iter().map(|host| (host.id, host)));
-        last
-    } {
-        after = Some(last);
     }
-    let mut after = None;
-    while let Some(last) = {
-        let page = store.disputes(after, PAGE_MAX)?;
-        let last = page.last().map(|dispute| dispute.unit);
+    while let page = store.disputes(snapshot.disputes.keys().last().copied(), PAGE_MAX)?
+        && !page.is_empty()
+    {
         snapshot.disputes.extend(page.into_iter().map(|dispute| (dispute.unit, dispute)));
-        last
-    } {
-        after = Some(last);
     }
     Ok(snapshot)
 }

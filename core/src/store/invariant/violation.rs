@@ -1,13 +1,13 @@
-//! What is said when something that must hold does not.
+//! The error that invariant checks return.
 
 use std::fmt;
 
 use crate::store::StoreError;
 
-/// Something that must hold does not.
+/// An invariant is violated, or could not be checked.
 #[derive(Debug, thiserror::Error)]
 pub enum Violation {
-    /// What is wrong, and where.
+    /// Describes the violation and the affected row.
     #[error("{0}")]
     Broken(String),
     /// The store failed.
@@ -15,10 +15,14 @@ pub enum Violation {
     Store(#[from] StoreError),
 }
 
-pub(super) fn ensure(holds: bool, what: fmt::Arguments<'_>) -> Result<(), Violation> {
-    if holds { Ok(()) } else { Err(broken(what)) }
+/// Evaluates to `Ok(())` if the condition holds, or else to a [`Violation`] with this message.
+macro_rules! ensure {
+    ($holds:expr, $($message:tt)+) => {
+        if $holds { Ok(()) } else { Err(Violation::Broken(format!($($message)+))) }
+    };
 }
+pub(super) use ensure;
 
-pub(super) fn broken(what: fmt::Arguments<'_>) -> Violation {
-    Violation::Broken(what.to_string())
+pub(super) fn broken(message: fmt::Arguments<'_>) -> Violation {
+    Violation::Broken(message.to_string())
 }

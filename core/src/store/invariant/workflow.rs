@@ -18,10 +18,7 @@ pub(super) fn check(store: &dyn Store, snapshot: &Snapshot) -> Result<(), Violat
     let mut units = Units::new();
     for job in snapshot.jobs.values() {
         let queued = queue.iter().filter(|it| it.job == job.id && it.delays_end()).count();
-        ensure(
-            queued == job.workflow.updates as usize,
-            format_args!("job {}: {queued} updates", job.id),
-        )?;
+        ensure!(queued == job.workflow.updates as usize, "job {}: {queued} updates", job.id)?;
         let Some(links) = store.links(job.id)?.filter(|_| job.deleted_at.is_none()) else {
             continue;
         };
@@ -29,9 +26,10 @@ pub(super) fn check(store: &dyn Store, snapshot: &Snapshot) -> Result<(), Violat
             let source = snapshot.jobs.get(source).filter(|source| source.deleted_at.is_none());
             let source =
                 source.ok_or_else(|| broken(format_args!("job {} reads a deleted job", job.id)))?;
-            ensure(
+            ensure!(
                 source.workflow.readers.contains(&job.id),
-                format_args!("job {}: its readers", source.id),
+                "job {}: a reader is missing",
+                source.id
             )?;
         }
         if queued == 0 {
@@ -45,7 +43,7 @@ pub(super) fn check(store: &dyn Store, snapshot: &Snapshot) -> Result<(), Violat
     Ok(())
 }
 
-/// With no update queued for its job, a unit is in line with its predecessors.
+/// If its job has no queued updates, a unit is consistent with its predecessors.
 fn check_unit(
     job: &Job,
     index: u32,
@@ -69,13 +67,13 @@ fn check_unit(
         let is_audited = source.policy.confidence.is_none() || source.is_ended();
         let is_discarded = unit.is_some_and(|it| it.discarded().contains(name));
         is_awaited |= source.state != JobState::Cancelled && (!has_ended || !is_audited);
-        is_awaited |= is_discarded && (source.workflow.updates > 0 || source.is_taken_back());
+        is_awaited |= is_discarded && (source.workflow.updates > 0 || source.is_cancelled());
         is_final &= source.state == JobState::Finished;
     }
     let unit = units.get(&id);
     let state = unit.map_or(&UnitState::Blocked, |unit| &unit.state);
     let is_stuck = *state == UnitState::Blocked && job.may_release() && !is_awaited;
-    ensure(!is_stuck, format_args!("unit {id} is blocked and waits for nothing"))?;
+    ensure!(!is_stuck, "unit {id} is blocked and waits for nothing")?;
     let is_started = matches!(
         state,
         UnitState::Released
@@ -84,10 +82,10 @@ fn check_unit(
             | UnitState::Done { .. }
     );
     let inputs = unit.and_then(|unit| unit.inputs());
-    ensure(!is_started || inputs.is_some(), format_args!("unit {id} was started without inputs"))?;
+    ensure!(!is_started || inputs.is_some(), "unit {id} was started without inputs")?;
     let is_stale = match hasher {
         Some(hasher) => inputs != Some(hasher.digest()),
         None => is_final,
     };
-    ensure(!is_started || !is_stale, format_args!("unit {id} rests on inputs that were withdrawn"))
+    ensure!(!is_started || !is_stale, "unit {id} depends on withdrawn inputs")
 }

@@ -12,7 +12,8 @@ use crate::unit::dispute::Dispute;
 pub(super) struct Disputes {
     rows: BTreeMap<UnitId, Dispute>,
     by_due_at: BTreeSet<(Timestamp, UnitId)>,
-    by_called: BTreeSet<(HostId, UnitId)>,
+    /// The hosts that have a pending question.
+    by_host: BTreeSet<(HostId, UnitId)>,
 }
 
 impl Disputes {
@@ -20,12 +21,13 @@ impl Disputes {
         let unit = dispute.unit;
         if let Some(old) = self.rows.get(&unit) {
             old.due_at().map(|at| self.by_due_at.remove(&(at, unit)));
+            // `called` lists the hosts that have yet to lease their question.
             for host in old.called() {
-                self.by_called.remove(&(host, unit));
+                self.by_host.remove(&(host, unit));
             }
         }
         self.by_due_at.extend(dispute.due_at().map(|at| (at, unit)));
-        self.by_called.extend(dispute.called().map(|host| (host, unit)));
+        self.by_host.extend(dispute.called().map(|host| (host, unit)));
         self.rows.insert(unit, dispute);
     }
 
@@ -39,10 +41,10 @@ impl Disputes {
         rows.map(|(_, dispute)| dispute.clone()).take(limit).collect()
     }
 
-    pub(super) fn calling(&self, host: HostId, limit: usize) -> Vec<UnitId> {
-        let called = self.by_called.range((host, JobId(0).unit(0))..);
-        let own = called.take_while(|(other, _)| *other == host);
-        own.map(|(_, unit)| *unit).take(limit).collect()
+    pub(super) fn awaiting(&self, host: HostId, limit: usize) -> Vec<UnitId> {
+        let entries = self.by_host.range((host, JobId(0).unit(0))..);
+        let matching = entries.take_while(|(other, _)| *other == host);
+        matching.map(|(_, unit)| *unit).take(limit).collect()
     }
 
     pub(super) fn due(&self, now: Timestamp, limit: usize) -> Vec<UnitId> {

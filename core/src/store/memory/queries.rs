@@ -1,4 +1,10 @@
-//! Implements [`Store`] on the rows and their indexes.
+//! Implements [`Store`], which documents each method, on the in-memory rows and indexes. In its
+//! names, a `turn` is an audit assignment, a `part` is a host's audit counts in a job, a `voucher`
+//! is a job's contributor, an `act` is an audit log entry, and `standing` means trusted.
+
+use std::collections::BTreeMap;
+use std::ops::Bound;
+use std::sync::Arc;
 
 use super::{MemoryStore, first_after, first_bytes};
 use crate::account::Account;
@@ -19,9 +25,6 @@ use crate::trust::statement::Equivocation;
 use crate::unit::WorkUnit;
 use crate::unit::dispute::Dispute;
 use crate::unit::party::Parties;
-use std::collections::BTreeMap;
-use std::ops::Bound;
-use std::sync::Arc;
 
 impl Store for MemoryStore {
     fn apply(&mut self, writes: Vec<Write>) -> Result<(), StoreError> {
@@ -34,7 +37,7 @@ impl Store for MemoryStore {
             job: self.jobs.last_key_value().map_or(0, |(id, _)| id.0),
             host: self.hosts.last_key_value().map_or(0, |(id, _)| id.0),
             volunteer: self.volunteers.last_key_value().map_or(0, |(id, _)| id.0),
-            act: self.acts.last_key_value().map_or(0, |(number, _)| *number),
+            act: self.audit_log.last_key_value().map_or(0, |(number, _)| *number),
         })
     }
 
@@ -55,9 +58,9 @@ impl Store for MemoryStore {
     ) -> Result<Vec<Job>, StoreError> {
         let end = before.map_or(Bound::Unbounded, Bound::Excluded);
         let jobs = self.jobs.range((Bound::Unbounded, end)).rev().map(|(_, job)| job);
-        let asked_for = |job: &&Job| submitter.is_none_or(|key| job.submitter == *key);
+        let matches_submitter = |job: &&Job| submitter.is_none_or(|key| job.submitter == *key);
         let listed = jobs.filter(|job| job.deleted_at.is_none());
-        Ok(listed.filter(asked_for).take(limit).cloned().collect())
+        Ok(listed.filter(matches_submitter).take(limit).cloned().collect())
     }
 
     fn jobs_open(&self, limit: usize) -> Result<Vec<Job>, StoreError> {
@@ -135,13 +138,14 @@ impl Store for MemoryStore {
         Ok(units.next().map(|(ready_at, _)| *ready_at))
     }
 
+    // `units_of_turn` lists the audits assigned to the host.
     fn units_of_turn(&self, host: HostId, limit: usize) -> Result<Vec<WorkUnit>, StoreError> {
-        let units = self.turns(host).filter_map(|unit| self.units.get(&unit)).take(limit);
+        let units = self.assigned_units(host).filter_map(|unit| self.units.get(&unit)).take(limit);
         Ok(units.map(|unit| WorkUnit::clone(unit)).collect())
     }
 
     fn turns_of(&self, host: HostId, limit: usize) -> Result<usize, StoreError> {
-        Ok(self.turns(host).take(limit).count())
+        Ok(self.assigned_units(host).take(limit).count())
     }
 
     fn units_to_draw(&self, now: Timestamp, limit: usize) -> Result<Vec<UnitId>, StoreError> {
@@ -153,15 +157,16 @@ impl Store for MemoryStore {
         Ok(self.units_by_draw_at.first().map(|(at, _)| *at))
     }
 
+    // `units_vouched` lists the units that the host voted for.
     fn units_vouched(
         &self,
         host: HostId,
         from: UnitId,
         limit: usize,
     ) -> Result<Vec<UnitId>, StoreError> {
-        let units = self.vouched.range((host, from)..);
-        let own = units.take_while(|(other, _)| *other == host);
-        Ok(own.map(|(_, unit)| *unit).take(limit).collect())
+        let units = self.votes.range((host, from)..);
+        let matching = units.take_while(|(other, _)| *other == host);
+        Ok(matching.map(|(_, unit)| *unit).take(limit).collect())
     }
 
     fn dispute(&self, unit: UnitId) -> Result<Option<Dispute>, StoreError> {
@@ -172,8 +177,9 @@ impl Store for MemoryStore {
         Ok(self.disputes.page(after, limit))
     }
 
+    // `disputes_calling` lists the disputes that have a question for the host.
     fn disputes_calling(&self, host: HostId, limit: usize) -> Result<Vec<UnitId>, StoreError> {
-        Ok(self.disputes.calling(host, limit))
+        Ok(self.disputes.awaiting(host, limit))
     }
 
     fn disputes_due(&self, now: Timestamp, limit: usize) -> Result<Vec<UnitId>, StoreError> {
@@ -194,8 +200,8 @@ impl Store for MemoryStore {
 
     fn host_by_key(&self, key: &Key) -> Result<Option<Host>, StoreError> {
         let first = first_bytes(key);
-        let alike = self.hosts_by_key.range((first, HostId(0))..=(first, HostId(u64::MAX)));
-        let mut hosts = alike.filter_map(|(_, id)| self.hosts.get(id));
+        let candidates = self.hosts_by_key.range((first, HostId(0))..=(first, HostId(u64::MAX)));
+        let mut hosts = candidates.filter_map(|(_, id)| self.hosts.get(id));
         Ok(hosts.find(|host| host.key == *key).map(|host| Host::clone(host)))
     }
 
@@ -206,8 +212,8 @@ impl Store for MemoryStore {
     }
 
     fn hosts_of(&self, volunteer: VolunteerId, limit: usize) -> Result<Vec<HostId>, StoreError> {
-        let own = |host: &&Arc<Host>| host.volunteer == volunteer && !host.is_forgotten();
-        Ok(self.hosts.values().filter(own).map(|host| host.id).take(limit).collect())
+        let matching = |host: &&Arc<Host>| host.volunteer == volunteer && !host.is_forgotten();
+        Ok(self.hosts.values().filter(matching).map(|host| host.id).take(limit).collect())
     }
 
     fn hosts_due(&self, now: Timestamp, limit: usize) -> Result<Vec<Host>, StoreError> {
@@ -220,6 +226,7 @@ impl Store for MemoryStore {
         Ok(self.hosts_by_deadline_at.first().map(|(at, _)| *at))
     }
 
+    // `parties_of_standing` counts the independent trusted parties.
     fn parties_of_standing(
         &self,
         compared_min: u32,
@@ -238,7 +245,7 @@ impl Store for MemoryStore {
     }
 
     fn part(&self, job: JobId, host: HostId) -> Result<Option<HostJobStats>, StoreError> {
-        Ok(self.parts.get(&(job, host)).copied())
+        Ok(self.job_stats.get(&(job, host)).copied())
     }
 
     fn parts(
@@ -248,7 +255,7 @@ impl Store for MemoryStore {
         limit: usize,
     ) -> Result<Vec<HostJobStats>, StoreError> {
         let first = (Bound::Excluded((job, after)), Bound::Included((job, HostId(u64::MAX))));
-        Ok(self.parts.range(first).map(|(_, part)| *part).take(limit).collect())
+        Ok(self.job_stats.range(first).map(|(_, stats)| *stats).take(limit).collect())
     }
 
     fn volunteer(&self, id: VolunteerId) -> Result<Option<Volunteer>, StoreError> {
@@ -273,8 +280,8 @@ impl Store for MemoryStore {
 
     fn acts(&self, before: Option<u64>, limit: usize) -> Result<Vec<AuditLogEntry>, StoreError> {
         let end = before.map_or(Bound::Unbounded, Bound::Excluded);
-        let acts = self.acts.range((Bound::Unbounded, end)).rev();
-        Ok(acts.map(|(_, act)| act.clone()).take(limit).collect())
+        let entries = self.audit_log.range((Bound::Unbounded, end)).rev();
+        Ok(entries.map(|(_, entry)| entry.clone()).take(limit).collect())
     }
 
     fn account(&self, key: &Key) -> Result<Option<Account>, StoreError> {
@@ -288,8 +295,8 @@ impl Store for MemoryStore {
     }
 
     fn stored_bytes(&self, submitter: &Key) -> Result<u64, StoreError> {
-        let own = self.jobs.values().filter(|job| job.submitter == *submitter);
-        Ok(own.fold(0, |sum, job| sum.saturating_add(job.stored_bytes)))
+        let matching = self.jobs.values().filter(|job| job.submitter == *submitter);
+        Ok(matching.fold(0, |sum, job| sum.saturating_add(job.stored_bytes)))
     }
 
     fn ledger_head(&self) -> Result<Head, StoreError> {
@@ -306,14 +313,14 @@ impl Store for MemoryStore {
         let mut vouchers: BTreeMap<HostId, Voucher> = BTreeMap::new();
         let entries = self.ledger.iter().map(|row| &row.entry);
         for entry in entries.filter(|entry| entry.replica.unit.job == job) {
-            let none = Voucher { host: entry.host, volunteer: entry.volunteer, replicas: 0 };
-            let replicas = &mut vouchers.entry(entry.host).or_insert(none).replicas;
+            let empty = Voucher { host: entry.host, volunteer: entry.volunteer, replicas: 0 };
+            let replicas = &mut vouchers.entry(entry.host).or_insert(empty).replicas;
             *replicas = match entry.kind {
                 Kind::Grant => *replicas + 1,
                 Kind::TakeBack => replicas.saturating_sub(1),
             };
         }
-        let standing = vouchers.into_values().filter(|voucher| voucher.replicas > 0);
-        Ok(standing.take(limit).collect())
+        let credited = vouchers.into_values().filter(|voucher| voucher.replicas > 0);
+        Ok(credited.take(limit).collect())
     }
 }

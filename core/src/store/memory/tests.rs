@@ -1,4 +1,4 @@
-//! The suite of all stores, on this one.
+//! Runs the store conformance suite on the memory store.
 
 use super::*;
 use crate::store::Store;

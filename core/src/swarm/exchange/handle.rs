@@ -1,4 +1,4 @@
-//! What happened, and who sees to it.
+//! Dispatches events to their handlers.
 
 use rand_core::Rng;
 
@@ -6,27 +6,28 @@ use super::{Cx, Effect, Event, Exchange, Fault};
 use crate::base::time::Timestamp;
 
 impl Exchange {
-    /// Takes note of an event, and says what to do about it.
+    /// Applies an event, and returns the effects for the driver to perform.
     ///
-    /// Events about neighbours that were dropped are ignored: they were under way.
+    /// Events about dropped neighbours are ignored, since they may have been queued earlier.
     pub fn handle(&mut self, event: Event, now: Timestamp, rng: &mut impl Rng) -> Vec<Effect> {
         let mut cx = Cx { now, rng, effects: Vec::new() };
         match event {
             Event::Joined { peer, role } => self.join(peer, role, &mut cx),
-            Event::Left(peer) => self.forget(peer, &mut cx),
+            Event::Left(peer) => self.remove_neighbour(peer, &mut cx),
+            // `Heard` delivers a message from a neighbour.
             Event::Heard { peer, message } => {
-                let judged = self.hear(peer, message, &mut cx);
-                self.judge(peer, judged, &mut cx);
+                let result = self.on_message(peer, message, &mut cx);
+                self.enforce(peer, result, &mut cx);
             }
             Event::Part { from, piece, is_first } => {
-                let judged = self.part(from, piece, is_first, &mut cx);
-                self.judge(from, judged, &mut cx);
+                let result = self.on_part(from, piece, is_first, &mut cx);
+                self.enforce(from, result, &mut cx);
             }
-            Event::Arrived { from, piece } => self.arrived(from, piece, &mut cx),
+            Event::Arrived { from, piece } => self.on_arrived(from, piece, &mut cx),
             Event::Corrupt { from, piece } => {
-                self.judge(from, Err(Fault::Corrupt { piece }), &mut cx);
+                self.enforce(from, Err(Fault::Corrupt { piece }), &mut cx);
             }
-            Event::Sent { to, piece } => self.sent(to, piece, now),
+            Event::Sent { to, piece } => self.on_sent(to, piece, now),
             Event::Accused { by, peer } => self.accuse(by, peer, &mut cx),
             Event::Tick => self.tick(&mut cx),
         }

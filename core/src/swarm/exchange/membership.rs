@@ -1,8 +1,8 @@
-//! Who is a neighbour, and what all neighbours together have.
+//! Adds and removes neighbours, and counts the holders of each piece.
 
 use rand_core::Rng;
 
-use super::{Cx, Effect, Exchange, Fault, Judged, Message, Neighbour, PeerId, Role};
+use super::{Cx, Effect, Exchange, Fault, Message, Neighbour, PeerId, PeerResult, Role};
 use crate::swarm::pieces::index;
 use crate::swarm::{ACCUSATIONS_MAX, NEIGHBOURS_MAX};
 
@@ -12,58 +12,59 @@ impl Exchange {
             return;
         }
         if self.neighbours.len() >= NEIGHBOURS_MAX {
-            let leaving = self.dispensable().unwrap_or(peer);
-            cx.effects.push(Effect::Drop { peer: leaving, fault: Fault::Full });
-            self.forget(leaving, cx);
-            if leaving == peer {
+            let evicted = self.evictable_neighbour().unwrap_or(peer);
+            cx.effects.push(Effect::Drop { peer: evicted, fault: Fault::Full });
+            self.remove_neighbour(evicted, cx);
+            if evicted == peer {
                 return;
             }
         }
         self.neighbours.insert(peer, Neighbour::new(role, self.geometry.pieces(), cx.now));
-        let is_shown = self.deal.as_ref().is_none_or(|deal| deal.is_shown);
-        if is_shown && !self.held.is_empty() {
-            cx.tell(peer, Message::Holds(self.held.clone()));
+        let has_advertised = self.seeder.as_ref().is_none_or(|seeder| seeder.has_advertised);
+        if has_advertised && !self.held.is_empty() {
+            cx.send(peer, Message::Holds(self.held.clone()));
         }
         self.serve(cx);
     }
 
-    /// A neighbour that has nothing to gain or give here.
-    fn dispensable(&self) -> Option<PeerId> {
-        let is_useless = |n: &Neighbour| n.role == Role::Peer && n.has.is_full();
-        let useless = self.neighbours.iter().find(|(_, neighbour)| is_useless(neighbour));
-        useless.filter(|_| self.held.is_full()).map(|(peer, _)| *peer)
+    /// If this host has the complete blob, returns a peer that also has it and so is not needed.
+    fn evictable_neighbour(&self) -> Option<PeerId> {
+        let is_complete = |n: &Neighbour| n.role == Role::Peer && n.advertised.is_full();
+        let complete = self.neighbours.iter().find(|(_, neighbour)| is_complete(neighbour));
+        complete.filter(|_| self.held.is_full()).map(|(peer, _)| *peer)
     }
 
-    /// Lets go of a neighbour, and makes up for what was under way with it.
-    pub(super) fn forget(&mut self, peer: PeerId, cx: &mut Cx<'_, impl Rng>) {
+    /// Removes a neighbour, and reschedules its transfers.
+    pub(super) fn remove_neighbour(&mut self, peer: PeerId, cx: &mut Cx<'_, impl Rng>) {
         let Some(neighbour) = self.neighbours.remove(&peer) else { return };
         for fetch in &neighbour.fetches {
             self.release(fetch.piece);
         }
         if neighbour.role == Role::Peer && neighbour.accusers == 0 {
-            neighbour.has.iter().for_each(|piece| self.count(piece, false));
+            neighbour.advertised.iter().for_each(|piece| self.adjust_holders(piece, false));
         }
         for request in neighbour.requests.iter().filter(|r| r.sending_since.is_some()) {
-            self.notice_loss(request.piece);
+            self.reseed_if_lost(request.piece);
         }
-        self.ask_all(cx);
+        self.request_from_all(cx);
         self.serve(cx);
     }
 
-    /// Lets go of a neighbour that did something wrong.
-    pub(super) fn judge(&mut self, peer: PeerId, judged: Judged, cx: &mut Cx<'_, impl Rng>) {
-        if let Err(fault) = judged
+    /// Disconnects a neighbour if `result` is a fault.
+    pub(super) fn enforce(&mut self, peer: PeerId, result: PeerResult, cx: &mut Cx<'_, impl Rng>) {
+        if let Err(fault) = result
             && self.neighbours.contains_key(&peer)
         {
             cx.effects.push(Effect::Drop { peer, fault });
-            self.forget(peer, cx);
+            self.remove_neighbour(peer, cx);
         }
     }
 
-    /// What one neighbour says of another may be a lie, so nobody is dropped for it, and nobody is heard
-    /// about many. But what only the accused has is dealt again, and it is dealt to after all others.
+    /// Handles an accusation on the origin. An accusation may be false, so the accused peer stays
+    /// connected, and each peer may make only a few. Pieces that only the accused peer holds are
+    /// pushed again, and that peer is served last.
     pub(super) fn accuse(&mut self, by: PeerId, peer: PeerId, cx: &mut Cx<'_, impl Rng>) {
-        if self.deal.is_none() || by == peer || !self.neighbours.contains_key(&peer) {
+        if self.seeder.is_none() || by == peer || !self.neighbours.contains_key(&peer) {
             return;
         }
         let Some(accuser) = self.neighbours.get_mut(&by) else { return };
@@ -74,40 +75,39 @@ impl Exchange {
         let Some(neighbour) = self.neighbours.get_mut(&peer) else { return };
         neighbour.accusers += 1;
         if neighbour.accusers == 1 {
-            // What it says that it has no longer counts.
-            let claimed = neighbour.has.clone();
-            claimed.iter().for_each(|piece| self.count(piece, false));
+            // The accused peer's advertised pieces no longer count as held.
+            let claimed = neighbour.advertised.clone();
+            claimed.iter().for_each(|piece| self.adjust_holders(piece, false));
         }
         self.serve(cx);
     }
 
-    /// Notes that a neighbour says it has a piece; false if that is not news.
-    pub(super) fn note_has(&mut self, peer: PeerId, piece: u32) -> bool {
+    /// Records a neighbour's advertisement. Returns `false` if it was already known.
+    pub(super) fn record_advertisement(&mut self, peer: PeerId, piece: u32) -> bool {
         let Some(neighbour) = self.neighbours.get_mut(&peer) else { return false };
-        let is_news = neighbour.has.insert(piece);
-        if is_news && neighbour.role == Role::Peer && neighbour.accusers == 0 {
-            self.count(piece, true);
+        let is_new = neighbour.advertised.insert(piece);
+        if is_new && neighbour.role == Role::Peer && neighbour.accusers == 0 {
+            self.adjust_holders(piece, true);
         }
-        is_news
+        is_new
     }
 
-    /// One more, or one less, has a piece.
-    fn count(&mut self, piece: u32, is_more: bool) {
+    fn adjust_holders(&mut self, piece: u32, is_increment: bool) {
         let Some(holders) = self.holders.get_mut(index(piece)) else { return };
-        *holders = if is_more { holders.saturating_add(1) } else { holders.saturating_sub(1) };
-        if let Some(deal) = &mut self.deal {
-            deal.counted(piece, *holders);
+        *holders = if is_increment { holders.saturating_add(1) } else { holders.saturating_sub(1) };
+        if let Some(seeder) = &mut self.seeder {
+            seeder.update_holders(piece, *holders);
         }
-        self.notice_loss(piece);
+        self.reseed_if_lost(piece);
     }
 
-    /// An origin whose neighbours all lack a piece deals it again, unless it is on its way.
-    pub(super) fn notice_loss(&mut self, piece: u32) {
+    /// On the origin, queues a piece for another push if no neighbour holds or is receiving it.
+    pub(super) fn reseed_if_lost(&mut self, piece: u32) {
         let is_held = self.holders.get(index(piece)).is_some_and(|holders| *holders > 0);
-        let Some(deal) = self.deal.as_mut().filter(|_| !is_held) else { return };
+        let Some(seeder) = self.seeder.as_mut().filter(|_| !is_held) else { return };
         let mut requests = self.neighbours.values().flat_map(|neighbour| &neighbour.requests);
         if !requests.any(|request| request.piece == piece && request.sending_since.is_some()) {
-            deal.lost(piece);
+            seeder.requeue(piece);
         }
     }
 }

@@ -1,4 +1,4 @@
-//! Pieces on their way to others: who is served next.
+//! Uploading: chooses the neighbour and piece to serve next.
 
 use rand_core::Rng;
 
@@ -8,48 +8,48 @@ use crate::base::time::Timestamp;
 use crate::swarm::neighbour::{Kind, Request};
 
 impl Exchange {
-    /// Begins uploads until all slots are taken or nobody waits.
+    /// Starts uploads until all upload slots are taken or no request is queued.
     pub(super) fn serve(&mut self, cx: &mut Cx<'_, impl Rng>) {
-        if !self.is_giving {
+        if !self.uploads_enabled {
             return self.refuse_all(cx);
         }
-        let under_way: usize = self.neighbours.values().map(Neighbour::uploads).sum();
-        for _slot in under_way..self.uploads_max {
-            if !self.deal_next(cx) && !self.serve_next(cx) {
+        let in_flight: usize = self.neighbours.values().map(Neighbour::uploads).sum();
+        for _slot in in_flight..self.uploads_max {
+            if !self.push_next(cx) && !self.serve_next(cx) {
                 break;
             }
         }
-        self.show_when_dealt(cx);
+        self.advertise_when_seeded(cx);
     }
 
-    /// An origin that has something to deal deals it.
-    fn deal_next(&mut self, cx: &mut Cx<'_, impl Rng>) -> bool {
-        let Some(deal) = &mut self.deal else { return false };
-        let Some((to, piece)) = deal.next(&self.neighbours, &self.holders, cx.rng) else {
+    /// On the origin, pushes the next unsent piece. Returns whether an upload started.
+    fn push_next(&mut self, cx: &mut Cx<'_, impl Rng>) -> bool {
+        let Some(seeder) = &mut self.seeder else { return false };
+        let Some((to, piece)) = seeder.next(&self.neighbours, &self.holders, cx.rng) else {
             return false;
         };
-        deal.gave(piece, self.geometry.bytes_of(piece));
+        seeder.record_sent(piece, self.geometry.bytes_of(piece));
         let Some(neighbour) = self.neighbours.get_mut(&to) else { return false };
-        neighbour.dealt += 1;
-        // If it had asked for it, this is the answer.
+        neighbour.pushed += 1;
+        // The push also satisfies any request for this piece.
         neighbour.take_request(piece);
         let sending_since = Some(cx.now);
-        neighbour.requests.push(Request { piece, kind: Kind::Dealt, sending_since });
+        neighbour.requests.push(Request { piece, kind: Kind::Pushed, sending_since });
         cx.effects.push(Effect::Upload { to, piece });
         true
     }
 
-    /// Serves one of those who wait: first who is being sent least, then who has least, so that the
-    /// last one catches up.
+    /// Serves a queued request. Prefers the neighbour with the fewest running uploads, then the one
+    /// with the fewest pieces, so that the slowest catches up.
     fn serve_next(&mut self, cx: &mut Cx<'_, impl Rng>) -> bool {
-        while let Some((to, piece, kind)) = self.first_waiting(Neighbour::has_place, cx.rng) {
+        while let Some((to, piece, kind)) = self.next_in_queue(Neighbour::has_upload_slot, cx.rng) {
             let bytes = self.geometry.bytes_of(piece);
-            if let Some(deal) = &mut self.deal {
-                if kind == Kind::Wanted && !deal.affords(bytes) {
+            if let Some(seeder) = &mut self.seeder {
+                if kind == Kind::Requested && !seeder.is_within_budget(bytes) {
                     self.refuse(to, piece, cx);
                     continue;
                 }
-                deal.gave(piece, bytes);
+                seeder.record_sent(piece, bytes);
             }
             let Some(neighbour) = self.neighbours.get_mut(&to) else { return false };
             let request = neighbour.requests.iter_mut().find(|request| request.piece == piece);
@@ -62,25 +62,25 @@ impl Exchange {
         false
     }
 
-    /// Whoever gives nothing now says so at once, and nobody waits for it.
+    /// Refuses all queued requests, so that neighbours need not wait for a timeout.
     fn refuse_all(&mut self, cx: &mut Cx<'_, impl Rng>) {
-        while let Some((to, piece, _)) = self.first_waiting(|_| true, cx.rng) {
+        while let Some((to, piece, _)) = self.next_in_queue(|_| true, cx.rng) {
             self.refuse(to, piece, cx);
         }
     }
 
-    fn first_waiting(
+    fn next_in_queue(
         &self,
-        may: impl Fn(&Neighbour) -> bool,
+        is_eligible: impl Fn(&Neighbour) -> bool,
         rng: &mut impl Rng,
     ) -> Option<(PeerId, u32, Kind)> {
-        let neighbours = self.neighbours.iter().filter(|(_, neighbour)| may(neighbour));
+        let neighbours = self.neighbours.iter().filter(|(_, neighbour)| is_eligible(neighbour));
         let waiting = neighbours.filter_map(|(peer, neighbour)| {
             let request = neighbour.requests.iter().find(|r| r.sending_since.is_none())?;
             Some((peer, neighbour, request))
         });
         let (peer, _, request) = waiting.min_by_key(|(_, neighbour, _)| {
-            (neighbour.uploads(), neighbour.has.len(), below(1 << 16, rng))
+            (neighbour.uploads(), neighbour.advertised.len(), below(1 << 16, rng))
         })?;
         Some((*peer, request.piece, request.kind))
     }
@@ -89,28 +89,28 @@ impl Exchange {
         if let Some(neighbour) = self.neighbours.get_mut(&to) {
             neighbour.take_request(piece);
         }
-        cx.tell(to, Message::Refuse(piece));
+        cx.send(to, Message::Refuse(piece));
     }
 
-    /// Once an origin has dealt everything it may be asked like others.
-    fn show_when_dealt(&mut self, cx: &mut Cx<'_, impl Rng>) {
-        let Some(deal) = &mut self.deal else { return };
-        if deal.is_shown || !deal.is_done() {
+    /// After pushing every piece, the origin advertises them and accepts requests.
+    fn advertise_when_seeded(&mut self, cx: &mut Cx<'_, impl Rng>) {
+        let Some(seeder) = &mut self.seeder else { return };
+        if seeder.has_advertised || !seeder.has_pushed_all() {
             return;
         }
-        deal.is_shown = true;
+        seeder.has_advertised = true;
         for peer in self.neighbours.keys() {
             let message = Message::Holds(self.held.clone());
-            cx.effects.push(Effect::Tell { peer: *peer, message });
+            cx.effects.push(Effect::Tell { peer: *peer, message }); // `Tell`: sends a message
         }
     }
 
-    /// The transport took a part of a piece.
-    pub(super) fn sent(&mut self, to: PeerId, piece: u32, now: Timestamp) {
+    /// Records upload progress, which resets the stall timer.
+    pub(super) fn on_sent(&mut self, to: PeerId, piece: u32, now: Timestamp) {
         let Some(neighbour) = self.neighbours.get_mut(&to) else { return };
         let mut requests = neighbour.requests.iter_mut();
-        let of_piece = requests.find(|request| request.piece == piece);
-        if let Some(since) = of_piece.and_then(|request| request.sending_since.as_mut()) {
+        let request = requests.find(|request| request.piece == piece);
+        if let Some(since) = request.and_then(|request| request.sending_since.as_mut()) {
             *since = now;
         }
     }

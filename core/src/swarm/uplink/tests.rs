@@ -1,76 +1,76 @@
-//! A line of known speed, hosts behind it, and what the uplink makes of it.
+//! Tests of the rate controller against a simulated link.
 
 use proptest::prelude::*;
 
 use super::*;
 
-/// From here to a neighbour, in milliseconds, if nothing waits.
-const WAY_MS: u64 = 20;
+/// One-way latency without queueing.
+const LATENCY_MS: u64 = 20;
 
-/// A line with a queue, on which somebody else sends too.
-struct Line {
+/// A bottleneck link with a queue and cross traffic.
+struct Link {
     bytes_per_s: u64,
-    /// What somebody else sends in a second, as long as the queue has room.
-    others: u64,
-    /// Most bytes that wait.
-    room: u64,
-    waiting: u64,
+    /// In bytes per second; dropped when the queue is full.
+    cross_traffic: u64,
+    /// In bytes.
+    queue_max: u64,
+    queued: u64,
 }
 
-/// A neighbour: how far its clock is off, and how it answers.
+/// A neighbour's clock error and honesty.
 #[derive(Clone, Copy)]
 struct Neighbour {
     clock_ms: u32,
-    /// Parts in a million by which its clock is too fast.
+    /// How fast its clock runs, in parts per million.
     drift_ppm: u64,
-    /// What it says instead of when it heard the question.
-    lie: fn(u64) -> u64,
+    /// Maps the true time of a probe's receipt to the reported one.
+    distort: fn(u64) -> u64,
 }
 
-const HONEST: Neighbour = Neighbour { clock_ms: u32::MAX - 500, drift_ppm: 0, lie: |heard| heard };
+const HONEST: Neighbour = Neighbour { clock_ms: u32::MAX - 500, drift_ppm: 0, distort: |ms| ms };
 
-/// A world of an uplink, a line and neighbours, that moves by milliseconds.
-struct World {
+/// Simulates the controller, a link and neighbours in steps of one millisecond.
+struct Simulation {
     uplink: Uplink,
-    line: Line,
+    link: Link,
     neighbours: Vec<Neighbour>,
     now: u64,
     /// When the next part may be sent, in microseconds.
     free_at_us: u64,
-    turn: usize,
-    /// Bytes a second that there are to send.
+    next_path: usize,
+    /// The offered load, in bytes per second.
     demand: u64,
-    /// Answers on their way: when they are here, whose, to what, and what they say.
-    answers: Vec<(u64, usize, u32, u32)>,
+    /// Replies in transit: arrival time, path, probe number and reported timestamp.
+    replies: Vec<(u64, usize, u32, u32)>,
     sent: u64,
-    latest_ms: u64,
+    max_delay_ms: u64,
 }
 
-impl World {
+impl Simulation {
     fn new(limit: UploadLimit, bytes_per_s: u64, neighbours: &[Neighbour]) -> Self {
         Self {
             uplink: Uplink::new(limit, Timestamp(0)),
-            // Half a second of it, as many modems have.
-            line: Line { bytes_per_s, others: 0, room: bytes_per_s / 2, waiting: 0 },
+            // Half a second of buffer, as in many modems.
+            link: Link { bytes_per_s, cross_traffic: 0, queue_max: bytes_per_s / 2, queued: 0 },
             neighbours: neighbours.to_vec(),
             now: 0,
             free_at_us: 0,
-            turn: 0,
+            next_path: 0,
             demand: u64::MAX,
-            answers: Vec::new(),
+            replies: Vec::new(),
             sent: 0,
-            latest_ms: 0,
+            max_delay_ms: 0,
         }
     }
 
-    /// Lets so much time pass. Gives the bytes that were sent in each second.
+    /// Runs the simulation. Returns the average bytes sent per second.
     fn run(&mut self, seconds: u64) -> u64 {
         let before = self.sent;
-        self.latest_ms = 0;
+        self.max_delay_ms = 0;
         for _ in 0..seconds * 1_000 {
             self.now += 1;
-            self.line.move_on();
-            self.hear();
+            self.link.advance();
+            self.deliver_replies();
             while self.free_at_us <= self.now * 1_000
                 && self.sent <= self.demand.saturating_mul(self.now) / 1_000
             {
@@ -81,48 +81,48 @@ impl World {
     }
 
     fn send(&mut self) {
-        let (path, now) = (self.turn, Timestamp(self.now));
+        let (path, now) = (self.next_path, Timestamp(self.now));
         let bytes = self.uplink.part_bytes();
-        let late = self.line.waiting * 1_000 / self.line.bytes_per_s;
-        if late > 500 {
-            // The transport takes no more.
+        let delay_ms = self.link.queued * 1_000 / self.link.bytes_per_s;
+        if delay_ms > 500 {
+            // The transport applies backpressure.
             self.free_at_us = self.now * 1_000 + 1_000;
             return;
         }
-        self.latest_ms = self.latest_ms.max(late);
-        if let Some(question) = self.uplink.sends(PathId(path as u64), bytes, now) {
+        self.max_delay_ms = self.max_delay_ms.max(delay_ms);
+        if let Some(probe) = self.uplink.sends(PathId(path as u64), bytes, now) {
             let neighbour = self.neighbours[path];
-            let heard = (neighbour.lie)(self.now + late + WAY_MS);
-            let drift = heard * neighbour.drift_ppm / 1_000_000;
-            let said = low(heard + drift).wrapping_add(neighbour.clock_ms);
-            self.answers.push((self.now + late + 2 * WAY_MS, path, question, said));
+            let received = (neighbour.distort)(self.now + delay_ms + LATENCY_MS);
+            let drift = received * neighbour.drift_ppm / 1_000_000;
+            let timestamp = low_32_bits(received + drift).wrapping_add(neighbour.clock_ms);
+            self.replies.push((self.now + delay_ms + 2 * LATENCY_MS, path, probe, timestamp));
         }
-        self.line.waiting += bytes;
+        self.link.queued += bytes;
         self.sent += bytes;
         self.free_at_us = self.free_at_us.max(self.now * 1_000 - 1_000);
         self.free_at_us += bytes * 1_000_000 / self.uplink.bytes_per_s();
-        self.turn = (self.turn + 1) % self.neighbours.len();
+        self.next_path = (self.next_path + 1) % self.neighbours.len();
     }
 
-    fn hear(&mut self) {
+    fn deliver_replies(&mut self) {
         let now = self.now;
-        let here: Vec<_> = self.answers.extract_if(.., |(at, ..)| *at <= now).collect();
-        for (_, path, question, said) in here {
-            let here = Timestamp(now);
-            assert!(self.uplink.answered(PathId(path as u64), question, said, here));
+        let due: Vec<_> = self.replies.extract_if(.., |(at, ..)| *at <= now).collect();
+        for (_, path, probe, timestamp) in due {
+            let arrived_at = Timestamp(now);
+            assert!(self.uplink.answered(PathId(path as u64), probe, timestamp, arrived_at));
         }
     }
 }
 
-impl Line {
-    fn move_on(&mut self) {
-        let room = self.room.saturating_sub(self.waiting);
-        self.waiting += (self.others / 1_000).min(room);
-        self.waiting = self.waiting.saturating_sub(self.bytes_per_s / 1_000);
+impl Link {
+    fn advance(&mut self) {
+        let queue_max = self.queue_max.saturating_sub(self.queued);
+        self.queued += (self.cross_traffic / 1_000).min(queue_max);
+        self.queued = self.queued.saturating_sub(self.bytes_per_s / 1_000);
     }
 }
 
-fn low(ms: u64) -> u32 {
+fn low_32_bits(ms: u64) -> u32 {
     u32::try_from(ms & u64::from(u32::MAX)).unwrap()
 }
 
@@ -131,142 +131,140 @@ fn is_near(value: u64, expected: u64, percent: u64) -> bool {
 }
 
 #[test]
-fn half_of_any_line_is_found_within_seconds() {
+fn rate_converges_to_half_the_capacity() {
     for bytes_per_s in [125_000, 250_000, 1_250_000, 2_500_000, 10_000_000] {
         for neighbours in [1, 3, 8] {
             let neighbours = vec![HONEST; neighbours];
-            let mut world = World::new(UploadLimit::HalfOfMeasured, bytes_per_s, &neighbours);
-            world.run(25);
-            let measured = world.uplink.measured().unwrap();
+            let mut sim = Simulation::new(UploadLimit::HalfOfMeasured, bytes_per_s, &neighbours);
+            sim.run(25);
+            let measured = sim.uplink.measured().unwrap();
             assert!(is_near(measured, bytes_per_s, 3), "{measured} of {bytes_per_s}");
-            let used = world.run(30);
-            assert!(is_near(used, measured / 2, 3), "{used} of {measured}");
-            assert!(world.latest_ms < 100, "{} ms at {bytes_per_s}", world.latest_ms);
+            let rate = sim.run(30);
+            assert!(is_near(rate, measured / 2, 3), "{rate} of {measured}");
+            assert!(sim.max_delay_ms < 100, "{} ms at {bytes_per_s}", sim.max_delay_ms);
         }
     }
 }
 
 #[test]
-fn who_else_uses_the_line_has_it_at_once_and_gives_it_back() {
-    let mut world = World::new(UploadLimit::HalfOfMeasured, 1_250_000, &[HONEST; 3]);
-    world.run(30);
-    let alone = world.run(10);
-    // Somebody's own upload takes all that it can get.
-    world.line.others = 1_300_000;
-    world.run(3);
-    let beside = world.run(10);
-    assert!(beside <= 2 * RATE_MIN, "{beside}");
-    world.line.others = 0;
-    world.run(10);
-    assert!(is_near(world.run(10), alone, 10));
-}
-
-/// Where there is room for both, nobody has to make room.
-#[test]
-fn a_call_of_somebody_else_is_no_reason_to_stop() {
-    let mut world = World::new(UploadLimit::HalfOfMeasured, 1_250_000, &[HONEST; 3]);
-    world.run(30);
-    world.line.others = 400_000;
-    let beside = world.run(10);
-    assert!(is_near(beside, 625_000, 15), "{beside}");
+fn yields_to_cross_traffic_and_recovers() {
+    let mut sim = Simulation::new(UploadLimit::HalfOfMeasured, 1_250_000, &[HONEST; 3]);
+    sim.run(30);
+    let uncontended = sim.run(10);
+    // Another upload saturates the link.
+    sim.link.cross_traffic = 1_300_000;
+    sim.run(3);
+    let contended = sim.run(10);
+    assert!(contended <= 2 * RATE_MIN, "{contended}");
+    sim.link.cross_traffic = 0;
+    sim.run(10);
+    assert!(is_near(sim.run(10), uncontended, 10));
 }
 
 #[test]
-fn a_fixed_limit_is_kept_and_yields_too() {
+fn light_cross_traffic_does_not_reduce_the_rate() {
+    let mut sim = Simulation::new(UploadLimit::HalfOfMeasured, 1_250_000, &[HONEST; 3]);
+    sim.run(30);
+    sim.link.cross_traffic = 400_000;
+    let contended = sim.run(10);
+    assert!(is_near(contended, 625_000, 15), "{contended}");
+}
+
+#[test]
+fn fixed_limit_is_respected_and_yields() {
     let fixed = UploadLimit::Fixed(NonZeroU64::new(300_000).unwrap());
-    let mut world = World::new(fixed, 1_250_000, &[HONEST; 2]);
-    world.run(5);
-    assert!(is_near(world.run(10), 300_000, 3));
-    assert_eq!((world.uplink.measured(), world.uplink.most()), (None, Some(300_000)));
-    world.line.others = 1_300_000;
-    world.run(3);
-    assert!(world.run(10) <= 2 * RATE_MIN);
+    let mut sim = Simulation::new(fixed, 1_250_000, &[HONEST; 2]);
+    sim.run(5);
+    assert!(is_near(sim.run(10), 300_000, 3));
+    assert_eq!((sim.uplink.measured(), sim.uplink.most()), (None, Some(300_000)));
+    sim.link.cross_traffic = 1_300_000;
+    sim.run(3);
+    assert!(sim.run(10) <= 2 * RATE_MIN);
 }
 
 #[test]
-fn a_measurement_that_others_spoiled_is_made_good_later() {
-    let mut world = World::new(UploadLimit::HalfOfMeasured, 1_250_000, &[HONEST; 3]);
-    world.line.others = 1_000_000;
-    world.run(30);
-    let spoiled = world.uplink.measured().unwrap();
-    assert!(spoiled < 700_000, "{spoiled}");
-    world.line.others = 0;
-    world.run(MEASURE_EVERY.0 / 1_000 + 30);
-    let measured = world.uplink.measured().unwrap();
+fn disturbed_measurement_is_corrected_later() {
+    let mut sim = Simulation::new(UploadLimit::HalfOfMeasured, 1_250_000, &[HONEST; 3]);
+    sim.link.cross_traffic = 1_000_000;
+    sim.run(30);
+    let disturbed = sim.uplink.measured().unwrap();
+    assert!(disturbed < 700_000, "{disturbed}");
+    sim.link.cross_traffic = 0;
+    sim.run(MEASURE_EVERY.0 / 1_000 + 30);
+    let measured = sim.uplink.measured().unwrap();
     assert!(is_near(measured, 1_250_000, 15), "{measured}");
 }
 
-/// Somebody else's queue says nothing of a line of which little was used.
+/// A queue caused by other traffic says nothing about the capacity.
 #[test]
-fn who_has_little_to_send_measures_nothing() {
-    let mut world = World::new(UploadLimit::HalfOfMeasured, 1_250_000, &[HONEST; 3]);
-    world.demand = 20_000;
-    for others in [0, 1_300_000, 0, 1_300_000, 0] {
-        world.line.others = others;
-        world.run(20);
+fn low_demand_yields_no_measurement() {
+    let mut sim = Simulation::new(UploadLimit::HalfOfMeasured, 1_250_000, &[HONEST; 3]);
+    sim.demand = 20_000;
+    for cross_traffic in [0, 1_300_000, 0, 1_300_000, 0] {
+        sim.link.cross_traffic = cross_traffic;
+        sim.run(20);
     }
-    assert_eq!(world.uplink.measured(), None);
-    world.demand = u64::MAX;
-    world.run(30);
-    let measured = world.uplink.measured().unwrap();
+    assert_eq!(sim.uplink.measured(), None);
+    sim.demand = u64::MAX;
+    sim.run(30);
+    let measured = sim.uplink.measured().unwrap();
     assert!(is_near(measured, 1_250_000, 3), "{measured}");
 }
 
-/// Cheap clocks are wrong by fifty parts in a million.
+/// Cheap clocks drift by about 50 ppm.
 #[test]
-fn clocks_that_drift_do_not_look_like_a_full_line() {
+fn clock_drift_is_not_mistaken_for_congestion() {
     for drift_ppm in [0, 50, 100] {
         let drifting = Neighbour { drift_ppm, ..HONEST };
-        let mut world = World::new(UploadLimit::HalfOfMeasured, 1_250_000, &[drifting; 3]);
-        world.run(600);
-        let used = world.run(60);
-        assert!(is_near(used, 625_000, 20), "{used} at {drift_ppm}");
+        let mut sim = Simulation::new(UploadLimit::HalfOfMeasured, 1_250_000, &[drifting; 3]);
+        sim.run(600);
+        let rate = sim.run(60);
+        assert!(is_near(rate, 625_000, 20), "{rate} at {drift_ppm}");
     }
 }
 
 #[test]
-fn one_liar_of_three_moves_nothing() {
-    let late: fn(u64) -> u64 = |heard| heard + heard % 5_000;
-    let early: fn(u64) -> u64 = |heard| heard / 2;
-    for lie in [late, early] {
-        let liar = Neighbour { lie, ..HONEST };
-        let mut world = World::new(UploadLimit::HalfOfMeasured, 1_250_000, &[HONEST, liar, HONEST]);
-        world.run(30);
-        let measured = world.uplink.measured().unwrap();
+fn one_lying_neighbour_of_three_is_tolerated() {
+    let late: fn(u64) -> u64 = |ms| ms + ms % 5_000;
+    let early: fn(u64) -> u64 = |ms| ms / 2;
+    for distort in [late, early] {
+        let liar = Neighbour { distort, ..HONEST };
+        let mut sim =
+            Simulation::new(UploadLimit::HalfOfMeasured, 1_250_000, &[HONEST, liar, HONEST]);
+        sim.run(30);
+        let measured = sim.uplink.measured().unwrap();
         assert!((800_000..1_450_000).contains(&measured), "{measured}");
-        world.line.others = 1_300_000;
-        world.run(5);
-        assert!(world.run(10) <= 2 * RATE_MIN);
+        sim.link.cross_traffic = 1_300_000;
+        sim.run(5);
+        assert!(sim.run(10) <= 2 * RATE_MIN);
     }
 }
 
-/// Who never answers gets the first rate: nothing is known of the way to it.
 #[test]
-fn silence_is_not_taken_for_speed() {
+fn rate_does_not_rise_without_replies() {
     let mut uplink = Uplink::new(UploadLimit::HalfOfMeasured, Timestamp(0));
     for step in 0..1_000 {
         uplink.sends(PathId(1), 60_000, Timestamp(step * 100));
     }
-    assert_eq!((uplink.bytes_per_s(), uplink.measured()), (RATE_FIRST, None));
+    assert_eq!((uplink.bytes_per_s(), uplink.measured()), (RATE_INITIAL, None));
 }
 
-/// A neighbour answers no oftener than it is asked.
 #[test]
-fn what_nobody_asked_is_not_owed() {
+fn unsolicited_reply_is_rejected() {
     let mut uplink = Uplink::new(UploadLimit::HalfOfMeasured, Timestamp(0));
     let path = PathId(1);
     assert!(!uplink.answered(path, 0, 7, Timestamp(0)));
     assert_eq!(uplink.sends(path, 1, Timestamp(0)), Some(0));
     assert_eq!(uplink.sends(path, 1, Timestamp(99)), None);
     assert_eq!(uplink.sends(path, 1, Timestamp(100)), Some(1));
-    let answers = [0, 0, 1].map(|question| uplink.answered(path, question, 7, Timestamp(200)));
-    assert_eq!(answers, [true, true, false]);
+    let replies = [0, 0, 1].map(|probe| uplink.answered(path, probe, 7, Timestamp(200)));
+    assert_eq!(replies, [true, true, false]);
     uplink.left(path);
     assert_eq!(uplink.sends(path, 1, Timestamp(300)), Some(0));
 }
 
 #[test]
-fn parts_are_smaller_on_slow_lines() {
+fn parts_are_smaller_on_slow_links() {
     let part = |rate| {
         let limit = UploadLimit::Fixed(NonZeroU64::new(rate).unwrap());
         Uplink::new(limit, Timestamp(0)).part_bytes()
@@ -276,30 +274,28 @@ fn parts_are_smaller_on_slow_lines() {
 }
 
 #[derive(Clone, Debug)]
-enum Happens {
-    Sends(u64, u64),
-    Answered(u64, u32, u32),
-    Left(u64),
+enum Step {
+    Send(u64, u64),
+    Reply(u64, u32, u32),
+    Close(u64),
     Wait(u64),
 }
 
-fn happens() -> impl Strategy<Value = Happens> {
+fn step() -> impl Strategy<Value = Step> {
     prop_oneof![
-        (0..3_u64, 0..100_000_u64).prop_map(|(path, bytes)| Happens::Sends(path, bytes)),
-        (0..3_u64, 0..20_u32, any::<u32>())
-            .prop_map(|(path, n, at)| Happens::Answered(path, n, at)),
-        (0..3_u64).prop_map(Happens::Left),
-        (0..1_000_u64).prop_map(Happens::Wait),
-        any::<u64>().prop_map(Happens::Wait),
+        (0..3_u64, 0..100_000_u64).prop_map(|(path, bytes)| Step::Send(path, bytes)),
+        (0..3_u64, 0..20_u32, any::<u32>()).prop_map(|(path, n, at)| Step::Reply(path, n, at)),
+        (0..3_u64).prop_map(Step::Close),
+        (0..1_000_u64).prop_map(Step::Wait),
+        any::<u64>().prop_map(Step::Wait),
     ]
 }
 
 proptest! {
-    /// Whatever others answer, and however time goes.
     #[test]
     fn the_rate_stays_within_its_bounds(
         fixed in prop::option::of(1..u64::MAX),
-        story in prop::collection::vec(happens(), 0..300),
+        steps in prop::collection::vec(step(), 0..300),
     ) {
         let limit = match fixed.and_then(NonZeroU64::new) {
             Some(rate) => UploadLimit::Fixed(rate),
@@ -307,15 +303,15 @@ proptest! {
         };
         let mut now = Timestamp(0);
         let mut uplink = Uplink::new(limit, now);
-        for what in story {
-            match what {
-                Happens::Sends(path, bytes) => _ = uplink.sends(PathId(path), bytes, now),
-                Happens::Answered(path, n, at) => _ = uplink.answered(PathId(path), n, at, now),
-                Happens::Left(path) => uplink.left(PathId(path)),
-                Happens::Wait(ms) => now = now.plus(Span(ms)),
+        for step in steps {
+            match step {
+                Step::Send(path, bytes) => _ = uplink.sends(PathId(path), bytes, now),
+                Step::Reply(path, n, at) => _ = uplink.answered(PathId(path), n, at, now),
+                Step::Close(path) => uplink.left(PathId(path)),
+                Step::Wait(ms) => now = now.plus(Span(ms)),
             }
-            let most = fixed.unwrap_or(MEASURED_MAX);
-            prop_assert!((RATE_MIN.min(most)..=most).contains(&uplink.bytes_per_s()));
+            let rate_max = fixed.unwrap_or(MEASURED_MAX);
+            prop_assert!((RATE_MIN.min(rate_max)..=rate_max).contains(&uplink.bytes_per_s()));
             prop_assert!(PART_BYTES.contains(&uplink.part_bytes()));
         }
     }

@@ -1,4 +1,5 @@
-//! An honest party stands against whatever the other one says, and somebody falls.
+//! Tests that an honest party survives every dispute, and that its opponent loses. `calls` counts a
+//! program's steps, and a claim's `told` is a checkpoint that the party reported earlier.
 
 use proptest::prelude::*;
 
@@ -6,16 +7,15 @@ use super::*;
 
 const LEAD: u8 = 4;
 
-fn digest(of: u64) -> Digest {
-    Digest::of(&of.to_le_bytes())
+fn digest(seed: u64) -> Digest {
+    Digest::of(&seed.to_le_bytes())
 }
 
-fn outputs(of: u64) -> Class {
-    Class::Outputs { answer: digest(of), work: of }
+fn outputs(seed: u64) -> Class {
+    Class::Outputs { answer: digest(seed), work: seed }
 }
 
-/// A run of `calls` calls that ends with `class`, as somebody sees it: from `wrong_from` on, they are
-/// in states of their own.
+/// One host's run: `calls` steps that end with `class`, with wrong states from `wrong_from` on.
 #[derive(Clone, Copy, Debug)]
 struct Run {
     calls: u64,
@@ -35,7 +35,7 @@ impl Run {
             return Moment::Ended(self.class);
         }
         let (Class::Outputs { work, .. } | Class::Error { work, .. }) = self.class;
-        // Everybody's lies are their own.
+        // Different liars report different wrong states.
         let lie = if calls >= self.wrong_from { work << 40 } else { 0 };
         Moment::Running(digest(calls + lie))
     }
@@ -45,8 +45,8 @@ impl Run {
     }
 }
 
-/// Plays a dispute to its end, with judges that see `truth`: what was found, and after how many rounds.
-fn play(
+/// Runs a dispute with judges that report `truth`. Returns the findings and the number of rounds.
+fn run_dispute(
     claims: [Claim; 2],
     truth: &Run,
     mut answer: impl FnMut(usize, u64) -> Option<Moment>,
@@ -55,7 +55,9 @@ fn play(
     for rounds in 0.. {
         match bisection.next() {
             Next::Ask { calls } => {
-                if let Some(findings) = bisection.told([answer(0, calls), answer(1, calls)]) {
+                if let Some(findings) =
+                    bisection.record_responses([answer(0, calls), answer(1, calls)])
+                {
                     return (findings, rounds);
                 }
             }
@@ -70,7 +72,7 @@ fn play(
             }
         }
     }
-    unreachable!("every round halves what is left")
+    unreachable!("every round halves the interval")
 }
 
 fn log2(calls: u64) -> u32 {
@@ -78,17 +80,17 @@ fn log2(calls: u64) -> u32 {
 }
 
 #[test]
-fn a_liar_is_found_wherever_the_lie_begins_and_whatever_it_pretends() {
+fn liar_is_refuted_for_any_first_wrong_step_and_claimed_length() {
     use Finding::{Refuted, Stands};
     for calls in [1, 2, 3, 7, 64, 1_000_000] {
         let honest = Run::honest(calls);
         for wrong_from in [1, 2, calls / 2, calls - 1, calls, u64::MAX] {
-            for pretended in [1, calls / 2, calls - 1, calls, calls + 1, 3 * calls] {
-                let liar = Run { calls: pretended.max(1), class: outputs(2), wrong_from };
+            for claimed_steps in [1, calls / 2, calls - 1, calls, calls + 1, 3 * calls] {
+                let liar = Run { calls: claimed_steps.max(1), class: outputs(2), wrong_from };
                 let parties = [liar, honest];
                 let claims = parties.map(|run| run.claim());
                 let (findings, rounds) =
-                    play(claims, &honest, |party, calls| Some(parties[party].at(calls)));
+                    run_dispute(claims, &honest, |party, calls| Some(parties[party].at(calls)));
                 assert_eq!(findings, [Refuted, Stands], "{liar:?}");
                 assert!(rounds <= log2(calls), "{rounds} rounds for {calls} calls");
             }
@@ -97,99 +99,100 @@ fn a_liar_is_found_wherever_the_lie_begins_and_whatever_it_pretends() {
 }
 
 #[test]
-fn two_liars_that_differ_may_both_fall_or_leave_one_standing() {
+fn dispute_between_liars_refutes_one_or_both() {
     use Finding::{Refuted, Stands};
     let truth = Run::honest(100);
     let early = Run { class: outputs(2), wrong_from: 10, ..truth };
     let late = Run { class: outputs(3), wrong_from: 50, ..truth };
-    let play = |parties: [Run; 2]| {
+    let run_dispute = |parties: [Run; 2]| {
         let claims = parties.map(|run| run.claim());
-        play(claims, &truth, |party, calls| Some(parties[party].at(calls))).0
+        run_dispute(claims, &truth, |party, calls| Some(parties[party].at(calls))).0
     };
-    // Up to step 50 the late one tells the truth, so nothing is found against it yet.
-    assert_eq!(play([early, late]), [Refuted, Stands]);
+    // The late liar is correct up to step 50, so this dispute does not expose it.
+    assert_eq!(run_dispute([early, late]), [Refuted, Stands]);
     let only_at_the_end = [outputs(4), outputs(5)].map(|class| Run { class, ..truth });
-    assert_eq!(play(only_at_the_end), [Refuted, Refuted]);
+    assert_eq!(run_dispute(only_at_the_end), [Refuted, Refuted]);
 }
 
 #[test]
-fn whoever_says_nothing_or_takes_back_a_word_falls() {
+fn silent_or_inconsistent_party_loses() {
     use Finding::{Contradicted, Silent, Stands};
     let honest = Run::honest(100);
     let liar = Run { class: outputs(2), wrong_from: 20, ..honest };
     let truth = |calls| Some(honest.at(calls));
-    let first = |claim: Claim, says: &dyn Fn(u64) -> Option<Moment>| {
-        let answer = |party, calls| if party == 0 { says(calls) } else { truth(calls) };
-        play([claim, honest.claim()], &honest, answer).0
+    let first = |claim: Claim, respond: &dyn Fn(u64) -> Option<Moment>| {
+        let answer = |party, calls| if party == 0 { respond(calls) } else { truth(calls) };
+        run_dispute([claim, honest.claim()], &honest, answer).0
     };
     assert_eq!(first(liar.claim(), &|_| None), [Silent, Stands]);
-    // It told of a state after 50 calls, and of another one now.
-    let told = Claim { told: Some((50, digest(1))), ..liar.claim() };
-    assert_eq!(first(told, &truth), [Contradicted, Stands]);
-    // It ended before a state that it told of, or with another answer, or before it went on.
+    // The liar now reports a different state for step 50 than it did earlier.
+    let checkpointed = Claim { told: Some((50, digest(1))), ..liar.claim() };
+    assert_eq!(first(checkpointed, &truth), [Contradicted, Stands]);
+    // The liar claims an end before its checkpoint, with another result, or before a state that it
+    // reported in an earlier round.
     let ends = |_| Some(Moment::Ended(liar.class));
-    let told_later = Claim { told: Some((80, digest(1))), ..liar.claim() };
-    assert_eq!(first(told_later, &ends), [Contradicted, Stands]);
+    let later_checkpoint = Claim { told: Some((80, digest(1))), ..liar.claim() };
+    assert_eq!(first(later_checkpoint, &ends), [Contradicted, Stands]);
     assert_eq!(first(liar.claim(), &|_| Some(Moment::Ended(outputs(9)))), [Contradicted, Stands]);
     let stops = |calls| if calls == 50 { Some(Moment::Running(digest(1))) } else { ends(calls) };
     assert_eq!(first(liar.claim(), &stops), [Contradicted, Stands]);
 }
 
 #[test]
-fn claims_that_agree_are_no_dispute() {
+fn equal_results_open_no_dispute() {
     let claim = Run::honest(5).claim();
     assert_eq!(Bisection::open([claim, Claim { ended_by: 9, ..claim }]), None);
 }
 
-/// Something that a party with this claim may come up with.
-fn whim() -> impl Strategy<Value = Option<Whim>> {
+/// A dishonest party's response; `None` is a timeout.
+fn response() -> impl Strategy<Value = Option<Response>> {
     prop_oneof![
-        6 => Just(Some(Whim::Truth)),
-        3 => any::<u64>().prop_map(|of| Some(Whim::State(of))),
-        2 => Just(Some(Whim::OwnEnd)),
-        1 => any::<u64>().prop_map(|of| Some(Whim::OtherEnd(of))),
+        6 => Just(Some(Response::Truth)),
+        3 => any::<u64>().prop_map(|seed| Some(Response::State(seed))),
+        2 => Just(Some(Response::ClaimedEnd)),
+        1 => any::<u64>().prop_map(|seed| Some(Response::OtherEnd(seed))),
         1 => Just(None),
     ]
 }
 
 #[derive(Clone, Copy, Debug)]
-enum Whim {
+enum Response {
     Truth,
     State(u64),
-    OwnEnd,
+    ClaimedEnd,
     OtherEnd(u64),
 }
 
 proptest! {
     #[test]
-    fn an_honest_party_stands_against_any_words(
+    fn honest_party_survives_any_responses(
         calls in 1_u64..5_000,
-        pretended in 1_u64..6_000,
-        told in proptest::option::of((1_u64..5_000, any::<u64>())),
-        whims in proptest::collection::vec(whim(), 16),
+        claimed_steps in 1_u64..6_000,
+        checkpoint in proptest::option::of((1_u64..5_000, any::<u64>())),
+        responses in proptest::collection::vec(response(), 16),
         is_first: bool,
     ) {
         let honest = Run::honest(calls);
-        let told = told.map(|(at, of)| (at, digest(of)));
-        let lie = Claim { class: outputs(2), ended_by: pretended, told };
-        // An honest party has told of its states, too.
-        let told = (calls > 1).then(|| (calls / 2 + 1, digest(calls / 2 + 1)));
-        let truth = Claim { told: told.filter(|(at, _)| *at < calls), ..honest.claim() };
+        let checkpoint = checkpoint.map(|(at, seed)| (at, digest(seed)));
+        let lie = Claim { class: outputs(2), ended_by: claimed_steps, told: checkpoint };
+        // The honest party has reported a checkpoint too.
+        let checkpoint = (calls > 1).then(|| (calls / 2 + 1, digest(calls / 2 + 1)));
+        let truth = Claim { told: checkpoint.filter(|(at, _)| *at < calls), ..honest.claim() };
         let honest_party = usize::from(!is_first);
         let claims = if is_first { [truth, lie] } else { [lie, truth] };
-        let mut whims = whims.into_iter();
-        let (findings, rounds) = play(claims, &honest, |party, calls| {
+        let mut responses = responses.into_iter();
+        let (findings, rounds) = run_dispute(claims, &honest, |party, calls| {
             if party == honest_party {
                 return Some(honest.at(calls));
             }
-            whims.next().flatten().map(|whim| match whim {
-                Whim::Truth => honest.at(calls),
-                Whim::State(of) => Moment::Running(digest(of)),
-                Whim::OwnEnd => Moment::Ended(lie.class),
-                Whim::OtherEnd(of) => Moment::Ended(outputs(of)),
+            responses.next().flatten().map(|response| match response {
+                Response::Truth => honest.at(calls),
+                Response::State(seed) => Moment::Running(digest(seed)),
+                Response::ClaimedEnd => Moment::Ended(lie.class),
+                Response::OtherEnd(seed) => Moment::Ended(outputs(seed)),
             })
         });
-        prop_assert_eq!(findings[honest_party], Finding::Stands);
+        prop_assert_eq!(findings[honest_party], Finding::Stands); // `Stands`: not proved wrong
         prop_assert_ne!(findings[1 - honest_party], Finding::Stands);
         prop_assert!(rounds <= log2(calls), "{} rounds for {} calls", rounds, calls);
     }

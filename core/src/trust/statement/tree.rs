@@ -1,65 +1,63 @@
 //! A binary hash tree over the statements of a batch, and paths from a leaf to its root.
 //!
-//! Statements and inner nodes are hashed under different prefixes, so neither can pass for the other.
-//! A level of odd length ends with a node over its last hash and 32 zero bytes, so that the bits of a
-//! leaf's position say, from the lowest, on which side its path comes in.
+//! Statements and inner nodes are hashed with different prefixes, so neither can pass for the
+//! other. Levels of odd length are padded with a zero hash, so bit `n` of a leaf's index gives its
+//! side at level `n`.
 
 use crate::base::digest::Digest;
 use crate::base::limits::BATCH_MAX;
 
-/// Most hashes of a path: a batch has at most so many levels.
+/// The maximum number of hashes in a path.
 const LEVELS_MAX: usize = BATCH_MAX.next_power_of_two().trailing_zeros() as usize;
 
-/// What a level of odd length is filled up with. Nobody knows bytes with this hash.
-const NOTHING: Digest = Digest([0; 32]);
+/// Pads a level of odd length. No preimage of this hash is known.
+const PADDING: Digest = Digest([0; 32]);
 
-/// The way from one leaf to the root.
+/// The Merkle path from one leaf to the root.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Path {
-    /// The position of the leaf.
-    at: u16,
-    /// The hashes beside the way, from the leaf up.
-    beside: Vec<Digest>,
+    index: u16,
+    siblings: Vec<Digest>,
 }
 
 impl Path {
-    /// A path from parts that somebody sent or stored; none if it is longer than any, or if the position
-    /// is not one of so many levels.
+    /// Rebuilds a received or stored path. Returns `None` if it is too long, or if the leaf index
+    /// does not fit a tree of that depth.
     #[must_use]
-    pub fn from_parts(at: u16, beside: Vec<Digest>) -> Option<Self> {
-        let fits = beside.len() <= LEVELS_MAX && usize::from(at) >> beside.len() == 0;
-        fits.then_some(Self { at, beside })
+    pub fn from_parts(index: u16, siblings: Vec<Digest>) -> Option<Self> {
+        let fits = siblings.len() <= LEVELS_MAX && usize::from(index) >> siblings.len() == 0;
+        fits.then_some(Self { index, siblings })
     }
 
     /// The position of the leaf.
     #[must_use]
-    pub fn at(&self) -> u16 {
-        self.at
+    pub fn index(&self) -> u16 {
+        self.index
     }
 
-    /// The hashes beside the way, from the leaf up.
+    /// The sibling hashes, from the leaf up.
     #[must_use]
-    pub fn beside(&self) -> &[Digest] {
-        &self.beside
+    pub fn siblings(&self) -> &[Digest] {
+        &self.siblings
     }
 
-    /// Where the way leads from this leaf.
+    /// The root hash that this path yields for `leaf`.
     #[must_use]
     pub fn root(&self, leaf: Digest) -> Digest {
-        let step = |(level, hash): (usize, Digest), beside: &Digest| {
-            let is_right = usize::from(self.at) >> level & 1 == 1;
-            let hash = if is_right { node(beside, &hash) } else { node(&hash, beside) };
+        let step = |(level, hash): (usize, Digest), siblings: &Digest| {
+            let is_right = usize::from(self.index) >> level & 1 == 1;
+            let hash = if is_right { node(siblings, &hash) } else { node(&hash, siblings) };
             (level + 1, hash)
         };
-        self.beside.iter().fold((0, leaf), step).1
+        self.siblings.iter().fold((0, leaf), step).1
     }
 }
 
-/// The root over `leaves`. Over a single one it is that leaf.
+/// The root hash over `leaves`. A single leaf is its own root.
 #[must_use]
 pub fn root(leaves: &[Digest]) -> Digest {
     let levels = levels(leaves);
-    levels.last().and_then(|top| top.first()).copied().unwrap_or(NOTHING)
+    levels.last().and_then(|top| top.first()).copied().unwrap_or(PADDING)
 }
 
 /// The path of each of at most [`BATCH_MAX`] leaves, in their order.
@@ -67,11 +65,11 @@ pub fn root(leaves: &[Digest]) -> Digest {
 pub fn paths(leaves: &[Digest]) -> Vec<Path> {
     let levels = levels(leaves);
     let below_top = levels.split_last().map_or(&[][..], |(_, below)| below);
-    let path = |at: u16| {
-        let beside = below_top.iter().enumerate().map(|(level, hashes)| {
-            hashes.get(usize::from(at) >> level ^ 1).copied().unwrap_or(NOTHING)
+    let path = |index: u16| {
+        let siblings = below_top.iter().enumerate().map(|(level, hashes)| {
+            hashes.get(usize::from(index) >> level ^ 1).copied().unwrap_or(PADDING)
         });
-        Path { at, beside: beside.collect() }
+        Path { index, siblings: siblings.collect() }
     };
     (0_u16..).take(leaves.len()).map(path).collect()
 }
@@ -81,7 +79,7 @@ fn levels(leaves: &[Digest]) -> Vec<Vec<Digest>> {
     let mut levels = vec![leaves.to_vec()];
     while let Some(last) = levels.last().filter(|last| last.len() > 1) {
         let pairs = last.chunks(2);
-        let above = pairs.map(|pair| node(&pair[0], pair.get(1).unwrap_or(&NOTHING))).collect();
+        let above = pairs.map(|pair| node(&pair[0], pair.get(1).unwrap_or(&PADDING))).collect();
         levels.push(above);
     }
     levels
@@ -106,14 +104,14 @@ mod tests {
     }
 
     #[test]
-    fn every_leaf_of_every_size_leads_to_the_root() {
+    fn every_path_yields_the_root() {
         for count in (1..70).chain([BATCH_MAX - 1, BATCH_MAX]) {
             let leaves = leaves(count);
             let root = root(&leaves);
             for (leaf, path) in leaves.iter().zip(paths(&leaves)) {
                 assert_eq!(path.root(*leaf), root, "{count} leaves, {path:?}");
-                let again = Path::from_parts(path.at(), path.beside().to_vec());
-                assert_eq!(again, Some(path));
+                let rebuilt = Path::from_parts(path.index(), path.siblings().to_vec());
+                assert_eq!(rebuilt, Some(path));
             }
         }
         assert_eq!(paths(&[]), []);
@@ -121,29 +119,29 @@ mod tests {
 
     proptest! {
         #[test]
-        fn nothing_else_leads_there(count in 1_usize..40, at: usize, other: usize, level: usize) {
+        fn forged_path_fails(count in 1_usize..40, index: usize, other: usize, level: usize) {
             let leaves = leaves(count);
-            let (root, at) = (root(&leaves), at % count);
-            let path = paths(&leaves).swap_remove(at);
+            let (root, index) = (root(&leaves), index % count);
+            let path = paths(&leaves).swap_remove(index);
             let foreign = Digest::of(&[other.to_le_bytes(), level.to_le_bytes()].concat());
             prop_assert_ne!(path.root(foreign), root);
-            if other % count != at {
+            if other % count != index {
                 prop_assert_ne!(path.root(leaves[other % count]), root);
             }
-            if !path.beside.is_empty() {
-                let mut bent = path.clone();
-                let level = level % path.beside.len();
-                bent.beside[level] = foreign;
-                prop_assert_ne!(bent.root(leaves[at]), root);
-                let mut turned = path;
-                turned.at ^= 1 << level;
-                prop_assert_ne!(turned.root(leaves[at]), root);
+            if !path.siblings.is_empty() {
+                let mut wrong_hash = path.clone();
+                let level = level % path.siblings.len();
+                wrong_hash.siblings[level] = foreign;
+                prop_assert_ne!(wrong_hash.root(leaves[index]), root);
+                let mut wrong_side = path;
+                wrong_side.index ^= 1 << level;
+                prop_assert_ne!(wrong_side.root(leaves[index]), root);
             }
         }
     }
 
     #[test]
-    fn paths_that_no_batch_has_are_refused() {
+    fn impossible_paths_are_refused() {
         assert_eq!(Path::from_parts(1, vec![]), None);
         assert_eq!(Path::from_parts(4, leaves(2)), None);
         assert_eq!(Path::from_parts(0, leaves(LEVELS_MAX + 1)), None);

@@ -1,28 +1,28 @@
-//! How many bytes may still be moved and written today.
+//! Tracks usage of the daily network and disk budgets.
 
 use super::hours::{DAY, Day, LocalTime};
 use crate::base::time::Span;
 
-/// Bytes moved over the network and written to disk on the day that counts.
+/// Bytes transferred and written during the current budget day.
 ///
-/// A new day begins at midnight, and also when the last one has lasted a day's length, by a clock that nobody
-/// sets: so a calendar that was wrong, and was set back, holds nothing up for longer than that.
+/// A new day starts at midnight, or after 24 hours on the monotonic clock. So correcting a date
+/// that was in the future cannot block the worker for more than a day.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) struct Budget {
     day: Option<Day>,
-    /// How long the day has lasted, as far as somebody looked.
+    /// Monotonic time observed during this day.
     lasted: Span,
-    looked_at: Option<Span>,
-    moved_bytes: u64,
-    written_bytes: u64,
+    updated_at: Option<Span>,
+    pub(super) moved_bytes: u64,
+    pub(super) written_bytes: u64,
 }
 
-/// What was spent of a day's budgets: what the next process has to know so that it does not begin anew.
+/// A day's budget usage, stored so that a restart does not reset it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Spent {
-    /// The day, as the calendar showed when it began.
+    /// The local date at the start of the budget day.
     pub day: Day,
-    /// How long it has lasted by a clock that nobody sets, while somebody looked.
+    /// Monotonic time observed during this day, while a worker was running.
     pub lasted: Span,
     /// Bytes sent and received.
     pub moved_bytes: u64,
@@ -31,51 +31,39 @@ pub struct Spent {
 }
 
 impl Budget {
-    /// Goes on where an earlier process stopped. To be said before the first look: the time in between is not
-    /// known, and the calendar tells whether it is another day.
-    pub(super) fn recall(spent: Spent) -> Self {
+    /// Restores an earlier process's usage. The downtime is unknown, so only the date can show that
+    /// a new day has started.
+    pub(super) fn restore(spent: Spent) -> Self {
         let Spent { day, lasted, moved_bytes, written_bytes } = spent;
-        Self { day: Some(day), lasted, looked_at: None, moved_bytes, written_bytes }
+        Self { day: Some(day), lasted, updated_at: None, moved_bytes, written_bytes }
     }
 
-    /// What the next process has to know; none before the first look.
+    /// The usage to store; `None` before the first update.
     pub(super) fn spent(&self) -> Option<Spent> {
         let Self { day, lasted, moved_bytes, written_bytes, .. } = *self;
         Some(Spent { day: day?, lasted, moved_bytes, written_bytes })
     }
 
-    /// Takes up that so many more bytes were moved.
-    pub(super) fn moved(&mut self, bytes: u64) {
+    pub(super) fn add_transferred(&mut self, bytes: u64) {
         self.moved_bytes = self.moved_bytes.saturating_add(bytes);
     }
 
-    /// Takes up that so many more bytes were written.
-    pub(super) fn wrote(&mut self, bytes: u64) {
+    pub(super) fn add_written(&mut self, bytes: u64) {
         self.written_bytes = self.written_bytes.saturating_add(bytes);
     }
 
-    /// Begins a new day if it is one.
-    pub(super) fn look(&mut self, uptime: Span, now: LocalTime) {
-        let since = self.looked_at.replace(uptime).map_or(Span::ZERO, |at| uptime.minus(at));
+    /// Resets the counters if a new day has started.
+    pub(super) fn roll_over(&mut self, uptime: Span, now: LocalTime) {
+        let since = self.updated_at.replace(uptime).map_or(Span::ZERO, |at| uptime.minus(at));
         self.lasted = self.lasted.plus(since);
         let Some(day) = self.day else {
-            // What was moved before the first look is of this day.
+            // Bytes counted before the first update belong to this day.
             self.day = Some(now.day);
             return;
         };
         if now.day > day || self.lasted >= DAY {
-            *self = Self { day: Some(now.day), looked_at: Some(uptime), ..Self::default() };
+            *self = Self { day: Some(now.day), updated_at: Some(uptime), ..Self::default() };
         }
-    }
-
-    /// Bytes moved today.
-    pub(super) const fn moved_bytes(&self) -> u64 {
-        self.moved_bytes
-    }
-
-    /// Bytes written today.
-    pub(super) const fn written_bytes(&self) -> u64 {
-        self.written_bytes
     }
 }
 
@@ -88,52 +76,52 @@ mod tests {
     }
 
     #[test]
-    fn a_day_begins_with_nothing_moved() {
+    fn budget_resets_each_day() {
         let mut budget = Budget::default();
-        budget.moved(5);
-        budget.look(Span::ZERO, day(3));
-        assert_eq!(budget.moved_bytes(), 5, "moved before the first look");
-        budget.moved(7);
-        budget.wrote(1);
-        budget.look(Span::hours(2), day(3));
-        assert_eq!((budget.moved_bytes(), budget.written_bytes()), (12, 1));
-        budget.look(Span::hours(3), day(4));
-        assert_eq!((budget.moved_bytes(), budget.written_bytes()), (0, 0));
+        budget.add_transferred(5);
+        budget.roll_over(Span::ZERO, day(3));
+        assert_eq!(budget.moved_bytes, 5, "transferred before the first update");
+        budget.add_transferred(7);
+        budget.add_written(1);
+        budget.roll_over(Span::hours(2), day(3));
+        assert_eq!((budget.moved_bytes, budget.written_bytes), (12, 1));
+        budget.roll_over(Span::hours(3), day(4));
+        assert_eq!((budget.moved_bytes, budget.written_bytes), (0, 0));
     }
 
     #[test]
-    fn a_calendar_that_is_set_back_gives_no_second_budget_and_holds_none_back() {
+    fn setting_the_clock_back_neither_renews_nor_extends_the_budget() {
         let mut budget = Budget::default();
-        budget.look(Span::ZERO, day(9_000));
-        budget.moved(1);
-        budget.look(Span::hours(1), day(3));
-        budget.look(Span::hours(23), day(4));
-        assert_eq!(budget.moved_bytes(), 1);
-        budget.look(Span::hours(24), day(4));
-        assert_eq!(budget.moved_bytes(), 0);
+        budget.roll_over(Span::ZERO, day(9_000));
+        budget.add_transferred(1);
+        budget.roll_over(Span::hours(1), day(3));
+        budget.roll_over(Span::hours(23), day(4));
+        assert_eq!(budget.moved_bytes, 1);
+        budget.roll_over(Span::hours(24), day(4));
+        assert_eq!(budget.moved_bytes, 0);
     }
 
     #[test]
-    fn a_restart_is_no_new_day_whatever_was_done_to_the_clocks() {
+    fn restart_does_not_reset_the_budget() {
         let mut budget = Budget::default();
-        budget.look(Span::hours(500), day(7));
-        budget.moved(9);
-        budget.look(Span::hours(520), day(7));
+        budget.roll_over(Span::hours(500), day(7));
+        budget.add_transferred(9);
+        budget.roll_over(Span::hours(520), day(7));
         let spent = budget.spent().unwrap();
         let expected =
             Spent { day: Day(7), lasted: Span::hours(20), moved_bytes: 9, written_bytes: 0 };
         assert_eq!(spent, expected);
 
-        // The machine was started anew, and its calendar is of the factory.
-        let mut budget = Budget::recall(spent);
-        budget.look(Span::minutes(1), day(-400));
-        budget.look(Span::hours(3), day(-400));
-        assert_eq!(budget.moved_bytes(), 9);
-        budget.look(Span::hours(4).plus(Span::minutes(1)), day(-400));
-        assert_eq!(budget.moved_bytes(), 0, "20 hours and 4");
+        // After a reboot, the clock is at its factory default.
+        let mut budget = Budget::restore(spent);
+        budget.roll_over(Span::minutes(1), day(-400));
+        budget.roll_over(Span::hours(3), day(-400));
+        assert_eq!(budget.moved_bytes, 9);
+        budget.roll_over(Span::hours(4).plus(Span::minutes(1)), day(-400));
+        assert_eq!(budget.moved_bytes, 0, "24 hours have passed in total");
 
-        let mut budget = Budget::recall(spent);
-        budget.look(Span::ZERO, day(8));
-        assert_eq!(budget.moved_bytes(), 0, "the next morning");
+        let mut budget = Budget::restore(spent);
+        budget.roll_over(Span::ZERO, day(8));
+        assert_eq!(budget.moved_bytes, 0, "the next morning");
     }
 }

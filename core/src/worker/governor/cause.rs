@@ -1,63 +1,58 @@
-//! All that keeps programs from running at a moment, and how much each of it leaves.
+//! Collects the *causes* that currently restrict computing, and the capacity that each allows.
 
-use super::calm::{Amount, Wait};
+use super::command::ControlCommand;
+use super::debouncer::{Capacity, ResumeDelay};
 use super::limits::{Allowance, Limits, Machine};
 use super::reading::{Gauge, Readings};
 use super::reason::Reason;
 use super::rule::{Action, Rule, SILENCE_MAX, Watch};
-use super::wish::Wish;
 use crate::base::time::Span;
 
-/// One thing that takes away.
+/// One active restriction.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Cause {
     pub(super) reason: Reason,
-    /// What it leaves.
-    pub(super) leaves: Amount,
-    /// Whether someone is disturbed as long as it is not obeyed.
+    pub(super) allowed: Capacity,
+    /// Whether the user is disturbed until programs stop.
     pub(super) is_urgent: bool,
-    /// Whether our own programs may bring it about.
-    pub(super) is_by_the_work: bool,
-    /// Whether it is about memory that others need.
-    pub(super) is_about_memory: bool,
+    /// Whether our own programs may be causing it.
+    pub(super) is_self_induced: bool,
+    /// Whether other programs need our memory.
+    pub(super) needs_memory: bool,
 }
 
-/// How long what these take away is waited for, of which one is decisive. Only where nothing but other programs is in the
-/// way it is short: what else there is must not hide behind them.
-pub(super) fn wait(causes: &[Cause], decisive: Option<&Cause>) -> Wait {
+/// The resume delay for these causes. It is short only if other programs' load is the sole cause,
+/// so that load cannot mask a cause that needs the longer delay.
+pub(super) fn resume_delay(causes: &[Cause], binding_cause: Option<&Cause>) -> ResumeDelay {
     if causes.iter().all(|cause| cause.reason == Reason::Load) {
-        return Wait::of_load();
+        return ResumeDelay::for_load();
     }
-    Wait::usual(decisive.is_some_and(|cause| cause.is_by_the_work))
+    ResumeDelay::standard(binding_cause.is_some_and(|cause| cause.is_self_induced))
 }
 
-/// Cores that are left to other programs.
 #[derive(Clone, Copy, Debug, Default)]
-pub(super) struct Yielded {
+pub(super) struct YieldedCores {
     cores: u32,
     known_at: Span,
 }
 
-/// What is decided from.
 #[derive(Debug)]
-pub(super) struct Situation<'a> {
+pub(super) struct Inputs<'a> {
     pub(super) limits: &'a Limits,
     pub(super) machine: Machine,
-    pub(super) wish: Wish,
+    pub(super) command: ControlCommand,
     pub(super) watch: &'a Watch,
-    /// Why a person may be disturbed, if one may.
+    /// Why the machine counts as in use, if it does.
     pub(super) in_use: Option<Reason>,
-    /// Whether the machine is about to be put to sleep.
+    /// Whether the system has announced a suspend.
     pub(super) is_falling_asleep: bool,
-    pub(super) yielded: Yielded,
-    /// Whether as many bytes were written as may be in a day.
-    pub(super) has_written_all: bool,
+    pub(super) yielded: YieldedCores,
+    pub(super) is_disk_budget_spent: bool,
 }
 
-impl Yielded {
-    /// Follows what other programs compute, rounded to whole cores; half a core more or less than what
-    /// is left to them changes nothing.
-    pub(super) fn follow(&mut self, uptime: Span, load_of_others: Option<i64>) {
+impl YieldedCores {
+    /// Tracks other programs' load in whole cores, with half a core of hysteresis.
+    pub(super) fn update(&mut self, uptime: Span, load_of_others: Option<i64>) {
         let Some(load) = load_of_others else {
             if uptime.minus(self.known_at) > SILENCE_MAX {
                 self.cores = 0;
@@ -65,91 +60,91 @@ impl Yielded {
             return;
         };
         self.known_at = uptime;
-        self.cores = self.cores.clamp(yielded_to(load), whole(load.saturating_add(750)));
+        self.cores = self.cores.clamp(yielded_to(load), whole_cores(load.saturating_add(750)));
     }
 }
 
-/// Cores that are left to other programs at least if they compute on so many thousandths of one.
+/// The minimum cores to yield for a load given in thousandths of a core.
 #[must_use]
 pub fn yielded_to(load_of_others: i64) -> u32 {
-    whole(load_of_others.saturating_add(250))
+    whole_cores(load_of_others.saturating_add(250))
 }
 
-fn whole(thousandths: i64) -> u32 {
+fn whole_cores(thousandths: i64) -> u32 {
     u32::try_from(thousandths.max(0) / 1_000).unwrap_or(u32::MAX)
 }
 
-impl Situation<'_> {
-    /// What may run if nothing keeps it from doing so.
-    pub(super) fn everything(&self) -> Amount {
-        self.within(&self.limits.idle)
+impl Inputs<'_> {
+    /// The capacity when no cause is active.
+    pub(super) fn unrestricted(&self) -> Capacity {
+        self.capacity_within(&self.limits.idle)
     }
 
-    fn within(&self, allowance: &Allowance) -> Amount {
+    fn capacity_within(&self, allowance: &Allowance) -> Capacity {
         let cpu_percent = allowance.cpu_percent.clamp(1, 100);
-        Amount { slots: self.machine.slots_within(allowance), cpu_percent }
+        Capacity { slots: self.machine.slots_within(allowance), cpu_percent }
     }
 
-    /// All causes, what a person said first.
+    /// All active causes, in reporting priority.
     pub(super) fn causes(&self) -> Vec<Cause> {
-        let everything = self.everything();
-        let nothing = Amount { slots: 0, ..everything };
+        let unrestricted = self.unrestricted();
+        let paused = Capacity { slots: 0, ..unrestricted };
         let mut causes = Vec::new();
-        let mut plain = |reason, leaves, is_urgent| {
-            let (is_by_the_work, is_about_memory) = (reason == Reason::Load, false);
-            causes.push(Cause { reason, leaves, is_urgent, is_by_the_work, is_about_memory });
+        let mut add_cause = |reason, allowed, is_urgent| {
+            let (is_self_induced, needs_memory) = (reason == Reason::Load, false);
+            causes.push(Cause { reason, allowed, is_urgent, is_self_induced, needs_memory });
         };
-        if let Some(reason) = self.wish.reason() {
-            plain(reason, nothing, true);
+        if let Some(reason) = self.command.reason() {
+            add_cause(reason, paused, true);
         }
         if let Some(reason) = &self.in_use {
-            plain(reason.clone(), self.within(&self.limits.in_use), true);
+            add_cause(reason.clone(), self.capacity_within(&self.limits.in_use), true);
         }
         if self.is_falling_asleep {
-            plain(Reason::Asleep, nothing, false);
+            add_cause(Reason::Asleep, paused, false);
         }
         if self.limits.yields {
             let slots = self.machine.cores.saturating_sub(self.yielded.cores);
-            plain(Reason::Load, Amount { slots, ..everything }, true);
+            add_cause(Reason::Load, Capacity { slots, ..unrestricted }, true);
         }
-        if everything.slots == 0 {
-            plain(Reason::Limits, nothing, false);
+        if unrestricted.slots == 0 {
+            add_cause(Reason::Limits, paused, false);
         }
-        if self.has_written_all {
-            plain(Reason::DiskBudget, nothing, false);
+        if self.is_disk_budget_spent {
+            add_cause(Reason::DiskBudget, paused, false);
         }
         causes.extend(self.watch.holding().filter_map(|rule| self.rule(rule)));
-        // The order tells which of several is named: a rule says more than that someone is there.
+        // The first binding cause is reported: the owner's command, then rules, then the rest.
         causes.sort_by_key(|cause| {
-            let is_said = self.wish.reason().as_ref() == Some(&cause.reason);
-            (!is_said, !matches!(cause.reason, Reason::Rule(_)))
+            let is_command = self.command.reason().as_ref() == Some(&cause.reason);
+            (!is_command, !matches!(cause.reason, Reason::Rule(_)))
         });
-        causes.retain(|cause| cause.leaves.and(everything) != everything || everything.slots == 0);
+        causes.retain(|it| it.allowed.min(unrestricted) != unrestricted || unrestricted.slots == 0);
         causes
     }
 
     fn rule(&self, rule: &Rule) -> Option<Cause> {
-        let everything = self.everything();
-        let leaves = match rule.action() {
-            Action::Pause => Amount { slots: 0, ..everything },
-            Action::Use(cores) => Amount { slots: cores.of(self.machine.cores), ..everything },
-            Action::CpuPercent(percent) => Amount { cpu_percent: percent, ..everything },
+        let unrestricted = self.unrestricted();
+        let allowed = match rule.action() {
+            Action::Pause => Capacity { slots: 0, ..unrestricted },
+            Action::Use(cores) => Capacity { slots: cores.of(self.machine.cores), ..unrestricted },
+            Action::CpuPercent(percent) => Capacity { cpu_percent: percent, ..unrestricted },
             Action::NoNetwork => return None,
         };
         Some(Cause {
-            reason: Reason::of(rule),
-            leaves,
-            is_urgent: !rule.can_wait(),
-            is_by_the_work: rule.feels_the_work(),
-            is_about_memory: rule.is_about_memory(),
+            reason: Reason::from_rule(rule),
+            allowed,
+            is_urgent: !rule.allows_checkpoint(),
+            is_self_induced: rule.is_self_induced(),
+            needs_memory: rule.needs_memory(),
         })
     }
 }
 
-/// Why the machine counts as used: a person touched it not long ago, or nobody can tell.
+/// Why the machine counts as in use: there was recent input, or the idle time is unknown.
 pub(super) fn in_use(limits: &Limits, readings: &Readings) -> Option<Reason> {
     match readings.gauge(&Gauge::Idle).and_then(|ms| u64::try_from(ms).ok()) {
         Some(ms) => (ms < limits.idle_after.0).then_some(Reason::InUse),
-        None => Some(Reason::Untold),
+        None => Some(Reason::Untold), // user activity is undetectable
     }
 }

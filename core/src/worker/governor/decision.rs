@@ -1,30 +1,30 @@
-//! What the worker has to do.
+//! The governor's output.
 
 use super::reason::Reason;
 
-/// What the worker has to do now.
+/// The restrictions that the worker must enforce now.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Decision {
-    /// Programs that may run at once; 0 is a pause.
+    /// Maximum concurrent programs; 0 pauses the worker.
     pub slots: u32,
-    /// How much of each second they may run, in percent, 1 to 100.
+    /// Duty cycle in percent, from 1 to 100.
     pub cpu_percent: u8,
-    /// How programs are stopped that may no longer run.
+    /// How to stop the programs beyond `slots`.
     pub stop: Stop,
-    /// Whether programs that are stopped keep their memory.
+    /// Whether stopped programs keep their memory.
     pub memory: Memory,
-    /// Whether new leases may be asked for.
+    /// Whether the worker may request leases.
     pub fetches: bool,
-    /// Why no blobs may be moved, if so.
+    /// Why blob transfers are forbidden, if they are.
     pub no_network: Option<Reason>,
-    /// Whether nothing more may be downloaded, because of the disk.
+    /// Whether downloads are forbidden because the disk budget is used up.
     pub no_downloads: bool,
-    /// What keeps more programs from running, if something does.
+    /// Why the worker is paused or limited, if it is.
     pub reason: Option<Reason>,
 }
 
 impl Decision {
-    /// What is done before anything is decided: nothing.
+    /// The initial decision, which allows no computing.
     pub const NOTHING: Self = Self {
         slots: 0,
         cpu_percent: 100,
@@ -40,19 +40,19 @@ impl Decision {
 /// How programs are stopped.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Stop {
-    /// Where they are, within a second: someone is disturbed by them.
+    /// Suspend within a second, because the user is being disturbed.
     AtOnce,
-    /// Nobody is disturbed, so they may be saved first, for some seconds.
+    /// Allow a few seconds for a checkpoint first.
     Saved,
 }
 
-/// What becomes of the memory of stopped programs.
+/// What happens to the memory of stopped programs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Memory {
-    /// They keep it, and go on at once when they may.
+    /// Programs stay in memory, and can resume immediately.
     Kept,
-    /// Those that were saved give it back, and go on from there: the pause has lasted.
+    /// After a long pause, programs with a checkpoint release their memory.
     OfSaved,
-    /// All give it back, also those that have to begin anew: others need it.
+    /// Under memory pressure, all programs release their memory, even if they must then restart.
     OfAll,
 }

@@ -1,6 +1,6 @@
-//! Rules that hold unless the owner says otherwise: they never annoy.
+//! The default rules, chosen so that the worker does not disturb the user.
 
-/// Name and text of each. The owner replaces one by a rule of the same name, or takes it away.
+/// The name and text of each default rule. The owner can override or disable one by its name.
 pub const DEFAULT_RULES: [(&str, &str); 8] = [
     ("battery", "when on battery pause"),
     ("heat", "when temperature > 85 °C pause until < 75 °C"),
@@ -20,7 +20,7 @@ mod tests {
     use crate::worker::governor::rule::Rule;
 
     #[test]
-    fn they_are_rules() {
+    fn default_rules_parse() {
         for (name, text) in DEFAULT_RULES {
             let rule = Rule::parse(name, text, &BTreeSet::new());
             assert_eq!(rule.map(|rule| rule.to_string()), Ok(text.to_owned()));

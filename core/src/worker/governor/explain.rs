@@ -1,55 +1,50 @@
-//! What the governor decided, as a person would say it.
+//! Describes the governor's state to the user.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use super::reading::{Fact, Gauge, Name};
 use super::reason::Reason;
-use super::rule::{Rule, shown};
-use super::{Governor, Last, Wish};
+use super::rule::{Rule, format_value};
+use super::{ControlCommand, Governor, LastTick};
 use crate::base::time::Span;
 
-/// Where no sensor can tell.
-const UNTOLD: &str =
-    "nothing tells whether you use this machine (with `always = true` it computes all the same)";
+const NO_IDLE_SENSOR: &str = "cannot detect user activity; set `always = true` to compute anyway";
 
 impl Governor {
-    /// One sentence about now, for whoever asks the worker what it does:
-    /// `paused for heat: temperature is 86.5 °C (when temperature > 85 °C pause until < 75 °C)`.
+    /// A one-line status, such as ``paused by rule `heat`: temperature is 86.5 °C (when …)``.
     #[must_use]
     pub fn explain(&self) -> String {
-        let Some(Last { moment, decision, is_over, .. }) = &self.last else {
+        let Some(LastTick { moment, decision, is_cleared, .. }) = &self.last else {
             return "just started".to_owned();
         };
         let slots = decision.slots;
-        let programs =
-            if slots == 1 { "1 program".to_owned() } else { format!("{slots} programs") };
+        let units = if slots == 1 { "unit" } else { "units" };
         let amount = match decision.cpu_percent {
             _ if slots == 0 => "paused".to_owned(),
-            100 => format!("up to {programs} at once"),
-            percent => format!("up to {programs} at once, {percent} % of the time"),
+            100 => format!("computing up to {slots} {units}"),
+            percent => format!("computing up to {slots} {units}, {percent} % of the time"),
         };
         let Some(reason) = &decision.reason else { return amount };
-        let because = format!("{amount}{}", self.because(reason, slots == 0));
-        let left = self.calm.left(moment.uptime);
-        if *is_over && left.0 > 0 {
-            return format!("{because}; this is over, and it goes on after {left} of calm");
+        let status = format!("{amount}{}", self.describe_reason(reason, slots == 0));
+        let left = self.debouncer.remaining(moment.uptime);
+        if *is_cleared && left.0 > 0 {
+            return format!("{status}; the cause has cleared, resuming in {left}");
         }
-        because
+        status
     }
 
-    /// What the sensors say, for the owner: the name of each and its value in words, such as `61.5 °C`, `no`, or
-    /// nothing where it is unknown.
+    /// Each sensor's name and formatted value, such as `61.5 °C` or `no`; `None` if it is unknown.
     #[must_use]
-    pub fn sensed(&self) -> Vec<(String, Option<String>)> {
+    pub fn sensor_values(&self) -> Vec<(String, Option<String>)> {
         let readings = self.last.as_ref().map(|last| &last.readings);
-        let owned = self.watch.gauges().filter(|gauge| matches!(gauge, Gauge::Sensor(_)));
-        let owned: BTreeSet<Gauge> = owned.cloned().collect();
+        let custom = self.watch.gauges().filter(|gauge| matches!(gauge, Gauge::Sensor(_)));
+        let custom: BTreeSet<Gauge> = custom.cloned().collect();
         let programs: BTreeSet<&Name> = self.watch.programs().collect();
         let programs = programs.into_iter().map(|name| Fact::Program(Arc::clone(name)));
-        let gauges = Gauge::ALL.into_iter().chain(owned).map(|gauge| {
+        let gauges = Gauge::ALL.into_iter().chain(custom).map(|gauge| {
             let value = readings.and_then(|readings| readings.gauge(&gauge));
-            (gauge.to_string(), value.map(|value| shown_briefly(value, &gauge)))
+            (gauge.to_string(), value.map(|value| format_rounded(value, &gauge)))
         });
         let facts = Fact::ALL.into_iter().chain(programs).map(|fact| {
             let holds = readings.and_then(|readings| readings.fact(&fact));
@@ -58,13 +53,13 @@ impl Governor {
         gauges.chain(facts).collect()
     }
 
-    /// Rules without effect, and why: `heat has no effect: nothing tells the temperature`.
+    /// One message for each rule that is inactive for lack of a sensor.
     #[must_use]
-    pub fn blind(&self) -> Vec<String> {
-        self.watch.blind().map(|rule| self.blindness(rule)).collect()
+    pub fn inactive_rules(&self) -> Vec<String> {
+        self.watch.inactive_rules().map(|rule| self.describe_inactive(rule)).collect()
     }
 
-    fn blindness(&self, rule: &Rule) -> String {
+    fn describe_inactive(&self, rule: &Rule) -> String {
         let readings = self.last.as_ref().map(|last| &last.readings);
         let gauges = rule
             .gauges()
@@ -74,19 +69,19 @@ impl Governor {
             .filter(|fact| readings.is_none_or(|readings| readings.fact(fact).is_none()));
         let unknown: Vec<String> =
             gauges.map(ToString::to_string).chain(facts.map(|fact| format!("`{fact}`"))).collect();
-        format!("{} has no effect: nothing here tells of {}", rule.name(), unknown.join(" and "))
+        format!("rule `{}` is inactive: no sensor for {}", rule.name(), unknown.join(" and "))
     }
 
-    fn because(&self, reason: &Reason, is_pause: bool) -> String {
-        let says = match reason {
-            Reason::Paused => "you said so".to_owned(),
-            Reason::Snoozed => format!("you said so, for another {}", self.snooze_left()),
-            Reason::Rule(name) => return self.because_of_rule(name, is_pause),
-            Reason::InUse => "you use this machine".to_owned(),
-            Reason::Untold => UNTOLD.to_owned(),
-            Reason::Load => "other programs need the cores".to_owned(),
-            Reason::Limits => "the limits leave room for no program".to_owned(),
-            Reason::DiskBudget => "as much was written to disk as may be in a day".to_owned(),
+    fn describe_reason(&self, reason: &Reason, is_pause: bool) -> String {
+        let text = match reason {
+            Reason::Paused => "you paused the worker".to_owned(),
+            Reason::Snoozed => format!("snoozed for another {}", self.snooze_left()),
+            Reason::Rule(name) => return self.describe_rule(name, is_pause),
+            Reason::InUse => "this machine is in use".to_owned(),
+            Reason::Untold => NO_IDLE_SENSOR.to_owned(), // user activity is undetectable
+            Reason::Load => "other programs need the CPU".to_owned(),
+            Reason::Limits => "the core and memory limits are too low for one unit".to_owned(),
+            Reason::DiskBudget => "the daily disk write budget is used up".to_owned(),
             Reason::NetworkBudget
             | Reason::NoWork
             | Reason::Away
@@ -95,49 +90,51 @@ impl Governor {
             | Reason::Finishing
             | Reason::Asleep => format!("waiting for {}", reason.words()),
         };
-        format!(": {says}")
+        format!(": {text}")
     }
 
     fn snooze_left(&self) -> Span {
         let uptime = self.last.as_ref().map_or(Span::ZERO, |last| last.moment.uptime);
-        match self.wished.now(uptime) {
-            Wish::Snooze(left) => left,
-            Wish::Resume | Wish::Pause | Wish::Finish => Span::ZERO,
+        match self.command.current(uptime) {
+            ControlCommand::Snooze(left) => left,
+            ControlCommand::Resume | ControlCommand::Pause | ControlCommand::Finish => Span::ZERO,
         }
     }
 
-    fn because_of_rule(&self, name: &Name, is_pause: bool) -> String {
-        let of = if is_pause { " for " } else { ", less because of " };
-        let Some(rule) = self.watch.rule(name) else { return format!("{of}{name}") };
+    fn describe_rule(&self, name: &Name, is_pause: bool) -> String {
+        let prefix = if is_pause { " by rule " } else { ", limited by rule " };
+        let Some(rule) = self.watch.rule(name) else { return format!("{prefix}`{name}`") };
         let readings = self.last.as_ref().map(|last| &last.readings);
         let values: Vec<String> = rule
             .gauges()
             .filter_map(|gauge| {
                 let value = readings?.gauge(gauge)?;
-                Some(format!("{gauge} is {}", shown(value, gauge)))
+                Some(format!("{gauge} is {}", format_value(value, gauge)))
             })
             .collect();
         let values =
             if values.is_empty() { String::new() } else { format!(": {}", values.join(", ")) };
-        format!("{of}{name}{values} ({rule})")
+        format!("{prefix}`{name}`{values} ({rule})")
     }
 }
 
-/// As in sentences, but without more digits than anybody wants to see change every second.
-fn shown_briefly(value: i64, gauge: &Gauge) -> String {
+/// Formats a value with reduced precision, so that the display does not change every second.
+fn format_rounded(value: i64, gauge: &Gauge) -> String {
     match gauge {
         Gauge::Idle => Span(u64::try_from(value).unwrap_or(0) / 1_000 * 1_000).to_string(),
         Gauge::FreeMemory | Gauge::FreeDisk if value >= 10_240_000 => {
             format!("{} GiB", value / 1_024_000)
         }
-        Gauge::FreeMemory | Gauge::FreeDisk | Gauge::Fan => shown(value / 1_000 * 1_000, gauge),
-        Gauge::Sensor(_) => shown(value, gauge),
+        Gauge::FreeMemory | Gauge::FreeDisk | Gauge::Fan => {
+            format_value(value / 1_000 * 1_000, gauge)
+        }
+        Gauge::Sensor(_) => format_value(value, gauge),
         Gauge::Temperature
         | Gauge::Battery
         | Gauge::LoadOfOthers
         | Gauge::CpuPressure
         | Gauge::MemoryPressure
         | Gauge::DiskPressure
-        | Gauge::Power => shown(value / 100 * 100, gauge),
+        | Gauge::Power => format_value(value / 100 * 100, gauge),
     }
 }

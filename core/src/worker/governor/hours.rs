@@ -1,25 +1,25 @@
-//! Civil time, and windows of the week in it: `mon-fri 22:00-06:00, sat`.
+//! Local time, and weekly time windows such as `mon-fri 22:00-06:00, sat`.
 //!
-//! The machine's shell says what its clocks and calendars show; nothing here knows of time zones. A
-//! clock that is set back, or an hour that comes twice, is only another moment that is in a window or not.
+//! The driver supplies the local time, so time zones are not handled here. Windows are stateless,
+//! so a clock change or a repeated hour needs no special case.
 
 use std::fmt;
 
 use crate::base::time::Span;
 
-/// Milliseconds of a day without a change of clocks.
+/// The length of a day without a clock change.
 pub(super) const DAY: Span = Span::hours(24);
 
 /// A day of the local calendar: days since 1970-01-01.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Day(pub i32);
 
-/// What a clock on the wall shows.
+/// Local wall-clock time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct LocalTime {
     /// The date.
     pub day: Day,
-    /// Since midnight.
+    /// Time since midnight.
     pub of_day: Span,
 }
 
@@ -27,30 +27,30 @@ pub struct LocalTime {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Minute(pub u16);
 
-/// Days of the week, as written.
+/// Weekday names as written in rules.
 pub(super) const DAYS: [&str; 7] = ["mon", "tue", "wed", "thu", "fri", "sat", "sun"];
 
 /// A set of days of the week.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Days(u8);
 
-/// A part of some days. One that ends before it begins lasts until the next day.
+/// A daily time window. If `to` is earlier than `from`, it extends into the next day.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Window {
-    /// On which days it begins.
+    /// The days on which the window starts.
     pub days: Days,
-    /// When it begins.
+    /// The start, inclusive.
     pub from: Minute,
-    /// The first minute after it.
+    /// The end, exclusive.
     pub to: Minute,
 }
 
-/// Windows of the week, at least one.
+/// A non-empty list of weekly windows.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Hours(pub Vec<Window>);
 
 impl Day {
-    /// Its place in the week, 0 for Monday.
+    /// The weekday, 0 for Monday.
     #[must_use]
     pub fn of_week(self) -> usize {
         // 1970-01-01 was a Thursday.
@@ -64,14 +64,14 @@ impl Days {
     /// Every day.
     pub const ALL: Self = Self(0b111_1111);
 
-    /// These days and all from one to another, which may be in the next week.
+    /// Adds the weekdays from `from` to `to` inclusive, wrapping around the week.
     #[must_use]
     pub fn with(self, from: usize, to: usize) -> Self {
         let length = (to + 7 - from) % 7;
         (0..=length).fold(self, |days, step| Self(days.0 | 1 << ((from + step) % 7)))
     }
 
-    /// Whether a day of the week, 0 for Monday, is one of them.
+    /// Whether the set contains a weekday, 0 for Monday.
     #[must_use]
     pub const fn has(self, of_week: usize) -> bool {
         self.0 >> (of_week % 7) & 1 == 1
@@ -79,21 +79,21 @@ impl Days {
 }
 
 impl Window {
-    /// Whether it lasts at that time.
+    /// Whether the window contains `now`.
     #[must_use]
     pub fn has(&self, now: LocalTime) -> bool {
         let minute = Minute(u16::try_from(now.of_day.0 / 60_000).unwrap_or(u16::MAX));
         let today = now.day.of_week();
-        let has_begun = minute >= self.from && self.days.has(today);
+        let has_started = minute >= self.from && self.days.has(today);
         if self.from < self.to {
-            return has_begun && minute < self.to;
+            return has_started && minute < self.to;
         }
-        has_begun || (minute < self.to && self.days.has(today + 6))
+        has_started || (minute < self.to && self.days.has(today + 6))
     }
 }
 
 impl Hours {
-    /// Whether any window lasts at that time.
+    /// Whether any window contains `now`.
     #[must_use]
     pub fn have(&self, now: LocalTime) -> bool {
         self.0.iter().any(|window| window.has(now))
@@ -128,10 +128,10 @@ mod tests {
     }
 
     #[test]
-    fn a_night_belongs_to_the_day_on_which_it_began() {
+    fn overnight_window_belongs_to_its_start_day() {
         let nights =
             Window { days: Days::NONE.with(0, 4), from: Minute(22 * 60), to: Minute(6 * 60) };
-        assert!(!nights.has(at(0, 5, 59)), "sunday's night is none");
+        assert!(!nights.has(at(0, 5, 59)), "Sunday night is not included");
         assert!(!nights.has(at(0, 21, 59)));
         assert!(nights.has(at(0, 22, 0)));
         assert!(nights.has(at(5, 5, 59)), "friday's night lasts into saturday");
@@ -140,7 +140,7 @@ mod tests {
     }
 
     #[test]
-    fn days_may_go_round_the_week() {
+    fn day_range_wraps_around_the_week() {
         let days = Days::NONE.with(5, 0);
         assert_eq!([4, 5, 6, 0, 1].map(|day| days.has(day)), [false, true, true, true, false]);
         let (from, to) = WHOLE_DAY;
@@ -149,7 +149,7 @@ mod tests {
     }
 
     #[test]
-    fn every_minute_of_the_week_is_either_in_a_window_or_in_what_it_leaves() {
+    fn complementary_windows_partition_the_week() {
         let day = Window { days: Days::ALL, from: Minute(8 * 60), to: Minute(22 * 60) };
         let night = Window { days: Days::ALL, from: Minute(22 * 60), to: Minute(8 * 60) };
         for minute in 0..7 * 1440 {

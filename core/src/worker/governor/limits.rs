@@ -1,21 +1,21 @@
-//! How much of the machine may be used at most, while a person uses it and while nobody does.
+//! Resource limits for when the machine is in use and when it is idle.
 
 use crate::base::time::Span;
 
-/// How many cores, as the owner says it.
+/// A core limit as the owner configures it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Cores {
-    /// So many.
+    /// An absolute number.
     Count(u32),
-    /// A part of those that the machine has, in percent; at least one core unless it is 0.
+    /// A percentage of the machine's cores; at least one core unless it is 0.
     Percent(u8),
 }
 
 impl Cores {
-    /// All of them.
+    /// All cores.
     pub const ALL: Self = Self::Percent(100);
 
-    /// How many that are on a machine with `cores`; never more than it has.
+    /// The limit on a machine with `cores` cores, capped at that number.
     #[must_use]
     pub fn of(self, cores: u32) -> u32 {
         match self {
@@ -29,40 +29,40 @@ impl Cores {
     }
 }
 
-/// What programs may use together.
+/// The resources that all programs together may use.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Allowance {
     /// Cores, one for each program that runs.
     pub cores: Cores,
-    /// Of each second, in percent, 1 to 100: for the rest of it they are stopped.
+    /// Duty cycle in percent, from 1 to 100. Programs are suspended for the rest of each second.
     pub cpu_percent: u8,
     /// Memory of all programs together.
     pub memory_bytes: u64,
 }
 
-/// What the owner of a machine allows.
+/// The limits that a machine's owner has set.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Limits {
-    /// While a person uses the machine, and while that is unknown.
+    /// Applies while the machine is in use, or user activity is unknown.
     pub in_use: Allowance,
-    /// While nobody does.
+    /// Applies while the machine is idle.
     pub idle: Allowance,
-    /// Nobody uses a machine that was not touched for so long.
+    /// The time without input after which the machine is idle.
     pub idle_after: Span,
-    /// Whether what other programs compute is taken off the cores that may be used.
+    /// Whether other programs' load reduces the usable cores.
     pub yields: bool,
-    /// Bytes that may be sent and received on one day; none for any number.
+    /// Daily limit on bytes sent and received, if any.
     pub network_day_bytes: Option<u64>,
-    /// Bytes of blobs and checkpoints that may be written to disk on one day; none for any number. When they are
-    /// written, nothing runs until the next day: programs that run would be saved again and again.
+    /// Daily limit on blob and checkpoint bytes written to disk, if any. Reaching it pauses the
+    /// worker until the next day, since running programs would keep writing checkpoints.
     pub disk_day_bytes: Option<u64>,
-    /// A pause that lasts longer gives the programs' memory back.
+    /// After a pause of this length, programs with a checkpoint release their memory.
     pub memory_after: Span,
 }
 
 impl Limits {
-    /// Never disturbs, and takes what nobody uses: nothing while the machine is in use, and all cores,
-    /// and half of its memory, when it was left alone for three minutes.
+    /// Unobtrusive defaults: no computing while the machine is in use, and all cores and half of
+    /// the memory after three idle minutes.
     #[must_use]
     pub const fn gentle(memory_bytes: u64) -> Self {
         let idle =
@@ -79,19 +79,19 @@ impl Limits {
     }
 }
 
-/// What a machine has.
+/// A machine's resources.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Machine {
-    /// Cores that may be computed on, at least one.
+    /// Usable cores, at least one.
     pub cores: u32,
-    /// Most programs at once, whatever else is allowed.
+    /// Hard limit on concurrent programs.
     pub slots: u32,
-    /// Memory that one program may have.
+    /// Memory limit of one program.
     pub slot_bytes: u64,
 }
 
 impl Machine {
-    /// How many programs fit into an allowance.
+    /// The number of programs that fit into an allowance.
     #[must_use]
     pub fn slots_within(&self, allowance: &Allowance) -> u32 {
         let fit = allowance.memory_bytes / self.slot_bytes.max(1);
@@ -105,14 +105,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_part_of_the_cores_is_at_least_one() {
+    fn nonzero_percentage_gives_at_least_one_core() {
         let of = |percent, cores| Cores::Percent(percent).of(cores);
         assert_eq!([of(0, 8), of(1, 8), of(25, 8), of(99, 8), of(100, 8)], [0, 1, 2, 7, 8]);
         assert_eq!([Cores::Count(3).of(2), Cores::ALL.of(1), Cores::Count(0).of(9)], [2, 1, 0]);
     }
 
     #[test]
-    fn programs_need_memory_too() {
+    fn memory_limits_the_slots() {
         let machine = Machine { cores: 8, slots: 6, slot_bytes: 1 << 30 };
         let mut allowance = Limits::gentle(8 << 30).idle;
         assert_eq!(machine.slots_within(&allowance), 4);

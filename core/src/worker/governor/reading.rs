@@ -1,7 +1,6 @@
-//! What is known of the machine at a moment: gauges, which are numbers, and facts, which hold or not.
+//! Sensor readings: *gauges* are numeric, and *facts* are boolean.
 //!
-//! What is not in a [`Readings`] is unknown. Nothing here guesses; which way an unknown falls is said
-//! where it is asked for, and all of that is listed in `GOVERNOR.md`.
+//! A value missing from [`Readings`] is unknown. `GOVERNOR.md` lists how each is then treated.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -9,59 +8,58 @@ use std::sync::Arc;
 
 use crate::base::time::Span;
 
-/// A name that a person chose: of a rule, a sensor or a program.
+/// A user-chosen name of a rule, sensor or program.
 pub type Name = Arc<str>;
 
-/// Something that is measured. Values are whole thousandths of the unit that is named first.
+/// A numeric sensor. Values are integers in thousandths of the stated unit.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Gauge {
-    /// Of the hottest part that has a sensor, in degrees Celsius.
+    /// The highest component temperature, in degrees Celsius.
     Temperature,
-    /// Of the fastest fan, in revolutions a minute.
+    /// The highest fan speed, in revolutions per minute.
     Fan,
-    /// Charge of the battery, in percent of a full one.
+    /// Battery charge, in percent.
     Battery,
-    /// What other programs compute, in cores that are busy with it; while they wait for a core, one more, which they need
-    /// and do not get.
+    /// Other programs' CPU load in cores, plus one while they are waiting for a core.
     LoadOfOthers,
-    /// How much of the time something waits for a processor, in percent.
+    /// The share of time in which some task waits for a CPU, in percent.
     CpuPressure,
-    /// How much of the time something waits for memory, in percent.
+    /// The share of time in which some task waits for memory, in percent.
     MemoryPressure,
-    /// How much of the time something waits for a disk, in percent.
+    /// The share of time in which some task waits for disk I/O, in percent.
     DiskPressure,
-    /// Memory that programs may still have, in MiB.
+    /// Available memory, in MiB.
     FreeMemory,
-    /// Room on the disk of the worker's folder, in MiB.
+    /// Free space on the data folder's disk, in MiB.
     FreeDisk,
-    /// What the processor draws by its own meter, in watts.
+    /// Power draw reported by the CPU, in watts.
     Power,
-    /// Since a person's last touch of the machine, in seconds.
+    /// Time since the last user input, in seconds.
     Idle,
-    /// A number that the machine's owner provides: a price, a forecast, a room's temperature.
+    /// A custom sensor that the owner provides, such as a price or a room temperature.
     Sensor(Name),
 }
 
-/// Something that holds or does not.
+/// A boolean sensor.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Fact {
-    /// The machine lives on its battery.
+    /// The machine runs on battery.
     OnBattery,
-    /// A person uses the machine. The governor derives it from [`Gauge::Idle`].
+    /// The machine is in use. The governor derives this from [`Gauge::Idle`].
     InUse,
-    /// A program has the whole screen, or asked the system to stay awake for its picture.
+    /// A program is in full screen, or keeps the display awake.
     FullScreen,
     /// A microphone or camera is in use.
     InCall,
-    /// The network costs by the byte.
+    /// The network connection is metered.
     Metered,
-    /// A program of this name runs.
+    /// A program with this name is running.
     Program(Name),
-    /// The machine is about to be put to sleep. No rule can name it.
+    /// The system is about to suspend. Rules cannot refer to this.
     FallingAsleep,
 }
 
-/// The machine at a moment.
+/// A snapshot of all known sensor values.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Readings {
     gauges: BTreeMap<Gauge, i64>,
@@ -69,28 +67,28 @@ pub struct Readings {
 }
 
 impl Readings {
-    /// Takes up that `gauge` shows `thousandths` of its unit.
-    pub fn show(&mut self, gauge: Gauge, thousandths: i64) {
+    /// Sets a gauge, in thousandths of its unit.
+    pub fn set_gauge(&mut self, gauge: Gauge, thousandths: i64) {
         self.gauges.insert(gauge, thousandths);
     }
 
-    /// Takes up that `fact` holds, or does not.
-    pub fn state(&mut self, fact: Fact, holds: bool) {
+    /// Sets a fact.
+    pub fn set_fact(&mut self, fact: Fact, holds: bool) {
         self.facts.insert(fact, holds);
     }
 
-    /// Takes up when a person last touched the machine.
+    /// Sets the time since the last user input.
     pub fn untouched_for(&mut self, span: Span) {
-        self.show(Gauge::Idle, i64::try_from(span.0).unwrap_or(i64::MAX));
+        self.set_gauge(Gauge::Idle, i64::try_from(span.0).unwrap_or(i64::MAX));
     }
 
-    /// Takes up all that `others` say; it replaces what was said before.
+    /// Merges in `others`, overwriting existing values.
     pub fn take_all(&mut self, others: &Self) {
         self.gauges.extend(others.gauges.iter().map(|(gauge, value)| (gauge.clone(), *value)));
         self.facts.extend(others.facts.iter().map(|(fact, holds)| (fact.clone(), *holds)));
     }
 
-    /// What a gauge shows, in thousandths of its unit; `None` if that is unknown.
+    /// A gauge's value in thousandths of its unit; `None` if it is unknown.
     #[must_use]
     pub fn gauge(&self, gauge: &Gauge) -> Option<i64> {
         self.gauges.get(gauge).copied()
@@ -103,15 +101,14 @@ impl Readings {
     }
 }
 
-/// How a gauge is written.
+/// A gauge's units and valid range in rules.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Scale {
-    /// Units and how many of the first each is. An empty one may be left out.
+    /// Each unit with its factor to the base unit, which comes first. `""` makes the unit optional.
     pub units: &'static [(&'static str, i64)],
-    /// The least and the most that a threshold may be, in the first unit.
+    /// The minimum and maximum threshold, in the base unit.
     pub bounds: (i64, i64),
-    /// How far back a value has to go before it is no longer beyond its threshold, in thousandths of
-    /// the first unit, unless the rule says something else.
+    /// Default hysteresis, in thousandths of the base unit.
     pub margin: i64,
 }
 
@@ -119,7 +116,7 @@ const PERCENT: &[(&str, i64)] = &[("%", 1), ("", 1)];
 const MEBIBYTES: &[(&str, i64)] = &[("MiB", 1), ("GiB", 1 << 10), ("TiB", 1 << 20)];
 
 impl Gauge {
-    /// All that a machine may have, without those of its owner.
+    /// All built-in gauges.
     pub const ALL: [Self; 11] = [
         Self::Temperature,
         Self::Fan,
@@ -134,7 +131,7 @@ impl Gauge {
         Self::Idle,
     ];
 
-    /// How it is written, and within what bounds.
+    /// The gauge's units and valid range.
     #[must_use]
     pub const fn scale(&self) -> Scale {
         match self {
@@ -170,7 +167,7 @@ impl Gauge {
 }
 
 impl Fact {
-    /// All that are named by their words alone.
+    /// The facts that a rule can name without a parameter.
     pub const ALL: [Self; 5] =
         [Self::OnBattery, Self::InUse, Self::FullScreen, Self::InCall, Self::Metered];
 }

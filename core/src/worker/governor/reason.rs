@@ -1,4 +1,4 @@
-//! Why a machine computes nothing, or less than it has: a code for logs, and words for its owner.
+//! Reasons for pausing or limiting the worker, each with a stable code and a label for users.
 
 use std::fmt;
 use std::str::FromStr;
@@ -7,45 +7,44 @@ use std::sync::Arc;
 use super::reading::Name;
 use super::rule::Rule;
 
-/// What is waited for.
+/// Why the worker is idle or limited.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Reason {
-    /// The owner said pause.
+    /// The owner paused the worker.
     Paused,
-    /// The owner said pause for a while.
+    /// The owner paused the worker for a set time.
     Snoozed,
-    /// The rule of that name.
+    /// The rule with this name is active.
     Rule(Name),
-    /// A person uses the machine.
+    /// The machine is in use.
     InUse,
-    /// Nothing tells whether a person uses the machine, so it counts as used.
+    /// User activity cannot be detected, so the machine counts as in use.
     Untold,
     /// Other programs need the cores.
     Load,
-    /// The owner's limits leave room for no program.
+    /// The owner's limits are too low for a single program.
     Limits,
-    /// As many bytes were moved as may be in a day.
+    /// The daily network budget is used up.
     NetworkBudget,
-    /// As many bytes were written as may be in a day.
+    /// The daily disk write budget is used up.
     DiskBudget,
     /// The coordinator has no lease for this host.
     NoWork,
     /// The coordinator cannot be reached.
     Away,
-    /// The coordinator gives this host nothing for a while.
+    /// The coordinator has suspended this host.
     Refused,
-    /// What the next program reads is being downloaded.
+    /// The next unit's inputs are being downloaded.
     Fetching,
-    /// Nothing new is begun, because the worker is about to end.
+    /// The worker is finishing its units before it shuts down.
     Finishing,
-    /// The machine slept, or was too busy to let the worker look at it.
+    /// The machine was asleep, or too overloaded to run the governor.
     Asleep,
 }
 
-/// Before the name of a rule in its code.
-const RULE: &str = "rule:";
+const RULE_PREFIX: &str = "rule:";
 
-/// All that have a code of their own.
+/// All reasons except rules.
 const FIXED: [Reason; 14] = [
     Reason::Paused,
     Reason::Snoozed,
@@ -64,77 +63,60 @@ const FIXED: [Reason; 14] = [
 ];
 
 impl Reason {
-    /// The rule.
     #[must_use]
-    pub(super) fn of(rule: &Rule) -> Self {
+    pub(super) fn from_rule(rule: &Rule) -> Self {
         Self::Rule(Arc::clone(rule.name()))
     }
 
-    /// What was waited for, in words.
+    /// A noun phrase that completes "waiting for …", or a rule's name.
     #[must_use]
     pub fn words(&self) -> &str {
-        self.told().1
+        self.code_and_label().1
     }
 
-    /// The code, or what stands before a rule's name in it; and the words.
-    fn told(&self) -> (&'static str, &str) {
+    /// For a rule, the code is only the prefix.
+    fn code_and_label(&self) -> (&'static str, &str) {
         match self {
-            Self::Paused => ("paused", "you (paused)"),
-            Self::Snoozed => ("snoozed", "you (snoozed)"),
-            Self::Rule(name) => (RULE, name),
-            Self::InUse => ("in-use", "you (the machine was in use)"),
-            Self::Untold => ("untold", "a sign that nobody uses it (nothing here tells)"),
-            Self::Load => ("load", "other programs"),
-            Self::Limits => ("limits", "the limits"),
-            Self::NetworkBudget => ("network-budget", "the network budget"),
-            Self::DiskBudget => ("disk-budget", "the disk budget"),
+            Self::Paused => ("paused", "you to resume the worker"),
+            Self::Snoozed => ("snoozed", "your timed pause to end"),
+            Self::Rule(name) => (RULE_PREFIX, name),
+            Self::InUse => ("in-use", "the machine to become idle"),
+            Self::Untold => ("untold", "a way to detect whether the machine is idle"),
+            Self::Load => ("load", "other programs to free the CPU"),
+            Self::Limits => ("limits", "higher core or memory limits"),
+            Self::NetworkBudget => ("network-budget", "the daily network budget to reset"),
+            Self::DiskBudget => ("disk-budget", "the daily disk write budget to reset"),
             Self::NoWork => ("no-work", "work"),
             Self::Away => ("coordinator-away", "the coordinator"),
-            Self::Refused => ("refused", "the end of a suspension"),
+            Self::Refused => ("refused", "this host's suspension to end"),
             Self::Fetching => ("fetching", "downloads"),
-            Self::Finishing => ("finishing", "the end (nothing new was begun)"),
+            Self::Finishing => ("finishing", "the worker to shut down"),
             Self::Asleep => ("asleep", "the machine to wake up"),
         }
     }
 }
 
 impl fmt::Display for Reason {
-    /// The code: stable, one word for all but rules.
+    /// Writes the stable code.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(self.told().0)?;
-        match self {
-            Self::Rule(name) => f.write_str(name),
-            Self::Paused
-            | Self::Snoozed
-            | Self::InUse
-            | Self::Untold
-            | Self::Load
-            | Self::Limits
-            | Self::NetworkBudget
-            | Self::DiskBudget
-            | Self::NoWork
-            | Self::Away
-            | Self::Refused
-            | Self::Fetching
-            | Self::Finishing
-            | Self::Asleep => Ok(()),
-        }
+        f.write_str(self.code_and_label().0)?;
+        if let Self::Rule(name) = self { f.write_str(name) } else { Ok(()) }
     }
 }
 
-/// No such code.
+/// A reason code could not be parsed.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("`{0}` is not a reason")]
+#[error("`{0}` is not a known pause reason")]
 pub struct UnknownReason(String);
 
 impl FromStr for Reason {
     type Err = UnknownReason;
 
     fn from_str(code: &str) -> Result<Self, UnknownReason> {
-        if let Some(name) = code.strip_prefix(RULE).filter(|name| !name.is_empty()) {
+        if let Some(name) = code.strip_prefix(RULE_PREFIX).filter(|name| !name.is_empty()) {
             return Ok(Self::Rule(Arc::from(name)));
         }
-        let fixed = FIXED.iter().find(|reason| reason.told().0 == code);
+        let fixed = FIXED.iter().find(|reason| reason.code_and_label().0 == code);
         fixed.cloned().ok_or_else(|| UnknownReason(code.to_owned()))
     }
 }
@@ -144,7 +126,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_reason_has_a_code_that_can_be_read_again_and_words() {
+    fn reason_codes_round_trip() {
         let rule = Reason::Rule(Arc::from("heat"));
         for reason in FIXED.iter().chain([&rule]) {
             assert_eq!(reason.to_string().parse().as_ref(), Ok(reason));

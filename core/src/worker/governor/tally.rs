@@ -1,106 +1,103 @@
-//! Where the time went: every millisecond of every day, donated or waited for something.
+//! Daily accounting: each millisecond is recorded as donated, or as waiting for a reason.
 
 mod exchanged;
 
 use std::collections::BTreeMap;
 
 pub use self::exchanged::Exchanged;
-
 use super::hours::{DAY, Day, LocalTime};
 use super::reason::Reason;
 use crate::base::time::Span;
 use crate::worker::energy::Energy;
 
-/// Days that are remembered.
+/// Days of history retained.
 pub const DAYS_MAX: usize = 400;
 
-/// Most different reasons of one day. Rules are fewer, but their names may change.
+/// Maximum distinct reasons per day. It exceeds the rule limit, since rules can be renamed.
 pub const REASONS_MAX: usize = 512;
 
-/// What a stretch of time was used for.
+/// How an interval was spent.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Use {
     /// At least one program ran.
     Donated,
-    /// None did, because of this.
+    /// No program ran, for this reason.
     Waited(Reason),
 }
 
-/// One day.
+/// The totals of one day.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct DayTally {
     spans: BTreeMap<Use, Span>,
-    /// Time donated, once for each core that was computed on.
+    /// Donated time, summed over cores.
     core_time: Span,
-    /// What that took.
     energy: Energy,
     /// Bytes sent and received.
     moved_bytes: u64,
-    /// Of these, what other workers got and gave.
+    /// The peer-to-peer part of `moved_bytes`.
     exchanged: Exchanged,
 }
 
-/// All days that are remembered, oldest first.
+/// The totals of the last [`DAYS_MAX`] days.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Tally {
     days: BTreeMap<Day, DayTally>,
 }
 
 impl Tally {
-    /// Counts a stretch of time that ends `now`. What lies before midnight is counted to the day before,
-    /// and so on; all of it is counted somewhere.
+    /// Records an interval that ends at `now`, splitting it at each midnight.
     pub fn note(&mut self, now: LocalTime, elapsed: Span, used: &Use, core_time: Span) {
         let today = self.days.entry(now.day).or_default();
         today.core_time = today.core_time.plus(core_time);
-        let (mut day, mut room, mut left) = (now.day, now.of_day, elapsed.0);
+        let (mut day, mut day_length, mut remaining) = (now.day, now.of_day, elapsed.0);
         for _ in 1..DAYS_MAX {
-            let part = left.min(room.0);
+            let part = remaining.min(day_length.0);
             self.days.entry(day).or_default().add(used.clone(), Span(part));
-            left -= part;
-            if left == 0 {
+            remaining -= part;
+            if remaining == 0 {
                 break;
             }
-            (day, room) = (Day(day.0.saturating_sub(1)), DAY);
+            (day, day_length) = (Day(day.0.saturating_sub(1)), DAY);
         }
-        // Of a sleep of years, all that is longer ago is counted to the oldest day.
-        self.days.entry(day).or_default().add(used.clone(), Span(left));
-        self.forget();
+        // Time beyond the retained history is added to the oldest day.
+        self.days.entry(day).or_default().add(used.clone(), Span(remaining));
+        self.drop_old_days();
     }
 
-    /// Counts what was drawn from the socket, and the bytes that were moved, on a day.
+    /// Records energy and network bytes for a day.
     pub fn note_cost(&mut self, day: Day, energy: Energy, moved_bytes: u64) {
         if (energy, moved_bytes) != (Energy(0), 0) {
             self.days.entry(day).or_default().add_cost(energy, moved_bytes);
-            self.forget();
+            self.drop_old_days();
         }
     }
 
-    /// Counts what was exchanged with other workers on a day.
+    /// Records peer-to-peer traffic for a day.
     pub fn note_exchanged(&mut self, day: Day, exchanged: Exchanged) {
         if exchanged != Exchanged::default() {
             self.days.entry(day).or_default().add_exchanged(exchanged);
-            self.forget();
+            self.drop_old_days();
         }
     }
 
-    /// What was exchanged with other workers on all days that are remembered.
+    /// Total peer-to-peer traffic of all retained days.
     #[must_use]
     pub fn exchanged(&self) -> Exchanged {
         self.days.values().fold(Exchanged::default(), |sum, day| sum.plus(day.exchanged))
     }
 
-    fn forget(&mut self) {
+    fn drop_old_days(&mut self) {
         while self.days.len() > DAYS_MAX {
             self.days.pop_first();
         }
     }
 
-    /// Takes up a day as an earlier process counted it.
+    /// Restores a day that an earlier process recorded.
     pub fn recall(&mut self, day: Day, tally: DayTally) {
         self.days.insert(day, tally);
     }
 
-    /// A day, if anything of it was counted.
+    /// A day's totals, if it has any.
     #[must_use]
     pub fn day(&self, day: Day) -> Option<&DayTally> {
         self.days.get(&day)
@@ -111,7 +108,7 @@ impl Tally {
         self.days.iter().map(|(day, tally)| (*day, tally))
     }
 
-    /// Several days as one.
+    /// The totals of the days from `from` to `to` inclusive.
     #[must_use]
     pub fn sum(&self, from: Day, to: Day) -> DayTally {
         let mut sum = DayTally::default();
@@ -128,9 +125,9 @@ impl Tally {
 }
 
 impl DayTally {
-    /// Counts more of the same.
+    /// Records `span` under `used`.
     pub fn add(&mut self, used: Use, span: Span) {
-        // Whoever renames rules all day is told of the last ones under one name.
+        // Beyond the limit, new reasons are merged into one.
         let is_full = self.spans.len() >= REASONS_MAX && !self.spans.contains_key(&used);
         let used = if is_full { Use::Waited(Reason::Limits) } else { used };
         if span > Span::ZERO {
@@ -139,28 +136,28 @@ impl DayTally {
         }
     }
 
-    /// Counts time on cores.
+    /// Adds core time.
     pub fn add_core_time(&mut self, span: Span) {
         self.core_time = self.core_time.plus(span);
     }
 
-    /// Counts what was drawn from the socket, and bytes that were moved.
+    /// Adds energy and network bytes.
     pub fn add_cost(&mut self, energy: Energy, moved_bytes: u64) {
         self.energy = self.energy.plus(energy);
         self.moved_bytes = self.moved_bytes.saturating_add(moved_bytes);
     }
 
-    /// Counts what was exchanged with other workers.
+    /// Adds peer-to-peer traffic.
     pub fn add_exchanged(&mut self, exchanged: Exchanged) {
         self.exchanged = self.exchanged.plus(exchanged);
     }
 
-    /// What the time was used for, donated first.
+    /// The time recorded under each use, donated time first.
     pub fn spans(&self) -> impl Iterator<Item = (&Use, Span)> {
         self.spans.iter().map(|(used, span)| (used, *span))
     }
 
-    /// All of it together.
+    /// The total time recorded.
     #[must_use]
     pub fn total(&self) -> Span {
         self.spans.values().fold(Span::ZERO, |sum, span| sum.plus(*span))
@@ -172,13 +169,13 @@ impl DayTally {
         self.spans.get(&Use::Donated).copied().unwrap_or(Span::ZERO)
     }
 
-    /// Time donated, once for each core that was computed on.
+    /// Donated time, summed over cores.
     #[must_use]
     pub const fn core_time(&self) -> Span {
         self.core_time
     }
 
-    /// What computing took.
+    /// Energy used for computing.
     #[must_use]
     pub const fn energy(&self) -> Energy {
         self.energy
@@ -190,13 +187,13 @@ impl DayTally {
         self.moved_bytes
     }
 
-    /// What was exchanged with other workers.
+    /// Peer-to-peer traffic.
     #[must_use]
     pub const fn exchanged(&self) -> Exchanged {
         self.exchanged
     }
 
-    /// In one sentence, the longest wait first: `you donated 5 h 12 min; 3 h waited for: battery`.
+    /// A one-line summary, longest wait first: `you donated 5 h; waited 3 h for work`.
     #[must_use]
     pub fn sentence(&self) -> String {
         let mut waits: Vec<(&Reason, Span)> = self
@@ -207,9 +204,13 @@ impl DayTally {
             })
             .collect();
         waits.sort_by_key(|(_, span)| std::cmp::Reverse(*span));
-        let waits = waits
-            .iter()
-            .map(|(reason, span)| format!("; {} waited for: {}", span.in_words(), reason.words()));
+        let waits = waits.iter().map(|(reason, span)| {
+            let span = span.in_words();
+            if let Reason::Rule(name) = reason {
+                return format!("; paused {span} by rule `{name}`");
+            }
+            format!("; waited {span} for {}", reason.words())
+        });
         format!("you donated {}{}", self.donated().in_words(), waits.collect::<String>())
     }
 }
@@ -229,7 +230,7 @@ mod tests {
     }
 
     #[test]
-    fn a_day_is_told_in_one_sentence() {
+    fn sentence_summarises_a_day() {
         let mut tally = Tally::default();
         let noon = at(1, Span::hours(12));
         let mut note = |minutes, used| tally.note(noon, Span::minutes(minutes), &used, Span::ZERO);
@@ -238,14 +239,14 @@ mod tests {
         note(180, battery());
         assert_eq!(
             tally.day(Day(1)).unwrap().sentence(),
-            "you donated 5 h 12 min; 3 h waited for: battery; \
-             40 min waited for: you (the machine was in use)"
+            "you donated 5 h 12 min; paused 3 h by rule `battery`; \
+             waited 40 min for the machine to become idle"
         );
         assert_eq!(DayTally::default().sentence(), "you donated 0 s");
     }
 
     #[test]
-    fn what_lies_before_midnight_is_of_the_day_before() {
+    fn interval_is_split_at_midnight() {
         let mut tally = Tally::default();
         tally.note(at(7, Span::hours(6)), Span::hours(40), &Use::Waited(Reason::Asleep), Span(9));
         let totals: Vec<_> = tally.days().map(|(day, it)| (day.0, it.total())).collect();
@@ -254,7 +255,7 @@ mod tests {
     }
 
     #[test]
-    fn days_have_a_bound_and_no_time_is_lost_by_a_very_long_sleep() {
+    fn very_long_sleep_is_recorded_within_the_day_limit() {
         let mut tally = Tally::default();
         let years = Span(u64::from(u32::MAX) * 1_000);
         tally.note(at(50_000, Span::hours(1)), years, &battery(), Span::ZERO);
@@ -264,10 +265,10 @@ mod tests {
     }
 
     #[test]
-    fn what_it_cost_is_summed_too_and_days_stay_bounded() {
+    fn costs_are_summed_and_days_are_bounded() {
         let mut tally = Tally::default();
         tally.note_cost(Day(3), Energy(0), 0);
-        assert_eq!(tally.days().count(), 0, "nothing is no day");
+        assert_eq!(tally.days().count(), 0, "an empty entry creates no day");
         for day in 0..2 * i32::try_from(DAYS_MAX).unwrap() {
             tally.note_cost(Day(day), Energy(5), 7);
         }
@@ -277,24 +278,24 @@ mod tests {
     }
 
     #[test]
-    fn what_was_exchanged_with_others_is_summed_by_day_and_in_all() {
+    fn peer_traffic_is_summed_per_day_and_in_total() {
         let mut tally = Tally::default();
         tally.note_exchanged(Day(3), Exchanged::default());
-        assert_eq!(tally.days().count(), 0, "nothing is no day");
-        let [some, most] = [5, u64::MAX]
+        assert_eq!(tally.days().count(), 0, "an empty entry creates no day");
+        let [small, huge] = [5, u64::MAX]
             .map(|given_bytes| Exchanged { given_bytes, taken_bytes: given_bytes / 2 });
-        tally.note_exchanged(Day(3), some);
-        tally.note_exchanged(Day(3), some);
-        tally.note_exchanged(Day(4), some);
-        assert_eq!(tally.day(Day(3)).unwrap().exchanged(), some.plus(some));
+        tally.note_exchanged(Day(3), small);
+        tally.note_exchanged(Day(3), small);
+        tally.note_exchanged(Day(4), small);
+        assert_eq!(tally.day(Day(3)).unwrap().exchanged(), small.plus(small));
         assert_eq!(tally.exchanged(), Exchanged { given_bytes: 15, taken_bytes: 6 });
-        assert_eq!(tally.sum(Day(4), Day(9)).exchanged(), some);
-        tally.note_exchanged(Day(4), most);
+        assert_eq!(tally.sum(Day(4), Day(9)).exchanged(), small);
+        tally.note_exchanged(Day(4), huge);
         assert_eq!(tally.exchanged().given_bytes, u64::MAX);
     }
 
     #[test]
-    fn reasons_have_a_bound() {
+    fn reasons_per_day_are_bounded() {
         let mut day = DayTally::default();
         for number in 0..2 * REASONS_MAX {
             day.add(Use::Waited(Reason::Rule(Arc::from(number.to_string()))), Span(1));

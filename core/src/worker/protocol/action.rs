@@ -1,4 +1,4 @@
-//! What the protocol asks its driver to do.
+//! The actions and tasks that the protocol state machine gives its driver to perform.
 
 use std::collections::{BTreeSet, VecDeque};
 
@@ -8,7 +8,7 @@ use crate::base::digest::Digest;
 use crate::base::id::{JobId, ReplicaId};
 use crate::unit::replica::{CheckpointRef, Output};
 use crate::worker::retained::{Retained, UnitKey};
-use crate::worker::selfchosen::Commitment;
+use crate::worker::self_assign::Commitment;
 
 /// One step for the driver. A driver performs actions in their order.
 #[derive(Debug)]
@@ -21,26 +21,26 @@ pub enum Action<R: Resources> {
     Cancel(TaskId),
     /// Free the slot of a replica, and deliver no more events of its run.
     Kill(ReplicaId),
-    /// Delete a blob that the spool no longer names, unless it is pinned elsewhere.
+    /// Delete a blob that the spool no longer references, unless it is pinned elsewhere.
     Delete(R::Blob),
-    /// The disk is full: evict all unpinned blobs but these.
+    /// The disk is full: evict all unpinned blobs except these.
     Evict(Vec<Digest>),
     /// A file was damaged: hash each cached blob again before its next use.
     VerifyCache,
     /// Exchange commitments with peers for the jobs of these manifests only.
     Subscribe(BTreeSet<Digest>),
-    /// Tell peers that a self-chosen unit has an answer.
+    /// Publish the commitment to a self-assigned unit's result.
     Publish(Commitment),
     /// Show a failure of this machine to its owner.
     ShowError(String),
-    /// Log what happened to a replica.
+    /// Log a message about a replica.
     Log(ReplicaId, &'static str),
 }
 
 /// A change to the spool, which is the state that outlives the process.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Change {
-    /// The coordinator of this name knows the host by this number.
+    /// Stores the coordinator's name and the host id that it assigned.
     Enrolled(String, u64),
     /// Stores the job of the leases that follow.
     Job(JobDescription),
@@ -60,11 +60,11 @@ pub enum Change {
     RetainedDropped(UnitKey),
 }
 
-/// Names one task. Unlike the number of a job or replica, it is never reused.
+/// Identifies a task. Unlike job and replica numbers, task ids are never reused.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct TaskId(u64);
 
-/// Disk or network I/O that may take long.
+/// Disk or network I/O that may take a long time.
 #[derive(Debug)]
 pub enum Task<R: Resources> {
     /// Download, verify and compile a job.
@@ -75,32 +75,32 @@ pub enum Task<R: Resources> {
     StoreCheckpoint(ReplicaId, R::RawCheckpoint),
     /// Upload a checkpoint.
     UploadCheckpoint(ReplicaId, CheckpointRef, R::Blob),
-    /// Move the results of a run into the cache, make the report, and free the slot.
+    /// Move the results of a run into the cache, build the report, and free the slot.
     StoreOutputs(ReplicaId, R::Job, R::RawOutputs),
     /// Upload the blobs of a report.
     UploadOutputs(ReplicaId, Vec<R::Blob>),
-    /// Upload those of these blobs that are cached.
+    /// Upload whichever of these blobs are cached, because the coordinator has lost them.
     Resupply(Vec<Digest>),
 }
 
-/// What to download for a lease.
+/// The inputs to download for a lease.
 #[derive(Debug)]
 pub struct Fetch<R: Resources> {
     /// The lease.
     pub replica: ReplicaId,
-    /// Its job.
+    /// The lease's job.
     pub job: R::Job,
-    /// Of a dependent unit: the digest of the inputs from its predecessors.
+    /// For a dependent unit, the digest of the inputs from its predecessors.
     pub inputs_digest: Option<Digest>,
-    /// Those inputs, if they came with the lease.
+    /// The predecessors' outputs, if they were included in the lease.
     pub inputs: Option<Vec<Output>>,
     /// The checkpoint to resume from.
     pub resume: Option<CheckpointRef>,
-    /// A later checkpoint of an earlier lease, preferred if it is still cached.
+    /// A more advanced checkpoint from an earlier lease, preferred if it is still cached.
     pub retained: Option<CheckpointRef>,
 }
 
-/// What a pending task does, without its data.
+/// The kind and subject of a pending task, without its data.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Pending {
     LoadJob(JobId),
@@ -129,7 +129,7 @@ impl Pending {
     }
 
     pub(super) fn saves_checkpoint_of(self, replica: ReplicaId) -> bool {
-        matches!(self, Self::StoreCheckpoint(of) | Self::UploadCheckpoint(of, _) if of == replica)
+        matches!(self, Self::StoreCheckpoint(id) | Self::UploadCheckpoint(id, _) if id == replica)
     }
 }
 

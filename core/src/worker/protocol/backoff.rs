@@ -6,7 +6,7 @@ use rand_core::SeedableRng as _;
 use crate::base::time::{Span, Timestamp};
 use crate::worker::retry::Retry;
 
-/// The longest delay after a first failure, and after any.
+/// The maximum delay after the first failure. It doubles up to `CAP`.
 const BASE: Span = Span::seconds(1);
 const CAP: Span = Span::minutes(1);
 
@@ -22,18 +22,18 @@ impl Backoff {
         Self { retry: Retry::new(BASE, CAP), until: Timestamp(0), seed }
     }
 
-    /// A transfer succeeded, or the cause of the failures is gone.
+    /// Ends the backoff, after a successful transfer or once the cause of the failures is gone.
     pub(super) fn reset(&mut self) {
         self.until = Timestamp(0);
         self.retry.worked();
     }
 
-    pub(super) fn failed(&mut self, now: Timestamp) {
+    pub(super) fn record_failure(&mut self, now: Timestamp) {
         self.seed = self.seed.wrapping_add(1);
         self.until = now.plus(self.retry.failed(&mut ChaCha8Rng::seed_from_u64(self.seed)));
     }
 
-    /// When the delay ends, if it has not.
+    /// The end of the current delay; `None` if it has passed.
     pub(super) fn ends_at(&self, now: Timestamp) -> Option<Timestamp> {
         (now < self.until).then_some(self.until)
     }

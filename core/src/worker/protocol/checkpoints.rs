@@ -9,16 +9,17 @@ use crate::base::digest::Digest;
 use crate::base::id::ReplicaId;
 use crate::unit::replica::CheckpointRef;
 use crate::worker::retained::{Retained, RetainedCheckpoints};
-use crate::worker::selfchosen::is_unnumbered;
+use crate::worker::self_assign::is_unnumbered;
 
-/// Uploads that a lease remembers: the coordinator may have missed the renewals of the last ones.
+/// Maximum uploads remembered per lease. The coordinator may have missed the renewals that
+/// announced the latest uploads.
 const HISTORY_MAX: usize = 8;
 
 #[derive(Debug)]
-struct Saved<R: Resources> {
+struct SavedCheckpoint<R: Resources> {
     newest: CheckpointRef,
     blob: R::Blob,
-    /// The last upload, until a renewal has named it.
+    /// The last upload, until a renewal has announced it.
     unannounced: Option<CheckpointRef>,
     /// The last uploads, oldest first.
     history: Vec<Digest>,
@@ -27,9 +28,9 @@ struct Saved<R: Resources> {
 /// All checkpoints of one project.
 #[derive(Debug)]
 pub struct CheckpointTable<R: Resources> {
-    saved: BTreeMap<ReplicaId, Box<Saved<R>>>,
+    saved: BTreeMap<ReplicaId, Box<SavedCheckpoint<R>>>,
     retained: RetainedCheckpoints,
-    /// Blobs to delete once the spool has synced the change of this number.
+    /// Blobs to delete once the spool has synced the change with the paired sequence number.
     obsolete: VecDeque<(u64, R::Blob)>,
     upload_bytes_max: u64,
 }
@@ -43,35 +44,37 @@ impl<R: Resources> CheckpointTable<R> {
         Self { saved: BTreeMap::new(), retained, obsolete: VecDeque::new(), upload_bytes_max }
     }
 
-    /// The newest checkpoint that this machine has made under a lease.
+    /// The newest checkpoint that this machine has written under a lease.
     #[must_use]
     pub fn newest(&self, replica: ReplicaId) -> Option<CheckpointRef> {
         self.saved.get(&replica).map(|saved| saved.newest)
     }
 
-    /// The checkpoint that a lease resumes from, and a later retained one that may be evicted.
+    /// The checkpoint that a lease resumes from, and a more advanced retained checkpoint, if there
+    /// is one. The latter may have been evicted from the cache.
     pub(super) fn resume_points(
         &self,
         manifest: Digest,
         lease: &LeaseGrant,
     ) -> (Option<CheckpointRef>, Option<CheckpointRef>) {
-        let own = self.newest(lease.replica);
-        let resume = own.into_iter().chain(lease.resume_from).max_by_key(|it| it.step);
+        let local = self.newest(lease.replica);
+        let resume = local.into_iter().chain(lease.resume_from).max_by_key(|it| it.step);
         let retained = self.retained.resumable(manifest, lease);
         (resume, retained.filter(|it| resume.is_none_or(|other| other.step < it.step)))
     }
 
-    /// Takes over a checkpoint that the spool names already.
+    /// Adds a checkpoint that is already recorded in the spool.
     pub(super) fn restore(&mut self, replica: ReplicaId, newest: CheckpointRef, blob: R::Blob) {
-        let saved = Saved { newest, blob, unannounced: None, history: Vec::new() };
+        let saved = SavedCheckpoint { newest, blob, unannounced: None, history: Vec::new() };
         self.saved.insert(replica, Box::new(saved));
     }
 
-    /// Records a new checkpoint. Returns `false` if a later one was stored first.
+    /// Records a new checkpoint. Returns `false` if a more advanced checkpoint is already stored.
     pub(super) fn insert(
         &mut self,
         replica: ReplicaId,
-        (checkpoint, blob): (CheckpointRef, R::Blob),
+        checkpoint: CheckpointRef,
+        blob: R::Blob,
         actions: &mut ActionQueue<R>,
     ) -> bool {
         if self.newest(replica).is_some_and(|newest| newest.step > checkpoint.step) {
@@ -107,8 +110,8 @@ impl<R: Resources> CheckpointTable<R> {
         }
     }
 
-    /// The uploaded checkpoint that the next renewal of a lease must name.
-    pub(super) fn announce(&mut self, replica: ReplicaId) -> Option<CheckpointRef> {
+    /// The uploaded checkpoint that the next renewal of a lease must announce.
+    pub(super) fn take_unannounced(&mut self, replica: ReplicaId) -> Option<CheckpointRef> {
         self.saved.get_mut(&replica)?.unannounced.take()
     }
 
@@ -134,8 +137,8 @@ impl<R: Resources> CheckpointTable<R> {
         self.saved.remove(&replica);
     }
 
-    /// Deletes a lease's checkpoint once the spool has synced all changes so far, and forgets its
-    /// unit's retained one. Returns whether there was either.
+    /// Deletes a lease's checkpoint once the spool has synced all changes so far, and drops the
+    /// unit's retained checkpoint. Returns whether either existed.
     pub(super) fn discard(
         &mut self,
         manifest: Digest,
@@ -158,12 +161,11 @@ impl<R: Resources> CheckpointTable<R> {
         }
     }
 
-    /// The spool may still name the obsolete blobs, so they are only unpinned.
+    /// The spool may still reference the obsolete blobs, so they are only unpinned.
     pub(super) fn on_sync_failed(&mut self) {
         self.obsolete.clear();
     }
 
-    /// The blobs of the retained checkpoints.
     pub(super) fn retained_blobs(&self) -> Vec<Digest> {
         self.retained.blobs().collect()
     }

@@ -1,4 +1,4 @@
-//! What a driver tells the protocol.
+//! The events and settings that a driver passes to the protocol.
 
 use super::action::TaskId;
 use super::message::{Grant, Inbound, JobDescription, Report, Welcome};
@@ -12,10 +12,10 @@ use crate::host::availability::AvailabilityForecast;
 use crate::unit::replica::{CheckpointRef, Usage};
 use crate::worker::retained::Retained;
 
-/// Something that happened outside the protocol.
+/// An input from the driver.
 #[derive(Debug)]
 pub enum Event<R: Resources> {
-    /// The coordinator of this name knows the host by this number.
+    /// The host has enrolled: the coordinator's name and the host id that it assigned.
     Enrolled(String, u64),
     /// A stream is open. It delivers messages in order until it breaks.
     Connected(Welcome),
@@ -25,37 +25,38 @@ pub enum Event<R: Resources> {
     Received(Inbound),
     /// The spool has synced all changes up to this number.
     Synced(u64),
-    /// The spool cannot be written, for this reason. It keeps trying.
+    /// The spool cannot be written, for this reason. The driver keeps retrying.
     SyncFailed(String),
     /// A task has finished.
     Finished(TaskId, Result<TaskOutput<R>, Failure>),
-    /// Something happened in the slot of a replica.
+    /// An event from a replica's slot.
     Run(ReplicaId, RunEvent<R>),
     /// The worker is shutting down: return every lease once its run has stopped.
     Drain,
 }
 
-/// What a task produced.
+/// The output of a successful task.
 #[derive(Debug)]
 pub enum TaskOutput<R: Resources> {
-    /// Of `LoadJob`.
+    /// The output of `LoadJob`.
     Job(R::Job),
-    /// Of `FetchInputs`.
+    /// The output of `FetchInputs`.
     Inputs {
         /// The inputs.
         inputs: R::Inputs,
-        /// Whether they include a checkpoint.
+        /// Whether the inputs include a checkpoint.
         resumes: bool,
     },
-    /// Of `StoreCheckpoint`.
+    /// The output of `StoreCheckpoint`.
     Checkpoint(CheckpointRef, R::Blob),
-    /// Of `StoreOutputs`: the report and its blobs. A self-chosen unit's report needs a salt.
+    /// The output of `StoreOutputs`: the report and its blobs. A self-assigned unit's report needs
+    /// a salt.
     Report(Report, Vec<R::Blob>),
-    /// Of an upload.
+    /// An upload succeeded.
     Uploaded,
 }
 
-/// What happens in a slot.
+/// An event from a slot.
 #[derive(Debug)]
 pub enum RunEvent<R: Resources> {
     /// The slot has read the inputs.
@@ -64,7 +65,7 @@ pub enum RunEvent<R: Resources> {
     Progress(u32, Span),
     /// The program's state was saved.
     Checkpointed(R::RawCheckpoint),
-    /// The wall time of a run that has ended. One of the following comes next.
+    /// The wall-clock time of a run that has ended. `Finished`, `Failed` or `Stopped` follows.
     Took(Span),
     /// The program ended.
     Finished(R::RawOutputs),
@@ -77,13 +78,13 @@ pub enum RunEvent<R: Resources> {
 /// Why a task or a run failed.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Failure {
-    /// Decides what the protocol does about it.
+    /// Determines how the protocol recovers.
     pub kind: FailureKind,
-    /// For the report and the machine's owner.
+    /// The error message, which is reported to the coordinator and shown to the machine's owner.
     pub message: String,
 }
 
-/// The failures that the protocol tells apart.
+/// The kinds of failure that the protocol distinguishes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum FailureKind {
     /// A connection failed. A retry may succeed.
@@ -96,7 +97,7 @@ pub enum FailureKind {
     CacheCorrupt,
     /// The checkpoint cannot be resumed.
     BadCheckpoint,
-    /// The inputs that the lease names have been withdrawn. That is nobody's fault.
+    /// The lease's inputs have been withdrawn. Neither the host nor the program is at fault.
     Outdated,
     /// Any other fault of this machine.
     Host,
@@ -110,7 +111,7 @@ impl Failure {
         Self { kind, message: error.to_string() }
     }
 
-    /// The report of a replica that this failure ends.
+    /// Builds the report for a replica that ended with this failure.
     pub(super) fn report(&self, replica: ReplicaId) -> Report {
         if self.kind == FailureKind::Outdated {
             return Report::new(replica, Outcome::Aborted);
@@ -125,7 +126,7 @@ impl Failure {
     }
 }
 
-/// Settings that hold for the life of a process.
+/// Settings that are fixed for the lifetime of a process.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Config {
     /// The host's key.
@@ -134,22 +135,22 @@ pub struct Config {
     pub slots: u32,
     /// Larger checkpoints are not uploaded.
     pub checkpoint_upload_bytes_max: u64,
-    /// How long the coordinator must be away before the worker chooses units itself, if ever.
+    /// The outage length after which the worker self-assigns units; `None` disables that.
     pub choose_after: Option<Span>,
     /// Seeds the jitter of retries.
     pub seed: u64,
 }
 
-/// What the governor and the other projects currently leave to this project.
+/// The resources that the governor and the other projects currently leave to this project.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Conditions {
-    /// Its share of the slots; `None` before the governor's first decision.
+    /// The project's share of the slots; `None` before the governor's first decision.
     pub slots: Option<u32>,
-    /// The slots that self-chosen units may fill.
+    /// The slots that self-assigned units may fill.
     pub offline_slots: u32,
-    /// Whether it may request leases.
+    /// Whether the worker may request leases for this project.
     pub requests_leases: bool,
-    /// Whether leases that have not started would wait so long that others should have them.
+    /// Whether to return unstarted leases, because they would wait too long on this host.
     pub returns_queue: bool,
     /// Which transfers of blobs are allowed.
     pub network: Network,
@@ -158,7 +159,7 @@ pub struct Conditions {
 }
 
 impl Conditions {
-    /// Before the governor's first decision.
+    /// The conditions before the governor's first decision.
     pub const UNKNOWN: Self = Self {
         slots: None,
         offline_slots: 0,
@@ -172,15 +173,15 @@ impl Conditions {
 /// Which transfers of blobs are allowed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Network {
-    /// All.
+    /// Uploads and downloads.
     Allowed,
     /// No downloads.
     UploadOnly,
-    /// None.
+    /// No transfers.
     Forbidden,
 }
 
-/// What an earlier process left in the spool, with its blobs pinned.
+/// The state that an earlier process left in the spool, with its blobs pinned.
 #[derive(Debug)]
 pub struct Recovered<R: Resources> {
     /// The jobs of the leases.
@@ -189,7 +190,7 @@ pub struct Recovered<R: Resources> {
     pub leases: Vec<Grant>,
     /// The newest checkpoints of those leases, if they are still cached.
     pub checkpoints: Vec<(ReplicaId, CheckpointRef, R::Blob)>,
-    /// Unacknowledged reports, oldest first, each with those of its blobs that are still cached.
+    /// Unacknowledged reports, oldest first, each with its blobs that are still cached.
     pub reports: Vec<(Report, Vec<R::Blob>)>,
     /// Checkpoints of ended leases, oldest first.
     pub retained: Vec<Retained>,

@@ -11,12 +11,12 @@ use crate::base::id::JobId;
 use crate::base::time::Timestamp;
 use crate::job::manifest::dependency::question;
 
-/// Concurrent downloads of jobs and inputs.
+/// Maximum concurrent downloads of jobs and inputs.
 const DOWNLOADS_MAX: usize = 4;
 
 #[derive(Debug)]
 pub(super) struct Fetcher {
-    /// Whether a download waits for other leases to unpin their blobs.
+    /// Whether a download is waiting for other leases to unpin their blobs.
     needs_space: bool,
     pub(super) backoff: Backoff,
 }
@@ -34,40 +34,38 @@ impl Fetcher {
         now: Timestamp,
     ) -> bool {
         // Downloads that compete for the last space could otherwise block each other for ever.
-        let max = if self.needs_space && !leases.has_fetched() { 1 } else { DOWNLOADS_MAX };
+        let max = if self.needs_space && !leases.any_fetched() { 1 } else { DOWNLOADS_MAX };
         actions.count_pending(Pending::is_download) < max && self.backoff.ends_at(now).is_none()
     }
 
-    /// Blobs were unpinned, so a download that found the cache full may fit now.
+    /// Called after blobs were unpinned, since a download that found the cache full may now fit.
     pub(super) fn on_unpinned(&mut self) {
         if self.needs_space {
             self.backoff.reset();
         }
     }
 
-    /// Frees what it can after a download for `job` failed. Returns whether a retry can succeed.
-    pub(super) fn should_retry<R: Resources>(
+    /// Unloads other jobs after a download for `job` found the cache full. Returns whether a retry
+    /// can succeed.
+    pub(super) fn free_space<R: Resources>(
         &mut self,
-        (job, failure): (JobId, FailureKind),
+        job: JobId,
         jobs: &mut JobCache<R>,
         leases: &LeaseTable<R>,
         actions: &ActionQueue<R>,
     ) -> bool {
-        if failure != FailureKind::CacheFull {
-            return failure == FailureKind::Transient;
-        }
         self.needs_space = true;
         jobs.unload(|other| other.description.id != job)
-            || leases.has_fetched()
+            || leases.any_fetched()
             || actions.count_pending(Pending::is_download) > 0
     }
 
-    /// A download has ended, and will be retried or not.
-    pub(super) fn on_finished(&mut self, retries: bool, now: Timestamp) {
-        if retries { self.backoff.failed(now) } else { self.backoff.reset() }
+    /// Updates the backoff after a download has ended.
+    pub(super) fn on_finished(&mut self, will_retry: bool, now: Timestamp) {
+        if will_retry { self.backoff.record_failure(now) } else { self.backoff.reset() }
     }
 
-    /// No lease waits for a download any more.
+    /// Called when no lease is waiting for a download.
     pub(super) fn on_idle(&mut self) {
         self.needs_space = false;
     }
@@ -91,14 +89,14 @@ pub(super) fn start_next<R: Resources>(
     let lease = leases.set_phase(replica, Phase::Fetching)?;
     lease.job = Some(job.clone());
     let (inputs_digest, inputs) = (lease.grant.lease.inputs, lease.grant.inputs.clone());
-    let asked = question(cached.description.manifest, inputs_digest);
-    let (resume, retained) = checkpoints.resume_points(asked, &lease.grant.lease);
+    let work_digest = question(cached.description.manifest, inputs_digest);
+    let (resume, retained) = checkpoints.resume_points(work_digest, &lease.grant.lease);
     let fetch = Fetch { replica, job: job.clone(), inputs_digest, inputs, resume, retained };
     actions.spawn(Task::FetchInputs(fetch));
     Some(())
 }
 
-/// Removes from the cache what would make the next attempt fail in the same way.
+/// Frees disk space or rechecks the cache, so that the next attempt does not fail in the same way.
 pub(super) fn repair_cache<R: Resources>(
     failure: FailureKind,
     jobs: &mut JobCache<R>,

@@ -1,4 +1,4 @@
-//! The job cache: the jobs that the coordinator has described, and those of them that are loaded.
+//! The job cache: the job descriptions received from the coordinator, and the loaded jobs.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
@@ -8,11 +8,11 @@ use super::resources::Resources;
 use crate::base::digest::Digest;
 use crate::base::id::{JobId, UnitId};
 
-/// Jobs without leases that stay loaded, since more of their units are likely to come.
+/// Maximum jobs without leases that stay loaded, since more of their units are likely to come.
 const IDLE_MAX: usize = 4;
 
-/// Units of a job that are remembered as held, so that they are not self-chosen later.
-const SEEN_MAX: usize = 1 << 16;
+/// Maximum previously leased units remembered per job. These are never self-assigned.
+const LEASED_UNITS_MAX: usize = 1 << 16;
 
 #[derive(Debug)]
 pub(super) enum JobState<R: Resources> {
@@ -25,11 +25,11 @@ pub(super) enum JobState<R: Resources> {
 pub(super) struct CachedJob<R: Resources> {
     pub(super) description: JobDescription,
     pub(super) state: JobState<R>,
-    /// Whether a lease of it is held. The spool has exactly these jobs.
+    /// Whether the worker holds a lease for this job. Only such jobs are stored in the spool.
     pub(super) has_leases: bool,
-    /// Whether it may have more units: the last stream described it and has not said that it ended.
+    /// Whether the job may have more units: the last stream described it, and sent no `JobEnded`.
     pub(super) is_open: bool,
-    pub(super) seen: BTreeSet<u32>,
+    pub(super) leased: BTreeSet<u32>,
 }
 
 /// All jobs of one project.
@@ -64,26 +64,26 @@ impl<R: Resources> JobCache<R> {
     }
 
     /// Adds a job, or marks a known one as open again.
-    pub(super) fn describe(&mut self, description: JobDescription) {
+    pub(super) fn register_job(&mut self, description: JobDescription) {
         if let Some(known) = self.jobs.get_mut(&description.id) {
             known.is_open = true;
             let known = &mut known.description;
             known.manifest_bytes = known.manifest_bytes.max(description.manifest_bytes);
             return;
         }
-        let (state, seen) = (JobState::Unloaded, BTreeSet::new());
-        let job = CachedJob { description, state, has_leases: false, is_open: true, seen };
+        let (state, leased) = (JobState::Unloaded, BTreeSet::new());
+        let job = CachedJob { description, state, has_leases: false, is_open: true, leased };
         self.jobs.insert(job.description.id, Box::new(job));
     }
 
-    /// Forgets a job whose number now names another one.
+    /// Removes a job whose number was reused for another job.
     pub(super) fn remove(&mut self, id: JobId, actions: &mut ActionQueue<R>) {
         actions.cancel(|task| task == Pending::LoadJob(id));
         self.jobs.remove(&id);
         self.idle.retain(|idle| *idle != id);
     }
 
-    /// A new stream describes the open jobs again, so the unused descriptions can go.
+    /// Drops unused descriptions, since a new stream describes the open jobs again.
     pub(super) fn on_connected(&mut self) {
         self.jobs.retain(|_, job| job.has_leases || !matches!(job.state, JobState::Unloaded));
         self.jobs.values_mut().for_each(|job| job.is_open = job.has_leases);
@@ -96,11 +96,11 @@ impl<R: Resources> JobCache<R> {
         self.unload_ended(actions);
     }
 
-    /// A lease of the unit is held. Returns `false` if its job was never described.
+    /// Records a lease for `unit`. Returns `false` if the unit's job is unknown.
     pub(super) fn acquire(&mut self, unit: UnitId, actions: &mut ActionQueue<R>) -> bool {
         let Some(job) = self.jobs.get_mut(&unit.job) else { return false };
-        if job.seen.len() < SEEN_MAX {
-            job.seen.insert(unit.index);
+        if job.leased.len() < LEASED_UNITS_MAX {
+            job.leased.insert(unit.index);
         }
         if !std::mem::replace(&mut job.has_leases, true) {
             actions.persist(Change::Job(job.description.clone()));
@@ -109,7 +109,7 @@ impl<R: Resources> JobCache<R> {
         true
     }
 
-    /// The last lease of a job is gone.
+    /// Records that a job's last lease has ended.
     pub(super) fn release(&mut self, id: JobId, actions: &mut ActionQueue<R>) {
         let Some(job) = self.jobs.get_mut(&id) else { return };
         job.has_leases = false;
@@ -122,7 +122,7 @@ impl<R: Resources> JobCache<R> {
         self.unload_ended(actions);
     }
 
-    /// Starts to load a job. The compiler takes one at a time, so loads without leases give way.
+    /// Starts loading a job, and cancels the loads of idle jobs, since jobs compile one at a time.
     pub(super) fn load(&mut self, id: JobId, actions: &mut ActionQueue<R>) {
         self.cancel_loads(|job| !job.has_leases, actions);
         if let Some(job) = self.jobs.get_mut(&id) {
@@ -131,7 +131,7 @@ impl<R: Resources> JobCache<R> {
         }
     }
 
-    /// A failure is not cached: the next lease loads the job again.
+    /// Stores the result of a load. A failure is not cached: the next lease loads the job again.
     pub(super) fn on_loaded(&mut self, id: JobId, loaded: Option<R::Job>) {
         if let Some(job) = self.jobs.get_mut(&id) {
             job.state = loaded.map_or(JobState::Unloaded, JobState::Loaded);

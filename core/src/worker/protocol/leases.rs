@@ -9,57 +9,57 @@ use crate::base::id::{JobId, ReplicaId, UnitId};
 use crate::base::time::{Span, Timestamp};
 use crate::job::raised_limits::RaisedLimits;
 
-/// How far a lease has come.
+/// The phase of a lease.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Phase {
-    /// It waits for its job to load, or for its turn to fetch.
+    /// Waiting for the job to load, or for download capacity.
     Waiting,
-    /// Its inputs are being downloaded.
+    /// Downloading inputs.
     Fetching,
-    /// It waits for a slot.
+    /// Waiting for a slot.
     Ready,
-    /// It has a slot.
+    /// Running in a slot.
     Running,
-    /// Its report is not acknowledged yet.
+    /// Waiting for the report to be acknowledged.
     Ended,
 }
 
 /// One lease.
 #[derive(Debug)]
 pub struct Lease<R: Resources> {
-    /// As it was granted. The worker never compares its deadlines with its own clock.
+    /// The grant as received. The worker never compares its deadlines with its own clock.
     pub grant: Grant,
-    /// How far it has come.
+    /// The current phase.
     pub phase: Phase,
-    /// Its job, from the fetch to the report, even if the job cache unloads it meanwhile.
+    /// The loaded job. It is held from the download until the report, even if the cache unloads it.
     pub job: Option<R::Job>,
     /// The program's progress, in millionths.
     pub progress_ppm: u32,
-    /// The CPU time of its current run.
+    /// The CPU time of the current run.
     pub cpu: Span,
-    /// Whether it ever had a slot.
+    /// Whether the lease has ever run in a slot.
     pub(super) has_started: bool,
-    /// Whether the coordinator confirmed the lease after its report was made.
+    /// Whether the coordinator confirmed the lease after its report was created.
     is_confirmed: bool,
-    /// Pins its inputs until the slot has read them.
+    /// Pins the inputs until the slot has read them.
     pub(super) inputs: Option<R::Inputs>,
 }
 
-/// A lease that is to run now.
+/// A lease that is ready to run, with its job and inputs.
 #[derive(Debug)]
 pub struct Run<R: Resources> {
     /// The lease.
     pub grant: Grant,
-    /// Its job.
+    /// The loaded job.
     pub job: R::Job,
-    /// Its inputs.
+    /// The downloaded inputs.
     pub inputs: R::Inputs,
 }
 
 /// All leases of one project.
 #[derive(Debug)]
 pub struct LeaseTable<R: Resources> {
-    /// Boxed, since a tree node has room for eleven and most simulated hosts hold two.
+    /// Boxed, since a tree node allocates eleven entries and most simulated hosts hold two.
     leases: BTreeMap<ReplicaId, Box<Lease<R>>>,
     /// The leases in [`Phase::Waiting`], by job and then in their order of arrival.
     waiting: BTreeMap<JobId, VecDeque<ReplicaId>>,
@@ -96,7 +96,7 @@ impl<R: Resources> LeaseTable<R> {
         self.ended
     }
 
-    /// The number of leases that wait for a slot.
+    /// The number of leases that are waiting for a slot.
     #[must_use]
     pub fn ready(&self) -> usize {
         self.ready.len()
@@ -120,23 +120,21 @@ impl<R: Resources> LeaseTable<R> {
         self.get(replica).is_some_and(|lease| lease.is_confirmed)
     }
 
-    /// The coordinator says that the lease is valid.
     pub(super) fn confirm(&mut self, replica: ReplicaId) {
         if let Some(lease) = self.get_mut(replica) {
             lease.is_confirmed = lease.phase == Phase::Ended;
         }
     }
 
-    pub(super) fn of_job(&self, job: JobId) -> impl Iterator<Item = (ReplicaId, &Lease<R>)> {
+    pub(super) fn leases_of_job(&self, job: JobId) -> impl Iterator<Item = (ReplicaId, &Lease<R>)> {
         let range = job.unit(0).replica(0)..=job.unit(u32::MAX).replica(u16::MAX);
         self.leases.range(range).map(|(replica, lease)| (*replica, lease.as_ref()))
     }
 
-    pub(super) fn of_unit(&self, unit: UnitId) -> Vec<ReplicaId> {
+    pub(super) fn replicas_of_unit(&self, unit: UnitId) -> Vec<ReplicaId> {
         self.leases.range(unit.replica(0)..=unit.replica(u16::MAX)).map(|(id, _)| *id).collect()
     }
 
-    /// The replicas of the matching leases.
     pub(super) fn select(&self, matches: impl Fn(ReplicaId, &Lease<R>) -> bool) -> Vec<ReplicaId> {
         self.iter().filter(|(replica, lease)| matches(*replica, lease)).map(|it| it.0).collect()
     }
@@ -146,8 +144,8 @@ impl<R: Resources> LeaseTable<R> {
         &self.waiting
     }
 
-    /// Whether a lease is past fetching, and so will unpin its blobs by itself.
-    pub(super) fn has_fetched(&self) -> bool {
+    /// Whether any lease has finished downloading, and so will eventually unpin its blobs.
+    pub(super) fn any_fetched(&self) -> bool {
         self.iter().any(|(_, lease)| !matches!(lease.phase, Phase::Waiting | Phase::Fetching))
     }
 
@@ -169,7 +167,7 @@ impl<R: Resources> LeaseTable<R> {
         self.leases.entry(replica).or_insert_with(|| Box::new(lease))
     }
 
-    /// Adds a lease of which only the report is left.
+    /// Adds a lease that has already ended, to track its report.
     pub(super) fn insert_ended(&mut self, replica: ReplicaId) {
         self.insert(local_grant(replica));
         self.set_phase(replica, Phase::Ended);
@@ -182,7 +180,7 @@ impl<R: Resources> LeaseTable<R> {
     }
 
     /// Moves an open lease to another phase, and unpins what that phase does not need. An ended
-    /// lease stays ended: it may have been returned while a task was working for it.
+    /// lease stays ended: it may have been returned while one of its tasks was running.
     pub(super) fn set_phase(&mut self, replica: ReplicaId, phase: Phase) -> Option<&mut Lease<R>> {
         let lease = self.get_mut(replica).filter(|lease| lease.phase != Phase::Ended)?;
         if matches!(phase, Phase::Waiting | Phase::Ended) {
@@ -220,7 +218,7 @@ impl<R: Resources> LeaseTable<R> {
     }
 
     /// Makes the ready leases of a job fetch their blobs again.
-    pub(super) fn fetch_again(&mut self, job: JobId) {
+    pub(super) fn requeue_ready(&mut self, job: JobId) {
         for replica in self.select(|id, lease| id.unit.job == job && lease.phase == Phase::Ready) {
             self.requeue(replica);
         }
@@ -239,7 +237,10 @@ impl<R: Resources> LeaseTable<R> {
         let dequeue = |queue: &mut VecDeque<ReplicaId>| {
             let removed =
                 queue.iter().position(|it| *it == replica).and_then(|at| queue.remove(at));
-            debug_assert!(removed.is_some(), "{replica} is not queued as {phase:?}");
+            debug_assert!(
+                removed.is_some(),
+                "bug in Manyhands: {replica} is not queued as {phase:?}"
+            );
         };
         match phase {
             Phase::Waiting => {
@@ -253,7 +254,7 @@ impl<R: Resources> LeaseTable<R> {
     }
 }
 
-/// A lease without terms, for a replica that no message has granted to this process.
+/// A placeholder grant without deadlines, for a self-assigned replica or a recovered report.
 pub(super) fn local_grant(replica: ReplicaId) -> Grant {
     let lease = LeaseGrant {
         replica,

@@ -18,7 +18,7 @@ use crate::base::id::ReplicaId;
 use crate::base::limits::LEASES_PER_HOST_MAX;
 use crate::base::time::Timestamp;
 use crate::worker::fetch::RunTime;
-use crate::worker::selfchosen::{is_unnumbered, unnumbered};
+use crate::worker::self_assign::{is_unnumbered, unnumbered};
 
 /// A worker's state for one project. Every `now` must come from the same monotonic clock.
 #[derive(Debug)]
@@ -35,12 +35,12 @@ pub struct Protocol<R: Resources> {
 enum SpoolState {
     Writable,
     Failing(String),
-    /// It is failing, and a report has told the coordinator why.
+    /// Writes are failing, and the error has been reported to the coordinator.
     Reported,
 }
 
 impl<R: Resources> Protocol<R> {
-    /// Continues with what an earlier process left. There is no stream yet.
+    /// Resumes from the state that an earlier process left. The protocol starts disconnected.
     #[must_use]
     pub fn new(config: &Config, recovered: Recovered<R>, now: Timestamp) -> Self {
         Self {
@@ -53,25 +53,25 @@ impl<R: Resources> Protocol<R> {
         }
     }
 
-    /// The leases.
+    /// The leases that the worker holds.
     #[must_use]
     pub fn leases(&self) -> &LeaseTable<R> {
         &self.pipeline.leases
     }
 
-    /// Their jobs.
+    /// The known jobs.
     #[must_use]
     pub fn jobs(&self) -> &JobCache<R> {
         &self.pipeline.jobs
     }
 
-    /// Their checkpoints.
+    /// The saved checkpoints.
     #[must_use]
     pub fn checkpoints(&self) -> &CheckpointTable<R> {
         &self.pipeline.checkpoints
     }
 
-    /// How long a run takes here.
+    /// The average run time of a replica on this host.
     #[must_use]
     pub fn run_time(&self) -> RunTime {
         self.pipeline.run_time
@@ -83,7 +83,7 @@ impl<R: Resources> Protocol<R> {
         self.acknowledged
     }
 
-    /// The number of self-chosen answers that wait for a coordinator.
+    /// The number of self-assigned results that have not been claimed yet.
     #[must_use]
     pub fn unclaimed(&self) -> usize {
         self.pipeline.offline.len()
@@ -95,14 +95,14 @@ impl<R: Resources> Protocol<R> {
         self.pipeline.actions.count_pending(|_| true) == 0 && self.pipeline.reports.is_synced()
     }
 
-    /// Whether the coordinator has acknowledged every synced report and, in a drain, every lease.
+    /// Whether all synced reports have been acknowledged and, during shutdown, all leases too.
     #[must_use]
     pub fn is_delivered(&self) -> bool {
         let mut numbered = self.leases().iter().filter(|(replica, _)| !is_unnumbered(*replica));
         self.pipeline.reports.is_delivered() && !(self.is_draining && numbered.next().is_some())
     }
 
-    /// Sets what the governor allows.
+    /// Sets the governor's current restrictions.
     pub fn set_conditions(&mut self, conditions: Conditions) {
         self.conditions = conditions;
     }
@@ -137,7 +137,7 @@ impl<R: Resources> Protocol<R> {
         }
     }
 
-    /// Chooses units for idle slots, if the coordinator has been away for long enough.
+    /// Self-assigns units to idle slots, if the coordinator has been unreachable for long enough.
     pub fn choose_units(&mut self, peers: &impl Peers, now: Timestamp) {
         let Pipeline { offline, jobs, leases, actions, .. } = &mut self.pipeline;
         if !offline.publish(jobs, actions, now) || self.is_draining {
@@ -145,14 +145,14 @@ impl<R: Resources> Protocol<R> {
         }
         for replica in offline.choose(self.conditions.offline_slots, jobs, leases, peers) {
             if self.leases().get(replica).is_none() {
-                let note = "chosen by this worker while the coordinator is away";
+                let note = "the worker picked this unit itself: the coordinator is unreachable";
                 self.pipeline.actions.push(Action::Log(replica, note));
                 self.pipeline.accept(local_grant(replica));
             }
         }
     }
 
-    /// The next action. The driver may answer a task before it calls this again.
+    /// The next action. The driver may deliver a task's output before it calls this again.
     pub fn poll_action(&mut self, now: Timestamp) -> Option<Action<R>> {
         if let Some(action) = self.pipeline.actions.pop() {
             return Some(action);
@@ -182,20 +182,20 @@ impl<R: Resources> Protocol<R> {
         }
         if self.is_draining {
             for replica in self.pipeline.stopped_leases() {
-                self.pipeline.give_back(replica, self.not_started());
+                self.pipeline.return_lease(replica, self.unstarted_outcome());
             }
         }
         // An older coordinator would never lease a returned unit to this host again.
-        if self.conditions.returns_queue && self.not_started() == Outcome::Returned {
+        if self.conditions.returns_queue && self.unstarted_outcome() == Outcome::Returned {
             self.return_unstarted(|_| true);
         }
         let session = self.session.as_mut()?;
         let Pipeline { leases, offline, reports, run_time, .. } = &mut self.pipeline;
-        let mut conditions = self.conditions;
+        let (mut conditions, held) = (self.conditions, leases.len());
         conditions.requests_leases &= !self.is_draining && self.spool != SpoolState::Reported;
         (offline.next_claim().map(Outbound::Claim))
-            .or_else(|| reports.outbox.next_batch(session.terms.batch_max))
-            .or_else(|| session.next_want(&conditions, leases.len(), *run_time).map(Outbound::Want))
+            .or_else(|| reports.outbox.next_batch(session.settings.batch_max))
+            .or_else(|| session.next_request(&conditions, held, *run_time).map(Outbound::Want))
     }
 
     /// When to poll again if no event comes first. `now` must not be later than the last poll.
@@ -224,15 +224,18 @@ impl<R: Resources> Protocol<R> {
             Inbound::Leases { jobs, leases } => {
                 session.on_granted(leases.len());
                 for job in jobs {
-                    self.pipeline.describe(job).into_iter().for_each(|it| self.decline(it));
+                    self.pipeline.register_job(job).into_iter().for_each(|it| self.decline(it));
                 }
                 leases.into_iter().for_each(|grant| self.on_lease(grant));
             }
-            Inbound::Claimed { leases, taken } => {
+            Inbound::Claimed { leases, taken: rejected } => {
                 leases.iter().for_each(|lease| self.pipeline.accept_claim(lease.replica));
-                for replica in taken.into_iter().map(unnumbered) {
+                for replica in rejected.into_iter().map(unnumbered) {
                     if self.pipeline.offline.remove(replica).is_some() {
-                        self.drop_lease(replica, "others have the unit that was chosen");
+                        self.drop_lease(
+                            replica,
+                            "dropped: the coordinator refused this unit, started while offline",
+                        );
                     }
                 }
             }
@@ -244,17 +247,18 @@ impl<R: Resources> Protocol<R> {
                 for replica in replicas {
                     // A report may still count, and its acknowledgement will end the lease.
                     if self.leases().is_open(replica) {
-                        self.drop_lease(replica, "the coordinator took it back");
+                        self.drop_lease(replica, "dropped: the coordinator withdrew this unit");
                     }
                 }
             }
+            // `CallBack` recalls unstarted leases.
             Inbound::CallBack(replicas) => self.return_unstarted(|it| replicas.contains(&it)),
             Inbound::JobEnded(id) => {
                 self.pipeline.jobs.on_ended(id, &mut self.pipeline.actions);
                 self.pipeline.fetcher.backoff.reset();
             }
             Inbound::LostBlobs(digests) => self.resupply(digests),
-            Inbound::Probe => session.repeat_want(),
+            Inbound::Probe => session.repeat_request(),
         }
     }
 
@@ -264,20 +268,20 @@ impl<R: Resources> Protocol<R> {
             if (held.replay, held.resume_from) == (new.replay, new.resume_from) {
                 return;
             }
-            // After a restore from a backup, the number names other work.
+            // After a restore from a backup, the replica number may refer to different work.
             self.pipeline.discard(replica);
         }
-        // A new lease can overtake the abort of the one before it.
-        for earlier in self.leases().of_unit(replica.unit) {
+        // A new lease can overtake the abort of the unit's previous lease.
+        for earlier in self.leases().replicas_of_unit(replica.unit) {
             self.pipeline.retain_checkpoint(earlier);
         }
-        // A `Hello` must be able to name every lease.
-        let has_room = self.leases().len() < LEASES_PER_HOST_MAX && !self.is_draining;
+        // A `Hello` must be able to list every lease.
+        let has_capacity = self.leases().len() < LEASES_PER_HOST_MAX && !self.is_draining;
         match &self.spool {
-            SpoolState::Writable if has_room => self.pipeline.accept(grant),
+            SpoolState::Writable if has_capacity => self.pipeline.accept(grant),
             SpoolState::Writable | SpoolState::Reported => self.decline(replica),
             SpoolState::Failing(error) => {
-                // One host error tells the coordinator why this host stops asking for work.
+                // Report the error once, to explain why this host stops requesting work.
                 self.pipeline.reports.outbox.push(Report::host_error(replica, error));
                 self.spool = SpoolState::Reported;
             }
@@ -287,21 +291,22 @@ impl<R: Resources> Protocol<R> {
     fn on_acknowledged(&mut self, batch: u64, refused: &[ReplicaId]) {
         for replica in self.pipeline.reports.outbox.acknowledge(batch) {
             self.acknowledged += 1;
-            // The report declined an earlier lease of the same number.
+            // This acknowledges the refusal of an earlier lease with the same replica number.
             if self.leases().is_open(replica) {
                 continue;
             }
-            // A restore lost the report's outputs or its job. The unit need not wait for expiry.
+            // A restore from a backup lost the report's outputs or job. Return the lease, so that
+            // the unit need not wait for it to expire.
             let is_still_leased = self.leases().is_confirmed(replica) && refused.contains(&replica);
-            self.pipeline.settle(replica);
+            self.pipeline.remove_replica(replica);
             if is_still_leased {
                 self.decline(replica);
             }
         }
     }
 
-    /// Reports go out unsynced: the coordinator is now the only place that can store them, and a
-    /// crash would lose them just the same if they waited.
+    /// Sends reports without syncing them. Only the coordinator can store them now, and holding
+    /// them back would not protect them from a crash.
     fn on_sync_failed(&mut self, error: String) {
         self.pipeline.actions.push(Action::ShowError(error.clone()));
         if self.spool != SpoolState::Reported {
@@ -334,7 +339,7 @@ impl<R: Resources> Protocol<R> {
             }
             (Pending::UploadCheckpoint(replica, checkpoint), Ok(_)) => {
                 pipeline.checkpoints.on_uploaded(replica, checkpoint);
-                // Without waiting for the heartbeat: other hosts can resume from it now.
+                // Announce the checkpoint immediately, so that other hosts can resume from it.
                 self.renew_all();
             }
             (Pending::StoreOutputs(_), Ok(TaskOutput::Report(report, blobs))) => {
@@ -345,7 +350,7 @@ impl<R: Resources> Protocol<R> {
                 pipeline.reports.on_uploaded(replica, result.err(), &mut pipeline.actions, now);
             }
             (Pending::UploadCheckpoint(..), Err(_)) | (Pending::Resupply, _) => {}
-            (task, Ok(output)) => unreachable!("the driver answered {task:?} with {output:?}"),
+            (task, Ok(output)) => unreachable!("bug in Manyhands: {task:?} returned {output:?}"),
         }
     }
 
@@ -362,10 +367,10 @@ impl<R: Resources> Protocol<R> {
         let Pipeline { leases, checkpoints, .. } = &mut self.pipeline;
         let renewals = std::iter::from_fn(|| session.renewals.pop_front()).filter_map(|replica| {
             let lease = leases.get(replica).filter(|lease| lease.phase != Phase::Ended)?;
-            let checkpoint = checkpoints.announce(replica);
+            let checkpoint = checkpoints.take_unannounced(replica);
             Some(Renewal { replica, progress_ppm: lease.progress_ppm, checkpoint })
         });
-        Some(renewals.take(session.terms.batch_max).collect::<Vec<_>>()).filter(|it| !it.is_empty())
+        Some(Vec::from_iter(renewals.take(session.settings.batch_max))).filter(|it| !it.is_empty())
     }
 
     fn may_upload(&self) -> bool {
@@ -378,7 +383,8 @@ impl<R: Resources> Protocol<R> {
         }
     }
 
-    /// Ignores the request if it cannot be served now: the coordinator repeats it.
+    /// Uploads blobs that the coordinator has lost. If that is impossible now, the request is
+    /// ignored, since the coordinator repeats it.
     fn resupply(&mut self, digests: Vec<Digest>) {
         let is_busy = self.pipeline.actions.count_pending(|task| task == Pending::Resupply) > 0;
         if self.may_upload() && !self.is_draining && !is_busy {
@@ -388,7 +394,7 @@ impl<R: Resources> Protocol<R> {
 
     fn drop_lease(&mut self, replica: ReplicaId, reason: &'static str) {
         self.pipeline.actions.push(Action::Log(replica, reason));
-        self.pipeline.settle(replica);
+        self.pipeline.remove_replica(replica);
     }
 
     fn return_unstarted(&mut self, matches: impl Fn(ReplicaId) -> bool) {
@@ -397,19 +403,20 @@ impl<R: Resources> Protocol<R> {
             !lease.has_started && is_queued(lease.phase) && matches(replica)
         });
         for replica in queued {
-            self.pipeline.give_back(replica, self.not_started());
+            self.pipeline.return_lease(replica, self.unstarted_outcome());
         }
     }
 
-    /// Returns a lease that is not held.
+    /// Refuses a lease without adding it to the lease table.
     fn decline(&mut self, replica: ReplicaId) {
-        let report = Report::new(replica, self.not_started());
+        let report = Report::new(replica, self.unstarted_outcome());
         self.pipeline.reports.outbox.push(report);
     }
 
     /// The outcome of a lease that is returned before it started.
-    fn not_started(&self) -> Outcome {
-        let takes_back = self.session.as_ref().is_some_and(|session| session.terms.takes_back);
-        if takes_back { Outcome::Returned } else { Outcome::Aborted }
+    fn unstarted_outcome(&self) -> Outcome {
+        // `takes_back` is set if the coordinator accepts returned leases.
+        let can_return = self.session.as_ref().is_some_and(|it| it.settings.takes_back);
+        if can_return { Outcome::Returned } else { Outcome::Aborted }
     }
 }

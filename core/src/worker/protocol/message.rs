@@ -9,57 +9,57 @@ use crate::base::time::Span;
 use crate::host::availability::AvailabilityForecast;
 use crate::job::private::InputKey;
 use crate::unit::replica::Output;
-use crate::worker::selfchosen::Salt;
+use crate::worker::self_assign::Salt;
 
 /// The first message of a stream.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Hello {
     /// Every lease that the worker holds, including those whose report is unacknowledged.
     pub held: Vec<ReplicaId>,
-    /// The units that it computed while the coordinator was away.
+    /// The units that the worker self-assigned during an outage.
     pub claims: Vec<Claim>,
 }
 
-/// The coordinator's answer to [`Hello`].
+/// The coordinator's response to [`Hello`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Welcome {
     /// The interval between renewals.
     pub heartbeat: Span,
-    /// The most items in one message.
+    /// Maximum items per message.
     pub batch_max: usize,
-    /// Whether the coordinator knows [`Outcome::Returned`].
+    /// Whether the coordinator supports [`Outcome::Returned`].
     pub takes_back: bool,
 }
 
-/// From the coordinator.
+/// A message from the coordinator.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Inbound {
     /// New leases.
     Leases {
-        /// Their jobs, unless this stream has described them before.
+        /// The leases' jobs, unless they were already sent on this stream.
         jobs: Vec<JobDescription>,
         /// The leases.
         leases: Vec<Grant>,
     },
-    /// The answer to a [`Claim`].
+    /// The response to a [`Claim`].
     Claimed {
         /// Leases for the units that the coordinator accepts.
         leases: Vec<LeaseGrant>,
-        /// The units that it does not.
+        /// The units whose claim was rejected.
         taken: Vec<UnitId>,
     },
     /// The coordinator has stored or refused each report of a batch.
     Acknowledged {
         /// The batch's number.
         batch: u64,
-        /// The reports that it refused.
+        /// The refused reports.
         refused: Vec<ReplicaId>,
     },
     /// These leases are still valid.
     Renewed(Vec<ReplicaId>),
     /// These leases have ended.
     Abort(Vec<ReplicaId>),
-    /// Return those of these leases that have not started.
+    /// Return these leases, unless they have started.
     CallBack(Vec<ReplicaId>),
     /// A job has no more units.
     JobEnded(JobId),
@@ -69,28 +69,28 @@ pub enum Inbound {
     Probe,
 }
 
-/// To the coordinator.
+/// A message to the coordinator.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Outbound {
-    /// Replaces the standing request for leases.
+    /// Replaces the open request for leases.
     Want(Want),
     /// Renews leases.
     Renew(Vec<Renewal>),
     /// Ends leases. The driver signs the batch.
     Reports {
-        /// The number that the acknowledgement will name.
+        /// The batch number, which the acknowledgement echoes.
         batch: u64,
         /// The reports.
         reports: Vec<Report>,
     },
-    /// Asks for leases on units that are computed already.
+    /// Requests leases for self-assigned units that have already been computed.
     Claim(Claim),
 }
 
-/// A request for leases, which stands until it is granted or replaced.
+/// A request for leases, which stays open until it is granted or replaced.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Want {
-    /// How many.
+    /// The number of leases.
     pub leases: u32,
     /// The machine's expected availability.
     pub outlook: AvailabilityForecast,
@@ -98,21 +98,21 @@ pub struct Want {
     pub slots: Option<u32>,
 }
 
-/// Self-chosen units of one job.
+/// Self-assigned units of one job.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Claim {
     /// The job.
     pub job: JobId,
-    /// Each unit's index and sealed answer.
+    /// Each unit's index and the commitment to its result.
     pub units: Vec<(u32, Digest)>,
 }
 
-/// What a worker needs to download and verify a job's manifest.
+/// The information needed to download and verify a job's manifest.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct JobDescription {
-    /// The coordinator's number for it. A restore from a backup may reuse it for another job.
+    /// The job's number. A restore from a backup may reuse it for another job.
     pub id: JobId,
-    /// The digest that identifies it.
+    /// The digest of the job's manifest.
     pub manifest: Digest,
     /// The manifest's size; 0 if the coordinator has lost it.
     pub manifest_bytes: u64,
@@ -127,7 +127,7 @@ pub struct JobDescription {
 /// A lease as a worker receives it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Grant {
-    /// Its terms.
+    /// The replica, its deadlines and its checkpoint.
     pub lease: LeaseGrant,
     /// The keys of the unit's private inputs, in their order.
     pub keys: Vec<InputKey>,
@@ -135,27 +135,28 @@ pub struct Grant {
     pub inputs: Option<Vec<Output>>,
 }
 
-/// The end of one lease.
+/// The outcome of a lease, as reported to the coordinator.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Report {
     /// The lease.
     pub replica: ReplicaId,
-    /// How it ended.
+    /// How the replica ended.
     pub outcome: Outcome,
-    /// The [question](crate::job::manifest::dependency::question) that the answer belongs to.
+    /// The digest of the manifest and dependent inputs that the result belongs to; see
+    /// [`question`](crate::job::manifest::dependency::question).
     pub manifest: Option<Digest>,
-    /// Seals and opens the answer to a self-chosen unit.
+    /// The salt of the commitment to a self-assigned unit's result.
     pub salt: Option<Box<Salt>>,
 }
 
 impl Report {
-    /// A report of only an outcome.
+    /// Creates a report without a manifest digest or salt.
     #[must_use]
     pub fn new(replica: ReplicaId, outcome: Outcome) -> Self {
         Self { replica, outcome, manifest: None, salt: None }
     }
 
-    /// This machine could not compute the replica.
+    /// Creates a report that this machine could not compute the replica.
     #[must_use]
     pub fn host_error(replica: ReplicaId, message: &str) -> Self {
         Self::new(replica, Outcome::HostError { message: message_tail(message) })
@@ -176,7 +177,7 @@ impl Report {
         }
     }
 
-    /// An upper bound of its size on the wire.
+    /// An upper bound on the report's encoded size.
     #[must_use]
     pub fn size_bytes(&self) -> usize {
         const REPORT_OVERHEAD_BYTES: usize = 320;
@@ -194,7 +195,7 @@ impl Report {
     }
 }
 
-/// The end of an error message, as much as a report may carry. The end usually names the cause.
+/// Truncates an error message to fit into a report. It keeps the end, which usually has the cause.
 #[must_use]
 pub fn message_tail(message: &str) -> String {
     let from = message.ceil_char_boundary(message.len().saturating_sub(MESSAGE_BYTES_MAX));

@@ -1,8 +1,8 @@
-//! Units that the worker chooses itself while the coordinator is away, and claims when it is back.
-//! `worker/selfchosen/SELFCHOSEN.md` explains why this is safe.
+//! Units that the worker self-assigns during a coordinator outage, and claims afterwards.
+//! `worker/self_assign/SELF_ASSIGN.md` explains why this is safe.
 //!
-//! Until then they are leases without a replica number. They use slots, checkpoints and the spool
-//! like any other lease; only the messages to the coordinator leave them out.
+//! Until claimed, they are leases without a replica number. They use slots, checkpoints and the
+//! spool like any other lease; only the messages to the coordinator leave them out.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -10,30 +10,30 @@ use super::action::{Action, ActionQueue};
 use super::jobs::{CachedJob, JobCache, JobState};
 use super::leases::{Lease, LeaseTable, Phase};
 use super::message::{Claim, Report};
-use super::reports::Stored;
+use super::reports::PinnedReport;
 use super::resources::Resources;
 use crate::base::digest::Digest;
 use crate::base::id::ReplicaId;
 use crate::base::key::Key;
 use crate::base::time::{Span, Timestamp};
 use crate::job::manifest::{Manifest, Source};
-use crate::worker::selfchosen::{Choosing, Commitment, Offer, is_unnumbered, unnumbered};
+use crate::worker::self_assign::{Choosing, Commitment, Offer, is_unnumbered, unnumbered};
 
-/// What a worker knows of the other workers that choose units.
+/// A worker's view of the other workers that self-assign units.
 pub trait Peers {
     /// The key by which this worker ranks units, and the keys of the others.
     fn keys(&self) -> (Key, BTreeSet<Key>);
-    /// Whether a peer has published an answer to a unit.
+    /// Whether a peer has published a commitment for a unit.
     fn have_done(&self, manifest: &Digest, unit: u32) -> bool;
 }
 
 #[derive(Debug)]
-struct Answer<R: Resources> {
-    stored: Stored<R>,
+struct OfflineResult<R: Resources> {
+    stored: PinnedReport<R>,
     commitment: Commitment,
-    /// Whether the current stream has claimed it.
+    /// Whether the result has been claimed on the current stream.
     is_claimed: bool,
-    /// Whether peers were told of it since the last stream.
+    /// Whether the commitment was published during this outage.
     is_published: bool,
 }
 
@@ -41,19 +41,19 @@ struct Answer<R: Resources> {
 pub(super) struct OfflineWork<R: Resources> {
     key: Key,
     choose_after: Option<Span>,
-    /// From when the worker chooses, unless it connects first.
+    /// When self-assignment starts, unless the worker connects first.
     starts_at: Option<Timestamp>,
     pub(super) choosing: Choosing,
     subscribed: BTreeSet<Digest>,
-    /// Synced answers that have no lease yet.
-    answers: BTreeMap<ReplicaId, Answer<R>>,
+    /// Synced results that have no lease yet.
+    results: BTreeMap<ReplicaId, OfflineResult<R>>,
 }
 
 impl<R: Resources> OfflineWork<R> {
     pub(super) fn new(key: Key, choose_after: Option<Span>, now: Timestamp) -> Self {
-        let (choosing, subscribed, answers) = Default::default();
+        let (choosing, subscribed, results) = Default::default();
         let starts_at = choose_after.map(|after| now.plus(after));
-        Self { key, choose_after, starts_at, choosing, subscribed, answers }
+        Self { key, choose_after, starts_at, choosing, subscribed, results }
     }
 
     pub(super) fn starts_at(&self) -> Option<Timestamp> {
@@ -62,55 +62,56 @@ impl<R: Resources> OfflineWork<R> {
 
     pub(super) fn on_connected(&mut self) {
         self.starts_at = None;
-        self.choosing.begins_anew();
-        self.answers.values_mut().for_each(|answer| answer.is_published = false);
+        self.choosing.reset();
+        self.results.values_mut().for_each(|result| result.is_published = false);
     }
 
     pub(super) fn on_disconnected(&mut self, now: Timestamp) {
         self.starts_at = self.choose_after.map(|after| now.plus(after));
     }
 
-    /// Seals a report's answer; `None` if it has none, and so cannot be claimed.
+    /// The commitment to a report's result; `None` if it has no result, and so cannot be claimed.
     pub(super) fn commitment(&self, report: &Report) -> Option<Commitment> {
         let (class, salt) = (report.outcome.class()?, report.salt.as_ref()?);
         Some(Commitment::new(report.manifest?, report.replica.unit.index, self.key, class, salt))
     }
 
-    pub(super) fn insert(&mut self, stored: Stored<R>) {
+    pub(super) fn insert(&mut self, stored: PinnedReport<R>) {
         if let Some(commitment) = self.commitment(&stored.report) {
-            let answer = Answer { stored, commitment, is_claimed: false, is_published: false };
-            self.answers.insert(answer.stored.report.replica, answer);
+            let result =
+                OfflineResult { stored, commitment, is_claimed: false, is_published: false };
+            self.results.insert(result.stored.report.replica, result);
         }
     }
 
-    pub(super) fn remove(&mut self, replica: ReplicaId) -> Option<Stored<R>> {
-        self.answers.remove(&replica).map(|answer| answer.stored)
+    pub(super) fn remove(&mut self, replica: ReplicaId) -> Option<PinnedReport<R>> {
+        self.results.remove(&replica).map(|result| result.stored)
     }
 
     pub(super) fn len(&self) -> usize {
-        self.answers.len()
+        self.results.len()
     }
 
-    /// Claims all answers, for a new stream.
+    /// Claims all results, for a new stream.
     pub(super) fn claim_all(&mut self) -> Vec<Claim> {
-        self.answers.values_mut().for_each(|answer| answer.is_claimed = false);
+        self.results.values_mut().for_each(|result| result.is_claimed = false);
         std::iter::from_fn(|| self.next_claim()).collect()
     }
 
-    /// Claims the unclaimed answers of one job.
+    /// Claims the unclaimed results of one job.
     pub(super) fn next_claim(&mut self) -> Option<Claim> {
-        let job = self.answers.iter().find(|(_, answer)| !answer.is_claimed)?.0.unit.job;
+        let job = self.results.iter().find(|(_, result)| !result.is_claimed)?.0.unit.job;
         let mut units = Vec::new();
-        for (replica, answer) in &mut self.answers {
-            if replica.unit.job == job && !std::mem::replace(&mut answer.is_claimed, true) {
-                units.push((replica.unit.index, answer.commitment.sealed));
+        for (replica, result) in &mut self.results {
+            if replica.unit.job == job && !std::mem::replace(&mut result.is_claimed, true) {
+                units.push((replica.unit.index, result.commitment.sealed)); // `sealed`: commitment
             }
         }
         Some(Claim { job, units })
     }
 
-    /// Tells peers of new answers, so that they choose other units. Returns whether the worker
-    /// is offline and has a job to choose from.
+    /// Publishes new commitments, so that peers choose other units. Returns whether the worker is
+    /// offline and has a job to choose from.
     pub(super) fn publish(
         &mut self,
         jobs: &JobCache<R>,
@@ -119,7 +120,7 @@ impl<R: Resources> OfflineWork<R> {
     ) -> bool {
         let mut manifests = BTreeSet::new();
         if self.starts_at.is_some_and(|at| at <= now) {
-            manifests.extend(choosable(jobs).map(|(job, _)| job.description.manifest));
+            manifests.extend(assignable_jobs(jobs).map(|(job, _)| job.description.manifest));
         }
         if manifests != self.subscribed {
             actions.push(Action::Subscribe(manifests.clone()));
@@ -128,15 +129,15 @@ impl<R: Resources> OfflineWork<R> {
         if self.subscribed.is_empty() {
             return false;
         }
-        for answer in self.answers.values_mut() {
-            if !std::mem::replace(&mut answer.is_published, true) {
-                actions.push(Action::Publish(answer.commitment));
+        for result in self.results.values_mut() {
+            if !std::mem::replace(&mut result.is_published, true) {
+                actions.push(Action::Publish(result.commitment));
             }
         }
         true
     }
 
-    /// Chooses units for those of `slots` that would be idle.
+    /// Chooses enough units to keep `slots` slots busy.
     pub(super) fn choose(
         &mut self,
         slots: u32,
@@ -144,7 +145,7 @@ impl<R: Resources> OfflineWork<R> {
         leases: &LeaseTable<R>,
         peers: &impl Peers,
     ) -> Vec<ReplicaId> {
-        // A lease that waits for the coordinator's blobs takes no slot meanwhile.
+        // A lease that is waiting for the coordinator's blobs does not occupy a slot.
         let takes_slot = |(replica, lease): &(ReplicaId, &Lease<R>)| match lease.phase {
             Phase::Fetching | Phase::Ready | Phase::Running => true,
             Phase::Waiting => is_unnumbered(*replica),
@@ -152,37 +153,37 @@ impl<R: Resources> OfflineWork<R> {
         };
         let idle = (slots as usize).saturating_sub(leases.iter().filter(takes_slot).count());
         let held = leases.iter().filter(|(replica, _)| is_unnumbered(*replica)).count();
-        let (room, mut chosen) = (self.choosing.room(idle, held), Vec::new());
-        if room == 0 {
+        let (limit, mut chosen) = (self.choosing.capacity(idle, held), Vec::new());
+        if limit == 0 {
             return chosen;
         }
         let (own, others) = peers.keys();
-        for (job, units_total) in choosable(jobs) {
+        for (job, units_total) in assignable_jobs(jobs) {
             let (id, manifest) = (job.description.id, &job.description.manifest);
             let offer = Offer { manifest, units_total, own: &own, peers: &others };
-            let is_done = |index| job.seen.contains(&index) || peers.have_done(manifest, index);
-            let units = offer.choose(room - chosen.len(), is_done);
+            let is_done = |index| job.leased.contains(&index) || peers.have_done(manifest, index);
+            let units = offer.choose(limit - chosen.len(), is_done);
             chosen.extend(units.into_iter().map(|index| unnumbered(id.unit(index))));
         }
-        self.choosing.found(chosen.len(), room);
+        self.choosing.record_search(chosen.len(), limit);
         chosen
     }
 }
 
 /// The loaded, open jobs whose units may be chosen, each with its number of units.
-fn choosable<R: Resources>(jobs: &JobCache<R>) -> impl Iterator<Item = (&CachedJob<R>, u32)> {
+fn assignable_jobs<R: Resources>(jobs: &JobCache<R>) -> impl Iterator<Item = (&CachedJob<R>, u32)> {
     jobs.iter().filter(|job| job.is_open).filter_map(|job| {
         let JobState::Loaded(loaded) = &job.state else { return None };
         let manifest = R::manifest(loaded);
-        allows_choice(manifest).then(|| (job, manifest.units_total()))
+        allows_self_assignment(manifest).then(|| (job, manifest.units_total()))
     })
 }
 
-/// Whether a job audits self-chosen answers, and its units need nothing from the coordinator: no
-/// input of their own, and no key.
-fn allows_choice(manifest: &Manifest) -> bool {
+/// Whether a job audits self-assigned results, and its units need neither per-unit inputs nor a key
+/// from the coordinator.
+fn allows_self_assignment(manifest: &Manifest) -> bool {
     let draft = manifest.draft();
     let mut sources = draft.inputs.iter().map(|input| &input.source).chain(&draft.stdin);
-    let has_own_inputs = sources.any(|source| matches!(source, Source::Axis(_)));
-    draft.policy.confidence.is_some() && draft.secret.is_none() && !has_own_inputs
+    let has_per_unit_inputs = sources.any(|source| matches!(source, Source::Axis(_)));
+    draft.policy.confidence.is_some() && draft.secret.is_none() && !has_per_unit_inputs
 }

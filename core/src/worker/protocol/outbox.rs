@@ -1,18 +1,18 @@
 //! Batches reports, and keeps them until they are acknowledged.
 //!
-//! There is no timer. The first report goes at once. While a batch is in flight others gather, and
-//! go when it is acknowledged or when they fill a batch. So a single report has no added latency,
-//! and many reports take few messages.
+//! There is no timer. The first report is sent immediately. While a batch is in flight, further
+//! reports accumulate until it is acknowledged or they fill a batch. So a single report has no
+//! added latency, and many reports take few messages.
 
 use std::collections::VecDeque;
 
 use super::message::{Outbound, Report};
 use crate::base::id::ReplicaId;
 
-/// Unacknowledged batches.
+/// Maximum unacknowledged batches.
 const IN_FLIGHT_MAX: usize = 4;
 
-/// Bytes of one batch, well below the largest message that a coordinator takes.
+/// Maximum size of a batch, well below the coordinator's message size limit.
 const BATCH_BYTES_MAX: usize = 1 << 20;
 
 #[derive(Debug, Default)]
@@ -30,7 +30,7 @@ impl Outbox {
         self.queued.push_back(report);
     }
 
-    /// The batches in flight may have been lost with their stream, so they are sent again.
+    /// Requeues the batches in flight, which may have been lost when their stream broke.
     pub(super) fn requeue(&mut self) {
         for report in self.in_flight.drain(..).flat_map(|(_, batch)| batch).rev() {
             self.queued_bytes += report.size_bytes();
@@ -47,7 +47,7 @@ impl Outbox {
         }
     }
 
-    /// The next batch of at most `batch_max` reports, if it should go now.
+    /// The next batch of at most `batch_max` reports, if one should be sent now.
     pub(super) fn next_batch(&mut self, batch_max: usize) -> Option<Outbound> {
         let is_full = self.queued.len() >= batch_max || self.queued_bytes >= BATCH_BYTES_MAX;
         let in_flight_max = if is_full { IN_FLIGHT_MAX } else { 1 };
@@ -71,8 +71,8 @@ impl Outbox {
 
     /// Removes a batch and returns its replicas; none if no such batch is in flight.
     pub(super) fn acknowledge(&mut self, batch: u64) -> Vec<ReplicaId> {
-        let found = self.in_flight.extract_if(.., |(number, _)| *number == batch);
-        found.flat_map(|(_, reports)| reports).map(|report| report.replica).collect()
+        let removed = self.in_flight.extract_if(.., |(number, _)| *number == batch);
+        removed.flat_map(|(_, reports)| reports).map(|report| report.replica).collect()
     }
 
     pub(super) fn is_empty(&self) -> bool {
@@ -97,8 +97,8 @@ mod tests {
         }
     }
 
-    /// The units of all batches that go now, of at most three reports each.
-    fn sent(outbox: &mut Outbox) -> Vec<Vec<u32>> {
+    /// Takes all batches that are due, with at most three reports each, and returns their units.
+    fn take_batches(outbox: &mut Outbox) -> Vec<Vec<u32>> {
         let units = |message| match message {
             Outbound::Reports { reports, .. } => {
                 reports.iter().map(|report| report.replica.unit.index).collect()
@@ -109,14 +109,14 @@ mod tests {
     }
 
     #[test]
-    fn the_first_report_goes_at_once_and_the_rest_gather() {
+    fn first_report_is_sent_immediately_and_later_ones_are_batched() {
         let mut outbox = Outbox::default();
         push(&mut outbox, 0..1, 1);
-        assert_eq!(sent(&mut outbox), [[0]]);
+        assert_eq!(take_batches(&mut outbox), [[0]]);
         push(&mut outbox, 1..3, 1);
-        assert!(sent(&mut outbox).is_empty());
+        assert!(take_batches(&mut outbox).is_empty());
         assert_eq!(outbox.acknowledge(1), [replica(0)]);
-        assert_eq!(sent(&mut outbox), [[1, 2]]);
+        assert_eq!(take_batches(&mut outbox), [[1, 2]]);
         assert_eq!(outbox.acknowledge(2), [replica(1), replica(2)]);
         assert!(outbox.is_empty());
     }
@@ -125,20 +125,20 @@ mod tests {
     fn full_batches_do_not_wait_but_are_bounded() {
         let mut outbox = Outbox::default();
         push(&mut outbox, 0..20, 1);
-        assert_eq!(sent(&mut outbox), [[0, 1, 2], [3, 4, 5], [6, 7, 8], [9, 10, 11]]);
+        assert_eq!(take_batches(&mut outbox), [[0, 1, 2], [3, 4, 5], [6, 7, 8], [9, 10, 11]]);
     }
 
     #[test]
     fn batches_in_flight_are_sent_again_in_order() {
         let mut outbox = Outbox::default();
         push(&mut outbox, 0..7, 1);
-        sent(&mut outbox);
+        take_batches(&mut outbox);
         outbox.acknowledge(2);
         outbox.requeue();
-        assert_eq!(sent(&mut outbox), [[0, 1, 2]]);
-        assert_eq!(outbox.acknowledge(1), [], "the old stream's numbers mean nothing");
+        assert_eq!(take_batches(&mut outbox), [[0, 1, 2]]);
+        assert_eq!(outbox.acknowledge(1), [], "batch numbers of the old stream are ignored");
         assert_eq!(outbox.acknowledge(3), [0, 1, 2].map(replica));
-        assert_eq!(sent(&mut outbox), [[6]]);
+        assert_eq!(take_batches(&mut outbox), [[6]]);
     }
 
     #[test]
@@ -146,6 +146,6 @@ mod tests {
         let mut outbox = Outbox::default();
         push(&mut outbox, 0..3, BATCH_BYTES_MAX / 2);
         push(&mut outbox, 3..4, BATCH_BYTES_MAX * 3 / 2);
-        assert_eq!(sent(&mut outbox), [[0], [1], [2], [3]]);
+        assert_eq!(take_batches(&mut outbox), [[0], [1], [2], [3]]);
     }
 }

@@ -9,7 +9,7 @@ use super::jobs::JobCache;
 use super::leases::{LeaseTable, Phase};
 use super::message::{Grant, JobDescription, Report};
 use super::offline::OfflineWork;
-use super::reports::{ReportQueue, Stored};
+use super::reports::{PinnedReport, ReportQueue};
 use super::resources::Resources;
 use crate::api::command::Outcome;
 use crate::base::digest::Digest;
@@ -18,7 +18,7 @@ use crate::base::time::Timestamp;
 use crate::job::manifest::dependency::question;
 use crate::unit::replica::CheckpointRef;
 use crate::worker::fetch::RunTime;
-use crate::worker::selfchosen::{is_unnumbered, unnumbered};
+use crate::worker::self_assign::{is_unnumbered, unnumbered};
 
 #[derive(Debug)]
 pub(super) struct Pipeline<R: Resources> {
@@ -46,33 +46,33 @@ impl<R: Resources> Pipeline<R> {
             run_time: RunTime::default(),
         };
         let ids: Vec<JobId> = jobs.iter().map(|job| job.id).collect();
-        jobs.into_iter().for_each(|job| this.jobs.describe(job));
-        reports
-            .into_iter()
-            .for_each(|(report, blobs)| this.recover_report(Stored { report, blobs }));
+        jobs.into_iter().for_each(|job| this.jobs.register_job(job));
+        for (report, blobs) in reports {
+            this.recover_report(PinnedReport { report, blobs });
+        }
         for (replica, checkpoint, blob) in checkpoints {
             this.checkpoints.restore(replica, checkpoint, blob);
         }
         for (nth, grant) in leases.into_iter().enumerate() {
-            // The spool does not say which leases had a slot, but they start in their order.
+            // The spool does not record which leases were running, but leases start in order.
             this.recover_lease(grant, nth < config.slots as usize);
         }
         ids.into_iter().for_each(|id| this.release_job(id));
         this
     }
 
-    fn recover_report(&mut self, stored: Stored<R>) {
+    fn recover_report(&mut self, stored: PinnedReport<R>) {
         let replica = stored.report.replica;
         self.jobs.acquire(replica.unit, &mut self.actions);
         self.leases.insert_ended(replica);
         let is_complete = stored.blobs.len() == stored.report.blobs().len();
         let can_claim = is_complete && self.offline.commitment(&stored.report).is_some();
         if is_unnumbered(replica) && !can_claim {
-            self.settle(replica);
+            self.remove_replica(replica);
         } else if is_complete {
             self.deliver(stored);
         } else {
-            let message = "an output was lost before it could be handed over";
+            let message = "an output was lost before it could be uploaded";
             self.actions.push(Action::ShowError(message.to_owned()));
             self.reports.outbox.push(Report::host_error(replica, message));
         }
@@ -84,27 +84,27 @@ impl<R: Resources> Pipeline<R> {
             return;
         }
         if !self.jobs.acquire(replica.unit, &mut self.actions) {
-            return self.settle(replica);
+            return self.remove_replica(replica);
         }
         let has_started = had_slot || self.checkpoints.newest(replica).is_some();
         self.leases.insert(grant).has_started = has_started;
     }
 
-    /// Takes a job's description, and drops any other job that had its number. Returns the dropped
-    /// replicas that the coordinator still counts as leased.
-    pub(super) fn describe(&mut self, job: JobDescription) -> Vec<ReplicaId> {
+    /// Stores a job's description, and drops any other job that had the same number. Returns the
+    /// dropped replicas that the coordinator still counts as leased.
+    pub(super) fn register_job(&mut self, job: JobDescription) -> Vec<ReplicaId> {
         let (id, mut still_leased) = (job.id, Vec::new());
         if self.jobs.manifest(id).is_some_and(|known| known != job.manifest) {
             for replica in self.leases.select(|replica, _| replica.unit.job == id) {
-                self.actions.push(Action::Log(replica, "dropped: its job's number was reused"));
+                self.actions.push(Action::Log(replica, "dropped: its job no longer exists"));
                 still_leased.extend(self.leases.is_confirmed(replica).then_some(replica));
                 self.discard(replica);
             }
             self.jobs.remove(id, &mut self.actions);
             self.fetcher.backoff.reset();
         }
-        self.jobs.describe(job);
-        if let Some((held, _)) = self.leases.of_job(id).next() {
+        self.jobs.register_job(job);
+        if let Some((held, _)) = self.leases.leases_of_job(id).next() {
             self.jobs.acquire(held.unit, &mut self.actions);
         }
         still_leased
@@ -117,12 +117,12 @@ impl<R: Resources> Pipeline<R> {
             self.actions.persist(Change::Leased(grant.clone()));
             self.leases.insert(grant);
         } else {
-            let message = "the coordinator leased a unit of a job that it did not describe";
+            let message = "cannot run the unit: the coordinator did not send its job's details";
             self.reports.outbox.push(Report::host_error(replica, message));
         }
     }
 
-    /// Reports a self-chosen answer under the lease that the coordinator has granted for it.
+    /// Reports a self-assigned result under the lease that the coordinator has granted for it.
     pub(super) fn accept_claim(&mut self, replica: ReplicaId) {
         if self.leases.get(replica).is_some() {
             return;
@@ -133,18 +133,18 @@ impl<R: Resources> Pipeline<R> {
         stored.report.replica = replica;
         self.leases.insert_ended(replica);
         self.leases.confirm(replica);
-        // In this order, a crash between the two changes only makes the worker claim it again.
+        // In this order, a crash between the two changes only causes a repeated claim.
         self.reports.persist(stored, &mut self.actions);
-        self.settle(unnumbered(replica.unit));
+        self.remove_replica(unnumbered(replica.unit));
     }
 
     pub(super) fn on_job(&mut self, id: JobId, loaded: Result<R::Job, Failure>, now: Timestamp) {
         let failure = loaded.as_ref().err().cloned();
-        let retries = self.should_retry(id, failure.as_ref(), now);
+        let will_retry = self.should_retry(id, failure.as_ref(), now);
         self.jobs.on_loaded(id, loaded.ok());
         match failure {
-            None => self.offline.choosing.begins_anew(),
-            Some(_) if retries => {}
+            None => self.offline.choosing.reset(),
+            Some(_) if will_retry => {}
             Some(failure) => {
                 for replica in self.leases.waiting().get(&id).cloned().unwrap_or_default() {
                     self.finish(failure.report(replica), Vec::new());
@@ -159,25 +159,27 @@ impl<R: Resources> Pipeline<R> {
         fetched: Result<(R::Inputs, bool), Failure>,
         now: Timestamp,
     ) {
-        let retries = self.should_retry(replica.unit.job, fetched.as_ref().err(), now);
-        if !retries && self.leases.waiting().is_empty() {
+        let will_retry = self.should_retry(replica.unit.job, fetched.as_ref().err(), now);
+        if !will_retry && self.leases.waiting().is_empty() {
             self.fetcher.on_idle();
         }
         match fetched {
             Ok((inputs, resumes)) => self.leases.make_ready(replica, inputs, resumes),
-            Err(_) if retries => self.leases.requeue(replica),
+            Err(_) if will_retry => self.leases.requeue(replica),
             Err(failure) => self.finish(failure.report(replica), Vec::new()),
         }
     }
 
     fn should_retry(&mut self, job: JobId, failure: Option<&Failure>, now: Timestamp) -> bool {
         let Self { jobs, leases, checkpoints, fetcher, actions, .. } = self;
-        let retries = failure.is_some_and(|failure| {
+        let will_retry = failure.is_some_and(|failure| {
             fetcher::repair_cache(failure.kind, jobs, checkpoints, actions);
-            fetcher.should_retry((job, failure.kind), jobs, leases, actions)
+            failure.kind == FailureKind::Transient
+                || failure.kind == FailureKind::CacheFull
+                    && fetcher.free_space(job, jobs, leases, actions)
         });
-        fetcher.on_finished(retries, now);
-        retries
+        fetcher.on_finished(will_retry, now);
+        will_retry
     }
 
     pub(super) fn on_run(&mut self, replica: ReplicaId, event: RunEvent<R>) {
@@ -190,7 +192,7 @@ impl<R: Resources> Pipeline<R> {
             }
             RunEvent::Progress(ppm, cpu) => (lease.progress_ppm, lease.cpu) = (ppm, cpu),
             RunEvent::Checkpointed(raw) => self.actions.spawn(Task::StoreCheckpoint(replica, raw)),
-            RunEvent::Took(wall) => self.run_time.note(wall),
+            RunEvent::Took(duration) => self.run_time.note(duration), // the run's wall-clock time
             RunEvent::Finished(raw) => {
                 if let Some(job) = lease.job.clone() {
                     self.actions.spawn(Task::StoreOutputs(replica, job, raw));
@@ -203,13 +205,13 @@ impl<R: Resources> Pipeline<R> {
 
     pub(super) fn on_run_failed(&mut self, replica: ReplicaId, failure: &Failure) {
         if failure.kind == FailureKind::BadCheckpoint && self.discard_checkpoints(replica) {
-            self.actions.push(Action::Log(replica, "its checkpoint is unusable: starting over"));
+            self.actions.push(Action::Log(replica, "restarting the unit: unusable checkpoint"));
             return self.leases.requeue(replica);
         }
         self.repair_cache(failure.kind);
         if failure.kind == FailureKind::CacheCorrupt {
             self.jobs.unload(|job| job.description.id == replica.unit.job);
-            self.leases.fetch_again(replica.unit.job);
+            self.leases.requeue_ready(replica.unit.job);
         }
         self.finish(failure.report(replica), Vec::new());
     }
@@ -220,11 +222,12 @@ impl<R: Resources> Pipeline<R> {
         replica: ReplicaId,
         stored: Option<(CheckpointRef, R::Blob)>,
     ) -> bool {
-        let Some(stored) = stored else {
+        let Some((checkpoint, blob)) = stored else {
             self.jobs.unload(|job| !job.has_leases);
             return false;
         };
-        self.leases.is_open(replica) && self.checkpoints.insert(replica, stored, &mut self.actions)
+        self.leases.is_open(replica)
+            && self.checkpoints.insert(replica, checkpoint, blob, &mut self.actions)
     }
 
     /// Ends an open lease with its report.
@@ -233,7 +236,7 @@ impl<R: Resources> Pipeline<R> {
         if !self.leases.is_open(replica) {
             return;
         }
-        let manifest = self.question(replica);
+        let manifest = self.work_digest(replica);
         report.manifest = manifest;
         let mut is_host_error = false;
         if let Outcome::HostError { message } = &report.outcome {
@@ -242,24 +245,24 @@ impl<R: Resources> Pipeline<R> {
             self.retain_checkpoint(replica);
         }
         if is_unnumbered(replica) && self.offline.commitment(&report).is_none() {
-            self.offline.choosing.begins_anew();
-            return self.settle(replica);
+            self.offline.choosing.reset();
+            return self.remove_replica(replica);
         }
         self.leases.set_phase(replica, Phase::Ended);
-        self.reports.persist(Stored { report, blobs }, &mut self.actions);
+        self.reports.persist(PinnedReport { report, blobs }, &mut self.actions);
         if let Some(manifest) = manifest.filter(|_| !is_host_error) {
             self.checkpoints.discard(manifest, replica, &mut self.actions);
         }
     }
 
-    /// Returns an unfinished lease. The spool keeps it until that is acknowledged.
-    pub(super) fn give_back(&mut self, replica: ReplicaId, if_not_started: Outcome) {
-        // A self-chosen unit stays for the next process.
+    /// Returns an unfinished lease. It stays in the spool until the coordinator acknowledges it.
+    pub(super) fn return_lease(&mut self, replica: ReplicaId, unstarted_outcome: Outcome) {
+        // A self-assigned unit stays in the spool for the next process.
         if is_unnumbered(replica) {
             return;
         }
         let Some(lease) = self.leases.set_phase(replica, Phase::Ended) else { return };
-        let outcome = if lease.has_started { Outcome::Aborted } else { if_not_started };
+        let outcome = if lease.has_started { Outcome::Aborted } else { unstarted_outcome };
         self.reports.outbox.push(Report::new(replica, outcome));
     }
 
@@ -270,7 +273,7 @@ impl<R: Resources> Pipeline<R> {
         }
     }
 
-    fn deliver(&mut self, stored: Stored<R>) {
+    fn deliver(&mut self, stored: PinnedReport<R>) {
         if is_unnumbered(stored.report.replica) {
             self.offline.insert(stored);
         } else {
@@ -278,14 +281,14 @@ impl<R: Resources> Pipeline<R> {
         }
     }
 
-    /// Forgets a replica, and its report even if that has been sent.
+    /// Removes a replica and its report, even if the report has been sent.
     pub(super) fn discard(&mut self, replica: ReplicaId) {
         self.reports.outbox.remove(replica);
-        self.settle(replica);
+        self.remove_replica(replica);
     }
 
-    /// Forgets a replica, and stops whatever works for it.
-    pub(super) fn settle(&mut self, replica: ReplicaId) {
+    /// Removes a replica, and cancels its run and tasks.
+    pub(super) fn remove_replica(&mut self, replica: ReplicaId) {
         self.retain_checkpoint(replica);
         self.checkpoints.release(replica);
         self.reports.cancel(replica);
@@ -303,28 +306,29 @@ impl<R: Resources> Pipeline<R> {
     }
 
     fn release_job(&mut self, id: JobId) {
-        if self.leases.of_job(id).next().is_none() {
+        if self.leases.leases_of_job(id).next().is_none() {
             self.jobs.release(id, &mut self.actions);
         }
     }
 
-    /// What a lease computes, beside its unit's index.
-    fn question(&self, replica: ReplicaId) -> Option<Digest> {
+    /// The digest of a lease's manifest and dependent inputs. With the unit's index, it identifies
+    /// the computation.
+    fn work_digest(&self, replica: ReplicaId) -> Option<Digest> {
         let inputs = self.leases.get(replica).and_then(|lease| lease.grant.lease.inputs);
         Some(question(self.jobs.manifest(replica.unit.job)?, inputs))
     }
 
     /// Remembers a lease's checkpoint for a later lease of its unit.
     pub(super) fn retain_checkpoint(&mut self, replica: ReplicaId) {
-        let manifest = self.question(replica);
+        let manifest = self.work_digest(replica);
         if let Some((manifest, lease)) = manifest.zip(self.leases.get(replica)) {
             self.checkpoints.retain(manifest, &lease.grant.lease, &mut self.actions);
         }
     }
 
-    /// Forgets every checkpoint that a lease could resume from. Returns whether there was one.
+    /// Discards every checkpoint that a lease could resume from. Returns whether there was one.
     fn discard_checkpoints(&mut self, replica: ReplicaId) -> bool {
-        let manifest = self.question(replica);
+        let manifest = self.work_digest(replica);
         let Some((manifest, lease)) = manifest.zip(self.leases.get_mut(replica)) else {
             return false;
         };
@@ -336,7 +340,7 @@ impl<R: Resources> Pipeline<R> {
         fetcher::repair_cache(failure, &mut self.jobs, &self.checkpoints, &mut self.actions);
     }
 
-    /// Starts a download, if a lease waits for one and there is capacity.
+    /// Starts a download, if a lease is waiting for one and there is capacity.
     pub(super) fn start_download(&mut self, now: Timestamp) {
         let Self { jobs, leases, checkpoints, fetcher, actions, .. } = self;
         if !leases.waiting().is_empty() && fetcher.has_capacity(leases, actions, now) {
@@ -344,7 +348,7 @@ impl<R: Resources> Pipeline<R> {
         }
     }
 
-    /// The open leases that neither run nor have a checkpoint on its way.
+    /// The open leases that are neither running nor storing or uploading a checkpoint.
     pub(super) fn stopped_leases(&self) -> Vec<ReplicaId> {
         self.leases.select(|replica, lease| {
             let is_saving = |task: Pending| task.saves_checkpoint_of(replica);

@@ -12,22 +12,22 @@ use super::resources::Resources;
 use crate::base::id::ReplicaId;
 use crate::base::time::Timestamp;
 
-/// Reports whose blobs are uploaded concurrently.
+/// Maximum reports whose blobs are uploaded concurrently.
 const UPLOADS_MAX: usize = 2;
 
-/// A report, and the pins of its blobs.
+/// A report, with the handles that keep its blobs pinned in the cache.
 #[derive(Debug)]
-pub(super) struct Stored<R: Resources> {
+pub(super) struct PinnedReport<R: Resources> {
     pub(super) report: Report,
     pub(super) blobs: Vec<R::Blob>,
 }
 
 #[derive(Debug)]
 pub(super) struct ReportQueue<R: Resources> {
-    /// Each with the number of its change to the spool.
-    unsynced: VecDeque<(u64, Stored<R>)>,
-    to_upload: VecDeque<Stored<R>>,
-    uploading: Vec<Stored<R>>,
+    /// Reports that are waiting for a sync, each with the sequence number of its spool change.
+    unsynced: VecDeque<(u64, PinnedReport<R>)>,
+    to_upload: VecDeque<PinnedReport<R>>,
+    uploading: Vec<PinnedReport<R>>,
     pub(super) outbox: Outbox,
     pub(super) backoff: Backoff,
 }
@@ -38,19 +38,18 @@ impl<R: Resources> ReportQueue<R> {
         Self { unsynced, to_upload, uploading, outbox, backoff: Backoff::new(seed) }
     }
 
-    /// Writes a report to the spool. It waits here until that is synced.
-    pub(super) fn persist(&mut self, stored: Stored<R>, actions: &mut ActionQueue<R>) {
+    /// Writes a report to the spool. It stays queued until the spool has been synced.
+    pub(super) fn persist(&mut self, stored: PinnedReport<R>, actions: &mut ActionQueue<R>) {
         actions.persist(Change::Finished(stored.report.clone()));
         self.unsynced.push_back((actions.persisted(), stored));
     }
 
-    /// Takes the next report that is synced.
-    pub(super) fn pop_synced(&mut self, through: u64) -> Option<Stored<R>> {
+    pub(super) fn pop_synced(&mut self, through: u64) -> Option<PinnedReport<R>> {
         self.unsynced.pop_front_if(|(change, _)| *change <= through).map(|(_, stored)| stored)
     }
 
     /// Queues a report for the coordinator.
-    pub(super) fn send(&mut self, stored: Stored<R>) {
+    pub(super) fn send(&mut self, stored: PinnedReport<R>) {
         if stored.blobs.is_empty() {
             self.outbox.push(stored.report);
         } else {
@@ -75,15 +74,15 @@ impl<R: Resources> ReportQueue<R> {
         actions: &mut ActionQueue<R>,
         now: Timestamp,
     ) {
-        let found = self.uploading.extract_if(.., |it| it.report.replica == replica).next();
-        let Some(stored) = found else { return };
+        let removed = self.uploading.extract_if(.., |it| it.report.replica == replica).next();
+        let Some(stored) = removed else { return };
         match failure {
             None => {
                 self.backoff.reset();
                 self.outbox.push(stored.report);
             }
             Some(Failure { kind: FailureKind::Transient, .. }) => {
-                self.backoff.failed(now);
+                self.backoff.record_failure(now);
                 self.to_upload.push_back(stored);
             }
             Some(Failure { message, .. }) => {

@@ -4,7 +4,7 @@ use std::fmt::Debug;
 
 use crate::job::manifest::Manifest;
 
-/// A driver's types for what is stored on its machine.
+/// The driver's handle types for jobs, inputs and blobs on its machine.
 ///
 /// The protocol holds these values, hands them back in actions, and drops them when it no longer
 /// needs them. A driver keeps the blobs behind a value pinned in its cache until then.

@@ -1,5 +1,5 @@
-//! The state of one stream to the coordinator: its terms, the renewals that are due, and the
-//! standing request for leases.
+//! The state of one stream to the coordinator: its settings, the renewals that are due, and the
+//! open request for leases.
 
 use std::collections::VecDeque;
 
@@ -11,16 +11,16 @@ use crate::base::time::{Span, Timestamp};
 use crate::host::availability::AvailabilityForecast;
 use crate::worker::fetch::{self, RunTime, Situation};
 
-/// The shortest interval between heartbeats, whatever a coordinator asks for.
+/// The shortest interval between heartbeats, regardless of what the coordinator requests.
 const HEARTBEAT_MIN: Span = Span::seconds(1);
 
 #[derive(Debug)]
 pub(super) struct Session {
-    pub(super) terms: Welcome,
+    pub(super) settings: Welcome,
     pub(super) heartbeat_at: Timestamp,
     /// Leases to renew with the next messages.
     pub(super) renewals: VecDeque<ReplicaId>,
-    /// The last request, less the leases that have arrived since.
+    /// The last lease request, minus the leases that have arrived since.
     requested: Want,
 }
 
@@ -29,9 +29,10 @@ impl Session {
         let heartbeat = welcome.heartbeat.max(HEARTBEAT_MIN);
         let batch_max = welcome.batch_max.clamp(1, BATCH_MAX);
         Self {
-            terms: Welcome { heartbeat, batch_max, ..welcome },
+            settings: Welcome { heartbeat, batch_max, ..welcome },
             heartbeat_at: now.plus(heartbeat),
             renewals: VecDeque::new(),
+            // `outlook` is the availability forecast.
             requested: Want { leases: 0, outlook: AvailabilityForecast::ALWAYS, slots: None },
         }
     }
@@ -40,7 +41,7 @@ impl Session {
     pub(super) fn take_heartbeat(&mut self, now: Timestamp) -> bool {
         let is_due = now >= self.heartbeat_at;
         if is_due {
-            self.heartbeat_at = now.plus(self.terms.heartbeat);
+            self.heartbeat_at = now.plus(self.settings.heartbeat);
         }
         is_due
     }
@@ -51,34 +52,34 @@ impl Session {
         self.requested.leases = self.requested.leases.saturating_sub(leases);
     }
 
-    /// Makes the next call of [`next_want`](Self::next_want) repeat the request.
-    pub(super) fn repeat_want(&mut self) {
+    /// Makes the next call of [`next_request`](Self::next_request) repeat the request.
+    pub(super) fn repeat_request(&mut self) {
         self.requested.slots = None;
     }
 
-    /// A new request, if it differs enough from the standing one to be worth a message. `held`
-    /// includes unacknowledged reports, since a `Hello` must be able to name them all.
-    pub(super) fn next_want(
+    /// A new request, if it differs enough from the open one to be worth a message. `held` includes
+    /// unacknowledged reports, since a `Hello` must be able to list them all.
+    pub(super) fn next_request(
         &mut self,
         conditions: &Conditions,
         held: usize,
         run_time: RunTime,
     ) -> Option<Want> {
         let Conditions { slots, requests_leases, outlook, .. } = *conditions;
-        let standing = self.requested;
+        let previous = self.requested;
         let usable = slots.filter(|_| requests_leases).unwrap_or(0) as usize;
         let situation =
             Situation { slots: usable, held, run_time, round_trip: Span::ZERO, outlook };
-        let most = u32::try_from(self.terms.batch_max).unwrap_or(u32::MAX);
-        let wanted = u32::from(fetch::wanted(&situation)).min(most);
-        // A message for each finished unit would be too many. Doubling makes it one per refill.
-        let grows = wanted > 0 && wanted >= standing.leases.saturating_mul(2);
-        let ends = !requests_leases && standing.leases > 0;
-        let has_new_outlook = standing.leases > 0 && outlook.is_news_after(&standing.outlook);
+        let batch_max = u32::try_from(self.settings.batch_max).unwrap_or(u32::MAX);
+        let needed = u32::from(fetch::wanted(&situation)).min(batch_max);
+        // Avoid a message per finished unit: send a new request only once it has doubled in size.
+        let has_grown = needed > 0 && needed >= previous.leases.saturating_mul(2);
+        let is_withdrawn = !requests_leases && previous.leases > 0;
+        let has_new_forecast = previous.leases > 0 && outlook.differs_from(&previous.outlook);
         let is_paused = |slots: Option<u32>| slots.map(|slots| slots == 0);
-        let pauses_or_resumes = slots.is_some() && is_paused(slots) != is_paused(standing.slots);
-        (grows || ends || has_new_outlook || pauses_or_resumes).then(|| {
-            let leases = if grows || ends { wanted } else { standing.leases };
+        let pauses_or_resumes = slots.is_some() && is_paused(slots) != is_paused(previous.slots);
+        (has_grown || is_withdrawn || has_new_forecast || pauses_or_resumes).then(|| {
+            let leases = if has_grown || is_withdrawn { needed } else { previous.leases };
             self.requested = Want { leases, outlook, slots };
             self.requested
         })

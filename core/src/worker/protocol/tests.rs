@@ -1,4 +1,4 @@
-//! Orders of events that the simulator and the worker's integration tests rarely produce.
+//! Tests of event orderings that the simulator and the worker's integration tests rarely produce.
 
 use super::leases::local_grant;
 use super::*;
@@ -11,11 +11,11 @@ use crate::job::manifest::Manifest;
 
 const NOW: Timestamp = Timestamp(0);
 
-/// A job is the first byte of its manifest's digest.
+/// Resources without data. A loaded job is represented by the first byte of its manifest's digest.
 #[derive(Debug)]
-struct Plain;
+struct FakeResources;
 
-impl Resources for Plain {
+impl Resources for FakeResources {
     type Job = u8;
     type Inputs = ();
     type Blob = ();
@@ -27,7 +27,7 @@ impl Resources for Plain {
     }
 }
 
-struct Driver(Protocol<Plain>);
+struct Driver(Protocol<FakeResources>);
 
 impl Driver {
     fn connected() -> Self {
@@ -36,6 +36,7 @@ impl Driver {
             Config { key, slots: 1, checkpoint_upload_bytes_max: 0, choose_after, seed: 0 };
         let mut protocol = Protocol::new(&config, Recovered::default(), NOW);
         protocol.set_conditions(Conditions { network: Network::Allowed, ..Conditions::UNKNOWN });
+        // `takes_back` is set if the coordinator accepts returned leases.
         let welcome = Welcome { heartbeat: Span::minutes(1), batch_max: 10, takes_back: true };
         protocol.handle(Event::Connected(welcome), NOW);
         Self(protocol)
@@ -55,13 +56,13 @@ impl Driver {
         self.receive(Inbound::Leases { jobs: vec![job], leases });
     }
 
-    fn next_task(&mut self) -> Option<(TaskId, Task<Plain>)> {
+    fn next_task(&mut self) -> Option<(TaskId, Task<FakeResources>)> {
         let mut actions = std::iter::from_fn(|| self.0.poll_action(NOW));
         actions
             .find_map(|it| if let Action::Spawn(id, task) = it { Some((id, task)) } else { None })
     }
 
-    fn succeed(&mut self, (id, task): (TaskId, Task<Plain>)) {
+    fn succeed(&mut self, (id, task): (TaskId, Task<FakeResources>)) {
         let output = if let Task::LoadJob(job) = &task {
             TaskOutput::Job(job.manifest.0[0])
         } else if let Task::StoreOutputs(replica, ..) = task {
@@ -97,12 +98,12 @@ fn replica(unit: u32) -> ReplicaId {
 }
 
 #[test]
-fn leases_run_once_and_in_order_without_aborted_and_returned_ones() {
+fn leases_run_once_in_order_unless_aborted_or_returned() {
     let mut driver = Driver::connected();
     driver.lease(7, &[3, 0, 1, 2, 3]);
     driver.run_tasks();
     driver.receive(Inbound::Abort(vec![replica(0)]));
-    driver.receive(Inbound::CallBack(vec![replica(1)]));
+    driver.receive(Inbound::CallBack(vec![replica(1)])); // `CallBack`: recalls unstarted leases
     assert_eq!(driver.start_runs(), [(3, 7), (2, 7)]);
     assert_eq!(driver.reported(), [(1, Outcome::Returned)]);
     assert_eq!((driver.0.leases().open(), driver.0.leases().ended()), (2, 1));
@@ -146,14 +147,14 @@ fn failed_download_is_retried_after_the_backoff() {
 }
 
 #[test]
-fn report_waits_for_the_spool_and_the_job_leaves_with_its_last_lease() {
+fn report_waits_for_sync_and_job_is_removed_with_its_last_lease() {
     let mut driver = Driver::connected();
     driver.lease(7, &[0]);
     driver.run_tasks();
     driver.start_runs();
     driver.0.handle(Event::Run(replica(0), RunEvent::Finished(())), NOW);
     driver.run_tasks();
-    // The job, the lease, and then the report.
+    // The spool changes are the job (1), the lease (2) and the report (3).
     driver.0.handle(Event::Synced(2), NOW);
     assert_eq!(driver.reported(), []);
     driver.0.handle(Event::Synced(3), NOW);
@@ -162,10 +163,7 @@ fn report_waits_for_the_spool_and_the_job_leaves_with_its_last_lease() {
     let actions = std::iter::from_fn(|| driver.0.poll_action(NOW));
     let changes =
         actions.filter_map(|it| if let Action::Persist(it) = it { Some(it) } else { None });
-    assert_eq!(
-        changes.collect::<Vec<_>>(),
-        [Change::Settled(replica(0)), Change::JobLeft(JobId(1))]
-    );
+    assert_eq!(Vec::from_iter(changes), [Change::Settled(replica(0)), Change::JobLeft(JobId(1))]);
 }
 
 #[test]

@@ -10,7 +10,7 @@ use manyhands_core::job::manifest::{
 use manyhands_core::job::reuse::{self, Mismatch, ReuseMap};
 use proptest::prelude::*;
 
-use crate::grid::{confident, draft, quorum_of};
+use crate::grid::{confidence_policy, draft, quorum_of};
 
 fn sweep<const N: usize>(axes: [(&str, Values); N]) -> Draft {
     let axes = axes.map(|(name, values)| Axis { name: name.to_owned(), values }).into();
@@ -73,10 +73,8 @@ fn seed_derivation_is_stable() {
     assert_eq!(plain.unit_seed(&digest, 1), unit_seed(&digest, 1));
     let [one, two] = [1, 2].map(|seed| seeds(&plain.clone().with_seed(Some(seed)).unwrap()));
     assert_ne!(one, two);
-    assert_eq!(
-        Digest(one[1]).to_string(),
-        "ab860d03c91a94655522744bd5f99099e74cf70274144221b0bcbb2f7b963c2f"
-    );
+    let expected = "ab860d03c91a94655522744bd5f99099e74cf70274144221b0bcbb2f7b963c2f";
+    assert_eq!(Digest(one[1]).to_string(), expected);
 
     let mut old = plain.draft().clone();
     old.app.profile = profile::FURNISHED;
@@ -123,7 +121,7 @@ fn only_changes_that_cannot_affect_a_result_allow_reuse() {
     assert_eq!(after(|it| it.app.memory_bytes_max *= 2), Some(Mismatch::Memory(1 << 20)));
     assert_eq!(after(|it| it.policy.output_bytes_max = 1), Some(Mismatch::OutputLimit));
     assert_eq!(after(|it| it.policy.quorum = 3), Some(Mismatch::Assurance));
-    assert_eq!(after(|it| it.policy = confident()), Some(Mismatch::Assurance));
+    assert_eq!(after(|it| it.policy = confidence_policy()), Some(Mismatch::Assurance));
     let add_axis =
         |it: &mut Draft| it.axes.push(Axis { name: "m".to_owned(), ..it.axes[0].clone() });
     assert_eq!(after(add_axis), Some(Mismatch::Parameters));
@@ -131,7 +129,7 @@ fn only_changes_that_cannot_affect_a_result_allow_reuse() {
     let unseeded = Manifest::new(old.clone()).unwrap();
     assert_eq!(reuse::check(&unseeded, &seeded(old.clone())).err(), key("seed"));
 
-    old.policy = confident();
+    old.policy = confidence_policy();
     let mut strict = old.clone();
     strict.policy.confidence.as_mut().unwrap().error_ppb /= 2;
     let (old, strict) = (seeded(old), seeded(strict));

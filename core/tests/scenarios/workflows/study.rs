@@ -1,5 +1,5 @@
-//! A workflow on a test grid: `start`, then `run` with generations, then `sum` of all of `run`.
-//! Hosts compute each answer from the inputs that the coordinator lists.
+//! A workflow fixture with three stages: `start`, `run` (in generations), and `sum` of all of
+//! `run`. Hosts compute each result from the inputs that the coordinator lists.
 
 use std::collections::BTreeSet;
 
@@ -26,7 +26,7 @@ pub(super) struct Study {
     pub(super) grid: Grid,
     pub(super) width: u32,
     pub(super) generations: u32,
-    /// Units that honest hosts have computed, as often as they have.
+    /// The units that honest hosts have computed, one entry per replica.
     pub(super) computed: Vec<UnitId>,
 }
 
@@ -34,7 +34,7 @@ pub(super) fn axis(name: &str, count: u32) -> Axis {
     Axis { name: name.to_owned(), values: Values::Range { start: 1, end: count.into(), step: 1 } }
 }
 
-pub(super) fn reading(job: &str, grid: Vec<AxisMatch>, is_first_only: bool) -> Dependency {
+pub(super) fn dependency_on(job: &str, grid: Vec<AxisMatch>, is_first_only: bool) -> Dependency {
     let origin = Origin::Stage {
         manifest: Digest::of(job.as_bytes()),
         selection: Selection::Grid(grid),
@@ -43,7 +43,7 @@ pub(super) fn reading(job: &str, grid: Vec<AxisMatch>, is_first_only: bool) -> D
     Dependency { origin, output: "answer".to_owned(), path: Some("in".to_owned()) }
 }
 
-/// The digest of the job's manifest is that of its name.
+/// Builds a submission whose manifest digest is the hash of `name`.
 pub(super) fn submit(
     name: &str,
     axes: Vec<Axis>,
@@ -74,9 +74,9 @@ impl Study {
     pub(super) fn new(width: u32, generations: u32) -> Self {
         let mut grid = Grid::new();
         let (trajectories, steps) = (axis("trajectory", width), axis("generation", generations));
-        let first = reading("start", vec![AxisMatch::Same(1)], true);
+        let first = dependency_on("start", vec![AxisMatch::Same(1)], true);
         let previous = Dependency { origin: Origin::Previous { first: None }, ..first.clone() };
-        let all = reading(
+        let all = dependency_on(
             "run",
             vec![AxisMatch::All(steps.clone()), AxisMatch::All(trajectories.clone())],
             false,
@@ -86,7 +86,7 @@ impl Study {
             submit("run", vec![steps, trajectories], vec![first, previous], quorum_of(2)),
             submit("sum", Vec::new(), vec![all], quorum_of(2)),
         ] {
-            assert!(matches!(grid.tell(command), Reply::Submitted { is_new: true, .. }));
+            assert!(matches!(grid.send(command), Reply::Submitted { is_new: true, .. }));
         }
         Self { grid, width, generations, computed: Vec::new() }
     }
@@ -102,7 +102,7 @@ impl Study {
         })
     }
 
-    /// What `sum` is if all hosts are honest.
+    /// The result of `sum` if all hosts are honest.
     pub(super) fn expected(&self) -> String {
         let mut all: Vec<String> = Vec::new();
         for index in 0..self.width * self.generations {
@@ -120,7 +120,7 @@ impl Study {
         String::from_utf8(unit.canonical()?.outputs()[0].inline.clone()?).ok()
     }
 
-    /// What an honest worker reports.
+    /// The outcome that an honest worker reports.
     pub(super) fn honest(&mut self, lease: &LeaseGrant) -> Outcome {
         let unit = lease.replica.unit;
         let page =
@@ -136,18 +136,21 @@ impl Study {
         success(&function(unit, &inputs.collect::<Vec<_>>()))
     }
 
-    /// Each host computes what it gets, and says `instead` where that gives something.
+    /// Each host computes one batch, reporting the outcome from `tamper` if there is one. Returns
+    /// the number of reports.
     pub(super) fn round(
         &mut self,
         hosts: &[HostId],
-        instead: impl Fn(UnitId) -> Option<Outcome>,
+        tamper: impl Fn(UnitId) -> Option<Outcome>,
     ) -> usize {
         let mut count = 0;
         for host in hosts {
-            let Reply::Leased(leased) = self.grid.tell(self.grid.wish(*host, 8)) else { continue };
+            let Reply::Leased(leased) = self.grid.send(self.grid.request_command(*host, 8)) else {
+                continue;
+            };
             for lease in leased.leases {
-                let outcome = instead(lease.replica.unit).unwrap_or_else(|| self.honest(&lease));
-                self.grid.hand_in(*host, ReplicaReport::unsigned(lease.replica, outcome));
+                let outcome = tamper(lease.replica.unit).unwrap_or_else(|| self.honest(&lease));
+                self.grid.send_report(*host, ReplicaReport::unsigned(lease.replica, outcome));
                 count += 1;
             }
         }
@@ -162,20 +165,20 @@ impl Study {
         self.grid.take_effects();
     }
 
-    /// Rounds until nobody gets anything.
-    pub(super) fn run(&mut self, hosts: &[HostId], instead: impl Fn(UnitId) -> Option<Outcome>) {
+    /// Runs rounds until no host gets work.
+    pub(super) fn run(&mut self, hosts: &[HostId], tamper: impl Fn(UnitId) -> Option<Outcome>) {
         let is_over =
-            (0..500).any(|_| self.round(hosts, &instead) == 0 && self.round(hosts, &instead) == 0);
+            (0..500).any(|_| self.round(hosts, &tamper) == 0 && self.round(hosts, &tamper) == 0);
         assert!(is_over, "the hosts get work for ever");
     }
 
-    /// Gets a host suspended, by wrong answers to another job.
+    /// Gets a host suspended by outvoting it in another job.
     pub(super) fn catch(&mut self, liar: HostId, honest: [HostId; 2]) {
         let job = self.grid.job(3, Policy { priority: 9, ..quorum_of(2) });
         for (host, text) in [(liar, "lie"), (honest[0], "truth"), (honest[1], "truth")] {
             let leases = self.grid.lease(host, 3);
             assert!(leases.iter().all(|lease| lease.unit.job == job));
-            self.grid.answer_all(host, leases, text);
+            self.grid.succeed_all(host, leases, text);
         }
         assert!(self.grid.host_row(liar).is_suspended());
     }

@@ -1,4 +1,4 @@
-//! The program of a manifest.
+//! Converts the description of a manifest's program.
 
 use manyhands_core::job::manifest::AppVersion;
 use manyhands_core::job::requirement::Kind;

@@ -1,10 +1,10 @@
-//! The grid of a manifest.
+//! Converts the axes of a manifest's parameter sweep.
 
 use manyhands_core::base::limits::{AXIS_VALUES_MAX, COLUMNS_MAX, NAME_BYTES_MAX};
 use manyhands_core::job::manifest::{Axis, Table, Values};
 
 use crate::convert::error::WireError;
-use crate::convert::field::{at_most, bounded, list, required};
+use crate::convert::field::{bounded, check_count, list, required};
 use crate::v1::{self, axis};
 
 impl From<Axis> for v1::Axis {
@@ -33,7 +33,7 @@ impl TryFrom<v1::Axis> for Axis {
     fn try_from(wire: v1::Axis) -> Result<Self, WireError> {
         let values = match required("values", wire.values)? {
             axis::Values::List(axis::List { values }) => {
-                at_most("list.values", AXIS_VALUES_MAX, values.len())?;
+                check_count("list.values", AXIS_VALUES_MAX, values.len())?;
                 Values::List(values)
             }
             axis::Values::Range(axis::Range { start, end, step }) => {
@@ -43,7 +43,7 @@ impl TryFrom<v1::Axis> for Axis {
                 Values::Files(list("files.files", AXIS_VALUES_MAX, files)?)
             }
             axis::Values::Table(axis::Table { columns, cells }) => {
-                at_most("table.columns", COLUMNS_MAX, columns.len())?;
+                check_count("table.columns", COLUMNS_MAX, columns.len())?;
                 let table = Table::new(columns, cells);
                 Values::Table(table.map_err(|error| WireError::domain("table", &error))?)
             }

@@ -1,12 +1,12 @@
-//! Inputs that are outputs of other units.
+//! Converts a manifest's dependencies: inputs that are outputs of other units.
 
 use manyhands_core::base::limits::{AXES_MAX, LISTED_EDGES_MAX, PATH_BYTES_MAX};
 use manyhands_core::job::manifest::Dependency;
 use manyhands_core::job::manifest::dependency::{AxisMatch, Origin, Selection};
 
-use crate::convert::error::{Fault, WireError};
+use crate::convert::error::WireError;
 use crate::convert::field::{
-    at_most, bounded, digest, digest_bytes, list, nested, optional, required,
+    bounded, check_count, digest, digest_bytes, list, nested, optional, required,
 };
 use crate::v1;
 use crate::v1::dependency::{self as wire, axis_match, stage};
@@ -69,23 +69,22 @@ impl TryFrom<stage::Selection> for Selection {
         match wire {
             stage::Selection::Grid(grid) => list("axes", AXES_MAX, grid.axes).map(Self::Grid),
             stage::Selection::Listed(wire::Listed { units_total, units, predecessors }) => {
-                at_most("units", LISTED_EDGES_MAX, units.len())?;
+                check_count("units", LISTED_EDGES_MAX, units.len())?;
                 if predecessors.len() != units.len() {
-                    let fault = Fault::Length { expected: units.len(), actual: predecessors.len() };
-                    return Err(WireError::new("predecessors", fault));
+                    let (expected, actual) = (units.len(), predecessors.len());
+                    let message = format!("expected one item per unit ({expected}), got {actual}");
+                    return Err(WireError::domain("predecessors", &message));
                 }
-                Ok(Self::Listed {
-                    units_total,
-                    pairs: units.into_iter().zip(predecessors).collect(),
-                })
+                let pairs = units.into_iter().zip(predecessors).collect();
+                Ok(Self::Listed { units_total, pairs })
             }
         }
     }
 }
 
 impl From<AxisMatch> for wire::AxisMatch {
-    fn from(matched: AxisMatch) -> Self {
-        let kind = match matched {
+    fn from(rule: AxisMatch) -> Self {
+        let kind = match rule {
             AxisMatch::Same(number) => {
                 axis_match::Kind::Same(number.try_into().unwrap_or(u32::MAX))
             }

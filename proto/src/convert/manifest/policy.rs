@@ -1,4 +1,4 @@
-//! The policy of a manifest.
+//! Converts a manifest's scheduling and verification policy.
 
 use manyhands_core::base::time::Span;
 use manyhands_core::job::policy::Policy;
@@ -40,10 +40,8 @@ impl TryFrom<v1::Confidence> for Confidence {
         confidence.check().map_err(|error| {
             let ConfidenceError { field, value, min, max } = error;
             let field = field.strip_prefix("confidence.").unwrap_or(field);
-            WireError::new(
-                field,
-                Fault::Outside { min: min.into(), max: max.into(), actual: value.into() },
-            )
+            let fault = Fault::Outside { min: min.into(), max: max.into(), actual: value.into() };
+            WireError::new(field, fault)
         })?;
         Ok(confidence)
     }

@@ -1,4 +1,4 @@
-//! The blobs that a manifest names.
+//! Converts a manifest's inputs and the blobs that they refer to.
 
 use bytes::Bytes;
 use manyhands_core::base::limits::{AXIS_VALUE_BYTES_MAX, NAME_BYTES_MAX, PATH_BYTES_MAX};
@@ -6,7 +6,7 @@ use manyhands_core::job::manifest::{Artefact, Input, Source};
 use manyhands_core::job::private::Salt;
 
 use crate::convert::error::{Fault, WireError};
-use crate::convert::field::{array, bounded, digest, digest_bytes, if_any, nested, required};
+use crate::convert::field::{array, bounded, digest, digest_bytes, if_set, nested, required};
 use crate::v1::{self, source};
 
 impl From<Artefact> for v1::Artefact {
@@ -26,7 +26,7 @@ impl TryFrom<v1::Artefact> for Artefact {
 
     fn try_from(wire: v1::Artefact) -> Result<Self, WireError> {
         if let Some(bytes) = wire.inline {
-            // A manifest names blobs. One that also carried them would have two encodings.
+            // A manifest refers to blobs by digest. Inline content would give it a second encoding.
             let actual = bytes.len();
             return Err(WireError::new("inline", Fault::TooLong { max: 0, actual }));
         }
@@ -34,7 +34,7 @@ impl TryFrom<v1::Artefact> for Artefact {
             name: bounded("name", AXIS_VALUE_BYTES_MAX, wire.name)?,
             digest: digest("digest", &wire.digest)?,
             bytes: wire.size_bytes,
-            salt: if_any(&wire.salt, |bytes| array("salt", bytes).map(Salt))?,
+            salt: if_set(&wire.salt, |bytes| array("salt", bytes).map(Salt))?,
         })
     }
 }

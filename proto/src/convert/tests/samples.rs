@@ -1,4 +1,4 @@
-//! Arbitrary values of the domain.
+//! Proptest strategies for domain values.
 
 use std::collections::BTreeMap;
 
@@ -53,18 +53,18 @@ fn values() -> impl Strategy<Value = Values> {
     ]
 }
 
-/// Axes of different names; the last one has files, for inputs to refer to.
+/// Axes with distinct names. The last is a file axis, for inputs to refer to.
 fn axes() -> impl Strategy<Value = Vec<Axis>> {
-    // Columns of two tables might have the same name.
+    // Allow only one table, since two could share a column name.
     let has_two_tables = |axes: &BTreeMap<String, Values>| {
         axes.values().filter(|values| matches!(values, Values::Table(_))).count() > 1
     };
-    let some = btree_map("[a-z]{1,6}", values(), 0..3);
-    let some = some.prop_filter("two tables", move |axes| !has_two_tables(axes));
-    (some, vec(artefact(), 1..4)).prop_map(|(some, files)| {
+    let axes = btree_map("[a-z]{1,6}", values(), 0..3);
+    let axes = axes.prop_filter("two tables", move |axes| !has_two_tables(axes));
+    (axes, vec(artefact(), 1..4)).prop_map(|(axes, files)| {
         let axis = |(name, values)| Axis { name, values };
         let last = Axis { name: "FILES".into(), values: Values::Files(files) };
-        some.into_iter().map(axis).chain([last]).collect()
+        axes.into_iter().map(axis).chain([last]).collect()
     })
 }
 
@@ -86,15 +86,15 @@ fn confidence() -> impl Strategy<Value = Confidence> {
 fn policy() -> impl Strategy<Value = Policy> {
     let spans = (10_000_u64..1 << 30, 0_u64..1 << 20);
     (option::of(confidence()), 1_u8..=16, 0_u8..=48, spans, any::<u8>()).prop_map(
-        |(confidence, quorum, more, (lease, more_ms), priority)| Policy {
+        |(confidence, quorum, extra, (lease, extra_ms), priority)| Policy {
             confidence,
             quorum,
-            replicas_max: quorum + more,
-            deadline_ms: Span(lease + more_ms),
+            replicas_max: quorum + extra,
+            deadline_ms: Span(lease + extra_ms),
             lease_ms: Span(lease),
-            cpu_ms_max: Span(1 + more_ms),
-            output_bytes_max: 1 + more_ms,
-            log_bytes_max: more_ms,
+            cpu_ms_max: Span(1 + extra_ms),
+            output_bytes_max: 1 + extra_ms,
+            log_bytes_max: extra_ms,
             priority,
         },
     )
@@ -114,12 +114,12 @@ fn app() -> impl Strategy<Value = AppVersion> {
 }
 
 pub(super) fn draft() -> impl Strategy<Value = Draft> {
-    let words = ("[a-z]{1,12}", ".{0,40}", vec("[ -z]{0,8}", 0..4));
+    let strings = ("[a-z]{1,12}", ".{0,40}", vec("[ -z]{0,8}", 0..4));
     let inputs = btree_map("[a-z]{1,6}/[a-z]{1,6}", source(), 0..4);
     let (outputs, env) =
         (btree_set("[a-z*]{1,5}[.]txt", 0..4), btree_map("[A-Z]{1,6}", "[ -z]{0,8}", 0..3));
-    let more = (axes(), policy());
-    (words, app(), inputs, option::of(source()), outputs, env, more).prop_map(
+    let sweep = (axes(), policy());
+    (strings, app(), inputs, option::of(source()), outputs, env, sweep).prop_map(
         |((name, description, args), app, inputs, stdin, outputs, env, (axes, policy))| Draft {
             name,
             description,
@@ -131,7 +131,7 @@ pub(super) fn draft() -> impl Strategy<Value = Draft> {
             outputs: outputs.into_iter().collect(),
             axes,
             policy,
-            // There are axes of files, and some of them private.
+            // A secret is required, because some generated files are private.
             secret: Some(Digest([1; 32])),
         },
     )
@@ -206,9 +206,9 @@ fn usage() -> impl Strategy<Value = Usage> {
 
 fn statement() -> impl Strategy<Value = SignedStatement> {
     let class = (digest(), any::<u64>(), any::<bool>());
-    let class = class.prop_map(|(said, work, has_failed)| match has_failed {
-        true => Class::Error { error: said, work },
-        false => Class::Outputs { answer: said, work },
+    let class = class.prop_map(|(result, work, has_failed)| match has_failed {
+        true => Class::Error { error: result, work },
+        false => Class::Outputs { answer: result, work },
     });
     let proof = (any::<u16>(), vec(digest(), 0..=10), any::<[u8; 32]>());
     (digest(), digest(), replica_id(), class, proof).prop_map(

@@ -1,4 +1,4 @@
-//! Checkpoints and usage.
+//! Converts checkpoint references and resource usage.
 
 use manyhands_core::unit::replica::{CheckpointRef, Usage};
 

@@ -1,4 +1,4 @@
-//! Leases, and what became of renewing them.
+//! Converts leases and the replies to renewals.
 
 use manyhands_core::api::command::Renewal;
 use manyhands_core::api::reply::{LeaseGrant, Renewed};
@@ -11,7 +11,9 @@ use manyhands_core::job::raised_limits::RaisedLimits;
 use manyhands_core::unit::replica::Output;
 
 use crate::convert::error::WireError;
-use crate::convert::field::{array, at_most, digest, digest_bytes, if_any, list, nested, optional};
+use crate::convert::field::{
+    array, check_count, digest, digest_bytes, if_set, list, nested, optional,
+};
 use crate::v1;
 
 impl From<LeaseGrant> for v1::Lease {
@@ -41,17 +43,17 @@ impl TryFrom<v1::Lease> for LeaseGrant {
             resume_from: optional("resume", wire.resume)?,
             replay: wire.replay.map(Into::into),
             raised: wire.raised.unwrap_or_default().into(),
-            inputs: if_any(&wire.inputs_digest, |bytes| digest("inputs_digest", bytes))?,
+            inputs: if_set(&wire.inputs_digest, |bytes| digest("inputs_digest", bytes))?,
         })
     }
 }
 
-/// The keys of private inputs that came with a lease.
+/// Decodes the keys of a lease's private inputs.
 ///
 /// # Errors
-/// When they are more than a unit has inputs, or not of 32 bytes each.
+/// If there are too many keys, or one does not have 32 bytes.
 pub fn input_keys(lease: &v1::Lease) -> Result<Vec<InputKey>, WireError> {
-    at_most("input_keys", PRIVATE_INPUTS_MAX + 1, lease.input_keys.len())?;
+    check_count("input_keys", PRIVATE_INPUTS_MAX + 1, lease.input_keys.len())?;
     lease.input_keys.iter().map(|key| array("input_keys", key).map(InputKey)).collect()
 }
 
@@ -76,7 +78,8 @@ impl From<RaisedLimits> for v1::RaisedLimits {
 }
 
 impl From<v1::RaisedLimits> for RaisedLimits {
-    /// Their bounds depend on the manifest: see [`RaisedLimits::check`].
+    /// Not validated here, because the valid range depends on the manifest: see
+    /// [`RaisedLimits::check`].
     fn from(wire: v1::RaisedLimits) -> Self {
         Self { memory_bytes: wire.memory_bytes, cpu_ms: wire.cpu_ms.map(Span) }
     }
@@ -96,26 +99,23 @@ impl From<v1::Replay> for Replay {
     }
 }
 
-/// The answers to renewals, in the same order, as the two messages that tell a host of them:
-/// leases that go on with their new deadlines, and replicas to drop.
+/// Splits the replies to `renewals`, which are in the same order, into two messages for the host:
+/// the extended leases, and the replicas to abort.
 #[must_use]
-pub fn renewed(asked: &[Renewal], answers: Vec<Renewed>) -> (v1::Renewed, v1::Abort) {
+pub fn renewed(renewals: &[Renewal], replies: Vec<Renewed>) -> (v1::Renewed, v1::Abort) {
     let mut leases = Vec::new();
     let mut replicas = Vec::new();
-    for (renewal, answer) in asked.iter().zip(answers) {
-        match answer {
-            Renewed::Until(deadline_at) => leases.push(extended(renewal.replica, deadline_at)),
+    for (renewal, reply) in renewals.iter().zip(replies) {
+        match reply {
+            Renewed::Until(deadline_at) => leases.push(renewed_lease(renewal.replica, deadline_at)),
             Renewed::Lost(_) => replicas.push(renewal.replica.into()),
         }
     }
     (v1::Renewed { leases }, v1::Abort { replicas })
 }
 
-fn extended(replica: ReplicaId, deadline_at: Timestamp) -> v1::Lease {
-    // What does not change by a renewal is not said again.
-    v1::Lease {
-        replica: Some(replica.into()),
-        deadline_at_ms: deadline_at.0,
-        ..v1::Lease::default()
-    }
+fn renewed_lease(replica: ReplicaId, deadline_at: Timestamp) -> v1::Lease {
+    // Omit the fields that a renewal does not change.
+    let replica = Some(replica.into());
+    v1::Lease { replica, deadline_at_ms: deadline_at.0, ..v1::Lease::default() }
 }

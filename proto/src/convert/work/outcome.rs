@@ -1,4 +1,4 @@
-//! Reports: how replicas ended.
+//! Converts reports, which state how a replica ended.
 
 use bytes::Bytes;
 use manyhands_core::api::command::{Outcome, ReplicaReport};
@@ -7,7 +7,7 @@ use manyhands_core::unit::replica::Usage;
 
 use crate::convert::error::WireError;
 use crate::convert::field::{
-    array, bounded, digest, digest_bytes, if_any, list, nested, optional, required,
+    array, bounded, digest, digest_bytes, if_set, list, nested, optional, required,
 };
 use crate::v1::{self, report};
 
@@ -44,15 +44,15 @@ impl From<ReplicaReport> for v1::Report {
     }
 }
 
-fn aborted(is_unbegun: bool) -> report::Outcome {
-    report::Outcome::Aborted(v1::Aborted { checkpoint: None, is_unbegun })
+fn aborted(is_unstarted: bool) -> report::Outcome {
+    report::Outcome::Aborted(v1::Aborted { checkpoint: None, is_unbegun: is_unstarted })
 }
 
 impl TryFrom<v1::Report> for ReplicaReport {
     type Error = WireError;
 
-    /// An aborted replica's checkpoint is not part of the domain's report: it is a renewal's. Whether
-    /// the host signed it is seen in its batch: see [`statement`](crate::statement).
+    /// Ignores an aborted replica's checkpoint, which is handled as a renewal. The signature covers
+    /// the whole batch, and is verified in [`statement`](crate::statement).
     fn try_from(wire: v1::Report) -> Result<Self, WireError> {
         let usage = wire.usage.map(Usage::from).unwrap_or_default();
         let outcome = match required("outcome", wire.outcome)? {
@@ -75,7 +75,7 @@ impl TryFrom<v1::Report> for ReplicaReport {
                 state: optional("replayed.state", replayed.state)?,
             },
         };
-        let salt = if_any(&wire.salt, |bytes| array("salt", bytes).map(Box::new))?;
+        let salt = if_set(&wire.salt, |bytes| array("salt", bytes).map(Box::new))?;
         Ok(Self { salt, ..Self::unsigned(nested("replica", wire.replica)?, outcome) })
     }
 }

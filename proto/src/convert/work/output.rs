@@ -1,4 +1,4 @@
-//! Outputs of replicas.
+//! Converts a replica's output files.
 
 use bytes::Bytes;
 use manyhands_core::base::limits::{INLINE_BYTES_MAX, PATH_BYTES_MAX};
@@ -23,7 +23,7 @@ impl From<Output> for v1::Artefact {
 impl TryFrom<v1::Artefact> for Output {
     type Error = WireError;
 
-    /// The name is a safe path, and inline bytes are those that the digest names.
+    /// Checks that the name is a safe path, and that inline content matches the digest.
     fn try_from(wire: v1::Artefact) -> Result<Self, WireError> {
         bounded("salt", 0, &wire.salt)?;
         let inline = wire.inline.map(|bytes| bounded("inline", INLINE_BYTES_MAX, bytes));

@@ -1,4 +1,4 @@
-//! Renewals.
+//! Converts lease renewals.
 
 use manyhands_core::api::command::Renewal;
 
@@ -6,7 +6,7 @@ use crate::convert::error::{Fault, WireError};
 use crate::convert::field::{nested, optional};
 use crate::v1;
 
-/// All of a replica, in millionths.
+/// 100 % progress, in parts per million.
 const PPM_MAX: u32 = 1_000_000;
 
 impl From<Renewal> for v1::Renewal {

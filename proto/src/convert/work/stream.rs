@@ -1,5 +1,6 @@
-//! A worker's stream, as its state machine sends and receives it.
+//! Converts between the `Work.Attach` stream and the messages of the worker's state machine.
 
+use bytes::Bytes;
 use manyhands_core::api::command::ReplicaReport;
 use manyhands_core::api::reply::LeaseGrant;
 use manyhands_core::base::id::JobId;
@@ -12,58 +13,61 @@ use manyhands_core::worker::protocol::{
 
 use super::{claim_message, input_keys};
 use crate::convert::error::WireError;
-use crate::convert::field::{digest, digest_bytes, if_any, optional};
+use crate::convert::field::{digest, digest_bytes, if_set, optional};
 use crate::v1::{self, coordinator_message, worker_message};
 
-/// A coordinator's message, if it concerns the state machine. Items that break a rule are left out
-/// and passed to `invalid`, so that they do not hold up the others.
+/// Decodes a coordinator's message, or returns `None` if it is not for the state machine. Invalid
+/// items are skipped and passed to `on_invalid`, so that they do not block the valid ones.
 pub fn inbound(
     message: coordinator_message::Message,
-    invalid: &mut dyn FnMut(WireError),
+    on_invalid: &mut dyn FnMut(WireError),
 ) -> Option<Inbound> {
     use coordinator_message::Message;
     Some(match message {
         Message::Leases(v1::Leases { leases, jobs }) => Inbound::Leases {
-            jobs: valid(jobs.into_iter().take(BATCH_MAX), invalid),
-            leases: valid(leases, invalid),
+            jobs: keep_valid(jobs.into_iter().take(BATCH_MAX), on_invalid),
+            leases: keep_valid(leases, on_invalid),
         },
         Message::Claimed(v1::Claimed { job, leases, taken }) => Inbound::Claimed {
-            leases: valid(leases, invalid),
+            leases: keep_valid(leases, on_invalid),
+            // `taken` lists the units whose claim was rejected.
             taken: taken.into_iter().map(|index| JobId(job).unit(index)).collect(),
         },
         Message::Acknowledged(v1::Acknowledged { batch, refused, .. }) => Inbound::Acknowledged {
             batch,
-            refused: valid(refused.into_iter().filter_map(|it| it.replica), invalid),
+            refused: keep_valid(refused.into_iter().filter_map(|r| r.replica), on_invalid),
         },
         Message::Renewed(v1::Renewed { leases }) => {
-            Inbound::Renewed(valid(leases.into_iter().filter_map(|it| it.replica), invalid))
+            Inbound::Renewed(keep_valid(leases.into_iter().filter_map(|r| r.replica), on_invalid))
         }
-        Message::Abort(v1::Abort { replicas }) => Inbound::Abort(valid(replicas, invalid)),
+        Message::Abort(v1::Abort { replicas }) => Inbound::Abort(keep_valid(replicas, on_invalid)),
+        // A recall: the worker should return these leases unless they have started.
         Message::CallBack(v1::CallBack { replicas }) => {
-            Inbound::CallBack(valid(replicas.into_iter().take(BATCH_MAX), invalid))
+            Inbound::CallBack(keep_valid(replicas.into_iter().take(BATCH_MAX), on_invalid))
         }
         Message::Ended(v1::JobEnded { job }) => Inbound::JobEnded(JobId(job)),
         Message::LostBlobs(v1::LostBlobs { digests }) => {
-            let digests = digests.iter().take(BATCH_MAX).map(|it| digest("digests", it));
-            Inbound::LostBlobs(digests.filter_map(|it| it.map_err(&mut *invalid).ok()).collect())
+            let decode = |bytes: &Bytes| digest("digests", bytes).map_err(&mut *on_invalid).ok();
+            Inbound::LostBlobs(digests.iter().take(BATCH_MAX).filter_map(decode).collect())
         }
         Message::Probe(v1::Probe {}) => Inbound::Probe,
         Message::Welcome(_) | Message::Drain(_) | Message::Notices(_) => return None,
     })
 }
 
-fn valid<W, T: TryFrom<W, Error = WireError>>(
+fn keep_valid<W, T: TryFrom<W, Error = WireError>>(
     items: impl IntoIterator<Item = W>,
-    invalid: &mut dyn FnMut(WireError),
+    on_invalid: &mut dyn FnMut(WireError),
 ) -> Vec<T> {
-    items.into_iter().filter_map(|item| T::try_from(item).map_err(&mut *invalid).ok()).collect()
+    items.into_iter().filter_map(|item| T::try_from(item).map_err(&mut *on_invalid).ok()).collect()
 }
 
 impl From<Outbound> for worker_message::Message {
-    /// A batch of reports is not signed yet: see [`sign`](crate::statement::sign).
+    /// The caller must [`sign`](crate::statement::sign) a batch of reports.
     fn from(message: Outbound) -> Self {
         match message {
             Outbound::Want(Want { leases, outlook, slots }) => {
+                // `outlook` is the host's availability forecast.
                 Self::Want(v1::Want { leases, outlook: Some(outlook.into()), slots })
             }
             Outbound::Renew(renewals) => {
@@ -87,6 +91,7 @@ impl From<Claim> for v1::Claim {
 impl From<&v1::Welcome> for Welcome {
     fn from(wire: &v1::Welcome) -> Self {
         let batch_max = usize::try_from(wire.batch_max).unwrap_or(BATCH_MAX);
+        // `takes_back`: whether the coordinator accepts returned leases.
         Self { heartbeat: Span(wire.heartbeat_ms), batch_max, takes_back: wire.takes_back }
     }
 }
@@ -136,13 +141,13 @@ impl TryFrom<v1::Lease> for Grant {
 }
 
 impl From<Report> for v1::Report {
-    /// An answer gets the statement that the batch's signature will cover.
+    /// A report with a result also gets the statement that the batch's signature covers.
     fn from(report: Report) -> Self {
         let Report { replica, outcome, manifest, salt } = report;
-        let answer = manifest.zip(outcome.class());
+        let result = manifest.zip(outcome.class());
         let mut wire =
             Self::from(ReplicaReport { salt, ..ReplicaReport::unsigned(replica, outcome) });
-        if let Some((manifest, class)) = answer {
+        if let Some((manifest, class)) = result {
             wire.manifest = digest_bytes(&manifest);
             wire.statement = digest_bytes(&Statement { manifest, replica, class }.digest());
         }
@@ -154,7 +159,7 @@ impl TryFrom<v1::Report> for Report {
     type Error = WireError;
 
     fn try_from(wire: v1::Report) -> Result<Self, WireError> {
-        let manifest = if_any(&wire.manifest, |bytes| digest("manifest", bytes))?;
+        let manifest = if_set(&wire.manifest, |bytes| digest("manifest", bytes))?;
         let ReplicaReport { replica, outcome, salt, .. } = wire.try_into()?;
         Ok(Self { manifest, salt, ..Self::new(replica, outcome) })
     }
@@ -171,7 +176,7 @@ mod tests {
     use crate::statement;
 
     #[test]
-    fn a_report_survives_the_spool_with_its_statement_and_within_its_size_bound() {
+    fn report_round_trips_with_its_statement_within_its_estimated_size() {
         let replica = JobId(u64::MAX).unit(u32::MAX).replica(u16::MAX - 1);
         let max = u64::MAX;
         let usage =
@@ -184,9 +189,9 @@ mod tests {
             ..Report::new(replica, Outcome::Success { outputs, usage })
         };
         let wire = v1::Report::from(report.clone());
-        let mut stated = wire.clone();
-        statement::state(&mut stated, &Digest([1; 32])).unwrap();
-        assert_eq!(wire, stated);
+        let mut with_statement = wire.clone();
+        statement::attach(&mut with_statement, &Digest([1; 32])).unwrap();
+        assert_eq!(wire, with_statement);
         assert!(wire.encoded_len() <= report.size_bytes());
         assert_eq!(Report::try_from(wire), Ok(report));
     }

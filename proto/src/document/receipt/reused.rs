@@ -1,4 +1,4 @@
-//! The origin of reused results, as a receipt states it.
+//! The part of a receipt that lists the jobs whose results were reused.
 
 use std::fmt;
 
@@ -6,17 +6,17 @@ use manyhands_core::job::Job;
 use manyhands_core::query::Reused;
 use serde::{Deserialize, Serialize};
 
-/// Results that were computed, checked and paid for under another job's manifest.
+/// Results that were computed, verified and credited as part of another job.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct ReuseFacts {
-    /// That job's number.
+    /// The source job's id.
     pub job: u64,
-    /// The digest of its manifest.
+    /// The digest of the source job's manifest.
     pub manifest: String,
-    /// How many units have a result from it.
+    /// The number of units with a result from that job.
     pub units: u64,
-    /// The valid replicas of these units.
+    /// The number of valid replicas of those units.
     pub valid: u64,
 }
 

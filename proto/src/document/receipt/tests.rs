@@ -1,4 +1,4 @@
-//! A receipt of a small job, and receipts that a careless or lying coordinator might sign.
+//! Tests that valid receipts round-trip, and that forged or inconsistent ones are rejected.
 
 use std::collections::BTreeSet;
 
@@ -18,6 +18,7 @@ use manyhands_core::unit::{UnitState, WorkUnit};
 use proptest::prelude::*;
 
 use super::*;
+use crate::document::Signed;
 
 fn coordinator() -> Identity {
     Identity::from_seed(&[1; 32])
@@ -33,12 +34,12 @@ fn job() -> Job {
         name: "Ada's \"sweep\"".to_owned(),
         units_total: 2,
         file_axis: None,
-        begun_ahead: 0,
+        begun_ahead: 0, // units started out of order
         requirement: Requirement { kind: Kind::Command, memory_bytes_max: 1, profile: 1 },
         policy: Policy { quorum: 2, ..Policy::default() },
         order: Order::default(),
         shape: Shape::default(),
-        parts: 0,
+        parts: 0, // hosts with audit counts
         state: JobState::Finished,
         counts: Counts::default(),
         tally: Tally::default(),
@@ -46,7 +47,7 @@ fn job() -> Job {
         submitted_at: Timestamp(1_700_000_000_000),
         ended_at: Some(Timestamp(1_700_000_000_009)),
         deleted_at: None,
-        held_at: None,
+        held_at: None, // not on hold
         suits_browsers: false,
         expiry: Expiry::default(),
         reusing: None,
@@ -62,17 +63,17 @@ fn replica(number: u16, text: &str, verdict: Verdict) -> Replica {
         host: HostId(u64::from(number) + 1),
         volunteer: VolunteerId(u64::from(number) + 11),
         block: None,
-        life: 0,
-        is_voice: true,
-        is_overtaken: false,
+        life: 0,             // the host's trust epoch
+        is_voice: true,      // counts as a vote
+        is_overtaken: false, // the unit still waits for it
         chain: number,
-        lineage: Vec::new(),
+        lineage: Vec::new(), // resumes no other host's checkpoint
         failure: None,
         leased_at: Timestamp(0),
         resumed_from: None,
         checkpoint: None,
-        sealed: None,
-        is_paid: true,
+        sealed: None,  // no commitment: not self-assigned
+        is_paid: true, // has earned credit
         signed: None,
         state: ReplicaState::Success { outputs, answer, usage: Usage::default(), verdict },
     }
@@ -100,7 +101,7 @@ fn host(id: u64, state: HostState) -> Host {
         .into(),
         errors: None,
         state,
-        standing: Standing::default(),
+        standing: Standing::default(), // the trust record
         reopening: None,
         counters: Counters::default(),
         credit: MicroCredits(0),
@@ -113,7 +114,7 @@ fn host(id: u64, state: HostState) -> Host {
     }
 }
 
-/// Two units: of one both volunteers agree, of the other two of three.
+/// A receipt for two units: one with two agreeing replicas, and one on which two of three agree.
 fn receipt() -> Receipt {
     use Verdict::{Invalid, Valid};
     let unit = |index: u32, replicas| WorkUnit {
@@ -121,59 +122,60 @@ fn receipt() -> Receipt {
         state: UnitState::Done { canonical: 0 },
         ..WorkUnit::new(JobId(3).unit(index))
     };
-    let mut survey = Survey::new(2);
+    let mut survey = Survey::new(2); // accumulates the receipt's statistics
     survey.add(&unit(0, vec![replica(0, "", Valid), replica(1, "", Valid)]));
-    let three = [(0, "x", Valid), (1, "x", Valid), (2, "y", Invalid)];
-    survey.add(&unit(
-        1,
-        three.map(|(number, text, verdict)| replica(number, text, verdict)).to_vec(),
-    ));
+    let replicas = vec![replica(0, "x", Valid), replica(1, "x", Valid), replica(2, "y", Invalid)];
+    survey.add(&unit(1, replicas));
     let suspended = HostState::Suspended { suspended_at: Timestamp(1), until: None, unit: None };
     let states = [HostState::Active, HostState::Active, suspended];
-    let hosts: Vec<(Host, Voice)> = survey
-        .voices
+    let hosts: Vec<(Host, HostVerdicts)> = survey
+        .voices // verdicts per host
         .iter()
         .zip(states)
-        .map(|((id, voice), state)| (host(id.0, state), *voice))
+        .map(|((id, votes), state)| (host(id.0, state), *votes))
         .collect();
     Receipt::new(&job(), &survey, &hosts, "a line".to_owned(), Timestamp(1_700_000_000_010))
 }
 
-/// What coordinators wrote and signed before receipts spoke of disputes, to the byte.
-const OLD: &str = include_str!("tests/receipt-1.json");
+/// A receipt of layout 1, exactly as an earlier release signed it.
+const V1_RECEIPT: &str = include_str!("tests/receipt-1.json");
 
 #[test]
-fn a_receipt_of_the_first_layout_still_holds() {
-    let signed = Receipt::open(OLD.trim_end().as_bytes()).unwrap();
-    let told_more = Some(DisputeFacts::from(&Disputes::default()));
+fn layout_1_receipt_still_verifies() {
+    let signed = Receipt::open(V1_RECEIPT.trim_end().as_bytes()).unwrap();
+    let no_disputes = Some(DisputeFacts::from(&Disputes::default()));
     assert_eq!(signed.signer, coordinator().public_key());
-    assert_eq!(signed.body.disputes, None, "it does not say that there were none");
-    let renewed =
-        Receipt { document: DOCUMENT.to_owned(), disputes: told_more, ..signed.body.clone() };
-    assert_eq!(renewed, receipt());
+    assert_eq!(signed.body.disputes, None, "layout 1 does not record disputes");
+    let upgraded =
+        Receipt { document: DOCUMENT.to_owned(), disputes: no_disputes, ..signed.body.clone() };
+    // The release that signed it worded its claim and assumptions differently.
+    let mut expected = receipt();
+    expected.assurance.claim.clone_from(&upgraded.assurance.claim);
+    expected.assurance.assumptions.clone_from(&upgraded.assurance.assumptions);
+    assert_eq!(upgraded, expected);
 }
 
-/// Each layout is signed in a context of its own, and says what it has to say.
+/// Each layout has its own signature context and its own required fields.
 #[test]
-fn neither_layout_passes_for_the_other() {
+fn layouts_are_not_interchangeable() {
     let new = String::from_utf8(receipt().sign(&coordinator()).unwrap()).unwrap();
     let forged = |text: &str, from: &str, to: &str| {
         let text = text.trim_end().replacen(from, to, 1);
         Receipt::open(text.as_bytes()).unwrap_err()
     };
     let is_forged = |error| matches!(error, DocumentError::Signature { .. });
-    assert!(is_forged(forged(OLD, OLD_DOCUMENT, DOCUMENT)));
-    assert!(is_forged(forged(&new, DOCUMENT, OLD_DOCUMENT)));
-    let silent = Receipt { disputes: None, ..receipt() };
-    let bytes = silent.sign(&coordinator()).unwrap();
+    assert!(is_forged(forged(V1_RECEIPT, V1_DOCUMENT, DOCUMENT)));
+    assert!(is_forged(forged(&new, DOCUMENT, V1_DOCUMENT)));
+    let without_disputes = Receipt { disputes: None, ..receipt() };
+    let bytes = without_disputes.sign(&coordinator()).unwrap();
     assert!(matches!(Receipt::open(&bytes), Err(DocumentError::Shape(_))));
-    let later = "manyhands receipt 5".to_owned();
-    let bytes = Receipt { document: later.clone(), ..receipt() }.sign(&coordinator()).unwrap();
-    assert_eq!(Receipt::open(&bytes), Err(DocumentError::Layout(later)));
+    let unknown = "manyhands receipt 5".to_owned();
+    let bytes = Receipt { document: unknown.clone(), ..receipt() }.sign(&coordinator()).unwrap();
+    assert_eq!(Receipt::open(&bytes), Err(DocumentError::Layout(unknown)));
 }
 
-/// A receipt of a job with a confidence, about two units of which there was a dispute.
-fn disputed() -> Receipt {
+/// A receipt for a job with a confidence, which had disputes and a broken engine.
+fn disputed_receipt() -> Receipt {
     let engine = BrokenEngineFacts {
         engine: "0.1.0".to_owned(),
         isa: "aarch64".to_owned(),
@@ -185,13 +187,14 @@ fn disputed() -> Receipt {
     let mut receipt = receipt();
     receipt.policy.confidence = Some(confidence);
     receipt.assurance.quorum = 1;
+    // `believed` counts the results that were accepted from a single host.
     receipt.assurance.audits = Some(AuditFacts { believed: 2, audited: 2, error_ppb: 0 });
     Receipt { disputes: Some(disputes), ..receipt }
 }
 
 #[test]
-fn a_receipt_names_a_broken_engine() {
-    let receipt = disputed();
+fn receipt_with_a_broken_engine_round_trips() {
+    let receipt = disputed_receipt();
     let signed = Receipt::open(&receipt.sign(&coordinator()).unwrap()).unwrap();
     assert_eq!(signed.body, receipt);
     let facts = signed.body.disputes.unwrap();
@@ -199,7 +202,7 @@ fn a_receipt_names_a_broken_engine() {
 }
 
 #[test]
-fn a_receipt_reads_back_and_says_what_there_was() {
+fn receipt_round_trips_with_the_expected_counts() {
     let receipt = receipt();
     let signed = Receipt::open(&receipt.sign(&coordinator()).unwrap()).unwrap();
     assert_eq!(signed, Signed { signer: coordinator().public_key(), body: receipt.clone() });
@@ -207,81 +210,84 @@ fn a_receipt_reads_back_and_says_what_there_was() {
     let share = |copies, units| Share { copies, units };
     assert_eq!(receipt.copies, [share(2, 1), share(3, 1)]);
     assert_eq!(receipt.agreeing, [share(2, 2)]);
-    // The empty standard output of unit 0 is no file.
+    // Unit 0's empty standard output does not count as a file.
     let outputs = receipt.outputs.unwrap();
     assert_eq!((outputs.files, outputs.size_bytes), (1, 1));
     assert_eq!(receipt.isas, ["aarch64", "x86_64"]);
     assert_eq!((receipt.volunteers, receipt.hosts[2].standing.as_str()), (2, "suspended"));
 }
 
-#[test]
-fn disputes_that_cannot_be_are_refused_although_they_are_signed() {
-    let refused = |change: &dyn Fn(&mut DisputeFacts)| {
-        let mut receipt = disputed();
-        change(receipt.disputes.as_mut().unwrap());
-        match Receipt::open(&receipt.sign(&coordinator()).unwrap()) {
-            Err(DocumentError::Inconsistent(error)) => error.to_string(),
-            other => panic!("{other:?}"),
-        }
-    };
-    assert!(refused(&|d| d.settled = 1).contains("`disputes.settled`"));
-    assert!(refused(&|d| d.found_wrong = 0).contains("than were found wrong"));
-    assert!(refused(&|d| d.broken_engines[0].hosts = vec![3, 1]).contains("several in order"));
-    assert!(refused(&|d| d.broken_engines[0].hosts = vec![3]).contains("several in order"));
-    let quorum = Receipt { disputes: disputed().disputes, ..receipt() };
-    let error = Receipt::open(&quorum.sign(&coordinator()).unwrap()).unwrap_err();
-    assert!(error.to_string().contains("without a confidence"), "{error}");
-}
-
-#[test]
-fn a_receipt_that_contradicts_itself_is_refused_although_it_is_signed() {
-    let refused = |change: &dyn Fn(&mut Receipt)| {
-        let mut receipt = receipt();
-        change(&mut receipt);
-        match Receipt::open(&receipt.sign(&coordinator()).unwrap()) {
-            Err(DocumentError::Inconsistent(error)) => error.to_string(),
-            other => panic!("{other:?}"),
-        }
-    };
-    assert!(refused(&|r| r.units.done = 3).contains("not all units"));
-    assert!(refused(&|r| r.copies[0].units = 2).contains("`copies`"));
-    assert!(refused(&|r| r.copies[0].copies = 1).contains("`replicas.leased`"));
-    assert!(refused(&|r| r.agreeing[0].copies = 1).contains("without its quorum"));
-    assert!(refused(&|r| r.agreeing.clear()).contains("`agreeing`"));
-    assert!(refused(&|r| r.policy.quorum = 3).contains("`assurance.quorum`"));
-    assert!(refused(&|r| r.job.state = "open".to_owned()).contains("`job.ended_at_ms`"));
-    assert!(refused(&|r| r.outputs = None).contains("`outputs`"));
-    assert!(refused(&|r| r.hosts.swap(0, 1)).contains("not in order"));
-    assert!(refused(&|r| r.hosts[0].valid = 9).contains("more answers than there are"));
-    assert!(refused(&|r| r.hosts[0].valid = 1).contains("not all answers"));
-    assert!(refused(&|r| r.hosts[2].standing = "fine".to_owned()).contains("`standing`"));
-    assert!(refused(&|r| r.hosts_total = 2).contains("`hosts_total`"));
-    assert!(refused(&|r| r.volunteers = 3).contains("`volunteers`"));
-    assert!(refused(&|r| r.isas.truncate(1)).contains("`isas`"));
-}
-
-proptest! {
-    #[test]
-    fn any_changed_byte_of_a_receipt_is_found(
-        at in any::<prop::sample::Index>(), flip in 1..=255_u8,
-    ) {
-        let mut bytes = receipt().sign(&coordinator()).unwrap();
-        let at = at.index(bytes.len());
-        bytes[at] ^= flip;
-        let signer = coordinator().public_key();
-        prop_assert!(Receipt::open(&bytes).map_or(true, |found| found.signer != signer));
+/// Signs an inconsistent receipt, and returns the error from verifying it.
+fn inconsistency(receipt: &Receipt) -> String {
+    match Receipt::open(&receipt.sign(&coordinator()).unwrap()) {
+        Err(DocumentError::Inconsistent(error)) => error.to_string(),
+        other => panic!("{other:?}"),
     }
 }
 
 #[test]
-fn reused_results_are_named_and_checked() {
+fn signed_receipt_with_impossible_disputes_is_rejected() {
+    let error_after = |change: &dyn Fn(&mut DisputeFacts)| {
+        let mut receipt = disputed_receipt();
+        change(receipt.disputes.as_mut().unwrap());
+        inconsistency(&receipt)
+    };
+    assert!(error_after(&|d| d.settled = 1).contains("than were settled"));
+    assert!(error_after(&|d| d.found_wrong = 0).contains("than were found wrong"));
+    assert!(
+        error_after(&|d| d.broken_engines[0].hosts = vec![3, 1]).contains("two or more hosts,")
+    );
+    assert!(error_after(&|d| d.broken_engines[0].hosts = vec![3]).contains("two or more hosts,"));
+    let quorum = Receipt { disputes: disputed_receipt().disputes, ..receipt() };
+    assert!(inconsistency(&quorum).contains("only jobs with a `confidence`"));
+}
+
+#[test]
+fn signed_but_inconsistent_receipt_is_rejected() {
+    let error_after = |change: &dyn Fn(&mut Receipt)| {
+        let mut receipt = receipt();
+        change(&mut receipt);
+        inconsistency(&receipt)
+    };
+    assert!(error_after(&|r| r.units.done = 3).contains("do not add up"));
+    assert!(error_after(&|r| r.copies[0].units = 2).contains("started units"));
+    assert!(error_after(&|r| r.copies[0].copies = 1).contains("handed out differ"));
+    assert!(error_after(&|r| r.agreeing[0].copies = 1).contains("too few agreeing"));
+    assert!(error_after(&|r| r.agreeing.clear()).contains("units with outputs"));
+    assert!(error_after(&|r| r.policy.quorum = 3).contains("claims a quorum"));
+    assert!(error_after(&|r| r.job.state = "open".to_owned()).contains("an end time"));
+    assert!(error_after(&|r| r.outputs = None).contains("output checksum"));
+    assert!(error_after(&|r| r.hosts.swap(0, 1)).contains("`hosts` is unsorted"));
+    assert!(error_after(&|r| r.hosts[0].valid = 9).contains("more results"));
+    assert!(error_after(&|r| r.hosts[0].valid = 1).contains("fewer results"));
+    assert!(error_after(&|r| r.hosts[2].standing = "fine".to_owned()).contains("neither active"));
+    assert!(error_after(&|r| r.hosts_total = 2).contains("`hosts_total`"));
+    assert!(error_after(&|r| r.volunteers = 3).contains("volunteers"));
+    assert!(error_after(&|r| r.isas.truncate(1)).contains("CPU types"));
+}
+
+proptest! {
+    #[test]
+    fn any_changed_byte_is_detected(
+        index in any::<prop::sample::Index>(), flip in 1..=255_u8,
+    ) {
+        let mut bytes = receipt().sign(&coordinator()).unwrap();
+        let index = index.index(bytes.len());
+        bytes[index] ^= flip;
+        let signer = coordinator().public_key();
+        prop_assert!(Receipt::open(&bytes).map_or(true, |signed| signed.signer != signer));
+    }
+}
+
+#[test]
+fn reused_results_are_listed_and_checked() {
     let source = ReuseFacts { job: 1, manifest: "ab".repeat(32), units: 1, valid: 2 };
     let open = |receipt: Receipt| Receipt::open(&receipt.sign(&coordinator()).unwrap());
-    let good = open(receipt().with_reused(vec![source.clone()])).unwrap().body;
-    assert_eq!(good.summary, "a line; 1 unit reused from job 1");
+    let valid_receipt = open(receipt().with_reused(vec![source.clone()])).unwrap().body;
+    assert_eq!(valid_receipt.summary, "a line; 1 unit reused from job 1");
     assert_eq!(receipt().with_reused(Vec::new()), receipt());
-    assert!(open(Receipt { document: DOCUMENT.to_owned(), ..good.clone() }).is_err());
-    assert!(open(Receipt { reused: Vec::new(), ..good }).is_err());
+    assert!(open(Receipt { document: DOCUMENT.to_owned(), ..valid_receipt.clone() }).is_err());
+    assert!(open(Receipt { reused: Vec::new(), ..valid_receipt }).is_err());
     for reused in [
         vec![ReuseFacts { job: 3, ..source.clone() }],
         vec![ReuseFacts { manifest: "ab".to_owned(), ..source.clone() }],

@@ -1,32 +1,32 @@
-//! The header: keywords with values whose types follow from the names.
+//! Parses a filterbank header. The header is a list of keywords with values, and each keyword
+//! determines the type of its value.
 
-use crate::filterbank::FilterbankError;
-use crate::filterbank::FilterbankError as Error;
+use crate::filterbank::{FilterbankError, FilterbankError as Error};
 
-/// Longest keyword or text.
+/// Maximum length of a keyword or string value.
 const TEXT_BYTES_MAX: u32 = 80;
 
-/// Most keywords, but for those of a table of frequencies; real headers have about twenty.
+/// Maximum number of keywords, not counting `fchannel` entries. Real headers have about twenty.
 const KEYWORDS_MAX: usize = 256;
 
-/// What was observed, and how.
+/// The metadata of an observation.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Header {
     /// The name of the source; "unnamed" if the file has none.
     pub source_name: String,
-    /// When the first row begins: a Modified Julian Date.
+    /// Start time of the first row, as a Modified Julian Date.
     pub tstart_mjd: f64,
-    /// Length of a row, in seconds.
+    /// Duration of a row, in seconds.
     pub tsamp_s: f64,
     /// Centre of the first channel, in MHz.
     pub fch1_mhz: f64,
     /// Step from one channel to the next, in MHz; often negative.
     pub foff_mhz: f64,
-    /// How many channels a row has.
+    /// Number of channels per row.
     pub channels: usize,
-    /// Bits of a sample: 8 and 16 are whole numbers, 32 is floating point.
+    /// Bits per sample: 8 and 16 are integers, 32 is floating point.
     pub bits: u32,
-    /// Whether whole numbers may be negative.
+    /// Whether integer samples are signed.
     pub is_signed: bool,
 }
 
@@ -37,7 +37,7 @@ impl Header {
         self.fch1_mhz + self.foff_mhz * channel
     }
 
-    /// Reads the header; gives what follows it, too.
+    /// Parses the header, and returns it with the remaining bytes.
     pub(super) fn parse(bytes: &[u8]) -> Result<(Self, &[u8]), FilterbankError> {
         let mut reader = Reader { bytes, offset: 0 };
         if reader.text().ok() != Some("HEADER_START") {
@@ -57,7 +57,7 @@ impl Header {
     }
 }
 
-/// Values as they stand in the file.
+/// Raw header values, before validation.
 #[derive(Default)]
 struct Fields {
     source_name: Option<String>,
@@ -69,7 +69,7 @@ struct Fields {
     nbits: Option<i32>,
     nifs: Option<i32>,
     is_signed: bool,
-    /// The centre of each channel, in files that name them all.
+    /// The centre frequency of each channel, if the file has a frequency table.
     channels: Vec<f64>,
 }
 
@@ -84,7 +84,7 @@ impl Fields {
             "nchans" => self.nchans = Some(reader.int()?),
             "nbits" => self.nbits = Some(reader.int()?),
             "nifs" => self.nifs = Some(reader.int()?),
-            // Known, not needed: skipped by their types.
+            // Known but unused keywords: skip their values.
             "rawdatafile" => drop(reader.text()?),
             "src_raj" | "src_dej" | "az_start" | "za_start" | "refdm" | "period" => {
                 reader.double()?;
@@ -93,9 +93,9 @@ impl Fields {
             | "nsamples" | "nbeams" | "ibeam" | "nbins" => {
                 reader.int()?;
             }
-            // One byte, where all other whole numbers have four.
+            // One byte, unlike all other integers, which have four.
             "signed" => self.is_signed = reader.take(1)? != [0],
-            // Around the table, without values.
+            // These delimit the frequency table, and have no value.
             "FREQUENCY_START" | "FREQUENCY_END" => {}
             "fchannel" => self.channels.push(reader.double()?),
             other => return Err(Error::UnknownKeyword(other.to_owned())),
@@ -144,7 +144,7 @@ impl Fields {
         })
     }
 
-    /// Takes first channel and step from the table of frequencies, if there is one. Drifts are searched in equal steps.
+    /// Derives `fch1` and `foff` from the frequency table, if any. The search needs equal steps.
     fn take_table(&mut self, nchans: i32) -> Result<(), FilterbankError> {
         let (Some(first), Some(last)) = (self.channels.first(), self.channels.last()) else {
             return Ok(());
@@ -155,10 +155,10 @@ impl Fields {
         }
         let foff =
             if count > 1 { (last - first) / (count - 1) as f64 } else { self.foff.unwrap_or(1.0) };
-        for (at, found) in self.channels.iter().enumerate() {
-            let is_off = (found - (first + foff * at as f64)).abs() > foff.abs() / 100.0;
-            if is_off || !found.is_finite() {
-                return Err(bad("fchannel", found, "a table of equal steps"));
+        for (at, centre) in self.channels.iter().enumerate() {
+            let is_off = (centre - (first + foff * at as f64)).abs() > foff.abs() / 100.0;
+            if is_off || !centre.is_finite() {
+                return Err(bad("fchannel", centre, "a table of equal steps"));
             }
         }
         (self.fch1, self.foff) = (Some(*first), Some(foff));
@@ -178,7 +178,7 @@ fn bad(
     Error::Value { keyword, value: value.to_string(), expected }
 }
 
-/// Takes values off the front of the file.
+/// A cursor that reads values from the file's bytes.
 struct Reader<'a> {
     bytes: &'a [u8],
     offset: usize,
@@ -187,14 +187,14 @@ struct Reader<'a> {
 impl<'a> Reader<'a> {
     fn take(&mut self, count: usize) -> Result<&'a [u8], FilterbankError> {
         let rest = &self.bytes[self.offset..];
-        let taken = rest.get(..count).ok_or(Error::HeaderCut(self.bytes.len()))?;
+        let bytes = rest.get(..count).ok_or(Error::HeaderCut(self.bytes.len()))?;
         self.offset += count;
-        Ok(taken)
+        Ok(bytes)
     }
 
     fn array<const N: usize>(&mut self) -> Result<[u8; N], FilterbankError> {
-        let cut = Error::HeaderCut(self.bytes.len());
-        self.take(N)?.try_into().map_err(|_wrong_length| cut)
+        let error = Error::HeaderCut(self.bytes.len());
+        self.take(N)?.try_into().map_err(|_wrong_length| error)
     }
 
     fn int(&mut self) -> Result<i32, FilterbankError> {

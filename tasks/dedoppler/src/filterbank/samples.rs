@@ -1,12 +1,12 @@
-//! The samples after the header.
+//! Decodes the samples that follow a filterbank header.
 
 use crate::filterbank::{FilterbankError, Header};
 use crate::plane::Plane;
 
-/// Most samples taken: 128 MiB as they are searched.
+/// Maximum number of samples: 128 MiB once converted to `f32`.
 const CELLS_MAX: usize = 1 << 25;
 
-/// Turns the bytes after the header into power.
+/// Converts the bytes after the header to power values.
 pub(super) fn decode(header: &Header, data: &[u8]) -> Result<Plane, FilterbankError> {
     let width = header.bits as usize / 8;
     let rows = data.len() / width / header.channels;

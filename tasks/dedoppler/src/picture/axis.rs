@@ -1,11 +1,11 @@
-//! Time down the left side, frequency along the bottom.
+//! Draws the time axis on the left and the frequency axis at the bottom.
 
-use super::Scene;
 use super::canvas::Canvas;
 use super::colour;
 use super::layout::Layout;
+use super::scene::Scene;
 
-/// Parts into which an axis is cut.
+/// Number of intervals between the ticks of an axis.
 const PARTS: usize = 4;
 
 const TICK: usize = 5;
@@ -26,7 +26,7 @@ fn time(canvas: &mut Canvas, layout: &Layout, scene: &Scene<'_>) {
     }
 }
 
-/// Offsets in kHz from the middle of the band, whose frequency is written out.
+/// Labels the ticks with offsets in kHz from the band's centre, and prints the centre frequency.
 fn frequency(canvas: &mut Canvas, layout: &Layout, scene: &Scene<'_>) {
     let bottom = layout.waterfall_bottom() + 1;
     let channels = scene.plane.channels();

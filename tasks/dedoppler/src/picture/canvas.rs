@@ -1,9 +1,9 @@
-//! Pixels.
+//! A pixel buffer with drawing primitives and PNG output.
 
 use super::colour::Rgb;
 use super::font;
 
-/// A picture of 8-bit colours.
+/// An image with 8-bit RGB pixels.
 #[derive(Debug, Clone)]
 pub struct Canvas {
     width: usize,
@@ -32,7 +32,7 @@ impl Canvas {
         }
     }
 
-    /// The outline of what [`fill`](Self::fill) would fill.
+    /// Draws the outline of the rectangle that [`fill`](Self::fill) would fill.
     pub(super) fn frame(&mut self, (x, y): (usize, usize), (w, h): (usize, usize), colour: Rgb) {
         self.fill((x, y), (w, 1), colour);
         self.fill((x, y + h - 1), (w, 1), colour);
@@ -40,7 +40,7 @@ impl Canvas {
         self.fill((x + w - 1, y), (1, h), colour);
     }
 
-    /// Writes from (x, y), the top left corner, with square dots of `scale` pixels.
+    /// Draws text with its top left corner at (x, y), magnified by `scale`.
     pub(super) fn text(&mut self, (x, y): (usize, usize), scale: usize, colour: Rgb, text: &str) {
         for (index, character) in text.chars().enumerate() {
             let left = x + index * font::ADVANCE * scale;
@@ -51,20 +51,20 @@ impl Canvas {
         }
     }
 
-    /// Writes so that the text ends before x.
+    /// Draws text that is right-aligned at x.
     pub(super) fn text_before(&mut self, x: usize, y: usize, colour: Rgb, text: &str) {
         self.text((x.saturating_sub(font::width(text)), y), 1, colour, text);
     }
 
-    /// Writes with the middle of the text at x.
+    /// Draws text that is centred on x.
     pub(super) fn text_around(&mut self, x: usize, y: usize, colour: Rgb, text: &str) {
         self.text((x.saturating_sub(font::width(text) / 2), y), 1, colour, text);
     }
 
-    /// The picture as a PNG file; the same pixels always give the same bytes.
+    /// Encodes the image as PNG. The same pixels always give the same bytes.
     ///
     /// # Errors
-    /// When the encoder refuses, which it has no reason to.
+    /// If the encoder fails, which is not expected.
     pub fn to_png(&self) -> Result<Vec<u8>, png::EncodingError> {
         let mut file = Vec::new();
         let side = |length: usize| u32::try_from(length).unwrap_or(u32::MAX);

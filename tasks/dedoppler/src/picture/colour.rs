@@ -1,4 +1,4 @@
-//! Colours.
+//! The image's palette and heat map.
 
 /// Red, green, blue.
 pub(super) type Rgb = [u8; 3];
@@ -10,7 +10,7 @@ pub(super) const PLAIN: Rgb = [164, 162, 186];
 pub(super) const BRIGHT: Rgb = [236, 234, 244];
 pub(super) const MARK: Rgb = [92, 220, 235];
 
-/// From dark to light through purple and orange, evenly light in steps for the eye.
+/// A perceptually uniform colour map, from dark to light through purple and orange.
 const HEAT: [Rgb; 9] = [
     [0, 0, 4],
     [31, 12, 72],
@@ -23,7 +23,7 @@ const HEAT: [Rgb; 9] = [
     [252, 255, 164],
 ];
 
-/// The colour of a part between 0 and 1; what is outside gets the colour of the end.
+/// Maps a value between 0 and 1 to a colour. Values outside that range are clamped.
 #[expect(
     clippy::cast_possible_truncation,
     clippy::cast_sign_loss,
@@ -46,7 +46,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_ends_and_anchors_are_met() {
+    fn heat_matches_anchor_colours_and_clamps() {
         assert_eq!(heat(-1.0), HEAT[0]);
         assert_eq!(heat(0.5), HEAT[4]);
         assert_eq!(heat(2.0), HEAT[8]);

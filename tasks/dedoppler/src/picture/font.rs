@@ -1,12 +1,12 @@
-//! A small font, 5 dots wide and 7 high, drawn here as it looks: capitals, figures, and the
-//! small letters of units.
+//! A 5×7 bitmap font, defined as ASCII art. It has capital letters, digits, and the lower-case
+//! letters that unit names need.
 
-/// From the left of one character to the left of the next.
+/// Horizontal distance between the starts of two adjacent characters.
 pub(super) const ADVANCE: usize = 6;
 
 const HEIGHT: usize = 7;
 
-/// The characters of a line, and their pictures side by side.
+/// A string of characters, and the pixel rows of their glyphs side by side.
 type Sheet = (&'static str, [&'static str; HEIGHT]);
 
 const SHEETS: [Sheet; 5] = [
@@ -77,7 +77,7 @@ pub(super) fn width(text: &str) -> usize {
     text.chars().count() * ADVANCE
 }
 
-/// The dots of a character as (row, column). A space has none; what is not drawn here is a
+/// The set pixels of a character as (row, column). A space has none, and an unknown character is a
 /// question mark.
 pub(super) fn dots(character: char) -> impl Iterator<Item = (usize, usize)> {
     let (lines, begin) = glyph(character).or_else(|| glyph('?')).unwrap_or(([""; HEIGHT], 0));
@@ -88,7 +88,7 @@ pub(super) fn dots(character: char) -> impl Iterator<Item = (usize, usize)> {
     })
 }
 
-/// The lines of a character's sheet, and where in them it begins.
+/// The rows of the sheet that contains a character, and the column at which its glyph starts.
 fn glyph(character: char) -> Option<([&'static str; HEIGHT], usize)> {
     SHEETS.iter().find_map(|(characters, lines)| {
         let index = characters.chars().position(|c| c == character)?;
@@ -101,7 +101,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_pictures_are_as_wide_as_their_characters() {
+    fn sheet_width_matches_its_character_count() {
         for (characters, lines) in SHEETS {
             for line in lines {
                 assert_eq!(line.len(), width(characters), "{characters}: {line:?}");
@@ -110,7 +110,7 @@ mod tests {
     }
 
     #[test]
-    fn a_character_is_drawn_where_it_stands_in_its_sheet() {
+    fn dots_come_from_the_right_glyph() {
         assert!(dots('-').eq((0..5).map(|column| (3, column))));
         assert!(dots('\u{e9}').eq(dots('?')));
         assert_eq!(dots(' ').count(), 0);

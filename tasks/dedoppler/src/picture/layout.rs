@@ -1,11 +1,11 @@
-//! Where things are, in pixels.
+//! Positions and sizes of the image's elements, in pixels.
 
 use crate::plane::Plane;
 
-/// The widest and the smallest plot; wider observations are drawn with several channels a pixel.
+/// Allowed plot widths. Wider observations are drawn with several channels per pixel.
 const PLOT_WIDTH: std::ops::RangeInclusive<usize> = 600..=1400;
 
-/// Heights a waterfall should have.
+/// Allowed waterfall heights.
 const WATERFALL_HEIGHT: std::ops::RangeInclusive<usize> = 360..=720;
 
 const LEFT: usize = 64;
@@ -15,7 +15,7 @@ const SPECTRUM_HEIGHT: usize = 110;
 const GAP: usize = 12;
 const BOTTOM: usize = 50;
 
-/// Sizes and places for one observation.
+/// The image layout for one observation.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Layout {
     channels: usize,
@@ -74,12 +74,12 @@ impl Layout {
         self.waterfall_height
     }
 
-    /// The pixel column of a channel's middle.
+    /// The pixel column of a channel's centre.
     pub(super) fn x_of(&self, channel: usize) -> usize {
         LEFT + (2 * channel + 1) * self.plot_width / (2 * self.channels)
     }
 
-    /// The pixel row of the middle of a row of samples.
+    /// The pixel row of a sample row's centre.
     pub(super) fn y_of(&self, row: usize) -> usize {
         self.waterfall_top() + (2 * row + 1) * self.waterfall_height / (2 * self.rows)
     }
@@ -95,12 +95,12 @@ impl Layout {
     }
 }
 
-/// A whole number of pixels for each cell, as far as the bounds allow.
+/// The size in pixels of `cells` cells, at an integer scale where `bounds` allows.
 fn scaled(cells: usize, bounds: &std::ops::RangeInclusive<usize>) -> usize {
     (cells * bounds.start().div_ceil(cells).max(1)).min(*bounds.end())
 }
 
-/// The cells under one of `pixels` pixels, at least one.
+/// The non-empty range of cells that `pixel` covers, on an axis of `pixels` pixels.
 fn cells_at(pixel: usize, pixels: usize, cells: usize) -> std::ops::Range<usize> {
     let begin = pixel * cells / pixels;
     let end = ((pixel + 1) * cells / pixels).max(begin + 1);

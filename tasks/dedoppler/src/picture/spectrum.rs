@@ -1,9 +1,9 @@
-//! Above the waterfall: the best sum of each channel, and the threshold.
+//! Draws the panel above the waterfall: each channel's best S/N, and the detection threshold.
 
-use super::Scene;
 use super::canvas::Canvas;
 use super::colour::{self, heat};
 use super::layout::Layout;
+use super::scene::Scene;
 use super::waterfall::share_of;
 
 pub(super) fn draw(canvas: &mut Canvas, layout: &Layout, scene: &Scene<'_>) {
@@ -16,7 +16,7 @@ pub(super) fn draw(canvas: &mut Canvas, layout: &Layout, scene: &Scene<'_>) {
         let snr = best.iter().map(|best| best.snr).fold(0.0, f32::max);
         let bar = bar_height(height, snr / full);
         for y in 0..bar {
-            // Brighter where it stands out, like the signals below.
+            // Higher values are brighter, as in the waterfall.
             let part = 0.25 + 0.6 * share(y, height);
             canvas.set(left + column, layout.spectrum_bottom() - 1 - y, heat(part));
         }
@@ -29,7 +29,7 @@ pub(super) fn draw(canvas: &mut Canvas, layout: &Layout, scene: &Scene<'_>) {
     number_hits(canvas, layout, scene, full);
 }
 
-/// A little more than the strongest sum, and never so little that the threshold is off the panel.
+/// The S/N at the top of the panel, which is above both the strongest line and the threshold.
 fn full_scale(scene: &Scene<'_>) -> f32 {
     let strongest = scene.search.best().iter().map(|best| best.snr).fold(0.0, f32::max);
     (strongest * 1.3).max(scene.snr_min * 1.5)
@@ -44,7 +44,7 @@ fn threshold(canvas: &mut Canvas, layout: &Layout, part: f32, height: usize) {
     canvas.text((label, y - 3), 1, colour::MARK, "THRESHOLD");
 }
 
-/// The same numbers as in the waterfall, on the peaks.
+/// Labels the peaks with the same hit numbers as the waterfall.
 fn number_hits(canvas: &mut Canvas, layout: &Layout, scene: &Scene<'_>, full: f32) {
     let height = layout.spectrum_bottom() - layout.spectrum_top();
     for (index, hit) in scene.hits.iter().take(super::waterfall::MARKED_MAX).enumerate() {
@@ -55,7 +55,7 @@ fn number_hits(canvas: &mut Canvas, layout: &Layout, scene: &Scene<'_>, full: f3
     }
 }
 
-/// Heights go by the square root, so that a weak signal is seen beside a strong one.
+/// Uses a square-root scale, so that a weak signal is visible beside a strong one.
 fn bar_height(height: usize, part: f32) -> usize {
     share_of(height, part.max(0.0).sqrt())
 }

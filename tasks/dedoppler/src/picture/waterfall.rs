@@ -1,24 +1,24 @@
-//! The waterfall: time runs down, frequency across.
+//! Draws the waterfall plot: power by time (downwards) and frequency (across).
 
 use super::canvas::Canvas;
 use super::colour::{self, heat};
+use super::font;
 use super::layout::Layout;
-use super::{Scene, font};
+use super::scene::Scene;
 use crate::hits::Hit;
 use crate::plane::Plane;
 
-/// Power in units of the noise that is drawn black, and that is drawn brightest.
+/// The power, in units of noise, at the two ends of the colour map.
 const DARKEST: f32 = -0.6;
 const BRIGHTEST: f32 = 6.6;
 
-/// Pixels between a signal and the marks beside it: the signal itself stays visible.
+/// Gap in pixels between a signal and its markers, so that the signal stays visible.
 const MARK_DISTANCE: usize = 7;
-
-/// Of the marks, `MARK_DASH` pixels are drawn in each `MARK_PERIOD`.
+/// Markers are dashed: `MARK_DASH` pixels are drawn in each `MARK_PERIOD`.
 const MARK_PERIOD: usize = 16;
 const MARK_DASH: usize = 6;
 
-/// Hits marked; more would hide the picture.
+/// Maximum number of marked hits; more would obscure the plot.
 pub(super) const MARKED_MAX: usize = 40;
 
 pub(super) fn draw(canvas: &mut Canvas, layout: &Layout, scene: &Scene<'_>) {
@@ -40,13 +40,13 @@ pub(super) fn draw(canvas: &mut Canvas, layout: &Layout, scene: &Scene<'_>) {
     scale(canvas, layout);
 }
 
-/// The largest of the cells under a pixel: a line one channel wide must not get lost.
+/// The maximum of the cells under a pixel, so that a line one channel wide stays visible.
 fn brightest(plane: &Plane, rows: std::ops::Range<usize>, channels: std::ops::Range<usize>) -> f32 {
     let cells = rows.flat_map(|row| plane.row(row)[channels.clone()].iter().copied());
     cells.fold(f32::NEG_INFINITY, f32::max)
 }
 
-/// Dashes on both sides of a hit's line, and its number at the top.
+/// Draws dashes on both sides of a hit's line, and its number at the top.
 fn mark(canvas: &mut Canvas, layout: &Layout, scene: &Scene<'_>, number: usize, hit: &Hit) {
     for line in (0..layout.waterfall_height()).filter(|line| line % MARK_PERIOD < MARK_DASH) {
         let row = layout.rows_at(line).start;
@@ -64,7 +64,7 @@ fn mark(canvas: &mut Canvas, layout: &Layout, scene: &Scene<'_>, number: usize, 
     canvas.text((x, layout.waterfall_top() + 5), 1, colour::MARK, &number);
 }
 
-/// The colours' meaning, to the right.
+/// Draws the colour bar to the right of the plot.
 fn scale(canvas: &mut Canvas, layout: &Layout) {
     let (left, top) = (layout.plot_right() + 18, layout.waterfall_top());
     let height = layout.waterfall_height();

@@ -1,12 +1,12 @@
-//! Fast Fourier transform: Stockham's, radix 4, in double precision, there and back many times.
+//! FFT benchmark: repeated forward and inverse radix-4 Stockham transforms in double precision.
 //!
-//! Real and imaginary parts lie apart, so that the inner loop is one that compilers turn into vectors.
-//! A library is not used, because the good ones bring hand-written code for each instruction set: that
-//! would compare their authors' effort for AVX and for wasm, not what a sandbox costs.
+//! Real and imaginary parts are stored separately, so that compilers vectorise the inner loop.
+//! No library is used, because good ones have hand-written code for each instruction set. That
+//! would measure their authors' effort on AVX and wasm instead of the sandbox's overhead.
 
 use kernels::{SplitMix64, checksum, checksum_of_numbers};
 
-/// Points, 4⁷: both buffers fit into a second-level cache.
+/// Transform length, 4⁷: both buffers fit into an L2 cache.
 const POINTS: usize = 1 << 14;
 const ROUNDS: usize = 1000;
 
@@ -23,7 +23,7 @@ fn main() {
     println!("fft {:016x}", checksum(sums));
 }
 
-/// Complex numbers.
+/// A complex vector, with separate real and imaginary parts.
 #[derive(Clone)]
 struct Signal {
     re: Vec<f64>,
@@ -67,7 +67,7 @@ struct Transform {
 }
 
 impl Transform {
-    /// For a power of four.
+    /// `points` must be a power of four.
     fn new(points: usize) -> Self {
         assert!(points.is_power_of_two() && points.trailing_zeros().is_multiple_of(2), "{points}");
         Self { roots: roots(points), other: Signal::new(points) }
@@ -83,7 +83,7 @@ impl Transform {
         }
     }
 
-    /// The inverse: with real and imaginary parts swapped, the same.
+    /// The inverse transform: a forward transform with real and imaginary parts swapped.
     #[expect(clippy::cast_precision_loss, reason = "a power of two")]
     fn backward(&mut self, signal: &mut Signal) {
         std::mem::swap(&mut signal.re, &mut signal.im);
@@ -108,8 +108,8 @@ impl Transform {
     }
 }
 
-/// Transforms of four points, side by side: all slices of `re` and `im` have one length, and the results
-/// lie one behind the other.
+/// Computes independent 4-point transforms. All slices of `re` and `im` have the same length, and
+/// the four result slices are stored consecutively in `to_re` and `to_im`.
 fn butterflies(
     re: [&[f64]; 4],
     im: [&[f64]; 4],
@@ -126,11 +126,11 @@ fn butterflies(
         let sum_ac = Number { re: re_a[q] + re_c[q], im: im_a[q] + im_c[q] };
         let sum_bd = Number { re: re_b[q] + re_d[q], im: im_b[q] + im_d[q] };
         let difference_ac = Number { re: re_a[q] - re_c[q], im: im_a[q] - im_c[q] };
-        // Times i.
-        let turned_bd = Number { re: im_d[q] - im_b[q], im: re_b[q] - re_d[q] };
-        let result1 = root1.times(difference_ac.minus(turned_bd));
+        // (b − d) multiplied by i.
+        let rotated_bd = Number { re: im_d[q] - im_b[q], im: re_b[q] - re_d[q] };
+        let result1 = root1.times(difference_ac.minus(rotated_bd));
         let result2 = root2.times(sum_ac.minus(sum_bd));
-        let result3 = root3.times(difference_ac.plus(turned_bd));
+        let result3 = root3.times(difference_ac.plus(rotated_bd));
         (to_re0[q], to_im0[q]) = (sum_ac.re + sum_bd.re, sum_ac.im + sum_bd.im);
         (to_re1[q], to_im1[q]) = (result1.re, result1.im);
         (to_re2[q], to_im2[q]) = (result2.re, result2.im);
@@ -138,7 +138,7 @@ fn butterflies(
     }
 }
 
-/// Four slices of `length`.
+/// Splits `to` into four slices of `length` elements.
 fn split(to: &mut [f64], length: usize) -> [&mut [f64]; 4] {
     let (ab, cd) = to.split_at_mut(2 * length);
     let (a, b) = ab.split_at_mut(length);
@@ -146,14 +146,14 @@ fn split(to: &mut [f64], length: usize) -> [&mut [f64]; 4] {
     [a, b, c, &mut d[..length]]
 }
 
-/// The powers of e^(−2πi/points), from square roots alone: half an angle at a time down to the root itself, then
-/// each power as a product of those whose exponents are its binary digits.
+/// Computes the powers of e^(−2πi/points) without trigonometry: halves the angle repeatedly to get
+/// the power-of-two exponents, then multiplies those according to each exponent's binary digits.
 fn roots(points: usize) -> Vec<Number> {
-    // e^(−πi), and on from there.
+    // Start from e^(−πi).
     let mut halved = vec![Number { re: -1.0, im: 0.0 }];
     while 2 << (halved.len() - 1) < points {
-        let whole = halved[halved.len() - 1];
-        halved.push(half_angle(whole));
+        let prior = halved[halved.len() - 1];
+        halved.push(half_angle(prior));
     }
     halved.reverse();
     let one = Number { re: 1.0, im: 0.0 };
@@ -164,9 +164,9 @@ fn roots(points: usize) -> Vec<Number> {
     (0..points).map(power).collect()
 }
 
-/// The number at half the angle of one in the lower half plane.
-fn half_angle(whole: Number) -> Number {
-    Number { re: (0.5 * (1.0 + whole.re)).sqrt(), im: -(0.5 * (1.0 - whole.re)).sqrt() }
+/// Halves the angle of a unit complex number in the lower half plane.
+fn half_angle(root: Number) -> Number {
+    Number { re: (0.5 * (1.0 + root.re)).sqrt(), im: -(0.5 * (1.0 - root.re)).sqrt() }
 }
 
 #[cfg(test)]
@@ -187,7 +187,7 @@ mod tests {
     }
 
     #[test]
-    fn the_transform_is_the_sum_in_its_definition() {
+    fn transform_matches_naive_dft() {
         let points = 64;
         let signal = noise(points);
         let mut transformed = signal.clone();
@@ -206,13 +206,13 @@ mod tests {
     }
 
     #[test]
-    fn back_is_where_it_came_from() {
+    fn backward_inverts_forward() {
         let signal = noise(POINTS);
-        let mut moved = signal.clone();
+        let mut output = signal.clone();
         let mut transform = Transform::new(POINTS);
-        transform.forward(&mut moved);
-        assert!(distance(&moved, &signal) > 1.0);
-        transform.backward(&mut moved);
-        assert!(distance(&moved, &signal) < 1e-11);
+        transform.forward(&mut output);
+        assert!(distance(&output, &signal) > 1.0);
+        transform.backward(&mut output);
+        assert!(distance(&output, &signal) < 1e-11);
     }
 }

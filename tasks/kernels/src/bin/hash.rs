@@ -1,4 +1,4 @@
-//! Integer hashing: a chain of SHA-256 blocks (FIPS 180-4), each message the digest before it.
+//! Integer benchmark: a chain of SHA-256 blocks (FIPS 180-4), each hashing the previous digest.
 
 use kernels::checksum;
 
@@ -12,7 +12,7 @@ fn main() {
     println!("hash {:016x}", checksum(digest.map(u64::from)));
 }
 
-/// A block with a digest, a number, and the padding of a message that long.
+/// Builds a padded message block from a digest and a counter.
 fn message(digest: &[u32; 8], number: u32) -> [u32; 16] {
     let mut block = [0; 16];
     block[..8].copy_from_slice(digest);
@@ -22,7 +22,7 @@ fn message(digest: &[u32; 8], number: u32) -> [u32; 16] {
     block
 }
 
-/// The state after one more block.
+/// The SHA-256 compression function: returns the state after `block`.
 fn compressed(state: &[u32; 8], block: &[u32; 16]) -> [u32; 8] {
     let mut schedule = *block;
     let [mut a, mut b, mut c, mut d, mut e, mut f, mut g, mut h] = *state;
@@ -46,8 +46,8 @@ fn compressed(state: &[u32; 8], block: &[u32; 16]) -> [u32; 8] {
         (h, g, f, e) = (g, f, e, d.wrapping_add(first));
         (d, c, b, a) = (c, b, a, first.wrapping_add(second));
     }
-    let worked = [a, b, c, d, e, f, g, h];
-    std::array::from_fn(|word| state[word].wrapping_add(worked[word]))
+    let update = [a, b, c, d, e, f, g, h];
+    std::array::from_fn(|word| state[word].wrapping_add(update[word]))
 }
 
 const fn small_sigma0(word: u32) -> u32 {
@@ -140,9 +140,9 @@ const CONSTANTS: [u32; 64] = [
 mod tests {
     use super::{INITIAL, compressed};
 
-    /// The example of one block in FIPS 180-4.
+    /// The one-block example from FIPS 180-4.
     #[test]
-    fn the_digest_of_abc() {
+    fn digest_of_abc_matches_the_standard() {
         let mut block = [0; 16];
         block[0] = 0x6162_6380;
         block[15] = 24;

@@ -1,19 +1,19 @@
 //! Molecular dynamics: a Lennard-Jones fluid in a periodic box, by velocity Verlet.
 //!
-//! All pairs are looked at, those beyond the cut-off give no force: at this size that is no slower than
-//! lists of neighbours, and the loop over partners is one that compilers turn into vectors. Units are
+//! All pairs are evaluated, and those beyond the cut-off contribute no force. At this size that is
+//! as fast as neighbour lists, and compilers can vectorise the inner loop. Quantities are in
 //! the usual reduced ones (mass, well depth and diameter are 1).
 
 use kernels::{SplitMix64, checksum, checksum_of_numbers};
 
-/// Particles along an edge of the lattice at the start.
+/// Number of particles along an edge of the initial lattice.
 const EDGE: usize = 8;
 const PARTICLES: usize = EDGE * EDGE * EDGE;
 const STEPS: usize = 400;
 const DENSITY: f64 = 0.8;
 const CUT_OFF: f64 = 2.5;
 const TIME_STEP: f64 = 0.002;
-/// Partners whose forces are summed side by side; the order of summation is part of the result.
+/// Number of parallel force accumulators. The order of summation affects the result.
 const LANES: usize = 4;
 
 fn main() {
@@ -26,7 +26,7 @@ fn main() {
     println!("lennard-jones {:016x}", checksum(sums));
 }
 
-/// x, y and z of all particles, each by itself.
+/// The x, y and z components of all particles, in separate arrays.
 type Axes = [Vec<f64>; 3];
 
 struct Fluid {
@@ -38,13 +38,13 @@ struct Fluid {
 }
 
 impl Fluid {
-    /// A cubic lattice with random velocities, as a whole at rest.
+    /// Creates a cubic lattice with random velocities and zero total momentum.
     #[expect(clippy::cast_precision_loss, reason = "small numbers")]
     fn new() -> Self {
         let spacing = cube_root(1.0 / DENSITY);
-        let place = |cell: usize| (cell as f64 + 0.5) * spacing;
+        let coord = |cell: usize| (cell as f64 + 0.5) * spacing;
         let positions = [1, EDGE, EDGE * EDGE]
-            .map(|stride| (0..PARTICLES).map(|index| place(index / stride % EDGE)).collect());
+            .map(|stride| (0..PARTICLES).map(|index| coord(index / stride % EDGE)).collect());
         let mut random = SplitMix64::new(2);
         let velocities = [(); 3].map(|()| {
             let mut axis: Vec<f64> = (0..PARTICLES).map(|_| 2.0 * random.unit() - 1.0).collect();
@@ -69,7 +69,7 @@ impl Fluid {
         self.kick();
     }
 
-    /// Half a step of the velocities.
+    /// Advances the velocities by half a time step.
     fn kick(&mut self) {
         for (axis, forces) in self.velocities.iter_mut().zip(&self.forces) {
             for (velocity, force) in axis.iter_mut().zip(forces) {
@@ -87,7 +87,7 @@ impl Fluid {
         }
     }
 
-    /// Kinetic and potential energy together.
+    /// The sum of kinetic and potential energy.
     #[cfg(test)]
     fn energy(&self) -> f64 {
         let kinetic: f64 = self.velocities.iter().flatten().map(|v| 0.5 * v * v).sum();
@@ -108,14 +108,14 @@ impl Fluid {
 
 /// The force that all others exert on particle `index`.
 fn force_on(index: usize, positions: &Axes, size: f64) -> [f64; 3] {
-    let own = positions.each_ref().map(|axis| axis[index]);
+    let pos = positions.each_ref().map(|axis| axis[index]);
     let mut sums = [[0.0; LANES]; 3];
     let [xs, ys, zs] = positions.each_ref().map(|axis| axis.as_chunks::<LANES>().0);
     for ((xs, ys), zs) in xs.iter().zip(ys).zip(zs) {
         for lane in 0..LANES {
-            let x = nearest(own[0] - xs[lane], size);
-            let y = nearest(own[1] - ys[lane], size);
-            let z = nearest(own[2] - zs[lane], size);
+            let x = nearest(pos[0] - xs[lane], size);
+            let y = nearest(pos[1] - ys[lane], size);
+            let z = nearest(pos[2] - zs[lane], size);
             let force = force_over_distance(x * x + y * y + z * z);
             sums[0][lane] += force * x;
             sums[1][lane] += force * y;
@@ -125,7 +125,7 @@ fn force_on(index: usize, positions: &Axes, size: f64) -> [f64; 3] {
     sums.map(|lanes| lanes.iter().sum())
 }
 
-/// −(dV/dr)/r of V = 4 (r⁻¹² − r⁻⁶), from r²; zero at and beyond the cut-off, and for the particle itself.
+/// −(dV/dr)/r for V = 4 (r⁻¹² − r⁻⁶), given r². Zero at r = 0, and from the cut-off on.
 fn force_over_distance(square: f64) -> f64 {
     let inverse = 1.0 / square;
     let sixth = inverse * inverse * inverse;
@@ -133,7 +133,7 @@ fn force_over_distance(square: f64) -> f64 {
     if square > 0.0 && square < CUT_OFF * CUT_OFF { force } else { 0.0 }
 }
 
-/// A difference of coordinates, to the nearest image.
+/// Applies the minimum image convention to a coordinate difference.
 fn nearest(difference: f64, size: f64) -> f64 {
     let half = 0.5 * size;
     let shift = if difference > half { size } else { 0.0 };
@@ -147,7 +147,7 @@ fn wrapped(position: f64, size: f64) -> f64 {
     position - shift
 }
 
-/// By Newton's method, since libraries differ in the last bit of `cbrt`.
+/// Uses Newton's method, because libraries differ in the last bit of `cbrt`.
 fn cube_root(number: f64) -> f64 {
     (0..60).fold(1.0, |root, _| root - (root * root * root - number) / (3.0 * root * root))
 }
@@ -157,9 +157,9 @@ mod tests {
     use super::Fluid;
 
     #[test]
-    fn energy_and_momentum_are_kept() {
+    fn energy_and_momentum_are_conserved() {
         let mut fluid = Fluid::new();
-        // The lattice melts first, and heats up in doing so.
+        // Let the lattice melt first, which heats the fluid.
         (0..50).for_each(|_| fluid.step());
         let before = fluid.energy();
         (0..50).for_each(|_| fluid.step());

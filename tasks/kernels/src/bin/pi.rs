@@ -1,4 +1,4 @@
-//! Monte Carlo: how many of the points thrown into a square hit the circle in it.
+//! Monte Carlo benchmark: counts the random points of the unit square inside the unit circle.
 
 use kernels::{SplitMix64, checksum};
 
@@ -23,7 +23,7 @@ mod tests {
 
     /// The standard deviation of the estimate is 0.0016 at this number of points.
     #[test]
-    fn four_times_the_share_of_hits_is_pi() {
+    fn hit_fraction_approximates_quarter_pi() {
         let hits = u32::try_from(hits(1_000_000, 1)).expect("no more hits than points");
         let estimate = 4.0 * f64::from(hits) / 1e6;
         assert!((estimate - std::f64::consts::PI).abs() < 0.008, "{estimate}");

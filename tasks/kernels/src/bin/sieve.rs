@@ -3,22 +3,22 @@
 use kernels::checksum;
 
 const LIMIT: u32 = 500_000_000;
-/// Odd numbers of one segment, a byte each.
+/// Number of odd numbers per segment, at one byte each.
 const SEGMENT: usize = 1 << 15;
 
 fn main() {
     println!("sieve {:016x}", checksum([primes_below(LIMIT)]));
 }
 
-/// How many primes are below `limit`, an even number of at least 4.
+/// Counts the primes below `limit`, which must be even and at least 4.
 fn primes_below(limit: u32) -> u64 {
     let root = limit.isqrt() + 1;
-    // A prime, and where its next odd multiple lies in the current segment.
+    // Each prime, with the index of its next odd multiple in the current segment.
     let mut primes: Vec<(usize, usize)> =
         small_primes(root as usize).into_iter().map(|prime| (prime, prime * prime / 2)).collect();
     let odd_numbers = (limit / 2) as usize;
     let mut is_composite = vec![0_u8; SEGMENT];
-    // In place of 1, which is odd and not prime, 2 is counted.
+    // The sieve counts 1 as a prime, which makes up for omitting 2.
     let mut count = 0;
     for start in (0..odd_numbers).step_by(SEGMENT) {
         let segment = &mut is_composite[..SEGMENT.min(odd_numbers - start)];
@@ -56,7 +56,7 @@ mod tests {
     use super::primes_below;
 
     #[test]
-    fn known_numbers_of_primes() {
+    fn prime_counts_match_known_values() {
         for (limit, primes) in [(4, 2), (100, 25), (1_000_000, 78_498), (10_000_000, 664_579)] {
             assert_eq!(primes_below(limit), primes, "below {limit}");
         }

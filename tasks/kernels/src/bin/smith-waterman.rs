@@ -7,10 +7,10 @@ use kernels::{SplitMix64, checksum};
 const LENGTH: usize = 10_000;
 const MATCH: i32 = 2;
 const MISMATCH: i32 = -3;
-/// Of the first base of a gap, and of each one after it.
+/// Scores for the first base of a gap, and for each further base.
 const GAP_OPEN: i32 = -5;
 const GAP_EXTEND: i32 = -2;
-/// Below every score, and far enough from the end of the range to be added to.
+/// Minus infinity for scores, with enough margin that additions cannot overflow.
 const NEVER: i32 = i32::MIN / 2;
 
 fn main() {
@@ -27,7 +27,7 @@ fn sequence(random: &mut SplitMix64, length: usize) -> Vec<u8> {
     (0..length).map(|_| b"ACGT"[(random.word() >> 62) as usize]).collect()
 }
 
-/// A sequence that descends from `parent`: one base in eight is another, is lost, or is doubled.
+/// Returns a mutated copy of `parent`: one base in eight is substituted, deleted or duplicated.
 fn related(random: &mut SplitMix64, parent: &[u8]) -> Vec<u8> {
     let mut child = Vec::with_capacity(parent.len());
     for base in parent {
@@ -41,7 +41,7 @@ fn related(random: &mut SplitMix64, parent: &[u8]) -> Vec<u8> {
     child
 }
 
-/// The best local alignment, and the bases before which it ends.
+/// The score of the best local alignment, and its exclusive end position in each sequence.
 #[derive(Debug, Default, PartialEq, Eq)]
 struct Best {
     score: i32,
@@ -51,8 +51,8 @@ struct Best {
 
 fn align(a: &[u8], b: &[u8]) -> Best {
     let mut best = Best::default();
-    // Of the row above, for each base of `b`: the best alignment that ends there, and the best of those
-    // that end there in a gap of `b`.
+    // The previous row, for each base of `b`: the best score of any alignment that ends there, and
+    // the best score of one that ends with a gap in `b`.
     let mut scores = vec![0; b.len()];
     let mut gaps = vec![NEVER; b.len()];
     for (index_a, base_a) in a.iter().enumerate() {
@@ -62,7 +62,7 @@ fn align(a: &[u8], b: &[u8]) -> Best {
             let pair = if base_a == base_b { MATCH } else { MISMATCH };
             *gap = greater(*score + GAP_OPEN, *gap + GAP_EXTEND);
             gap_left = greater(left + GAP_OPEN, gap_left + GAP_EXTEND);
-            // What does not wait for the pair to the left comes first.
+            // Combine the terms that do not depend on the cell to the left first.
             left = greater(greater(greater(diagonal + pair, 0), *gap), gap_left);
             diagonal = std::mem::replace(score, left);
             if left > best.score {
@@ -73,7 +73,7 @@ fn align(a: &[u8], b: &[u8]) -> Best {
     best
 }
 
-/// Without a branch: which is greater cannot be predicted, and without being told some back ends try.
+/// Branchless maximum. The comparison is unpredictable, and some back ends branch without a hint.
 fn greater(a: i32, b: i32) -> i32 {
     select_unpredictable(a > b, a, b)
 }
@@ -83,12 +83,12 @@ mod tests {
     use super::{Best, align};
 
     #[test]
-    fn alignments_done_by_hand() {
+    fn small_alignments_have_expected_scores() {
         let best = |score, end_a, end_b| Best { score, end_a, end_b };
         assert_eq!(align(b"ACGT", b"ACGT"), best(8, 4, 4));
         assert_eq!(align(b"AAAA", b"CCCC"), best(0, 0, 0));
         assert_eq!(align(b"TTACGTT", b"GGACGGG"), best(6, 5, 5));
-        // Ten pairs, and a gap of two.
+        // Ten matches, and a gap of two.
         assert_eq!(align(b"ACGTAGGCATGC", b"ACGTACATGC"), best(20 - 5 - 2, 12, 10));
     }
 }

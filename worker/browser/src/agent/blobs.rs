@@ -12,13 +12,13 @@ use super::io::{Io, host_error};
 use super::resources::Blob;
 use crate::envelope::Envelope;
 
-/// The blob, if it is stored and intact.
-pub(super) async fn cached(io: &Io, digest: Digest) -> Option<Blob> {
+/// Loads a blob from the cache, if it is present and intact.
+pub(super) async fn load_cached(io: &Io, digest: Digest) -> Option<Blob> {
     let content = io.request("load", &digest.to_string(), Bytes::new()).await.ok()?;
     Some(Blob::new(content)).filter(|blob| blob.digest == digest)
 }
 
-/// Stores a blob if the browser has room. It stays in memory anyway while it is needed.
+/// Caches a blob if the browser has free space. It stays in memory anyway while it is needed.
 pub(super) async fn store(io: &Io, content: Bytes) -> Blob {
     let blob = Blob::new(content);
     drop(io.request("store", &blob.digest.to_string(), blob.content.clone()).await);
@@ -29,9 +29,9 @@ pub(super) fn remove(io: &Io, blob: &Blob) {
     io.send(Envelope::new("remove", 0, &blob.digest.to_string(), Bytes::new()));
 }
 
-/// The content of a blob, from the cache or the coordinator.
-pub(super) async fn obtain(io: &Io, digest: Digest, bytes: u64) -> Result<Bytes, Failure> {
-    if let Some(blob) = cached(io, digest).await {
+/// Returns a blob's content from the cache, or else downloads it from the coordinator.
+pub(super) async fn fetch(io: &Io, digest: Digest, bytes: u64) -> Result<Bytes, Failure> {
+    if let Some(blob) = load_cached(io, digest).await {
         return Ok(blob.content);
     }
     if bytes > TRANSFER_BYTES_MAX {
@@ -40,13 +40,12 @@ pub(super) async fn obtain(io: &Io, digest: Digest, bytes: u64) -> Result<Bytes,
     let mut content = Vec::new();
     for offset in (0..bytes).step_by(PART_BYTES_MAX) {
         let length = (bytes - offset).min(PART_BYTES_MAX as u64);
-        let part = io
-            .call(Request::Get(v1::GetRequest { digest: digest.0.to_vec().into(), offset, length }))
-            .await?;
+        let request = v1::GetRequest { digest: digest.0.to_vec().into(), offset, length };
+        let part = io.call(Request::Get(request)).await?;
         content.extend_from_slice(part.get(..PART_BYTES_MAX).unwrap_or(&part));
     }
     if Digest::of(&content) != digest {
-        return Err(host_error(format!("the download of {digest} has another digest")));
+        return Err(host_error(format!("the downloaded file {digest} is damaged")));
     }
     Ok(store(io, content.into()).await.content)
 }
@@ -56,12 +55,8 @@ pub(super) async fn upload(io: &Io, blob: &Blob) -> Result<(), Failure> {
     let head = v1::PutHead { digest: blob.digest.0.to_vec().into(), size_bytes: size as u64 };
     for offset in (0..size.max(1)).step_by(PART_BYTES_MAX) {
         let data = blob.content.slice(offset..size.min(offset + PART_BYTES_MAX));
-        io.call(Request::Put(v1::BlobPart {
-            head: Some(head.clone()),
-            offset: offset as u64,
-            data,
-        }))
-        .await?;
+        let part = v1::BlobPart { head: Some(head.clone()), offset: offset as u64, data };
+        io.call(Request::Put(part)).await?;
     }
     Ok(())
 }

@@ -19,7 +19,7 @@ type Reply = RefCell<Option<Result<Bytes, Failure>>>;
 #[derive(Debug, Default)]
 pub(super) struct Io {
     outbox: RefCell<Vec<Envelope>>,
-    /// Each with whether it is a call to the coordinator.
+    /// Pending requests by id. The flag marks calls to the coordinator.
     pending: RefCell<BTreeMap<u32, (bool, Weak<Reply>)>>,
     last_id: Cell<u32>,
     is_attached: Cell<bool>,
@@ -31,19 +31,15 @@ impl Io {
     }
 
     pub(super) fn send_frame(&self, message: v1::tab_message::Message) {
-        self.send(Envelope::new(
-            "send",
-            0,
-            "",
-            v1::TabMessage { message: Some(message) }.encode_to_vec(),
-        ));
+        let frame = v1::TabMessage { message: Some(message) }.encode_to_vec();
+        self.send(Envelope::new("send", 0, "", frame));
     }
 
     pub(super) fn take_outbox(&self) -> Vec<Envelope> {
         self.outbox.take()
     }
 
-    /// Asks the script.
+    /// Sends a request to the script, and waits for its reply.
     pub(super) async fn request(
         &self,
         topic: &str,
@@ -53,7 +49,7 @@ impl Io {
         self.wait(false, |id| self.send(Envelope::new(topic, id, key, body))).await
     }
 
-    /// Asks the coordinator.
+    /// Calls the coordinator, and waits for its reply.
     pub(super) async fn call(&self, request: v1::tab_call::Request) -> Result<Bytes, Failure> {
         if !self.is_attached() {
             return Err(disconnected());
@@ -63,12 +59,13 @@ impl Io {
     }
 
     pub(super) fn complete(&self, id: u32, result: Result<Bytes, Failure>) {
-        if let Some(reply) = self.pending.borrow_mut().remove(&id).and_then(|it| it.1.upgrade()) {
+        let pending = self.pending.borrow_mut().remove(&id);
+        if let Some(reply) = pending.and_then(|(_, reply)| reply.upgrade()) {
             reply.replace(Some(result));
         }
     }
 
-    pub(super) fn refuse(&self, id: u32, message: String) {
+    pub(super) fn fail(&self, id: u32, message: String) {
         self.complete(id, Err(Failure { kind: FailureKind::Host, message }));
     }
 
@@ -76,11 +73,11 @@ impl Io {
         self.is_attached.get()
     }
 
-    /// Fails the calls of the previous connection.
+    /// Records the connection state, and fails the pending calls of the previous connection.
     pub(super) fn set_attached(&self, is_attached: bool) {
         self.is_attached.set(is_attached);
-        let calls: Vec<u32> =
-            self.pending.borrow().iter().filter(|(_, it)| it.0).map(|(id, _)| *id).collect();
+        let call_id = |(id, (is_call, _)): (&u32, &(bool, _))| is_call.then_some(*id);
+        let calls: Vec<u32> = self.pending.borrow().iter().filter_map(call_id).collect();
         calls.into_iter().for_each(|id| self.complete(id, Err(disconnected())));
     }
 

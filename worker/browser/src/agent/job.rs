@@ -24,59 +24,64 @@ use crate::order::{File, Order};
 
 pub(super) async fn load(io: &Io, job: &JobDescription) -> Result<Job, Failure> {
     let (digest, submitter) = (job.manifest, PublicKey::from_bytes(&job.submitter));
-    let signed =
+    let verification =
         submitter.map_err(host_error)?.verify(MANIFEST_SIGNATURE, &digest.0, &job.signature);
-    signed.map_err(|_forged| host_error("the manifest is not signed by its submitter"))?;
-    let manifest = blobs::obtain(io, digest, job.manifest_bytes).await?;
+    verification.map_err(|_forged| host_error("refused the job: its signature is invalid"))?;
+    let manifest = blobs::fetch(io, digest, job.manifest_bytes).await?;
     let manifest = convert::decode_manifest(&manifest).map_err(host_error)?;
     let app = manifest.draft().app;
     let bytes = manifest.fixed_files().fold(0, |sum: u64, file| sum.saturating_add(file.bytes));
     let is_small = app.memory_bytes_max <= MEMORY_BYTES_MAX && bytes <= TRANSFER_BYTES_MAX;
     let is_public = manifest.files().all(|file| file.salt.is_none());
     if !(is_small && is_public && PROFILES.contains(&app.profile)) {
-        return Err(host_error("the job does not fit a browser"));
+        return Err(host_error("a browser cannot run this job: it is too large or unsupported"));
     }
-    let mut fixed = BTreeMap::new();
+    let mut common_files = BTreeMap::new();
     for file in manifest.fixed_files() {
-        fixed.insert(file.digest, blobs::obtain(io, file.digest, file.bytes).await?);
+        common_files.insert(file.digest, blobs::fetch(io, file.digest, file.bytes).await?);
     }
-    Ok(Job { digest, program: compile(io, &app).await?, manifest, fixed })
+    Ok(Job { digest, program: compile(io, &app).await?, manifest, common_files })
 }
 
-/// Has the script prepare and compile the module, and returns its key.
+/// Asks the script to prepare and compile the module, and returns its cache key.
 async fn compile(io: &Io, app: &AppVersion) -> Result<String, Failure> {
     let key = format!("{}/{}", app.module, app.memory_bytes_max);
     let layout = match io.request("compile", &key, Bytes::new()).await {
         Ok(layout) => layout,
         Err(_not_cached) => {
-            let module = blobs::obtain(io, app.module, app.module_bytes).await?;
+            let module = blobs::fetch(io, app.module, app.module_bytes).await?;
             io.request("compile", &key, module).await?
         }
     };
-    let is_declared = |layout: Layout| {
+    let matches_manifest = |layout: Layout| {
         let is_step = layout.entries.contains(&Entry::Step);
         layout.profile_min <= app.profile && is_step == (app.kind == Kind::Step)
     };
-    match Layout::decode(&layout).is_some_and(is_declared) {
+    match Layout::decode(&layout).is_some_and(matches_manifest) {
         true => Ok(key),
-        false => Err(host_error("the module is not what its manifest declares")),
+        false => Err(host_error("cannot run the job: its program does not match the job file")),
     }
 }
 
-/// The order for a lease, with its inputs and its newest checkpoint in this browser.
-pub(super) async fn order(io: &Io, fetch: &Fetch<Browser>) -> Result<Order, Failure> {
+/// Builds the [`Order`] that asks a slot to run a leased unit, with its inputs and its newest local
+/// checkpoint.
+pub(super) async fn build_order(io: &Io, fetch: &Fetch<Browser>) -> Result<Order, Failure> {
     let (job, index) = (&fetch.job, fetch.replica.unit.index);
-    let spec = job.manifest.unit(index).ok_or_else(|| host_error("the job has no such unit"))?;
-    let content = async |file: &Artefact| match job.fixed.get(&file.digest) {
+    let spec = job
+        .manifest
+        .unit(index)
+        .ok_or_else(|| host_error("the coordinator assigned a unit that the job does not have"))?;
+    let content = async |file: &Artefact| match job.common_files.get(&file.digest) {
         Some(content) => Ok(content.clone()),
-        None => blobs::obtain(io, file.digest, file.bytes).await,
+        None => blobs::fetch(io, file.digest, file.bytes).await,
     };
     let draft = job.manifest.draft();
+    let environment = guest::environment(draft, &spec);
     let mut unit = Unit {
         args: guest::args(&spec),
         seed: job.manifest.unit_seed(&job.digest, index),
         limits: guest::limits(draft),
-        furniture: guest::furniture(draft, &spec),
+        furniture: environment,
         ..Unit::default()
     };
     let mut inputs = Vec::new();
@@ -96,13 +101,14 @@ pub(super) async fn order(io: &Io, fetch: &Fetch<Browser>) -> Result<Order, Fail
     let mut order = Order::new(unit, inputs);
     for checkpoint in fetch.retained.iter().chain(&fetch.resume) {
         if order.checkpoint.is_none() {
-            order.checkpoint = blobs::cached(io, checkpoint.digest).await.map(|blob| blob.content);
+            order.checkpoint =
+                blobs::load_cached(io, checkpoint.digest).await.map(|blob| blob.content);
         }
     }
     Ok(order)
 }
 
-/// The inputs from the unit's predecessors. The one without a path is the standard input.
+/// Fetches the inputs that come from the unit's predecessors. An input without a path is stdin.
 async fn dependent_inputs(
     io: &Io,
     fetch: &Fetch<Browser>,
@@ -111,10 +117,11 @@ async fn dependent_inputs(
     if dependencies.is_empty() {
         return Ok(Vec::new());
     }
-    let outdated = || Failure::new(FailureKind::Outdated, &"the unit's inputs have been withdrawn");
-    let paths = dependencies.predecessors(fetch.replica.unit.index).map(|it| dependencies.path(it));
-    let (paths, mut files): (Vec<_>, _) =
-        (paths.collect(), fetch.inputs.clone().unwrap_or_default());
+    let outdated =
+        || Failure::new(FailureKind::Outdated, &"cannot run the unit: its inputs have changed");
+    let predecessors = dependencies.predecessors(fetch.replica.unit.index);
+    let paths: Vec<_> = predecessors.map(|predecessor| dependencies.path(predecessor)).collect();
+    let mut files = fetch.inputs.clone().unwrap_or_default();
     while files.len() < paths.len() {
         let from = u32::try_from(files.len()).unwrap_or(u32::MAX);
         let request = v1::InputsRequest { replica: Some(fetch.replica.into()), from };
@@ -137,7 +144,7 @@ async fn dependent_inputs(
     for (path, file) in paths.into_iter().zip(files) {
         let content = match file.inline {
             Some(inline) => inline.into(),
-            None => blobs::obtain(io, file.digest, file.bytes).await?,
+            None => blobs::fetch(io, file.digest, file.bytes).await?,
         };
         inputs.push((path, content));
     }

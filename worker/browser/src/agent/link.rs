@@ -1,4 +1,4 @@
-//! The socket to the coordinator: the handshake, its frames, and when to reconnect.
+//! The WebSocket connection to the coordinator: handshake, framing and reconnection.
 
 use std::rc::Rc;
 
@@ -19,14 +19,15 @@ use super::io::Io;
 use super::resources::Browser;
 use crate::envelope::Envelope;
 
-/// The first pause before a reconnect, and the longest.
-const RETRY: (Span, Span) = (Span::seconds(1), Span::minutes(1));
+/// The range of the delay before reconnecting.
+const BACKOFF_MIN: Span = Span::seconds(1);
+const BACKOFF_MAX: Span = Span::minutes(1);
 
-/// A connection that lasted so long was no failure.
-const SETTLED: Span = Span::seconds(30);
+/// A connection that lasts this long resets the backoff.
+const STABLE_AFTER: Span = Span::seconds(30);
 
-/// A connection without a frame for so long is dead: the agent's own calls get replies.
-const SILENCE_MAX: Span = Span::seconds(90);
+/// A connection is dead after this long without a frame, since the agent makes regular calls.
+const RECEIVE_TIMEOUT: Span = Span::seconds(90);
 
 /// gRPC status codes.
 const FAILED_PRECONDITION: i32 = 9;
@@ -37,14 +38,14 @@ pub(super) struct Link {
     io: Rc<Io>,
     identity: Identity,
     origin: String,
-    /// Tells this start from other users of the key.
+    /// A random id that distinguishes this agent from other processes with the same key.
     process: [u8; 16],
     slots: u32,
     /// `None` while a socket is open.
     connects_at: Option<Timestamp>,
     opened_at: Timestamp,
-    heard_at: Timestamp,
-    pause: Span,
+    received_at: Timestamp,
+    backoff: Span,
     inline_bytes_max: usize,
     /// Why the coordinator closed the last socket.
     pub(super) refusal: Option<String>,
@@ -54,20 +55,21 @@ impl Link {
     pub(super) fn new(
         io: Rc<Io>,
         identity: Identity,
-        (origin, process): (String, [u8; 16]),
+        origin: String,
+        process: [u8; 16],
         slots: u32,
     ) -> Self {
-        let never = Timestamp(0);
+        let epoch = Timestamp(0);
         Self {
             io,
             identity,
             origin,
             process,
             slots,
-            connects_at: Some(never),
-            opened_at: never,
-            heard_at: never,
-            pause: RETRY.0,
+            connects_at: Some(epoch),
+            opened_at: epoch,
+            received_at: epoch,
+            backoff: BACKOFF_MIN,
             inline_bytes_max: INLINE_BYTES_MAX,
             refusal: None,
         }
@@ -83,10 +85,10 @@ impl Link {
 
     pub(super) fn connect_if_due(&mut self, now: Timestamp) {
         if self.connects_at.take_if(|at| *at <= now).is_some() {
-            (self.opened_at, self.heard_at) = (now, now);
+            (self.opened_at, self.received_at) = (now, now);
             self.io.send(Envelope::bare("connect", 0));
-        } else if self.connects_at.is_none() && now.since(self.heard_at) > SILENCE_MAX {
-            self.heard_at = now;
+        } else if self.connects_at.is_none() && now.since(self.received_at) > RECEIVE_TIMEOUT {
+            self.received_at = now;
             self.io.send(Envelope::bare("disconnect", 0));
         }
     }
@@ -102,13 +104,13 @@ impl Link {
     pub(super) fn on_closed(&mut self, protocol: &mut Protocol<Browser>, now: Timestamp) {
         self.io.set_attached(false);
         protocol.handle(Event::Disconnected, now);
-        if now.since(self.opened_at) >= SETTLED {
-            self.pause = RETRY.0;
+        if now.since(self.opened_at) >= STABLE_AFTER {
+            self.backoff = BACKOFF_MIN;
         }
-        // Each tab waits its own share of the pause, so that they do not all return at once.
-        let jitter = self.pause.0 * u64::from(self.process[15]) / 512;
-        self.connects_at = Some(now.plus(Span(self.pause.0 / 2 + jitter)));
-        self.pause = Span(self.pause.0 * 2).min(RETRY.1);
+        // Jitter keeps all tabs from reconnecting at the same time.
+        let jitter = self.backoff.0 * u64::from(self.process[15]) / 512;
+        self.connects_at = Some(now.plus(Span(self.backoff.0 / 2 + jitter)));
+        self.backoff = Span(self.backoff.0 * 2).min(BACKOFF_MAX);
     }
 
     pub(super) fn on_frame(
@@ -117,21 +119,21 @@ impl Link {
         protocol: &mut Protocol<Browser>,
         now: Timestamp,
     ) {
-        self.heard_at = now;
+        self.received_at = now;
         match v1::SiteMessage::decode(frame).ok().and_then(|frame| frame.message) {
-            Some(In::Challenge(challenge)) => self.greet(&challenge, protocol),
+            Some(In::Challenge(challenge)) => self.send_hello(&challenge, protocol),
             Some(In::Work(v1::CoordinatorMessage { message: Some(message) })) => {
                 self.on_work(message, protocol, now);
             }
             Some(In::Reply(v1::TabReply { id, data, error })) => {
-                self.io.complete(id, error.map_or(Ok(data), |error| Err(failure(error))));
+                self.io.complete(id, error.map_or(Ok(data), |error| Err(to_failure(error))));
             }
             Some(In::Closed(error)) => self.refusal = Some(error.message),
             Some(In::Work(_)) | None => {}
         }
     }
 
-    fn greet(&self, challenge: &v1::TabChallenge, protocol: &mut Protocol<Browser>) {
+    fn send_hello(&self, challenge: &v1::TabChallenge, protocol: &mut Protocol<Browser>) {
         self.io.send_frame(Out::Proof(browser::prove(&self.identity, challenge, &self.origin)));
         let capabilities = v1::Capabilities {
             slots: self.slots,
@@ -168,7 +170,7 @@ impl Link {
     }
 }
 
-fn failure(error: v1::TabError) -> Failure {
+fn to_failure(error: v1::TabError) -> Failure {
     let kind = match error.code {
         FAILED_PRECONDITION => FailureKind::Outdated,
         code if TRANSIENT.contains(&code) => FailureKind::Transient,

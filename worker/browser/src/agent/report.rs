@@ -1,4 +1,4 @@
-//! Makes the report of a finished run, and stores the outputs that travel as blobs.
+//! Builds the report of a finished run, and stores its large outputs as blobs.
 
 use manyhands_core::api::command::Outcome;
 use manyhands_core::base::digest::Digest;
@@ -14,10 +14,11 @@ use super::io::Io;
 use super::resources::Blob;
 use crate::order::Finished;
 
-pub(super) async fn outcome(
+pub(super) async fn build_outcome(
     io: &Io,
     manifest: &Manifest,
-    (run, Span(wall_ms)): (Finished, Span),
+    run: Finished,
+    Span(wall_ms): Span,
     inline_bytes_max: usize,
 ) -> (Outcome, Vec<Blob>) {
     let Finished { work, steps, memory_bytes_peak, .. } = run;
@@ -28,21 +29,23 @@ pub(super) async fn outcome(
         return (Outcome::AppError { error: Digest(error), message, usage }, Vec::new());
     }
     let names = run.outputs.iter().map(|file| file.name.as_str());
+    // An invalid output name counts as the program's failure.
     if let Some(message) = guest::unreturnable_name(manifest, names) {
         let error = Digest::of(message.as_bytes());
         return (Outcome::AppError { error, message, usage }, Vec::new());
     }
-    let (mut outputs, mut stored, mut room) = (Vec::new(), Vec::new(), INLINE_BYTES_SUM_MAX);
+    let (mut outputs, mut blobs, mut inline_bytes_left) =
+        (Vec::new(), Vec::new(), INLINE_BYTES_SUM_MAX);
     for file in run.outputs {
         let Some(name) = guest::reported_name(&file.name, manifest) else { continue };
-        if file.content.len() <= inline_bytes_max.min(room) {
-            room -= file.content.len();
+        if file.content.len() <= inline_bytes_max.min(inline_bytes_left) {
+            inline_bytes_left -= file.content.len();
             outputs.push(Output::inline(name, file.content.into()));
         } else {
             let blob = blobs::store(io, file.content).await;
             outputs.push(Output::blob(name, blob.digest, blob.content.len() as u64));
-            stored.push(blob);
+            blobs.push(blob);
         }
     }
-    (Outcome::Success { outputs, usage }, stored)
+    (Outcome::Success { outputs, usage }, blobs)
 }

@@ -1,4 +1,4 @@
-//! What the state machine holds for a tab. A pinned blob is simply in memory.
+//! The browser's resource types for the protocol state machine. A pinned blob is simply in memory.
 
 use std::collections::BTreeMap;
 use std::rc::Rc;
@@ -19,7 +19,7 @@ impl Resources for Browser {
     type Inputs = Order;
     type Blob = Blob;
     type RawCheckpoint = Checkpoint;
-    /// With the run's wall time.
+    /// The result and the run's wall-clock time.
     type RawOutputs = (Finished, Span);
 
     fn manifest(job: &Rc<Job>) -> &Manifest {
@@ -47,5 +47,5 @@ pub(super) struct Job {
     /// The script's key for the compiled module.
     pub(super) program: String,
     /// The blobs that all units read.
-    pub(super) fixed: BTreeMap<Digest, Bytes>,
+    pub(super) common_files: BTreeMap<Digest, Bytes>,
 }

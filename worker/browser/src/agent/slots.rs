@@ -15,17 +15,17 @@ use crate::envelope::Envelope;
 use crate::order::{Checkpoint, Finished};
 
 /// How long a step program may take to save its state before it is killed.
-const SAVE_WAIT: Span = Span::seconds(2);
+const CHECKPOINT_TIMEOUT: Span = Span::seconds(2);
 
 #[derive(Debug)]
 pub(super) struct Assignment {
     pub(super) replica: ReplicaId,
-    /// The step that it started from, once it has.
+    /// The step from which the run started. `None` until it has started.
     pub(super) first_step: Option<u64>,
     started_at: Timestamp,
-    /// When it is killed: at its time limit, or soon after a pause.
+    /// When the run is killed: at its time limit, or shortly after a pause.
     deadline: Timestamp,
-    can_save: bool,
+    can_checkpoint: bool,
 }
 
 #[derive(Debug)]
@@ -33,7 +33,7 @@ pub(super) struct Slots {
     io: Rc<Io>,
     slots: Vec<Option<Assignment>>,
     is_stopping: bool,
-    /// Runs that have finished.
+    /// The number of finished runs.
     pub(super) finished: u64,
 }
 
@@ -60,7 +60,7 @@ impl Slots {
                 first_step: None,
                 started_at: now,
                 deadline: now.plus(draft.policy.cpu_ms_max),
-                can_save: draft.app.kind == Kind::Step,
+                can_checkpoint: draft.app.kind == Kind::Step,
             });
         }
     }
@@ -69,7 +69,7 @@ impl Slots {
         self.is_stopping = true;
         for (number, slot) in (0..).zip(&mut self.slots) {
             let Some(run) = slot else { continue };
-            run.deadline = if run.can_save { now.plus(SAVE_WAIT) } else { now };
+            run.deadline = if run.can_checkpoint { now.plus(CHECKPOINT_TIMEOUT) } else { now };
             self.io.send(Envelope::bare("stop", number));
         }
     }
@@ -84,14 +84,12 @@ impl Slots {
 
     pub(super) fn enforce_deadlines(&mut self, protocol: &mut Protocol<Browser>, now: Timestamp) {
         let overdue: Vec<_> =
-            self.running().filter(|it| it.deadline <= now).map(|it| it.replica).collect();
+            self.running().filter(|run| run.deadline <= now).map(|run| run.replica).collect();
         for replica in overdue {
             self.kill(replica);
             let event = match self.is_stopping {
                 true => RunEvent::Stopped,
-                false => {
-                    RunEvent::Failed(host_error("the unit reached its time limit in a browser"))
-                }
+                false => RunEvent::Failed(host_error("the unit took too long for a browser tab")),
             };
             protocol.handle(Event::Run(replica, event), now);
         }
@@ -105,28 +103,28 @@ impl Slots {
     ) {
         let Some(slot) = self.slots.get_mut(message.number as usize) else { return };
         let Some(run) = slot else { return };
-        let (replica, took) = (run.replica, now.since(run.started_at));
+        let (replica, elapsed) = (run.replica, now.since(run.started_at));
         let invalid = |error| RunEvent::Failed(host_error(error));
         let event = match message.topic.as_str() {
             "started" => {
                 run.first_step = message.text.parse().ok();
                 RunEvent::Started
             }
-            "progress" => RunEvent::Progress(message.text.parse().unwrap_or(0), took),
+            "progress" => RunEvent::Progress(message.text.parse().unwrap_or(0), elapsed),
             "checkpoint" => {
                 Checkpoint::decode(message.body).map_or_else(invalid, RunEvent::Checkpointed)
             }
             "stopped" => RunEvent::Stopped,
             "finished" => {
                 self.finished += 1;
-                protocol.handle(Event::Run(replica, RunEvent::Took(took)), now);
+                protocol.handle(Event::Run(replica, RunEvent::Took(elapsed)), now);
                 Finished::decode(message.body)
-                    .map_or_else(invalid, |it| RunEvent::Finished((it, took)))
+                    .map_or_else(invalid, |result| RunEvent::Finished((result, elapsed)))
             }
-            _ => RunEvent::Failed(failure(message.text)),
+            _ => RunEvent::Failed(to_failure(message.text)),
         };
         if matches!(event, RunEvent::Failed(_)) {
-            // Its runtime may have been interrupted in any state.
+            // The slot's runtime may have been interrupted in any state.
             self.io.send(Envelope::bare("kill", message.number));
         }
         if matches!(event, RunEvent::Stopped | RunEvent::Finished(_) | RunEvent::Failed(_)) {
@@ -137,7 +135,7 @@ impl Slots {
 }
 
 /// Classifies the text of a host error, which starts with its kind.
-fn failure(message: String) -> Failure {
+fn to_failure(message: String) -> Failure {
     let kind = match message.split(':').next().and_then(HostErrorKind::from_name) {
         Some(HostErrorKind::Checkpoint) => FailureKind::BadCheckpoint,
         Some(HostErrorKind::Module) => FailureKind::CacheCorrupt,

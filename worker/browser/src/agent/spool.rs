@@ -16,9 +16,9 @@ use super::io::Io;
 use super::resources::Browser;
 use crate::envelope::Envelope;
 
-const RETRY: Span = Span::seconds(5);
+const RETRY_DELAY: Span = Span::seconds(5);
 
-/// The stored form. Later releases read it, so tags are never reused.
+/// The stored format. Later releases read it, so tags must never be reused.
 #[derive(Clone, PartialEq, Message)]
 pub(super) struct Rows {
     #[prost(message, repeated, tag = "1")]
@@ -34,11 +34,13 @@ pub(super) struct Rows {
     retained: Vec<RetainedRow>,
 }
 
-/// A tab resumes only its own checkpoints, so they have no lineage.
+/// A checkpoint that is retained after its lease has ended. A tab resumes only its own checkpoints,
+/// so it does not store which hosts produced them.
 #[derive(Clone, PartialEq, Message)]
 struct RetainedRow {
+    /// The digest that identifies the computation, independently of its job.
     #[prost(bytes = "vec", tag = "1")]
-    question: Vec<u8>,
+    computation: Vec<u8>,
     #[prost(uint32, tag = "2")]
     unit: u32,
     #[prost(message, required, tag = "3")]
@@ -48,7 +50,8 @@ struct RetainedRow {
 #[derive(Debug, Default)]
 pub(super) struct Spool {
     rows: Rows,
-    /// The numbers of the last change, of the last that is saved, and of the last being saved.
+    /// The sequence numbers of the last applied change, the last saved one, and the save in
+    /// progress.
     applied: u64,
     saved: u64,
     saving: Option<u64>,
@@ -56,7 +59,7 @@ pub(super) struct Spool {
 }
 
 impl Spool {
-    /// A damaged value is an empty spool: the coordinator leases the units again.
+    /// A corrupt value yields an empty spool, and the coordinator leases the units again.
     pub(super) fn open(saved: &[u8]) -> Self {
         Self { rows: Rows::decode(saved).unwrap_or_default(), ..Self::default() }
     }
@@ -74,28 +77,25 @@ impl Spool {
         self.saved == self.applied
     }
 
-    /// Starts to save the changes. The text lists the blobs that must not be evicted.
+    /// Starts saving any unsaved changes. The message text lists the blobs that must not be
+    /// evicted.
     pub(super) fn save(&mut self, io: &Io, now: Timestamp) {
         if self.saving.is_none() && !self.is_saved() && Some(now) >= self.retry_at {
             self.saving = Some(self.applied);
-            io.send(Envelope::new(
-                "save",
-                0,
-                &self.rows.blobs().join(" "),
-                self.rows.encode_to_vec(),
-            ));
+            let pinned = self.rows.blobs().join(" ");
+            io.send(Envelope::new("save", 0, &pinned, self.rows.encode_to_vec()));
         }
     }
 
-    /// `error` is empty after a success.
+    /// Handles the result of a save. `error` is empty on success.
     pub(super) fn on_saved(&mut self, error: String, now: Timestamp) -> Event<Browser> {
-        let through = self.saving.take().unwrap_or(self.saved);
+        let sequence = self.saving.take().unwrap_or(self.saved);
         if !error.is_empty() {
-            self.retry_at = Some(now.plus(RETRY));
+            self.retry_at = Some(now.plus(RETRY_DELAY));
             return Event::SyncFailed(error);
         }
-        self.saved = through;
-        Event::Synced(through)
+        self.saved = sequence;
+        Event::Synced(sequence)
     }
 }
 
@@ -104,17 +104,17 @@ impl Rows {
         match change {
             Change::Enrolled(..) => {}
             Change::Job(job) => {
-                self.jobs.retain(|it| it.job != job.id.0);
+                self.jobs.retain(|row| row.job != job.id.0);
                 self.jobs.push(job.into());
             }
-            Change::JobLeft(id) => self.jobs.retain(|it| it.job != id.0),
+            Change::JobLeft(id) => self.jobs.retain(|row| row.job != id.0),
             Change::Leased(grant) => {
                 self.remove(grant.lease.replica);
                 self.leases.push(grant.into());
             }
             Change::Checkpointed(replica, checkpoint) => {
                 let (replica, checkpoint) = (Some(replica.into()), Some(checkpoint.into()));
-                self.checkpoints.retain(|it| it.replica != replica);
+                self.checkpoints.retain(|row| row.replica != replica);
                 self.checkpoints.push(v1::Renewal { replica, progress_ppm: 0, checkpoint });
             }
             Change::Finished(report) => {
@@ -124,8 +124,8 @@ impl Rows {
             Change::Settled(replica) => self.remove(replica),
             Change::Retained(Retained { unit, checkpoint, .. }) => {
                 self.drop_retained(unit);
-                let (question, checkpoint) = (unit.0.0.to_vec(), checkpoint.into());
-                self.retained.push(RetainedRow { question, unit: unit.1, checkpoint });
+                let (computation, checkpoint) = (unit.0.0.to_vec(), checkpoint.into());
+                self.retained.push(RetainedRow { computation, unit: unit.1, checkpoint });
             }
             Change::RetainedDropped(unit) => self.drop_retained(unit),
         }
@@ -133,13 +133,14 @@ impl Rows {
 
     fn remove(&mut self, replica: ReplicaId) {
         let replica = Some(replica.into());
-        self.leases.retain(|it| it.replica != replica);
-        self.checkpoints.retain(|it| it.replica != replica);
-        self.reports.retain(|it| it.replica != replica);
+        self.leases.retain(|row| row.replica != replica);
+        self.checkpoints.retain(|row| row.replica != replica);
+        self.reports.retain(|row| row.replica != replica);
     }
 
-    fn drop_retained(&mut self, (question, unit): UnitKey) {
-        self.retained.retain(|it| it.question != question.0 || it.unit != unit);
+    fn drop_retained(&mut self, key: UnitKey) {
+        let (computation, unit) = key;
+        self.retained.retain(|row| row.computation != computation.0 || row.unit != unit);
     }
 
     fn checkpoints(&self) -> impl Iterator<Item = (ReplicaId, CheckpointRef)> {
@@ -154,38 +155,33 @@ impl Rows {
 
     fn blobs(&self) -> Vec<String> {
         let outputs = self.reports().flat_map(|report| report.blobs());
-        outputs
-            .chain(self.checkpoints().map(|(_, it)| it.digest))
-            .map(|it| it.to_string())
-            .collect()
+        let checkpoints = self.checkpoints().map(|(_, checkpoint)| checkpoint.digest);
+        outputs.chain(checkpoints).map(|digest| digest.to_string()).collect()
     }
 
-    /// Decodes the rows, and reads the blobs that they name.
+    /// Decodes the rows, and loads the blobs that they refer to.
     pub(super) async fn recover(self, io: &Io) -> Recovered<Browser> {
         let mut recovered = Recovered::default();
         for (replica, checkpoint) in self.checkpoints() {
-            let blob = blobs::cached(io, checkpoint.digest).await;
+            let blob = blobs::load_cached(io, checkpoint.digest).await;
             recovered.checkpoints.extend(blob.map(|blob| (replica, checkpoint, blob)));
         }
         for report in self.reports() {
-            let mut found = Vec::new();
+            let mut outputs = Vec::new();
             for digest in report.blobs() {
-                found.extend(blobs::cached(io, digest).await);
+                outputs.extend(blobs::load_cached(io, digest).await);
             }
-            recovered.reports.push((report, found));
+            recovered.reports.push((report, outputs));
         }
         let retained = self.retained.into_iter().filter_map(|row| {
-            let unit = (Digest(row.question.try_into().ok()?), row.unit);
-            Some(Retained {
-                unit,
-                checkpoint: row.checkpoint.try_into().ok()?,
-                lineage: Vec::new(),
-            })
+            let unit = (Digest(row.computation.try_into().ok()?), row.unit);
+            let checkpoint = row.checkpoint.try_into().ok()?;
+            Some(Retained { unit, checkpoint, lineage: Vec::new() })
         });
         recovered.retained = retained.collect();
         recovered.jobs = self.jobs.into_iter().filter_map(|job| job.try_into().ok()).collect();
         recovered.leases =
-            self.leases.into_iter().filter_map(|it| Grant::try_from(it).ok()).collect();
+            self.leases.into_iter().filter_map(|row| Grant::try_from(row).ok()).collect();
         recovered.leases.sort_by_key(|grant| grant.lease.replica);
         recovered
     }
@@ -198,7 +194,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn report_stays_until_it_is_settled() {
+    fn report_is_stored_until_it_is_acknowledged() {
         let (io, now, mut spool) = (Io::default(), Timestamp(0), Spool::default());
         let report = Report::host_error(JobId(1).unit(2).replica(3), "a message");
         spool.apply(Change::Finished(report.clone()));
@@ -208,19 +204,19 @@ mod tests {
         spool.save(&io, now);
         let saved = io.take_outbox().into_iter();
         let reports: Vec<Vec<_>> =
-            saved.map(|it| Spool::open(&it.body).rows.reports().collect()).collect();
+            saved.map(|message| Spool::open(&message.body).rows.reports().collect()).collect();
         assert_eq!(reports, [vec![report], vec![]]);
     }
 
     #[test]
-    fn failed_save_is_repeated_later() {
+    fn failed_save_is_retried_later() {
         let (io, now, mut spool) = (Io::default(), Timestamp(0), Spool::default());
         spool.apply(Change::JobLeft(JobId(1)));
         spool.save(&io, now);
         assert!(matches!(spool.on_saved("quota".to_owned(), now), Event::SyncFailed(_)));
         spool.save(&io, now);
         assert_eq!(io.take_outbox().len(), 1);
-        spool.save(&io, now.plus(RETRY));
+        spool.save(&io, now.plus(RETRY_DELAY));
         assert_eq!(io.take_outbox().len(), 1);
     }
 }

@@ -1,4 +1,4 @@
-//! What the page shows.
+//! Builds the status that the page displays.
 
 use manyhands_core::base::time::{Span, Timestamp};
 use manyhands_core::worker::protocol::Protocol;
@@ -14,7 +14,7 @@ const TOTALS_INTERVAL: Span = Span::seconds(5);
 
 #[derive(Debug, Default)]
 pub(super) struct Status {
-    /// The last host error, until a unit is finished.
+    /// The last host error, which is cleared when a unit finishes.
     pub(super) error: Option<String>,
     finished: u64,
     /// Verified units and microcredits.
@@ -36,7 +36,7 @@ impl Status {
         self.totals = host.map(|host| (host.valid, host.credit_micro)).or(self.totals);
     }
 
-    /// The `Status` of `web/page.js`.
+    /// Serialises the `Status` object of `web/page.js`.
     pub(super) fn json(
         &mut self,
         protocol: &Protocol<Browser>,

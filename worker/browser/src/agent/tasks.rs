@@ -1,4 +1,4 @@
-//! Runs the state machine's tasks, and the agent's own, on a single-threaded executor.
+//! Runs the tasks of the protocol state machine and of the agent on a single-threaded executor.
 
 use std::pin::Pin;
 use std::rc::Rc;
@@ -17,19 +17,19 @@ use super::{blobs, job, report};
 
 type TaskResult = Result<TaskOutput<Browser>, Failure>;
 
-/// What a future has produced.
-pub(super) enum Done {
+/// The output of a finished task.
+pub(super) enum Completion {
     Recovered(Recovered<Browser>),
     Task(TaskId, TaskResult),
-    /// This host as the coordinator knows it.
+    /// The coordinator's record of this host, with its totals.
     Totals(Option<v1::Host>),
 }
 
-type Running = (Option<TaskId>, Pin<Box<dyn Future<Output = Done>>>);
+type RunningTask = (Option<TaskId>, Pin<Box<dyn Future<Output = Completion>>>);
 
 pub(super) struct Tasks {
     io: Rc<Io>,
-    running: Vec<Running>,
+    running: Vec<RunningTask>,
 }
 
 impl std::fmt::Debug for Tasks {
@@ -45,22 +45,23 @@ impl Tasks {
 
     pub(super) fn recover(&mut self, spool: &Spool) {
         let (io, rows) = (Rc::clone(&self.io), spool.rows());
-        self.running
-            .push((None, Box::pin(async move { Done::Recovered(rows.recover(&io).await) })));
+        let recover = async move { Completion::Recovered(rows.recover(&io).await) };
+        self.running.push((None, Box::pin(recover)));
     }
 
     pub(super) fn fetch_totals(&mut self) {
         let io = Rc::clone(&self.io);
         let fetch = async move {
+            // `Kept` requests the coordinator's stored record of this host.
             let reply = io.call(v1::tab_call::Request::Kept(v1::KeptRequest {})).await;
-            Done::Totals(reply.ok().and_then(|bytes| v1::KeptReply::decode(bytes).ok()?.host))
+            Completion::Totals(reply.ok().and_then(|bytes| v1::KeptReply::decode(bytes).ok()?.host))
         };
         self.running.push((None, Box::pin(fetch)));
     }
 
     pub(super) fn spawn(&mut self, id: TaskId, task: Task<Browser>, inline_bytes_max: usize) {
         let io = Rc::clone(&self.io);
-        let run = async move { Done::Task(id, run(&io, task, inline_bytes_max).await) };
+        let run = async move { Completion::Task(id, run(&io, task, inline_bytes_max).await) };
         self.running.push((Some(id), Box::pin(run)));
     }
 
@@ -68,11 +69,11 @@ impl Tasks {
         self.running.retain(|(other, _)| *other != Some(id));
     }
 
-    pub(super) fn poll(&mut self) -> Vec<Done> {
+    pub(super) fn poll(&mut self) -> Vec<Completion> {
         let (mut finished, mut context) = (Vec::new(), Context::from_waker(Waker::noop()));
         self.running.retain_mut(|(_, future)| match future.as_mut().poll(&mut context) {
-            Poll::Ready(done) => {
-                finished.push(done);
+            Poll::Ready(completion) => {
+                finished.push(completion);
                 false
             }
             Poll::Pending => true,
@@ -85,22 +86,23 @@ async fn run(io: &Io, task: Task<Browser>, inline_bytes_max: usize) -> TaskResul
     Ok(match task {
         Task::LoadJob(description) => TaskOutput::Job(Rc::new(job::load(io, &description).await?)),
         Task::FetchInputs(fetch) => {
-            let inputs = job::order(io, &fetch).await?;
+            let inputs = job::build_order(io, &fetch).await?;
             TaskOutput::Inputs { resumes: inputs.checkpoint.is_some(), inputs }
         }
         Task::StoreCheckpoint(_, raw) => {
-            let state_hash =
-                raw.state_hash.try_into().map_err(|_short| host_error("no state hash"))?;
+            let state_hash = raw
+                .state_hash
+                .try_into()
+                .map_err(|_short| host_error("cannot save a checkpoint: it has no checksum"))?;
             let blob = blobs::store(io, raw.content).await;
             let (digest, bytes, state_hash) =
                 (blob.digest, blob.content.len() as u64, Digest(state_hash));
-            TaskOutput::Checkpoint(
-                CheckpointRef { digest, step: raw.step, bytes, state_hash },
-                blob,
-            )
+            let checkpoint = CheckpointRef { digest, step: raw.step, bytes, state_hash };
+            TaskOutput::Checkpoint(checkpoint, blob)
         }
-        Task::StoreOutputs(replica, job, raw) => {
-            let (outcome, blobs) = report::outcome(io, &job.manifest, raw, inline_bytes_max).await;
+        Task::StoreOutputs(replica, job, (run, elapsed)) => {
+            let (outcome, blobs) =
+                report::build_outcome(io, &job.manifest, run, elapsed, inline_bytes_max).await;
             TaskOutput::Report(Report::new(replica, outcome), blobs)
         }
         Task::UploadOutputs(_, outputs) => {
@@ -110,7 +112,7 @@ async fn run(io: &Io, task: Task<Browser>, inline_bytes_max: usize) -> TaskResul
             TaskOutput::Uploaded
         }
         Task::UploadCheckpoint(..) | Task::Resupply(_) => {
-            return Err(host_error("a tab uploads only outputs"));
+            return Err(host_error("a browser tab cannot upload checkpoints or resend files"));
         }
     })
 }

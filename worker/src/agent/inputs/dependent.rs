@@ -1,7 +1,7 @@
-//! Obtains the inputs that a dependent unit takes from its predecessors.
+//! Fetches the inputs that a dependent unit takes from its predecessors.
 //!
-//! The manifest says how many there are and where they go, and the lease has their digest. Only
-//! their contents are the coordinator's word.
+//! The manifest determines their number and paths, and the lease carries their combined digest. The
+//! coordinator is trusted only for their contents.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -15,28 +15,18 @@ use manyhands_proto::v1::work_client::WorkClient;
 use tokio::time::timeout;
 use tonic::Code;
 
-use super::{BlobSource, FetchError};
-use crate::agent::resources::Native;
-use crate::cache::{self, DownloadError, Pin};
+use crate::agent::resources::{Content, DependentInputs, Native};
+use crate::agent::source::{BlobSource, FetchError};
+use crate::cache::{self, DownloadError};
 
 /// Small inputs of one unit stay in memory up to this size. The rest go to the cache.
 const MEMORY_BYTES_MAX: usize = 256 << 10;
 
 const PAGE_BYTES_MAX: usize = 4 << 20;
-const ANSWER_MAX: Duration = Duration::from_secs(60);
+const RPC_TIMEOUT: Duration = Duration::from_secs(60);
 
-/// The bytes of an input.
-#[derive(Clone, Debug)]
-pub(in crate::agent) enum Content {
-    Memory(Bytes),
-    Cached(Arc<Pin>),
-}
-
-/// Inputs with their paths; `None` is the standard input.
-pub(in crate::agent) type Files = Vec<(Option<String>, Content)>;
-
-/// The inputs, if they need no I/O: the unit has none, or their bytes came with the lease.
-pub(super) fn at_hand(fetch: &Fetch<Native>) -> Option<Files> {
+/// Returns the inputs if they need no I/O: the unit has none, or they came inline with the lease.
+pub(super) fn without_io(fetch: &Fetch<Native>) -> Option<DependentInputs> {
     if fetch.job.manifest.dependencies().is_empty() {
         return Some(Vec::new());
     }
@@ -45,12 +35,15 @@ pub(super) fn at_hand(fetch: &Fetch<Native>) -> Option<Files> {
         hasher.add(&input.digest, input.bytes);
         contents.push(Content::Memory(Bytes::copy_from_slice(input.inline.as_ref()?)));
     }
-    with_paths(fetch, &hasher, contents).ok()
+    verify_and_add_paths(fetch, &hasher, contents).ok()
 }
 
 /// Lists the inputs unless they came with the lease, and downloads those that are blobs.
-pub(super) async fn fetch(fetch: &Fetch<Native>, source: &BlobSource) -> Result<Files, FetchError> {
-    if let Some(files) = at_hand(fetch) {
+pub(super) async fn fetch(
+    fetch: &Fetch<Native>,
+    source: &BlobSource,
+) -> Result<DependentInputs, FetchError> {
+    if let Some(files) = without_io(fetch) {
         return Ok(files);
     }
     let count = fetch.job.manifest.dependencies().predecessors(fetch.replica.unit.index).count();
@@ -61,10 +54,10 @@ pub(super) async fn fetch(fetch: &Fetch<Native>, source: &BlobSource) -> Result<
             None => list(fetch, source, contents.len()).await?,
         };
         if page.is_empty() || contents.len() + page.len() > count {
-            return Err(FetchError::Outdated);
+            return Err(FetchError::Outdated); // a predecessor's result has changed
         }
-        let stored = page.iter().filter(|it| it.inline.is_none()).map(|it| (it.digest, it.bytes));
-        let mut pins = source.obtain_all(stored.collect()).await?.into_iter();
+        let blobs = page.iter().filter(|it| it.inline.is_none()).map(|it| (it.digest, it.bytes));
+        let mut pins = source.obtain_all(blobs.collect()).await?.into_iter();
         for Output { digest, bytes, inline, .. } in page {
             hasher.add(&digest, bytes);
             memory_bytes += inline.as_ref().map_or(0, Vec::len);
@@ -78,14 +71,14 @@ pub(super) async fn fetch(fetch: &Fetch<Native>, source: &BlobSource) -> Result<
             });
         }
     }
-    with_paths(fetch, &hasher, contents)
+    verify_and_add_paths(fetch, &hasher, contents)
 }
 
-fn with_paths(
+fn verify_and_add_paths(
     fetch: &Fetch<Native>,
     hasher: &InputsHasher,
     contents: Vec<Content>,
-) -> Result<Files, FetchError> {
+) -> Result<DependentInputs, FetchError> {
     let dependencies = fetch.job.manifest.dependencies();
     let inputs = dependencies.predecessors(fetch.replica.unit.index);
     let paths: Vec<Option<String>> = inputs.map(|input| dependencies.path(input)).collect();
@@ -95,7 +88,7 @@ fn with_paths(
     Ok(paths.into_iter().zip(contents).collect())
 }
 
-/// Asks the coordinator for the inputs from number `from` on.
+/// Requests one page of the input list from the coordinator, starting at index `from`.
 async fn list(
     fetch: &Fetch<Native>,
     source: &BlobSource,
@@ -105,12 +98,12 @@ async fn list(
     let mut work = WorkClient::new(channel).max_decoding_message_size(PAGE_BYTES_MAX);
     let from = u32::try_from(from).unwrap_or(u32::MAX);
     let request = v1::InputsRequest { replica: Some(fetch.replica.into()), from };
-    match timeout(ANSWER_MAX, work.inputs(request)).await {
+    match timeout(RPC_TIMEOUT, work.inputs(request)).await {
         Ok(Ok(page)) => {
             page.into_inner().try_into().map_err(|error| FetchError::List(format!("{error}")))
         }
         Ok(Err(status)) if status.code() == Code::FailedPrecondition => Err(FetchError::Outdated),
-        Ok(Err(status)) if !cache::passes(status.code()) => {
+        Ok(Err(status)) if !cache::is_transient(status.code()) => {
             Err(FetchError::List(status.message().to_owned()))
         }
         Ok(Err(_)) | Err(_) => Err(FetchError::Unreachable),

@@ -1,4 +1,7 @@
-//! The program of a job in the form that slots run: prepared, compiled if that takes long, and warm if it warms up.
+//! Makes a job's program ready to run: prepares it, compiles it if it is large, and warms it up.
+//!
+//! A program that *warms up* runs its initialisation once, and units start from the resulting
+//! memory *image*.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -6,21 +9,21 @@ use std::sync::Arc;
 
 use manyhands_core::base::digest::Digest;
 use manyhands_core::job::manifest::{Input, Manifest, Source};
+use manyhands_sandbox::eviction::IMAGE_EXTENSION;
+use manyhands_sandbox::warm_image_id;
 
-use super::JobError;
+use super::error::JobError;
 use super::prepared::{Prepared, PreparedModules, prepare};
-use crate::agent::inputs::BlobSource;
-use crate::agent::slots::{Module, ToCompiler, Warming};
+use crate::agent::compiler::{CompilerHandle, Module, WarmUp};
+use crate::agent::source::BlobSource;
 use crate::cache::Pin;
-use crate::sandbox::eviction::IMAGE_EXTENSION;
-use crate::sandbox::identify;
 use crate::slots::InputFile;
 
-/// What makes programs ready on this machine.
+/// The compiler and caches for loading programs.
 #[derive(Clone, Debug)]
 pub(in crate::agent) struct Toolchain {
-    pub(in crate::agent) compiler: ToCompiler,
-    /// Where what becomes of programs is kept: other forms, and the memory of those that warm up.
+    pub(in crate::agent) compiler: CompilerHandle,
+    /// Holds prepared modules and memory images.
     pub(in crate::agent) folder: PathBuf,
     pub(in crate::agent) prepared: PreparedModules,
 }
@@ -28,58 +31,62 @@ pub(in crate::agent) struct Toolchain {
 /// A module that slots can run.
 #[derive(Debug)]
 pub(in crate::agent) struct Program {
-    /// The module as the manifest names it.
-    pub(super) given: Digest,
-    pub(super) prepared: Prepared,
-    /// What slots compile.
+    /// The digest of the original module.
+    original: Digest,
+    prepared: Prepared,
+    /// The prepared module.
     pub(in crate::agent) module: Pin,
-    /// Where its memory is, if it warms up.
+    /// The path of the memory image, if the program warms up.
     pub(in crate::agent) image: Option<PathBuf>,
 }
 
 impl Program {
-    /// Brings the program of a job to where slots can run it; `fixed` has the blobs that all units read.
-    ///
-    /// # Errors
-    /// [`JobError`].
-    pub(super) async fn ready(
+    /// Records the prepared module for later jobs.
+    pub(in crate::agent) fn record_in(&self, modules: &mut PreparedModules) {
+        modules.insert(self.original, self.prepared);
+    }
+
+    /// Loads a job's program. `common` holds the blobs that every unit reads.
+    pub(super) async fn load(
         blobs: &BlobSource,
         toolchain: &Toolchain,
         manifest: &Manifest,
-        fixed: &BTreeMap<Digest, Arc<Pin>>,
+        common: &BTreeMap<Digest, Arc<Pin>>,
     ) -> Result<Self, JobError> {
         let app = manifest.draft().app;
-        let (prepared, module) = prepare(blobs, toolchain, &app).await?;
+        let (prepared, module) =
+            prepare(blobs, &toolchain.prepared, &toolchain.folder, &app).await?;
         let image = prepared.warms.then(|| {
             let name = image_name(manifest, &prepared.digest);
             toolchain.folder.join(format!("{name}.{IMAGE_EXTENSION}"))
         });
-        let warming = image.clone().map(|image| Warming {
-            inputs: common_inputs(manifest, fixed),
+        let warm_up = image.clone().map(|image| WarmUp {
+            inputs: common_inputs(manifest, common),
             memory_bytes: app.memory_bytes_max,
             image,
         });
         let job = manifest.draft().name.clone();
         let (path, digest, bytes) = (module.path(), prepared.digest.0, module.bytes());
-        toolchain.compiler.compile(Module { job, path, digest, bytes, warming }).await?;
-        Ok(Self { given: app.module, prepared, module, image })
+        toolchain.compiler.compile(Module { job, path, digest, bytes, warm_up }).await?;
+        Ok(Self { original: app.module, prepared, module, image })
     }
 }
 
-/// Names the memory of the program once it has warmed up: one for all jobs in which it finds the same.
+/// Identifies a memory image. Jobs with the same module, memory limit and common inputs share it.
 fn image_name(manifest: &Manifest, module: &Digest) -> Digest {
     let inputs = manifest.draft().inputs.iter().filter_map(|input| match &input.source {
         Source::Fixed(artefact) => Some((input.path.as_str(), artefact.digest.as_bytes())),
         Source::Axis(_) => None,
     });
-    Digest(identify(module.as_bytes(), manifest.draft().app.memory_bytes_max, inputs))
+    Digest(warm_image_id(module.as_bytes(), manifest.draft().app.memory_bytes_max, inputs))
 }
 
-/// The files that all units find. Private ones are left out: what follows from them is never written down.
-fn common_inputs(manifest: &Manifest, fixed: &BTreeMap<Digest, Arc<Pin>>) -> Vec<InputFile> {
+/// The input files common to all units. Private inputs are excluded, because data derived from them
+/// must never be written to disk.
+fn common_inputs(manifest: &Manifest, common: &BTreeMap<Digest, Arc<Pin>>) -> Vec<InputFile> {
     let file = |input: &Input| {
         let Source::Fixed(artefact) = &input.source else { return None };
-        let pin = fixed.get(&artefact.digest).filter(|_| artefact.salt.is_none())?;
+        let pin = common.get(&artefact.digest).filter(|_| artefact.salt.is_none())?;
         Some(InputFile {
             guest_path: input.path.clone(),
             host_path: pin.path(),

@@ -1,4 +1,5 @@
-//! What a guest that got out of the engine might try, for tests of the walls. Only Linux has walls to try.
+//! A helper for the isolation tests, which acts like a guest that has escaped the sandbox. It works
+//! only on Linux.
 
 use std::process::ExitCode;
 

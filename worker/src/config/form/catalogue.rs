@@ -1,136 +1,94 @@
-//! Which settings the form has, beside the rules.
+//! The settings that the form offers, apart from rules.
 
-/// What a setting's value is in the file.
+use Kind::{Flag, Number, NumberOrText, Text};
+
+/// The TOML type of a setting's value.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Kind {
-    /// A number, or a text where it is none: `4`, `50 %`, `auto`.
+    /// An integer if the input parses as one, otherwise a string: `4`, `50 %`, `auto`.
     NumberOrText,
-    /// A number.
     Number,
-    /// Yes or no.
     Flag,
-    /// Anything else: a size, a span of time, an address, a word.
+    /// A string, such as a size, a duration or an address.
     Text,
 }
 
-/// One setting.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Setting {
-    /// Its place in the file.
+    /// The dotted key.
     pub(super) name: &'static str,
     pub(super) kind: Kind,
-    /// What counts where the file says nothing.
+    /// The default value, or a description of it.
     pub(super) default: &'static str,
-    /// What it means.
     pub(super) label: &'static str,
-    /// All values that there are, and what each means; none where there are too many.
+    /// The allowed values and their labels; empty for free text.
     pub(super) choices: &'static [(&'static str, &'static str)],
-    /// Whether a worker that runs goes on by what it was started with.
-    pub(super) is_from_start: bool,
+    pub(super) needs_restart: bool,
 }
 
-const fn limit(
+const fn new(
     name: &'static str,
     kind: Kind,
     default: &'static str,
     label: &'static str,
 ) -> Setting {
-    Setting { name, kind, default, label, choices: &[], is_from_start: false }
+    let choices = if matches!(kind, Flag) { YES_OR_NO } else { &[] };
+    Setting { name, kind, default, label, choices, needs_restart: false }
 }
 
-/// What is built once, when the worker starts.
-const fn from_start(
-    name: &'static str,
-    kind: Kind,
-    default: &'static str,
-    label: &'static str,
-) -> Setting {
-    Setting { is_from_start: true, ..limit(name, kind, default, label) }
+impl Setting {
+    const fn on_restart(self) -> Self {
+        Self { needs_restart: true, ..self }
+    }
 }
 
-const TRUE_OR_FALSE: &[(&str, &str)] = &[("true", "true"), ("false", "false")];
+const YES_OR_NO: &[(&str, &str)] = &[("true", "yes"), ("false", "no")];
 
 const MODES: &[(&str, &str)] = &[
-    ("off", "off: nobody"),
-    ("lan", "lan: workers of this network"),
+    ("off", "off: no sharing"),
+    ("lan", "lan: workers on the local network"),
     ("full", "full: all workers of the project"),
 ];
 
-/// All of them.
+const HALF_OF_RAM: &str = "half of the RAM";
+
 pub(super) const SETTINGS: [Setting; 16] = [
-    limit(
-        "limits.in_use.cores",
-        Kind::NumberOrText,
-        "0",
-        "Cores while you use the machine (a number, or 25 %)",
-    ),
-    limit(
-        "limits.in_use.cpu",
-        Kind::Number,
-        "100",
-        "Share of each second while you use it, in percent",
-    ),
-    limit("limits.in_use.memory", Kind::Text, "half of the machine's", "Memory while you use it"),
-    limit("limits.idle.cores", Kind::NumberOrText, "100 %", "Cores while nobody uses the machine"),
-    limit(
-        "limits.idle.cpu",
-        Kind::Number,
-        "100",
-        "Share of each second while nobody uses it, in percent",
-    ),
-    limit("limits.idle.memory", Kind::Text, "half of the machine's", "Memory while nobody uses it"),
-    limit(
-        "limits.idle_after",
-        Kind::Text,
-        "3 min",
-        "Nobody uses it: this long after your last touch",
-    ),
-    Setting {
-        choices: TRUE_OR_FALSE,
-        ..limit("limits.yields", Kind::Flag, "true", "Leave cores to other programs that need them")
-    },
-    limit(
-        "limits.network_per_day",
-        Kind::Text,
-        "any number",
-        "Most bytes sent and received in a day",
-    ),
-    limit("limits.disk_per_day", Kind::Text, "any number", "Most bytes written to disk in a day"),
-    limit("limits.memory_after", Kind::Text, "10 min", "Give memory back in pauses longer than"),
-    Setting {
-        choices: TRUE_OR_FALSE,
-        ..limit(
-            "limits.keep_awake",
-            Kind::Flag,
-            "false",
-            "Prevent sleep while computing (not on Linux)",
-        )
-    },
-    Setting {
-        choices: MODES,
-        ..from_start("peers.mode", Kind::Text, "lan", "With whom blobs are shared")
-    },
-    from_start(
+    new("limits.in_use.cores", NumberOrText, "0", "Cores while the machine is in use (2, 25 %, …)"),
+    new("limits.in_use.cpu", Number, "100", "Time spent computing while the machine is in use (%)"),
+    new("limits.in_use.memory", Text, HALF_OF_RAM, "Memory limit while the machine is in use"),
+    new("limits.idle.cores", NumberOrText, "100 %", "Cores while the machine is idle (2, 25 %, …)"),
+    new("limits.idle.cpu", Number, "100", "Time spent computing while the machine is idle (%)"),
+    new("limits.idle.memory", Text, HALF_OF_RAM, "Memory limit while the machine is idle"),
+    new("limits.idle_after", Text, "3 min", "Idle means no keyboard or mouse use for this long"),
+    new("limits.yields", Flag, "true", "Leave cores to other programs that need them"),
+    new("limits.network_per_day", Text, "unlimited", "Daily limit on network traffic"),
+    new("limits.disk_per_day", Text, "unlimited", "Daily limit on disk writes"),
+    new("limits.memory_after", Text, "10 min", "Free the jobs' memory after a pause this long"),
+    new("limits.keep_awake", Flag, "false", "Prevent sleep while computing (not on Linux)"),
+    Setting { choices: MODES, ..new("peers.mode", Text, "lan", "Share files with") }.on_restart(),
+    new(
         "peers.upload_max",
-        Kind::Text,
+        Text,
         "half",
-        "Most bytes a second to other networks: a size, or half of the line",
-    ),
-    from_start(
+        "Upload limit per second (such as 1 MiB; type half to use half of your upload speed)",
+    )
+    .on_restart(),
+    new(
         "slots",
-        Kind::NumberOrText,
+        NumberOrText,
         "auto",
-        "Programs at once: a number, or auto; --slots overrides it",
-    ),
-    from_start(
+        "Programs to run at once (a number, or auto for one per core; --slots overrides this)",
+    )
+    .on_restart(),
+    new(
         "page.listen",
-        Kind::Text,
-        "when asked for, on a free port",
-        "Address of this page, open from the start (such as 127.0.0.1:7655)",
-    ),
+        Text,
+        "any free port",
+        "Fixed address for this page (such as 127.0.0.1:7655)",
+    )
+    .on_restart(),
 ];
 
-/// The setting of this name.
 pub(super) fn setting(name: &str) -> Option<&'static Setting> {
     SETTINGS.iter().find(|setting| setting.name == name)
 }

@@ -1,8 +1,9 @@
-//! Changing a single value in the text of a file, and leaving everything else as it is.
+//! Edits a single value in TOML text and preserves everything else.
 
 use toml_edit::{Document, DocumentMut, Item, Table, TableLike, TomlError, Value, value};
 
-/// Sets a value within nested tables, or takes it out; a comment behind it stays if it is set.
+/// Sets a key in nested tables, or removes it if `new` is `None`. Setting a key preserves its
+/// trailing comment.
 pub(super) fn set(
     text: &str,
     tables: &[&str],
@@ -10,21 +11,22 @@ pub(super) fn set(
     new: Option<Value>,
 ) -> Result<String, String> {
     if new.is_none()
-        && let Some(shorter) = without_line(text, tables, key)
+        && let Some(edited) = remove_line(text, tables, key)
     {
-        return Ok(shorter);
+        return Ok(edited);
     }
-    let wrong = |error: TomlError| error.message().lines().next().unwrap_or_default().to_owned();
-    let mut document: DocumentMut = text.parse().map_err(wrong)?;
+    let first_line =
+        |error: TomlError| error.message().lines().next().unwrap_or_default().to_owned();
+    let mut document: DocumentMut = text.parse().map_err(first_line)?;
     let mut table: &mut dyn TableLike = document.as_table_mut();
     for name in tables {
         if !table.contains_key(name) {
-            let mut made = Table::new();
-            made.set_implicit(true);
-            table.insert(name, Item::Table(made));
+            let mut created = Table::new();
+            created.set_implicit(true);
+            table.insert(name, Item::Table(created));
         }
-        let found = table.get_mut(name).and_then(Item::as_table_like_mut);
-        table = found.ok_or_else(|| format!("`{name}` is not a table"))?;
+        let child = table.get_mut(name).and_then(Item::as_table_like_mut);
+        table = child.ok_or_else(|| format!("`{name}` is not a table"))?;
     }
     match (table.get_mut(key).and_then(Item::as_value_mut), new) {
         (Some(old), Some(mut new)) => {
@@ -37,9 +39,9 @@ pub(super) fn set(
     Ok(document.to_string())
 }
 
-/// The text without a value that has its lines for itself. Comments above it belong to it for the parser, which would
-/// take them out too; they may be about the whole file.
-fn without_line(text: &str, tables: &[&str], key: &str) -> Option<String> {
+/// Removes a key that starts its own line. `toml_edit` would also remove the comments above the
+/// key, which may describe the whole file.
+fn remove_line(text: &str, tables: &[&str], key: &str) -> Option<String> {
     let document = Document::parse(text).ok()?;
     let mut table: &dyn TableLike = document.as_table();
     for name in tables {
@@ -48,7 +50,7 @@ fn without_line(text: &str, tables: &[&str], key: &str) -> Option<String> {
     let (key, item) = table.get_key_value(key)?;
     let (key, value) = (key.span()?, item.as_value()?.span()?);
     let start = text[..key.start].rfind('\n').map_or(0, |end| end + 1);
-    let is_alone = text[start..key.start].trim().is_empty();
+    let starts_line = text[start..key.start].trim().is_empty();
     let end = text[value.end..].find('\n').map_or(text.len(), |end| value.end + end + 1);
-    is_alone.then(|| format!("{}{}", &text[..start], &text[end..]))
+    starts_line.then(|| format!("{}{}", &text[..start], &text[end..]))
 }

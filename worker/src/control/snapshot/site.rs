@@ -1,23 +1,23 @@
-//! What a worker shows of a project's site.
+//! The part of a snapshot that covers a project's website.
 
 use serde::{Deserialize, Serialize};
 
-/// The site of a project that has one.
+/// A project's website.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct SiteShown {
-    /// What the project is called here.
+pub struct SiteSummary {
+    /// The project's display name.
     pub project: String,
-    /// Its position among the projects, from 0.
+    /// The project's index in the settings.
     pub number: usize,
-    /// What is new, the newest first.
+    /// News items, newest first.
     pub notices: Vec<Notice>,
 }
 
-/// News of a project, or a paper that rests on this machine's work.
+/// A project's news item, or a paper that used this machine's work.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Notice {
-    /// Such as `2026-12-23`.
+    /// The date, such as `2026-12-23`.
     pub day: String,
-    /// One line.
+    /// One line of text.
     pub text: String,
 }

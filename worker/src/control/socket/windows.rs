@@ -1,34 +1,29 @@
-//! A named pipe, whose name follows from the data folder's.
+//! The control socket on Windows: a named pipe whose name is derived from the data folder's path.
 //!
-//! By the system's usual rules only the user who made it and administrators can write to it, so only they can ask. Other
-//! machines are refused.
+//! With the default security descriptor, only the pipe's creator and administrators can write to it
+//! and thus send requests. Remote clients are rejected.
 
-use std::io;
-use std::mem;
 use std::path::Path;
 use std::time::Duration;
+use std::{io, mem};
 
 use tokio::net::windows::named_pipe::{
     ClientOptions, NamedPipeClient, NamedPipeServer, ServerOptions,
 };
+use tokio::time::sleep;
 
-/// The system's word for a pipe whose ends are all taken; see `ERROR_PIPE_BUSY`.
-const BUSY: i32 = 231;
-/// So often a taken pipe is asked again.
-const TRIES: u32 = 50;
-/// Between two tries.
-const PAUSE: Duration = Duration::from_millis(20);
+/// All instances of the pipe are in use.
+const ERROR_PIPE_BUSY: i32 = 231;
+const CONNECT_ATTEMPTS: u32 = 50;
+const RETRY_DELAY: Duration = Duration::from_millis(20);
 
-/// The worker's end of a conversation.
-pub(super) type Incoming = NamedPipeServer;
-/// The other end.
-pub(super) type Outgoing = NamedPipeClient;
+pub(super) type ServerStream = NamedPipeServer;
+pub(super) type ClientStream = NamedPipeClient;
 
-/// Where conversations begin.
 #[derive(Debug)]
 pub(super) struct Listener {
     name: String,
-    /// The end that nobody speaks to yet.
+    /// The pipe instance that waits for the next client.
     next: NamedPipeServer,
 }
 
@@ -40,7 +35,7 @@ impl Listener {
         Ok(Self { name, next })
     }
 
-    pub(super) async fn accept(&mut self) -> io::Result<Incoming> {
+    pub(super) async fn accept(&mut self) -> io::Result<ServerStream> {
         self.next.connect().await?;
         let next = options().create(&self.name)?;
         Ok(mem::replace(&mut self.next, next))
@@ -53,21 +48,21 @@ fn options() -> ServerOptions {
     options
 }
 
-pub(super) async fn connect(folder: &Path) -> io::Result<Outgoing> {
+pub(super) async fn connect(folder: &Path) -> io::Result<ClientStream> {
     let name = name(folder)?;
-    for _ in 1..TRIES {
+    for _ in 1..CONNECT_ATTEMPTS {
         match ClientOptions::new().open(&name) {
-            Err(error) if error.raw_os_error() == Some(BUSY) => tokio::time::sleep(PAUSE).await,
-            opened => return opened,
+            Err(error) if error.raw_os_error() == Some(ERROR_PIPE_BUSY) => sleep(RETRY_DELAY).await,
+            result => return result,
         }
     }
     ClientOptions::new().open(&name)
 }
 
-/// The folder is there: one that is not has no worker.
+/// The pipe's name. Fails if the folder does not exist, in which case no worker uses it.
 fn name(folder: &Path) -> io::Result<String> {
     folder.metadata()?;
-    // Some file systems, such as those of RAM disks, cannot tell a canonical name.
+    // Some file systems, such as RAM disks, do not support canonical paths.
     let folder = folder.canonicalize().or_else(|_| std::path::absolute(folder))?;
     let digest = blake3::hash(folder.as_os_str().as_encoded_bytes());
     Ok(format!(r"\\.\pipe\manyhands-{}", digest.to_hex()))

@@ -1,4 +1,4 @@
-//! What Linux says of a slot's share, and of itself, in files.
+//! Checks the slots' priority, clock synchronisation and load detection on Linux.
 
 use std::fs;
 use std::path::Path;
@@ -6,53 +6,53 @@ use std::path::Path;
 use crate::doctor::Finding;
 use crate::slots::Priority;
 
-/// The scheduling class of a running slot, as the system sees it.
-pub(in crate::doctor) fn priority(process: Option<u32>, wished: Priority) -> Finding {
+/// Checks the scheduling class of the running slot with this process id.
+pub(in crate::doctor) fn check_priority(pid: Option<u32>, requested: Priority) -> Finding {
     const NAME: &str = "priority";
-    let stat = process.and_then(|id| fs::read_to_string(format!("/proc/{id}/stat")).ok());
-    let Some((nice, class)) = stat.as_deref().and_then(share) else {
-        return Finding::well(NAME, "unknown here; the nice value is 19 if the system took it");
+    let stat = pid.and_then(|id| fs::read_to_string(format!("/proc/{id}/stat")).ok());
+    let Some((nice, class)) = stat.as_deref().and_then(parse_scheduling) else {
+        return Finding::pass(NAME, "cannot read the priority at which programs run");
     };
     let name = match class {
-        nix::libc::SCHED_IDLE => "the idle class, also for the disk",
-        nix::libc::SCHED_BATCH => "the class of batch jobs",
-        nix::libc::SCHED_OTHER => "the usual class",
-        _ => "a class for real time",
+        nix::libc::SCHED_IDLE => "idle (CPU and disk)",
+        nix::libc::SCHED_BATCH => "batch",
+        nix::libc::SCHED_OTHER => "normal",
+        _ => "real-time",
     };
-    let group = process.and_then(|id| fs::read_to_string(format!("/proc/{id}/autogroup")).ok());
-    let session = group.as_deref().and_then(|it| it.trim().rsplit_once(" nice "));
-    let session = session.map_or(String::new(), |(_, nice)| format!(", their session nice {nice}"));
-    let detail = format!("slots run in {name}, nice {nice}{session}");
-    if wished == Priority::Inherited || class == nix::libc::SCHED_IDLE {
-        return Finding::well(NAME, detail);
+    let autogroup = pid.and_then(|id| fs::read_to_string(format!("/proc/{id}/autogroup")).ok());
+    let session = autogroup.as_deref().and_then(|line| line.trim().rsplit_once(" nice "));
+    let session = session.map_or(String::new(), |(_, nice)| format!(" ({nice} for their session)"));
+    let detail = format!("programs run at {name} priority, nice value {nice}{session}");
+    if requested == Priority::Inherited || class == nix::libc::SCHED_IDLE {
+        return Finding::pass(NAME, detail);
     }
-    Finding::ill(NAME, format!("{detail}: the system refused the idle class"))
+    Finding::fail(NAME, format!("{detail}; the system refused to give them the lowest priority"))
 }
 
-/// Nice value and scheduling class, from a line as proc(5) describes it.
-fn share(stat: &str) -> Option<(i32, i32)> {
-    // The name may hold anything; what follows it begins with the third field.
+/// Parses the nice value and the scheduling class from `/proc/PID/stat`. See proc(5).
+fn parse_scheduling(stat: &str) -> Option<(i32, i32)> {
+    // The process name may contain any character. Field 3 is the first after it.
     let fields: Vec<&str> = stat.rsplit_once(") ")?.1.split(' ').collect();
     let field = |number: usize| fields.get(number - 3)?.trim().parse().ok();
     Some((field(19)?, field(41)?))
 }
 
-/// Whether the clock is set by the network, if that is known without asking it.
-pub(in crate::doctor) fn clock() -> Finding {
-    let is_set = Path::new("/run/systemd/timesync/synchronized").exists();
-    let detail = if is_set { "set by the network" } else { "unknown who sets it" };
-    Finding::well("clock", detail)
+/// Reports whether systemd-timesyncd has synchronised the clock.
+pub(in crate::doctor) fn check_clock() -> Finding {
+    let is_synced = Path::new("/run/systemd/timesync/synchronized").exists();
+    let detail = if is_synced { "synchronised by NTP" } else { "NTP status is unknown" };
+    Finding::pass("clock", detail)
 }
 
-/// Whether it is felt that other programs wait for a core, and not only which they have.
-pub(in crate::doctor) fn load() -> Finding {
+/// Reports whether the worker can detect that other programs are waiting for a core.
+pub(in crate::doctor) fn check_load() -> Finding {
     let detail = if Path::new("/proc/pressure/cpu").exists() {
-        "they get the cores that they need, also those that they wait for"
+        "the worker frees cores when other programs are using or waiting for them"
     } else {
-        "they get as many cores as they have; that they wait for more is not told by this kernel \
-         (it does with psi=1 on its command line)"
+        "the worker frees cores that other programs are using, but cannot detect waiting programs \
+         because the kernel does not report CPU pressure; boot with `psi=1` to enable this"
     };
-    Finding::well("other programs", detail)
+    Finding::pass("other programs", detail)
 }
 
 #[cfg(test)]
@@ -60,11 +60,11 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_name_with_brackets_and_blanks() {
+    fn process_name_may_contain_parentheses_and_spaces() {
         let fields: Vec<_> = (3..=52).map(|number| number.to_string()).collect();
         let stat = format!("7 (a) b (c) {}\n", fields.join(" "));
-        assert_eq!(share(&stat), Some((19, 41)));
-        assert_eq!(share("7 (a) R 1"), None);
-        assert_eq!(share(""), None);
+        assert_eq!(parse_scheduling(&stat), Some((19, 41)));
+        assert_eq!(parse_scheduling("7 (a) R 1"), None);
+        assert_eq!(parse_scheduling(""), None);
     }
 }

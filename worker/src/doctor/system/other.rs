@@ -1,24 +1,24 @@
-//! What systems other than Linux are not asked.
+//! The platform-specific checks on macOS and Windows, which only describe the expected behaviour.
 
 use crate::doctor::Finding;
 use crate::slots::Priority;
 
-/// A slot that could not take its priority would have said so instead of starting.
-pub(in crate::doctor) fn priority(_process: Option<u32>, wished: Priority) -> Finding {
-    let taken = match wished {
-        Priority::Inherited => "as much as the worker's, as wished",
-        Priority::Lowest if cfg!(windows) => "the idle priority class of Windows",
-        Priority::Lowest => "nice 19, the most there is",
+/// Always passes, because a slot that cannot set its priority fails to start.
+pub(in crate::doctor) fn check_priority(_pid: Option<u32>, requested: Priority) -> Finding {
+    let priority = match requested {
+        Priority::Inherited => "the worker's priority, as configured",
+        Priority::Lowest if cfg!(windows) => "the lowest priority (idle class)",
+        Priority::Lowest => "the lowest priority (nice 19)",
     };
-    Finding::well("priority", format!("{taken}; what the system makes of it is not looked at here"))
+    Finding::pass("priority", format!("programs are set to run at {priority}"))
 }
 
-/// Who waits is not asked for here.
-pub(in crate::doctor) fn load() -> Finding {
-    Finding::well("other programs", "they get as many cores as they have; who waits is not told")
+pub(in crate::doctor) fn check_load() -> Finding {
+    let detail = "the worker frees cores that other programs are using, but cannot detect waiting \
+                  programs on this system";
+    Finding::pass("other programs", detail)
 }
 
-/// Nobody was asked.
-pub(in crate::doctor) fn clock() -> Finding {
-    Finding::well("clock", "unknown who sets it")
+pub(in crate::doctor) fn check_clock() -> Finding {
+    Finding::pass("clock", "NTP status is unknown")
 }

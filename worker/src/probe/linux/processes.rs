@@ -1,183 +1,173 @@
-//! Which programs run, and how much time our own took and waited for.
+//! Reads from `/proc` which programs are running, and the CPU usage of the worker and its slots.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::time::Duration;
 
-/// Longest name that the kernel keeps of a program.
+/// The kernel truncates process names to this length.
 const COMM_BYTES: usize = 15;
 
-/// Most processes that are looked at.
 const PROCESSES_MAX: usize = 1 << 15;
 
-/// All processes at a moment.
+/// A snapshot of all processes.
 #[derive(Debug, Default)]
 pub(super) struct Processes {
-    /// `None` if other people's programs are hidden from this process.
+    /// The names of other programs, or `None` if other users' processes are hidden.
     names: Option<BTreeSet<String>>,
-    /// Time of the worker, its slots and those that have ended, in ticks of the clock.
-    pub(super) own_ticks: u64,
+    /// Has only the CPU time, because a scan does not read wait times.
+    pub(super) worker_usage: WorkerUsage,
 }
 
 impl Processes {
-    /// Whether a program of that name runs, if that can be seen; of long names, the kernel keeps the
-    /// beginning.
-    pub(super) fn run(&self, name: &str) -> Option<bool> {
-        let kept = name.char_indices().map(|(at, char)| at + char.len_utf8());
-        let kept = kept.take_while(|end| *end <= COMM_BYTES).last().unwrap_or(0);
-        self.names.as_ref().map(|names| names.contains(&name[..kept]))
-    }
-
-    /// What is known of our own by it.
-    pub(super) fn own(self) -> Own {
-        Own { ticks: self.own_ticks, waited: BTreeMap::new() }
+    /// Whether a program with this name is running, if known. Compares the truncated name.
+    pub(super) fn is_running(&self, name: &str) -> Option<bool> {
+        let ends = name.char_indices().map(|(index, char)| index + char.len_utf8());
+        let length = ends.take_while(|end| *end <= COMM_BYTES).last().unwrap_or(0);
+        self.names.as_ref().map(|names| names.contains(&name[..length]))
     }
 }
 
-/// Looks at all processes in `/proc`; `own` is the worker's.
-pub(super) fn read(proc: &Path, own: u32) -> Processes {
+/// Scans all processes in `/proc`.
+pub(super) fn scan(proc: &Path, worker_pid: u32) -> Processes {
     let mut processes = Processes::default();
     let mut names = BTreeSet::new();
-    let mut sees_the_first = false;
+    let mut is_init_visible = false;
     let entries = std::fs::read_dir(proc).into_iter().flatten().take(PROCESSES_MAX);
     for entry in entries.filter_map(Result::ok) {
         let name = entry.file_name();
         let Some(id) = name.to_str().and_then(|name| name.parse::<u32>().ok()) else { continue };
         let stat = std::fs::read_to_string(entry.path().join("stat")).unwrap_or_default();
         let Some(process) = Process::parse(&stat) else { continue };
-        // Where processes of others are hidden, the first of all is.
-        sees_the_first |= id == 1;
-        if id == own {
-            processes.own_ticks += process.ticks + process.ended_ticks;
-        } else if process.parent == own {
-            processes.own_ticks += process.ticks;
+        // Pid 1 is hidden whenever other users' processes are hidden.
+        is_init_visible |= id == 1;
+        if id == worker_pid {
+            processes.worker_usage.ticks += process.ticks + process.child_ticks;
+        } else if process.parent == worker_pid {
+            processes.worker_usage.ticks += process.ticks;
         } else {
             names.insert(process.name.to_owned());
         }
     }
-    processes.names = sees_the_first.then_some(names);
+    processes.names = is_init_visible.then_some(names);
     processes
 }
 
-/// The worker, its slots and those that have ended, without a look at anybody else.
+/// The CPU usage of the worker and its slots, including slots that have exited.
 #[derive(Debug, Default, PartialEq, Eq)]
-pub(super) struct Own {
-    /// Time of all of them, in ticks of the clock.
+pub(super) struct WorkerUsage {
+    /// The total CPU time, in clock ticks.
     pub(super) ticks: u64,
-    /// How long each slot has waited for a core that somebody else had.
-    pub(super) waited: BTreeMap<u32, Duration>,
+    /// The total time that each slot has waited for a core, by pid.
+    pub(super) slot_waits: BTreeMap<u32, Duration>,
 }
 
-/// Looks at them; `None` if this kernel does not list children.
-pub(super) fn own(proc: &Path, own: u32) -> Option<Own> {
-    let worker = proc.join(own.to_string());
+/// Reads the worker's usage without a full scan, if the kernel lists children.
+pub(super) fn worker_usage(proc: &Path, worker_pid: u32) -> Option<WorkerUsage> {
+    let worker = proc.join(worker_pid.to_string());
     let stat = std::fs::read_to_string(worker.join("stat")).ok()?;
     let process = Process::parse(&stat)?;
-    let mut own = Own { ticks: process.ticks + process.ended_ticks, waited: BTreeMap::new() };
+    let mut usage =
+        WorkerUsage { ticks: process.ticks + process.child_ticks, slot_waits: BTreeMap::new() };
     for thread in std::fs::read_dir(worker.join("task")).ok()?.filter_map(Result::ok) {
         let children = match std::fs::read_to_string(thread.path().join("children")) {
             Ok(children) => children,
-            // Ended meanwhile; or none of them has such a file.
+            // Skip a thread that has just exited. Otherwise, the kernel lacks `children` files.
             Err(_) if !thread.path().exists() => continue,
             Err(_) => return None,
         };
         for id in children.split_whitespace().filter_map(|id| id.parse::<u32>().ok()) {
             let slot = proc.join(id.to_string());
-            // Ended meanwhile: counted as such next time.
+            // A slot that has just exited is counted with the exited children next time.
             let stat = std::fs::read_to_string(slot.join("stat")).unwrap_or_default();
-            own.ticks += Process::parse(&stat).map_or(0, |slot| slot.ticks);
-            own.waited.insert(id, waited(&slot));
+            usage.ticks += Process::parse(&stat).map_or(0, |slot| slot.ticks);
+            usage.slot_waits.insert(id, wait_time(&slot));
         }
     }
-    Some(own)
+    Some(usage)
 }
 
-/// How long the threads of a process were ready, and had no core; nothing where the kernel does not tell.
-fn waited(process: &Path) -> Duration {
+/// Returns the time that a process's threads were runnable but not running, or zero if unknown.
+fn wait_time(process: &Path) -> Duration {
     let threads = std::fs::read_dir(process.join("task")).into_iter().flatten();
-    let of_thread = |thread: std::fs::DirEntry| -> Option<u64> {
+    let thread_wait = |thread: std::fs::DirEntry| -> Option<u64> {
         let text = std::fs::read_to_string(thread.path().join("schedstat")).ok()?;
         text.split_whitespace().nth(1)?.parse().ok()
     };
-    Duration::from_nanos(threads.filter_map(Result::ok).filter_map(of_thread).sum())
+    Duration::from_nanos(threads.filter_map(Result::ok).filter_map(thread_wait).sum())
 }
 
 struct Process<'a> {
     name: &'a str,
     parent: u32,
     ticks: u64,
-    /// Of its children that have ended.
-    ended_ticks: u64,
+    /// The CPU time of the children that have exited.
+    child_ticks: u64,
 }
 
 impl<'a> Process<'a> {
-    /// Reads `/proc/ID/stat`, whose second field may contain anything.
+    /// Parses `/proc/PID/stat`, whose second field (the name) may contain any character.
     fn parse(stat: &'a str) -> Option<Self> {
         let (head, rest) = stat.rsplit_once(") ")?;
         let (_, name) = head.split_once(" (")?;
         let fields: Vec<&str> = rest.split(' ').collect();
-        // Counted as in proc_pid_stat(5), where the first of these is number 3.
+        // Fields are numbered as in proc_pid_stat(5), so `fields[0]` is field 3.
         let number = |field: usize| fields.get(field - 3)?.parse::<u64>().ok();
         let parent = u32::try_from(number(4)?).ok()?;
-        let (ticks, ended_ticks) = (number(14)? + number(15)?, number(16)? + number(17)?);
-        Some(Self { name, parent, ticks, ended_ticks })
+        let (ticks, child_ticks) = (number(14)? + number(15)?, number(16)? + number(17)?);
+        Some(Self { name, parent, ticks, child_ticks })
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::probe::linux::sysfs::write;
 
-    fn process(proc: &Path, id: u32, name: &str, parent: u32) {
-        let folder = proc.join(id.to_string());
-        std::fs::create_dir_all(&folder).unwrap();
+    fn write_process(proc: &Path, id: u32, name: &str, parent: u32) {
         let stat = format!("{id} ({name}) S {parent} 1 1 0 -1 4 0 0 0 0 {id} 1 2 3 20 0 1 0 9 9\n");
-        std::fs::write(folder.join("stat"), stat).unwrap();
+        write(&proc.join(id.to_string()), "stat", &stat);
     }
 
     #[test]
-    fn programs_are_told_by_name_and_time_by_parent() {
+    fn scan_finds_programs_by_name_and_slots_by_parent() {
         let folder = tempfile::tempdir().unwrap();
         let proc = folder.path();
-        process(proc, 10, "manyhands", 1);
-        process(proc, 20, "manyhands", 10);
-        process(proc, 30, "a) b (c", 1);
-        process(proc, 40, "gnome-system-mo", 1);
+        write_process(proc, 10, "manyhands", 1);
+        write_process(proc, 20, "manyhands", 10);
+        write_process(proc, 30, "a) b (c", 1);
+        write_process(proc, 40, "gnome-system-mo", 1);
         std::fs::create_dir(proc.join("self")).unwrap();
-        assert_eq!(read(proc, 10).run("a) b (c"), None, "others may be hidden");
-        process(proc, 1, "init", 0);
-        let seen = read(proc, 10);
-        assert_eq!(seen.own_ticks, 10 + 1 + 2 + 3 + 20 + 1);
-        let runs = ["a) b (c", "gnome-system-monitor", "blender", "manyhands"];
-        assert_eq!(runs.map(|name| seen.run(name)), [true, true, false, false].map(Some));
+        assert_eq!(scan(proc, 10).is_running("a) b (c"), None, "processes may be hidden");
+        write_process(proc, 1, "init", 0);
+        let processes = scan(proc, 10);
+        assert_eq!(processes.worker_usage.ticks, 10 + 1 + 2 + 3 + 20 + 1);
+        let names = ["a) b (c", "gnome-system-monitor", "blender", "manyhands"];
+        let running = names.map(|name| processes.is_running(name));
+        assert_eq!(running, [true, true, false, false].map(Some));
     }
 
     #[test]
-    fn own_time_needs_no_look_at_others() {
+    fn worker_usage_matches_a_full_scan() {
         let folder = tempfile::tempdir().unwrap();
         let proc = folder.path();
-        process(proc, 10, "manyhands", 1);
-        process(proc, 20, "slot", 10);
-        process(proc, 30, "slot", 10);
-        process(proc, 40, "other", 1);
-        assert_eq!(own(proc, 10), None, "nobody lists children");
-        let write = |path: &str, text: &str| {
-            let path = proc.join(path);
-            std::fs::create_dir_all(path.parent().unwrap()).unwrap();
-            std::fs::write(path, text).unwrap();
-        };
-        write("10/task/10/children", "20 30 ");
-        write("10/task/11/children", "50 ");
-        write("20/task/20/schedstat", "900 7 3\n");
-        write("20/task/21/schedstat", "900 2000 3\n");
-        let seen = own(proc, 10).unwrap();
-        assert_eq!(seen.ticks, read(proc, 10).own_ticks);
-        let waited = [(20, 2_007), (30, 0), (50, 0)].map(|(id, ns)| (id, Duration::from_nanos(ns)));
-        assert_eq!(seen.waited, waited.into());
+        write_process(proc, 10, "manyhands", 1);
+        write_process(proc, 20, "slot", 10);
+        write_process(proc, 30, "slot", 10);
+        write_process(proc, 40, "other", 1);
+        assert_eq!(worker_usage(proc, 10), None, "there are no `children` files");
+        write(proc, "10/task/10/children", "20 30 ");
+        write(proc, "10/task/11/children", "50 ");
+        write(proc, "20/task/20/schedstat", "900 7 3\n");
+        write(proc, "20/task/21/schedstat", "900 2000 3\n");
+        let usage = worker_usage(proc, 10).unwrap();
+        assert_eq!(usage.ticks, scan(proc, 10).worker_usage.ticks);
+        let slot_waits =
+            [(20, 2_007), (30, 0), (50, 0)].map(|(id, ns)| (id, Duration::from_nanos(ns)));
+        assert_eq!(usage.slot_waits, slot_waits.into());
     }
 
     #[test]
-    fn this_process_is_found_in_the_real_one() {
+    fn real_stat_file_parses() {
         let stat = std::fs::read_to_string("/proc/self/stat").unwrap();
         assert!(Process::parse(&stat).is_some(), "{stat}");
     }

@@ -1,6 +1,7 @@
-//! The machine is put to sleep: others are told before, so that nobody waits for what was not begun here.
+//! Detects an imminent suspend, so that the worker can return its unstarted units first.
 //!
-//! logind waits some seconds for whoever asks it to (`InhibitDelayMaxSec`, 5 by default), and tells before and after.
+//! Logind signals before and after a suspend, and waits for the holders of a delay inhibitor
+//! (`InhibitDelayMaxSec`, 5 s by default).
 
 use std::num::NonZeroUsize;
 use std::time::Duration;
@@ -10,67 +11,68 @@ use tokio::time::timeout;
 use tokio_stream::StreamExt as _;
 use zbus::{Connection, MatchRule, MessageStream, OwnedFd};
 
-use super::bus::LOGIN;
 use crate::probe::readings::{SensorGroup, SensorReadings};
 
-const PATH: &str = "/org/freedesktop/login1";
-const MANAGER: &str = "org.freedesktop.login1.Manager";
+pub(super) const LOGIND: &str = "org.freedesktop.login1";
+pub(super) const LOGIND_PATH: &str = "/org/freedesktop/login1";
+pub(super) const LOGIND_MANAGER: &str = "org.freedesktop.login1.Manager";
 
-/// How long a look waits for what the bus has sent already.
-const LOOK: Duration = Duration::from_millis(5);
+/// How long a poll waits for signals that the bus has already sent.
+const POLL_TIMEOUT: Duration = Duration::from_millis(5);
 
-/// So long the worker has to give back what it has not begun.
-const GIVING_BACK: Duration = Duration::from_secs(2);
+/// The time that the worker gets to return its unstarted units.
+const SLEEP_DELAY: Duration = Duration::from_secs(2);
 
-/// Most words that wait between two looks.
+/// The number of signals that can queue between two polls.
 const QUEUED_MAX: Option<NonZeroUsize> = NonZeroUsize::new(8);
 
-/// See the module.
-pub(super) struct Sleep {
+/// Watches logind's `PrepareForSleep` signal.
+pub(super) struct SleepWatcher {
     bus: Connection,
-    words: MessageStream,
-    /// As long as it is open the machine stays awake, for as long as logind allows.
-    delay: Option<OwnedFd>,
+    signals: MessageStream,
+    /// While this is open, logind delays a suspend, up to its limit.
+    inhibitor: Option<OwnedFd>,
 }
 
-impl Sleep {
-    /// Asks to be told, and waited for.
+impl SleepWatcher {
+    /// Subscribes to the signal and takes a delay inhibitor.
     pub(super) async fn watch(bus: &Connection) -> Option<Self> {
         let rule = MatchRule::builder()
             .msg_type(zbus::message::Type::Signal)
-            .path(PATH)
-            .interface(MANAGER)
+            .path(LOGIND_PATH)
+            .interface(LOGIND_MANAGER)
             .member("PrepareForSleep")
             .build()
             .ok()?;
-        let words = MessageStream::for_match_rule(rule, bus, QUEUED_MAX).await.ok()?;
-        let delay = delay(bus).await;
-        Some(Self { bus: bus.clone(), words, delay })
+        let signals = MessageStream::for_match_rule(rule, bus, QUEUED_MAX).await.ok()?;
+        let inhibitor = inhibit_sleep(bus).await;
+        Some(Self { bus: bus.clone(), signals, inhibitor })
     }
 
-    /// Takes up what was told since the last look. Returns when the machine may sleep.
-    pub(super) async fn look(&mut self, sensors: &SensorReadings) {
-        while let Ok(Some(Ok(word))) = timeout(LOOK, self.words.next()).await {
-            let Ok(is_falling) = word.body().deserialize::<bool>() else { continue };
+    /// Handles the signals since the last poll. Returns once the machine may sleep.
+    pub(super) async fn poll(&mut self, sensors: &SensorReadings) {
+        while let Ok(Some(Ok(signal))) = timeout(POLL_TIMEOUT, self.signals.next()).await {
+            let Ok(is_suspending) = signal.body().deserialize::<bool>() else { continue };
             let mut readings = Readings::default();
-            readings.state(Fact::FallingAsleep, is_falling);
-            sensors.say(SensorGroup::Sleep, readings);
-            sensors.touch();
-            if is_falling {
-                tokio::time::sleep(GIVING_BACK).await;
-                self.delay = None;
+            readings.set_fact(Fact::FallingAsleep, is_suspending);
+            sensors.publish(SensorGroup::Sleep, readings);
+            sensors.notify();
+            if is_suspending {
+                tokio::time::sleep(SLEEP_DELAY).await;
+                self.inhibitor = None;
             } else {
-                self.delay = delay(&self.bus).await;
+                self.inhibitor = inhibit_sleep(&self.bus).await;
             }
         }
     }
 }
 
-/// Asks logind to wait before it puts the machine to sleep; `None` where nobody does.
-async fn delay(bus: &Connection) -> Option<OwnedFd> {
-    let ask = ("sleep", "Manyhands", "gives back what it has not begun", "delay");
-    let answer = bus.call_method(Some(LOGIN), PATH, Some(MANAGER), "Inhibit", &ask).await;
-    answer.ok()?.body().deserialize().ok()
+/// Takes a delay inhibitor for suspend. Returns `None` if logind is unavailable.
+async fn inhibit_sleep(bus: &Connection) -> Option<OwnedFd> {
+    let args = ("sleep", "Manyhands", "Returning unstarted units to the coordinator", "delay");
+    let reply =
+        bus.call_method(Some(LOGIND), LOGIND_PATH, Some(LOGIND_MANAGER), "Inhibit", &args).await;
+    reply.ok()?.body().deserialize().ok()
 }
 
 #[cfg(test)]
@@ -85,17 +87,17 @@ mod tests {
 
     use super::*;
 
-    /// As much of logind as matters: it keeps one end of each delay, and sees when the other is closed.
+    /// A fake logind. It holds one end of each inhibitor, to observe when the other end closes.
     #[derive(Default)]
-    struct Login(Mutex<Vec<UnixStream>>);
+    struct FakeLogind(Mutex<Vec<UnixStream>>);
 
     #[interface(name = "org.freedesktop.login1.Manager")]
-    impl Login {
+    impl FakeLogind {
         fn inhibit(&self, what: &str, _who: &str, _why: &str, mode: &str) -> OwnedFd {
             assert_eq!((what, mode), ("sleep", "delay"));
-            let (kept, given) = UnixStream::pair().unwrap();
-            self.0.lock().unwrap().push(kept);
-            std::os::fd::OwnedFd::from(given).into()
+            let (server_end, client_end) = UnixStream::pair().unwrap();
+            self.0.lock().unwrap().push(server_end);
+            std::os::fd::OwnedFd::from(client_end).into()
         }
 
         #[zbus(signal)]
@@ -103,32 +105,33 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn the_machine_sleeps_when_others_were_told_and_is_waited_for_again() {
-        let (here, there) = UnixStream::pair().unwrap();
-        let server = Builder::unix_stream(there)
+    async fn inhibitor_is_released_before_suspend_and_retaken_after() {
+        let (client, server) = UnixStream::pair().unwrap();
+        let server = Builder::unix_stream(server)
             .server(Guid::generate())
             .p2p()
-            .serve_at(PATH, Login::default());
-        let client = Builder::unix_stream(here).p2p();
+            .serve_at(LOGIND_PATH, FakeLogind::default());
+        let client = Builder::unix_stream(client).p2p();
         let (server, client) = tokio::try_join!(server.build(), client.build()).unwrap();
-        let login = server.object_server().interface::<_, Login>(PATH).await.unwrap();
+        let logind = server.object_server().interface::<_, FakeLogind>(LOGIND_PATH).await.unwrap();
         let sensors = SensorReadings::default();
-        let mut sleep = Sleep::watch(&client).await.unwrap();
-        let is_falling = |sensors: &SensorReadings| sensors.readings().fact(&Fact::FallingAsleep);
-        assert_eq!(is_falling(&sensors), None);
+        let mut sleep = SleepWatcher::watch(&client).await.unwrap();
+        let is_suspending =
+            |sensors: &SensorReadings| sensors.readings().fact(&Fact::FallingAsleep);
+        assert_eq!(is_suspending(&sensors), None);
 
-        for (start, delays) in [(true, 1), (false, 2)] {
-            login.prepare_for_sleep(start).await.unwrap();
-            while is_falling(&sensors) != Some(start) {
-                sleep.look(&sensors).await;
+        for (start, inhibitors) in [(true, 1), (false, 2)] {
+            logind.prepare_for_sleep(start).await.unwrap();
+            while is_suspending(&sensors) != Some(start) {
+                sleep.poll(&sensors).await;
             }
-            sensors.touched().await;
-            assert_eq!(login.get().await.0.lock().unwrap().len(), delays);
+            sensors.changed().await;
+            assert_eq!(logind.get().await.0.lock().unwrap().len(), inhibitors);
         }
-        let mut delays = std::mem::take(&mut *login.get().await.0.lock().unwrap());
-        // The first one was closed when others had been told; the second one is held.
-        assert_eq!(delays[0].read(&mut [0]).unwrap(), 0);
-        delays[1].set_nonblocking(true).unwrap();
-        assert!(delays[1].read(&mut [0]).is_err());
+        let mut inhibitors = std::mem::take(&mut *logind.get().await.0.lock().unwrap());
+        // The first inhibitor was released before the suspend, and the second is still held.
+        assert_eq!(inhibitors[0].read(&mut [0]).unwrap(), 0);
+        inhibitors[1].set_nonblocking(true).unwrap();
+        assert!(inhibitors[1].read(&mut [0]).is_err());
     }
 }

@@ -1,4 +1,4 @@
-//! When a person last touched a Wayland screen, by the protocol `ext-idle-notify`.
+//! Measures the time since the last input in a Wayland session, using `ext-idle-notify`.
 
 use std::os::unix::net::UnixStream;
 use std::path::{Path, PathBuf};
@@ -16,61 +16,59 @@ use wayland_protocols::ext::idle_notify::v1::client::ext_idle_notification_v1::{
 };
 use wayland_protocols::ext::idle_notify::v1::client::ext_idle_notifier_v1::ExtIdleNotifierV1;
 
-/// After so long without input the compositor says so.
-const NOTICE: Duration = Duration::from_secs(1);
+use super::sysfs::{list, numeric_suffix};
 
-/// Between two looks for a compositor.
-const RETRY: Duration = Duration::from_secs(10);
+/// The compositor reports idleness after this long without input.
+const IDLE_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// The Wayland session of this user, as far as there is one.
+/// The interval between attempts to find a compositor.
+const RETRY_INTERVAL: Duration = Duration::from_secs(10);
+
+/// The connection to this user's compositor, if there is one.
 ///
-/// A service of the user's may begin before the desktop does, and outlive it. So its compositor is looked for again and again,
-/// and by its socket: the environment of a service that was there first does not name it.
+/// A user service may start before the desktop and outlive it, so the connection is retried. Such a
+/// service has no `WAYLAND_DISPLAY`, so the socket is also searched for by name.
 #[derive(Default)]
 pub(super) struct Wayland {
-    touches: Option<Arc<Mutex<Touches>>>,
-    /// Whether a compositor answers, be it one that does not tell of touches.
-    pub(super) is_there: bool,
+    state: Option<Arc<Mutex<IdleState>>>,
+    /// Whether a compositor is reachable, even if it does not report idleness.
+    pub(super) is_present: bool,
     retry_at: Option<Instant>,
 }
 
-/// What the compositor said last.
+/// The state that the compositor last reported.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Touches {
-    /// Someone is touching it.
-    Now,
-    /// Nobody has since then.
-    Ended(Instant),
-    /// It says nothing any more.
-    Lost,
+enum IdleState {
+    Active,
+    IdleSince(Instant),
+    Disconnected,
 }
 
 impl Wayland {
-    /// How long nobody touched it; `None` if nobody says.
-    pub(super) fn untouched(&mut self) -> Option<Span> {
-        if self.said().is_none() && self.retry_at.is_none_or(|at| Instant::now() >= at) {
-            self.retry_at = Some(Instant::now() + RETRY);
+    /// Returns the time since the last input, if the compositor reports it.
+    pub(super) fn idle_time(&mut self) -> Option<Span> {
+        if self.current_state().is_none() && self.retry_at.is_none_or(|at| Instant::now() >= at) {
+            self.retry_at = Some(Instant::now() + RETRY_INTERVAL);
             let connection = connect();
-            self.is_there = connection.is_some();
-            self.touches = connection.and_then(|connection| listen(&connection));
+            self.is_present = connection.is_some();
+            self.state = connection.and_then(|connection| listen(&connection));
         }
-        match self.said()? {
-            Touches::Now => Some(Span::ZERO),
-            Touches::Ended(at) => {
-                let untouched = at.elapsed() + NOTICE;
-                u64::try_from(untouched.as_millis()).ok().map(Span)
+        match self.current_state()? {
+            IdleState::Active => Some(Span::ZERO),
+            IdleState::IdleSince(since) => {
+                u64::try_from((since.elapsed() + IDLE_TIMEOUT).as_millis()).ok().map(Span)
             }
-            Touches::Lost => None,
+            IdleState::Disconnected => None,
         }
     }
 
-    fn said(&self) -> Option<Touches> {
-        let touches = *self.touches.as_ref()?.lock().unwrap_or_else(PoisonError::into_inner);
-        (touches != Touches::Lost).then_some(touches)
+    fn current_state(&self) -> Option<IdleState> {
+        let state = *self.state.as_ref()?.lock().unwrap_or_else(PoisonError::into_inner);
+        (state != IdleState::Disconnected).then_some(state)
     }
 }
 
-/// The compositor that the environment names, or the first that listens in this user's folder for such things.
+/// Connects to `WAYLAND_DISPLAY`, or else to the first compositor in `XDG_RUNTIME_DIR`.
 fn connect() -> Option<Connection> {
     if std::env::var_os("WAYLAND_DISPLAY").is_some_and(|name| !name.is_empty()) {
         return Connection::connect_to_env().ok();
@@ -81,48 +79,43 @@ fn connect() -> Option<Connection> {
         .find_map(|path| Connection::from_socket(UnixStream::connect(path).ok()?).ok())
 }
 
-/// Sockets of compositors, by name; each has a lock beside it.
+/// Lists the compositor sockets in name order, without their lock files.
 fn sockets(folder: &Path) -> Vec<PathBuf> {
-    let entries = std::fs::read_dir(folder).into_iter().flatten().filter_map(Result::ok);
-    let is_socket = |name: &str| {
-        name.strip_prefix("wayland-").is_some_and(|number| number.parse::<u32>().is_ok())
-    };
-    let ours = entries.filter(|entry| entry.file_name().to_str().is_some_and(is_socket));
-    let mut sockets: Vec<PathBuf> = ours.map(|entry| entry.path()).collect();
+    let mut sockets = list(folder, |name| numeric_suffix(name, "wayland-").is_some());
     sockets.sort();
     sockets
 }
 
-/// Has the compositor tell of touches, if it can; it ends with its session, or with this process.
-fn listen(connection: &Connection) -> Option<Arc<Mutex<Touches>>> {
+/// Subscribes to idle events, if supported. The listener thread runs until the session ends.
+fn listen(connection: &Connection) -> Option<Arc<Mutex<IdleState>>> {
     let (globals, mut queue) = registry_queue_init::<Listener>(connection).ok()?;
     let handle = queue.handle();
     let seat: WlSeat = globals.bind(&handle, 1..=1, ()).ok()?;
     let notifier: ExtIdleNotifierV1 = globals.bind(&handle, 1..=2, ()).ok()?;
-    let notice = u32::try_from(NOTICE.as_millis()).ok()?;
-    // Since version 2, films that keep the screen on do not count as touches.
+    let timeout_ms = u32::try_from(IDLE_TIMEOUT.as_millis()).ok()?;
+    // Version 2 can ignore idle inhibitors, so a playing video does not count as input.
     if notifier.version() >= 2 {
-        notifier.get_input_idle_notification(notice, &seat, &handle, ());
+        notifier.get_input_idle_notification(timeout_ms, &seat, &handle, ());
     } else {
-        notifier.get_idle_notification(notice, &seat, &handle, ());
+        notifier.get_idle_notification(timeout_ms, &seat, &handle, ());
     }
-    let touches = Arc::new(Mutex::new(Touches::Now));
-    let mut listener = Listener { touches: Arc::clone(&touches) };
+    let state = Arc::new(Mutex::new(IdleState::Active));
+    let mut listener = Listener { state: Arc::clone(&state) };
     let listen = move || {
         while queue.blocking_dispatch(&mut listener).is_ok() {}
-        listener.take(Touches::Lost);
+        listener.set_state(IdleState::Disconnected);
     };
     thread::Builder::new().name("probe-wayland".to_owned()).spawn(listen).ok()?;
-    Some(touches)
+    Some(state)
 }
 
 struct Listener {
-    touches: Arc<Mutex<Touches>>,
+    state: Arc<Mutex<IdleState>>,
 }
 
 impl Listener {
-    fn take(&self, touches: Touches) {
-        *self.touches.lock().unwrap_or_else(PoisonError::into_inner) = touches;
+    fn set_state(&self, state: IdleState) {
+        *self.state.lock().unwrap_or_else(PoisonError::into_inner) = state;
     }
 }
 
@@ -136,8 +129,8 @@ impl Dispatch<ExtIdleNotificationV1, ()> for Listener {
         _: &QueueHandle<Self>,
     ) {
         match event {
-            Event::Idled => listener.take(Touches::Ended(Instant::now())),
-            Event::Resumed => listener.take(Touches::Now),
+            Event::Idled => listener.set_state(IdleState::IdleSince(Instant::now())),
+            Event::Resumed => listener.set_state(IdleState::Active),
             _ => {}
         }
     }
@@ -163,7 +156,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_compositor_is_found_by_its_socket() {
+    fn compositor_sockets_are_listed_in_order() {
         let folder = tempfile::tempdir().unwrap();
         for name in ["wayland-1", "wayland-1.lock", "wayland-0", "bus", "wayland-0.lock"] {
             std::fs::write(folder.path().join(name), "").unwrap();

@@ -1,4 +1,4 @@
-//! When a person last touched an X11 screen, by the screen saver's clock of its server.
+//! Measures the time since the last input on an X11 display, using the screen saver extension.
 
 use std::path::Path;
 use std::time::{Duration, Instant};
@@ -8,14 +8,15 @@ use x11rb::connection::Connection as _;
 use x11rb::protocol::screensaver;
 use x11rb::rust_connection::RustConnection;
 
-/// Between two tries to reach a server.
-const RETRY: Duration = Duration::from_secs(10);
+use super::sysfs::numeric_suffix;
 
-/// Where servers of this machine listen, each by its number.
+/// The interval between connection attempts.
+const RETRY_INTERVAL: Duration = Duration::from_secs(10);
+
+/// The folder with the sockets of local X servers.
 const SOCKETS: &str = "/tmp/.X11-unix";
 
-/// The server that `DISPLAY` names, or the first of this machine, while it can be reached. A service of the user's that
-/// was there before the desktop has no such name in its environment.
+/// The connection to a local X server, and its root window.
 #[derive(Default)]
 pub(super) struct X11 {
     server: Option<(RustConnection, u32)>,
@@ -23,24 +24,26 @@ pub(super) struct X11 {
 }
 
 impl X11 {
-    /// The server of this machine, if there is one.
+    /// Returns `DISPLAY` if it is local, or else the first local display. A user service that
+    /// started before the desktop has no `DISPLAY`.
     pub(super) fn display() -> Option<String> {
-        let named = std::env::var("DISPLAY").ok().filter(|name| name.starts_with(':'));
-        named.or_else(|| first(Path::new(SOCKETS)))
+        let display = std::env::var("DISPLAY").ok().filter(|name| name.starts_with(':'));
+        display.or_else(|| first_display(Path::new(SOCKETS)))
     }
 
-    /// How long nobody touched it; `None` if that cannot be told.
-    pub(super) fn untouched(&mut self) -> Option<Span> {
+    /// Returns the time since the last input, if the server reports it.
+    pub(super) fn idle_time(&mut self) -> Option<Span> {
         let display = Self::display()?;
         if self.server.is_none() && self.retry_at.is_none_or(|at| Instant::now() >= at) {
-            self.retry_at = Some(Instant::now() + RETRY);
+            self.retry_at = Some(Instant::now() + RETRY_INTERVAL);
             self.server = x11rb::connect(Some(&display)).ok().and_then(|(server, screen)| {
                 let root = server.setup().roots.get(screen)?.root;
                 Some((server, root))
             });
         }
         let (server, root) = self.server.as_ref()?;
-        let info = screensaver::query_info(server, *root).ok().and_then(|it| it.reply().ok());
+        let info =
+            screensaver::query_info(server, *root).ok().and_then(|cookie| cookie.reply().ok());
         if info.is_none() {
             self.server = None;
         }
@@ -48,12 +51,11 @@ impl X11 {
     }
 }
 
-/// The server with the least number, of those that listen in the folder.
-fn first(sockets: &Path) -> Option<String> {
+/// Returns the lowest-numbered display that has a socket in the folder.
+fn first_display(sockets: &Path) -> Option<String> {
     let entries = std::fs::read_dir(sockets).ok()?.filter_map(Result::ok);
-    let number = |name: &str| name.strip_prefix('X')?.parse::<u32>().ok();
-    let least = entries.filter_map(|entry| number(entry.file_name().to_str()?)).min();
-    least.map(|number| format!(":{number}"))
+    let lowest = entries.filter_map(|entry| numeric_suffix(entry.file_name().to_str()?, "X")).min();
+    lowest.map(|number| format!(":{number}"))
 }
 
 #[cfg(test)]
@@ -61,12 +63,12 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_server_is_found_by_its_socket() {
+    fn lowest_numbered_display_is_chosen() {
         let folder = tempfile::tempdir().unwrap();
-        assert_eq!(first(folder.path()), None);
+        assert_eq!(first_display(folder.path()), None);
         for name in ["X10", "X1", "X1_", "Y0"] {
             std::fs::write(folder.path().join(name), "").unwrap();
         }
-        assert_eq!(first(folder.path()), Some(":1".to_owned()));
+        assert_eq!(first_display(folder.path()), Some(":1".to_owned()));
     }
 }

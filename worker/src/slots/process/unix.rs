@@ -1,4 +1,5 @@
-//! Slot processes of Unix systems. Wishes come by a socket that is a slot's standard error, and last words go by it.
+//! Slot processes on Unix. A slot's stderr is a socket, which carries control commands to the slot
+//! and error output back.
 
 #[cfg(target_os = "linux")]
 use std::ffi::CString;
@@ -6,6 +7,7 @@ use std::fs::File;
 use std::io;
 use std::os::fd::{AsFd as _, OwnedFd, RawFd};
 use std::os::unix::net;
+use std::os::unix::process::ExitStatusExt as _;
 use std::process::{ExitStatus, Stdio};
 use std::time::Duration;
 
@@ -16,44 +18,36 @@ use nix::sys::signal::{SigSet, Signal, kill};
 use nix::time::ClockId;
 use nix::unistd::Pid;
 use tokio::net::UnixStream;
-use tokio::net::unix::{OwnedReadHalf, OwnedWriteHalf};
-use tokio::process::{ChildStdin, ChildStdout, Command};
+use tokio::process::Command;
 
-use super::{Pipes, Started};
+use super::pipes::{Child, ChildPipes, Spawned};
+use crate::isolation::StartAttempt;
 use crate::slots::command::{RunSpec, SlotCommand};
-use crate::wall::Attempt;
 
-pub(in crate::slots) type Child = tokio::process::Child;
-pub(in crate::slots) type Orders = ChildStdin;
-pub(in crate::slots) type Notes = ChildStdout;
-/// The worker's end of the socket, to write.
-pub(in crate::slots) type ControlPipe = OwnedWriteHalf;
-/// The worker's end of the socket, to read.
-pub(in crate::slots) type LastWords = OwnedReadHalf;
-
-/// The worst that there is.
+/// The lowest priority.
 const NICE_MAX: i32 = 19;
 
-/// How far the system's own limit on CPU time lies above the one that the worker watches.
+/// The margin between the CPU time limit that the worker enforces and the kernel's limit.
 const CPU_LIMIT_SLACK: Duration = Duration::from_secs(5);
 
-/// What lists of processes call a slot, by whatever path its program was found.
+/// The name of a slot in process lists, whatever the path of its executable.
 const NAME: &str = "manyhands";
 
-/// What a process has open.
-const OPEN_FILES: &str = if cfg!(target_os = "linux") { "/proc/self/fd" } else { "/dev/fd" };
+/// The folder that lists this process's file descriptors.
+const FD_FOLDER: &str = if cfg!(target_os = "linux") { "/proc/self/fd" } else { "/dev/fd" };
 
-/// Starts a slot: no shell, no environment, no file but two pipes and a socket, its standard error, whose
-/// other end is returned.
+/// Starts a slot without a shell or an environment, and with only two pipes and a socket open.
 ///
-/// It leads a process group of its own. So the terminal's signals do not reach it and the worker can drain.
-///
-/// It ends with the worker: by the end of its input; and, because it hears nothing of that while it stands still, by the
-/// system's hand where there is such a thing ([`settle`]). Elsewhere the system wakes a stopped group without parent, but
-/// not one that is only about to stop when the worker dies.
-pub(in crate::slots) async fn start(command: &SlotCommand, _: &Attempt) -> io::Result<Started> {
-    let (ours, theirs) = net::UnixStream::pair()?;
-    ours.set_nonblocking(true)?;
+/// The slot leads its own process group, so terminal signals reach only the worker, which can then
+/// drain it. It exits when its input closes. A stopped slot cannot notice that, so on Linux the
+/// kernel kills it with the worker ([`init`]). Other systems resume an orphaned process group that
+/// is stopped, but miss a slot that is only about to stop when the worker dies.
+pub(in crate::slots) async fn start(
+    command: &SlotCommand,
+    _: &StartAttempt,
+) -> io::Result<Spawned> {
+    let (worker_end, slot_end) = net::UnixStream::pair()?;
+    worker_end.set_nonblocking(true)?;
     let mut child = Command::new(&command.program)
         .arg0(NAME)
         .args(&command.args)
@@ -61,138 +55,122 @@ pub(in crate::slots) async fn start(command: &SlotCommand, _: &Attempt) -> io::R
         .current_dir("/")
         .stdin(Stdio::piped())
         .stdout(Stdio::piped())
-        .stderr(OwnedFd::from(theirs))
+        .stderr(OwnedFd::from(slot_end))
         .process_group(0)
         .kill_on_drop(true)
         .spawn()?;
-    let (last_words, control_pipe) = UnixStream::from_std(ours)?.into_split();
+    let (stderr, control_pipe) = UnixStream::from_std(worker_end)?.into_split();
     let (Some(orders), Some(notes)) = (child.stdin.take(), child.stdout.take()) else {
-        return Err(io::Error::other("it has no pipes"));
+        return Err(io::Error::other("the process has no stdin or stdout pipe"));
     };
-    Ok(Started { child, orders, notes, control_pipe, last_words })
+    Ok(Spawned { child, orders, notes, control_pipe, stderr })
 }
 
-/// Here a slot sets its limits itself.
+/// Does nothing, because on Unix a slot sets its own limits.
 pub(in crate::slots) fn limit_run(_child: &Child, _spec: &RunSpec) {}
 
-/// In the child: its ends.
-pub(in crate::slots) fn pipes() -> io::Result<Pipes> {
-    Ok(Pipes {
+/// Opens the slot's ends of the pipes. Called in the slot.
+pub(in crate::slots) fn open_pipes() -> io::Result<ChildPipes> {
+    Ok(ChildPipes {
         orders: File::from(io::stdin().as_fd().try_clone_to_owned()?),
         notes: File::from(io::stdout().as_fd().try_clone_to_owned()?),
         control_pipe: File::from(io::stderr().as_fd().try_clone_to_owned()?),
     })
 }
 
-/// CPU time that a child has used since it was started; `None` if it is gone.
+/// Returns the child's total CPU time, or `None` if it has exited.
 #[cfg(target_os = "linux")]
 pub(in crate::slots) fn cpu_time(child: &Child) -> Option<Duration> {
     ClockId::pid_cpu_clock_id(pid(child)?).and_then(ClockId::now).ok().map(Duration::from)
 }
 
-/// Stops a child until it is resumed.
 pub(in crate::slots) fn pause(child: &Child) {
     signal(child, Signal::SIGSTOP);
 }
 
-/// Lets a stopped child go on.
 pub(in crate::slots) fn resume(child: &Child) {
     signal(child, Signal::SIGCONT);
 }
 
 fn signal(child: &Child, signal: Signal) {
-    // A child whose end was not yet collected keeps its number, so this cannot hit another process.
+    // A child keeps its pid until it is reaped, so this cannot signal another process.
     let Some(pid) = pid(child) else { return };
-    match kill(pid, signal) {
-        // If it has ended, there is nothing to signal, and its end is about to be noticed.
-        Ok(()) | Err(_) => {}
-    }
+    // An error means that the child has exited, which the caller is about to notice.
+    _ = kill(pid, signal);
 }
 
 fn pid(child: &Child) -> Option<Pid> {
     child.id().and_then(|id| i32::try_from(id).ok()).map(Pid::from_raw)
 }
 
-/// How a process ended, in words, followed by its own last ones.
-pub(in crate::slots) fn end_in_words(status: Option<ExitStatus>, last_words: &str) -> String {
-    use std::os::unix::process::ExitStatusExt;
-    let signal = status.and_then(|status| status.signal());
-    let ending = match (signal, status.and_then(|status| status.code())) {
-        (Some(signal), _) => {
-            let name = Signal::try_from(signal).map_or("unknown", Signal::as_str);
-            format!("the slot died by signal {signal} ({name})")
-        }
-        (None, Some(code)) => format!("the slot ended with code {code}"),
-        (None, None) => "the slot is gone".to_owned(),
+pub(in crate::slots) fn describe_exit(status: ExitStatus) -> Option<String> {
+    let Some(signal) = status.signal() else {
+        return status.code().map(|code| format!("the program's process exited with code {code}"));
     };
-    if last_words.is_empty() { ending } else { format!("{ending}: {last_words}") }
+    let name = Signal::try_from(signal).map_or("unknown", Signal::as_str);
+    Some(format!("the program's process was killed by signal {signal} ({name})"))
 }
 
-/// Whether the system ended a process for using more CPU time than [`limit_cpu_time`] said.
-pub(in crate::slots) fn ended_by_cpu_limit(status: ExitStatus) -> bool {
-    use std::os::unix::process::ExitStatusExt;
+/// Whether the kernel killed the process for exceeding the limit set by [`limit_cpu_time`].
+pub(in crate::slots) fn is_cpu_limit_exit(status: ExitStatus) -> bool {
     status.signal() == Some(Signal::SIGXCPU as i32)
 }
 
-/// In the child, first of all: it does not outlive the worker, keeps nothing open but its pipes and its socket, what guests leave behind is not dumped, and
-/// if memory runs out the system takes a slot before it takes what the person at the machine is working with.
-pub(in crate::slots) fn settle() -> io::Result<()> {
-    // The system means the thread that started this process; a worker's threads last as long as the worker.
+/// The first step in a new slot. Ties its lifetime to the worker, closes inherited descriptors,
+/// disables core dumps, and makes the OOM killer prefer it to the owner's programs.
+pub(in crate::slots) fn init() -> io::Result<()> {
+    // This fires when the parent *thread* exits. A worker's threads last as long as the worker.
     #[cfg(target_os = "linux")]
     nix::sys::prctl::set_pdeathsig(Signal::SIGKILL)?;
     #[cfg(target_os = "linux")]
     nix::sys::prctl::set_name(&CString::new(NAME)?)?;
     close_inherited()?;
-    deafen()?;
+    block_shutdown_signals()?;
     setrlimit(Resource::RLIMIT_CORE, 0, 0)?;
     #[cfg(target_os = "linux")]
     std::fs::write("/proc/self/oom_score_adj", "1000")?;
     Ok(())
 }
 
-/// Keeps away the signals by which people and systems ask programs to end: a cluster's scheduler sends them to every
-/// process of a job, and what a slot computes could not be saved any more. The worker hears them, and its slots
-/// end with it.
-fn deafen() -> io::Result<()> {
-    let mut asked = SigSet::empty();
-    [Signal::SIGTERM, Signal::SIGINT, Signal::SIGUSR1, Signal::SIGUSR2]
-        .into_iter()
-        .for_each(|signal| asked.add(signal));
-    Ok(asked.thread_block()?)
+/// Blocks the signals that request a shutdown. A cluster scheduler sends them to every process of a
+/// job, which would kill a slot before it can checkpoint. The worker handles them instead.
+fn block_shutdown_signals() -> io::Result<()> {
+    let signals = [Signal::SIGTERM, Signal::SIGINT, Signal::SIGUSR1, Signal::SIGUSR2];
+    Ok(SigSet::from_iter(signals).thread_block()?)
 }
 
-/// In the child, while it has one thread: others inherit it.
-pub(in crate::slots) fn lowest_priority() -> io::Result<()> {
-    idle_class();
+/// Called in the slot while it has only one thread, so that later threads inherit the priority.
+pub(in crate::slots) fn lower_priority() -> io::Result<()> {
+    set_idle_class();
     #[cfg(target_os = "linux")]
-    crate::slots::autogroup::step_back(NICE_MAX);
+    crate::slots::autogroup::renice_session(NICE_MAX);
     Ok(rustix::process::setpriority_process(None, NICE_MAX)?)
 }
 
-/// Where the system has no such class or refuses it, the nice value remains.
+/// Requests `SCHED_IDLE`. If that fails, the nice value still applies.
 #[cfg(target_os = "linux")]
-fn idle_class() {
+fn set_idle_class() {
     use thread_priority::{
         NormalThreadSchedulePolicy, ThreadPriority, ThreadSchedulePolicy,
         set_thread_priority_and_policy, thread_native_id,
     };
     let idle = ThreadSchedulePolicy::Normal(NormalThreadSchedulePolicy::Idle);
-    // It also sets the nice value to 0, which fails if that was higher; the class is set then all the same.
+    // This also resets the nice value to 0, which fails if it was higher. The class is still set.
     drop(set_thread_priority_and_policy(thread_native_id(), ThreadPriority::Min, idle));
 }
 
 #[cfg(not(target_os = "linux"))]
-fn idle_class() {}
+fn set_idle_class() {}
 
-/// Closes what the worker got from whoever started it and handed on without knowing.
+/// Closes the descriptors that the worker inherited from its parent and leaked to the slot.
 fn close_inherited() -> io::Result<()> {
-    let mut open = Vec::new();
-    for entry in std::fs::read_dir(OPEN_FILES)? {
-        open.extend(entry?.file_name().to_str().and_then(|name| name.parse::<RawFd>().ok()));
+    let mut descriptors = Vec::new();
+    for entry in std::fs::read_dir(FD_FOLDER)? {
+        descriptors.extend(entry?.file_name().to_str().and_then(|name| name.parse::<RawFd>().ok()));
     }
-    for descriptor in open.into_iter().filter(|it| *it > 2) {
+    for descriptor in descriptors.into_iter().filter(|fd| *fd > 2) {
         match nix::unistd::close(descriptor) {
-            // One of them was the list itself.
+            // One of the descriptors was the directory listing, which is already closed.
             Ok(()) | Err(Errno::EBADF) => {}
             Err(error) => return Err(error.into()),
         }
@@ -200,7 +178,7 @@ fn close_inherited() -> io::Result<()> {
     Ok(())
 }
 
-/// In the child, before it compiles a large module: no more memory of its own than this. What is only reserved does not count.
+/// Limits the slot's private memory while it compiles. Reserved address space does not count.
 pub(in crate::slots) fn limit_memory(bytes: u64) -> io::Result<()> {
     // macOS counts the whole address space, which is hundreds of gigabytes from the start, and
     // refuses a lower limit with EINVAL.
@@ -211,8 +189,8 @@ pub(in crate::slots) fn limit_memory(bytes: u64) -> io::Result<()> {
     Ok(setrlimit(Resource::RLIMIT_DATA, bytes.min(hard), hard)?)
 }
 
-/// In the child, before each run: lets the system end this process somewhat after the worker should
-/// have, in case that the worker cannot.
+/// Sets the kernel's CPU time limit slightly above `limit`, in case the worker fails to enforce it.
+/// Called in the slot before each run.
 pub(in crate::slots) fn limit_cpu_time(limit: Duration) -> io::Result<()> {
     let usage = getrusage(UsageWho::RUSAGE_SELF)?;
     let used_s = usage.user_time().tv_sec() + usage.system_time().tv_sec();

@@ -1,5 +1,6 @@
-//! Notes that a slot may send which was taken over.
+//! Property tests with the arbitrary messages that a compromised slot could send.
 
+use manyhands_proto::convert::slot_note;
 use proptest::collection::vec;
 use proptest::prelude::*;
 use prost::Message as _;
@@ -56,9 +57,8 @@ fn outcome() -> impl Strategy<Value = v1::ended::Outcome> {
 }
 
 proptest! {
-    /// Whatever an end says, it makes no sense, or it is a report that says the same again.
     #[test]
-    fn an_end_is_refused_or_says_the_same_again(outcome in outcome(), hash in bytes(), log in bytes()) {
+    fn report_is_rejected_or_round_trips(outcome in outcome(), hash in bytes(), log in bytes()) {
         let ended = v1::Ended {
             outcome: Some(outcome),
             cpu_ms: 1,
@@ -67,12 +67,12 @@ proptest! {
             ..v1::Ended::default()
         };
         if let Ok(report) = to_report(ended) {
-            let again = from_report(report).encode_to_vec();
-            let Ok(v1::note::Note::Ended(ended)) = manyhands_proto::convert::slot_note(&again) else {
-                return Err(TestCaseError::fail("what it says again is no end"));
+            let encoded = from_report(report).encode_to_vec();
+            let Ok(v1::note::Note::Ended(ended)) = slot_note(&encoded) else {
+                return Err(TestCaseError::fail("the re-encoded note is not a report"));
             };
-            let last = from_report(to_report(ended).unwrap()).encode_to_vec();
-            prop_assert_eq!(last, again);
+            let reencoded = from_report(to_report(ended).unwrap()).encode_to_vec();
+            prop_assert_eq!(reencoded, encoded);
         }
     }
 }

@@ -14,9 +14,9 @@ use crate::process::{Process, stderr};
 
 pub(in crate::cluster) struct Servers {
     pub(super) primary: usize,
-    /// In front of each server.
+    /// The relay in front of each server.
     pub(super) valves: [Valve; 2],
-    /// The two servers', and PgBouncer's.
+    /// The ports of the two servers and of PgBouncer.
     ports: [u16; 3],
     _pooler: Process,
     dir: TempDir,
@@ -69,24 +69,24 @@ impl Servers {
         format!("postgres://grid@127.0.0.1:{}/shared", self.ports[2])
     }
 
-    /// One server, directly.
+    /// The URL of one server, bypassing the relay.
     pub(in crate::cluster) fn url_of(&self, server: usize) -> String {
         format!("postgres://grid@127.0.0.1:{}/grid", self.ports[server])
     }
 
-    /// As the primary's administrator.
+    /// Runs `sql` as the primary's administrator.
     pub(in crate::cluster) fn sql(&self, sql: &str) -> String {
         psql(&format!("postgres://admin@127.0.0.1:{}/postgres", self.ports[self.primary]), sql)
     }
 
     /// Starts a server, as a standby unless it is the primary.
     pub(in crate::cluster) fn start_server(&self, server: usize) {
-        let (own, other) = (self.ports[server], self.ports[1 - server]);
+        let (port, peer_port) = (self.ports[server], self.ports[1 - server]);
         let data = self.dir.path().join(server.to_string());
         let settings = format!(
-            "listen_addresses = '127.0.0.1'\nport = {own}\nunix_socket_directories = ''\n\
+            "listen_addresses = '127.0.0.1'\nport = {port}\nunix_socket_directories = ''\n\
              fsync = off\nwal_keep_size = 256MB\nwal_retrieve_retry_interval = 200ms\n\
-             primary_conninfo = 'host=127.0.0.1 port={other} user=admin'"
+             primary_conninfo = 'host=127.0.0.1 port={peer_port} user=admin'"
         );
         fs::write(data.join("postgresql.conf"), settings).unwrap();
         if server != self.primary {
@@ -114,8 +114,8 @@ impl Servers {
         self.require_standby();
     }
 
-    /// Makes the primary admit the grid only with a client certificate. Returns the paths of one
-    /// that is also the server's, and of its key.
+    /// Makes the primary require a client certificate. Returns the paths of a certificate, which
+    /// the server also uses, and of its key.
     pub(in crate::cluster) fn require_certificate(&self) -> [String; 2] {
         self.run(
             "openssl",

@@ -9,11 +9,11 @@ use crate::sql::Result;
 /// Rows are evicted in two generations, each of about this size.
 const GENERATION_BYTES: usize = 64 << 20;
 
-/// See the module. It also remembers that a row does not exist.
+/// A two-generation cache that also records missing rows.
 #[derive(Debug)]
 pub(super) struct Cache<K, V> {
     rows: RefCell<Rows<K, V>>,
-    /// Estimates the memory that a row points to.
+    /// Estimates a row's heap usage.
     heap_bytes: fn(&V) -> usize,
 }
 
@@ -33,7 +33,7 @@ impl<K: Copy + Ord, V: Clone> Cache<K, V> {
         Self { rows: RefCell::new(Rows { young, young_bytes, old, dirty }), heap_bytes }
     }
 
-    /// The row, from `load` on a miss.
+    /// Returns the row, calling `load` on a miss.
     pub(super) fn get(
         &self,
         key: K,
@@ -53,7 +53,7 @@ impl<K: Copy + Ord, V: Clone> Cache<K, V> {
         self.insert(key, Some(row));
     }
 
-    /// Caches a row that was just read from the database, if that evicts no other.
+    /// Caches a row that was just read from the database, unless the cache is full.
     pub(super) fn offer(&self, key: K, row: &V) {
         let rows = self.rows.borrow();
         if rows.young_bytes < GENERATION_BYTES && !rows.young.contains_key(&key) {
@@ -62,13 +62,12 @@ impl<K: Copy + Ord, V: Clone> Cache<K, V> {
         }
     }
 
-    /// The row, if it is cached.
     pub(super) fn peek(&self, key: K) -> Option<V> {
         let rows = self.rows.borrow();
         rows.young.get(&key).or_else(|| rows.old.get(&key))?.clone()
     }
 
-    /// Caches a row until [`Cache::drain_dirty`] hands it out.
+    /// Caches a modified row, which the next [`Cache::drain_dirty`] returns.
     pub(super) fn set_dirty(&self, key: K, row: V) {
         self.insert(key, Some(row));
         self.rows.borrow_mut().dirty.insert(key);
@@ -106,7 +105,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_rows_that_were_not_used_for_two_generations_are_loaded_again() {
+    fn rows_unused_for_two_generations_are_evicted() {
         let cache: Cache<u32, u32> = Cache::new(|_| GENERATION_BYTES);
         let get = |key| cache.get(key, || Ok(Some(0))).unwrap();
         cache.set_dirty(1, 10);

@@ -24,18 +24,18 @@ const LIVE_UNITS: &str = "
     where (state in (1, 6) or ready_at is not null or turn_host is not null or draw_at is not null)
     and id > ?1 order by id limit 100000";
 
-/// See the module.
 #[derive(Debug, Default)]
 pub(super) struct Index {
     pub(super) open_jobs: BTreeSet<JobId>,
     pub(super) validated: BTreeSet<UnitId>,
     pub(super) released: BTreeSet<UnitId>,
     pub(super) ready_at: Column<Timestamp>,
-    pub(super) turn_host: Column<HostId>,
+    /// The host that is assigned to audit each unit (the `turn_host` column).
+    pub(super) auditor: Column<HostId>,
     pub(super) draw_at: Column<Timestamp>,
-    /// Units that ever had a dispute, and the hosts that it waits for.
+    /// Every unit that has had a dispute, with the hosts whose responses are pending.
     pub(super) disputes: BTreeMap<UnitId, Vec<HostId>>,
-    called: BTreeSet<(HostId, UnitId)>,
+    pending_questions: BTreeSet<(HostId, UnitId)>,
 }
 
 /// A nullable column of the units, searchable by unit and by value.
@@ -68,14 +68,16 @@ impl<T: Copy + Ord> Column<T> {
         self.by_value.range((Bound::Excluded((value, LAST_UNIT)), Bound::Unbounded)).copied()
     }
 
-    /// The units with this value.
     pub(super) fn equal_to(&self, value: T) -> impl Iterator<Item = UnitId> {
-        units_of(&self.by_value, value)
+        units_with(&self.by_value, value)
     }
 }
 
-fn units_of<T: Copy + Ord>(pairs: &BTreeSet<(T, UnitId)>, of: T) -> impl Iterator<Item = UnitId> {
-    pairs.range((of, FIRST_UNIT)..=(of, LAST_UNIT)).map(|(_, unit)| *unit)
+fn units_with<T: Copy + Ord>(
+    pairs: &BTreeSet<(T, UnitId)>,
+    value: T,
+) -> impl Iterator<Item = UnitId> {
+    pairs.range((value, FIRST_UNIT)..=(value, LAST_UNIT)).map(|(_, unit)| *unit)
 }
 
 impl Index {
@@ -91,48 +93,44 @@ impl Index {
             for (id, state, ready_at, turn_host, draw_at) in page {
                 let time = |at: Option<i64>| at.map(|at| Timestamp(at.cast_unsigned()));
                 let host = turn_host.map(|host| HostId(host.cast_unsigned()));
-                index.set_unit(unit_id(id)?, state, time(ready_at), (host, time(draw_at)));
+                let id = unit_id(id)?;
+                index.set_state(id, state, time(ready_at));
+                index.auditor.set(id, host);
+                index.draw_at.set(id, time(draw_at));
             }
         }
         let sql = "select unit, host from dispute left join called using (unit)";
         for (unit, host) in db.list(sql, (), Ok::<(i64, Option<i64>), _>)? {
             let (unit, host) = (unit_id(unit)?, host.map(|host| HostId(host.cast_unsigned())));
             index.disputes.entry(unit).or_default().extend(host);
-            index.called.extend(host.map(|host| (host, unit)));
+            index.pending_questions.extend(host.map(|host| (host, unit)));
         }
         Ok(index)
     }
 
     pub(super) fn put_unit(&mut self, unit: &WorkUnit) {
-        let turn = (unit.turn.and_then(|turn| turn.host), unit.turn.map(|turn| turn.draw_at));
-        self.set_unit(unit.id, unit_state_column(&unit.state), unit.ready_at, turn);
+        self.set_state(unit.id, unit_state_column(&unit.state), unit.ready_at);
+        self.auditor.set(unit.id, unit.turn.and_then(|audit| audit.host));
+        self.draw_at.set(unit.id, unit.turn.map(|audit| audit.draw_at));
     }
 
-    fn set_unit(
-        &mut self,
-        id: UnitId,
-        state: i64,
-        ready_at: Option<Timestamp>,
-        (turn_host, draw_at): (Option<HostId>, Option<Timestamp>),
-    ) {
+    fn set_state(&mut self, id: UnitId, state: i64, ready_at: Option<Timestamp>) {
         set_member(&mut self.validated, id, state == VALIDATED);
         set_member(&mut self.released, id, state == RELEASED);
         self.ready_at.set(id, ready_at);
-        self.turn_host.set(id, turn_host);
-        self.draw_at.set(id, draw_at);
     }
 
     pub(super) fn put_dispute(&mut self, dispute: &Dispute) {
-        let hosts: Vec<HostId> = dispute.called().collect();
+        let hosts: Vec<HostId> = dispute.called().collect(); // notified of a question
         for host in self.disputes.insert(dispute.unit, hosts.clone()).unwrap_or_default() {
-            self.called.remove(&(host, dispute.unit));
+            self.pending_questions.remove(&(host, dispute.unit));
         }
-        self.called.extend(hosts.into_iter().map(|host| (host, dispute.unit)));
+        self.pending_questions.extend(hosts.into_iter().map(|host| (host, dispute.unit)));
     }
 
-    /// The units about which a host is called.
-    pub(super) fn calling(&self, host: HostId) -> impl Iterator<Item = UnitId> {
-        units_of(&self.called, host)
+    /// The units whose disputes await a response from `host`.
+    pub(super) fn disputes_awaiting(&self, host: HostId) -> impl Iterator<Item = UnitId> {
+        units_with(&self.pending_questions, host)
     }
 }
 

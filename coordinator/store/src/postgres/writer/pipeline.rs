@@ -18,7 +18,7 @@ use crate::sql::{Result, Sql, ToSql, Value, Visit};
 /// How long a transaction or a query may take.
 const TIMEOUT: Duration = Duration::from_secs(30);
 
-/// The application name of a writer's session, before its epoch.
+/// The prefix of a writer's `application_name`; the epoch follows.
 const NAME: &str = "manyhands leader ";
 
 /// Ends the sessions of earlier leaders. A frozen one may hold locks in an open transaction.
@@ -29,7 +29,7 @@ const EVICT: &str = "
 
 type Statement = (Cow<'static, str>, Vec<Param>);
 
-/// A transaction on its way to the database. It fails if any earlier one has failed.
+/// A pending commit. It fails if any earlier commit has failed.
 #[derive(Clone, Debug)]
 pub struct Commit(Shared<BoxFuture<'static, std::result::Result<(), String>>>);
 
@@ -37,25 +37,26 @@ impl Commit {
     /// Blocks until the transaction is durable.
     ///
     /// # Errors
-    /// If it may not be. Only a new [`Writer`](super::Writer) shows whether it was committed.
+    ///
+    /// If the outcome is unknown. Only a new [`Writer`](super::Writer) can tell if it committed.
     pub fn wait(&self) -> Result<()> {
         block_on(self.0.clone()).map_err(message)
     }
 }
 
-/// See the module. It never reconnects.
+/// A pipelined connection, fenced by the leader's epoch. It never reconnects.
 #[derive(Debug)]
 pub(super) struct Pipeline {
     session: Arc<Session>,
     epoch: i64,
     queue: RefCell<Vec<Statement>>,
-    /// Whether a query has made the transaction begin early.
+    /// Whether `begin` was already sent, because a query ran before the commit.
     is_open: Cell<bool>,
     last: Commit,
 }
 
 impl Pipeline {
-    /// Connects, and raises the fence. From then on no earlier epoch commits anything.
+    /// Connects and raises the fencing token to `epoch`, after which earlier leaders cannot commit.
     pub(super) fn open(url: &DatabaseUrl, epoch: u64) -> Result<Self> {
         let epoch = epoch.cast_signed();
         let session = block_on(within(TIMEOUT, async {
@@ -87,10 +88,10 @@ impl Pipeline {
         }
     }
 
-    /// Starts to commit what was written, after the previous transaction, and does not wait.
+    /// Starts committing the queued writes after the previous transaction, without blocking.
     pub(super) fn commit(&mut self) -> Commit {
         let mut statements = self.take_queue();
-        // Without writes the fence is checked too: a former leader must not answer from its cache.
+        // Check the fence even without writes: a former leader must not reply from its cache.
         let last = if self.is_open.take() { ("commit".into(), Vec::new()) } else { self.fence() };
         statements.push(last);
         let (session, previous) = (Arc::clone(&self.session), self.last.0.clone());
@@ -125,7 +126,7 @@ impl Pipeline {
         }
     }
 
-    /// The queued statements, behind the fence if they are the first of their transaction.
+    /// Drains the queue, prepending `begin` and the fence check if no transaction is open.
     fn take_queue(&self) -> Vec<Statement> {
         let mut statements = self.queue.take();
         if !statements.is_empty() && !self.is_open.replace(true) {
@@ -153,24 +154,24 @@ impl Sql for Pipeline {
     }
 }
 
-/// Sends all statements without waiting for answers in between.
+/// Sends all statements without waiting for responses in between.
 async fn send(session: &Session, statements: Vec<Statement>) -> Result<()> {
     let mut prepared = Vec::with_capacity(statements.len());
     for (sql, params) in statements {
         prepared.push((session.prepare(&sql).await?, params));
     }
-    let mut answers = Vec::with_capacity(prepared.len());
+    let mut responses = Vec::with_capacity(prepared.len());
     for (statement, params) in &prepared {
-        // The first poll sends it. If it cannot be encoded, the commit behind it must not be sent.
-        let mut answer = Box::pin(session.link.client.execute_raw(statement, params));
-        match poll_immediate(&mut answer).await {
-            Some(answered) => drop(answered.map_err(failed)?),
-            None => answers.push(answer),
+        // The first poll sends the statement. If encoding fails, the commit must not be sent.
+        let mut response = Box::pin(session.link.client.execute_raw(statement, params));
+        match poll_immediate(&mut response).await {
+            Some(result) => drop(result.map_err(failed)?),
+            None => responses.push(response),
         }
     }
-    // `commit` also succeeds when it rolls back, so every answer counts.
-    for answer in answers {
-        answer.await.map_err(failed)?;
+    // `commit` reports success even if it rolls back, so check every response.
+    for response in responses {
+        response.await.map_err(failed)?;
     }
     Ok(())
 }

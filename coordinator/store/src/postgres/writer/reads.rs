@@ -1,4 +1,6 @@
-//! The engine's reads on the leader: frequent ones from memory, the others from the database.
+//! The engine's reads on the leader: frequent ones from memory, the others from the database. The
+//! [`Store`] trait documents each method. In its names, a `turn` is an audit assignment, a `part`
+//! is a host's audit counts in a job, and `standing` means trusted.
 
 use std::collections::BTreeMap;
 use std::ops::Bound;
@@ -54,7 +56,7 @@ impl Store for Writer {
     }
 
     fn job(&self, id: JobId) -> Result<Option<Job>> {
-        self.memory.jobs.get(id, || self.database()?.job(id))
+        self.cached_job(id)
     }
 
     fn jobs_open(&self, limit: usize) -> Result<Vec<Job>> {
@@ -120,11 +122,11 @@ impl Store for Writer {
     }
 
     fn units_of_turn(&self, host: HostId, limit: usize) -> Result<Vec<WorkUnit>> {
-        self.indexed_units(self.memory.index.turn_host.equal_to(host).take(limit))
+        self.indexed_units(self.memory.index.auditor.equal_to(host).take(limit))
     }
 
     fn turns_of(&self, host: HostId, limit: usize) -> Result<usize> {
-        Ok(self.memory.index.turn_host.equal_to(host).take(limit).count())
+        Ok(self.memory.index.auditor.equal_to(host).take(limit).count())
     }
 
     fn units_to_draw(&self, now: Timestamp, limit: usize) -> Result<Vec<UnitId>> {
@@ -144,7 +146,7 @@ impl Store for Writer {
     }
 
     fn disputes_calling(&self, host: HostId, limit: usize) -> Result<Vec<UnitId>> {
-        Ok(self.memory.index.calling(host).take(limit).collect())
+        Ok(self.memory.index.disputes_awaiting(host).take(limit).collect())
     }
 
     fn host(&self, id: HostId) -> Result<Option<Host>> {
@@ -159,7 +161,7 @@ impl Store for Writer {
         }
     }
 
-    /// A new leader reads all hosts, and then each of them asks for work.
+    /// Also warms the cache: a new leader reads all hosts just before they request work.
     fn hosts(&self, after: Option<HostId>, limit: usize) -> Result<Vec<Host>> {
         let hosts = self.database()?.hosts(after, limit)?;
         for host in &hosts {
@@ -175,14 +177,14 @@ impl Store for Writer {
         seen_since: Timestamp,
         limit: usize,
     ) -> Result<usize> {
-        match self.memory.standing.has(compared_min, seen_since, limit) {
+        match self.memory.trusted.covers(compared_min, seen_since, limit) {
             true => Ok(limit),
             false => self.database()?.parties_of_standing(compared_min, seen_since, limit),
         }
     }
 
     fn part(&self, job: JobId, host: HostId) -> Result<Option<HostJobStats>> {
-        self.memory.parts.get((job, host), || self.database()?.part(job, host))
+        self.memory.job_stats.get((job, host), || self.database()?.part(job, host))
     }
 
     fn account(&self, key: &Key) -> Result<Option<Account>> {
@@ -190,8 +192,7 @@ impl Store for Writer {
     }
 
     fn stored_bytes(&self, submitter: &Key) -> Result<u64> {
-        let load = || self.database()?.stored_bytes(submitter).map(Some);
-        Ok(self.memory.stored_bytes.get(*submitter, load)?.unwrap_or(0))
+        self.cached_stored_bytes(submitter)
     }
 
     fn ledger_head(&self) -> Result<Head> {
@@ -201,9 +202,10 @@ impl Store for Writer {
     uncached! {
         job_by_manifest(manifest: &Digest) -> Option<Job>;
         jobs(submitter: Option<&Key>, before: Option<JobId>, limit: usize) -> Vec<Job>;
-        jobs_settling(limit: usize) -> Vec<Job>;
+        jobs_settling(limit: usize) -> Vec<Job>; // jobs that are drawing their final audits
         jobs_swept(limit: usize) -> Vec<Job>;
         updates(limit: usize) -> Vec<Update>;
+        // The units that a host voted on.
         units_vouched(host: HostId, from: UnitId, limit: usize) -> Vec<UnitId>;
         disputes(after: Option<UnitId>, limit: usize) -> Vec<Dispute>;
         disputes_due(now: Timestamp, limit: usize) -> Vec<UnitId>;
@@ -217,9 +219,9 @@ impl Store for Writer {
         volunteer_by_name(name: &str) -> Option<Volunteer>;
         invite(token: &Digest) -> Option<Invite>;
         invites(after: Option<&Digest>, limit: usize) -> Vec<Invite>;
-        acts(before: Option<u64>, limit: usize) -> Vec<AuditLogEntry>;
+        acts(before: Option<u64>, limit: usize) -> Vec<AuditLogEntry>; // the audit log
         accounts(after: Option<&Key>, limit: usize) -> Vec<Account>;
         ledger(skip: u64, limit: usize) -> Vec<LedgerRow>;
-        vouchers(job: JobId, limit: usize) -> Vec<Voucher>;
+        vouchers(job: JobId, limit: usize) -> Vec<Voucher>; // each host's credit in a job
     }
 }

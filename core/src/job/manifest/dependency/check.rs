@@ -7,9 +7,9 @@ use super::{Dependencies, Dependency, DependencyError, Origin, Predecessor, Sele
 use crate::base::limits::INPUTS_MAX;
 use crate::base::path;
 use crate::job::manifest::axis::Axis;
-use crate::job::manifest::{Draft, ManifestError, Source, check, kept, profile};
+use crate::job::manifest::{Draft, ManifestError, Source, check, output_pattern, profile};
 
-/// Checks what depends on the rest of the manifest. There must be a dependency.
+/// Checks a non-empty list of dependencies against the rest of the manifest.
 pub(in crate::job::manifest) fn against_draft(
     dependencies: &Dependencies,
     draft: &Draft,
@@ -26,7 +26,7 @@ pub(in crate::job::manifest) fn against_draft(
     if inputs > INPUTS_MAX as u64 {
         return Err(DependencyError::FanIn(inputs).into());
     }
-    dependencies.list.iter().try_for_each(|it| one(it, dependencies, draft))?;
+    dependencies.list.iter().try_for_each(|it| check_one(it, dependencies, draft))?;
     let firsts = dependencies.list.iter().filter_map(Dependency::first).count();
     if draft.secret.is_some() {
         check::private_count(draft.inputs.len() + firsts)?;
@@ -36,14 +36,18 @@ pub(in crate::job::manifest) fn against_draft(
     paths(dependencies, draft, false)
 }
 
-fn one(dependency: &Dependency, all: &Dependencies, draft: &Draft) -> Result<(), ManifestError> {
+fn check_one(
+    dependency: &Dependency,
+    all: &Dependencies,
+    draft: &Draft,
+) -> Result<(), ManifestError> {
     let output = &dependency.output;
     path::check(output)
         .map_err(|source| ManifestError::Path { field: "input.output".to_owned(), source })?;
     match &dependency.origin {
         Origin::Previous { .. } => {
-            if output != kept::STDOUT
-                && !draft.outputs.iter().any(|it| kept::stands_for(it, output))
+            if output != output_pattern::STDOUT
+                && !draft.outputs.iter().any(|it| output_pattern::matches(it, output))
             {
                 return Err(DependencyError::NotKept(output.clone()).into());
             }

@@ -13,7 +13,7 @@ pub struct Dependency {
     pub origin: Origin,
     /// The name of their output.
     pub output: String,
-    /// Where the program finds it; `None` for its standard input. If a unit has several
+    /// The input's path; `None` for the standard input. If a unit has several
     /// predecessors, this is a folder, or a template with placeholders for the gathered axes.
     pub path: Option<String>,
 }
@@ -23,14 +23,14 @@ pub struct Dependency {
 pub enum Origin {
     /// The unit one step earlier on the job's first axis, which counts the generations.
     Previous {
-        /// What the first generation reads instead.
+        /// The file that the first generation reads instead.
         first: Option<Source>,
     },
     /// Units of another job.
     Stage {
         /// The digest of that job's manifest.
         manifest: Digest,
-        /// Which of its units.
+        /// Selects the predecessors among that job's units.
         selection: Selection,
         /// Whether only the first generation has this input.
         is_first_only: bool,
@@ -44,7 +44,7 @@ pub enum Selection {
     Grid(Vec<AxisMatch>),
     /// An explicit graph.
     Listed {
-        /// How many units the other job has.
+        /// The number of units in the other job.
         units_total: u32,
         /// Pairs of a unit and a predecessor, in ascending order.
         pairs: Vec<(u32, u32)>,
@@ -54,7 +54,7 @@ pub enum Selection {
 /// Which positions on an axis of the other job a unit reads.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum AxisMatch {
-    /// Its own position on this job's axis of that number.
+    /// The unit's own position on the axis of this job that has the given index.
     Same(usize),
     /// One position.
     At {
@@ -68,14 +68,14 @@ pub enum AxisMatch {
 }
 
 impl Dependency {
-    /// Whether a unit may have several predecessors through it.
+    /// Whether a unit may have several predecessors through this dependency.
     #[must_use]
     pub fn gathers(&self) -> bool {
         matches!(self.origin, Origin::Stage { selection: Selection::Listed { .. }, .. })
             || self.gathered_axes().next().is_some()
     }
 
-    /// The manifest of the job that it reads, unless that is its own job.
+    /// The manifest digest of the predecessors' job; `None` if they are in the same job.
     #[must_use]
     pub fn source(&self) -> Option<Digest> {
         match self.origin {

@@ -7,7 +7,7 @@ use crate::job::shape::GridAxis;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Edges {
     Previous { generation_units: u32, units_total: u32 },
-    Grid { own: Side, source: Side, source_units: u32 },
+    Grid { target: Side, source: Side, source_units: u32 },
     Listed { forward: Vec<(u32, u32)>, backward: Vec<(u32, u32)>, source_units: u32 },
 }
 
@@ -24,14 +24,14 @@ pub(super) struct Side {
 
 impl Edges {
     pub(super) fn new(lengths: &[u32], origin: &Origin) -> Result<Self, DependencyError> {
-        let (own, units_total) = grid(lengths)?;
+        let (target, units_total) = grid(lengths)?;
         match origin {
             Origin::Previous { .. } => {
-                let generations = own.first().ok_or(DependencyError::NoGenerations)?;
+                let generations = target.first().ok_or(DependencyError::NoGenerations)?;
                 Ok(Self::Previous { generation_units: generations.stride, units_total })
             }
             Origin::Stage { selection: Selection::Grid(matches), is_first_only, .. } => {
-                Self::of_grid(&own, matches, *is_first_only)
+                Self::from_grid(&target, matches, *is_first_only)
             }
             Origin::Stage {
                 selection: Selection::Listed { units_total: source_units, pairs },
@@ -50,38 +50,38 @@ impl Edges {
         }
     }
 
-    fn of_grid(
-        own_axes: &[GridAxis],
+    fn from_grid(
+        target_axes: &[GridAxis],
         matches: &[AxisMatch],
         is_first_only: bool,
     ) -> Result<Self, DependencyError> {
         let length = |it: &AxisMatch| match it {
-            AxisMatch::Same(number) => own_axes.get(*number).map_or(0, |axis| axis.count),
+            AxisMatch::Same(number) => target_axes.get(*number).map_or(0, |axis| axis.count),
             AxisMatch::At { position, length } if position < length => *length,
             AxisMatch::At { .. } => 0,
             AxisMatch::All(axis) => u32::try_from(axis.values.count()).unwrap_or(0),
         };
         let (source_axes, source_units) = grid(&matches.iter().map(length).collect::<Vec<_>>())?;
-        let mut unused: Vec<Option<GridAxis>> = own_axes.iter().copied().map(Some).collect();
+        let mut unused: Vec<Option<GridAxis>> = target_axes.iter().copied().map(Some).collect();
         let mut take = |number: usize| {
             unused.get_mut(number).and_then(Option::take).ok_or(DependencyError::Axes)
         };
-        let (mut own, mut source) = (Side::default(), Side::default());
+        let (mut target, mut source) = (Side::default(), Side::default());
         if is_first_only {
-            own.pinned.push((take(0)?, 0));
+            target.pinned.push((take(0)?, 0));
         }
         for (axis, matched) in source_axes.into_iter().zip(matches) {
             match matched {
                 AxisMatch::Same(number) => {
-                    own.shared.push(take(*number)?);
+                    target.shared.push(take(*number)?);
                     source.shared.push(axis);
                 }
                 AxisMatch::At { position, .. } => source.pinned.push((axis, *position)),
                 AxisMatch::All(_) => source.free.push(axis),
             }
         }
-        own.free = unused.into_iter().flatten().collect();
-        Ok(Self::Grid { own, source, source_units })
+        target.free = unused.into_iter().flatten().collect();
+        Ok(Self::Grid { target, source, source_units })
     }
 
     pub(super) fn generation_units(&self) -> Option<u32> {
@@ -102,20 +102,20 @@ impl Edges {
     pub(super) fn fan_in(&self, index: u32) -> u32 {
         match self {
             Self::Previous { generation_units, .. } => u32::from(index >= *generation_units),
-            Self::Grid { own, source, .. } => {
-                if own.has(index) {
+            Self::Grid { target, source, .. } => {
+                if target.contains(index) {
                     source.width()
                 } else {
                     0
                 }
             }
             Self::Listed { forward, .. } => {
-                u32::try_from(of(forward, index).len()).unwrap_or(u32::MAX)
+                u32::try_from(pairs_from(forward, index).len()).unwrap_or(u32::MAX)
             }
         }
     }
 
-    /// The most predecessors that a unit has.
+    /// The largest number of predecessors of any unit.
     pub(super) fn fan_in_max(&self) -> u64 {
         match self {
             Self::Previous { .. } => 1,
@@ -131,8 +131,10 @@ impl Edges {
             Self::Previous { generation_units, .. } => {
                 index.checked_sub(*generation_units).filter(|_| nth == 0)
             }
-            Self::Grid { own, source, .. } => own.to(source, index, nth),
-            Self::Listed { forward, .. } => of(forward, index).get(nth as usize).map(|pair| pair.1),
+            Self::Grid { target, source, .. } => target.linked_unit(source, index, nth),
+            Self::Listed { forward, .. } => {
+                pairs_from(forward, index).get(nth as usize).map(|pair| pair.1)
+            }
         }
     }
 
@@ -141,16 +143,16 @@ impl Edges {
             Self::Previous { generation_units, units_total } => {
                 index.checked_add(*generation_units).filter(|next| nth == 0 && next < units_total)
             }
-            Self::Grid { own, source, .. } => source.to(own, index, nth),
+            Self::Grid { target, source, .. } => source.linked_unit(target, index, nth),
             Self::Listed { backward, .. } => {
-                of(backward, index).get(nth as usize).map(|pair| pair.1)
+                pairs_from(backward, index).get(nth as usize).map(|pair| pair.1)
             }
         }
     }
 }
 
 impl Side {
-    fn has(&self, index: u32) -> bool {
+    fn contains(&self, index: u32) -> bool {
         self.pinned.iter().all(|(axis, position)| axis.value(index) == *position)
     }
 
@@ -159,12 +161,12 @@ impl Side {
     }
 
     /// The `nth` unit of the other side that is connected with the unit `index` of this one.
-    fn to(&self, other: &Self, index: u32, nth: u32) -> Option<u32> {
-        if !self.has(index) || nth >= other.width() {
+    fn linked_unit(&self, other: &Self, index: u32, nth: u32) -> Option<u32> {
+        if !self.contains(index) || nth >= other.width() {
             return None;
         }
         let shared = self.shared.iter().zip(&other.shared);
-        let shared = shared.map(|(here, there)| here.value(index) * there.stride);
+        let shared = shared.map(|(axis, other_axis)| axis.value(index) * other_axis.stride);
         let pinned = other.pinned.iter().map(|(axis, position)| position * axis.stride);
         let free = other.free.iter().rev().scan(nth, |rest, axis| {
             let position = *rest % axis.count;
@@ -188,7 +190,7 @@ fn grid(lengths: &[u32]) -> Result<(Vec<GridAxis>, u32), DependencyError> {
 }
 
 /// The sorted pairs that begin with `index`.
-fn of(pairs: &[(u32, u32)], index: u32) -> &[(u32, u32)] {
+fn pairs_from(pairs: &[(u32, u32)], index: u32) -> &[(u32, u32)] {
     let from = pairs.partition_point(|pair| pair.0 < index);
     &pairs[from..pairs.partition_point(|pair| pair.0 <= index)]
 }

@@ -68,7 +68,7 @@ impl Dependencies {
         self.predecessors_from(index, 0)
     }
 
-    /// The same without the first `skip`, at a cost that does not grow with `skip`.
+    /// Like [`Self::predecessors`], but skips the first `skip` without iterating over them.
     pub fn predecessors_from(
         &self,
         index: u32,
@@ -90,13 +90,13 @@ impl Dependencies {
         self.edges.get(dependency)?.dependent(predecessor, nth)
     }
 
-    /// How many units the job has that a dependency reads.
+    /// The number of units in the job that a dependency reads from.
     #[must_use]
     pub fn source_units(&self, dependency: usize) -> u32 {
         self.edges.get(dependency).map_or(0, Edges::source_units)
     }
 
-    /// Where the program finds an input; `None` for its standard input.
+    /// The path of an input; `None` for the standard input.
     #[must_use]
     pub fn path(&self, input: Predecessor) -> Option<String> {
         let dependency = &self.list[input.dependency];

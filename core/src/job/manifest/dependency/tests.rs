@@ -1,16 +1,15 @@
-//! Edges against their definition, paths, and limits.
+//! Tests of dependency edges, input paths and limits.
 
 use std::collections::BTreeSet;
 
 use super::*;
-use crate::job::manifest::Axis;
-use crate::job::manifest::Values;
+use crate::job::manifest::{Axis, Values};
 
 fn axis(name: &str, count: i64) -> Axis {
     Axis { name: name.to_owned(), values: Values::Range { start: 1, end: count, step: 1 } }
 }
 
-fn of_stage(selection: Selection, is_first_only: bool, path: &str) -> Dependency {
+fn on_stage(selection: Selection, is_first_only: bool, path: &str) -> Dependency {
     let origin = Origin::Stage { manifest: Digest::of(b"stage"), selection, is_first_only };
     Dependency { origin, output: "out".to_owned(), path: Some(path.to_owned()) }
 }
@@ -21,13 +20,13 @@ fn grid(is_first_only: bool, path: &str) -> Dependencies {
     let matches = vec![at, AxisMatch::Same(3), AxisMatch::All(axis("k", 2)), AxisMatch::Same(1)];
     Dependencies::new(
         vec![2, 5, 7, 3],
-        vec![of_stage(Selection::Grid(matches), is_first_only, path)],
+        vec![on_stage(Selection::Grid(matches), is_first_only, path)],
     )
     .unwrap()
 }
 
 #[test]
-fn both_directions_have_the_edges_of_the_definition() {
+fn forward_and_backward_edges_match_definition() {
     for is_first_only in [false, true] {
         let dependencies = grid(is_first_only, "all");
         let all = (0..210).flat_map(|unit| (0..120).map(move |source| (unit, source)));
@@ -63,10 +62,10 @@ fn a_scan_can_resume_at_any_predecessor() {
     let listed = Selection::Listed { units_total: 9, pairs: vec![(0, 1), (1, 2), (1, 8)] };
     let previous = Dependency {
         origin: Origin::Previous { first: None },
-        ..of_stage(listed.clone(), false, "p")
+        ..on_stage(listed.clone(), false, "p")
     };
     let dependencies =
-        Dependencies::new(vec![2], vec![previous, of_stage(listed, false, "l")]).unwrap();
+        Dependencies::new(vec![2], vec![previous, on_stage(listed, false, "l")]).unwrap();
     let units =
         |skip| dependencies.predecessors_from(1, skip).map(|it| it.unit).collect::<Vec<_>>();
     assert_eq!([0, 1, 2, 3].map(units), [vec![0, 2, 8], vec![2, 8], vec![8], vec![]]);
@@ -75,7 +74,7 @@ fn a_scan_can_resume_at_any_predecessor() {
 #[test]
 fn edges_that_do_not_fit_are_refused() {
     let error = |lengths: &[u32], selection| {
-        Dependencies::new(lengths.to_vec(), vec![of_stage(selection, false, "p")]).unwrap_err()
+        Dependencies::new(lengths.to_vec(), vec![on_stage(selection, false, "p")]).unwrap_err()
     };
     for matches in [
         vec![AxisMatch::Same(1)],
@@ -95,7 +94,7 @@ fn edges_that_do_not_fit_are_refused() {
 }
 
 #[test]
-fn a_question_covers_the_inputs_of_dependent_units_only() {
+fn question_digest_covers_inputs_of_dependent_units() {
     let [manifest, a, b] = [b"m", b"a", b"b"].map(|it| Digest::of(it));
     assert_eq!(question(manifest, None), manifest);
     assert_eq!(BTreeSet::from([None, Some(a), Some(b)].map(|it| question(manifest, it))).len(), 3);

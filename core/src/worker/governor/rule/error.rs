@@ -1,112 +1,112 @@
-//! What can be wrong with a rule, and where.
+//! Errors from parsing a rule.
 
 use crate::worker::governor::reading::Gauge;
 
-/// A rule that makes no sense.
+/// A parse error with its position.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{line}:{column}: {problem}")]
 pub struct RuleError {
-    /// Line of the rule's text, counted from 1.
+    /// Line within the rule's text, starting at 1.
     pub line: usize,
-    /// Character of the line, counted from 1.
+    /// Column in characters, starting at 1.
     pub column: usize,
-    /// What is wrong there.
+    /// The cause.
     pub problem: Problem,
 }
 
-/// What is wrong at some place of a rule.
+/// The cause of a [`RuleError`].
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Problem {
-    /// Something else had to be there.
-    #[error("{found} where {wanted} belongs")]
+    /// An unexpected token.
+    #[error("expected {wanted}, found {found}")]
     Expected {
-        /// What is there, in words.
+        /// A description of the actual token.
         found: String,
-        /// What had to be.
+        /// A description of the expected tokens.
         wanted: &'static str,
     },
-    /// A character that no rule has.
-    #[error("`{0}` means nothing here")]
+    /// A character that starts no token.
+    #[error("unexpected character `{0}`")]
     Character(char),
-    /// A text that does not end.
-    #[error("the text has no closing `\"`")]
+    /// An unterminated quoted name.
+    #[error("the quoted name has no closing `\"`")]
     Unclosed,
-    /// Nothing can be asked by that word.
+    /// A word that starts no condition.
     #[error(
-        "`{0}` is neither a sensor, nor a fact, nor a day: the sensors are {sensors} and sensor \
-         \"NAME\"; the facts on battery, in use, full screen, in call, metered and program \"NAME\" \
-         runs",
+        "unknown condition `{0}`; expected a day, a sensor ({sensors}, sensor \"NAME\") or a \
+         state (on battery, in use, full screen, in call, metered, program \"NAME\" runs)",
         sensors = gauges()
     )]
     UnknownSensor(String),
-    /// The owner provides no such sensor.
-    #[error("no sensor \"{0}\" is provided: name its file in [sensors]")]
+    /// A custom sensor that is not configured.
+    #[error("unknown sensor \"{0}\"; under [sensors] in the settings, name the file to read")]
     NoSuchSensor(String),
-    /// Not a unit of this gauge.
-    #[error("{found} after a number for `{gauge}`: its units are {}", units(gauge))]
+    /// A missing or invalid unit.
+    #[error("expected a unit for `{gauge}` ({}), found {found}", units(gauge))]
     Unit {
-        /// What is there, in words.
+        /// A description of the actual token.
         found: String,
-        /// For which one.
+        /// The gauge being compared.
         gauge: Gauge,
     },
-    /// A number that is not a whole one of thousandths, or too large.
-    #[error(
-        "`{0}` is not a number that can be used here: at most 12 digits, 3 of them after the point"
-    )]
+    /// A number that is malformed, too large or too precise.
+    #[error("invalid number `{0}`: use at most 9 digits before the point and 3 after it")]
     Number(String),
-    /// A threshold that this gauge never has.
-    #[error("`{gauge}` is from {} to {}", gauge.scale().bounds.0, gauge.scale().bounds.1)]
+    /// A threshold outside the gauge's range.
+    #[error("`{gauge}` must be from {}", range(gauge))]
     Bounds {
-        /// Which one.
+        /// The gauge being compared.
         gauge: Gauge,
     },
-    /// A comparison that is true of no value.
-    #[error("`{gauge}` is from {} to {}: this is never so", gauge.scale().bounds.0, gauge.scale().bounds.1)]
+    /// A comparison that no value in the gauge's range satisfies.
+    #[error("this comparison is never true: `{gauge}` ranges from {}", range(gauge))]
     Never {
-        /// Of which gauge.
+        /// The gauge being compared.
         gauge: Gauge,
     },
-    /// `until` leads on instead of back.
-    #[error(
-        "`until` is on the wrong side: after `{side} {at}` it has to be `until {other}`, and no further than {at}"
-    )]
+    /// The `until` value is on the triggering side of the threshold.
+    #[error("after `{side} {at}`, write `until {other} {at}`, or `{other}` a value beyond that")]
     WrongSide {
-        /// The threshold's own side.
+        /// The threshold's comparison operator.
         side: char,
-        /// The threshold, in its gauge's first unit.
+        /// The threshold, in the gauge's base unit.
         at: String,
-        /// The side of `until`.
+        /// The operator that `until` needs.
         other: char,
     },
-    /// `until` is about a number, and there is not exactly one.
-    #[error("`until` needs exactly one comparison before it, and here are {0}")]
+    /// `until` follows this number of comparisons instead of exactly one.
+    #[error("`until` needs exactly one comparison before it, found {0}")]
     UntilWhat(usize),
-    /// No such time.
+    /// An invalid time of day.
     #[error("`{0}` is not a time of day: write 00:00 to 24:00")]
     Time(String),
-    /// A window that never lasts.
-    #[error("a window from {0} to {0} is no time at all; for a whole day, name only the day")]
+    /// A time window whose start equals its end.
+    #[error("the time window {0}-{0} is empty; for a whole day, write only the day")]
     EmptyWindow(String),
-    /// Not so many.
-    #[error("{what} must be {least} to {most}, in whole numbers; for none, write `pause`")]
+    /// A core count or percentage that is out of range.
+    #[error("{what} must be a whole number from {least} to {most}; use `pause` to stop entirely")]
     Count {
-        /// Of what.
+        /// The name of the quantity.
         what: &'static str,
-        /// The least.
+        /// The minimum.
         least: i64,
-        /// The most.
+        /// The maximum.
         most: i64,
     },
-    /// A name that nothing can have.
-    #[error("a name has 1 to 128 bytes and no control characters")]
+    /// An invalid sensor or program name.
+    #[error("a name must be 1 to 128 bytes long and contain no control characters")]
     Name,
-    /// Too long.
-    #[error("a rule has at most {0} bytes")]
+    /// The rule exceeds this number of bytes.
+    #[error("the rule is too long: the limit is {0} bytes")]
     TooLong(usize),
-    /// Too much.
-    #[error("a rule has at most {0} conditions, and as many windows")]
+    /// The rule exceeds this number of conditions or time windows.
+    #[error("a rule can have at most {0} conditions, each with at most {0} time windows")]
     TooMany(usize),
+}
+
+fn range(gauge: &Gauge) -> String {
+    let (min, max) = gauge.scale().bounds;
+    format!("{min} to {max}")
 }
 
 fn gauges() -> String {

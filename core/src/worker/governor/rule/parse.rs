@@ -1,4 +1,4 @@
-//! Reads a rule by its grammar, one function for each part of it.
+//! Recursive-descent parser for rules.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -14,21 +14,21 @@ use crate::worker::governor::reading::{Fact, Gauge, Name};
 /// Words that may follow a number without a unit.
 const AFTER_QUANTITY: [&str; 6] = ["and", "or", "until", "pause", "use", "no"];
 
-/// Most cores that a rule may speak of.
+/// Maximum core count in a rule.
 const CORES_MAX: i64 = 4_096;
 
 impl Rule {
-    /// Reads the rule `name`; `sensors` are those that the owner provides.
+    /// Parses a rule. `sensors` are the names of the configured custom sensors.
     ///
     /// # Errors
-    /// [`RuleError`], with line and column.
+    /// If the text is not a valid rule.
     pub fn parse(name: &str, text: &str, sensors: &BTreeSet<Name>) -> Result<Self, RuleError> {
         let mut parser = Parser { tokens: tokens(text)?, at: 0, sensors };
         parser.word("when", "`when`")?;
         let mut conditions = vec![parser.condition()?];
-        while parser.takes("and") {
+        while parser.eat("and") {
             if conditions.len() == CONDITIONS_MAX {
-                return Err(parser.here().wrong(Problem::TooMany(CONDITIONS_MAX)));
+                return Err(parser.peek().error(Problem::TooMany(CONDITIONS_MAX)));
             }
             conditions.push(parser.condition()?);
         }
@@ -36,7 +36,7 @@ impl Rule {
         if parser.is_at("until") {
             parser.until(&mut conditions)?;
         }
-        if parser.here().kind != Kind::End {
+        if parser.peek().kind != Kind::End {
             return Err(parser.expected("the end of the rule"));
         }
         let text = text.split_whitespace().collect::<Vec<_>>().join(" ");
@@ -51,56 +51,56 @@ struct Parser<'a> {
 }
 
 impl Parser<'_> {
-    /// The word that is next. The last one, [`Kind::End`], is never passed.
-    fn here(&self) -> &Token {
+    /// The next token. The parser never advances past the final [`Kind::End`].
+    fn peek(&self) -> &Token {
         &self.tokens[self.at]
     }
 
-    fn pass(&mut self) {
+    fn advance(&mut self) {
         self.at = (self.at + 1).min(self.tokens.len() - 1);
     }
 
     fn expected(&self, wanted: &'static str) -> RuleError {
-        self.here().wrong(Problem::Expected { found: self.here().shown(), wanted })
+        self.peek().error(Problem::Expected { found: self.peek().describe(), wanted })
     }
 
     fn is_at(&self, expected: &str) -> bool {
-        self.here().word() == Some(expected)
+        self.peek().word() == Some(expected)
     }
 
-    fn takes(&mut self, expected: &str) -> bool {
+    fn eat(&mut self, expected: &str) -> bool {
         let is_at = self.is_at(expected);
         if is_at {
-            self.pass();
+            self.advance();
         }
         is_at
     }
 
     fn word(&mut self, expected: &str, wanted: &'static str) -> Result<(), RuleError> {
-        if self.takes(expected) { Ok(()) } else { Err(self.expected(wanted)) }
+        if self.eat(expected) { Ok(()) } else { Err(self.expected(wanted)) }
     }
 
-    /// Takes all of `words`, or none of them.
-    fn takes_all(&mut self, words: &str) -> bool {
-        let begun_at = self.at;
-        let all = words.split(' ').all(|word| self.takes(word));
+    /// Consumes all of the space-separated `words`, or nothing.
+    fn eat_phrase(&mut self, words: &str) -> bool {
+        let start_index = self.at;
+        let all = words.split(' ').all(|word| self.eat(word));
         if !all {
-            self.at = begun_at;
+            self.at = start_index;
         }
         all
     }
 
-    fn takes_symbol(&mut self, symbol: char) -> bool {
-        let is_at = self.here().kind == Kind::Symbol(symbol);
+    fn eat_symbol(&mut self, symbol: char) -> bool {
+        let is_at = self.peek().kind == Kind::Symbol(symbol);
         if is_at {
-            self.pass();
+            self.advance();
         }
         is_at
     }
 
     fn condition(&mut self) -> Result<Condition, RuleError> {
         let test = self.test()?;
-        let or_unknown = self.takes("or");
+        let or_unknown = self.eat("or");
         if or_unknown {
             self.word("unknown", "`unknown`")?;
         }
@@ -108,63 +108,63 @@ impl Parser<'_> {
     }
 
     fn test(&mut self) -> Result<Test, RuleError> {
-        let negated = self.takes("not");
+        let negated = self.eat("not");
         if let Some(fact) = self.fact()? {
             return Ok(Test::Fact { fact, negated });
         }
         if let Some(hours) = self.hours()? {
             return Ok(Test::During { hours, negated });
         }
-        let begun = self.here().clone();
+        let start = self.peek().clone();
         match self.gauge()? {
             Some(_) if negated => {
-                let wanted = "a fact, a day or a time (numbers are compared with `>` and `<`)";
-                Err(begun.wrong(Problem::Expected { found: begun.shown(), wanted }))
+                let wanted = "a state, a day or a time (`not` cannot precede a sensor)";
+                Err(start.error(Problem::Expected { found: start.describe(), wanted }))
             }
-            Some(gauge) => self.threshold(gauge).map(Test::Beyond),
-            None => Err(match begun.word() {
-                Some(word) => begun.wrong(Problem::UnknownSensor(word.to_owned())),
-                None => self.expected("a sensor, a fact, a day or a time"),
+            Some(gauge) => self.threshold(gauge).map(Test::Threshold),
+            None => Err(match start.word() {
+                Some(word) => start.error(Problem::UnknownSensor(word.to_owned())),
+                None => self.expected("a sensor, a state, a day or a time"),
             }),
         }
     }
 
     fn fact(&mut self) -> Result<Option<Fact>, RuleError> {
-        if self.takes("program") {
+        if self.eat("program") {
             let fact = Fact::Program(self.name("the program's name in quotation marks")?);
             return self.word("runs", "`runs`").map(|()| Some(fact));
         }
-        Ok(Fact::ALL.into_iter().find(|fact| self.takes_all(&fact.to_string())))
+        Ok(Fact::ALL.into_iter().find(|fact| self.eat_phrase(&fact.to_string())))
     }
 
     fn gauge(&mut self) -> Result<Option<Gauge>, RuleError> {
-        if self.takes("sensor") {
-            let named = self.here().clone();
+        if self.eat("sensor") {
+            let name_token = self.peek().clone();
             let name = self.name("the sensor's name in quotation marks")?;
             if !self.sensors.contains(&name) {
-                return Err(named.wrong(Problem::NoSuchSensor(name.to_string())));
+                return Err(name_token.error(Problem::NoSuchSensor(name.to_string())));
             }
             return Ok(Some(Gauge::Sensor(name)));
         }
-        Ok(Gauge::ALL.into_iter().find(|gauge| self.takes_all(&gauge.to_string())))
+        Ok(Gauge::ALL.into_iter().find(|gauge| self.eat_phrase(&gauge.to_string())))
     }
 
     fn name(&mut self, wanted: &'static str) -> Result<Name, RuleError> {
-        let Kind::Quoted(name) = &self.here().kind else { return Err(self.expected(wanted)) };
+        let Kind::Quoted(name) = &self.peek().kind else { return Err(self.expected(wanted)) };
         let has_length = (1..=NAME_BYTES_MAX).contains(&name.len());
         if !has_length || name.chars().any(char::is_control) {
-            return Err(self.here().wrong(Problem::Name));
+            return Err(self.peek().error(Problem::Name));
         }
         let name = Arc::from(name.as_str());
-        self.pass();
+        self.advance();
         Ok(name)
     }
 
     fn side(&mut self) -> Result<Side, RuleError> {
-        if self.takes_symbol('>') {
+        if self.eat_symbol('>') {
             return Ok(Side::Above);
         }
-        if self.takes_symbol('<') {
+        if self.eat_symbol('<') {
             return Ok(Side::Below);
         }
         Err(self.expected("`>` or `<`"))
@@ -172,55 +172,55 @@ impl Parser<'_> {
 
     fn threshold(&mut self, gauge: Gauge) -> Result<Threshold, RuleError> {
         let side = self.side()?;
-        let number = self.here().clone();
+        let number = self.peek().clone();
         let at = self.quantity(&gauge)?;
-        let (least, most) = gauge.scale().bounds;
-        let (least, most) = (least * 1_000, most * 1_000);
-        // Never further than half of the way to nothing: a small threshold has a small margin.
+        let (min, max) = gauge.scale().bounds;
+        let (min, max) = (min * 1_000, max * 1_000);
+        // Cap the margin at half the threshold, so that a small threshold can still release.
         let margin = gauge.scale().margin.min(at.abs() / 2);
-        let (is_never, back) = match side {
-            Side::Above => (at >= most, (at - margin).max(least)),
-            Side::Below => (at <= least, (at + margin).min(most)),
+        let (is_never, release_at) = match side {
+            Side::Above => (at >= max, (at - margin).max(min)),
+            Side::Below => (at <= min, (at + margin).min(max)),
         };
         if is_never {
-            return Err(number.wrong(Problem::Never { gauge }));
+            return Err(number.error(Problem::Never { gauge }));
         }
-        Ok(Threshold { gauge, side, at, back })
+        Ok(Threshold { gauge, side, at, release_at })
     }
 
-    /// A number with its unit, in thousandths of the gauge's first unit.
+    /// Parses a number and its unit, into thousandths of the gauge's base unit.
     fn quantity(&mut self, gauge: &Gauge) -> Result<i64, RuleError> {
-        let begun = self.here().clone();
-        let is_negative = self.takes_symbol('-');
-        let Kind::Number(number) = self.here().kind else { return Err(self.expected("a number")) };
-        self.pass();
+        let start = self.peek().clone();
+        let is_negative = self.eat_symbol('-');
+        let Kind::Number(number) = self.peek().kind else { return Err(self.expected("a number")) };
+        self.advance();
         let scale = gauge.scale();
-        let unit = self.here().word().filter(|word| !AFTER_QUANTITY.contains(word));
+        let unit = self.peek().word().filter(|word| !AFTER_QUANTITY.contains(word));
         let unit = unit.unwrap_or_default().to_owned();
         let Some((_, factor)) = scale.units.iter().find(|(known, _)| *known == unit) else {
-            let found = if unit.is_empty() { "no unit".to_owned() } else { self.here().shown() };
-            return Err(self.here().wrong(Problem::Unit { found, gauge: gauge.clone() }));
+            let found = if unit.is_empty() { "no unit".to_owned() } else { self.peek().describe() };
+            return Err(self.peek().error(Problem::Unit { found, gauge: gauge.clone() }));
         };
         if !unit.is_empty() {
-            self.pass();
+            self.advance();
         }
-        let (least, most) = scale.bounds;
+        let (min, max) = scale.bounds;
         let value = number.saturating_mul(*factor) * if is_negative { -1 } else { 1 };
-        if (least * 1_000..=most * 1_000).contains(&value) {
+        if (min * 1_000..=max * 1_000).contains(&value) {
             return Ok(value);
         }
-        Err(begun.wrong(Problem::Bounds { gauge: gauge.clone() }))
+        Err(start.error(Problem::Bounds { gauge: gauge.clone() }))
     }
 
     fn hours(&mut self) -> Result<Option<Hours>, RuleError> {
         let mut windows = Vec::new();
         while let Some(window) = self.window()? {
             windows.push(window);
-            if !self.takes_symbol(',') {
+            if !self.eat_symbol(',') {
                 return Ok(Some(Hours(windows)));
             }
             if windows.len() == CONDITIONS_MAX {
-                return Err(self.here().wrong(Problem::TooMany(CONDITIONS_MAX)));
+                return Err(self.peek().error(Problem::TooMany(CONDITIONS_MAX)));
             }
         }
         if windows.is_empty() { Ok(None) } else { Err(self.expected("a day or a time")) }
@@ -229,7 +229,7 @@ impl Parser<'_> {
     fn window(&mut self) -> Result<Option<Window>, RuleError> {
         let mut days = Days::NONE;
         while let Some(from) = self.day() {
-            let to = if self.takes_symbol('-') {
+            let to = if self.eat_symbol('-') {
                 self.day()
                     .ok_or_else(|| self.expected("a day: mon, tue, wed, thu, fri, sat, sun"))?
             } else {
@@ -237,101 +237,101 @@ impl Parser<'_> {
             };
             days = days.with(from, to);
         }
-        let Kind::Time(from) = self.here().kind else {
+        let Kind::Time(from) = self.peek().kind else {
             let (from, to) = (Minute(0), Minute(1440));
             return Ok((days != Days::NONE).then_some(Window { days, from, to }));
         };
-        let begun = self.here().clone();
-        self.pass();
-        if !self.takes_symbol('-') {
-            return Err(self.expected("`-` and the end of the window"));
+        let start = self.peek().clone();
+        self.advance();
+        if !self.eat_symbol('-') {
+            return Err(self.expected("`-` and an end time"));
         }
-        let Kind::Time(to) = self.here().kind else {
-            return Err(self.expected("the end of the window, such as 06:00"));
+        let Kind::Time(to) = self.peek().kind else {
+            return Err(self.expected("an end time, such as 06:00"));
         };
-        self.pass();
+        self.advance();
         if from == to {
-            return Err(begun.wrong(Problem::EmptyWindow(from.to_string())));
+            return Err(start.error(Problem::EmptyWindow(from.to_string())));
         }
         let days = if days == Days::NONE { Days::ALL } else { days };
         Ok(Some(Window { days, from, to }))
     }
 
     fn day(&mut self) -> Option<usize> {
-        (0..DAYS.len()).find(|day| self.takes(DAYS[*day]))
+        (0..DAYS.len()).find(|day| self.eat(DAYS[*day]))
     }
 
     fn action(&mut self) -> Result<Action, RuleError> {
-        if self.takes("pause") {
+        if self.eat("pause") {
             return Ok(Action::Pause);
         }
-        if self.takes("no") {
+        if self.eat("no") {
             return self.word("network", "`network`").map(|()| Action::NoNetwork);
         }
-        if !self.takes("use") {
+        if !self.eat("use") {
             return Err(self.expected("`and`, `pause`, `use` or `no network`"));
         }
-        let number = self.here().clone();
+        let number = self.peek().clone();
         let Kind::Number(thousandths) = number.kind else { return Err(self.expected("a number")) };
-        self.pass();
-        let whole = |what, most| {
+        self.advance();
+        let whole_number = |what, most| {
             let problem = Problem::Count { what, least: 1, most };
             let count = thousandths / 1_000;
-            let is_one = thousandths % 1_000 == 0 && (1..=most).contains(&count);
-            if is_one { Ok(count) } else { Err(number.wrong(problem)) }
+            let is_valid = thousandths % 1_000 == 0 && (1..=most).contains(&count);
+            if is_valid { Ok(count) } else { Err(number.error(problem)) }
         };
-        if self.takes("core") || self.takes("cores") {
-            let count = u32::try_from(whole("cores", CORES_MAX)?).unwrap_or(u32::MAX);
+        if self.eat("core") || self.eat("cores") {
+            let count = u32::try_from(whole_number("cores", CORES_MAX)?).unwrap_or(u32::MAX);
             return Ok(Action::Use(Cores::Count(count)));
         }
         self.word("%", "`cores` or `%`")?;
         self.word("of", "`of cores` or `of cpu`")?;
-        let percent = u8::try_from(whole("a share in percent", 100)?).unwrap_or(100);
-        if self.takes("cores") {
+        let percent = u8::try_from(whole_number("the percentage", 100)?).unwrap_or(100);
+        if self.eat("cores") {
             return Ok(Action::Use(Cores::Percent(percent)));
         }
         self.word("cpu", "`cores` or `cpu`").map(|()| Action::CpuPercent(percent))
     }
 
-    /// `until`, which is about the only comparison that there is.
+    /// Parses an `until` clause, and applies it to the rule's only comparison.
     fn until(&mut self, conditions: &mut [Condition]) -> Result<(), RuleError> {
-        let until = self.here().clone();
-        self.pass();
+        let until = self.peek().clone();
+        self.advance();
         let thresholds = conditions.iter_mut().filter_map(|condition| match &mut condition.test {
-            Test::Beyond(threshold) => Some(threshold),
+            Test::Threshold(threshold) => Some(threshold),
             Test::Fact { .. } | Test::During { .. } => None,
         });
         let mut thresholds: Vec<&mut Threshold> = thresholds.collect();
         let [threshold] = thresholds.as_mut_slice() else {
-            return Err(until.wrong(Problem::UntilWhat(thresholds.len())));
+            return Err(until.error(Problem::UntilWhat(thresholds.len())));
         };
-        let begun = self.here().clone();
+        let start = self.peek().clone();
         let side = self.side()?;
-        let back = self.quantity(&threshold.gauge)?;
-        let (least, most) = threshold.gauge.scale().bounds;
-        // The first value for which it is so.
-        let (leads_back, first) = match threshold.side {
-            Side::Above => (side == Side::Below && back <= threshold.at, back - 1),
-            Side::Below => (side == Side::Above && back >= threshold.at, back + 1),
+        let release_at = self.quantity(&threshold.gauge)?;
+        let (min, max) = threshold.gauge.scale().bounds;
+        // `first` is the first value that satisfies the `until` clause.
+        let (is_valid_release, first) = match threshold.side {
+            Side::Above => (side == Side::Below && release_at <= threshold.at, release_at - 1),
+            Side::Below => (side == Side::Above && release_at >= threshold.at, release_at + 1),
         };
-        if !leads_back {
+        if !is_valid_release {
             let (side, other) = match threshold.side {
                 Side::Above => ('>', '<'),
                 Side::Below => ('<', '>'),
             };
-            let at = shown(threshold.at, &threshold.gauge);
-            return Err(begun.wrong(Problem::WrongSide { side, at, other }));
+            let at = format_value(threshold.at, &threshold.gauge);
+            return Err(start.error(Problem::WrongSide { side, at, other }));
         }
-        if !(least * 1_000..=most * 1_000).contains(&first) {
-            return Err(begun.wrong(Problem::Never { gauge: threshold.gauge.clone() }));
+        if !(min * 1_000..=max * 1_000).contains(&first) {
+            return Err(start.error(Problem::Never { gauge: threshold.gauge.clone() }));
         }
-        threshold.back = first;
+        threshold.release_at = first;
         Ok(())
     }
 }
 
-/// A value of a gauge in its first unit.
-pub(in crate::worker::governor) fn shown(thousandths: i64, gauge: &Gauge) -> String {
+/// Formats a gauge's value in its base unit.
+pub(in crate::worker::governor) fn format_value(thousandths: i64, gauge: &Gauge) -> String {
     let (unit, _) = gauge.scale().units[0];
     let sign = if thousandths < 0 { "-" } else { "" };
     let (whole, rest) = (thousandths.unsigned_abs() / 1_000, thousandths.unsigned_abs() % 1_000);

@@ -1,15 +1,14 @@
-//! The words of a rule, each with its place.
+//! Tokenizer for rules.
 
 use super::error::{Problem, RuleError};
 use crate::worker::governor::hours::Minute;
 
-/// Longest text of a rule.
+/// Maximum length of a rule's text, in bytes.
 pub const RULE_BYTES_MAX: usize = 1_024;
 
-/// Most digits of a number. So it fits, in thousandths and of any unit.
+/// Maximum digits of a number in thousandths, so that no unit conversion overflows.
 const DIGITS_MAX: usize = 12;
 
-/// One word.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Token {
     pub(super) kind: Kind,
@@ -17,7 +16,6 @@ pub(super) struct Token {
     pub(super) column: usize,
 }
 
-/// What a word is.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Kind {
     /// Letters, `%` or `°C`.
@@ -26,38 +24,38 @@ pub(super) enum Kind {
     Number(i64),
     /// A time of day.
     Time(Minute),
-    /// What stands between quotation marks.
+    /// The text between quotation marks.
     Quoted(String),
     /// One of `> < , -`.
     Symbol(char),
-    /// Nothing more.
+    /// The end of the input.
     End,
 }
 
 impl Token {
-    pub(super) const fn wrong(&self, problem: Problem) -> RuleError {
+    pub(super) const fn error(&self, problem: Problem) -> RuleError {
         RuleError { line: self.line, column: self.column, problem }
     }
 
-    /// The word, if it is one of letters.
+    /// The text of a [`Kind::Word`].
     pub(super) fn word(&self) -> Option<&str> {
         if let Kind::Word(word) = &self.kind { Some(word) } else { None }
     }
 
-    /// The word, as errors show it.
-    pub(super) fn shown(&self) -> String {
+    /// Describes the token for an error message.
+    pub(super) fn describe(&self) -> String {
         match &self.kind {
             Kind::Word(word) => format!("`{word}`"),
             Kind::Number(_) => "a number".to_owned(),
             Kind::Time(minute) => format!("`{minute}`"),
             Kind::Quoted(text) => format!("`\"{text}\"`"),
             Kind::Symbol(symbol) => format!("`{symbol}`"),
-            Kind::End => "the end".to_owned(),
+            Kind::End => "the end of the rule".to_owned(),
         }
     }
 }
 
-/// Characters that are still to be read, and the place of the next.
+/// The remaining input and its position.
 struct Reader<'a> {
     rest: std::iter::Peekable<std::str::Chars<'a>>,
     line: usize,
@@ -75,10 +73,10 @@ impl Reader<'_> {
         Some(char)
     }
 
-    /// All that follows and satisfies `belongs`.
-    fn take(&mut self, belongs: impl Fn(char) -> bool) -> String {
+    /// Consumes characters while `predicate` holds.
+    fn take(&mut self, predicate: impl Fn(char) -> bool) -> String {
         let mut taken = String::new();
-        while self.rest.peek().is_some_and(|char| belongs(*char)) {
+        while self.rest.peek().is_some_and(|char| predicate(*char)) {
             taken.extend(self.next());
         }
         taken
@@ -89,7 +87,7 @@ impl Reader<'_> {
     }
 }
 
-/// All words of a text, [`Kind::End`] the last.
+/// Splits `text` into tokens. The last is always [`Kind::End`].
 pub(super) fn tokens(text: &str) -> Result<Vec<Token>, RuleError> {
     if text.len() > RULE_BYTES_MAX {
         let problem = Problem::TooLong(RULE_BYTES_MAX);
@@ -127,16 +125,16 @@ fn kind(reader: &mut Reader<'_>) -> Result<Kind, Problem> {
             reader.next();
             Kind::Word(first.to_string())
         }
-        _ if belongs_to_word(first) => Kind::Word(reader.take(belongs_to_word)),
+        _ if is_word_char(first) => Kind::Word(reader.take(is_word_char)),
         _ => return Err(Problem::Character(first)),
     })
 }
 
-fn belongs_to_word(char: char) -> bool {
+fn is_word_char(char: char) -> bool {
     char.is_alphabetic() || char == '°'
 }
 
-/// A number or a time: both begin with digits.
+/// Reads a number or a time of day, which both start with digits.
 fn number(reader: &mut Reader<'_>) -> Result<Kind, Problem> {
     let whole = reader.take(|char| char.is_ascii_digit());
     if reader.has(':') {
@@ -146,21 +144,21 @@ fn number(reader: &mut Reader<'_>) -> Result<Kind, Problem> {
             .map(Kind::Time)
             .ok_or_else(|| Problem::Time(format!("{whole}:{minutes}")));
     }
-    let mut shown = whole.clone();
+    let mut literal = whole.clone();
     let mut fraction = String::new();
     if reader.has('.') {
         reader.next();
         fraction = reader.take(|char| char.is_ascii_digit());
-        shown = format!("{whole}.{fraction}");
+        literal = format!("{whole}.{fraction}");
         if fraction.is_empty() {
-            return Err(Problem::Number(shown));
+            return Err(Problem::Number(literal));
         }
     }
     if fraction.len() > 3 || whole.len() + 3 > DIGITS_MAX {
-        return Err(Problem::Number(shown));
+        return Err(Problem::Number(literal));
     }
     let thousandths = format!("{whole}{fraction:0<3}").parse().ok();
-    thousandths.map(Kind::Number).ok_or(Problem::Number(shown))
+    thousandths.map(Kind::Number).ok_or(Problem::Number(literal))
 }
 
 fn time(hours: &str, minutes: &str) -> Option<Minute> {

@@ -1,124 +1,124 @@
-//! Rules at work: which of them hold, with the memory that hysteresis needs.
+//! Evaluates rules against sensor readings, keeping the state that hysteresis needs.
 
 use super::{Action, Rule};
 use crate::base::time::Span;
 use crate::worker::governor::hours::LocalTime;
 use crate::worker::governor::reading::{Fact, Gauge, Name, Readings};
 
-/// What was known of a condition still counts so long after its sensor has fallen silent.
+/// How long a condition keeps its last value after its sensor stops reporting.
 pub(in crate::worker::governor) const SILENCE_MAX: Span = Span::minutes(5);
 
-/// All rules, and what each of their conditions was at last.
+/// All rules and their current state.
 #[derive(Clone, Debug, Default)]
 pub struct Watch {
-    rules: Vec<Watched>,
+    rules: Vec<RuleState>,
 }
 
 #[derive(Clone, Debug)]
-struct Watched {
+struct RuleState {
     rule: Rule,
-    memories: Vec<Memory>,
+    conditions: Vec<ConditionState>,
     holds: Option<bool>,
 }
 
-/// One condition as it was when it was last known.
+/// A condition's last known value.
 #[derive(Clone, Copy, Debug, Default)]
-struct Memory {
-    held: bool,
-    /// Since the worker's start; `None` if it was never known.
+struct ConditionState {
+    value: bool,
+    /// The uptime of the last reading; `None` if there is none.
     known_at: Option<Span>,
 }
 
 impl Watch {
-    /// Nothing is known yet.
+    /// Starts with every rule's state unknown.
     #[must_use]
     pub fn new(rules: Vec<Rule>) -> Self {
-        let watched = |rule: Rule| {
-            let memories = vec![Memory::default(); rule.conditions.len()];
-            Watched { rule, memories, holds: None }
+        let state = |rule: Rule| {
+            let conditions = vec![ConditionState::default(); rule.conditions.len()];
+            RuleState { rule, conditions, holds: None }
         };
-        Self { rules: rules.into_iter().map(watched).collect() }
+        Self { rules: rules.into_iter().map(state).collect() }
     }
 
-    /// Looks at the machine; `uptime` is since the worker's start.
-    pub fn look(&mut self, uptime: Span, now: LocalTime, readings: &Readings) {
-        for watched in &mut self.rules {
-            watched.look(uptime, now, readings);
+    /// Evaluates all rules. `uptime` is the time since the worker started.
+    pub fn evaluate(&mut self, uptime: Span, now: LocalTime, readings: &Readings) {
+        for state in &mut self.rules {
+            state.evaluate(uptime, now, readings);
         }
     }
 
-    /// The rules that hold, in their order.
+    /// The active rules, in their configured order.
     pub fn holding(&self) -> impl Iterator<Item = &Rule> {
-        self.rules.iter().filter(|watched| watched.holds == Some(true)).map(|it| &it.rule)
+        self.rules.iter().filter(|state| state.holds == Some(true)).map(|it| &it.rule)
     }
 
-    /// The first rule that holds and takes away so.
+    /// The first active rule whose action matches.
     pub(in crate::worker::governor) fn first(
         &self,
-        takes: impl Fn(Action) -> bool,
+        matches: impl Fn(Action) -> bool,
     ) -> Option<&Rule> {
-        self.holding().find(|rule| takes(rule.action))
+        self.holding().find(|rule| matches(rule.action))
     }
 
-    /// The rules that have no effect because nothing tells whether they hold.
-    pub fn blind(&self) -> impl Iterator<Item = &Rule> {
-        self.rules.iter().filter(|watched| watched.holds.is_none()).map(|it| &it.rule)
+    /// The rules that are inactive because a sensor value is unknown.
+    pub fn inactive_rules(&self) -> impl Iterator<Item = &Rule> {
+        self.rules.iter().filter(|state| state.holds.is_none()).map(|it| &it.rule)
     }
 
-    /// The rule of that name.
+    /// Looks up a rule by name.
     #[must_use]
     pub fn rule(&self, name: &Name) -> Option<&Rule> {
-        self.rules.iter().map(|watched| &watched.rule).find(|rule| rule.name() == name)
+        self.rules.iter().map(|state| &state.rule).find(|rule| rule.name() == name)
     }
 
-    /// Gauges that any rule asks for.
+    /// The gauges that any rule reads.
     pub fn gauges(&self) -> impl Iterator<Item = &Gauge> {
-        self.rules.iter().flat_map(|watched| watched.rule.gauges())
+        self.rules.iter().flat_map(|state| state.rule.gauges())
     }
 
-    /// Programs that any rule asks for.
+    /// The program names that any rule refers to.
     pub fn programs(&self) -> impl Iterator<Item = &Name> {
-        let facts = self.rules.iter().flat_map(|watched| watched.rule.facts());
+        let facts = self.rules.iter().flat_map(|state| state.rule.facts());
         facts.filter_map(|fact| if let Fact::Program(name) = fact { Some(name) } else { None })
     }
 }
 
-impl Watched {
-    fn look(&mut self, uptime: Span, now: LocalTime, readings: &Readings) {
-        let conditions = self.rule.conditions.iter().zip(&mut self.memories);
-        let each = conditions.map(|(condition, memory)| {
-            let seen = condition.test.holds(memory.held, readings, now);
-            memory.take(seen, uptime).or_else(|| condition.or_unknown.then_some(true))
+impl RuleState {
+    fn evaluate(&mut self, uptime: Span, now: LocalTime, readings: &Readings) {
+        let conditions = self.rule.conditions.iter().zip(&mut self.conditions);
+        let results = conditions.map(|(condition, last)| {
+            let current = condition.test.holds(last.value, readings, now);
+            last.update(current, uptime).or_else(|| condition.or_unknown.then_some(true))
         });
-        self.holds = all(each);
+        self.holds = all(results);
     }
 }
 
-impl Memory {
-    /// What counts: what is seen, or what was seen not long ago.
-    fn take(&mut self, seen: Option<bool>, uptime: Span) -> Option<bool> {
-        if let Some(held) = seen {
-            *self = Self { held, known_at: Some(uptime) };
-            return seen;
+impl ConditionState {
+    /// Returns the current value, or else the last one if it is recent.
+    fn update(&mut self, current: Option<bool>, uptime: Span) -> Option<bool> {
+        if let Some(value) = current {
+            *self = Self { value, known_at: Some(uptime) };
+            return current;
         }
         let known_at = self.known_at?;
         if uptime.minus(known_at) <= SILENCE_MAX {
-            return Some(self.held);
+            return Some(self.value);
         }
         *self = Self::default();
         None
     }
 }
 
-/// Whether all hold: no, if any does not; unknown, if it depends on one that is. It asks for each.
+/// Three-valued AND. It does not short-circuit, since evaluating a condition updates its state.
 fn all(conditions: impl Iterator<Item = Option<bool>>) -> Option<bool> {
-    let mut sum = Some(true);
+    let mut result = Some(true);
     for holds in conditions {
-        sum = match (sum, holds) {
+        result = match (result, holds) {
             (Some(false), _) | (_, Some(false)) => Some(false),
             (None, _) | (_, None) => None,
             (Some(true), Some(true)) => Some(true),
         };
     }
-    sum
+    result
 }

@@ -1,16 +1,16 @@
-//! What was exchanged with other workers.
+//! Peer-to-peer traffic counters.
 
-/// Bytes of blobs that were exchanged with other workers, the coordinator not among them.
+/// Blob bytes exchanged with other workers, excluding the coordinator.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Exchanged {
-    /// Sent to them.
+    /// Bytes uploaded.
     pub given_bytes: u64,
-    /// Received from them.
+    /// Bytes downloaded.
     pub taken_bytes: u64,
 }
 
 impl Exchanged {
-    /// Both together.
+    /// Saturating sum.
     #[must_use]
     pub const fn plus(self, more: Self) -> Self {
         Self {

@@ -1,0 +1,30 @@
+//! One module for each command, with its arguments, help text and implementation.
+
+pub(crate) mod adjust;
+pub(crate) mod cancel;
+pub(crate) mod check;
+pub(crate) mod completions;
+pub(crate) mod coordinator;
+pub(crate) mod delete;
+pub(crate) mod demo;
+pub(crate) mod evidence;
+pub(crate) mod fetch;
+pub(crate) mod host;
+pub(crate) mod hosts;
+pub(crate) mod invite;
+pub(crate) mod invites;
+pub(crate) mod jobs;
+pub(crate) mod join;
+pub(crate) mod ledger;
+pub(crate) mod log;
+pub(crate) mod project;
+pub(crate) mod receipt;
+pub(crate) mod retry;
+pub(crate) mod revoke;
+pub(crate) mod scientist;
+pub(crate) mod scientists;
+pub(crate) mod site;
+pub(crate) mod submit;
+pub(crate) mod verify;
+pub(crate) mod watch;
+pub(crate) mod why;

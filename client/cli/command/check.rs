@@ -1,0 +1,351 @@
+//! `manyhands check`: runs units of a job on this machine as the grid would, and compares them with
+//! the scientist's native build.
+
+mod checkpoint;
+mod compare;
+mod findings;
+mod format;
+mod hints;
+mod native;
+mod report;
+mod sample;
+mod save;
+mod scratch;
+mod show;
+mod show_checkpoint;
+mod show_native;
+mod workflow;
+
+use std::collections::BTreeSet;
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use bytes::Bytes;
+use clap::Args;
+use manyhands::job_file::{JobFile, Workflow};
+use manyhands_console::failure::Failure;
+use manyhands_console::signals::Signals;
+use manyhands_console::terminal::{Terminal, plain};
+use manyhands_core::job::manifest::Manifest;
+use manyhands_core::job::private::JobSecret;
+use manyhands_worker::guest;
+use manyhands_worker::sandbox::{Outcome, RunReport, Unit};
+
+use self::checkpoint::CheckpointRow;
+use self::compare::{Agreement, Rules};
+use self::findings::Findings;
+use self::native::NativeProgram;
+use self::report::CheckRow;
+use self::sample::{NativeRow, SampleRow};
+use self::save::save_outputs;
+use self::workflow::{LocalWorkflow, blocking};
+use super::submit;
+use crate::context::Context;
+use crate::parse::parse_value;
+
+/// Maximum value of `--samples`.
+const SAMPLES_MAX: u32 = 1_000;
+
+/// Minimum time between the starts of two native runs, so that `time(NULL)` differs.
+const RERUN_GAP: Duration = Duration::from_millis(1_100);
+
+/// The exit code of a shell command that was interrupted.
+const INTERRUPTED: i32 = 130;
+
+/// Run one unit of a job twice on this machine, and compare the outputs
+///
+/// The program runs in the same sandbox as on a volunteer's machine, and nothing is uploaded. If it
+/// supports checkpoints, the second run is interrupted and resumed. With --native, sample units
+/// also run with your native build, in a scratch folder with copies of their inputs, and must give
+/// the same results. For a workflow, one unit of each stage runs, for up to two generations.
+#[derive(Debug, Args)]
+#[command(after_help = "Example: manyhands check examples/mersenne/job.toml --unit 12")]
+pub(crate) struct Check {
+    /// The job file
+    #[arg(value_name = "JOB.toml")]
+    job_file: PathBuf,
+    /// Check only this stage of a workflow, after running the units that it needs
+    #[arg(long, value_name = "NAME")]
+    stage: Option<String>,
+    /// Index of the unit to run, counted from 0 [default: the first unit]
+    #[arg(long, value_name = "N", conflicts_with = "set", value_parser = parse_value::<u32>)]
+    unit: Option<u32>,
+    /// Run the first unit whose parameter (axis or table column) has this value; can be repeated
+    #[arg(long, value_name = "NAME=VALUE", value_parser = parse_assignment)]
+    set: Vec<(String, String)>,
+    /// Compare the results with this native build of the program
+    #[arg(long, value_name = "PROGRAM")]
+    native: Option<PathBuf>,
+    /// Number of units to compare, evenly spaced from the first to the last
+    #[arg(long, value_name = "N", default_value_t = 3, value_parser = samples)]
+    #[arg(requires = "native", conflicts_with_all = ["unit", "set"])]
+    samples: u32,
+    /// Relative difference allowed between two printed floats; 0 allows none
+    #[arg(long, value_name = "X", default_value = "1e-6", requires = "native")]
+    #[arg(value_parser = tolerance)]
+    tolerance: f64,
+    /// Do not compare lines that contain this text; can be repeated
+    #[arg(long, value_name = "TEXT", requires = "native", allow_hyphen_values = true)]
+    #[arg(value_parser = parse_substring)]
+    ignore: Vec<String>,
+    /// Do not compare from this text to the end of its line; can be repeated
+    #[arg(long, value_name = "TEXT", requires = "native", allow_hyphen_values = true)]
+    #[arg(value_parser = parse_substring)]
+    mask: Vec<String>,
+    /// Do not compare this output (a file name or `stdout`); can be repeated
+    #[arg(long, value_name = "NAME", requires = "native")]
+    skip: Vec<String>,
+    /// Save the program's outputs and log in this folder
+    #[arg(long, value_name = "FOLDER")]
+    keep: Option<PathBuf>,
+    /// Print JSON
+    #[arg(long)]
+    json: bool,
+}
+
+/// A stage to check.
+struct Target {
+    job: Arc<JobFile>,
+    /// The original module, if the job runs a resumable version of it.
+    original: Option<Bytes>,
+    /// Where to save its outputs.
+    folder: Option<PathBuf>,
+}
+
+impl Check {
+    pub(crate) async fn run(self, context: &Context) -> Result<(), Failure> {
+        let native = self.native.as_deref().map(NativeProgram::find).transpose()?;
+        // Nothing leaves this machine, so private inputs need no real secret.
+        let (workflow, sources) =
+            submit::read_workflow(context, self.job_file.clone(), JobSecret([0; 32])).await?;
+        let checked = self.stages(&workflow)?;
+        let session = if sources.is_empty() { None } else { Some(context.session().await?.0) };
+        let originals: Vec<_> =
+            workflow.stages.iter().map(|it| it.original_module.clone()).collect();
+        let (names, jobs): (Vec<_>, Vec<_>) =
+            workflow.stages.into_iter().map(|it| (it.name, Arc::new(it.job))).unzip();
+        let (terminal, is_single) = (context.terminal, checked.len() == 1);
+        let mut local = LocalWorkflow::new(jobs.clone(), sources, session, terminal);
+        let (mut rows, mut verdict) = (Vec::new(), Ok(()));
+        for stage in checked {
+            let subfolder =
+                |it: &PathBuf| if is_single { it.clone() } else { it.join(&names[stage]) };
+            let (job, original) = (Arc::clone(&jobs[stage]), originals[stage].clone());
+            let target = Target { job, original, folder: self.keep.as_ref().map(subfolder) };
+            if !self.json && !rows.is_empty() {
+                terminal.line("")?;
+            }
+            let future = self.check(target, &mut local, native.as_ref(), terminal);
+            let row =
+                if native.is_some() { run_until_signal(future).await? } else { future.await? };
+            if !self.json {
+                show::show(terminal, &row)?;
+            }
+            let inconclusive = row.message.as_ref().filter(|_| local.is_partial);
+            if let Some(message) = inconclusive {
+                terminal.note(&format!(
+                    "warning: could not check stage `{}`, perhaps because it got only some of its \
+                     input files in this local run: {}",
+                    names[stage],
+                    plain(message)
+                ));
+            }
+            let is_last = inconclusive.is_some();
+            verdict = if is_last { row.findings.verdict() } else { report::verdict(&row) };
+            rows.push(row);
+            if is_last || verdict.is_err() {
+                break;
+            }
+        }
+        match rows.as_slice() {
+            [row] if self.json && is_single => terminal.json(row)?,
+            _ if self.json => terminal.json(&rows)?,
+            _ => {}
+        }
+        verdict
+    }
+
+    /// Returns the indices of the stages to check.
+    fn stages(&self, workflow: &Workflow) -> Result<Vec<usize>, Failure> {
+        let names: Vec<&str> = workflow.stages.iter().map(|stage| stage.name.as_str()).collect();
+        let hint = match names.as_slice() {
+            [""] => "the job file has no stages".to_owned(),
+            _ => format!("`--stage` takes one of {}", names.join(", ")),
+        };
+        if let Some(name) = &self.stage {
+            let stage = names.iter().position(|it| it == name);
+            let unknown = || Failure::bad_input(format!("there is no stage {name:?}")).hint(hint);
+            return Ok(vec![stage.ok_or_else(unknown)?]);
+        }
+        let modules: BTreeSet<_> =
+            workflow.stages.iter().map(|it| it.job.manifest.draft().app.module).collect();
+        let is_ambiguous = self.unit.is_some()
+            || !self.set.is_empty()
+            || (self.native.is_some() && modules.len() > 1);
+        if names.len() > 1 && is_ambiguous {
+            let message = "`--unit`, `--set` and `--native` need `--stage` for this workflow";
+            return Err(Failure::bad_input(message).hint(hint));
+        }
+        Ok((0..names.len()).collect())
+    }
+
+    /// The units to run; there is at least one.
+    fn units(&self, job: &Manifest) -> Result<Vec<u32>, Failure> {
+        if !self.set.is_empty() {
+            return job.find(&self.set).map(|unit| vec![unit]).map_err(|(name, value)| {
+                Failure::bad_input(format!("no unit of the job has {name}={value}")).hint(
+                    "`--set` takes the name of an axis or column, and a value spelled as the \
+                     program receives it",
+                )
+            });
+        }
+        // Prefer the second generation, because it is the first to read earlier outputs.
+        let second = job.dependencies().generation_units().filter(|it| *it < job.units_total());
+        let (from, count) = second.map_or_else(|| (0, job.units_total()), |width| (width, width));
+        Ok(match self.unit {
+            None if self.native.is_some() => {
+                sample::evenly_spaced(count, self.samples).iter().map(|it| from + it).collect()
+            }
+            unit => vec![unit.unwrap_or(from)],
+        })
+    }
+
+    /// Runs the first unit twice and any others once, each followed by its native run.
+    async fn check(
+        &self,
+        target: Target,
+        local: &mut LocalWorkflow,
+        native: Option<&NativeProgram>,
+        terminal: Terminal,
+    ) -> Result<CheckRow, Failure> {
+        let Target { ref job, original, folder } = target;
+        let units = self.units(&job.manifest)?;
+        let (first, mut unit) = (units[0], local.load(job, units[0]).await?);
+        let compiled = local.compiled(job).await?;
+        let (copy, scratch, module) = (unit.clone(), tempfile::tempdir()?, original.clone());
+        let (runs, diagnostics, checkpoint) = blocking(&compiled, move |it| {
+            let (runs, diagnostics, saved) = it.run_interrupted(&copy, scratch.path());
+            let first = &runs.report.first;
+            let row = saved.map(|saved| CheckpointRow::new(&saved, first, module.as_deref(), copy));
+            (runs, diagnostics, row)
+        })
+        .await?;
+        let row = |findings, native| {
+            let mut row = report::row(job, original.as_deref(), first, &runs, findings);
+            (row.checkpoint, row.native) = (checkpoint, native);
+            row
+        };
+        let mut findings = Findings::default();
+        findings.add(first, &diagnostics, unit.limits.memory_bytes);
+        let mut run = runs.report.first.clone();
+        if let Outcome::Success(outputs) = &run.outcome
+            && let Some(reason) = guest::unreturnable(&job.manifest, outputs)
+        {
+            return Err(Failure::failed(format!("unit {first} would fail on the grid: {reason}")));
+        }
+        local.record(job, first, &run);
+        if let Some(folder) = &folder {
+            save_outputs(folder, &sample::outputs(&run), &run.log, terminal)?;
+        }
+        let Some(program) = native else {
+            return Ok(row(findings, None));
+        };
+        let mut sampler = Sampler {
+            job: &job.manifest,
+            program,
+            rules: Rules {
+                tolerance: self.tolerance,
+                ignore: self.ignore.clone(),
+                mask: self.mask.clone(),
+                skip: self.skip.clone(),
+            },
+            save_folder: folder,
+            terminal,
+            samples: Vec::new(),
+        };
+        for index in units {
+            if index != first {
+                unit = local.load(job, index).await?;
+                let copy = unit.clone();
+                let diagnostics;
+                (run, diagnostics) = blocking(&compiled, move |it| it.run_once(copy)).await?;
+                findings.add(index, &diagnostics, unit.limits.memory_bytes);
+            }
+            sampler.compare(index, &unit, &run).await?;
+        }
+        let native =
+            NativeRow::new(program.path.display().to_string(), sampler.rules, sampler.samples);
+        Ok(row(findings, Some(native)))
+    }
+}
+
+/// Runs the native build on units and collects the comparisons.
+struct Sampler<'a> {
+    job: &'a Manifest,
+    program: &'a NativeProgram,
+    rules: Rules,
+    save_folder: Option<PathBuf>,
+    terminal: Terminal,
+    samples: Vec<SampleRow>,
+}
+
+impl Sampler<'_> {
+    async fn compare(&mut self, index: u32, unit: &Unit, run: &RunReport) -> Result<(), Failure> {
+        if self.terminal.live() {
+            self.terminal.note(&format!("running unit {index} natively"));
+        }
+        let started = Instant::now();
+        let native = self.program.run(unit, self.job).await?;
+        if let Some(folder) = &self.save_folder {
+            let folder = folder.join(format!("unit-{index}"));
+            let outputs = sample::job_outputs(run, self.job);
+            save_outputs(&folder.join("sandbox"), &outputs, &run.log, self.terminal)?;
+            save_outputs(&folder.join("native"), &native.outputs, &native.log, self.terminal)?;
+        }
+        let mut row = SampleRow::new(index, self.job, run, &native, &self.rules);
+        if row.agreement == Agreement::Different && row.both_succeeded() {
+            tokio::time::sleep_until((started + RERUN_GAP).into()).await;
+            let second = self.program.run(unit, self.job).await?;
+            row.add_rerun([&native, &second], self.job, &self.rules);
+        }
+        self.samples.push(row);
+        Ok(())
+    }
+}
+
+/// On a signal, drops `work` to kill the native program and delete its folder, and then exits.
+async fn run_until_signal<T>(work: impl Future<Output = Result<T, Failure>>) -> Result<T, Failure> {
+    let mut signals = Signals::listen()?;
+    tokio::select! {
+        result = work => return result,
+        () = signals.next() => {}
+    }
+    // Returning would wait for a run in the sandbox, which cannot be interrupted.
+    std::process::exit(INTERRUPTED)
+}
+
+fn parse_assignment(text: &str) -> Result<(String, String), String> {
+    let parts = text.split_once('=').filter(|(name, _)| !name.is_empty());
+    let (name, value) = parts.ok_or("expected a name and a value, such as n=5")?;
+    Ok((name.to_owned(), value.to_owned()))
+}
+
+fn samples(text: &str) -> Result<u32, String> {
+    let count = text.parse().ok().filter(|count| (1..=SAMPLES_MAX).contains(count));
+    count.ok_or_else(|| format!("expected a whole number from 1 to {SAMPLES_MAX}"))
+}
+
+fn tolerance(text: &str) -> Result<f64, String> {
+    let tolerance = text.parse().ok().filter(|tolerance| (0.0..1.0).contains(tolerance));
+    tolerance.ok_or_else(|| {
+        "expected a number that is at least 0 and less than 1, such as 1e-9".to_owned()
+    })
+}
+
+fn parse_substring(text: &str) -> Result<String, String> {
+    if text.is_empty() || text.contains('\n') {
+        return Err("expected text without line breaks, such as \"elapsed\"".to_owned());
+    }
+    Ok(text.to_owned())
+}

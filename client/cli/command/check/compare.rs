@@ -1,0 +1,242 @@
+//! Compares two outputs: exactly, then line by line with a numeric tolerance. It does no I/O and
+//! takes linear time.
+
+mod align;
+#[cfg(test)]
+mod tests;
+mod tokens;
+
+use std::collections::VecDeque;
+
+use memchr::memmem::Finder;
+use serde::Serialize;
+
+use self::tokens::Token;
+
+/// An excerpt shows this many bytes before a difference, and this many in total.
+const EXCERPT_BEFORE_BYTES: usize = 36;
+const EXCERPT_BYTES: usize = 72;
+
+/// Which differences are acceptable.
+#[derive(Debug, Clone, Default, Serialize)]
+pub(super) struct Rules {
+    /// Largest relative difference between two numbers. With 0, no number may differ.
+    pub(super) tolerance: f64,
+    /// Lines that contain one of these texts are skipped.
+    pub(super) ignore: Vec<String>,
+    /// A line is compared only up to the first of these texts.
+    pub(super) mask: Vec<String>,
+    /// Outputs that are not compared, named as in the job file.
+    pub(super) skip: Vec<String>,
+}
+
+/// How well two outputs agree, from best to worst.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[serde(rename_all = "snake_case")]
+pub(super) enum Agreement {
+    #[default]
+    Identical,
+    /// Identical apart from ignored or masked lines.
+    IgnoredLines,
+    WithinTolerance,
+    Different,
+}
+
+/// The result of comparing two outputs.
+#[derive(Debug, Default, PartialEq, Serialize)]
+pub(super) struct Comparison {
+    pub(super) agreement: Agreement,
+    pub(super) first_difference: Option<Difference>,
+    /// The next difference, if the first one includes lines that only one side has.
+    pub(super) next_difference: Option<Difference>,
+    /// Lines that differ beyond the tolerance, or that only one side has.
+    pub(super) lines_different: u64,
+    pub(super) lines_within_tolerance: u64,
+    /// The largest difference among the lines that are within the tolerance.
+    pub(super) relative_difference_max: f64,
+}
+
+/// Where two outputs differ.
+#[derive(Debug, PartialEq, Eq, Serialize)]
+#[serde(untagged)]
+pub(super) enum Difference {
+    /// Bytes beyond the end of the shorter output count as different.
+    Binary {
+        byte_offset: usize,
+        bytes_different: usize,
+    },
+    Text {
+        sandbox: Option<Excerpt>,
+        native: Option<Excerpt>,
+    },
+}
+
+/// The part of a line around a difference. There is none past the end of an output.
+#[derive(Debug, PartialEq, Eq, Serialize)]
+pub(super) struct Excerpt {
+    /// Line and column count from 1.
+    pub(super) line: u64,
+    pub(super) column: usize,
+    /// Safe to print: control characters are escaped.
+    pub(super) text: String,
+    /// Characters of `text` before the difference.
+    #[serde(skip)]
+    pub(super) indent: usize,
+}
+
+/// Compares an output of the sandbox run with the same output of the native run.
+pub(super) fn compare(sandbox: &[u8], native: &[u8], rules: &Rules) -> Comparison {
+    let mut result = Comparison::default();
+    if sandbox == native {
+        return result;
+    }
+    if is_binary(sandbox) || is_binary(native) {
+        let byte_offset = common_prefix(sandbox, native);
+        let equal = sandbox.iter().zip(native).filter(|(a, b)| a == b).count();
+        let bytes_different = sandbox.len().max(native.len()) - equal;
+        result.agreement = Agreement::Different;
+        result.first_difference = Some(Difference::Binary { byte_offset, bytes_different });
+        return result;
+    }
+    let (mut sandbox, mut native) = (lines(sandbox, rules), lines(native, rules));
+    let (mut left, mut right) = (VecDeque::new(), VecDeque::new());
+    let mut first_has_extra_lines = false;
+    loop {
+        align::fill(&mut left, &mut sandbox);
+        align::fill(&mut right, &mut native);
+        let (a, b) = (left.front(), right.front());
+        let outcome = match (a, b) {
+            (None, None) => break,
+            (Some(a), Some(b)) if a.bytes == b.bytes => Ok(None),
+            (Some(a), Some(b)) => compare_line(a.bytes, b.bytes, rules.tolerance).map(Some),
+            _ => Err([0, 0]),
+        };
+        let [consumed_left, consumed_right] = match outcome {
+            Ok(None) => [1, 1],
+            Ok(Some(relative)) => {
+                result.lines_within_tolerance += 1;
+                result.relative_difference_max = result.relative_difference_max.max(relative);
+                [1, 1]
+            }
+            Err([at_a, at_b]) => {
+                let gap = align::gap(&left, &right, |a, b| {
+                    a.bytes == b.bytes || compare_line(a.bytes, b.bytes, rules.tolerance).is_ok()
+                });
+                result.lines_different += gap[0].max(gap[1]) as u64;
+                let difference = || Difference::Text {
+                    sandbox: a.map(|line| line.excerpt(at_a)),
+                    native: b.map(|line| line.excerpt(at_b)),
+                };
+                if result.first_difference.is_none() {
+                    result.first_difference = Some(difference());
+                    first_has_extra_lines = gap[0] != gap[1] && a.is_some() && b.is_some();
+                } else if first_has_extra_lines {
+                    result.next_difference.get_or_insert_with(difference);
+                }
+                gap
+            }
+        };
+        left.drain(..consumed_left);
+        right.drain(..consumed_right);
+    }
+    result.agreement = match (result.lines_different, result.lines_within_tolerance) {
+        (0, 0) => Agreement::IgnoredLines,
+        (0, _) => Agreement::WithinTolerance,
+        _ => Agreement::Different,
+    };
+    result
+}
+
+/// Whether `bytes` has control characters that text, even text for a terminal, does not have.
+pub(super) fn is_binary(bytes: &[u8]) -> bool {
+    bytes.iter().any(|byte| matches!(byte, 0..=6))
+}
+
+fn common_prefix(a: &[u8], b: &[u8]) -> usize {
+    a.iter().zip(b).take_while(|(a, b)| a == b).count()
+}
+
+/// A line with its terminator, or its part before a mask.
+#[derive(Clone, Copy)]
+struct Line<'a> {
+    number: u64,
+    bytes: &'a [u8],
+}
+
+fn lines<'a>(text: &'a [u8], rules: &'a Rules) -> impl Iterator<Item = Line<'a>> {
+    let [ignore, mask] =
+        [&rules.ignore, &rules.mask].map(|texts| texts.iter().map(Finder::new).collect::<Vec<_>>());
+    let lines = text.split_inclusive(|&byte| byte == b'\n').zip(1..);
+    let lines =
+        lines.filter(move |(bytes, _)| ignore.iter().all(|text| text.find(bytes).is_none()));
+    lines.map(move |(bytes, number)| {
+        let end = mask.iter().filter_map(|text| text.find(bytes)).min();
+        Line { number, bytes: &bytes[..end.unwrap_or(bytes.len())] }
+    })
+}
+
+impl Line<'_> {
+    fn excerpt(self, at: usize) -> Excerpt {
+        let is_start = |byte: &u8| byte & 0xc0 != 0x80;
+        // Moves back to the start of a UTF-8 character.
+        let floor = |at: usize| {
+            let mut near = (at.saturating_sub(3)..=at).rev();
+            near.find(|&at| self.bytes.get(at).is_none_or(is_start)).unwrap_or(at)
+        };
+        let at = floor(at);
+        // The newline is shown only where it is the difference.
+        let length = self.bytes.strip_suffix(b"\n").unwrap_or(self.bytes).len();
+        let length = length.max(at + 1).min(self.bytes.len());
+        let start = floor(at.saturating_sub(EXCERPT_BEFORE_BYTES));
+        let end = floor(length.min(start + EXCERPT_BYTES)).max(at);
+        let ellipsis = |is_cut| if is_cut { "…" } else { "" };
+        let before = format!("{}{}", ellipsis(start > 0), escaped(&self.bytes[start..at]));
+        Excerpt {
+            line: self.number,
+            column: self.bytes[..at].iter().filter(|byte| is_start(byte)).count() + 1,
+            indent: before.chars().count(),
+            text: format!("{before}{}{}", escaped(&self.bytes[at..end]), ellipsis(end < length)),
+        }
+    }
+}
+
+fn escaped(bytes: &[u8]) -> String {
+    let mut text = String::new();
+    for chunk in bytes.utf8_chunks() {
+        for character in chunk.valid().chars() {
+            match character {
+                '"' | '\'' | '\\' => text.push(character),
+                _ => text.extend(character.escape_debug()),
+            }
+        }
+        text.extend(chunk.invalid().escape_ascii().map(char::from));
+    }
+    text
+}
+
+/// Returns the largest relative difference of two lines that agree within `tolerance`, or else the
+/// offset of the first difference in each.
+fn compare_line(a: &[u8], b: &[u8], tolerance: f64) -> Result<f64, [usize; 2]> {
+    let (mut end_a, mut end_b) = (0, 0);
+    let mut largest = 0.0_f64;
+    let mut previous_differs = false;
+    while end_a < a.len() || end_b < b.len() {
+        let (x, y) = (Token::at(a, end_a), Token::at(b, end_b));
+        let differs = x.text != y.text;
+        if differs {
+            let (Some(p), Some(q)) = (x.number(), y.number()) else {
+                let same = common_prefix(x.text, y.text);
+                return Err([x.start + same, y.start + same]);
+            };
+            largest = largest.max(p.difference_within(&q, tolerance).ok_or([x.start, y.start])?);
+        }
+        // A number of another width shifts the padding on either side of it.
+        if x.padding != y.padding && !differs && !previous_differs {
+            let same = common_prefix(x.padding, y.padding);
+            return Err([end_a + same, end_b + same]);
+        }
+        previous_differs = differs;
+        (end_a, end_b) = (x.start + x.text.len(), y.start + y.text.len());
+    }
+    Ok(largest)
+}

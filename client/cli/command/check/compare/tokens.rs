@@ -1,0 +1,121 @@
+//! Splits a line into numbers, words and punctuation, and compares printed numbers.
+
+/// A longer number is not a rounded float, and must match exactly.
+const NUMBER_BYTES_MAX: usize = 64;
+/// With fewer significant digits, a different last digit does not count as a rounding error.
+const SIGNIFICANT_DIGITS_MIN: usize = 4;
+
+/// A number, a word or one other byte. It is empty at the end of the line.
+pub(super) struct Token<'a> {
+    /// The blanks before it.
+    pub(super) padding: &'a [u8],
+    /// Its offset in the line.
+    pub(super) start: usize,
+    pub(super) text: &'a [u8],
+    is_number: bool,
+}
+
+impl<'a> Token<'a> {
+    /// The first token at or after `offset`.
+    pub(super) fn at(line: &'a [u8], offset: usize) -> Self {
+        let start = offset + span_len(&line[offset..], |byte| matches!(byte, b' ' | b'\t'));
+        let rest = &line[start..];
+        let number = number_length(rest);
+        let length = number.unwrap_or_else(|| match rest.first() {
+            Some(&first) if is_word(first) => span_len(rest, |byte| is_word(byte) || byte == b'.'),
+            Some(_) => 1,
+            None => 0,
+        });
+        let (padding, text) = (&line[offset..start], &rest[..length]);
+        Self { padding, start, text, is_number: number.is_some() }
+    }
+
+    pub(super) fn number(&self) -> Option<Number> {
+        if !self.is_number || self.text.len() > NUMBER_BYTES_MAX {
+            return None;
+        }
+        let text = str::from_utf8(self.text).ok()?;
+        let (mantissa, exponent) = text.split_once(['e', 'E', 'd', 'D']).unwrap_or((text, "0"));
+        let digits = mantissa.bytes().filter(u8::is_ascii_digit);
+        let decimals = mantissa.split_once('.').map_or(0, |(_, decimals)| decimals.len());
+        Some(Number {
+            mantissa: mantissa.parse().ok()?,
+            exponent: exponent.parse::<i16>().ok()?.into(),
+            decimals: i32::try_from(decimals).ok()?,
+            significant_digits: digits.skip_while(|&digit| digit == b'0').count(),
+            is_integer: text.bytes().all(|byte| matches!(byte, b'0'..=b'9' | b'+' | b'-')),
+        })
+    }
+}
+
+fn span_len(bytes: &[u8], accepts: impl Fn(u8) -> bool) -> usize {
+    bytes.iter().take_while(|&&byte| accepts(byte)).count()
+}
+
+fn is_word(byte: u8) -> bool {
+    byte.is_ascii_alphanumeric() || byte == b'_'
+}
+
+/// The length of the number that `text` starts with, in the notation of C or Fortran.
+fn number_length(text: &[u8]) -> Option<usize> {
+    let sign = |at: usize| usize::from(matches!(text.get(at), Some(b'+' | b'-')));
+    let digits = |at: usize| span_len(&text[at..], |byte| byte.is_ascii_digit());
+    let start = sign(0);
+    if text.get(start..start + 3).is_some_and(|word| word.eq_ignore_ascii_case(b"nan")) {
+        return text.get(start + 3).is_none_or(|&next| !is_word(next)).then_some(start + 3);
+    }
+    let mut end = start + digits(start);
+    let has_point = text.get(end) == Some(&b'.');
+    if has_point {
+        end += 1 + digits(end + 1);
+    }
+    if end == start + usize::from(has_point) {
+        return None;
+    }
+    if matches!(text.get(end), Some(b'e' | b'E' | b'd' | b'D')) {
+        let exponent = end + 1 + sign(end + 1);
+        if digits(exponent) > 0 {
+            end = exponent + digits(exponent);
+        }
+    }
+    // A unit may follow, as in `1.5ms`. More digits make it a hash, a version or a name.
+    let after = &text[end + span_len(&text[end..], |byte| byte.is_ascii_alphabetic())..];
+    (!matches!(after, [b'0'..=b'9' | b'_', ..] | [b'.', b'0'..=b'9', ..])).then_some(end)
+}
+
+/// A printed number. The exponent is separate, as a `long double` can exceed the range of `f64`.
+pub(super) struct Number {
+    mantissa: f64,
+    exponent: i32,
+    /// Digits after the point.
+    decimals: i32,
+    significant_digits: usize,
+    is_integer: bool,
+}
+
+impl Number {
+    /// The relative difference of two differently printed numbers, if rounding explains it.
+    pub(super) fn difference_within(&self, other: &Self, tolerance: f64) -> Option<f64> {
+        if self.mantissa.is_nan() || other.mantissa.is_nan() {
+            return (self.mantissa.is_nan() && other.mantissa.is_nan()).then_some(0.0);
+        }
+        if self.mantissa == 0.0 && other.mantissa == 0.0 {
+            return Some(0.0);
+        }
+        if self.is_integer && other.is_integer || tolerance == 0.0 {
+            return None;
+        }
+        // `%g` drops trailing zeros, so the number with more decimals shows the precision.
+        let precision = |it: &Self| (it.decimals - it.exponent, it.decimals, it.significant_digits);
+        let (fine, coarse) =
+            if precision(self) >= precision(other) { (self, other) } else { (other, self) };
+        let scaled = coarse.mantissa * 10_f64.powi(coarse.exponent - fine.exponent);
+        let distance = (fine.mantissa - scaled).abs();
+        let relative = distance / fine.mantissa.abs().max(scaled.abs());
+        // The distance is a multiple of the last digit's value; 1.5 allows for float error.
+        let is_last_digit = fine.decimals > 0
+            && fine.significant_digits >= SIGNIFICANT_DIGITS_MIN
+            && distance < 1.5 * 10_f64.powi(-fine.decimals);
+        (relative <= tolerance || is_last_digit).then_some(relative)
+    }
+}

@@ -1,0 +1,44 @@
+//! Hints about why a run failed. Only `check` shows them; they do not affect workers' reports.
+
+use manyhands_console::failure::Failure;
+use manyhands_worker::sandbox::{AppErrorKind, Outcome, RunReport, Trap};
+
+use super::format::sanitise;
+use super::scratch::FOLDERS;
+
+fn trap(run: &RunReport) -> Option<Trap> {
+    let Outcome::AppError(error) = &run.outcome else { return None };
+    let AppErrorKind::Trap(trap) = error.kind else { return None };
+    Some(trap)
+}
+
+/// The message with which the C library of `manyhands cc` ended the run. The library traps right
+/// after writing it, so it ends the log, possibly after an unfinished line of the program.
+pub(super) fn fatal_message(run: &RunReport) -> Option<String> {
+    let (_, text) = run.log.lines().next_back()?.split_once("manyhands: ")?;
+    let is_finding = ["stub: ", "sanitizer: ", "memory: "].iter().any(|it| text.starts_with(it));
+    (trap(run) == Some(Trap::Unreachable) && !is_finding).then(|| sanitise(text))
+}
+
+pub(super) fn trap_hint(run: &RunReport) -> Option<&'static str> {
+    (trap(run) == Some(Trap::MemoryOutOfBounds)).then_some(
+        "this may be a stack overflow: link with `-Wl,-z,stack-size=BYTES` for a larger stack. \
+         Otherwise, `manyhands cc --sanitize` may locate the fault",
+    )
+}
+
+/// A hint if one of `outputs` has the name of a folder of the sandbox.
+pub(super) fn collision_hint(outputs: &[String]) -> Option<String> {
+    let name = outputs.iter().find(|name| *name == "dev" || FOLDERS.contains(&name.as_str()))?;
+    Some(format!(
+        "`outputs` lists `{name}`, but the program's working folder already has a subfolder of \
+         that name; give the output another name"
+    ))
+}
+
+/// Builds a failure with the given hints, one on each line.
+pub(super) fn failure<const N: usize>(message: String, hints: [Option<&str>; N]) -> Failure {
+    let hints: Vec<&str> = hints.into_iter().flatten().collect();
+    let failure = Failure::failed(message);
+    if hints.is_empty() { failure } else { failure.hint(hints.join("\n      ")) }
+}

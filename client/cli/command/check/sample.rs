@@ -1,0 +1,286 @@
+//! Compares sample units between the sandbox and the native build.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use manyhands_console::failure::Failure;
+use manyhands_core::job::manifest::Manifest;
+use manyhands_worker::sandbox::{AppErrorKind, Content, Outcome, RunReport};
+use serde::Serialize;
+
+use super::compare::{Agreement, Comparison, Rules, compare};
+use super::hints;
+use super::native::NativeRun;
+use super::scratch::{Outputs, STDOUT, output_name};
+
+/// Below this CPU time, a native run is mostly process start-up.
+const MEASURABLE: Duration = Duration::from_millis(50);
+
+const UNREPEATABLE_HINT: &str = "the native program's output varies between runs: it may print \
+    times or dates, seed from the clock, or have racing threads. Exclude such text with `--ignore \
+    TEXT`, `--mask TEXT` or `--skip NAME`, or give the program a fixed seed and one thread";
+const STUB_HINT: &str = "the unsupported calls in the warnings above may cause the difference";
+const SANITIZE_HINT: &str = "`long` has only 32 bits in the sandbox and may overflow: build with \
+    `manyhands cc --sanitize` to find out. If the differences are harmless, allow them with \
+    `--ignore`, `--mask`, `--skip` or `--tolerance`";
+const SCRATCH_HINT: &str = "the native program runs in a scratch folder: `/in` and `/out` work in \
+    arguments and `env`, but not if they are hard-coded in its source";
+
+/// The result of `--native`.
+#[derive(Debug, Serialize)]
+pub(super) struct NativeRow {
+    pub(super) program: String,
+    #[serde(flatten)]
+    pub(super) rules: Rules,
+    /// The worst agreement among the samples.
+    pub(super) agreement: Agreement,
+    /// Sandbox CPU time divided by native CPU time. `None` if the runs are too short to measure.
+    pub(super) slowdown: Option<f64>,
+    pub(super) samples: Vec<SampleRow>,
+}
+
+/// One unit, run both in the sandbox and natively.
+#[derive(Debug, Serialize)]
+pub(super) struct SampleRow {
+    pub(super) unit: u32,
+    pub(super) agreement: Agreement,
+    pub(super) sandbox: RunRow,
+    pub(super) native: RunRow,
+    /// Empty unless both runs succeeded: the grid discards the outputs of a failed unit.
+    pub(super) outputs: Vec<FileRow>,
+    /// Whether a second native run agreed with the first. Only mismatching units are rerun.
+    pub(super) native_is_repeatable: Option<bool>,
+    /// The end of the native program's standard error, if it failed.
+    pub(super) native_log: Option<String>,
+}
+
+/// The outcome of the sandbox run or the native run.
+#[derive(Debug, Serialize)]
+pub(super) struct RunRow {
+    /// `None` if it succeeded.
+    pub(super) failure: Option<String>,
+    pub(super) exit_code: Option<i32>,
+    pub(super) cpu_ms: u64,
+    #[serde(skip)]
+    trap_hint: Option<&'static str>,
+}
+
+/// One output, which at least one side wrote.
+#[derive(Debug, Serialize)]
+pub(super) struct FileRow {
+    pub(super) name: String,
+    /// `None` if that side did not write it.
+    pub(super) sandbox_bytes: Option<u64>,
+    pub(super) native_bytes: Option<u64>,
+    /// Whether a second native run, if there was one and it succeeded, agreed on this output.
+    pub(super) native_is_repeatable: Option<bool>,
+    #[serde(flatten)]
+    pub(super) comparison: Comparison,
+}
+
+/// Up to `count` units, evenly spaced from the first to the last.
+pub(super) fn evenly_spaced(total: u32, count: u32) -> Vec<u32> {
+    let count = count.min(total).max(1);
+    let (last, gaps) = (u64::from(total.saturating_sub(1)), u64::from(count - 1).max(1));
+    (0..u64::from(count)).filter_map(|index| u32::try_from(index * last / gaps).ok()).collect()
+}
+
+/// The outputs of a run in the sandbox.
+pub(super) fn outputs(run: &RunReport) -> Outputs {
+    let Outcome::Success(outputs) = &run.outcome else { return Outputs::new() };
+    let inline = outputs.iter().filter_map(|output| match &output.content {
+        Content::Inline(bytes) => Some((output.name.clone(), bytes.clone())),
+        Content::File(_) => None,
+    });
+    inline.collect()
+}
+
+/// The outputs of a sandbox run that are comparable with a native run's: the files that the job
+/// lists, and standard output even if it is empty.
+pub(super) fn job_outputs(run: &RunReport, job: &Manifest) -> Outputs {
+    let mut files = outputs(run);
+    files.retain(|name, _| name == STDOUT || job.keeps(output_name(name)));
+    if matches!(run.outcome, Outcome::Success(_)) {
+        files.entry(STDOUT.to_owned()).or_default();
+    }
+    files
+}
+
+/// Compares every output that either side has and that is not skipped.
+fn compare_outputs(
+    sandbox: &Outputs,
+    native: &Outputs,
+    job: &Manifest,
+    rules: &Rules,
+) -> Vec<FileRow> {
+    let mut names: BTreeSet<&String> = sandbox.keys().chain(native.keys()).collect();
+    names.retain(|name| {
+        !rules.skip.iter().any(|skipped| job.pattern_matches(skipped, output_name(name)))
+    });
+    let row = |name: &String| {
+        let (a, b) = (sandbox.get(name), native.get(name));
+        FileRow {
+            name: output_name(name).to_owned(),
+            sandbox_bytes: a.map(|bytes| bytes.len() as u64),
+            native_bytes: b.map(|bytes| bytes.len() as u64),
+            native_is_repeatable: None,
+            comparison: match a.zip(b) {
+                Some((a, b)) => compare(a, b, rules),
+                None => Comparison { agreement: Agreement::Different, ..Comparison::default() },
+            },
+        }
+    };
+    names.into_iter().map(row).collect()
+}
+
+/// The worst agreement among `files`.
+fn worst(files: &[FileRow]) -> Agreement {
+    files.iter().map(|file| file.comparison.agreement).max().unwrap_or_default()
+}
+
+impl SampleRow {
+    pub(super) fn new(
+        unit: u32,
+        job: &Manifest,
+        run: &RunReport,
+        native_run: &NativeRun,
+        rules: &Rules,
+    ) -> Self {
+        let sandbox = RunRow::from_sandbox(run);
+        let native = RunRow {
+            failure: native_run.failure.clone(),
+            exit_code: native_run.exit_code,
+            cpu_ms: u64::try_from(native_run.cpu.as_millis()).unwrap_or(u64::MAX),
+            trap_hint: None,
+        };
+        let (agreement, outputs) = if sandbox.failure.is_none() && native.failure.is_none() {
+            let files = compare_outputs(&job_outputs(run, job), &native_run.outputs, job, rules);
+            (worst(&files), files)
+        } else if sandbox.failure == native.failure {
+            (Agreement::Identical, Vec::new())
+        } else {
+            (Agreement::Different, Vec::new())
+        };
+        let native_log = native.failure.is_some().then(|| native_run.log.clone());
+        Self { unit, agreement, sandbox, native, outputs, native_is_repeatable: None, native_log }
+    }
+
+    /// Records which outputs differ between two native runs.
+    pub(super) fn add_rerun(
+        &mut self,
+        [first, second]: [&NativeRun; 2],
+        job: &Manifest,
+        rules: &Rules,
+    ) {
+        if second.failure.is_some() {
+            self.native_is_repeatable = Some(false);
+            return;
+        }
+        let files = compare_outputs(&first.outputs, &second.outputs, job, rules);
+        let different = files.iter().filter(|it| it.comparison.agreement == Agreement::Different);
+        let different: BTreeSet<&String> = different.map(|file| &file.name).collect();
+        self.native_is_repeatable = Some(different.is_empty());
+        for file in &mut self.outputs {
+            file.native_is_repeatable = Some(!different.contains(&file.name));
+        }
+    }
+
+    /// Whether there was nothing to compare.
+    pub(super) fn is_empty(&self) -> bool {
+        self.outputs.iter().all(|file| [file.sandbox_bytes, file.native_bytes] == [Some(0); 2])
+    }
+
+    pub(super) fn both_succeeded(&self) -> bool {
+        self.sandbox.failure.is_none() && self.native.failure.is_none()
+    }
+}
+
+impl RunRow {
+    fn from_sandbox(run: &RunReport) -> Self {
+        let (failure, exit_code) = match &run.outcome {
+            Outcome::Success(_) => (None, Some(0)),
+            Outcome::AppError(error) => {
+                let text = error.kind.to_string();
+                let failure = hints::fatal_message(run).map_or_else(
+                    || text.strip_prefix("the program ").unwrap_or(&text).to_owned(),
+                    |message| format!("stopped: {message}"),
+                );
+                match error.kind {
+                    AppErrorKind::Exit(code) => (Some(failure), Some(code.cast_signed())),
+                    _ => (Some(failure), None),
+                }
+            }
+            Outcome::HostError(error) => (Some(format!("could not run: {error}")), None),
+            Outcome::Drained(_) | Outcome::Halted(_) => (Some("was stopped".to_owned()), None),
+        };
+        Self { failure, exit_code, cpu_ms: run.usage.cpu_ms, trap_hint: hints::trap_hint(run) }
+    }
+}
+
+impl NativeRow {
+    pub(super) fn new(program: String, rules: Rules, samples: Vec<SampleRow>) -> Self {
+        let agreement = samples.iter().map(|sample| sample.agreement).max().unwrap_or_default();
+        let time = |run: &RunRow| Duration::from_millis(run.cpu_ms);
+        let timed = || samples.iter().filter(|sample| sample.both_succeeded());
+        let sandbox: Duration = timed().map(|sample| time(&sample.sandbox)).sum();
+        let native: Duration = timed().map(|sample| time(&sample.native)).sum();
+        let is_measurable = timed().any(|sample| time(&sample.native) >= MEASURABLE);
+        let slowdown = is_measurable.then(|| sandbox.div_duration_f64(native));
+        Self { program, rules, agreement, slowdown, samples }
+    }
+
+    /// Fails unless every sample succeeded in both runs, with matching outputs.
+    pub(super) fn verdict(
+        &self,
+        has_stub: bool,
+        collision_hint: Option<&str>,
+    ) -> Result<(), Failure> {
+        for SampleRow { unit, sandbox, native, .. } in &self.samples {
+            if let Some(failure) = &sandbox.failure {
+                let log_hint = format!("check again with `--unit {unit}` to see the program's log");
+                let hints = [sandbox.trap_hint, collision_hint, Some(&log_hint)];
+                return Err(hints::failure(format!("unit {unit}: the program {failure}"), hints));
+            }
+            if let Some(failure) = &native.failure {
+                let message = format!("unit {unit}: the native program {failure}");
+                return Err(hints::failure(message, [collision_hint, Some(SCRATCH_HINT)]));
+            }
+        }
+        if !self.rules.skip.is_empty() && self.samples.iter().all(SampleRow::is_empty) {
+            return Err(Failure::failed("`--skip` leaves nothing to compare")
+                .hint("`--ignore TEXT` and `--mask TEXT` exclude only parts of an output"));
+        }
+        if self.agreement != Agreement::Different {
+            return Ok(());
+        }
+        let different = || self.samples.iter().filter(|it| it.agreement == Agreement::Different);
+        let is_unrepeatable = different().any(|it| it.native_is_repeatable == Some(false));
+        let has_repeatable_difference = different().flat_map(|it| &it.outputs).any(|file| {
+            file.comparison.agreement == Agreement::Different
+                && file.native_is_repeatable == Some(true)
+        });
+        let hints = [
+            is_unrepeatable.then_some(UNREPEATABLE_HINT),
+            has_stub.then_some(STUB_HINT),
+            (has_repeatable_difference && !has_stub).then_some(SANITIZE_HINT),
+        ];
+        let units: Vec<String> = different().map(|sample| sample.unit.to_string()).collect();
+        let (plural, units) = (if units.len() == 1 { "" } else { "s" }, units.join(", "));
+        let message = format!("the sandbox and the native program differ on unit{plural} {units}");
+        Err(hints::failure(message, hints))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::evenly_spaced;
+
+    #[test]
+    fn samples_are_distinct_and_include_both_ends() {
+        assert_eq!(evenly_spaced(1, 3), [0]);
+        assert_eq!(evenly_spaced(2, 3), [0, 1]);
+        assert_eq!(evenly_spaced(9, 1), [0]);
+        assert_eq!(evenly_spaced(9, 3), [0, 4, 8]);
+        assert_eq!(evenly_spaced(u32::MAX, 3), [0, u32::MAX / 2, u32::MAX - 1]);
+    }
+}

@@ -1,0 +1,122 @@
+//! Prints the result of a check as text.
+
+use manyhands_console::failure::Failure;
+use manyhands_console::terminal::{Style, Terminal};
+use manyhands_core::base::size::Size;
+use manyhands_core::base::time::Span;
+use manyhands_core::credit;
+use manyhands_prepare::Kind;
+
+use super::format::{field, sanitise, thousands};
+use super::report::{CallRow, CheckRow, LongDoubleRow, PreparedRow, verdict};
+use super::{show_checkpoint, show_native};
+use crate::plural::counted;
+
+pub(super) fn show(terminal: Terminal, row: &CheckRow) -> Result<(), Failure> {
+    show_run(terminal, row)?;
+    if let Some(native) = &row.native {
+        show_native::show(terminal, native)?;
+    }
+    row.findings.show(terminal, row.unit)?;
+    if verdict(row).is_err() {
+        return Ok(());
+    }
+    let mut summary = "two runs gave identical results".to_owned();
+    if let Some(native) = &row.native {
+        let agreement = show_native::describe(native.agreement);
+        summary = format!("{summary}; the native results are {agreement}");
+    }
+    let (good, bad) = (Style::Good.paint("✓", terminal), Style::Bad.paint("!", terminal));
+    terminal.line(&match row.findings.len() {
+        0 => format!("{good} {summary}"),
+        1 => format!("{bad} {summary}, but see the warning above"),
+        count => format!("{bad} {summary}, but see the {count} warnings above"),
+    })?;
+    if row.native.is_none() && (row.made_resumable || row.kind == Kind::Command.to_string()) {
+        terminal.note("hint: `--native PROGRAM` compares the results with your native build");
+    }
+    Ok(())
+}
+
+fn show_run(terminal: Terminal, row: &CheckRow) -> Result<(), Failure> {
+    let field = |label: &str, text: &str| field(terminal, label, text);
+    field("job", &format!("{}, unit {} of {}", row.job, row.unit, row.units))?;
+    let size = Size(row.module_bytes as u64);
+    let kind = if row.made_resumable { "resumable" } else { &row.kind };
+    field("module", &format!("{kind} program, {size}, passed validation"))?;
+    for CallRow { what: feature, called, caller } in &row.wants {
+        field("missing", &format!("the sandbox has no {feature}: `{called}` fails in `{caller}`"))?;
+    }
+    if let Some(LongDoubleRow { called, caller }) = &row.long_double {
+        let usage =
+            format!("`{caller}` computes with `long double` (it calls `{called}`), which is");
+        field("floats", &usage)?;
+        field(
+            "",
+            "emulated: about 75 times slower than on x86, with 113 bits of precision, not 64",
+        )?;
+    }
+    let PreparedRow { profile, size_bytes, blake3, .. } = &row.prepared;
+    let size = Size(*size_bytes as u64);
+    let digest = &blake3[..16];
+    field("prepared", &format!("{size}, checksum {digest}; runs with `profile = {profile}`"))?;
+    field("NaNs", &nans(&row.prepared))?;
+    field("metering", &metering(&row.prepared))?;
+    field("time", &format!("{} of CPU time per run", Span(row.cpu_ms)))?;
+    field("work", &work(row.work))?;
+    field("memory", &format!("{} at peak", Size(row.memory_bytes_peak)))?;
+    field("disk", &format!("{} at peak, excluding inputs", Size(row.file_bytes_peak)))?;
+    if let Some(step) = row.step_us_mean {
+        field("steps", &format!("{}, {} each on average", row.steps, format_micros(step)))?;
+    }
+    show_checkpoint::show(terminal, row)?;
+    for output in &row.outputs {
+        let size = Size(output.size_bytes);
+        field("output", &format!("{}, {size}, {}", output.name, &output.blake3[..16]))?;
+    }
+    for (number, line) in row.printed.iter().enumerate() {
+        field(if number == 0 { "printed" } else { "" }, &sanitise(line))?;
+    }
+    for (number, line) in row.findings.strip_from(&row.log).trim_end().lines().enumerate() {
+        field(if number == 0 { "log" } else { "" }, &sanitise(line))?;
+    }
+    if row.units > 1 {
+        let cpu = Span(row.cpu_ms.saturating_mul(row.units.into()));
+        field("job total", &format!("about {cpu} of CPU time for one replica of every unit"))?;
+    }
+    Ok(())
+}
+
+fn nans(prepared: &PreparedRow) -> String {
+    match prepared.nan_points {
+        0 => "are already identical on all machines".to_owned(),
+        points => {
+            format!("made identical on all machines (by editing {})", counted(points, "place"))
+        }
+    }
+}
+
+fn metering(prepared: &PreparedRow) -> String {
+    let (functions, loops) =
+        (counted(prepared.functions, "function"), counted(prepared.loops, "loop"));
+    let at_exit = prepared.loops_settled;
+    format!("counts instructions in {functions} and {loops} ({at_exit} counted once, at loop exit)")
+}
+
+/// Describes the work counts of both runs, and the credit that a replica would earn.
+fn work([first, second]: [u64; 2]) -> String {
+    let credit = credit::claim(first, u64::MAX);
+    if first == second {
+        format!(
+            "{} instructions in both runs, worth {credit} credits per replica",
+            thousands(first)
+        )
+    } else {
+        let (first, second) = (thousands(first), thousands(second));
+        format!("{first} instructions in the first run, but {second} in the second")
+    }
+}
+
+fn format_micros(us: u64) -> String {
+    if us < 1_000 { format!("{us} µs") } else { Span(us / 1_000).to_string() }
+}

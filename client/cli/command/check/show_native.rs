@@ -1,0 +1,151 @@
+//! Prints the comparison with the native build.
+
+use manyhands_console::failure::Failure;
+use manyhands_console::terminal::{Style, Terminal, plain};
+use manyhands_core::base::size::Size;
+use manyhands_core::base::time::Span;
+
+use super::compare::{Agreement, Comparison, Difference, Excerpt};
+use super::format::{field, sanitise, thousands};
+use super::sample::{FileRow, NativeRow, SampleRow};
+
+/// Limits on the text output for each unit. `--json` prints everything.
+const FILES_SHOWN_MAX: usize = 5;
+const LOG_LINES_MAX: usize = 5;
+const LOG_LINE_CHARS_MAX: usize = 200;
+
+pub(super) fn show(terminal: Terminal, row: &NativeRow) -> Result<(), Failure> {
+    field(terminal, "native", &plain(&row.program))?;
+    if !row.rules.skip.is_empty() {
+        field(terminal, "skipped", &plain(&row.rules.skip.join(", ")))?;
+    }
+    for sample in &row.samples {
+        let style = if sample.agreement == Agreement::Different { Style::Bad } else { Style::Good };
+        let summary = match sample.agreement {
+            _ if !sample.both_succeeded() => Style::Bad.paint("failed", terminal),
+            _ if sample.is_empty() && !row.rules.skip.is_empty() => {
+                field(terminal, &format!("unit {}", sample.unit), "`--skip` excludes all output")?;
+                continue;
+            }
+            agreement => style.paint(describe(agreement), terminal),
+        };
+        field(terminal, &format!("unit {}", sample.unit), &summary)?;
+        let details = if sample.both_succeeded() { outputs(sample) } else { failures(sample) };
+        for line in details {
+            field(terminal, "", &line)?;
+        }
+    }
+    let timed = || row.samples.iter().filter(|sample| sample.both_succeeded());
+    if timed().next().is_none() {
+        return Ok(());
+    }
+    let sandbox = Span(timed().map(|sample| sample.sandbox.cpu_ms).sum());
+    let native = Span(timed().map(|sample| sample.native.cpu_ms).sum());
+    let ratio = row.slowdown.map_or_else(
+        || "the runs are too short to measure".to_owned(),
+        |ratio| format!("{ratio:.2} times the native CPU time"),
+    );
+    field(terminal, "slowdown", &format!("{ratio} (sandbox {sandbox}, native {native})"))
+}
+
+pub(super) fn describe(agreement: Agreement) -> &'static str {
+    match agreement {
+        Agreement::Identical => "identical",
+        Agreement::IgnoredLines => "identical apart from ignored text",
+        Agreement::WithinTolerance => "equal within the tolerance",
+        Agreement::Different => "different",
+    }
+}
+
+fn failures(sample: &SampleRow) -> Vec<String> {
+    let mut lines = Vec::new();
+    for (side, run) in [("sandbox", &sample.sandbox), ("native ", &sample.native)] {
+        lines.push(format!("{side}  {}", run.failure.as_deref().unwrap_or("succeeded")));
+    }
+    let log: Vec<&str> = sample.native_log.iter().flat_map(|log| log.trim_end().lines()).collect();
+    for line in &log[log.len().saturating_sub(LOG_LINES_MAX)..] {
+        let line: String = line.chars().take(LOG_LINE_CHARS_MAX).collect();
+        lines.push(format!("         {}", sanitise(&line)));
+    }
+    lines
+}
+
+/// Describes the outputs that decide the sample's agreement.
+fn outputs(sample: &SampleRow) -> Vec<String> {
+    if sample.is_empty() {
+        return vec!["neither run wrote anything to compare".to_owned()];
+    }
+    if sample.agreement < Agreement::WithinTolerance {
+        return Vec::new();
+    }
+    let files = sample.outputs.iter().filter(|it| it.comparison.agreement == sample.agreement);
+    let mut lines = Vec::new();
+    for row in files.clone().take(FILES_SHOWN_MAX) {
+        lines.extend(file(row));
+        lines.extend(row.native_is_repeatable.map(|is_repeatable| {
+            let verb = if is_repeatable { "agrees with" } else { "also differs from" };
+            format!("  a second native run {verb} the first")
+        }));
+    }
+    if let more @ 1.. = files.count().saturating_sub(FILES_SHOWN_MAX) {
+        lines.push(format!("and {more} more; `--json` lists them"));
+    }
+    if sample.native_is_repeatable.is_some()
+        && sample.outputs.iter().all(|file| file.native_is_repeatable.is_none())
+    {
+        lines.push("a second native run failed".to_owned());
+    }
+    lines
+}
+
+fn file(file: &FileRow) -> Vec<String> {
+    let name = plain(&file.name);
+    let (Some(sandbox_bytes), Some(native_bytes)) = (file.sandbox_bytes, file.native_bytes) else {
+        let side = if file.native_bytes.is_some() { "the native program" } else { "the sandbox" };
+        return vec![format!("{name}: only {side} wrote it")];
+    };
+    let Comparison { lines_different, lines_within_tolerance, .. } = file.comparison;
+    match &file.comparison.first_difference {
+        None => vec![format!(
+            "{name}: {}, largest relative difference {:.1e}",
+            differ(lines_within_tolerance, "line"),
+            file.comparison.relative_difference_max
+        )],
+        Some(Difference::Binary { byte_offset, bytes_different }) => vec![format!(
+            "{name}: {}, first at byte offset {byte_offset} (file size: sandbox {}, native {})",
+            differ(*bytes_different as u64, "byte"),
+            Size(sandbox_bytes),
+            Size(native_bytes)
+        )],
+        Some(first) => {
+            let heading = format!("{name}: {}, first", differ(lines_different, "line"));
+            let next = file.comparison.next_difference.iter();
+            let next = next
+                .flat_map(|next| excerpts("  after extra or missing lines, next difference", next));
+            excerpts(&heading, first).into_iter().chain(next).collect()
+        }
+    }
+}
+
+/// Shows both sides of a difference in text.
+fn excerpts(heading: &str, difference: &Difference) -> Vec<String> {
+    let Difference::Text { sandbox, native } = difference else { return Vec::new() };
+    let Some(at) = sandbox.as_ref().or(native.as_ref()) else { return Vec::new() };
+    let text = |side: &Option<Excerpt>| {
+        side.as_ref().map_or_else(|| "(end of file)".to_owned(), |it| it.text.clone())
+    };
+    vec![
+        format!("{heading} at line {}, column {}", at.line, at.column),
+        format!("  native   {}", text(native)),
+        format!("  sandbox  {}", text(sandbox)),
+        format!("           {}^", " ".repeat(at.indent)),
+    ]
+}
+
+fn differ(count: u64, noun: &str) -> String {
+    if count == 1 {
+        format!("1 {noun} differs")
+    } else {
+        format!("{} {noun}s differ", thousands(count))
+    }
+}

@@ -1,0 +1,59 @@
+//! Reads a job file that was uploaded through the website, as `manyhands submit` would.
+
+use std::collections::BTreeMap;
+use std::error::Error;
+use std::fs::File;
+use std::io::Read as _;
+use std::path::Path;
+
+use manyhands::job_file::{FileCache, Stage, WorkflowFile};
+use manyhands::upload::{Content, LocalBlob};
+use manyhands_coordinator::blobs::Blobs;
+use manyhands_coordinator::{UploadedJob, UploadedStage};
+use manyhands_core::job::private::JobSecret;
+use manyhands_proto::private::Cipher;
+
+const BUFFER_BYTES: usize = 256 << 10;
+
+/// See [`manyhands_coordinator::JobReader`].
+pub(super) fn read(path: &Path, secret: JobSecret, blobs: &Blobs) -> Result<UploadedJob, String> {
+    let describe =
+        |file: WorkflowFile| file.describe(secret, &FileCache::new(None), &BTreeMap::new());
+    let workflow =
+        WorkflowFile::read_uploaded(path).and_then(describe).map_err(|error| error.to_string())?;
+    let is_plain_job = workflow.is_plain_job();
+    let (mut stages, mut warnings, mut without_browsers) = (Vec::new(), Vec::new(), Vec::new());
+    for Stage { job, temporary, .. } in workflow.stages {
+        for blob in &job.blobs {
+            store_blob(blobs, blob).map_err(|error| error.to_string())?;
+        }
+        without_browsers.extend((!job.manifest.allows_browsers()).then_some(job.digest));
+        warnings.extend(job.doubts); // likely mistakes in the job file
+        stages.push(UploadedStage { manifest: job.digest, secret: job.secret, temporary });
+    }
+    let (manifest, secret) =
+        stages.last().map(|it| (it.manifest, it.secret)).ok_or("the job file defines no job")?;
+    stages.retain(|_| !is_plain_job);
+    Ok(UploadedJob { manifest, secret, doubts: warnings, stages, without_browsers })
+}
+
+fn store_blob(blobs: &Blobs, blob: &LocalBlob) -> Result<(), Box<dyn Error>> {
+    // `keep` retains the blob and returns `true` if it is already stored.
+    if blobs.keep(&blob.digest)? {
+        return Ok(());
+    }
+    let mut incoming = blobs.begin(blob.digest, blob.size_bytes)?;
+    match &blob.content {
+        Content::Memory(bytes) => incoming.write(bytes)?,
+        Content::File(path, key) => {
+            let (mut file, mut cipher) = (File::open(path)?, key.as_ref().map(Cipher::new));
+            let mut buffer = vec![0; BUFFER_BYTES];
+            while let read @ 1.. = file.read(&mut buffer)? {
+                cipher.iter_mut().for_each(|cipher| cipher.apply(&mut buffer[..read]));
+                incoming.write(&buffer[..read])?;
+            }
+        }
+    }
+    incoming.finish()?;
+    Ok(())
+}

@@ -1,0 +1,91 @@
+//! `manyhands invite`: create an invite.
+
+use clap::{Args, ValueEnum};
+use manyhands::quantity;
+use manyhands_console::clock;
+use manyhands_console::failure::Failure;
+use manyhands_core::base::time::Span;
+use manyhands_net::link::Endpoint;
+use manyhands_proto::invite::Invite as InviteUrl;
+use manyhands_proto::v1;
+
+use crate::context::Context;
+use crate::operator::{GridArgs, invite};
+
+/// Create an invite for a volunteer or a scientist
+#[derive(Debug, Args)]
+#[command(after_help = "Example: manyhands invite --data /var/lib/manyhands-coordinator \
+                        --role worker --uses 20")]
+pub(crate) struct Invite {
+    #[command(flatten)]
+    grid: GridArgs,
+    /// The role that the invite grants
+    #[arg(long, value_enum, default_value = "worker")]
+    role: Role,
+    /// The volunteer who owns all workers that join with this invite [default: a separate volunteer
+    /// for each worker]
+    #[arg(long, value_name = "NAME", default_value = "", hide_default_value = true)]
+    volunteer: String,
+    /// How many times the invite can be used
+    #[arg(long, value_name = "N", default_value_t = 1)]
+    uses: u32,
+    /// How long the invite is valid
+    #[arg(long, value_name = "DURATION", default_value = "7d", value_parser = quantity::span)]
+    expires: Span,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+pub(crate) enum Role {
+    /// A volunteer who contributes a machine
+    Worker,
+    /// A scientist who submits jobs
+    Scientist,
+}
+
+impl Invite {
+    pub(crate) async fn run(self, context: &Context) -> Result<(), Failure> {
+        if self.role == Role::Scientist && !self.volunteer.is_empty() {
+            return Err(Failure::bad_input("--volunteer applies only to --role worker"));
+        }
+        let request = v1::InviteRequest {
+            role: v1::Role::from(self.role).into(),
+            volunteer: self.volunteer,
+            uses_max: self.uses,
+            expires_at_ms: clock::now().plus(self.expires).0,
+        };
+        let session = self.grid.session(context).await?;
+        let invite = invite(&session, &self.grid.address(context)?, request).await?;
+        context.terminal.line(&invite.to_string())?;
+        if is_local(&invite) {
+            context.terminal.note(
+                "this invite works only on this machine; for other machines, set `public` in the \
+                 coordinator's settings file to its network address",
+            );
+        }
+        let usage = match self.role {
+            Role::Worker => "the volunteer joins with: manyhands worker --join INVITE",
+            Role::Scientist => "the scientist joins with: manyhands join INVITE",
+        };
+        context.terminal.note(usage);
+        Ok(())
+    }
+}
+
+/// Whether the invite works only on this machine.
+fn is_local(invite: &InviteUrl) -> bool {
+    match invite.endpoint() {
+        Endpoint::Plain(_) | Endpoint::Nearby(_) => true, // `Nearby`: found on the LAN
+        Endpoint::Pinned { address, .. } => {
+            address.socket_addr().is_some_and(|addr| addr.ip().is_loopback())
+        }
+    }
+}
+
+impl From<Role> for v1::Role {
+    fn from(role: Role) -> Self {
+        match role {
+            Role::Worker => Self::Host,
+            Role::Scientist => Self::Scientist,
+        }
+    }
+}

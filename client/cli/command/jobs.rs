@@ -1,0 +1,166 @@
+//! `manyhands jobs`: list jobs and their progress.
+
+use clap::Args;
+use manyhands::session::Session;
+use manyhands_console::clock;
+use manyhands_console::failure::Failure;
+use manyhands_console::listing::{self, JobRow};
+use manyhands_console::terminal::{Style, plain};
+use manyhands_core::base::time::{Span, Timestamp};
+use manyhands_core::query::Disputes;
+use manyhands_proto::v1;
+
+use crate::context::Context;
+use crate::failure;
+use crate::parse::parse_value;
+use crate::plural::counted;
+use crate::progress::{describe_forecast, has_ended, units_ended};
+
+const PAGE_SIZE: u32 = 1_000;
+
+/// The list warns of a job's deletion this long in advance.
+const DELETION_NOTICE: Span = Span::hours(7 * 24);
+
+/// List jobs, or show one
+#[derive(Debug, Args)]
+#[command(after_help = "Example: manyhands jobs --json")]
+pub(crate) struct Jobs {
+    /// Show the details of this job
+    #[arg(value_parser = parse_value::<u64>)]
+    job: Option<u64>,
+    /// Print JSON
+    #[arg(long)]
+    json: bool,
+}
+
+impl Jobs {
+    pub(crate) async fn run(self, context: &Context) -> Result<(), Failure> {
+        let (session, _) = context.session().await?;
+        match self.job {
+            Some(job) => self.show(context, &session, job).await,
+            None => self.show_all(context, &session).await,
+        }
+    }
+
+    async fn show(&self, context: &Context, session: &Session, job: u64) -> Result<(), Failure> {
+        let job = session.jobs().get(v1::GetJobRequest { job }).await?.into_inner();
+        if self.json {
+            return context.terminal.json(&JobRow::from(job));
+        }
+        let units = job.units.unwrap_or_default();
+        let disputes = job.disputes.clone().map(Disputes::try_from).transpose();
+        let disputes = disputes.map_err(failure::invalid_response)?.map(|it| it.to_string());
+        let fields = [
+            ("job", format!("{} {}", job.id, job.name)),
+            ("state", listing::state(&job).to_owned()),
+            ("units", format!("{} of {} ended", units_ended(&units), units.total)),
+            ("failed", units.failed.to_string()),
+            ("in flight", counted(job.replicas_leased, "replica")),
+            ("disputes", plain(disputes.as_deref().unwrap_or("counted only with `confidence`"))),
+            ("manifest", listing::hex(&job.manifest)),
+        ];
+        let forecast = || describe_forecast(&job).unwrap_or_else(|| "no estimate yet".to_owned());
+        let optional = [
+            (!has_ended(&job)).then(|| ("forecast", forecast())),
+            job.priority.map(|priority| ("priority", priority.to_string())),
+            job.deadline_ms.map(|deadline| ("deadline", Span(deadline).to_string())),
+            (job.reused > 0)
+                .then(|| ("reused", format!("{} of {} units", job.reused, units.total))),
+            job.kept_until_ms.map(|until| ("deletion", time_until(until))),
+        ];
+        for (name, value) in fields.into_iter().chain(optional.into_iter().flatten()) {
+            let name = Style::Faint.paint(&format!("{name:<10}"), context.terminal);
+            context.terminal.line(&format!("{name} {value}"))?;
+        }
+        super::watch::print_warnings(context, &job);
+        Ok(())
+    }
+
+    async fn show_all(&self, context: &Context, session: &Session) -> Result<(), Failure> {
+        let jobs = list(session).await?;
+        if self.json {
+            let rows: Vec<JobRow> = jobs.into_iter().map(JobRow::from).collect();
+            return context.terminal.json(&rows);
+        }
+        if jobs.is_empty() {
+            return context.terminal.line("no jobs yet: submit one with `manyhands submit`");
+        }
+        let rows: Vec<Vec<String>> = jobs.iter().map(row).collect();
+        let headers = ["JOB", "NAME", "STATE", "UNITS", "FAILED", "IN FLIGHT", "DISPUTES", "LEFT"];
+        context.terminal.table(&headers, &rows)?;
+        if let Some((until, job)) = next_deletion(&jobs) {
+            context.terminal.note(&format!(
+                "job {job} and its results will be deleted {}; download them with `manyhands fetch \
+                 {job}`",
+                time_until(until)
+            ));
+        }
+        Ok(())
+    }
+}
+
+/// Returns all jobs, newest first.
+async fn list(session: &Session) -> Result<Vec<v1::Job>, Failure> {
+    let mut jobs: Vec<v1::Job> = Vec::new();
+    loop {
+        let before = jobs.last().map_or(0, |job| job.id);
+        let request = v1::ListJobsRequest { before, limit: PAGE_SIZE };
+        let page = session.jobs().list(request).await?.into_inner().jobs;
+        // Stop unless the ids decrease, so that a faulty coordinator cannot cause an endless loop.
+        let advances = page.first().is_some_and(|job| before == 0 || job.id < before);
+        if !advances {
+            return Ok(jobs);
+        }
+        jobs.extend(page);
+    }
+}
+
+/// The time and job of the next deletion, if it is within [`DELETION_NOTICE`].
+fn next_deletion(jobs: &[v1::Job]) -> Option<(u64, u64)> {
+    let horizon = clock::now().plus(DELETION_NOTICE).0;
+    let deletions = jobs.iter().filter_map(|job| Some((job.kept_until_ms?, job.id)));
+    deletions.min().filter(|(until, _)| *until <= horizon)
+}
+
+fn time_until(until_ms: u64) -> String {
+    match Timestamp(until_ms).since(clock::now()) {
+        Span(0) => "at any moment".to_owned(),
+        left => format!("in {left}"),
+    }
+}
+
+fn row(job: &v1::Job) -> Vec<String> {
+    let units = job.units.unwrap_or_default();
+    vec![
+        job.id.to_string(),
+        job.name.clone(),
+        listing::state(job).to_owned(),
+        format!("{}/{}", units_ended(&units), units.total),
+        units.failed.to_string(),
+        job.replicas_leased.to_string(),
+        job.disputes.as_ref().map_or_else(|| "-".to_owned(), disputes_cell),
+        time_left(job),
+    ]
+}
+
+/// The `LEFT` column: the estimated time until the job ends.
+fn time_left(job: &v1::Job) -> String {
+    match job.left_ms {
+        _ if !job.waits_for.is_empty() => "waiting".to_owned(),
+        Some(left_ms) => Span(left_ms).to_string(),
+        None => "-".to_owned(),
+    }
+}
+
+/// The `DISPUTES` column: the number of settled disputes, and their findings.
+fn disputes_cell(disputes: &v1::Disputes) -> String {
+    let v1::Disputes { settled, found_wrong, broken } = disputes;
+    let mut text = settled.to_string();
+    if *found_wrong > 0 {
+        text.push_str(&format!(", {found_wrong} with a wrong result"));
+    }
+    if !broken.is_empty() {
+        text.push_str(", faulty engine");
+    }
+    text
+}

@@ -1,0 +1,42 @@
+//! Logs to standard error. Control codes are removed, because fields may quote remote machines.
+
+use std::io::{self, Write};
+
+use manyhands_console::terminal::{Terminal, escape_json, plain_lines};
+use tracing_subscriber::EnvFilter;
+use tracing_subscriber::field::MakeExt as _;
+use tracing_subscriber::fmt::format::debug_fn;
+
+/// Starts logging at the level in `MANYHANDS_LOG`, such as `info`, or else at `warn`. If
+/// `MANYHANDS_LOG_FORMAT` is `json`, each line is a JSON object.
+pub(crate) fn to_stderr(terminal: Terminal) {
+    let filter =
+        EnvFilter::try_from_env("MANYHANDS_LOG").unwrap_or_else(|_| EnvFilter::new("warn"));
+    let log = tracing_subscriber::fmt().with_env_filter(filter);
+    if std::env::var("MANYHANDS_LOG_FORMAT").is_ok_and(|format| format == "json") {
+        return log.with_writer(|| JsonLines).json().flatten_event(true).init();
+    }
+    let fields = debug_fn(|line, field, value| {
+        let value = plain_lines(&format!("{value:?}"));
+        match field.name() {
+            "message" => write!(line, "{value}"),
+            name => write!(line, "{name}={value}"),
+        }
+    });
+    let log = log.with_writer(io::stderr).with_ansi(terminal.colour());
+    log.fmt_fields(fields.delimited(" ")).init();
+}
+
+/// Writes complete JSON lines to standard error, with control codes escaped.
+struct JsonLines;
+
+impl Write for JsonLines {
+    fn write(&mut self, line: &[u8]) -> io::Result<usize> {
+        io::stderr().write_all(escape_json(&String::from_utf8_lossy(line)).as_bytes())?;
+        Ok(line.len())
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        io::stderr().flush()
+    }
+}

@@ -1,0 +1,210 @@
+//! Displays a job's progress: a bar in a terminal, and plain lines in a log or a pipe.
+
+use std::fmt;
+use std::time::Duration;
+
+use indicatif::{MultiProgress, ProgressBar, ProgressState, ProgressStyle};
+use manyhands::workflow::stage_name;
+use manyhands_console::failure::Failure;
+use manyhands_console::terminal::{Style, Terminal, plain, render};
+use manyhands_core::base::time::Span;
+use manyhands_proto::v1;
+
+use crate::plural::counted;
+
+/// How often the bar is redrawn without an update.
+const TICK: Duration = Duration::from_millis(100);
+
+/// The progress display of one job.
+#[derive(Debug)]
+pub(crate) struct Progress {
+    terminal: Terminal,
+    screen: MultiProgress,
+    bar: ProgressBar,
+    status: ProgressBar,
+    /// One line for each stage of a workflow.
+    stages: Vec<ProgressBar>,
+    /// The progress in tenths and the reason for waiting, as of the last plain line.
+    last_logged: Option<(u64, String)>,
+    /// The highest number of ended units so far. Audits and suspended hosts can reopen units.
+    ended_max: u64,
+    /// The warnings that have already been shown.
+    warnings: Vec<String>,
+}
+
+impl Progress {
+    pub(crate) fn new(terminal: Terminal) -> Self {
+        let screen = MultiProgress::new();
+        let bar = screen.add(ProgressBar::no_length().with_style(bar_style(terminal)));
+        let status = screen.add(ProgressBar::no_length().with_style(line_style()));
+        let (stages, last_logged, ended_max, warnings) = Default::default();
+        Self { terminal, screen, bar, status, stages, last_logged, ended_max, warnings }
+    }
+
+    /// Adds a line below the bar, which the caller fills.
+    pub(crate) fn add_line(&self) -> ProgressBar {
+        self.screen.add(ProgressBar::no_length().with_style(line_style()))
+    }
+
+    /// Updates the display.
+    pub(crate) fn show(&mut self, job: &v1::Job) -> Result<(), Failure> {
+        let units = job.units.unwrap_or_default();
+        self.ended_max = self.ended_max.max(units_ended(&units));
+        if !has_ended(job) && self.warnings != job.warnings {
+            let new = job.warnings.iter().filter(|it| !self.warnings.contains(it));
+            let note = |it: &String| self.terminal.note(&format!("warning: {}", plain(it)));
+            self.screen.suspend(|| new.for_each(note));
+            self.warnings.clone_from(&job.warnings);
+        }
+        if !self.terminal.live() {
+            return self.log_line(job, &units);
+        }
+        if self.bar.length().is_none() {
+            self.bar.set_length(units.total);
+            self.bar.reset_elapsed();
+            self.bar.enable_steady_tick(TICK);
+        }
+        self.bar.set_position(units_ended(&units));
+        self.bar
+            .set_message(job.left_ms.map_or_else(String::new, |it| format!("{} left", Span(it))));
+        self.status.set_message(render(&self.status_line(job, &units)));
+        while self.stages.len() < job.stages.len() {
+            self.stages.push(self.add_line());
+        }
+        let width = job.stages.iter().map(|it| stage_name(it).chars().count()).max().unwrap_or(0);
+        for (line, stage) in self.stages.iter().zip(&job.stages) {
+            let units = stage.units.unwrap_or_default();
+            let (name, failed) =
+                (plain(stage_name(stage)), Style::Bad.paint(&failures(&units), self.terminal));
+            line.set_message(render(&format!(
+                "  {name:width$}  {} of {} done, {} running{failed}",
+                units.done + units.validated,
+                units.total,
+                units.open
+            )));
+        }
+        Ok(())
+    }
+
+    /// Clears the display, so that the caller can print the outcome.
+    pub(crate) fn finish(&self) {
+        self.bar.finish_and_clear();
+        self.status.finish_and_clear();
+        self.stages.iter().for_each(ProgressBar::finish_and_clear);
+    }
+
+    /// Prints a permanent line above the display.
+    pub(crate) fn announce(&self, text: &str) -> Result<(), Failure> {
+        if self.terminal.live() {
+            return Ok(self.screen.println(render(text))?);
+        }
+        self.terminal.line(text)
+    }
+
+    /// Prints why updates have stopped. The next update is then shown even if nothing has changed.
+    pub(crate) fn interrupt(&mut self, text: &str) -> Result<(), Failure> {
+        self.last_logged = None;
+        self.announce(text)
+    }
+
+    /// Prints one line for each tenth of the job, which keeps a log short.
+    fn log_line(&mut self, job: &v1::Job, units: &v1::UnitCounts) -> Result<(), Failure> {
+        let tenth = units_ended(units) * 10 / units.total.max(1);
+        let state = (tenth, job.waits_for.clone());
+        if self.last_logged.as_ref() == Some(&state) {
+            return Ok(());
+        }
+        self.last_logged = Some(state);
+        let forecast = describe_forecast(job).map_or_else(String::new, |it| format!("; {it}"));
+        let stage = |it: &v1::Job| {
+            let units = it.units.unwrap_or_default();
+            format!("{} {}/{}", plain(stage_name(it)), units_ended(&units), units.total)
+        };
+        let stages: Vec<String> = job.stages.iter().map(stage).collect();
+        let stages =
+            if stages.is_empty() { String::new() } else { format!(" ({})", stages.join(", ")) };
+        self.terminal.line(&format!(
+            "job {}: {} of {}{stages}, {} in flight{}{}{forecast}",
+            job.id,
+            units_ended(units),
+            counted(units.total, "unit"),
+            counted(job.replicas_leased, "replica"),
+            failures(units),
+            self.phase(job, units)
+        ))
+    }
+
+    /// Describes any activity other than computing new units, as a suffix for a status line.
+    fn phase(&self, job: &v1::Job, units: &v1::UnitCounts) -> String {
+        match job.state() {
+            v1::JobState::Auditing => ", selecting results to audit".to_owned(),
+            v1::JobState::Cancelling => ", cancelling".to_owned(),
+            v1::JobState::Open | v1::JobState::Unspecified => {
+                match self.ended_max.saturating_sub(units_ended(units)) {
+                    0 => String::new(),
+                    reopened => format!(", rechecking {}", counted(reopened, "result")),
+                }
+            }
+            v1::JobState::Finished | v1::JobState::Cancelled => String::new(),
+        }
+    }
+
+    fn status_line(&self, job: &v1::Job, units: &v1::UnitCounts) -> String {
+        let in_flight = format!("{} in flight", counted(job.replicas_leased, "replica"));
+        let waiting = format!("{} waiting", counted(units.waiting, "unit"));
+        let line = match job.waits_for.as_str() {
+            "" => format!("{in_flight}, {waiting}{}", self.phase(job, units)),
+            reason => plain(reason),
+        };
+        let line = Style::Faint.paint(&line, self.terminal);
+        format!("  {line}{}", Style::Bad.paint(&failures(units), self.terminal))
+    }
+}
+
+/// The reason why the job is waiting, or else its estimated remaining time.
+pub(crate) fn describe_forecast(job: &v1::Job) -> Option<String> {
+    match (job.waits_for.as_str(), job.left_ms) {
+        ("", None) => None,
+        ("", Some(left_ms)) => Some(format!("about {} left", Span(left_ms))),
+        (reason, _) => Some(plain(reason)),
+    }
+}
+
+/// The number of units that have a result, have failed or were cancelled.
+pub(crate) fn units_ended(units: &v1::UnitCounts) -> u64 {
+    units.validated + units.done + units.failed + units.cancelled
+}
+
+/// Whether the job is finished or cancelled.
+pub(crate) fn has_ended(job: &v1::Job) -> bool {
+    matches!(job.state(), v1::JobState::Finished | v1::JobState::Cancelled)
+}
+
+fn failures(units: &v1::UnitCounts) -> String {
+    if units.failed == 0 { String::new() } else { format!(", {} failed", units.failed) }
+}
+
+fn bar_style(terminal: Terminal) -> ProgressStyle {
+    let bar = if terminal.colour() { "{bar:40.green/black.bright}" } else { "{bar:40}" };
+    let template = format!("  {bar}  {{percent:>3}} %  {{pos}}/{{len}} units  {{rate}}  {{msg}}");
+    let rate = |state: &ProgressState, out: &mut dyn fmt::Write| {
+        // A write error only leaves the rate blank, and cannot be reported from here.
+        let (Ok(()) | Err(fmt::Error)) = write!(out, "{:.1}/s", state.per_sec());
+    };
+    styled(&template).progress_chars("━╸─").with_key("rate", rate)
+}
+
+fn line_style() -> ProgressStyle {
+    styled("{msg}")
+}
+
+/// Falls back to indicatif's default bar if the template is invalid.
+fn styled(template: &str) -> ProgressStyle {
+    ProgressStyle::with_template(template).unwrap_or_else(|_| ProgressStyle::default_bar())
+}
+
+/// A bar of `length` steps with its percentage, followed by the template `label`.
+pub(crate) fn percent_bar(length: u64, label: &str) -> ProgressBar {
+    let style = styled(&format!("  {{bar:40}} {{percent:>3}} %  {label}")).progress_chars("━╸─");
+    ProgressBar::new(length).with_style(style)
+}

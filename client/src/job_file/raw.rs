@@ -1,0 +1,244 @@
+//! The TOML schema of a job file, before validation. Unknown keys are rejected.
+
+use std::collections::BTreeMap;
+
+use serde::Deserialize;
+use toml::Spanned;
+
+/// The top level of the file, or one `[[stage]]`.
+#[derive(Clone, Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(super) struct RawJob {
+    /// The job's display name.
+    pub(super) name: Spanned<String>,
+    pub(super) description: Option<Spanned<String>>,
+    /// The path of the WebAssembly module, relative to the job file.
+    #[serde(default = "missing_module")]
+    pub(super) module: Spanned<String>,
+    /// Default: detected from the module's exports.
+    pub(super) kind: Option<Spanned<Kind>>,
+    /// Whether to make the program resumable, so that an interrupted unit continues from a
+    /// checkpoint. Default: true for commands built by `manyhands cc`, false for other programs.
+    pub(super) checkpoint: Option<Spanned<bool>>,
+    /// The program's arguments; `{axis}` stands for the unit's value on that axis.
+    #[serde(default)]
+    pub(super) args: Vec<Spanned<String>>,
+    /// The program's environment variables, with `{axis}` placeholders as in `args`.
+    #[serde(default)]
+    pub(super) env: BTreeMap<String, Spanned<toml::Value>>,
+    /// The files to return from the program's working folder or `/out`: names, patterns such as
+    /// `"*.png"`, and folders. Standard output is always returned, as `stdout`.
+    #[serde(default)]
+    pub(super) outputs: Vec<Spanned<String>>,
+    /// The sandbox profile, 2 to 5. Default: detected from the program and the job.
+    pub(super) profile: Option<Spanned<u32>>,
+    /// Makes a unit's random numbers depend only on this number and the unit's parameters.
+    pub(super) seed: Option<u64>,
+    /// The memory limit, such as `"64 MiB"`. Default: 256 MiB.
+    pub(super) memory: Option<Spanned<String>>,
+    /// 0 to 255; higher runs first. It applies only among the jobs of one scientist. Default: 0.
+    pub(super) priority: Option<Spanned<u8>>,
+    pub(super) stdin: Option<Spanned<Stdin>>,
+    /// Input files, which appear under `/in` in the sandbox.
+    #[serde(default)]
+    pub(super) input: Vec<Spanned<Input>>,
+    /// Whether to encrypt `[[input]]`, `stdin` and the files of axes in transit and in storage, so
+    /// that only hosts that compute the job can read them. Default: false.
+    #[serde(default)]
+    pub(super) private: bool,
+    /// Whether browser tabs, which need no invite, may compute the job. Default: true.
+    pub(super) browsers: Option<bool>,
+    /// The sweep: one unit for each combination of values, the first axis changing slowest.
+    #[serde(default)]
+    pub(super) axis: Vec<Spanned<Axis>>,
+    /// An error bound such as `"1e-3 against 20 % colluding"`, as an alternative to `[quorum]`. See
+    /// [`confidence`](super::confidence).
+    pub(super) confidence: Option<Spanned<String>>,
+    #[serde(default)]
+    pub(super) quorum: Quorum,
+    #[serde(default)]
+    pub(super) limits: Limits,
+    /// Outputs that only later units need. They are not fetched, and are discarded once those units
+    /// have finished.
+    #[serde(default)]
+    pub(super) temporary: Vec<Spanned<String>>,
+    /// The stages of a workflow. The file's other keys are their defaults.
+    #[serde(default)]
+    pub(super) stage: Vec<Spanned<RawJob>>,
+}
+
+/// A missing `module` is marked by an empty span, since a stage may inherit the key.
+fn missing_module() -> Spanned<String> {
+    Spanned::new(0..0, String::new())
+}
+
+/// How the sandbox runs the program.
+#[derive(Clone, Copy, Debug, Deserialize, PartialEq, Eq)]
+#[serde(rename_all = "lowercase")]
+pub(super) enum Kind {
+    /// Runs once, from `main` to its end.
+    Command,
+    /// Called step by step, and can be checkpointed between steps.
+    Step,
+}
+
+/// Standard input. Its keys are those of an [`Input`].
+#[derive(Clone, Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(super) struct Stdin {
+    /// A file, the same for every unit.
+    pub(super) file: Option<Spanned<String>>,
+    /// The unit's file on this axis.
+    pub(super) axis: Option<Spanned<String>>,
+    stage: Option<Spanned<String>>,
+    job: Option<Spanned<u64>>,
+    previous: Option<Spanned<String>>,
+    output: Option<Spanned<String>>,
+    #[serde(default)]
+    at: BTreeMap<String, Spanned<toml::Value>>,
+    first: Option<Box<Spanned<Input>>>,
+}
+
+impl From<Stdin> for Input {
+    fn from(stdin: Stdin) -> Self {
+        let Stdin { file, axis, stage, job, previous, output, at, first } = stdin;
+        Self { file, axis, stage, job, previous, output, at, first, ..Self::default() }
+    }
+}
+
+/// One `[[input]]`: exactly one of `file`, `files`, `axis`, `stage`, `job` and `previous`.
+#[derive(Clone, Debug, Default, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(super) struct Input {
+    /// The path that the program sees, such as `"sky.fil"` or `"/in/sky.fil"`. With `files`, it is
+    /// their folder. With `file` and `files`, it defaults to the file names.
+    pub(super) path: Option<Spanned<String>>,
+    /// One file, the same for every unit.
+    pub(super) file: Option<Spanned<String>>,
+    /// Several files, the same for every unit.
+    pub(super) files: Option<Spanned<Patterns>>,
+    /// The unit's file on this axis.
+    pub(super) axis: Option<Spanned<String>>,
+    /// Read an output of this stage, and inherit its axes unless they are gathered or in `at`.
+    pub(super) stage: Option<Spanned<String>>,
+    /// Like `stage`, for a job that is already submitted.
+    pub(super) job: Option<Spanned<u64>>,
+    /// An output of the unit one step earlier on this axis, which counts the generations.
+    pub(super) previous: Option<Spanned<String>>,
+    /// The output to read. Default: `path`, or else the only output.
+    pub(super) output: Option<Spanned<String>>,
+    /// With `stage` or `job`: one unit reads the outputs of all units.
+    #[serde(default)]
+    pub(super) gather: bool,
+    /// With `stage` or `job`: one unit reads the outputs of all units with the same values on these
+    /// axes.
+    pub(super) group_by: Option<Spanned<Vec<Spanned<String>>>>,
+    /// With `stage` or `job`: only the units with these values, such as `{ generation = "last" }`.
+    #[serde(default)]
+    pub(super) at: BTreeMap<String, Spanned<toml::Value>>,
+    /// With `stage` or `job`: pairs of a unit and a unit that it reads, instead of matching axes.
+    pub(super) pairs: Option<Vec<(u32, u32)>>,
+    /// With `previous`: the input of the first generation. Default: nothing.
+    pub(super) first: Option<Box<Spanned<Input>>>,
+}
+
+impl Input {
+    /// Whether any key for reading other units' outputs is set.
+    pub(super) fn is_dependent(&self) -> bool {
+        let has_origin = self.stage.is_some() || self.job.is_some() || self.previous.is_some();
+        let selects =
+            self.gather || self.group_by.is_some() || self.pairs.is_some() || !self.at.is_empty();
+        has_origin || selects || self.output.is_some() || self.first.is_some()
+    }
+}
+
+impl RawJob {
+    /// The inputs that come from other units, each with whether it is the standard input.
+    pub(super) fn dependent_inputs(&self) -> Vec<(Spanned<Input>, bool)> {
+        let stdin = self.stdin.iter();
+        let stdin = stdin.map(|it| (Spanned::new(it.span(), it.get_ref().clone().into()), true));
+        let files = self.input.iter().filter(|it| it.get_ref().is_dependent());
+        let files = files.map(|it| (it.clone(), false));
+        files.chain(stdin).filter(|(input, _)| input.get_ref().is_dependent()).collect()
+    }
+
+    /// The inputs that come from other units, and their `first` tables.
+    pub(super) fn origins(&self) -> Vec<Input> {
+        let inputs = self.dependent_inputs().into_iter().map(|(input, _)| input.into_inner());
+        let with_first =
+            |mut input: Input| [input.first.take().map(|it| it.into_inner()), Some(input)];
+        inputs.flat_map(with_first).flatten().collect()
+    }
+}
+
+/// One `[[axis]]`: exactly one of `values`, `range`, `files` and `table`.
+#[derive(Clone, Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(super) struct Axis {
+    /// The name that placeholders and inputs use. Optional with `table`.
+    pub(super) name: Option<Spanned<String>>,
+    /// An explicit list of strings and numbers.
+    pub(super) values: Option<Spanned<Vec<Spanned<toml::Value>>>>,
+    pub(super) range: Option<Spanned<Range>>,
+    /// Files, sorted by path.
+    pub(super) files: Option<Spanned<Patterns>>,
+    /// A CSV file with a header. Each row is one value of the axis.
+    pub(super) table: Option<Spanned<String>>,
+}
+
+impl Axis {
+    pub(super) fn name(&self) -> &str {
+        self.name.as_ref().map_or("row", |name| name.get_ref())
+    }
+}
+
+/// Integers from `start` up to and including `end`.
+#[derive(Clone, Copy, Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(super) struct Range {
+    pub(super) start: i64,
+    /// Included only if a step lands on it.
+    pub(super) end: i64,
+    /// A negative step counts down. Default: 1.
+    #[serde(default = "default_step")]
+    pub(super) step: i64,
+}
+
+fn default_step() -> i64 {
+    1
+}
+
+/// A glob such as `"data/*.fil"`, or several.
+#[derive(Clone, Debug, Deserialize)]
+#[serde(untagged)]
+pub(super) enum Patterns {
+    One(String),
+    /// Matched in this order.
+    Many(Vec<String>),
+}
+
+#[derive(Clone, Debug, Default, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(super) struct Quorum {
+    /// The number of volunteers whose results must agree. Default: 2.
+    pub(super) size: Option<Spanned<u8>>,
+    /// Maximum number of replicas of a unit. With a confidence, only lost replicas count. Default:
+    /// 8 or twice `size`, whichever is greater.
+    pub(super) replicas: Option<Spanned<u8>>,
+}
+
+/// The `[limits]` table, which applies to each unit.
+#[derive(Clone, Debug, Default, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(super) struct Limits {
+    /// Time from the start of a lease to the report, such as `"1 day"`. Default: 7 days.
+    pub(super) deadline: Option<Spanned<String>>,
+    /// How long a lease lasts without renewal. Default: 10 minutes.
+    pub(super) lease: Option<Spanned<String>>,
+    /// CPU time. Default: 24 hours.
+    pub(super) cpu: Option<Spanned<String>>,
+    /// Total size of the outputs. Default: 64 MiB.
+    pub(super) output: Option<Spanned<String>>,
+    /// Size of standard error. Default: 64 KiB.
+    pub(super) log: Option<Spanned<String>>,
+}

@@ -1,0 +1,112 @@
+//! Resolves a parsed job into its manifest and blobs.
+
+use std::collections::BTreeMap;
+
+use bytes::Bytes;
+use manyhands_core::base::time::Span;
+use manyhands_core::job::manifest::{Draft, Manifest, profile};
+use manyhands_core::job::private::JobSecret;
+use manyhands_proto::convert::encode_manifest;
+use toml::Spanned;
+
+use super::files::Files;
+use super::job::{JobFile, Upstream};
+use super::path_scope::PathScope;
+use super::raw::RawJob;
+use super::source::SourceText;
+use super::{FileCache, JobFileError, axes, dependencies, error_span, inputs, policy};
+use crate::upload::{Content, LocalBlob};
+
+/// A `limits.cpu` above this shows that the scientist expects long units.
+const LONG_UNIT: Span = Span::hours(1);
+
+/// The state that all stages of a job file share.
+pub(super) struct ReadContext<'a> {
+    pub(super) source: &'a SourceText,
+    pub(super) secret: JobSecret,
+    pub(super) scope: PathScope,
+    pub(super) cache: &'a FileCache,
+}
+
+/// Resolves one job. Also returns the original module if the job runs a resumable form of it.
+pub(super) fn resolve_job(
+    context: &ReadContext<'_>,
+    raw: &RawJob,
+    upstream: &Upstream<'_>,
+) -> Result<(JobFile, Option<Bytes>), JobFileError> {
+    let (source, secret) = (context.source, raw.private.then_some(context.secret));
+    let mut files = Files::new(source, secret, context.scope, context.cache);
+    let stdin = raw.stdin.as_ref();
+    let mut warnings = Vec::new();
+    let loaded = files.program(&raw.module)?;
+    loaded.check_kind(source, raw)?;
+    let resumable = loaded.resumable_form(source, raw)?;
+    let original = resumable.is_some().then(|| loaded.bytes());
+    let program = resumable.unwrap_or_else(|| loaded.clone());
+    let mut draft = Draft {
+        name: raw.name.get_ref().clone(),
+        description: raw.description.clone().map(Spanned::into_inner).unwrap_or_default(),
+        app: program.app_version(source, raw)?,
+        args: raw.args.iter().map(|arg| arg.get_ref().clone()).collect(),
+        env: env(source, &raw.env)?,
+        inputs: inputs::inputs(source, &mut files, &raw.input)?,
+        stdin: stdin.map(|stdin| inputs::stdin(source, &mut files, stdin)).transpose()?.flatten(),
+        outputs: inputs::outputs(&raw.outputs),
+        axes: axes::axes(source, &mut files, &raw.axis, &mut warnings)?,
+        policy: policy::policy(source, raw)?,
+        secret: secret.map(|secret| secret.commitment()),
+    };
+    let dependencies = dependencies::resolve(source, &mut files, raw, upstream, &mut draft)?;
+    let templates = draft.args.iter().chain(draft.env.values()).map(String::as_str);
+    axes::match_column_case(&mut draft.axes, templates);
+    let needs_newer_profile =
+        upstream.is_stage || loaded.needs_newer_profile(&draft) || !program.fits_first_profile();
+    draft.app.profile = choose_profile(raw, needs_newer_profile, !dependencies.is_empty());
+    let is_long = raw.limits.cpu.is_some() && draft.policy.cpu_ms_max > LONG_UNIT;
+    if is_long && program.is_command() && raw.checkpoint.is_none() {
+        warnings.push(format!(
+            "hint: units may run for up to {} and start over if their host is switched off; \
+             to save their progress, add `checkpoint = true` to the job file",
+            draft.policy.cpu_ms_max
+        ));
+    }
+    let module = program.into_module(&mut draft.app);
+    let content = Content::Memory(module.bytes.clone());
+    files.add(LocalBlob { digest: draft.app.module, size_bytes: draft.app.module_bytes, content });
+    let manifest = Manifest::new(draft)
+        .map(|manifest| manifest.with_browsers(raw.browsers.unwrap_or(true)))
+        .and_then(|manifest| manifest.with_seed(raw.seed)?.with_dependencies(dependencies));
+    let manifest = manifest.map_err(|error| match error_span::span(raw, &error) {
+        Some(span) => source.error(span, error.into()),
+        None => source.file_error(error.into()),
+    })?;
+    let (encoded, digest) =
+        encode_manifest(&manifest).map_err(|error| source.file_error(error.into()))?;
+    let content = Content::Memory(encoded.clone());
+    files.add(LocalBlob { digest, size_bytes: encoded.len() as u64, content });
+    let blobs = files.into_blobs();
+    Ok((JobFile { manifest, encoded, digest, module, blobs, secret, doubts: warnings }, original))
+}
+
+/// Returns the sandbox profile that the job file sets, or else the lowest one that suffices.
+fn choose_profile(raw: &RawJob, needs_newer_profile: bool, is_dependent: bool) -> u32 {
+    match raw.profile.as_ref().map(|profile| *profile.get_ref()) {
+        // Upgrading is safe: to a program, `DEPENDENT` is identical to `FURNISHED` (the profile
+        // that adds a working folder) and `SEEDED`.
+        None | Some(profile::FURNISHED | profile::SEEDED) if is_dependent => profile::DEPENDENT,
+        Some(explicit) => explicit,
+        None if raw.seed.is_some() => profile::SEEDED,
+        None if needs_newer_profile => profile::FURNISHED,
+        None => profile::FIRST,
+    }
+}
+
+/// Converts the values of `env` to strings.
+fn env(
+    source: &SourceText,
+    raw: &BTreeMap<String, Spanned<toml::Value>>,
+) -> Result<BTreeMap<String, String>, JobFileError> {
+    let variable =
+        |(name, value): (&String, _)| Ok((name.clone(), axes::text(source, "env", value)?));
+    raw.iter().map(variable).collect()
+}

@@ -1,0 +1,122 @@
+//! The site's background tasks. Errors are logged where they occur, and the next round retries.
+
+use std::time::Duration;
+
+use manyhands_core::base::limits::JOBS_OPEN_MAX;
+use manyhands_core::base::time::Timestamp;
+use manyhands_core::store::Store as _;
+use tokio::time::sleep;
+use tonic::Status;
+
+use crate::clock;
+use crate::community::totals::{DAY_MS, LedgerSums};
+use crate::community::{departed_volunteers, papers, profiles, totals};
+use crate::grid::Notice;
+use crate::state::SiteState;
+use crate::widgets::day;
+
+const INTERVAL: Duration = Duration::from_secs(3);
+
+/// Ledger rows per query. Visitors' queries wait while it runs.
+const ROWS_PER_READ: usize = 10_000;
+
+/// Ledger rows that are summed in memory before the totals are written.
+const ROWS_PER_WRITE: u64 = 200_000;
+
+/// How long workers display a notice.
+const NOTICE_AGE_MS: u64 = 30 * DAY_MS;
+
+/// Keeps the credit totals up to date. Runs until dropped.
+pub(crate) async fn follow_ledger(site: &SiteState) {
+    while reconcile(site).await.is_err() {
+        sleep(INTERVAL).await;
+    }
+    loop {
+        if add_new_rows(site).await.unwrap_or(0) < ROWS_PER_WRITE {
+            sleep(INTERVAL).await;
+        }
+    }
+}
+
+/// Makes the community database consistent with the store. They are written separately, and either
+/// may have been restored from a backup.
+async fn reconcile(site: &SiteState) -> Result<(), Status> {
+    let summed = site.community.read(totals::summed_rows).await?;
+    if summed > site.read_store(|store| store.ledger_head()).await?.rows {
+        site.community.write(totals::clear).await?;
+    }
+    let volunteers = site.community.read(profiles::volunteers).await?;
+    let departed = site.read_store(|store| departed_volunteers(store, volunteers)).await?;
+    site.community.erase_profiles(departed).await
+}
+
+/// Returns the number of ledger rows added to the totals.
+async fn add_new_rows(site: &SiteState) -> Result<u64, Status> {
+    let (summed, mut sums) =
+        (site.community.read(totals::summed_rows).await?, LedgerSums::default());
+    let mut has_more = true;
+    while has_more && sums.rows < ROWS_PER_WRITE {
+        let page = site.read_store(move |store| {
+            let payments = store.payments(summed + sums.rows, ROWS_PER_READ)?;
+            payments.iter().for_each(|payment| sums.add(payment));
+            Ok((sums, payments.len() == ROWS_PER_READ))
+        });
+        (sums, has_more) = page.await?;
+    }
+    let rows = sums.rows;
+    if rows > 0 {
+        site.community.write(move |db| sums.store(db, summed, clock::now())).await?;
+    }
+    Ok(rows)
+}
+
+/// Expires sessions, sends notices to workers, and refreshes open pages. Runs until dropped.
+pub(crate) async fn publish_changes(site: &SiteState) {
+    let mut previous = None;
+    loop {
+        let now = clock::now();
+        if site.sessions.sweep(now).await.is_ok()
+            && let Ok(notices) = notices(site, now).await
+        {
+            site.grid.post_notices(&notices);
+        }
+        if site.version.receiver_count() == 0 {
+            previous = None;
+        } else if let Ok(current) = fingerprint(site).await
+            && previous.replace(current) != Some(current)
+        {
+            site.notify_pages();
+        }
+        sleep(INTERVAL).await;
+    }
+}
+
+/// Returns counters that change whenever any page's content changes.
+async fn fingerprint(site: &SiteState) -> Result<[u64; 7], Status> {
+    let summed = site.community.read(totals::summed_rows).await?;
+    let connected = site.grid.connected_hosts();
+    site.read_store(move |store| {
+        let (last, open) = (store.last_ids()?, store.jobs_open(JOBS_OPEN_MAX)?);
+        let progress =
+            open.iter().map(|job| u64::from(job.counts.ended()) + u64::from(job.tally.leased));
+        let ending =
+            store.jobs_settling(JOBS_OPEN_MAX)?.len() + store.jobs_swept(JOBS_OPEN_MAX)?.len();
+        let (progress, open) = (progress.sum(), open.len() as u64);
+        // `last.act` is the number of the latest audit log entry.
+        Ok([summed, connected, last.job, last.act, open, ending as u64, progress])
+    })
+    .await
+}
+
+async fn notices(site: &SiteState, now: Timestamp) -> Result<Vec<Notice>, Status> {
+    let papers = site.community.read(papers::latest).await?.into_iter().map(|paper| {
+        let text = format!("Your work was used in: {}", paper.title);
+        Notice { day: day(paper.at), text, job: Some(paper.job) }
+    });
+    let news = site.content.news(3).into_iter();
+    let news = news.map(|item| Notice { day: item.day, text: item.title, job: None });
+    let since = day(Timestamp(now.0.saturating_sub(NOTICE_AGE_MS)));
+    let mut notices: Vec<_> = papers.chain(news).filter(|notice| notice.day >= since).collect();
+    notices.sort_by(|a, b| b.day.cmp(&a.day));
+    Ok(notices)
+}

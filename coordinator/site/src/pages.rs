@@ -1,0 +1,16 @@
+//! The request handlers, grouped by page.
+
+pub(super) mod assets;
+pub(super) mod compute;
+pub(super) mod counters;
+pub(super) mod home;
+pub(super) mod job;
+pub(super) mod jobs;
+pub(super) mod join;
+pub(super) mod leaderboards;
+pub(super) mod ledger;
+pub(super) mod login;
+pub(super) mod news;
+pub(super) mod operate;
+pub(super) mod submit;
+pub(super) mod volunteer;

@@ -1,0 +1,7 @@
+//! A job's page, its actions, its results and its downloads.
+
+mod access;
+pub(crate) mod actions;
+pub(crate) mod archive;
+pub(crate) mod page;
+pub(crate) mod results;

@@ -1,0 +1,42 @@
+//! Loads the job that a request specifies, and checks the visitor's permissions for it.
+
+use manyhands_core::account::rank::Rank;
+use manyhands_core::base::id::JobId;
+use manyhands_core::job::Job;
+use manyhands_core::store::Store as _;
+use tonic::Status;
+
+use crate::Context;
+use crate::community::papers;
+
+pub(super) struct Access {
+    pub(super) job: Job,
+    pub(super) is_submitter: bool,
+    pub(super) is_published: bool,
+}
+
+impl Access {
+    pub(super) async fn load(cx: &Context) -> Result<Self, Status> {
+        let id = JobId(cx.id("job")?);
+        let job = cx.site.read_store(move |store| store.job(id)).await?;
+        let job = job.filter(|job| job.deleted_at.is_none()).ok_or_else(|| cx.not_found())?;
+        let published = cx.site.community.read(move |db| papers::published(db, &[id])).await?;
+        let is_submitter = cx.account().is_some_and(|account| account.key == job.submitter);
+        Ok(Self { is_submitter, is_published: published.contains(&id), job })
+    }
+
+    /// Loads the job, and fails unless the visitor may read its results.
+    pub(super) async fn readable(cx: &Context) -> Result<Job, Status> {
+        let access = Self::load(cx).await?;
+        cx.require(access.may_read(cx))?;
+        Ok(access.job)
+    }
+
+    pub(super) fn may_read(&self, cx: &Context) -> bool {
+        self.is_published || self.is_submitter || cx.has_rank(Rank::Own) // the owner role
+    }
+
+    pub(super) fn may_manage(&self, cx: &Context) -> bool {
+        self.is_submitter || cx.has_rank(Rank::Operate)
+    }
+}

@@ -1,0 +1,93 @@
+//! A job's page: its progress, its stages and its results.
+
+use manyhands_core::base::size::Size;
+use manyhands_core::job::Job;
+use manyhands_core::query;
+use manyhands_core::store::Store as _;
+use manyhands_proto::v1::why_request::About;
+use maud::{Markup, html};
+use tonic::Status;
+
+use super::access::Access;
+use super::{actions, results};
+use crate::community::papers;
+use crate::pages::jobs;
+use crate::widgets::{credits, date_time, facts, number, paper_list, sentence};
+use crate::{Context, PageResult, layout};
+
+pub(crate) async fn show(cx: &Context) -> PageResult {
+    let access = Access::load(cx).await?;
+    let (job, id, row) = (&access.job, access.job.id, access.job.clone());
+    let paper = cx.site.community.read(move |db| papers::get(db, id)).await?;
+    let summary = summary(cx, job).await?;
+    let stages = cx.site.read_store(move |store| query::stages(store, &row)).await?;
+    let stage_list = if stages.len() > 1 { Some(jobs::rows(cx, &stages).await?) } else { None };
+    let (mut description, mut units) = (String::new(), None);
+    if access.may_read(cx) {
+        let manifest = cx.site.manifest(job.manifest).await?;
+        description.clone_from(&manifest.draft().description);
+        units = Some(results::list(cx, job, &manifest).await?);
+    }
+    let url = |file: &str| format!("/jobs/{id}/{file}");
+    let content = html! {
+        h1 { bdi { (job.name) } }
+        @if !description.is_empty() { p { bdi { (description) } } }
+        @if let Some(list) = stage_list {
+            section { h2 { (cx.t("Stages")) } div data-live { (list) } }
+        }
+        section {
+            div data-live { (summary) }
+            @if access.may_manage(cx) { div.buttons data-live { (actions::buttons(cx, &stages)) } }
+        }
+        @for workflow in job.workflow.member_of.iter().rev().take(1) {
+            p { a href={ "/jobs/" (workflow) } { (cx.t("View the whole workflow")) } }
+        }
+        (paper_list(cx, paper.as_slice()))
+        section {
+            h2 { (cx.t("Results")) }
+            p.buttons {
+                @if units.is_some() {
+                    a.button.main href=(url("results.zip")) { (cx.t("All files (ZIP)")) }
+                    a.button href=(url("results.csv")) { (cx.t("Table (CSV)")) }
+                }
+                @if cx.account().is_some() {
+                    a.button href=(url("receipt.json")) { (cx.t("Signed receipt")) }
+                }
+            }
+            @if let Some(units) = units { div data-live { (units) } }
+            @else { p.faint { (cx.t("The results of this job are not public.")) } }
+        }
+        @if access.may_manage(cx) { (actions::sharing(cx, &access, paper.as_ref())) }
+    };
+    Ok(layout::page(cx, &job.name, &content))
+}
+
+async fn summary(cx: &Context, job: &Job) -> Result<Markup, Status> {
+    let (id, submitter) = (job.id, job.submitter);
+    let (credit, owner) =
+        cx.site.read_store(move |db| Ok((db.credit_of(id)?, db.account(&submitter)?))).await?;
+    let waiting = match job.workflow.is_dependent {
+        true => cx.t("Waiting for inputs or a machine"),
+        false => cx.t("Waiting for a machine"),
+    };
+    let mut rows = vec![
+        (cx.t("Being computed or verified"), number(job.counts.open)),
+        (waiting, number(job.counts.waiting)),
+        match &job.policy.confidence {
+            Some(confidence) => (cx.t("Confidence"), confidence.to_string()),
+            None => (cx.t("Matching results required per unit"), job.policy.quorum.to_string()),
+        },
+        (cx.t("Credits"), credits(cx, credit)),
+        (cx.t("Submitted"), date_time(job.submitted_at)),
+    ];
+    rows.extend((job.reused > 0).then(|| (cx.t("Reused from earlier jobs"), number(job.reused))));
+    rows.extend(job.ended_at.filter(|_| job.is_ended()).map(|at| (cx.t("Ended"), date_time(at))));
+    rows.extend(cx.site.grid.kept_until(job).map(|at| (cx.t("Kept until"), date_time(at))));
+    let mut explanation = html! {};
+    if cx.account().is_some() {
+        rows.extend(owner.map(|owner| (cx.t("Scientist"), owner.name)));
+        rows.push((cx.t("Storage used"), Size(job.stored_bytes).to_string()));
+        explanation = sentence(&cx.explain(About::Job(id.0)).await?);
+    }
+    Ok(html! { (jobs::progress_bar(cx, job)) (explanation) (facts(&rows)) })
+}

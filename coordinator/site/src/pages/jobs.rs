@@ -1,0 +1,70 @@
+//! The list of jobs, and their progress bars.
+
+use manyhands_core::base::id::JobId;
+use manyhands_core::job::{Job, JobState};
+use manyhands_core::store::Store as _;
+use maud::{Markup, html};
+use tonic::Status;
+
+use crate::community::papers;
+use crate::widgets::{next_page, number, tabs};
+use crate::{Context, PageResult, layout};
+
+pub(super) const PAGE_SIZE: usize = 50;
+
+pub(crate) async fn list(cx: &Context) -> PageResult {
+    let before = cx.number("from")?.map(JobId);
+    let submitter = cx.account().filter(|_| cx.field("of") == "me").map(|account| account.key);
+    let jobs =
+        cx.site.read_store(move |store| store.jobs(submitter.as_ref(), before, PAGE_SIZE)).await?;
+    let rows = rows(cx, &jobs).await?;
+    let content = html! {
+        h1 { (cx.t("Jobs")) }
+        @if cx.account().is_some() {
+            div.head {
+                (tabs(cx, "of", &[("me", cx.t("Mine")), ("", cx.t("All"))]))
+                a.button.main href="/submit" { (cx.t("Submit a job")) }
+            }
+        }
+        section data-live { (rows) (next_page(cx, jobs.get(PAGE_SIZE - 1).map(|job| job.id))) }
+    };
+    Ok(layout::page(cx, cx.t("Jobs"), &content))
+}
+
+/// Renders a list of jobs with their progress.
+pub(super) async fn rows(cx: &Context, jobs: &[Job]) -> Result<Markup, Status> {
+    let ids: Vec<JobId> = jobs.iter().map(|job| job.id).collect();
+    let published = cx.site.community.read(move |db| papers::published(db, &ids)).await?;
+    Ok(html! {
+        @if jobs.is_empty() { p.faint { (cx.t("Nothing to show.")) } }
+        ul.jobs { @for job in jobs { li {
+            div.head {
+                a href={ "/jobs/" (job.id) } { bdi { (job.name) } }
+                @if published.contains(&job.id) { span.faint { (cx.t("public results")) } }
+            }
+            (progress_bar(cx, job))
+        } } }
+    })
+}
+
+/// Shows how many units have a result, and the job's state.
+pub(super) fn progress_bar(cx: &Context, job: &Job) -> Markup {
+    let (done, total) = (job.counts.done + job.counts.validated, job.units_total);
+    let label = cx.format("{} of {} units", &[&number(done), &number(total)]);
+    let state = match job.state {
+        _ if job.held_at.is_some() => cx.t("on hold"),
+        JobState::Open | JobState::Retrying { .. } => cx.t("open"),
+        JobState::Settling(_) => cx.t("being checked"),
+        JobState::Cancelling { .. } | JobState::Cancelled => cx.t("cancelled"),
+        JobState::Finished => cx.t("finished"),
+    };
+    html! {
+        progress max=(total) value=(done) aria-label=(label) {}
+        div.head.faint {
+            span { (label) @if job.counts.failed > 0 {
+                ", " span.bad { (cx.format("{} failed", &[&number(job.counts.failed)])) }
+            } }
+            span.state { (state) }
+        }
+    }
+}

@@ -1,0 +1,143 @@
+//! The lists of all hosts and of suspended hosts, and a host's page.
+
+use manyhands_core::account::rank::Rank;
+use manyhands_core::base::id::HostId;
+use manyhands_core::base::limits::PAGE_MAX;
+use manyhands_core::base::size::Size;
+use manyhands_core::host::{Host, HostState};
+use manyhands_core::store::Store as _;
+use manyhands_proto::v1;
+use manyhands_proto::v1::revoke_request::What;
+use manyhands_proto::v1::why_request::About;
+use maud::{Markup, html};
+
+use super::frame::{self, PAGE_SIZE};
+use crate::widgets::{
+    command, confirm_form, credits, date_time, facts, field, form, next_page, number, sentence,
+    table,
+};
+use crate::{Context, PageResult, layout};
+
+pub(crate) async fn list(cx: &Context) -> PageResult {
+    filtered_list(cx, cx.t("Hosts"), |host| !host.is_forgotten()).await
+}
+
+pub(crate) async fn suspended(cx: &Context) -> PageResult {
+    filtered_list(cx, cx.t("Suspensions"), is_excluded).await
+}
+
+fn is_excluded(host: &Host) -> bool {
+    host.is_suspended() || host.revoked.is_some()
+}
+
+async fn filtered_list(cx: &Context, title: &str, is_listed: fn(&Host) -> bool) -> PageResult {
+    cx.require(cx.has_rank(Rank::Look))?; // the read-only role
+    let search = cx.field("name").to_lowercase();
+    let is_match = |host: &Host| {
+        is_listed(host)
+            && (host.nickname.to_lowercase().contains(&search) || search.parse() == Ok(host.id.0))
+    };
+    let (mut hosts, mut after) = (Vec::new(), Some(HostId(cx.number("from")?.unwrap_or(0))));
+    while after.is_some() && hosts.len() < PAGE_SIZE.into() {
+        let page = cx.site.read_store(move |store| store.hosts(after, PAGE_MAX)).await?;
+        after = page.get(PAGE_MAX - 1).map(|host| host.id);
+        hosts.extend(page.into_iter().filter(is_match));
+    }
+    hosts.truncate(PAGE_SIZE.into());
+    let rows = html! {
+        @for host in &hosts {
+            tr {
+                td { (host.id.0) }
+                td { a href={ "/operate/hosts/" (host.id.0) } { bdi { (host.shown_name()) } } }
+                td {
+                    (state(cx, host))
+                    @if let Some(errors) = &host.errors {
+                        div.bad { (cx.t("Last error")) ": " bdi { (errors.message) } }
+                    }
+                }
+                td { (host.capabilities.slots) }
+                td { (number(host.counters.valid)) }
+                td.bad[host.counters.invalid > 0] { (number(host.counters.invalid)) }
+                td.faint { bdi { (host.capabilities.version) } }
+            }
+        }
+    };
+    let general = [cx.t("No."), cx.t("Name"), cx.t("State"), cx.t("Cores")];
+    let titles = [&general[..], &[cx.t("Valid"), cx.t("Invalid"), cx.t("Version")]].concat();
+    let next = frame::last(&hosts).map(|host| host.id.0);
+    let search = field(cx.t("Name or number"), "name", cx.field("name"));
+    let content = html! {
+        form role="search" { (search) button { (cx.t("Search")) } }
+        section { (table(cx, title, &titles, &rows)) (next_page(cx, next)) }
+    };
+    Ok(frame::page(cx, title, &content))
+}
+
+fn state(cx: &Context, host: &Host) -> Markup {
+    html! {
+        @match (&host.revoked, &host.state) {
+            (Some(revoked), _) => span.bad { (cx.t("revoked")) ": " bdi { (revoked.reason) } },
+            (_, HostState::Suspended { until, .. }) => span.bad { @match until {
+                Some(until) => (cx.format("suspended until {}", &[&date_time(*until)])),
+                None => (cx.t("suspended permanently")),
+            } },
+            _ if cx.site.grid.is_connected(host.id) => span.good { (cx.t("online")) },
+            _ => span.faint { (cx.t("offline")) },
+        }
+    }
+}
+
+pub(crate) async fn show(cx: &Context) -> PageResult {
+    cx.require(cx.has_rank(Rank::Look))?;
+    let id = HostId(cx.id("host")?);
+    let (host, evidence) =
+        cx.site.read_store(move |store| Ok((store.host(id)?, store.evidence(id)?))).await?;
+    let host = host.ok_or_else(|| cx.not_found())?;
+    let explanation = cx.explain(About::Host(id.0)).await?;
+    let (machine, counters) = (&host.capabilities, &host.counters);
+    let details = [
+        (cx.t("Volunteer"), host.volunteer.0.to_string()),
+        (cx.t("Last seen"), date_time(host.seen_at)),
+        (cx.t("Cores"), format!("{} × {}", machine.slots, Size(machine.memory_bytes))),
+        (cx.t("System"), format!("{} {}", machine.os, machine.isa)),
+        (cx.t("Version"), machine.version.clone()),
+        (cx.t("Leased units"), number(host.leases.len() as u64)),
+        (cx.t("Valid"), number(counters.valid)),
+        (cx.t("Invalid"), number(counters.invalid)),
+        (cx.t("Errors"), number(counters.error)),
+        (cx.t("Missed deadlines"), number(counters.expired)),
+        (cx.t("Credits"), credits(cx, host.credit)),
+    ];
+    let reason = field(cx.t("Reason"), "reason", "");
+    let content = html! {
+        section data-live { (state(cx, &host)) (sentence(&explanation)) (facts(&details)) }
+        @if evidence.is_some() {
+            section {
+                (cx.t("This host signed two contradictory results. To see the proof, run:"))
+                (command(cx, &format!("manyhands evidence {}", id.0)))
+            }
+        }
+        @if cx.has_rank(Rank::Operate) && !host.is_forgotten() {
+            @if is_excluded(&host) { (form("pardon", cx.t("Pardon"), &reason)) }
+            @let warning = cx.t("The host will get no more work. Its results are kept.");
+            @if host.revoked.is_none() {
+                (confirm_form("revoke", cx.t("Revoke"), warning, &reason))
+            }
+        }
+    };
+    Ok(frame::page(cx, host.shown_name(), &content))
+}
+
+pub(crate) async fn update(cx: &Context) -> PageResult {
+    let (host, reason) = (cx.id("host")?, cx.line("reason")?);
+    let admin = cx.site.grid.admin();
+    match cx.field("act") {
+        "pardon" => drop(admin.pardon(cx.request(v1::PardonRequest { host, reason })?).await?),
+        "revoke" => {
+            let request = v1::RevokeRequest { what: Some(What::Host(host)), reason };
+            admin.revoke(cx.request(request)?).await?;
+        }
+        _ => return Err(cx.not_found()),
+    }
+    Ok(layout::redirect_after_post(&format!("/operate/hosts/{host}")))
+}

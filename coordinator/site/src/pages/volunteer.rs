@@ -1,0 +1,135 @@
+//! A volunteer's pages. The public page exists only if they chose a name, and omits their machines.
+
+mod record;
+
+use manyhands_core::account::rank::Rank;
+use manyhands_core::base::id::VolunteerId;
+use manyhands_core::base::limits::PAGE_MAX;
+use manyhands_core::store::Store as _;
+use maud::{Markup, html};
+use tonic::Status;
+
+use self::record::Record;
+use crate::community::{Profile, profiles};
+use crate::widgets::{confirm_form, credits, date_time, day, field, form, table};
+use crate::{Context, PageResult, clock, layout};
+
+pub(crate) async fn public_page(cx: &Context) -> PageResult {
+    let record = Record::read(cx, VolunteerId(cx.id("volunteer")?)).await?;
+    let name =
+        Some(&record.profile.name).filter(|name| !name.is_empty()).ok_or_else(|| cx.not_found())?;
+    let content = html! {
+        h1 { bdi { (name) } }
+        (record.render(cx))
+        @if cx.has_rank(Rank::Operate) {
+            @let warning = cx.t("The volunteer will be anonymous again.");
+            (confirm_form("unname", cx.t("Remove the name"), warning, &html! {}))
+        }
+    };
+    Ok(layout::page(cx, name, &content))
+}
+
+/// Lets an operator remove an unacceptable name.
+pub(crate) async fn remove_name(cx: &Context) -> PageResult {
+    cx.require(cx.has_rank(Rank::Operate))?;
+    let (by, id) = (cx.key()?, VolunteerId(cx.id("volunteer")?));
+    let removal = cx.site.community.write(move |db| {
+        profiles::set(db, id, &Profile { name: String::new(), ..profiles::get(db, id)? })
+    });
+    removal.await?;
+    tracing::info!(%by, volunteer = id.0, "an administrator removed a volunteer's name");
+    Ok(layout::redirect_after_post("/volunteers"))
+}
+
+pub(crate) async fn my_page(cx: &Context) -> PageResult {
+    let id = cx.volunteer().ok_or_else(|| cx.forbidden())?;
+    let (record, machines) = (Record::read(cx, id).await?, machines(cx, id).await?);
+    let Profile { name, team } = &record.profile;
+    let fields = html! {
+        (field(cx.t("Name"), "name", name)) (field(cx.t("Team to join or create"), "team", team))
+    };
+    let content = html! {
+        h1 { (cx.t("Thank you")) @if !name.is_empty() { ", " bdi { (name) } } }
+        div.stack data-live {
+            (record.render(cx)) section { h2 { (cx.t("Your machines")) } (machines) }
+        }
+        section {
+            h2 { (cx.t("Name and team")) }
+            p { (cx.t("If you enter a name, this page becomes public, except for the list of \
+                your machines. Clear the field to remove your name everywhere.")) }
+            (form("both", cx.t("Save"), &fields))
+        }
+        p.buttons {
+            a.button href="/me/certificate" { (cx.t("Printable certificate")) }
+            a.button href="/ledger.jsonl" { (cx.t("Download the ledger")) }
+        }
+        p.faint { (cx.format("The ledger is the project's signed record of all credit earned. You \
+            appear in it as volunteer {}.", &[&id.0.to_string()])) }
+    };
+    Ok(layout::page(cx, cx.t("My page"), &content))
+}
+
+async fn machines(cx: &Context, id: VolunteerId) -> Result<Markup, Status> {
+    let hosts = cx.site.read_store(move |store| {
+        store.hosts_of(id, PAGE_MAX)?.into_iter().map(|host| store.host(host)).collect()
+    });
+    let hosts: Vec<_> = hosts.await?;
+    let rows = html! {
+        @for host in hosts.iter().flatten() {
+            tr {
+                td { bdi { (host.nickname) } }
+                td {
+                    @if !host.is_active() { span.bad { (cx.t("blocked")) } }
+                    @else if cx.site.grid.is_connected(host.id) { span.good { (cx.t("online")) } }
+                    @else { time { (date_time(host.seen_at)) } }
+                }
+                td { (credits(cx, host.credit)) }
+                td { (host.capabilities.slots) }
+            }
+        }
+    };
+    let titles = [cx.t("Name"), cx.t("Last seen"), cx.t("Credits"), cx.t("Cores")];
+    Ok(table(cx, cx.t("Your machines"), &titles, &rows))
+}
+
+/// Sets the volunteer's team, and also their name if the action is `both`.
+pub(crate) async fn update_profile(cx: &Context) -> PageResult {
+    let id = cx.volunteer().ok_or_else(|| cx.forbidden())?;
+    let (name, team, sets_name) = (cx.line("name")?, cx.line("team")?, cx.field("act") == "both");
+    let update = cx.site.community.write(move |db| {
+        let name = if sets_name { name } else { profiles::get(db, id)?.name };
+        profiles::set(db, id, &Profile { name, team })
+    });
+    update.await?;
+    Ok(layout::redirect_after_post("/me"))
+}
+
+/// The certificate shows any name that the volunteer enters. That name is not stored.
+pub(crate) async fn certificate(cx: &Context) -> PageResult {
+    let id = cx.volunteer().ok_or_else(|| cx.forbidden())?;
+    let (record, entered, site) = (Record::read(cx, id).await?, cx.line("name")?, &cx.site);
+    let ledger_id = cx.format("volunteer {} in the project's credit record", &[&id.0.to_string()]);
+    let name = if entered.is_empty() { &record.profile.name } else { &entered };
+    let content = html! {
+        section.certificate {
+            @if let Some(logo) = site.content.logo() { img src={ "/files/" (logo) } alt=""; }
+            h1 { (cx.t("Certificate")) }
+            p { bdi { (site.config.name) } " " (cx.t("thanks")) }
+            @let recipient = if name.is_empty() { cx.t("an anonymous volunteer") } else { name };
+            p.name { bdi { (recipient) } }
+            p { (cx.t("for donating computing time to science.")) }
+            (record.figures(cx))
+            (record.badges(cx))
+            @for paper in record.papers.iter().take(5) {
+                p { (cx.t("Used in")) ": " cite { bdi { (paper.title) } } }
+            }
+            p.faint { (day(clock::now())) " · " (site.address) " · " (ledger_id) }
+        }
+        form {
+            (field(cx.t("Name on the certificate (not stored)"), "name", name))
+            button { (cx.t("Show")) }
+            button.main type="button" hidden data-print { (cx.t("Print")) }
+        }
+    };
+    Ok(layout::page(cx, cx.t("Certificate"), &content))
+}

@@ -1,0 +1,15 @@
+//! The running coordinator: startup, shutdown and network services.
+
+mod error;
+mod middleware;
+mod monitor;
+mod open_files;
+mod rpc;
+mod server;
+mod site;
+mod startup;
+
+pub use error::RunError;
+pub use server::Coordinator;
+pub use site::JobReader;
+pub use startup::run;

@@ -1,0 +1,215 @@
+//! The `Admin` service, for operators. `allot` sets a scientist's quota (`Terms`), `appoint` sets
+//! their role (`Rank`), and `acts` lists the audit log.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+
+use manyhands_core::account::invite::Invite;
+use manyhands_core::account::rank::Rank;
+use manyhands_core::api::audit_log::describe;
+use manyhands_core::api::command::{Administer, Allot, Appoint, Command, Pardon, Revoke};
+use manyhands_core::api::reply::Reply;
+use manyhands_core::base::digest::Digest;
+use manyhands_core::base::id::{HostId, VolunteerId};
+use manyhands_core::base::key::Key;
+use manyhands_core::base::limits::JOBS_OPEN_MAX;
+use manyhands_core::base::time::Timestamp;
+use manyhands_core::query::{Answer, Query};
+use manyhands_core::store::{Store as _, StoreError};
+use manyhands_proto::identity::PublicKey;
+use manyhands_proto::{convert, v1};
+use tonic::{Request, Response, Status};
+
+use super::jobs::leases_by_job;
+use super::types::{RpcResult, page_size};
+use crate::auth::engine_key;
+use crate::clock;
+use crate::shared::{Shared, run_blocking, status, unexpected_reply};
+
+#[derive(Debug)]
+pub(crate) struct Admin(pub(crate) Arc<Shared>);
+
+impl Admin {
+    /// Runs a command as the administrator `by`, which records it in the audit log.
+    async fn administer(&self, by: PublicKey, command: Command) -> Result<Reply, Status> {
+        let (what, scientist) = describe(&command);
+        let admin = Administer { by: engine_key(by), command };
+        let reply = self.0.execute(Command::Administer(Box::new(admin))).await?;
+        tracing::info!(%by, what, ?scientist, "an administrator ran a command");
+        Ok(reply)
+    }
+
+    /// Like [`Self::administer`], for a command with one possible reply.
+    async fn apply(&self, by: PublicKey, command: Command, expected: Reply) -> Result<(), Status> {
+        let reply = self.administer(by, command).await?;
+        if reply == expected { Ok(()) } else { Err(unexpected_reply()) }
+    }
+}
+
+#[tonic::async_trait]
+impl v1::admin_server::Admin for Admin {
+    async fn invite(&self, request: Request<v1::InviteRequest>) -> RpcResult<v1::InviteReply> {
+        let by = self.0.callers.require(&request, Rank::Operate).await?;
+        let request = request.into_inner();
+        let role = convert::role(&request).map_err(status::wire)?;
+        let token = clock::fresh_token().map_err(|error| Status::unavailable(error.to_string()))?;
+        let expires_at = match request.expires_at_ms {
+            0 => Timestamp(u64::MAX),
+            at => clock::engine::from_system(Timestamp(at)),
+        };
+        let digest = Digest::of(token.as_bytes());
+        let invite = Invite { token: digest, role, uses_left: request.uses_max, expires_at };
+        self.apply(by, Command::Invite(invite), Reply::Invited).await?;
+        Ok(Response::new(v1::InviteReply { token }))
+    }
+
+    async fn hosts(&self, request: Request<v1::HostsRequest>) -> RpcResult<v1::HostsReply> {
+        self.0.callers.require(&request, Rank::Look).await?; // the read-only role
+        let v1::HostsRequest { after, limit } = request.into_inner();
+        let query = Query::Hosts { after: Some(HostId(after)), limit: page_size(limit) };
+        let Answer::Hosts(hosts) = self.0.query(query).await? else {
+            return Err(unexpected_reply());
+        };
+        let volunteers: BTreeSet<VolunteerId> = hosts.iter().map(|host| host.volunteer).collect();
+        let names = self.0.read(move |store| {
+            names(volunteers, |id| Ok(store.volunteer(id)?.and_then(|volunteer| volunteer.name)))
+        });
+        let names = names.await?;
+        let hosts = hosts.into_iter().map(|host| {
+            let connected = self.0.hub.is_connected(host.id);
+            let volunteer_name = names.get(&host.volunteer).cloned().unwrap_or_default();
+            v1::Host { connected, volunteer_name, ..host.into() }
+        });
+        Ok(Response::new(v1::HostsReply { hosts: hosts.collect() }))
+    }
+
+    async fn pardon(&self, request: Request<v1::PardonRequest>) -> RpcResult<v1::PardonReply> {
+        let by = self.0.callers.require(&request, Rank::Operate).await?;
+        let v1::PardonRequest { host, reason } = request.into_inner();
+        let pardon = Command::Pardon(Pardon { host: HostId(host), reason }); // reinstates the host
+        self.apply(by, pardon, Reply::Pardoned).await?;
+        Ok(Response::new(v1::PardonReply {}))
+    }
+
+    async fn evidence(
+        &self,
+        request: Request<v1::EvidenceRequest>,
+    ) -> RpcResult<v1::EvidenceReply> {
+        self.0.callers.require(&request, Rank::Look).await?;
+        let query = Query::Evidence(HostId(request.into_inner().host));
+        match self.0.query(query).await? {
+            Answer::Evidence(proof) => Ok(Response::new(convert::evidence(proof.map(|row| *row)))),
+            _ => Err(unexpected_reply()),
+        }
+    }
+
+    async fn scientists(
+        &self,
+        request: Request<v1::ScientistsRequest>,
+    ) -> RpcResult<v1::ScientistsReply> {
+        self.0.callers.require(&request, Rank::Look).await?;
+        let v1::ScientistsRequest { after, limit } = request.into_inner();
+        let after = (!after.is_empty()).then(|| convert::key("after", &after));
+        let after = after.transpose().map_err(status::wire)?;
+        let query = Query::Scientists { after, limit: page_size(limit) };
+        let answer = self.0.query(query).await?;
+        let Answer::Scientists(rows) = answer else { return Err(unexpected_reply()) };
+        let scientists = rows.into_iter().map(Into::into).collect();
+        Ok(Response::new(v1::ScientistsReply { scientists }))
+    }
+
+    async fn allot(&self, request: Request<v1::AllotRequest>) -> RpcResult<v1::Terms> {
+        let by = self.0.callers.require(&request, Rank::Operate).await?;
+        let allot = Allot::try_from(request.into_inner()).map_err(status::wire)?;
+        match self.administer(by, Command::Allot(allot)).await? {
+            Reply::Allotted(terms) => Ok(Response::new(terms.into())),
+            _ => Err(unexpected_reply()),
+        }
+    }
+
+    async fn appoint(&self, request: Request<v1::AppointRequest>) -> RpcResult<v1::AppointReply> {
+        let by = self.0.callers.require(&request, Rank::Own).await?; // the owner role
+        let appoint = Appoint::try_from(request.into_inner()).map_err(status::wire)?;
+        self.apply(by, Command::Appoint(appoint), Reply::Appointed).await?;
+        Ok(Response::new(v1::AppointReply {}))
+    }
+
+    async fn invites(&self, request: Request<v1::InvitesRequest>) -> RpcResult<v1::InvitesReply> {
+        self.0.callers.require(&request, Rank::Look).await?;
+        let v1::InvitesRequest { after, limit } = request.into_inner();
+        let after = (!after.is_empty()).then(|| convert::digest("after", &after));
+        let after = after.transpose().map_err(status::wire)?;
+        let query = Query::Invites { after, limit: page_size(limit) };
+        let answer = self.0.query(query).await?;
+        let Answer::Invites(rows) = answer else { return Err(unexpected_reply()) };
+        Ok(Response::new(v1::InvitesReply { invites: rows.into_iter().map(Into::into).collect() }))
+    }
+
+    async fn revoke(&self, request: Request<v1::RevokeRequest>) -> RpcResult<v1::RevokeReply> {
+        let by = self.0.callers.key(&request)?;
+        let revoke = Revoke::try_from(request.get_ref().clone()).map_err(status::wire)?;
+        let mut rank = Rank::Operate;
+        if let Revoke::Scientist(key) = revoke {
+            let account = self.0.read(move |store| store.account(&key)).await?;
+            // `revoked_by` is the role that is needed to revoke the account.
+            rank = account.map_or(rank, |account| account.revoked_by());
+        }
+        self.0.callers.require(&request, rank).await?;
+        self.apply(by, Command::Revoke(revoke), Reply::Revoked).await?;
+        self.0.callers.invalidate_all();
+        Ok(Response::new(v1::RevokeReply {}))
+    }
+
+    async fn pause(&self, request: Request<v1::PauseRequest>) -> RpcResult<v1::PauseReply> {
+        let by = self.0.callers.require(&request, Rank::Operate).await?;
+        let is_paused = request.into_inner().paused;
+        self.apply(by, Command::Pause(is_paused), Reply::Noted).await?; // a plain acknowledgement
+        self.0.is_paused.store(is_paused, Ordering::Relaxed);
+        Ok(Response::new(v1::PauseReply {}))
+    }
+
+    async fn acts(&self, request: Request<v1::ActsRequest>) -> RpcResult<v1::ActsReply> {
+        self.0.callers.require(&request, Rank::Look).await?;
+        let v1::ActsRequest { before, limit } = request.into_inner();
+        let query = Query::Acts { before: (before > 0).then_some(before), limit: page_size(limit) };
+        let Answer::Acts(acts) = self.0.query(query).await? else { return Err(unexpected_reply()) };
+        let keys = acts.iter().flat_map(|act| [Some(act.by), act.scientist]).flatten();
+        let keys: BTreeSet<Key> = keys.collect();
+        let names = self.0.read(move |store| {
+            names(keys, |key| Ok(store.account(&key)?.map(|account| account.name)))
+        });
+        let names = names.await?;
+        let acts = acts.into_iter().map(|act| convert::act(act, &names)).collect();
+        Ok(Response::new(v1::ActsReply { acts }))
+    }
+
+    async fn status(&self, request: Request<v1::StatusRequest>) -> RpcResult<v1::StatusReply> {
+        self.0.callers.require(&request, Rank::Look).await?;
+        let open = self.0.read(|store| Ok(store.jobs_open(JOBS_OPEN_MAX)?.len())).await?;
+        let leases = self.0.read(|store| leases_by_job(store)).await?;
+        let blobs = self.0.blobs.clone();
+        let stats = run_blocking(move || blobs.stats()).await?;
+        Ok(Response::new(v1::StatusReply {
+            version: env!("CARGO_PKG_VERSION").to_owned(),
+            started_at_ms: self.0.started_at.0,
+            hosts_connected: count(self.0.hub.connected()),
+            jobs_open: count(open),
+            blobs: stats.blobs,
+            blob_bytes: stats.bytes,
+            leases: leases.into_values().map(u64::from).sum(),
+        }))
+    }
+}
+
+fn count(number: usize) -> u32 {
+    u32::try_from(number).unwrap_or(u32::MAX)
+}
+
+/// Looks up a name for each id, and omits ids without one.
+fn names<Id: Ord + Copy>(
+    ids: BTreeSet<Id>,
+    name: impl Fn(Id) -> Result<Option<String>, StoreError>,
+) -> Result<BTreeMap<Id, String>, StoreError> {
+    ids.into_iter().filter_map(|id| Some(name(id).transpose()?.map(|name| (id, name)))).collect()
+}

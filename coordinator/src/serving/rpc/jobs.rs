@@ -1,0 +1,217 @@
+//! The `Jobs` service, for scientists.
+
+mod outputs;
+mod receipt;
+mod reuse;
+mod submit;
+mod view;
+mod watch;
+mod workflow;
+
+use std::sync::Arc;
+
+use manyhands_core::account::rank::Rank;
+use manyhands_core::api::command::{Adjust, Admit, Command, ExpiryMark};
+use manyhands_core::api::reply::Reply;
+use manyhands_core::base::digest::Digest;
+use manyhands_core::base::id::JobId;
+use manyhands_core::base::time::{Span, Timestamp};
+use manyhands_core::job::raised_limits::RaisedLimits;
+use manyhands_core::query::{Answer, Query, Subject};
+use manyhands_core::store::Store as _;
+use manyhands_proto::v1;
+use manyhands_site::StatusStream;
+pub(crate) use reuse::copy_reused_results;
+pub(crate) use submit::{UNSIGNED, submit_upload};
+use tonic::{Request, Response, Status};
+pub(super) use view::leases_by_job;
+
+use super::types::{RpcResult, page_size};
+use crate::auth::engine_key;
+use crate::shared::{Shared, status, unexpected_reply};
+
+#[derive(Debug)]
+pub(crate) struct Jobs(pub(crate) Arc<Shared>);
+
+#[tonic::async_trait]
+impl v1::jobs_server::Jobs for Jobs {
+    async fn join(&self, request: Request<v1::JoinRequest>) -> RpcResult<v1::JoinReply> {
+        let key = self.0.callers.key(&request)?;
+        let v1::JoinRequest { token, name } = request.into_inner();
+        let token = Digest::of(token.as_bytes());
+        let id = engine_key(key);
+        let current = self.0.read(move |store| store.account(&id)).await?.map(|row| row.name);
+        // The default name is the start of the key.
+        let prefix = || key.to_string().chars().take(8).collect();
+        let name = if name.is_empty() { current.unwrap_or_else(prefix) } else { name };
+        let admit = Admit { key: id, name, token };
+        let reply = self.0.execute(Command::Admit(admit)).await?;
+        let Reply::Admitted = reply else { return Err(unexpected_reply()) };
+        Ok(Response::new(v1::JoinReply {}))
+    }
+
+    async fn submit(&self, request: Request<v1::SubmitRequest>) -> RpcResult<v1::SubmitReply> {
+        let key = self.0.callers.member(&request).await?;
+        let options = submit::Options { source: None, allows_browsers: true };
+        submit::submit(&self.0, key, request.into_inner(), options).await.map(Response::new)
+    }
+
+    async fn extend(&self, request: Request<v1::ExtendRequest>) -> RpcResult<v1::SubmitReply> {
+        let key = self.0.callers.member(&request).await?;
+        let v1::ExtendRequest { submit, source } = request.into_inner();
+        let request = submit.ok_or_else(|| Status::invalid_argument("submit: is missing"))?;
+        let options = submit::Options { source: Some(JobId(source)), allows_browsers: true };
+        submit::submit(&self.0, key, request, options).await.map(Response::new)
+    }
+
+    async fn submit_without_browsers(
+        &self,
+        request: Request<v1::SubmitWithoutBrowsersRequest>,
+    ) -> RpcResult<v1::SubmitReply> {
+        let key = self.0.callers.member(&request).await?;
+        let v1::SubmitWithoutBrowsersRequest { submit, source } = request.into_inner();
+        let request = submit.ok_or_else(|| Status::invalid_argument("submit: is missing"))?;
+        let options = submit::Options { source: source.map(JobId), allows_browsers: false };
+        submit::submit(&self.0, key, request, options).await.map(Response::new)
+    }
+
+    async fn define_workflow(
+        &self,
+        request: Request<v1::DefineWorkflowRequest>,
+    ) -> RpcResult<v1::DefineWorkflowReply> {
+        let key = self.0.callers.member(&request).await?;
+        let v1::DefineWorkflowRequest { stages } = request.into_inner();
+        let stages = stages.into_iter().map(|stage| (JobId(stage.job), stage.temporary));
+        let job = workflow::define(&self.0, key, stages.collect()).await?;
+        Ok(Response::new(v1::DefineWorkflowReply { job: job.0 }))
+    }
+
+    async fn adjust(&self, request: Request<v1::AdjustRequest>) -> RpcResult<v1::Job> {
+        let key = self.0.callers.key(&request)?;
+        let v1::AdjustRequest { job: id, held: is_held, priority, deadline_ms } =
+            request.into_inner();
+        let too_high = |_| Status::invalid_argument("priority: must be between 0 and 255");
+        let priority = priority.map(u8::try_from).transpose().map_err(too_high)?;
+        let (id, deadline_ms) = (JobId(id), deadline_ms.map(Span));
+        let adjust = Adjust { job: id, by: engine_key(key), is_held, priority, deadline_ms };
+        workflow::adjust(&self.0, key, adjust).await?;
+        view::message(&self.0, self.0.job(id).await?).await.map(Response::new)
+    }
+
+    async fn list(&self, request: Request<v1::ListJobsRequest>) -> RpcResult<v1::ListJobsReply> {
+        self.0.callers.member(&request).await?;
+        let v1::ListJobsRequest { before, limit } = request.into_inner();
+        let before = (before > 0).then_some(JobId(before));
+        let query = Query::Jobs { submitter: None, before, limit: page_size(limit) };
+        let Answer::Jobs(rows) = self.0.query(query).await? else { return Err(unexpected_reply()) };
+        let (mut jobs, deadline) = (Vec::with_capacity(rows.len()), view::forecast_deadline());
+        for job in rows {
+            let disputes = view::disputes(&self.0, &job).await?;
+            jobs.push(v1::Job { disputes, ..view::with_forecast(&self.0, job, deadline).await? });
+        }
+        Ok(Response::new(v1::ListJobsReply { jobs }))
+    }
+
+    async fn get(&self, request: Request<v1::GetJobRequest>) -> RpcResult<v1::Job> {
+        self.0.callers.member(&request).await?;
+        let job = self.0.job(JobId(request.into_inner().job)).await?;
+        let disputes = view::disputes(&self.0, &job).await?;
+        let message = view::message(&self.0, job).await?;
+        Ok(Response::new(v1::Job { disputes, ..message }))
+    }
+
+    type WatchStream = StatusStream<v1::Job>;
+
+    async fn watch(&self, request: Request<v1::GetJobRequest>) -> RpcResult<Self::WatchStream> {
+        self.0.callers.member(&request).await?;
+        let id = JobId(request.into_inner().job);
+        let changes = self.0.hub.watch(id);
+        self.0.job(id).await?;
+        Ok(Response::new(Box::pin(watch::stream(Arc::clone(&self.0), id, changes))))
+    }
+
+    type OutputsStream = StatusStream<v1::UnitOutputs>;
+
+    async fn outputs(
+        &self,
+        request: Request<v1::OutputsRequest>,
+    ) -> RpcResult<Self::OutputsStream> {
+        let key = self.0.callers.member(&request).await?;
+        let v1::OutputsRequest { job: id, from } = request.into_inner();
+        let job = self.0.job(JobId(id)).await?;
+        let is_submitter = job.submitter == engine_key(key);
+        // `Rank::Own` is the grid's owner role, which may read all results.
+        if !is_submitter && self.0.callers.rank(key).await? < Some(Rank::Own) {
+            return Err(Status::permission_denied("only a job's submitter may fetch its outputs"));
+        }
+        Ok(Response::new(Box::pin(outputs::stream(Arc::clone(&self.0), job, from))))
+    }
+
+    async fn confirm_fetch(
+        &self,
+        request: Request<v1::ConfirmFetchRequest>,
+    ) -> RpcResult<v1::ConfirmFetchReply> {
+        let key = self.0.callers.member(&request).await?;
+        let v1::ConfirmFetchRequest { job: id, ended_at_ms } = request.into_inner();
+        // An administrator's download does not count: the scientist still lacks the results.
+        if self.0.job(JobId(id)).await?.submitter == engine_key(key) {
+            let mark = ExpiryMark::Fetched(Timestamp(ended_at_ms));
+            self.0.engine.call(Command::MarkExpiry(JobId(id), mark)).await?;
+        }
+        Ok(Response::new(v1::ConfirmFetchReply {}))
+    }
+
+    async fn cancel(&self, request: Request<v1::CancelRequest>) -> RpcResult<v1::Job> {
+        let key = self.0.callers.key(&request)?;
+        let id = JobId(request.into_inner().job);
+        workflow::cancel(&self.0, key, id).await?;
+        view::message(&self.0, self.0.job(id).await?).await.map(Response::new)
+    }
+
+    async fn retry(&self, request: Request<v1::RetryRequest>) -> RpcResult<v1::RetryReply> {
+        let key = self.0.callers.key(&request)?;
+        let request = request.into_inner();
+        let (id, raised) =
+            (JobId(request.job), RaisedLimits::from(request.raised.unwrap_or_default()));
+        let units = workflow::retry(&self.0, key, id, request.is_stage_only, raised).await?;
+        Ok(Response::new(v1::RetryReply { units, raised: request.raised }))
+    }
+
+    async fn delete(&self, request: Request<v1::DeleteRequest>) -> RpcResult<v1::DeleteReply> {
+        let key = self.0.callers.key(&request)?;
+        let id = JobId(request.into_inner().job);
+        for job in workflow::delete(&self.0, key, id).await? {
+            tracing::info!(%job, by = %key, "a job was deleted");
+        }
+        Ok(Response::new(v1::DeleteReply {}))
+    }
+
+    async fn why(&self, request: Request<v1::WhyRequest>) -> RpcResult<v1::WhyReply> {
+        self.0.callers.member(&request).await?;
+        let subject = Subject::try_from(request.into_inner()).map_err(status::wire)?;
+        let Answer::Why(mut sentence) = view::explain(&self.0, subject).await? else {
+            return Err(unexpected_reply());
+        };
+        let warnings = match subject {
+            Subject::Job(id) => {
+                match self.0.outage_message() {
+                    Some(outage) => sentence = format!("{sentence}; {outage}"),
+                    None => sentence += &view::forecast(&self.0, id).await?.to_string(),
+                }
+                view::warnings(&self.0, &self.0.job(id).await?)
+            }
+            Subject::Unit(id) => Vec::from_iter(self.0.repairs.warning(id.job, Some(id.index))),
+            Subject::Host(_) => Vec::new(),
+        };
+        sentence.extend(warnings.iter().map(|warning| format!("; warning: {warning}")));
+        Ok(Response::new(v1::WhyReply { sentence }))
+    }
+
+    type ReceiptStream = StatusStream<v1::DocumentChunk>;
+
+    async fn receipt(&self, request: Request<v1::GetJobRequest>) -> RpcResult<Self::ReceiptStream> {
+        self.0.callers.member(&request).await?;
+        let job = self.0.job(JobId(request.into_inner().job)).await?;
+        Ok(Response::new(Box::pin(receipt::stream(Arc::clone(&self.0), job.id))))
+    }
+}

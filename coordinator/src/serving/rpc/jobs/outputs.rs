@@ -1,0 +1,78 @@
+//! Streams a job's results in unit order.
+
+use std::sync::Arc;
+use std::vec;
+
+use futures_util::stream::{self, Stream};
+use manyhands_core::job::Job;
+use manyhands_core::store::Store as _;
+use manyhands_core::unit::{UnitState, WorkUnit};
+use manyhands_proto::v1::unit_outputs::End;
+use manyhands_proto::{convert, v1};
+use tonic::Status;
+
+use crate::shared::Shared;
+
+/// Rows per query. With inline outputs, a row may have a megabyte.
+const PAGE_SIZE: usize = 100;
+
+struct Cursor {
+    shared: Arc<Shared>,
+    job: Job,
+    /// The next index to read, or `None` at the end.
+    from: Option<u32>,
+    page: vec::IntoIter<v1::UnitOutputs>,
+}
+
+/// Streams the outcomes of ended units, starting at index `from`.
+pub(super) fn stream(
+    shared: Arc<Shared>,
+    job: Job,
+    from: u32,
+) -> impl Stream<Item = Result<v1::UnitOutputs, Status>> {
+    let cursor = Cursor { shared, job, from: Some(from), page: Vec::new().into_iter() };
+    stream::try_unfold(cursor, next)
+}
+
+async fn next(mut cursor: Cursor) -> Result<Option<(v1::UnitOutputs, Cursor)>, Status> {
+    loop {
+        if let Some(unit) = cursor.page.next() {
+            return Ok(Some((unit, cursor)));
+        }
+        let (job, Some(from)) = (cursor.job.id, cursor.from) else { return Ok(None) };
+        let units = cursor.shared.read(move |store| store.units(job, from, PAGE_SIZE)).await?;
+        let last = units.last().map(|unit| unit.id.index);
+        cursor.from =
+            last.filter(|_| units.len() == PAGE_SIZE).and_then(|last| last.checked_add(1));
+        let page: Vec<_> = units.iter().filter_map(|unit| message(&cursor.job, unit)).collect();
+        cursor.page = page.into_iter();
+    }
+}
+
+/// Returns `None` if the unit has no outcome.
+fn message(job: &Job, unit: &WorkUnit) -> Option<v1::UnitOutputs> {
+    let id = unit.id;
+    match &unit.state {
+        UnitState::Validated { .. } | UnitState::Done { .. } => {
+            let mut outputs = unit.canonical()?.outputs().to_vec();
+            // Damaged inline data is omitted. The client then requests the blob, and learns that it
+            // is lost.
+            let damaged = outputs.iter_mut().filter(|output| output.check().is_err());
+            damaged.for_each(|output| output.inline = None);
+            let names = outputs.iter().map(|output| output.name.clone());
+            let temporary = names
+                .filter(|name| job.is_temporary(id.index, name) || unit.discarded().contains(name))
+                .collect();
+            let mut message = convert::canonical(id, outputs);
+            if let Some(End::Canonical(canonical)) = &mut message.end {
+                canonical.temporary = temporary;
+            }
+            Some(message)
+        }
+        UnitState::Failed { reason } => {
+            let end = Some(End::Failed(reason.to_string()));
+            Some(v1::UnitOutputs { unit: id.index, end })
+        }
+        UnitState::Blocked | UnitState::Released | UnitState::Open | UnitState::Cancelled => None,
+    }
+}

@@ -1,0 +1,118 @@
+//! Builds a job's receipt: the signed record of how its results were verified.
+//!
+//! This reads every unit, page by page on the reader's thread, so commands never wait for it and
+//! other queries run in between. Memory use grows only with the number of hosts.
+
+use std::sync::Arc;
+
+use bytes::Bytes;
+use futures_util::stream::{self, Stream, TryStreamExt as _};
+use manyhands_core::base::id::{HostId, JobId};
+use manyhands_core::base::limits::{PAGE_MAX, VOUCHERS_MAX};
+use manyhands_core::host::Host;
+use manyhands_core::job::Job;
+use manyhands_core::query::{Answer, Disputes, HostVerdicts, Query, Survey};
+use manyhands_core::store::{Store as _, StoreError};
+use manyhands_proto::document::receipt::{Receipt, ReuseFacts};
+use manyhands_proto::v1;
+use tonic::Status;
+
+use crate::clock;
+use crate::shared::{Shared, unexpected_reply};
+
+const CHUNK_BYTES: usize = 256 * 1024;
+
+/// Attempts to read an ended job without it being reopened meanwhile.
+const ATTEMPTS_MAX: usize = 3;
+
+/// Streams the receipt. The first chunk is sent after all units have been read.
+pub(super) fn stream(
+    shared: Arc<Shared>,
+    id: JobId,
+) -> impl Stream<Item = Result<v1::DocumentChunk, Status>> {
+    let document = async move { document(&shared, id).await.map(chunks) };
+    stream::once(document).try_flatten()
+}
+
+fn chunks(document: Bytes) -> impl Stream<Item = Result<v1::DocumentChunk, Status>> {
+    let starts = (0..document.len()).step_by(CHUNK_BYTES);
+    stream::iter(starts.map(move |start| {
+        let end = document.len().min(start + CHUNK_BYTES);
+        Ok(v1::DocumentChunk { data: document.slice(start..end) })
+    }))
+}
+
+async fn document(shared: &Shared, id: JobId) -> Result<Bytes, Status> {
+    for _ in 0..ATTEMPTS_MAX {
+        let before = shared.job(id).await?;
+        let survey = survey(shared, &before).await?;
+        let hosts = hosts(shared, &survey).await?;
+        let summary = summary(shared, id).await?;
+        // An open job's receipt is provisional. An ended job must not change while it is read.
+        if before.is_ended() && shared.job(id).await? != before {
+            continue;
+        }
+        let receipt = Receipt::new(&before, &survey, &hosts, summary, clock::now());
+        let signed = receipt.with_reused(sources(shared, &survey).await?).sign(&shared.identity);
+        return signed.map(Bytes::from).map_err(|error| Status::internal(error.to_string()));
+    }
+    Err(Status::unavailable("the job changed while its receipt was being written: try again later"))
+}
+
+async fn summary(shared: &Shared, id: JobId) -> Result<String, Status> {
+    match shared.query(Query::Receipt(id)).await? {
+        Answer::Receipt(receipt) => Ok(receipt.to_string()),
+        _ => Err(unexpected_reply()),
+    }
+}
+
+/// Aggregates the votes and verdicts of all the job's units.
+async fn survey(shared: &Shared, job: &Job) -> Result<Survey, Status> {
+    let (id, mut survey, mut from) = (job.id, Survey::new(job.units_total), 0);
+    loop {
+        let page = shared.read(move |store| {
+            let page = store.units(id, from, PAGE_MAX)?;
+            page.iter().for_each(|unit| survey.add(unit));
+            let last = page.last().filter(|_| page.len() == PAGE_MAX);
+            Ok((survey, last.and_then(|unit| unit.id.index.checked_add(1))))
+        });
+        let next;
+        (survey, next) = page.await?;
+        match next {
+            Some(next) => from = next,
+            None => break,
+        }
+    }
+    let disputes = shared.read(move |store| Disputes::load(store, id)).await?;
+    Ok(Survey { disputes, ..survey })
+}
+
+/// The current rows of the first [`VOUCHERS_MAX`] hosts that voted on the job's units.
+async fn hosts(shared: &Shared, survey: &Survey) -> Result<Vec<(Host, HostVerdicts)>, Status> {
+    let voters: Vec<(HostId, HostVerdicts)> =
+        survey.voices.iter().take(VOUCHERS_MAX).map(|(id, votes)| (*id, *votes)).collect();
+    let mut hosts = Vec::with_capacity(voters.len());
+    for page in voters.chunks(PAGE_MAX) {
+        let page = page.to_vec();
+        let rows = shared.read(move |store| {
+            let host = |(id, votes): (HostId, HostVerdicts)| match store.host(id)? {
+                Some(host) => Ok((host, votes)),
+                None => Err(StoreError::Missing { what: format!("host {id}") }),
+            };
+            page.into_iter().map(host).collect::<Result<Vec<_>, _>>()
+        });
+        hosts.extend(rows.await?);
+    }
+    Ok(hosts)
+}
+
+/// The jobs that computed reused results. Deleted jobs keep their rows.
+async fn sources(shared: &Shared, survey: &Survey) -> Result<Vec<ReuseFacts>, Status> {
+    let mut sources = Vec::new();
+    for (&id, &reused) in &survey.reused {
+        let missing = move || StoreError::Missing { what: format!("job {id}") };
+        let source = shared.read(move |store| store.job(id)?.ok_or_else(missing)).await;
+        sources.push(ReuseFacts::new(&source?, reused));
+    }
+    Ok(sources)
+}

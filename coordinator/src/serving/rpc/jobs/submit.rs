@@ -1,0 +1,179 @@
+//! Job submission: checks a manifest's signature, blobs and secret, then passes it to the engine.
+
+use bytes::Bytes;
+use manyhands_core::api::command::{Command, Submit};
+use manyhands_core::api::reply::Reply;
+use manyhands_core::base::digest::Digest;
+use manyhands_core::base::id::JobId;
+use manyhands_core::base::key::Signature;
+use manyhands_core::job::manifest::Manifest;
+use manyhands_core::job::private::JobSecret;
+use manyhands_core::schedule::forecast::Wait;
+use manyhands_proto::convert::{
+    MANIFEST_BYTES_MAX, MANIFEST_SIGNATURE, WireError, decode_manifest,
+};
+use manyhands_proto::identity::PublicKey;
+use manyhands_proto::{convert, v1};
+use manyhands_site::UploadedJob;
+use tonic::Status;
+
+use super::{reuse, view, workflow};
+use crate::auth::engine_key;
+use crate::shared::{Shared, read_blob, run_blocking, status, unexpected_reply};
+use crate::storage::blobs::{BlobError, Blobs};
+use crate::storage::references::manifest_blobs;
+
+/// The signature of a job that was submitted on the site. A browser has no key, so workers get the
+/// coordinator's signature instead.
+pub(crate) const UNSIGNED: Signature = Signature([0; 64]);
+
+/// The options of a submission that are not part of its manifest.
+#[derive(Clone, Copy)]
+pub(super) struct Options {
+    /// The job whose results it reuses.
+    pub(super) source: Option<JobId>,
+    pub(super) allows_browsers: bool,
+}
+
+/// Submits a job, or lists the blobs that must be uploaded first.
+pub(super) async fn submit(
+    shared: &Shared,
+    submitter: PublicKey,
+    request: v1::SubmitRequest,
+    options: Options,
+) -> Result<v1::SubmitReply, Status> {
+    let digest = convert::digest("manifest", &request.manifest).map_err(status::wire)?;
+    let signature = convert::signature("signature", &request.signature).map_err(status::wire)?;
+    let is_signed = submitter.verify(MANIFEST_SIGNATURE, digest.as_bytes(), &request.signature);
+    is_signed.map_err(|error| Status::invalid_argument(format!("signature: {error}")))?;
+    let submission = Submission { submitter, digest, signature, secret: &request.secret };
+    submit_checked(shared, submission, options).await
+}
+
+/// Submits a job, or all stages of a workflow, for a user who is signed in to the site. Stops at
+/// the first reply that lists missing blobs.
+pub(crate) async fn submit_upload(
+    shared: &Shared,
+    submitter: PublicKey,
+    job: &UploadedJob,
+) -> Result<v1::SubmitReply, Status> {
+    if job.stages.is_empty() {
+        return submit_unsigned(shared, submitter, job, job.manifest, job.secret).await;
+    }
+    let (mut stages, mut existed) = (Vec::new(), true);
+    for stage in &job.stages {
+        let reply = submit_unsigned(shared, submitter, job, stage.manifest, stage.secret).await?;
+        if !reply.missing.is_empty() {
+            return Ok(reply);
+        }
+        existed &= reply.existed;
+        stages.push((JobId(reply.job), stage.temporary.clone()));
+    }
+    let job = workflow::define(shared, submitter, stages).await?.0;
+    Ok(v1::SubmitReply { job, existed, ..Default::default() })
+}
+
+async fn submit_unsigned(
+    shared: &Shared,
+    submitter: PublicKey,
+    job: &UploadedJob,
+    digest: Digest,
+    secret: Option<JobSecret>,
+) -> Result<v1::SubmitReply, Status> {
+    let secret = secret.as_ref().map_or(&[][..], |secret| &secret.0);
+    let options =
+        Options { source: None, allows_browsers: !job.without_browsers.contains(&digest) };
+    let submission = Submission { submitter, digest, signature: UNSIGNED, secret };
+    submit_checked(shared, submission, options).await
+}
+
+/// A submission whose submitter has been authenticated.
+struct Submission<'a> {
+    submitter: PublicKey,
+    digest: Digest,
+    signature: Signature,
+    secret: &'a [u8],
+}
+
+async fn submit_checked(
+    shared: &Shared,
+    Submission { submitter, digest, signature, secret }: Submission<'_>,
+    options: Options,
+) -> Result<v1::SubmitReply, Status> {
+    let Some(stored) = read_blob(&shared.blobs, digest, move |blobs| load(blobs, digest)).await?
+    else {
+        return Ok(missing_reply(&[digest]));
+    };
+    let manifest = stored.manifest.map_err(status::wire)?.with_browsers(options.allows_browsers);
+    if !stored.missing.is_empty() {
+        return Ok(missing_reply(&stored.missing));
+    }
+    let secret = check_secret(&manifest, secret)?;
+    if let Some(secret) = secret {
+        let secrets = shared.secrets.clone();
+        run_blocking(move || Ok(secrets.store(&digest, &secret)?)).await?;
+    }
+    let submitter = engine_key(submitter);
+    let submit = Submit { manifest, digest, submitter, signature, stored_bytes: stored.bytes };
+    let reply = match options.source {
+        Some(source) => reuse::extend(shared, submit, source).await?,
+        None => shared.engine.call(Command::Submit(Box::new(submit))).await?,
+    };
+    match reply {
+        Reply::Submitted { job, is_new } => {
+            let waits = view::forecast(shared, job).await?.waits.filter(Wait::needs_new_host);
+            let cannot_end = waits.map_or_else(String::new, |wait| wait.to_string());
+            Ok(v1::SubmitReply { job: job.0, existed: !is_new, missing: Vec::new(), cannot_end })
+        }
+        Reply::Refused(refusal) => Err(status::refused(&refusal)),
+        _ => Err(unexpected_reply()),
+    }
+}
+
+/// Checks the submitted secret against the manifest's commitment.
+fn check_secret(manifest: &Manifest, sent: &[u8]) -> Result<Option<JobSecret>, Status> {
+    let Some(commitment) = manifest.draft().secret else {
+        return match sent.len() {
+            0 => Ok(None),
+            _ => Err(Status::invalid_argument(
+                "an encryption secret was sent, but the job has no private inputs",
+            )),
+        };
+    };
+    let message = format!("the job's encryption secret has {} bytes, but must have 32", sent.len());
+    let wrong_length = |_| Status::invalid_argument(message);
+    let secret = JobSecret(sent.try_into().map_err(wrong_length)?);
+    if secret.commitment() != commitment {
+        let message = "the encryption secret is not the one that this job was created with";
+        return Err(Status::invalid_argument(message));
+    }
+    Ok(Some(secret))
+}
+
+/// A stored manifest and the state of its blobs.
+struct StoredManifest {
+    manifest: Result<Manifest, WireError>,
+    /// The blobs that it refers to and that are not stored.
+    missing: Vec<Digest>,
+    /// The stored size of the manifest and its blobs.
+    bytes: u64,
+}
+
+/// Reads and decodes a manifest, if it is stored. Blocks.
+fn load(blobs: &Blobs, digest: Digest) -> Result<Option<StoredManifest>, BlobError> {
+    if !blobs.keep(&digest)? {
+        return Ok(None);
+    }
+    let encoded = blobs.get(&digest, MANIFEST_BYTES_MAX as u64)?;
+    let manifest = decode_manifest(&encoded);
+    let mut missing = manifest.as_ref().map(manifest_blobs).unwrap_or_default();
+    let sizes = blobs.held(&missing)?;
+    missing.retain(|digest| !sizes.contains_key(digest));
+    let bytes = sizes.values().fold(encoded.len() as u64, |sum, bytes| sum.saturating_add(*bytes));
+    Ok(Some(StoredManifest { manifest, missing, bytes }))
+}
+
+fn missing_reply(missing: &[Digest]) -> v1::SubmitReply {
+    let missing = missing.iter().map(|digest| Bytes::copy_from_slice(&digest.0)).collect();
+    v1::SubmitReply { missing, ..Default::default() }
+}

@@ -1,0 +1,151 @@
+//! Applies a call about a workflow's newest job to all its stages.
+//!
+//! Each stage gets a separate, idempotent command, so an interrupted call can be repeated.
+
+use manyhands_core::account::rank::Rank;
+use manyhands_core::api::command::{
+    Adjust, Administer, Cancel, Command, DefineWorkflow, Delete, Retry,
+};
+use manyhands_core::api::refusal::Refusal;
+use manyhands_core::api::reply::Reply;
+use manyhands_core::base::id::JobId;
+use manyhands_core::base::key::Key;
+use manyhands_core::job::Job;
+use manyhands_core::job::raised_limits::RaisedLimits;
+use manyhands_core::query;
+use manyhands_proto::identity::PublicKey;
+use tonic::Status;
+
+use crate::auth::engine_key;
+use crate::shared::{Shared, status, unexpected_reply};
+
+/// Groups submitted jobs into a workflow, and returns its id.
+pub(super) async fn define(
+    shared: &Shared,
+    by: PublicKey,
+    stages: Vec<(JobId, Vec<String>)>,
+) -> Result<JobId, Status> {
+    let command = Command::DefineWorkflow(DefineWorkflow { by: engine_key(by), stages });
+    match shared.execute(command).await? {
+        Reply::WorkflowDefined(job) => Ok(job),
+        _ => Err(unexpected_reply()),
+    }
+}
+
+/// All stages, with the job itself last.
+pub(super) async fn stages(shared: &Shared, job: Job) -> Result<Vec<Job>, Status> {
+    if job.workflow.stages.is_empty() {
+        return Ok(vec![job]);
+    }
+    shared.read(move |store| query::stages(store, &job)).await
+}
+
+/// The job and its stages, newest first, except stages that another job needs. Only jobs that match
+/// `is_relevant` count as needing a stage.
+async fn exclusive_stages(
+    shared: &Shared,
+    id: JobId,
+    is_relevant: fn(&Job) -> bool,
+) -> Result<Vec<Job>, Status> {
+    let job = shared.job(id).await?;
+    shared.read(move |store| query::own_stages(store, &job, is_relevant)).await
+}
+
+/// Runs a command about a job. An operator may run it on behalf of the job's submitter.
+async fn execute_as(
+    shared: &Shared,
+    caller: PublicKey,
+    id: JobId,
+    command: impl FnOnce(JobId, Key) -> Command,
+) -> Result<Reply, Status> {
+    let (by, submitter) = (engine_key(caller), shared.job(id).await?.submitter);
+    if submitter == by || shared.callers.rank(caller).await? < Some(Rank::Operate) {
+        return shared.execute(command(id, by)).await;
+    }
+    let admin = Administer { by, command: command(id, submitter) };
+    shared.execute(Command::Administer(Box::new(admin))).await
+}
+
+/// Cancels later stages first, so that they do not fail for lack of inputs.
+pub(super) async fn cancel(shared: &Shared, caller: PublicKey, id: JobId) -> Result<(), Status> {
+    let is_active = |job: &Job| !job.is_ended() && !job.is_cancelled();
+    for stage in exclusive_stages(shared, id, is_active).await? {
+        let cancel = |job, by| Command::Cancel(Cancel { job, by });
+        let reply = execute_as(shared, caller, stage.id, cancel).await?;
+        let Reply::Cancelling { .. } = reply else { return Err(unexpected_reply()) };
+    }
+    Ok(())
+}
+
+/// Returns the deleted jobs. Keeps stages that another job reads or that are workflows.
+pub(super) async fn delete(
+    shared: &Shared,
+    by: PublicKey,
+    id: JobId,
+) -> Result<Vec<JobId>, Status> {
+    let stages = exclusive_stages(shared, id, |_| true).await?;
+    if let Some(stage) = stages.iter().find(|stage| !stage.is_ended()) {
+        return Err(status::refused(&Refusal::NotEnded(stage.id)));
+    }
+    let mut deleted = Vec::new();
+    for stage in stages {
+        if stage.id == id || shared.job(stage.id).await?.needed_by().is_none() {
+            let delete = |job, by| Command::Delete(Delete { job, by });
+            let reply = execute_as(shared, by, stage.id, delete).await?;
+            let Reply::Deleted = reply else { return Err(unexpected_reply()) };
+            deleted.push(stage.id);
+        }
+    }
+    Ok(deleted)
+}
+
+/// Adjusts the stages that have not ended, or the job itself if all have.
+pub(super) async fn adjust(shared: &Shared, by: PublicKey, adjust: Adjust) -> Result<(), Status> {
+    let stages = stages(shared, shared.job(adjust.job).await?).await?;
+    let mut open: Vec<_> = stages.iter().filter(|job| !job.is_ended()).map(|job| job.id).collect();
+    if open.is_empty() {
+        open.push(adjust.job);
+    }
+    for stage in open {
+        let command = |job, by| Command::Adjust(Adjust { job, by, ..adjust });
+        let reply = execute_as(shared, by, stage, command).await?;
+        let Reply::Adjusted = reply else { return Err(unexpected_reply()) };
+    }
+    Ok(())
+}
+
+/// Returns the number of retried units. The raised limits apply to each stage whose own limits are
+/// lower. It is an error if there is no such stage.
+pub(super) async fn retry(
+    shared: &Shared,
+    caller: PublicKey,
+    id: JobId,
+    is_stage_only: bool,
+    raised: RaisedLimits,
+) -> Result<u64, Status> {
+    let mut stages = stages(shared, shared.job(id).await?).await?;
+    stages.retain(|stage| !is_stage_only || stage.id == id);
+    let mut limits = vec![Ok(raised); stages.len()];
+    for (stage, limits) in stages.iter().zip(&mut limits).filter(|_| !raised.is_empty()) {
+        if stage.submitter != engine_key(caller)
+            && shared.callers.rank(caller).await? < Some(Rank::Operate)
+        {
+            return Err(status::refused(&Refusal::NotSubmitter(id)));
+        }
+        *limits =
+            raised.check(shared.read_manifest(stage.manifest).await?.draft()).map(|()| raised);
+    }
+    if let Some(Err(error)) = limits.last().filter(|_| limits.iter().all(Result::is_err)) {
+        return Err(Status::invalid_argument(error.to_string()));
+    }
+    let mut total = 0;
+    for (stage, raised) in stages.iter().zip(limits) {
+        let raised = raised.unwrap_or_default();
+        let retry = |job, by| Command::Retry(Retry { job, by, raised });
+        let reply = execute_as(shared, caller, stage.id, retry).await?;
+        let Reply::Retrying { units } = reply else { return Err(unexpected_reply()) };
+        // An earlier stage's retry may have reopened this stage's units already.
+        total += u64::from(units.max(stage.counts.failed + stage.counts.cancelled));
+    }
+    Ok(total)
+}

@@ -1,0 +1,32 @@
+//! The `Peers` service, through which workers fetch pieces of large blobs.
+
+use std::sync::Arc;
+
+use manyhands_proto::v1;
+use manyhands_swarm::{ExchangeStream, IncomingStream};
+use tonic::{Request, Status, Streaming};
+
+use super::types::RpcResult;
+use crate::shared::{Shared, status};
+
+#[derive(Debug)]
+pub(super) struct PeerService(pub(super) Arc<Shared>);
+
+#[tonic::async_trait]
+impl v1::peers_server::Peers for PeerService {
+    type ExchangeStream = ExchangeStream;
+
+    async fn exchange(
+        &self,
+        request: Request<Streaming<v1::PeerMessage>>,
+    ) -> RpcResult<ExchangeStream> {
+        let Self(shared) = self;
+        shared.callers.member(&request).await?;
+        let Some(origin) = &shared.origin else {
+            return Err(Status::unimplemented(
+                "peer-to-peer downloads are off on this coordinator",
+            ));
+        };
+        origin.admit(IncomingStream::read(request).await?).await.map_err(status::origin)?
+    }
+}

@@ -1,0 +1,74 @@
+//! The `Transfers` service: presigned URLs for direct transfers to and from the bucket.
+
+use std::sync::Arc;
+
+use manyhands_core::store::Store as _;
+use manyhands_proto::identity::PublicKey;
+use manyhands_proto::{convert, v1};
+use tonic::{Request, Response, Status};
+
+use super::types::RpcResult;
+use crate::auth::engine_key;
+use crate::shared::{Shared, run_transfer, status};
+use crate::storage::blobs::{BlobError, Remote};
+
+#[derive(Debug)]
+pub(super) struct Transfers(pub(super) Arc<Shared>);
+
+#[tonic::async_trait]
+impl v1::transfers_server::Transfers for Transfers {
+    async fn presign_get(
+        &self,
+        request: Request<v1::PresignGetRequest>,
+    ) -> RpcResult<v1::Presigned> {
+        let key = self.0.callers.member(&request).await?;
+        let digest = convert::digest("digest", &request.get_ref().digest).map_err(status::wire)?;
+        let url = self.with_bucket(key, move |remote| remote.presign_get(&digest)).await?;
+        Ok(Response::new(v1::Presigned { url: url.unwrap_or_default(), upload: String::new() }))
+    }
+
+    async fn presign_put(&self, request: Request<v1::PutHead>) -> RpcResult<v1::Presigned> {
+        let key = self.0.callers.member(&request).await?;
+        let v1::PutHead { digest, size_bytes } = request.into_inner();
+        let digest = convert::digest("digest", &digest).map_err(status::wire)?;
+        self.0.blobs.check_size(size_bytes).map_err(status::blob)?;
+        self.0.blobs.check_writable().map_err(status::blob)?;
+        let signed =
+            self.with_bucket(key, move |remote| remote.presign_put(digest, size_bytes)).await?;
+        let (url, upload) = signed.unwrap_or_default();
+        Ok(Response::new(v1::Presigned { url, upload }))
+    }
+
+    async fn finish_put(&self, request: Request<v1::FinishPutRequest>) -> RpcResult<v1::PutReply> {
+        let key = self.0.callers.member(&request).await?;
+        self.0.blobs.check_writable().map_err(status::blob)?;
+        let upload = request.into_inner().upload;
+        match self.with_bucket(key, move |remote| remote.finish_put(&upload).map(Some)).await? {
+            Some(true) => Ok(Response::new(v1::PutReply {})),
+            _ => Err(Status::invalid_argument(
+                "the uploaded file is missing or damaged: send it again",
+            )),
+        }
+    }
+}
+
+impl Transfers {
+    /// Calls the bucket if direct transfers are enabled and the caller is a scientist. Hosts are
+    /// excluded: anybody may be able to enrol one, and a URL cannot limit an upload's size.
+    async fn with_bucket<T: Send + 'static>(
+        &self,
+        key: PublicKey,
+        call: impl FnOnce(&Remote) -> Result<Option<T>, BlobError> + Send + 'static,
+    ) -> Result<Option<T>, Status> {
+        if !self.0.config.blobs.presign {
+            return Ok(None);
+        }
+        let account = self.0.read(move |store| store.account(&engine_key(key))).await;
+        if account?.is_none_or(|account| account.is_revoked()) {
+            return Ok(None);
+        }
+        let blobs = self.0.blobs.clone();
+        let permit = blobs.write_permit(0).await;
+        run_transfer(permit, move || blobs.remote().map_or(Ok(None), call)).await
+    }
+}

@@ -1,0 +1,121 @@
+//! The `Work` service, for workers. `kept` exports a host's personal data, and `forget` erases it.
+
+mod claims;
+mod demand;
+mod hello;
+mod inputs;
+mod leases;
+mod personal_data;
+mod reports;
+mod sent_leases;
+mod session;
+mod stream;
+mod tab;
+
+use std::sync::Arc;
+
+use manyhands_core::api::command::{Command, Enrol};
+use manyhands_core::api::reply::Reply;
+use manyhands_core::base::address_block::AddressBlock;
+use manyhands_core::base::digest::Digest;
+use manyhands_core::base::key::Key;
+use manyhands_net::link;
+use manyhands_proto::identity::{COPIED_HOST, PublicKey};
+use manyhands_proto::v1;
+use manyhands_site::StatusStream;
+use tokio::sync::mpsc;
+use tokio_stream::StreamExt as _;
+use tokio_stream::wrappers::ReceiverStream;
+use tonic::{Request, Response, Status, Streaming};
+
+use self::session::Caller;
+pub(crate) use self::tab::serve_tab;
+use super::types::RpcResult;
+use crate::auth::engine_key;
+use crate::shared::{Shared, unexpected_reply};
+
+/// The capacity of a stream's outgoing queue.
+const OUTBOUND_MAX: usize = 16;
+
+#[derive(Debug)]
+pub(super) struct Work(pub(super) Arc<Shared>);
+
+impl Work {
+    /// The caller's public address block. The full address is not stored.
+    fn block<T>(&self, request: &Request<T>) -> Result<Option<AddressBlock>, Status> {
+        Ok(self.0.config.block(link::peer(request)?.addr.ip()))
+    }
+}
+
+#[tonic::async_trait]
+impl v1::work_server::Work for Work {
+    async fn enrol(&self, request: Request<v1::EnrolRequest>) -> RpcResult<v1::EnrolReply> {
+        let key = engine_key(self.0.callers.key(&request)?);
+        let block = self.block(&request)?;
+        let request = request.into_inner();
+        let copied_from = copied_from(&key, &request)?;
+        let v1::EnrolRequest { token, nickname, capabilities, .. } = request;
+        let token = (!token.is_empty()).then(|| Digest::of(token.as_bytes()));
+        let capabilities = hello::decode_capabilities(capabilities)?
+            .ok_or_else(|| Status::invalid_argument("capabilities: is missing"))?;
+        if capabilities.is_browser() {
+            return Err(Status::invalid_argument(
+                "browsers must join through the project's website",
+            ));
+        }
+        let enrol = Enrol { key, nickname, block, capabilities, token, copied_from };
+        let reply = self.0.execute(Command::Enrol(enrol)).await?;
+        let Reply::Enrolled { host, volunteer } = reply else { return Err(unexpected_reply()) };
+        Ok(Response::new(v1::EnrolReply { host: host.0, volunteer: volunteer.0 }))
+    }
+
+    async fn inputs(&self, request: Request<v1::InputsRequest>) -> RpcResult<v1::UnitInputs> {
+        let key = engine_key(self.0.callers.key(&request)?);
+        inputs::page(&self.0, key, request.into_inner()).await.map(Response::new)
+    }
+
+    async fn kept(&self, request: Request<v1::KeptRequest>) -> RpcResult<v1::KeptReply> {
+        let key = self.0.callers.key(&request)?;
+        personal_data::export(&self.0, key).await.map(Response::new)
+    }
+
+    async fn forget(&self, request: Request<v1::ForgetRequest>) -> RpcResult<v1::ForgetReply> {
+        let key = self.0.callers.key(&request)?;
+        personal_data::erase(&self.0, key).await.map(Response::new)
+    }
+
+    type AttachStream = StatusStream<v1::CoordinatorMessage>;
+
+    async fn attach(
+        &self,
+        request: Request<Streaming<v1::WorkerMessage>>,
+    ) -> RpcResult<Self::AttachStream> {
+        let key = self.0.callers.key(&request)?;
+        let block = self.block(&request)?;
+        let (outbound, messages) = mpsc::channel(OUTBOUND_MAX);
+        let shared = Arc::clone(&self.0);
+        let (inbound, caller) = (request.into_inner(), Caller { key, block, is_browser: false });
+        self.0.tasks.spawn(async move {
+            let result = stream::serve(shared, caller, Box::pin(inbound), outbound.clone()).await;
+            if let Err(status) = result {
+                // The worker may have disconnected.
+                drop(outbound.send(Box::new(Err(status))).await);
+            }
+        });
+        Ok(Response::new(Box::pin(ReceiverStream::new(messages).map(|boxed| *boxed))))
+    }
+}
+
+/// The key of the host whose data folder was cloned, if that host has signed the new `key`. The
+/// signature is in the `vouched` field.
+fn copied_from(key: &Key, request: &v1::EnrolRequest) -> Result<Option<Key>, Status> {
+    if request.copied_from.is_empty() {
+        return Ok(None);
+    }
+    let original = PublicKey::from_bytes(&request.copied_from);
+    let original =
+        original.map_err(|error| Status::invalid_argument(format!("copied_from: {error}")))?;
+    let verified = original.verify(COPIED_HOST, key.as_bytes(), &request.vouched);
+    verified.map_err(|error| Status::invalid_argument(format!("vouched: {error}")))?;
+    Ok(Some(engine_key(original)))
+}

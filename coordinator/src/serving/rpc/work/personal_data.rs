@@ -1,0 +1,50 @@
+//! Exports (`Kept`) and erases (`Forget`) a host's personal data. A caller can access only the host
+//! of its own key.
+
+use manyhands_core::api::command::{Command, Forget};
+use manyhands_core::api::reply::Reply;
+use manyhands_core::query::{Answer, Query};
+use manyhands_core::store::Store as _;
+use manyhands_proto::identity::PublicKey;
+use manyhands_proto::v1;
+use manyhands_site::departed_volunteers;
+use tonic::Status;
+
+use crate::auth::engine_key;
+use crate::shared::{Shared, unexpected_reply};
+
+pub(super) async fn export(shared: &Shared, key: PublicKey) -> Result<v1::KeptReply, Status> {
+    // `Kept` exports the data that is stored about a host.
+    let Answer::Kept(data) = shared.query(Query::Kept(engine_key(key))).await? else {
+        return Err(unexpected_reply());
+    };
+    let connected = shared.hub.is_connected(data.host.id);
+    let owner = data.host.volunteer;
+    let mut reply = v1::KeptReply { addresses: shared.peers.addresses(key), ..(*data).into() };
+    if let Some(host) = &mut reply.host {
+        host.connected = connected;
+    }
+    if let Some(community) = &shared.community {
+        let profile = community.profile(owner).await?;
+        (reply.site_name, reply.team) = (profile.name, profile.team);
+    }
+    Ok(reply)
+}
+
+/// Erases the host's data from the store, from memory and from the community database.
+pub(super) async fn erase(shared: &Shared, key: PublicKey) -> Result<v1::ForgetReply, Status> {
+    let reply = shared.execute(Command::Forget(Forget { key: engine_key(key) })).await?;
+    let Reply::Forgotten { host, is_new } = reply else { return Err(unexpected_reply()) };
+    shared.callers.invalidate(key);
+    shared.peers.leave(key);
+    if let Some(community) = &shared.community {
+        let departed = shared.read(move |store| {
+            departed_volunteers(store, store.host(host)?.map(|host| host.volunteer))
+        });
+        community.erase_profiles(departed.await?).await?;
+    }
+    if is_new {
+        tracing::info!(%host, "erased a host's data at its owner's request");
+    }
+    Ok(v1::ForgetReply { host: host.0, was_forgotten: !is_new })
+}

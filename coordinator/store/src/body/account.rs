@@ -1,0 +1,122 @@
+//! The stored encodings of invites and scientists' accounts.
+
+use manyhands_core::account::Account;
+use manyhands_core::account::invite::{Invite, Role};
+use manyhands_core::account::quota::Quota;
+use manyhands_core::account::rank::Rank;
+use manyhands_core::base::time::Timestamp;
+use manyhands_core::store::StoreError;
+use prost::Message;
+
+use crate::codec::{corrupt, digest, key};
+
+/// An `Invite` without its token.
+#[derive(Clone, PartialEq, Message)]
+pub(crate) struct InviteBody {
+    #[prost(bool, tag = "1")]
+    is_scientist: bool,
+    /// Set only in invites for hosts.
+    #[prost(string, optional, tag = "2")]
+    volunteer: Option<String>,
+    #[prost(uint32, tag = "3")]
+    uses_left: u32,
+    #[prost(uint64, tag = "4")]
+    expires_at: u64,
+}
+
+/// An `Account` without its key. The `terms` field of an account is its quota.
+#[derive(Clone, PartialEq, Message)]
+pub(crate) struct AccountBody {
+    #[prost(string, tag = "1")]
+    name: String,
+    #[prost(uint64, tag = "2")]
+    admitted_at: u64,
+    /// Absent in older formats, which implies the default share.
+    #[prost(uint32, optional, tag = "3")]
+    share: Option<u32>,
+    #[prost(uint32, optional, tag = "4")]
+    jobs_max: Option<u32>,
+    #[prost(uint32, optional, tag = "5")]
+    units_max: Option<u32>,
+    #[prost(uint64, optional, tag = "6")]
+    stored_bytes_max: Option<u64>,
+    /// The administrative role, from 1 to 3.
+    #[prost(uint32, optional, tag = "7")]
+    rank: Option<u32>,
+    #[prost(uint64, optional, tag = "8")]
+    revoked_at: Option<u64>,
+}
+
+impl From<&Invite> for InviteBody {
+    fn from(invite: &Invite) -> Self {
+        let (is_scientist, volunteer) = match &invite.role {
+            Role::Scientist => (true, None),
+            Role::Host { volunteer } => (false, volunteer.clone()),
+        };
+        let expires_at = invite.expires_at.0;
+        Self { is_scientist, volunteer, uses_left: invite.uses_left, expires_at }
+    }
+}
+
+/// The name of the volunteer that the invited host will belong to, if any.
+pub(crate) fn invited_volunteer(invite: &Invite) -> Option<&str> {
+    match &invite.role {
+        Role::Host { volunteer } => volunteer.as_deref(),
+        Role::Scientist => None,
+    }
+}
+
+impl From<&Account> for AccountBody {
+    fn from(account: &Account) -> Self {
+        let Quota { share, jobs_max, units_max, stored_bytes_max } = account.terms;
+        Self {
+            name: account.name.clone(),
+            admitted_at: account.admitted_at.0,
+            share: Some(share),
+            jobs_max,
+            units_max,
+            stored_bytes_max,
+            rank: account.rank.map(|rank| match rank {
+                Rank::Look => 1, // read-only
+                Rank::Operate => 2,
+                Rank::Own => 3, // owner
+            }),
+            revoked_at: account.revoked_at.map(|at| at.0),
+        }
+    }
+}
+
+pub(crate) fn invite((token, body): (Vec<u8>, Vec<u8>)) -> Result<Invite, StoreError> {
+    let body = InviteBody::decode(&*body).map_err(|error| corrupt("invite", error))?;
+    let volunteer = body.volunteer;
+    Ok(Invite {
+        token: digest(&token)?,
+        role: if body.is_scientist { Role::Scientist } else { Role::Host { volunteer } },
+        uses_left: body.uses_left,
+        expires_at: Timestamp(body.expires_at),
+    })
+}
+
+pub(crate) fn account((public_key, body): (Vec<u8>, Vec<u8>)) -> Result<Account, StoreError> {
+    let body = AccountBody::decode(&*body).map_err(|error| corrupt("account", error))?;
+    let AccountBody { share, jobs_max, units_max, stored_bytes_max, .. } = body;
+    let share = share.unwrap_or_else(|| Quota::default().share);
+    let quota = Quota { share, jobs_max, units_max, stored_bytes_max };
+    Ok(Account {
+        key: key(&public_key)?,
+        name: body.name,
+        admitted_at: Timestamp(body.admitted_at),
+        terms: quota,
+        rank: body.rank.map(rank).transpose()?,
+        revoked_at: body.revoked_at.map(Timestamp),
+    })
+}
+
+fn rank(number: u32) -> Result<Rank, StoreError> {
+    match number {
+        1 => Ok(Rank::Look),
+        2 => Ok(Rank::Operate),
+        3 => Ok(Rank::Own),
+        _ => Err(corrupt("rank", number)),
+    }
+}

@@ -1,0 +1,237 @@
+//! Forecasts a job's remaining time, or finds the reason why it is blocked. Watching, listing,
+//! explaining and submitting a job all use this forecast.
+//!
+//! It is a command and not a query, because only the engine knows the connected hosts and the
+//! run-time estimates. It writes nothing, and reads many hosts only if the job is blocked.
+
+use crate::api::refusal::Refusal;
+use crate::api::reply::Reply;
+use crate::base::id::{HostId, JobId};
+use crate::base::limits::JOBS_OPEN_MAX;
+use crate::base::time::Span;
+use crate::engine::state::context::{Context, Decision};
+use crate::host::Host;
+use crate::job::requirement::Misfit;
+use crate::job::{Job, JobState};
+use crate::query::{awaited_source, has_unstarted, quota_wait};
+use crate::schedule::forecast::{Forecast, Wait};
+use crate::store::{Store, StoreError};
+use crate::trust::job_stats::Test;
+use crate::unit::WorkUnit;
+use crate::unit::eligibility::Eligibility;
+use crate::unit::party::Parties;
+use crate::unit::validate::Rule;
+
+/// Minimum number of connected hosts to read, even if fewer already show that the job can proceed.
+const CONNECTED_MIN: usize = 16;
+
+/// The number of units sampled to estimate the run time of the waiting ones.
+const SAMPLES: u32 = 32;
+
+/// The active hosts, classified by whether they can run a job and are available.
+#[derive(Default)]
+struct HostPool {
+    /// The number of hosts examined, including those that cannot run the job.
+    host_count: usize,
+    misfit: Option<Misfit>,
+    parties: Parties,
+    capable: Vec<Host>,
+    working: Parties,
+    /// The working parties whose hosts do not keep failing.
+    healthy: Parties,
+    paused: usize,
+    disconnected: usize,
+}
+
+pub(crate) fn decide(
+    store: &dyn Store,
+    id: JobId,
+    cx: &Context<'_>,
+) -> Result<Decision, StoreError> {
+    let Some(job) = store.job(id)? else { return Ok(Decision::refuse(Refusal::UnknownJob(id))) };
+    let forecast = match job.state {
+        JobState::Open | JobState::Settling(_) => forecast(store, &job, cx)?,
+        JobState::Cancelling { .. }
+        | JobState::Retrying { .. }
+        | JobState::Cancelled
+        | JobState::Finished => Forecast::default(),
+    };
+    Ok(Decision::reply_only(Reply::Foreseen(forecast)))
+}
+
+fn forecast(store: &dyn Store, job: &Job, cx: &Context<'_>) -> Result<Forecast, StoreError> {
+    if let Some(wait) = Wait::for_paused_job(job) {
+        return Ok(Forecast { left: None, waits: Some(wait) });
+    }
+    if *cx.is_paused {
+        return Ok(Forecast { left: None, waits: Some(Wait::Paused) });
+    }
+    let has_unstarted = has_unstarted(store, job)?;
+    let pool = load_pool(store, job, has_unstarted, cx)?;
+    if job.counts.open == 0
+        && !has_unstarted
+        && let Some(source) = awaited_source(store, job)?
+    {
+        let waits = pool.host_wait(job).filter(Wait::needs_new_host);
+        return Ok(Forecast { left: None, waits: waits.or(Some(Wait::Source(source))) });
+    }
+    let mut waits = pool.error_wait(job, has_unstarted, cx).or_else(|| pool.host_wait(job));
+    if waits.is_none() {
+        waits = pool.eligibility_wait(store, job, has_unstarted, cx)?;
+    }
+    if waits.is_none() {
+        waits = quota_wait(store, job, &store.jobs_open(JOBS_OPEN_MAX)?)?;
+    }
+    let left = if waits.is_none() { time_left(store, job, cx)? } else { None };
+    Ok(Forecast { left, waits })
+}
+
+/// The number of different volunteers that must compute each unit.
+fn votes_needed(job: &Job) -> usize {
+    // `Test::Second` is a recheck by a second host.
+    let unit = WorkUnit { test: Test::Second, ..WorkUnit::new(job.id.unit(0)) };
+    Rule::of(&job.policy).votes_min(&unit)
+}
+
+fn load_pool(
+    store: &dyn Store,
+    job: &Job,
+    has_unstarted: bool,
+    cx: &Context<'_>,
+) -> Result<HostPool, StoreError> {
+    let may_be_stuck = !has_unstarted && job.counts.open > 0 && !cx.tracker.has_leases(job.id);
+    let mut pool = HostPool::default();
+    let reads_min = cx.tracker.connected().take(CONNECTED_MIN).count();
+    for (reads, id) in cx.tracker.roster().enumerate() {
+        if reads >= reads_min && !may_be_stuck && pool.healthy.count() >= votes_needed(job) {
+            break;
+        }
+        store.host(id)?.iter().filter(|host| host.is_active()).for_each(|it| pool.add(it, job, cx));
+    }
+    Ok(pool)
+}
+
+impl HostPool {
+    fn add(&mut self, host: &Host, job: &Job, cx: &Context<'_>) {
+        if host.capabilities.is_browser() && !cx.tracker.is_working(host.id) {
+            return;
+        }
+        self.host_count += 1;
+        if let Err(misfit) = host.fits(job) {
+            self.misfit = Some(misfit);
+            return;
+        }
+        self.parties.add(host);
+        self.capable.push(host.clone());
+        if cx.tracker.is_working(host.id) {
+            self.working.add(host);
+            if !host.keeps_failing(job.id) {
+                self.healthy.add(host);
+            }
+        } else if cx.tracker.is_paused(host.id) {
+            self.paused += 1;
+        } else {
+            self.disconnected += 1;
+        }
+    }
+
+    /// The reason to wait, if too few capable hosts have joined or none of them is working.
+    fn host_wait(&self, job: &Job) -> Option<Wait> {
+        let (joined, needed) = (self.parties.count(), votes_needed(job));
+        if self.host_count == 0 {
+            return Some(Wait::NoHost);
+        }
+        if let Some(misfit) = self.misfit.filter(|_| self.capable.is_empty()) {
+            return Some(Wait::Misfit(misfit));
+        }
+        if joined < needed {
+            return Some(self.shared_network().unwrap_or(Wait::Volunteers { needed, joined }));
+        }
+        (self.working.count() == 0).then(|| self.unavailable())
+    }
+
+    fn unavailable(&self) -> Wait {
+        // `able` hosts can run the job, `resting` are paused, and `away` are disconnected.
+        Wait::Away { able: self.capable.len(), resting: self.paused, away: self.disconnected }
+    }
+
+    fn shared_network(&self) -> Option<Wait> {
+        let (volunteers, parties) = (self.parties.volunteers(), self.parties.count());
+        (volunteers > parties).then_some(Wait::SharedNetwork { volunteers, parties })
+    }
+
+    /// Reports the latest error of a working host, if the healthy hosts cannot advance the job.
+    fn error_wait(&self, job: &Job, has_unstarted: bool, cx: &Context<'_>) -> Option<Wait> {
+        let working = self.capable.iter().filter(|host| cx.tracker.is_working(host.id));
+        let (failing, healthy): (Vec<&Host>, Vec<&Host>) =
+            working.partition(|host| host.keeps_failing(job.id));
+        let has_lease = |host: &&Host| host.leases.iter().any(|it| it.replica.unit.job == job.id);
+        let has_work = has_unstarted || healthy.iter().any(has_lease);
+        let idle = failing.iter().filter(|host| !has_lease(host));
+        let errors = idle.filter_map(|host| Some((host.id, host.errors.as_deref()?)));
+        let (host, errors) = errors.max_by_key(|(_, errors)| errors.reported_at)?;
+        let wait =
+            Wait::HostErrors { failing: failing.len(), host, message: errors.message.clone() };
+        (healthy.len() < votes_needed(job) || !has_work).then_some(wait)
+    }
+
+    /// The reason to wait, if nothing is running and no working host is eligible for the rest.
+    fn eligibility_wait(
+        &self,
+        store: &dyn Store,
+        job: &Job,
+        has_unstarted: bool,
+        cx: &Context<'_>,
+    ) -> Result<Option<Wait>, StoreError> {
+        if has_unstarted || cx.tracker.has_leases(job.id) {
+            return Ok(None);
+        }
+        let ready = store.units_ready(job.id, cx.now, 0, SAMPLES as usize)?;
+        let Some(first) = ready.first() else { return Ok(None) };
+        let is_eligible =
+            |host: &&Host| ready.iter().any(|it| it.eligibility(host) < Eligibility::Barred);
+        let mut eligible = self.capable.iter().filter(is_eligible).peekable();
+        if eligible.peek().is_some() {
+            let are_unavailable = eligible.all(|host| !cx.tracker.is_working(host.id));
+            return Ok(are_unavailable.then(|| self.unavailable()));
+        }
+        let misfit = |host: &Host| first.raised_limits().fits(&host.capabilities).err();
+        let misfit = self.capable.iter().find_map(misfit);
+        let wait = misfit.map(Wait::Misfit).or_else(|| self.shared_network());
+        Ok(Some(wait.unwrap_or_else(|| Wait::Newcomer { joined: self.parties.count() })))
+    }
+}
+
+/// Estimates the job's remaining time, assuming that the open jobs share all slots equally.
+fn time_left(store: &dyn Store, job: &Job, cx: &Context<'_>) -> Result<Option<Span>, StoreError> {
+    let running = cx.tracker.longest(job.id, cx.now);
+    if job.counts.waiting == 0 {
+        return Ok(running);
+    }
+    let Some(unit_time) = mean_time(store, job, cx)? else { return Ok(None) };
+    let replicas = u64::from(job.counts.waiting) * u64::from(job.policy.quorum.max(1));
+    let jobs = store.jobs_open(JOBS_OPEN_MAX)?.iter().filter(|job| !job.is_paused()).count() as u64;
+    let total = unit_time.0.saturating_mul(replicas).saturating_mul(jobs.max(1));
+    let shared = Span(total / cx.tracker.slots() as u64);
+    // Generations run in sequence, however many slots there are.
+    let generations = job.workflow.generation_units.map_or(0, |units| job.counts.waiting / units);
+    let shared = shared.max(Span(unit_time.0.saturating_mul(generations.into())));
+    Ok(Some(shared.plus(unit_time).max(running.unwrap_or_default())))
+}
+
+/// The mean estimated run time of a sample of the unstarted units.
+fn mean_time(store: &dyn Store, job: &Job, cx: &Context<'_>) -> Result<Option<Span>, StoreError> {
+    let (from, total) = (job.order_at(), job.units_total);
+    let (mut sum, mut count) = (Span::ZERO, 0);
+    for sample in 0..SAMPLES.min(total - from) {
+        let at = u64::from(total - from) * u64::from(sample) / u64::from(SAMPLES.min(total - from));
+        let index = job.order.index(from + u32::try_from(at).unwrap_or(0), total);
+        if job.begun_ahead > 0 && store.unit(job.id.unit(index))?.is_some() {
+            continue;
+        }
+        // No host has the id 0, so this is the estimate for a host of average speed.
+        let Some(run) = cx.estimates.run_time(job.id, index, HostId(0)) else { return Ok(None) };
+        (sum, count) = (sum.plus(run), count + 1);
+    }
+    Ok((count > 0).then(|| Span(sum.0 / count)))
+}

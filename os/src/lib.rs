@@ -1,7 +1,0 @@
-//! File utilities, readable messages for I/O errors, and safe wrappers of the Windows API.
-
-pub mod advice;
-pub mod command_line;
-pub mod disk;
-#[cfg(windows)]
-pub mod windows;

@@ -1,0 +1,138 @@
+"""Serialises a program for the sandbox, and selects the runtime that will load it."""
+
+from __future__ import annotations
+
+import io
+import pickle
+import sys
+from dataclasses import dataclass, field, replace
+from typing import Any, Callable, Dict, List, Optional, Sequence, Set, Tuple
+
+from .._files import Files
+from .._notices import INT32
+from .._runtime import Runtime, runtimes
+from .._values import CannotTravel
+from . import hazards, patches, seeds, settings, views
+from .choice import Choice, choose, is_importable, top
+from .pickler import PROTOCOL, Pickler
+from .program import Program
+from .scheduler import Stage
+
+INT32_LIBRARIES = ("scipy", "pandas", "sklearn", "statsmodels", "matplotlib", "seaborn", "numpy")
+"""Libraries that compute with NumPy, in the order in which a warning names the cause."""
+
+
+@dataclass(frozen=True)
+class Setup:
+    """The initializer, environment and files that all calls share."""
+
+    initializer: Optional[Callable[..., object]] = None
+    initargs: Tuple[Any, ...] = ()
+    env: Dict[str, str] = field(default_factory=dict)
+    files: Files = field(default_factory=Files)
+
+
+@dataclass(frozen=True)
+class Bundle:
+    """A serialised snapshot of a program."""
+
+    name: str
+    header: bytes
+    state: bytes
+    choice: Choice
+    files: Files
+    """The files, with the input patterns expanded."""
+    classes: Tuple[type, ...]
+    """The classes that results may have."""
+    seeds_key: bytes = field(compare=False)
+    warnings: Tuple[str, ...] = field(compare=False)
+
+    def with_module(self, module: str) -> Optional["Bundle"]:
+        """This bundle on a runtime that has `module`, which a call failed to import."""
+        others = [runtime for runtime in runtimes() if module in runtime.modules]
+        if module in self.choice.runtime.modules or not others or not is_importable(module):
+            return None
+        program = Program()
+        program.required = dict.fromkeys([*sorted(self.choice.needs), module], self.name)
+        try:
+            choice = choose(program, others)
+        except CannotTravel:
+            return None
+        header = pickle.dumps({**pickle.loads(self.header), "uses_numpy": uses_numpy(choice)})
+        warnings = tuple(warnings_of(program, self.name, choice))
+        return replace(self, header=header, choice=choice, warnings=warnings)
+
+
+def bundled(program: Program, name: str, setup: Setup, seeding: seeds.Seeds,
+            candidates: Optional[Sequence[Runtime]] = None) -> Bundle:
+    """Pickles the program's current state, and chooses a runtime from `candidates`."""
+    state, pickler = pickled(program, name, setup, set())
+    roots = views.shared_roots(pickler.arrays)
+    if roots:
+        state, pickler = pickled(program, name, setup, roots)
+    choice = choose(program, runtimes() if candidates is None else candidates)
+    files = setup.files.expanded()
+    module_level = seeding.module_level(choice.needs)
+    overrides = settings.read(choice.runtime.modules | choice.bundled_names)
+    imports = [
+        module for module in (*program.required, *program.optional) if top(module) in choice.needs
+    ]
+    header = {
+        "imports": sorted({*imports, *(name for name in settings.EAGER if name in overrides)}),
+        "settings": overrides,
+        "seeds": module_level,
+        "env": setup.env,
+        "argv": list(sys.argv) if program.reads_argv else [""],
+        "files": files.layout(),
+        "uses_numpy": uses_numpy(choice),
+    }
+    key = seeds.key_of(module_level, pickler.generators)
+    packed, classes = pickle.dumps(header, PROTOCOL), result_classes(program)
+    warnings = tuple(warnings_of(program, name, choice))
+    return Bundle(name, packed, state, choice, files, classes, key, warnings)
+
+
+def pickled(program: Program, name: str, setup: Setup, roots: Set[int]) -> Tuple[bytes, Pickler]:
+    """The definitions, their state and the initializer, and the pickler that has seen them."""
+    file = io.BytesIO()
+    pickler = Pickler(file, program)
+    pickler.staging, pickler.shared_roots = True, roots
+    for step in list(program.globals.values()):
+        pickler.bound[id(step.arguments[0]), step.arguments[1]] = None
+        pickler.add_step(step)
+    initializer = None if setup.initializer is None else (setup.initializer, setup.initargs)
+    pickler.dump_named((program.definitions, Stage(), initializer), name)
+    return file.getvalue(), pickler
+
+
+def uses_numpy(choice: Choice) -> bool:
+    """Whether the program is known in advance to use NumPy. Otherwise the sandbox reports it."""
+    return not choice.needs.isdisjoint(INT32_LIBRARIES)
+
+
+def result_classes(program: Program) -> Tuple[type, ...]:
+    """The classes that results may have. A class hides its base classes of the same name."""
+    hidden = {
+        base
+        for kind in program.classes
+        for base in kind.__mro__[1:]
+        if base.__name__ == kind.__name__
+    }
+    return tuple(kind for kind in program.classes if kind not in hidden)
+
+
+def warnings_of(program: Program, name: str, choice: Choice) -> List[str]:
+    """Warnings about ways in which the program may behave differently in the sandbox."""
+    runtime = choice.runtime
+    texts = [text for text in program.hazards
+             if not (runtime.is_first_party and text.endswith(hazards.HASH))]
+    library = next((library for library in INT32_LIBRARIES if library in choice.needs), None)
+    if library is not None and not runtime.is_first_party:
+        texts.append(f"{name} uses {library}, so it runs on {runtime.name}, where {INT32}")
+    if library is not None and settings.numpy_raises():
+        texts.append(f"this program sets NumPy to raise on errors, but {hazards.FLAGS}")
+    if "logging" in choice.needs and settings.logs_to_file():
+        texts.append(f"log records of {name} are printed to standard error, not to your log file")
+    if runtime.is_first_party:
+        texts = [text.replace(hazards.FLAGS, hazards.EMULATED_FLAGS) for text in texts]
+    return [*texts, *patches.warnings_of(choice.needs)]

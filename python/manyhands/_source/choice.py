@@ -1,0 +1,119 @@
+"""Chooses the runtime for a program, and the pure-Python packages that must be sent with it."""
+
+from __future__ import annotations
+
+import ast
+import importlib.util
+import pickle
+import sys
+from typing import Dict, FrozenSet, Iterable, NamedTuple, Sequence, Tuple, Union
+
+from .._runtime import Runtime
+from .._sandbox.source import Source
+from .._values import CannotTravel
+from .packages import Packages
+from .program import Program
+
+CACHED_MAX = 32
+
+
+class Choice(NamedTuple):
+    """A runtime, and the packages that it lacks."""
+
+    runtime: Runtime
+    packages: bytes
+    """The pickled files of the packages to send; empty if there are none."""
+    bundled_names: FrozenSet[str]
+    needs: FrozenSet[str]
+    """The top-level modules that the program and its packages import."""
+
+
+PackageSet = Tuple[bytes, FrozenSet[str], FrozenSet[str]]
+
+CACHE: Dict[Tuple[Tuple[str, ...], FrozenSet[str]], Union[PackageSet, CannotTravel]] = {}
+"""Reading a package takes seconds, and installed packages do not change."""
+
+
+def choose(program: Program, runtimes: Sequence[Runtime]) -> Choice:
+    """The first runtime that supports all the program's imports, or else all required ones."""
+    required = {top(name): user for name, user in reversed(program.required.items())}
+    optional = {top(name) for name in program.optional}
+    optional |= {"tzdata"} if "zoneinfo" in required else set()
+    known = frozenset().union(*(runtime.modules for runtime in runtimes if optional))
+    optional = {
+        name for name in optional if is_importable(name) and (name in known or is_pure(name, known))
+    }
+    failure = CannotTravel("no Python runtime is available")
+    for needs in ({**dict.fromkeys(sorted(optional), ""), **required}, required):
+        for runtime in runtimes:
+            try:
+                check_syntax(program.sources, runtime.version)
+                packages, bundled_names, indirect = missing_packages(needs, runtime.modules)
+                return Choice(runtime, packages, bundled_names, frozenset(needs) | indirect)
+            except CannotTravel as error:
+                failure = error
+    raise failure
+
+
+def top(module: str) -> str:
+    """The top-level package of a module."""
+    return module.partition(".")[0]
+
+
+def is_importable(name: str) -> bool:
+    """Whether the module can be imported locally, so that a process pool would use it."""
+    return name in sys.modules or importlib.util.find_spec(name) is not None
+
+
+def is_pure(name: str, modules: FrozenSet[str]) -> bool:
+    """Whether a package could be sent to a runtime with these modules."""
+    try:
+        missing_packages({name: ""}, modules)
+    except CannotTravel:
+        return False
+    return True
+
+
+def missing_packages(needs: Dict[str, str], modules: FrozenSet[str]) -> PackageSet:
+    """The files and names of the packages that a runtime lacks, and the modules that they import.
+    """
+    missing = frozenset(needs) - modules
+    if not missing:
+        return b"", missing, missing
+    if "tzdata" in missing and not is_importable("tzdata"):
+        reason = "the sandbox's Python has no named time zones; convert times to UTC"
+        raise CannotTravel(reason, needs["tzdata"])
+    return read_packages(tuple((name, needs[name]) for name in sorted(missing)), modules)
+
+
+def read_packages(missing: Tuple[Tuple[str, str], ...], modules: FrozenSet[str]) -> PackageSet:
+    """Reads and caches packages. `missing` pairs each name with the function that imports it."""
+    key = tuple(name for name, _ in missing), modules
+    if key not in CACHE:
+        if len(CACHE) >= CACHED_MAX:
+            CACHE.clear()
+        packages = Packages(modules)
+        try:
+            for name, _ in missing:
+                packages.add(name, name)
+            files = pickle.dumps(packages.files, 4)
+            CACHE[key] = files, frozenset(packages.seen), frozenset(packages.needs)
+        except CannotTravel as failure:
+            CACHE[key] = failure.with_traceback(None)
+    cached = CACHE[key]
+    if isinstance(cached, CannotTravel):
+        raise CannotTravel(cached.reason, dict(missing).get(cached.name, ""))
+    return cached
+
+
+def check_syntax(sources: Iterable[Source], version: Tuple[int, int]) -> None:
+    """Refuses syntax that is newer than the sandbox's Python."""
+    for source in sources if version < sys.version_info[:2] else ():
+        text = source.text
+        text = f"({text})" if text.lstrip().startswith("lambda") else text
+        try:
+            ast.parse("if 1:\n" + text if text[0].isspace() else text, feature_version=version)
+        except SyntaxError as error:
+            python = ".".join(map(str, version))
+            reason = f"the sandbox's Python {python} does not support this syntax: {error.msg}"
+            raise CannotTravel(reason, f"{source.file}, line {source.line}") from None

@@ -1,0 +1,26 @@
+//! Compiles and runs guests with wasmtime.
+
+mod benchmark;
+mod check;
+mod checkpointer;
+mod code_cache;
+mod control;
+mod engine;
+mod events;
+mod instance;
+mod linker;
+mod program;
+mod run;
+mod state;
+mod store;
+mod warm;
+
+pub use self::benchmark::BenchmarkSandbox;
+pub use self::check::{CheckReport, check, check_with_diagnostics, check_with_interruption};
+pub use self::code_cache::CompiledError;
+pub use self::control::{CheckpointPlan, Control, Halt, Requests};
+pub use self::engine::{Sandbox, SandboxError, WASM_STACK_BYTES};
+pub use self::events::RunEvent;
+pub use self::program::Program;
+pub use self::run::{GUEST_THREAD_STACK_BYTES, run, run_here, run_with_diagnostics};
+pub use self::warm::{WarmError, WarmImage, warm_image_id};

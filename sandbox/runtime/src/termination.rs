@@ -1,0 +1,52 @@
+//! Converts the reason why a guest stopped into the outcome of its run, for any engine.
+
+use crate::errno::Stop;
+use crate::failure::{AppError, AppErrorKind, HostError, Limit};
+use crate::host::HostState;
+use crate::outcome::Outcome;
+
+/// How much of the guest's standard error an app error includes.
+const MESSAGE_BYTES_MAX: usize = 2 << 10;
+
+/// The reason why a guest will not be called again.
+#[derive(Debug, Clone)]
+pub(crate) enum Termination {
+    Success,
+    AppError(AppErrorKind),
+    HostError(HostError),
+}
+
+impl From<Stop> for Termination {
+    fn from(stop: Stop) -> Self {
+        match stop {
+            Stop::Exit(0) => Self::Success,
+            Stop::Exit(code) => Self::AppError(AppErrorKind::Exit(code)),
+            Stop::Limit(limit) => Self::AppError(AppErrorKind::Limit(limit)),
+        }
+    }
+}
+
+impl From<HostError> for Termination {
+    fn from(error: HostError) -> Self {
+        Self::HostError(error)
+    }
+}
+
+impl Termination {
+    pub(crate) fn into_outcome(self, host: &mut HostState) -> Outcome {
+        let kind = match self {
+            Self::HostError(error) => return Outcome::HostError(error),
+            Self::AppError(kind) => kind,
+            Self::Success => match host.take_outputs() {
+                Ok(outputs) => return Outcome::Success(outputs),
+                Err(limit) => AppErrorKind::Limit(limit),
+            },
+        };
+        // The depth of a stack overflow depends on the CPU, and so does the log up to that point.
+        let is_portable = kind != AppErrorKind::Limit(Limit::Calls);
+        let message = if is_portable { host.log.tail(MESSAGE_BYTES_MAX) } else { String::new() };
+        let memory_limit_bytes =
+            (is_portable && host.hit_memory_limit).then_some(host.limits.memory_bytes);
+        Outcome::AppError(AppError { kind, message, memory_limit_bytes })
+    }
+}

@@ -1,2 +1,0 @@
-/* Another name of <sys/vfs.h>. */
-#include <sys/vfs.h>

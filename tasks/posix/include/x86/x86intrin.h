@@ -1,2 +1,0 @@
-/* Another name for the same. */
-#include <immintrin.h>

@@ -1,9 +1,0 @@
-// log: deadlock: the program reads an empty pipe
-// fails
-#include <unistd.h>
-
-int main(void) {
-    int ends[2];
-    char byte;
-    if (pipe(ends) == 0) read(ends[0], &byte, 1);
-}

@@ -1,0 +1,46 @@
+//! A test harness that reports a test as ignored if the machine lacks what it needs.
+
+use std::process::{Command, ExitCode};
+
+use libtest_mimic::{Arguments, Completion, Trial};
+
+/// A test. It returns `Err` with the missing prerequisite to be skipped, and panics on failure.
+pub type Test = fn() -> Result<(), String>;
+
+/// Runs the listed test functions under their own names.
+#[macro_export]
+macro_rules! run_trials {
+    ($($test:path),+ $(,)?) => { $crate::trial::all(&[$((stringify!($test), $test)),+]) };
+}
+
+/// Runs the tests with the same options and output as `cargo test`.
+pub fn all(tests: &[(&str, Test)]) -> ExitCode {
+    let trial = |&(name, test): &(&str, Test)| {
+        let run = move || test().map_or_else(Completion::ignored_with, |()| Completion::Completed);
+        Trial::ignorable_test(name, move || Ok(run()))
+    };
+    libtest_mimic::run(&Arguments::from_args(), tests.iter().map(trial).collect()).exit_code()
+}
+
+/// Returns the path of a file from `deploy/sources/pins.txt`. Tests download these files only if
+/// `MANYHANDS_SOURCES` names a folder for them.
+pub fn pinned_source(name: &str) -> Result<String, String> {
+    std::env::var_os("MANYHANDS_SOURCES").ok_or("MANYHANDS_SOURCES names no folder for sources")?;
+    let script = concat!(env!("CARGO_MANIFEST_DIR"), "/../../deploy/sources/fetch.sh");
+    let output = Command::new(script).arg(name).output().unwrap();
+    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+    Ok(String::from_utf8(output.stdout).unwrap().trim_end().to_owned())
+}
+
+/// Installs the downloaded parts of libc++ for `manyhands`, or says why that is impossible here.
+pub fn needs_libcxx(manyhands: &str) -> Result<(), String> {
+    let supplied = pinned_source("libcxx").map(|wheel| format!("--from={wheel}"));
+    let mut install = Command::new(manyhands);
+    let output = install.args(["cc", "--install", "libc++"]).args(supplied).output().unwrap();
+    let errors = String::from_utf8_lossy(&output.stderr);
+    if ["cannot download", "needs clang"].iter().any(|it| errors.contains(it)) {
+        return Err("the sources of libc++ 22 cannot be downloaded or used".to_owned());
+    }
+    assert!(output.status.success(), "{errors}");
+    Ok(())
+}

@@ -1,0 +1,187 @@
+//! `manyhands cc`, `c++` and `f77`: compile programs for the grid.
+//!
+//! Build systems call these like any compiler, so `clap` does not parse their arguments.
+
+mod build;
+mod clang;
+mod compiler;
+mod download;
+mod install;
+mod journal;
+mod libcxx;
+mod output;
+mod overrides;
+mod setup;
+mod trial;
+
+use std::ffi::OsString;
+use std::path::{Path, PathBuf};
+use std::process::ExitCode;
+use std::{env, fs};
+
+use clap::Args;
+use manyhands_console::failure::Failure;
+use manyhands_toolchain::arguments::{Language, NO_LTO, Plan, module, plan};
+use manyhands_toolchain::fortran::{self, blocks};
+use manyhands_toolchain::tools::SearchPaths;
+use manyhands_toolchain::{dialect, response_file, sanitizer};
+
+use self::compiler::Compiler;
+use self::output::Output;
+use self::setup::HELP;
+
+/// Compile a C program for the grid (use `c++` for C++ and `f77` for Fortran 77)
+#[derive(Debug, Args)]
+#[command(
+    visible_aliases = ["c++", "f77"],
+    after_help = "Example: manyhands cc -o program.wasm program.c -lm\n\
+        For a build: manyhands cc --run make"
+)]
+pub struct Cc {
+    /// Run a build command, such as `make`, with this compiler instead of gcc and g++
+    #[arg(long, value_name = "COMMAND", num_args = 1..)]
+    run: Vec<OsString>,
+    /// Build and install libraries for all later builds: zlib, gmp, gsl, fftw, libc++
+    #[arg(long, value_name = "LIBRARY", num_args = 1..)]
+    install: Vec<String>,
+    /// With --install: use this source archive instead of downloading it
+    #[arg(long, value_name = "ARCHIVE")]
+    from: Vec<PathBuf>,
+    /// Print CC, CXX, AR and other variables for `configure`, CMake and Meson, as shell commands
+    #[arg(long)]
+    print_env: bool,
+    /// Make `manyhands check` report overflows of `long`, bad float casts and null dereferences
+    #[arg(long)]
+    sanitize: bool,
+    /// Arguments for clang
+    #[arg(value_name = "ARGS", trailing_var_arg = true, allow_hyphen_values = true)]
+    arguments: Vec<OsString>,
+}
+
+/// An invocation that bypasses the `clap` parser, because its arguments are a compiler's.
+#[derive(Debug, PartialEq, Eq)]
+pub enum Call {
+    /// Compile C or C++.
+    Compile(Language, Vec<OsString>),
+    /// Compile Fortran.
+    Fortran(Vec<OsString>),
+    /// Set up or run a build.
+    Setup(setup::Setup),
+    /// Print the help, which works without clang.
+    Help,
+    /// Run a test program that a build has compiled.
+    Try(Vec<OsString>),
+}
+
+impl Call {
+    /// Recognises a compiler invocation by its subcommand, or by a name such as `manyhands-cc`.
+    pub fn parse(command_line: &[OsString]) -> Option<Self> {
+        let (program, rest) = command_line.split_first()?;
+        let name = Path::new(program).file_stem()?.to_str()?;
+        let (name, arguments) = match name.strip_prefix("manyhands-") {
+            Some(name) => (name, rest),
+            None => rest.split_first().and_then(|(name, rest)| Some((name.to_str()?, rest)))?,
+        };
+        let args = arguments.to_vec();
+        if matches!(name, "cc" | "c++" | "f77")
+            && let Some(setup) = setup::Setup::parse(arguments)
+        {
+            return Some(Self::Setup(setup));
+        }
+        match name {
+            // Handle `--help` here; all other options go to clang.
+            "cc" | "c++" | "f77" if arguments.iter().any(|it| it == HELP) => Some(Self::Help),
+            "cc" => Some(Self::Compile(Language::C, args)),
+            "c++" => Some(Self::Compile(Language::Cxx, args)),
+            "f77" => Some(Self::Fortran(args)),
+            trial::RUN => Some(Self::Try(args)),
+            _ => None,
+        }
+    }
+
+    /// Returns the exit code of clang or the program. `cli` builds the parser that prints the help.
+    pub fn run(self, cli: fn() -> clap::Command) -> Result<ExitCode, Failure> {
+        match self {
+            Self::Compile(language, arguments) => compile(language, &arguments),
+            Self::Fortran(arguments) => compile_fortran(&arguments),
+            Self::Setup(setup) => setup.run(),
+            Self::Help => {
+                cli().get_matches_from(["manyhands", "cc", HELP]);
+                Ok(ExitCode::SUCCESS)
+            }
+            Self::Try(arguments) => trial::run_trial(&arguments),
+        }
+    }
+}
+
+fn compile(language: Language, args: &[OsString]) -> Result<ExitCode, Failure> {
+    let compiler = Compiler::find(args)?;
+    let sanitize = env::var_os(sanitizer::VARIABLE).filter(|it| it == "1");
+    let args = &[args, sanitize.map(|_| sanitizer::OPTION.into()).as_slice()].concat();
+    let args = &response_file::expanded(args);
+    clang::warn_about_options(args, module(args).is_some());
+    let uses_fcommon = args.iter().rfind(|it| *it == "-fcommon" || *it == "-fno-common");
+    let uses_fcommon = uses_fcommon.is_some_and(|it| it == "-fcommon");
+    let args = &dialect::as_gcc(language, compiler.tools.version, args).map_err(Failure::failed)?;
+    let plan = plan(language, args, compiler.target()).map_err(Failure::failed)?;
+    let mut arguments = compiler.arguments(&plan)?;
+    if uses_fcommon && language == Language::C {
+        arguments.extend(clang::weak_globals(compiler.clang(), &arguments)?);
+    }
+    let output = Output::new(args)?;
+    arguments.extend(output.iter().flat_map(Output::options));
+    finish(output, &plan, clang::run(&compiler, &arguments)?)
+}
+
+fn compile_fortran(args: &[OsString]) -> Result<ExitCode, Failure> {
+    let (compiler, scratch) = (Compiler::find(args)?, tempfile::tempdir()?);
+    let (paths, toolchain) = (SearchPaths::detect(), (&compiler.tools, compiler.target()));
+    let mut args =
+        fortran::in_c(args, &paths, toolchain, scratch.path()).map_err(Failure::failed)?;
+    // No LTO: the files disagree on the types of shared symbols, such as common blocks.
+    args.push(NO_LTO.into());
+    let plan = plan(Language::C, &args, compiler.target()).map_err(Failure::failed)?;
+    let (mut arguments, output) = (compiler.arguments(&plan)?, Output::new(&args)?);
+    arguments.extend(output.iter().flat_map(Output::options));
+    let mut code = clang::run(&compiler, &arguments)?;
+    if let Some(output) =
+        output.as_ref().filter(|_| plan.program.is_some() && code == ExitCode::SUCCESS)
+        && let Some(largest_blocks) = blocks::widest(&fs::read(output.staged())?)
+    {
+        let blocks_source = scratch.path().join("blocks.c");
+        fs::write(&blocks_source, largest_blocks)?;
+        code = clang::run(&compiler, &[vec![blocks_source.into()], arguments].concat())?;
+    }
+    finish(output, &plan, code)
+}
+
+fn finish(output: Option<Output<'_>>, plan: &Plan, code: ExitCode) -> Result<ExitCode, Failure> {
+    if let Some(output) = output.filter(|_| code == ExitCode::SUCCESS) {
+        output.finish(plan)?;
+    }
+    Ok(code)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn call(line: &str) -> Option<Call> {
+        Call::parse(&line.split(' ').map(OsString::from).collect::<Vec<_>>())
+    }
+
+    #[test]
+    fn compiler_is_recognised_by_subcommand_or_program_name() {
+        let compiled = |language, arguments: &str| {
+            Some(Call::Compile(language, arguments.split(' ').map(OsString::from).collect()))
+        };
+        assert_eq!(call("manyhands cc -c a.c"), compiled(Language::C, "-c a.c"));
+        assert_eq!(call("/usr/bin/manyhands c++ --version"), compiled(Language::Cxx, "--version"));
+        assert_eq!(call("/opt/manyhands-c++ -v"), compiled(Language::Cxx, "-v"));
+        assert_eq!(call("manyhands cc-run ./conftest"), Some(Call::Try(vec!["./conftest".into()])));
+        assert_eq!(call("manyhands check job.toml"), None);
+        assert_eq!(call("manyhands cc --help"), Some(Call::Help));
+        assert_eq!(call("manyhands f77 a.f --help"), Some(Call::Help));
+        assert_eq!(call("manyhands"), None);
+    }
+}

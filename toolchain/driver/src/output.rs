@@ -1,0 +1,112 @@
+//! Turns the linker's output into the final module.
+//!
+//! The linker writes to a temporary folder. Otherwise a killed build would leave an incomplete
+//! module, which make would consider up to date.
+
+use std::ffi::OsString;
+use std::fs;
+use std::io::{self, Write as _};
+use std::path::{Path, PathBuf};
+
+use manyhands_console::failure::Failure;
+use manyhands_passes::{resumable, serial};
+use manyhands_prepare::Refusal;
+use manyhands_toolchain::arguments::{Plan, module};
+use manyhands_toolchain::dialect::is_feature_test;
+use tempfile::{NamedTempFile, TempDir};
+
+use super::download::cannot_write;
+use super::{clang, journal, trial};
+
+/// The output file of a link.
+pub(super) struct Output<'a> {
+    args: &'a [OsString],
+    path: PathBuf,
+    staging: TempDir,
+}
+
+impl<'a> Output<'a> {
+    /// Returns `None` unless `args` link a regular file, which `-o /dev/null` does not.
+    pub(super) fn new(args: &'a [OsString]) -> io::Result<Option<Self>> {
+        let is_regular = |it: &PathBuf| it.as_os_str() != "-" && (it.is_file() || !it.exists());
+        let Some(path) = module(args).filter(is_regular) else { return Ok(None) };
+        Ok(Some(Self { args, path, staging: tempfile::tempdir()? }))
+    }
+
+    /// Where the linker writes. The file has its final name, which the module records.
+    pub(super) fn staged(&self) -> PathBuf {
+        self.staging.path().join(self.path.file_name().unwrap_or_default())
+    }
+
+    /// Clang's options that redirect the output, but keep the target of a dependency file.
+    pub(super) fn options(&self) -> Vec<OsString> {
+        let has = |prefixes: &[&str]| {
+            let mut texts = self.args.iter().map(|it| it.to_string_lossy());
+            texts.any(|text| prefixes.iter().any(|it| text.starts_with(it)))
+        };
+        let mut options = vec!["-o".into(), self.staged().into()];
+        if has(&["-MD", "-MMD", "-Wp,-MD", "-Wp,-MMD"]) && !has(&["-MT", "-MQ"]) {
+            options.extend([
+                "--start-no-unused-arguments".into(),
+                "-MQ".into(),
+                self.path.clone().into(),
+                "--end-no-unused-arguments".into(),
+            ]);
+        }
+        options
+    }
+
+    /// Lowers and validates the linked module, and moves it to the output path.
+    pub(super) fn finish(self, plan: &Plan) -> Result<(), Failure> {
+        let (staged, is_feature_test) = (self.staged(), is_feature_test(self.args));
+        // `-###` links nothing.
+        if !staged.is_file() {
+            return Ok(());
+        }
+        let mut bytes = fs::read(&staged)?;
+        let is_module = bytes.starts_with(b"\0asm");
+        if is_module {
+            let refused = |refusal| Failure::failed(format!("{}: {refusal}", self.path.display()));
+            bytes = lowered(bytes, plan.program.is_some() && !is_feature_test).map_err(refused)?;
+            resumable::mark_as_default(&mut bytes);
+            if plan.is_trial {
+                bytes = trial::runnable(&bytes)?;
+            }
+        }
+        self.publish(&bytes).map_err(|error| cannot_write(&self.path, error))?;
+        if is_module && !is_feature_test {
+            journal::Entry::Linked(std::path::absolute(&self.path)?).record();
+        }
+        Ok(())
+    }
+
+    /// Copies clang's other outputs, such as a dependency file, then replaces the file atomically.
+    fn publish(&self, bytes: &[u8]) -> io::Result<()> {
+        for entry in fs::read_dir(&self.staging)? {
+            let entry = entry?;
+            if entry.path() != self.staged() {
+                fs::copy(entry.path(), self.path.with_file_name(entry.file_name()))?;
+            }
+        }
+        let mut file = NamedTempFile::new_in(self.path.parent().unwrap_or_else(|| Path::new(".")))?;
+        file.write_all(bytes)?;
+        // Some file systems have no permissions.
+        drop(file.as_file().set_permissions(fs::metadata(self.staged())?.permissions()));
+        file.persist(&self.path)?;
+        Ok(())
+    }
+}
+
+/// The single-threaded form of a linked module, validated. A valid module that workers would refuse
+/// gets only a warning, because a later tool may change it.
+fn lowered(linked: Vec<u8>, is_for_grid: bool) -> Result<Vec<u8>, Refusal> {
+    let module = serial::lower(&linked)?.unwrap_or(linked);
+    match manyhands_prepare::validate(&module) {
+        Err(invalid @ Refusal::Invalid { .. }) => return Err(invalid),
+        Err(refusal) if is_for_grid => {
+            clang::show(&format!("warning: workers will refuse this program: {refusal}"));
+        }
+        Ok(()) | Err(_) => {}
+    }
+    Ok(module)
+}

@@ -1,0 +1,2 @@
+/* An alias of <sys/vfs.h>. */
+#include <sys/vfs.h>

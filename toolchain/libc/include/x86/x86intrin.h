@@ -1,0 +1,2 @@
+/* An alias of <immintrin.h>. */
+#include <immintrin.h>

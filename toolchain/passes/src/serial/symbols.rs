@@ -1,0 +1,49 @@
+//! Reads the data that `toolchain/libc` exports for the post-link passes.
+
+use manyhands_wasm::info::{ModuleInfo, const_i32};
+use wasmparser::{BinaryReaderError, DataKind, ElementKind, ExternalKind};
+
+use crate::call_graph;
+
+/// Returns the initial memory from the address in the exported global `name` to the end of its data
+/// segment. The slice is empty if there is no such export or segment.
+pub(super) fn exported_data<'a>(
+    info: &ModuleInfo<'a>,
+    name: &str,
+) -> Result<&'a [u8], BinaryReaderError> {
+    let global = info.export(name, ExternalKind::Global);
+    let address = global.map_or(Ok(None), |index| info.global_value(index))?;
+    for segment in info.data() {
+        let segment = segment?;
+        if let DataKind::Active { offset_expr, .. } = &segment.kind
+            && let Some((address, start)) = address.zip(const_i32(offset_expr)?)
+            && let Some(data @ [_, ..]) =
+                segment.data.get(address.wrapping_sub(start).cast_unsigned() as usize..)
+        {
+            return Ok(data);
+        }
+    }
+    Ok(&[])
+}
+
+/// Returns each C function pointer (a table index) with the index of its function.
+pub(super) fn function_table(info: &ModuleInfo<'_>) -> Result<Vec<(i32, u32)>, BinaryReaderError> {
+    let mut table = Vec::new();
+    for element in info.elements() {
+        let element = element?;
+        if let ElementKind::Active { offset_expr, .. } = &element.kind
+            && let Some(first) = const_i32(offset_expr)?
+        {
+            let functions =
+                call_graph::segment_functions(element).collect::<Result<Vec<_>, _>>()?;
+            table.extend((first..=i32::MAX).zip(functions));
+        }
+    }
+    Ok(table)
+}
+
+/// Looks up a little-endian function pointer in a [`function_table`].
+pub(super) fn resolve(table: &[(i32, u32)], pointer: [u8; 4]) -> Option<u32> {
+    let pointer = i32::from_le_bytes(pointer);
+    table.iter().find(|(slot, _)| *slot == pointer).map(|(_, function)| *function)
+}

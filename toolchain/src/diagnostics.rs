@@ -1,0 +1,325 @@
+//! Scans clang's diagnostics for bugs that are harmless on x86-64 but harmful on wasm32, and for
+//! failures with a known remedy.
+
+use std::collections::BTreeSet;
+
+use super::library::Library;
+
+/// Start of a line that `-fdiagnostics-parseable-fixits` prints.
+pub const FIX_IT: &str = "fix-it:\"";
+
+/// C library functions that do not return an `int`, so that an implicitly declared call traps.
+const PROTOTYPES: [&str; 11] = [
+    "long long time(long long *);",
+    "long long clock(void);",
+    "void srand(unsigned);",
+    "void srandom(unsigned);",
+    "void srand48(long);",
+    "void qsort(void *, unsigned long, unsigned long, int (*)(const void *, const void *));",
+    "void perror(const char *);",
+    "void bzero(void *, unsigned long);",
+    "void bcopy(const void *, void *, unsigned long);",
+    "void sync(void);",
+    "void tzset(void);",
+];
+
+/// The allocation functions, which the C library defines in a single object file.
+const ALLOCATOR: [&str; 4] = ["malloc", "calloc", "realloc", "free"];
+
+const ASSEMBLY: &str = "\
+    x86 assembly cannot be compiled. Choose the build's portable code: for `configure`, add \
+    `--host=wasm32-unknown-linux-gnu` or an option such as `--disable-asm`";
+
+/// A replacement for one conversion of a `printf` or `scanf` format, or for the `void` of `main`.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Fix {
+    /// The source file, as clang names it.
+    pub file: String,
+    line: usize,
+    /// The start column and the exclusive end column, counted in bytes from 1.
+    columns: (usize, usize),
+    replacement: String,
+}
+
+/// The findings from one run of clang.
+#[derive(Debug, Default, PartialEq, Eq)]
+pub struct Findings {
+    /// Corrections that clang suggests and that give the native behaviour.
+    pub fixes: BTreeSet<Fix>,
+    /// Declarations that the source needs and lacks.
+    pub prototypes: BTreeSet<&'static str>,
+    /// C++ headers that the source lacks and that libstdc++ includes transitively.
+    pub headers: BTreeSet<&'static str>,
+    /// Bugs that would corrupt the program's data. The compilation must fail.
+    pub errors: BTreeSet<String>,
+    /// Bugs that may change the program's output or crash it.
+    pub warnings: BTreeSet<String>,
+    /// What to do if the compilation failed.
+    pub remedies: BTreeSet<String>,
+    /// Whether `main` takes a third parameter.
+    pub has_main_with_environment: bool,
+    /// Whether to collect the fix-its of the latest diagnostic.
+    wants_fix: bool,
+    /// The latest line, as `file:line`, with a format conversion that clang does not recognise.
+    /// Clang matches the later conversions on that line with the wrong arguments.
+    unknown_conversion: Option<String>,
+}
+
+impl Findings {
+    /// Processes the next line of clang's standard error.
+    pub fn read(&mut self, line: &str) {
+        let line = without_colour(line.trim_end());
+        if let Some(fix) = line.strip_prefix(FIX_IT) {
+            self.fixes.extend(Fix::parse(fix).filter(|_| self.wants_fix));
+        } else if let Some((origin, message)) = line.split_once(": warning: ") {
+            let source_line = origin.rsplit_once(':').map(|(it, _)| it.to_owned());
+            if message.starts_with("invalid conversion specifier") {
+                self.unknown_conversion.clone_from(&source_line);
+            }
+            let is_paired = source_line.is_none() || source_line != self.unknown_conversion;
+            self.wants_fix =
+                is_format_mismatch(message) && is_paired || message.contains("-Wmain-return-type");
+            self.read_warning(origin, message);
+        } else if let Some((origin, message)) = line.split_once("error: ") {
+            self.wants_fix = false;
+            let undefined = "undefined template 'std::basic_string<";
+            self.headers.extend(message.contains(undefined).then_some("string"));
+            if is_about_assembly(origin, message) {
+                self.remedies.insert(ASSEMBLY.to_owned());
+            }
+            self.remedies.extend(remedy(message));
+        }
+    }
+
+    fn read_warning(&mut self, origin: &str, message: &str) {
+        if is_format_mismatch(message) {
+            self.warnings.insert(format!(
+                "{origin}: this format string produces wrong numbers, because `long` has 32 bits \
+                 on the grid; use PRId64 or a cast"
+            ));
+        } else if message.starts_with("incompatible pointer types") && mixes_longs(message) {
+            self.errors.insert(format!(
+                "{origin}: a pointer to `long` (32 bits on the grid) is mixed with a pointer to a \
+                 64-bit integer; declare both with the same type"
+            ));
+        } else if let Some(name) = message.strip_prefix("function signature mismatch: ") {
+            self.has_main_with_environment |= name == "main";
+            self.warnings.insert(format!(
+                "`{name}` is declared differently from its definition, so calling it crashes the \
+                 program; include its header. If your own function has the same name as a C \
+                 library function, rename it or make it `static`"
+            ));
+        } else if message.contains("-Wimplicit-function-declaration") {
+            let call = format!(" {}(", message.split('\'').nth(1).unwrap_or_default());
+            self.prototypes.extend(PROTOTYPES.iter().find(|it| it.contains(&call)));
+        } else {
+            self.remedies.extend(remedy(message));
+        }
+    }
+}
+
+/// The types that a message quotes, with each typedef replaced by its `aka`.
+fn types(message: &str) -> Vec<&str> {
+    let mut types = Vec::new();
+    let mut parts = message.split('\'');
+    while let (Some(before), Some(quoted)) = (parts.next(), parts.next()) {
+        if before.ends_with("(aka ") {
+            types.pop();
+        }
+        types.push(quoted);
+    }
+    types
+}
+
+/// The width in bits of an integer type, or of what a pointer points to.
+fn bits(name: &str) -> Option<u32> {
+    let words = name.split([' ', '*']).filter(|it| !matches!(*it, "" | "const" | "unsigned"));
+    match words.collect::<Vec<_>>()[..] {
+        ["long", "long"] => Some(64),
+        ["long" | "int" | "size_t"] => Some(32),
+        _ => None,
+    }
+}
+
+/// Whether the two types in a message have the same width on x86-64, but not on wasm32.
+fn mixes_longs(message: &str) -> bool {
+    let [one, other] = types(message)[..] else { return false };
+    let is_long = |name: &str| name.contains("long");
+    is_long(one) && is_long(other) && bits(one).zip(bits(other)).is_some_and(|(a, b)| a != b)
+}
+
+/// Whether a conversion and its argument differ in width. On x86-64 each argument of `printf` has
+/// 64 bits, so even `%d` with an `int64_t` works there.
+fn is_format_mismatch(message: &str) -> bool {
+    let [expected, actual] = types(message)[..] else { return false };
+    let is_by_value = !expected.contains('*') && !actual.contains('*');
+    let differs = bits(expected).zip(bits(actual)).is_some_and(|(a, b)| a != b);
+    message.starts_with("format specifies type") && (mixes_longs(message) || is_by_value && differs)
+}
+
+fn is_about_assembly(origin: &str, message: &str) -> bool {
+    let is_in_assembly = [".s:", ".S:", "<inline asm>"].iter().any(|it| origin.contains(it));
+    is_in_assembly || message.ends_with(" in asm")
+}
+
+fn remedy(message: &str) -> Option<String> {
+    let header = message.strip_suffix("' file not found").and_then(|it| it.strip_prefix('\''));
+    let missing = header.or_else(|| message.strip_prefix("unable to find library "));
+    if let Some(Library { name, .. }) = missing.and_then(Library::providing) {
+        return Some(format!("this build needs {name}: run `manyhands cc --install {name}`"));
+    }
+    let text = if message.contains("unknown file type") || message.contains("neither Wasm object") {
+        "some object files are not WebAssembly. If they are from an earlier build, run \
+         `make clean` or build in a fresh copy of the source"
+    } else if message.strip_prefix("duplicate symbol: ").is_some_and(|it| ALLOCATOR.contains(&it)) {
+        "a program with its own allocator must define all of `malloc`, `calloc`, `realloc` and \
+         `free`, and each other allocation function that it uses"
+    } else if message.starts_with("duplicate symbol") {
+        "if old C code defines a global variable in several files, compile each file in a \
+         separate command, with `-fcommon`"
+    } else if ["undeclared identifier '__m128", "unknown type name '__m128"]
+        .iter()
+        .any(|it| message.contains(it))
+    {
+        "`__x86_64__` is not defined here, so the source may have skipped its SSE headers. Choose \
+         the build's portable target, or add `-D__x86_64__` to the compiler's options"
+    } else if message.contains("archive has no index") {
+        "this linker needs the index that `llvm-ar` writes: install the llvm package that matches \
+         your clang version"
+    } else {
+        return None;
+    };
+    Some(text.to_owned())
+}
+
+fn without_colour(line: &str) -> String {
+    let mut parts = line.split("\x1b[");
+    let first = parts.next().unwrap_or_default();
+    let rest = parts.map(|part| part.split_once('m').map_or(part, |(_, text)| text));
+    [first].into_iter().chain(rest).collect()
+}
+
+impl Fix {
+    /// Parses `a.c":{6:76-6:80}:"%5llu"`.
+    fn parse(text: &str) -> Option<Self> {
+        let (file, rest) = text.split_once("\":{")?;
+        let (range, replacement) = rest.split_once("}:\"")?;
+        let numbers: Vec<usize> = range.split([':', '-']).flat_map(str::parse).collect();
+        let [line, start, last_line, end] = numbers[..] else { return None };
+        let replacement = replacement.strip_suffix('"')?.to_owned();
+        (line == last_line && start < end).then(|| Self {
+            file: file.to_owned(),
+            line,
+            columns: (start, end),
+            replacement,
+        })
+    }
+
+    /// Whether both fixes replace the same conversion.
+    #[must_use]
+    pub fn is_at_same_place(&self, other: &Self) -> bool {
+        (&self.file, self.line, self.columns) == (&other.file, other.line, other.columns)
+    }
+
+    /// Applies the fix to `source`. Fixes of one line must be applied from right to left.
+    /// Returns `None` if the source does not have the expected text at that position.
+    pub fn apply(&self, source: &mut Vec<u8>) -> Option<()> {
+        let lines = source.split_inclusive(|byte| *byte == b'\n');
+        let offset: usize = lines.take(self.line.checked_sub(1)?).map(<[u8]>::len).sum();
+        let (start, end) = self.columns;
+        let range = offset + start.checked_sub(1)?..offset + end - 1;
+        let mut replacement = self.replacement.clone().into_bytes();
+        match *source.get(range.clone())? {
+            // Clang also corrects the signedness, which would change how a value is printed.
+            [b'%', .., conversion] if self.replacement.contains("ll") => {
+                *replacement.last_mut()? = conversion;
+            }
+            [b'%', ..] | [b'v', b'o', b'i', b'd'] => {}
+            _ => return None,
+        }
+        source.splice(range, replacement);
+        Some(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn findings(text: &str) -> Findings {
+        let mut findings = Findings::default();
+        text.lines().for_each(|line| findings.read(line));
+        findings
+    }
+
+    fn format_warning(expected: &str, actual: &str) -> String {
+        format!(
+            "\x1b[1ma.c:2:9: \x1b[0;1;35mwarning: \x1b[0mformat specifies type {expected} but the \
+             argument has type {actual} [-Wformat]\nfix-it:\"a.c\":{{2:3-2:7}}:\"%5llu\""
+        )
+    }
+
+    #[test]
+    fn format_fix_changes_the_width_and_keeps_the_conversion() {
+        let report = findings(&format_warning("'long'", "'uint64_t' (aka 'unsigned long long')"));
+        let mut source = b"\n(\"%5ld\")".to_vec();
+        report.fixes.first().unwrap().apply(&mut source).unwrap();
+        assert_eq!(source, b"\n(\"%5lld\")");
+        assert_eq!(report.fixes.first().unwrap().apply(&mut b"\nother text".to_vec()), None);
+    }
+
+    #[test]
+    fn formats_that_behave_as_on_x86_are_left_alone() {
+        for (expected, actual) in
+            [("'int'", "'long'"), ("'long'", "'double'"), ("'int *'", "'long long *'")]
+        {
+            assert_eq!(findings(&format_warning(expected, actual)), Findings::default());
+        }
+    }
+
+    #[test]
+    fn only_pointers_whose_widths_differ_from_native_are_errors() {
+        let errors = |from: &str| {
+            let to = "'time_t *' (aka 'long long *')";
+            let message = format!("incompatible pointer types passing {from} to parameter {to}");
+            findings(&format!("a.c:1:1: warning: {message}")).errors.len()
+        };
+        assert_eq!(["'long *'", "'char *'", "'unsigned long long *'"].map(errors), [1, 0, 0]);
+    }
+
+    #[test]
+    fn format_with_an_unknown_conversion_is_not_corrected() {
+        let unknown = "a.c:2:5: warning: invalid conversion specifier 'Z'";
+        let report = findings(&format!("{unknown}\n{}", format_warning("'long'", "'long long'")));
+        assert_eq!((report.fixes.len(), report.warnings.len()), (0, 1));
+    }
+
+    #[test]
+    fn assembly_errors_name_the_portable_build() {
+        for line in [
+            "mul.s:49:7: error: Unexpected token in operand: %",
+            "a.c:3:9: error: invalid output constraint '=a' in asm",
+        ] {
+            assert_eq!(findings(line).remedies, [ASSEMBLY.to_owned()].into());
+        }
+    }
+
+    #[test]
+    fn duplicate_allocator_gets_its_own_hint() {
+        for (name, advice) in [("malloc", "own allocator"), ("free_list", "-fcommon")] {
+            let report = findings(&format!("wasm-ld: error: duplicate symbol: {name}"));
+            assert!(report.remedies.first().unwrap().contains(advice), "{report:?}");
+        }
+    }
+
+    #[test]
+    fn missing_library_names_its_install_command() {
+        for (line, name) in [
+            ("a.c:1:10: fatal error: 'gsl/gsl_rng.h' file not found", "gsl"),
+            ("wasm-ld: error: unable to find library -lz", "zlib"),
+        ] {
+            assert!(findings(line).remedies.first().unwrap().contains(&format!("install {name}")));
+        }
+        assert!(findings("wasm-ld: error: unable to find library -lzstd").remedies.is_empty());
+    }
+}

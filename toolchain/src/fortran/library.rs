@@ -1,0 +1,86 @@
+//! Builds f2c's runtime library (I/O and intrinsics), which no distribution ships for WebAssembly.
+
+use std::fs;
+use std::path::{Path, PathBuf};
+
+use super::FortranError;
+use crate::arguments::{Language, Target};
+use crate::sysroot::{Sources, archive, once, write};
+use crate::tools::Tools;
+
+/// The library's file name. Its headers are in the same folder.
+pub(super) const ARCHIVE: &str = "libf2c.a";
+
+/// Excluded sources: a build tool, a duplicate of `ftell_.c`, and FPU setup for other processors.
+const EXCLUDED: [&str; 3] = ["arithchk.c", "ftell64_.c", "uninit.c"];
+
+/// Enables `INTEGER*8`, and restricts file I/O to standard C.
+const OPTIONS: [&str; 5] =
+    ["-std=gnu89", "-DSkip_f2c_Undefs", "-DAllow_TYQUAD", "-DNON_UNIX_STDIO", "-DNO_TRUNCATE"];
+
+/// The header that `arithchk.c` would generate.
+const ARITHMETIC: &str = "#define IEEE_8087\n#define Arith_Kind_ASL 1\n#define Double_Align\n";
+
+/// Void functions that generated code declares as returning `int`, with their parameter counts.
+/// WebAssembly traps on that mismatch, so each is renamed and gets a wrapper that returns 0.
+const VOID_FUNCTIONS: [(&str, usize); 5] =
+    [("s_copy", 4), ("s_cat", 5), ("getarg_", 3), ("getenv_", 4), ("exit_", 1)];
+
+/// Returns the library's folder, and builds it from `source` on first use.
+pub(super) fn ensure(
+    tools: &Tools,
+    target: Target<'_>,
+    source: Option<&Path>,
+) -> Result<PathBuf, FortranError> {
+    once(target.sysroot, concat!("f2c-", env!("CARGO_PKG_VERSION")), |folder| {
+        let source = source.filter(|it| it.join("f2c.h0").is_file());
+        let mut files = copy(source.ok_or(FortranError::NoLibrary)?, folder)?;
+        write(&folder.join("arith.h"), ARITHMETIC)?;
+        for (name, count) in VOID_FUNCTIONS {
+            let file = format!("with_result_{name}.c");
+            write(&folder.join(&file), wrapper_source(name, count))?;
+            files.push(file);
+        }
+        let renamed = VOID_FUNCTIONS.map(|(name, _)| format!("-D{name}=f2c_{name}"));
+        let options: Vec<&str> = renamed.iter().map(String::as_str).chain(OPTIONS).collect();
+        let files: Vec<&str> = files.iter().map(String::as_str).collect();
+        let sources = Sources { language: Language::C, options: &options, folder, files: &files };
+        Ok(archive(tools, target, sources, &folder.join(ARCHIVE))?)
+    })
+}
+
+/// Copies the sources and headers, renaming `.h0` to `.h`. Returns the names of the sources.
+fn copy(from: &Path, to: &Path) -> Result<Vec<String>, FortranError> {
+    let io_error = |source| FortranError::File { path: from.to_owned(), source };
+    let mut sources = Vec::new();
+    for entry in fs::read_dir(from).map_err(io_error)? {
+        let name = entry.map_err(io_error)?.file_name().to_string_lossy().into_owned();
+        let read = || fs::read(from.join(&name)).map_err(io_error);
+        match name.rsplit_once('.') {
+            Some(("f2c", "h0")) => {
+                write(&to.join("f2c.h"), [b"#define INTEGER_STAR_8\n".to_vec(), read()?].concat())?;
+            }
+            Some((stem, "h" | "h0")) if stem != "f2c" => {
+                write(&to.join(format!("{stem}.h")), read()?)?
+            }
+            Some((_, "c")) if !EXCLUDED.contains(&name.as_str()) => {
+                write(&to.join(&name), read()?)?;
+                sources.push(name);
+            }
+            _ => {}
+        }
+    }
+    sources.sort_unstable();
+    Ok(sources)
+}
+
+/// Generates the wrapper of a void function. Pointers and lengths have the width of an `int`.
+fn wrapper_source(name: &str, count: usize) -> String {
+    let list =
+        |kind| (0..count).map(|index| format!("{kind}a{index}")).collect::<Vec<_>>().join(", ");
+    let (parameters, arguments) = (list("int "), list(""));
+    format!(
+        "#undef {name}\nvoid f2c_{name}({parameters});\n\
+         int {name}({parameters}) {{ f2c_{name}({arguments}); return 0; }}\n"
+    )
+}

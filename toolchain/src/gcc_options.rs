@@ -1,0 +1,96 @@
+//! Translates options that are specific to GCC, x86 or ELF linkers into clang's options for
+//! WebAssembly.
+
+mod ignored;
+mod linker;
+
+use std::ffi::OsString;
+
+pub(super) use ignored::matches_any;
+use ignored::{host_library, is_dropped};
+use linker::{FOR_LINKER, filter_linker_options, joined};
+
+/// The x86 instruction sets that our C library emulates. Each includes the previous ones.
+const X86: [(&str, &str); 5] = [
+    ("-msse", "-D__SSE__=1"),
+    ("-msse2", "-D__SSE2__=1"),
+    ("-msse3", "-D__SSE3__=1"),
+    ("-mssse3", "-D__SSSE3__=1"),
+    ("-msse4.1", "-D__SSE4_1__=1"),
+];
+
+/// Instruction sets that imply SSE4.1 and are not emulated, so their own macros stay undefined.
+const BEYOND_SSE4_1: &str = "-msse4 -msse4.2 -msse4a -mavx* -mfma* -mf16c";
+
+/// Our library overrides parts of the C and C++ libraries, so it must precede them.
+const OVERRIDES: &str = "-lmanyhands-posix";
+
+/// Whether `option` enables x86 instructions that are not emulated.
+pub(super) fn is_unavailable_instruction_set(option: &str) -> bool {
+    matches_any(BEYOND_SSE4_1, option)
+        || matches_any(
+            "-mmmx -mpopcnt -mabm -mlzcnt -mbmi -mbmi2 -maes -mpclmul -msha -madx",
+            option,
+        )
+}
+
+/// Translates a build's arguments into clang's.
+pub(super) fn translate_options(args: &[OsString]) -> Vec<OsString> {
+    let mut clang_args = Vec::new();
+    for option in joined(args) {
+        match option.to_str() {
+            Some(text) => clang_args.extend(translate_option(text).into_iter().map(OsString::from)),
+            None => clang_args.push(option),
+        }
+    }
+    let has = |names| args.iter().filter_map(|it| it.to_str()).any(|it| matches_any(names, it));
+    if has("-lstdc++ -lsupc++") {
+        clang_args.extend([OVERRIDES, "-lc++", "-lc++abi"].map(OsString::from));
+    }
+    if has("-lc") && has("-nostdlib -nodefaultlibs") {
+        clang_args.push("-lc".into());
+    }
+    clang_args
+}
+
+fn translate_option(option: &str) -> Vec<String> {
+    if let Some(options) = option.strip_prefix(FOR_LINKER) {
+        let supported = filter_linker_options(options);
+        return if supported.is_empty() {
+            Vec::new()
+        } else {
+            vec![format!("-Wl,{}", supported.join(","))]
+        };
+    }
+    let best = match option {
+        "-march=x86-64" | "-march=k8" => "-msse2",
+        it if it.starts_with("-march=") || matches_any(BEYOND_SSE4_1, it) => "-msse4.1",
+        it => it,
+    };
+    if let Some(last) = X86.iter().position(|(name, _)| *name == best) {
+        return X86[..=last].iter().map(|(_, definition)| (*definition).to_owned()).collect();
+    }
+    // Clang ignores the pragmas unless it uses its own OpenMP runtime.
+    if option.starts_with("-fopenmp=") {
+        return vec!["-fopenmp".to_owned()];
+    }
+    if let Some(name) = host_library(option) {
+        return translate_option(&format!("-l{name}"));
+    }
+    let replaced: &[&str] = match option {
+        // With these options, clang deletes code that uses an infinity or a NaN; GCC mostly keeps
+        // it.
+        "-Ofast" => &["-O3", "-ffast-math", "-fno-finite-math-only"],
+        "-ffast-math" => &["-ffast-math", "-fno-finite-math-only"],
+        // These are linked last: see `translate_options`.
+        "-lc" | "-lstdc++" | "-lsupc++" => &[],
+        // GCC always searches this folder after the build's folders.
+        "-I/usr/local/include" => &["-idirafter", "/usr/local/include"],
+        it if is_dropped(it) => &[],
+        it => &[it],
+    };
+    replaced.iter().map(|it| (*it).to_owned()).collect()
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,66 @@
+//! Options of GCC and x86 that do not change what a correct program computes, and are dropped.
+
+/// Options without effect here. A trailing `*` matches any suffix.
+const DROPPED: &str = "\
+    -m32 -m64 -mx32 -mtune=* -mcpu=* -mfpmath=* -mcmodel=* -mstackrealign -mno-red-zone -mieee-fp \
+    -mno-sse* -mno-ssse3 -mno-avx* -mno-fma* -mno-mmx -mvzeroupper -mno-vzeroupper -malign-data=* \
+    -mprefer-* -mpreferred-stack-boundary=* -momit-leaf-frame-pointer -mno-omit-leaf-frame-pointer \
+    -minline-* -maccumulate-outgoing-args -mtls-dialect=* \
+    -mmmx -mpopcnt -mabm -mlzcnt -mbmi -mbmi2 -maes -mpclmul -msha -mcx16 -madx -mmovbe -mrdrnd \
+    -pthread -pthreads -fPIC -fPIE -fpic -fpie -pie -no-pie -static-pie -rdynamic -fno-plt \
+    -static-lib* -shared-libgcc -fuse-ld=* -fuse-linker-plugin -fno-use-linker-plugin \
+    -fstack-protector* -fstack-clash-protection -fcf-protection* -specs=* --specs=* \
+    -p -pg --coverage -ftest-coverage -fprofile-* -gsplit-dwarf -gstabs* -frecord-gcc-switches \
+    -latomic -lgomp -lomp -ffinite-math-only -fmax-errors=* \
+    -lgcc -lgcc_s -lgcc_eh -lgcov -lssp -lstdc++fs -lquadmath -lgfortran -lmvec -lnsl";
+
+/// GCC's optimiser and diagnostic switches, without `-f` or `-fno-`.
+const GCC_SWITCHES: &str = "\
+    aggressive-loop-optimizations align-* allow-store-data-races analyzer* branch-* caller-saves \
+    code-hoisting concepts conserve-stack cprop-registers crossjumping cse-* dce defer-pop dse \
+    devirtualize* diagnostics-plain-output early-inlining excess-precision=* \
+    expensive-optimizations ext-numeric-literals fat-lto-objects float-store force-addr force-mem \
+    forward-propagate gcse* graphite* guess-branch-probability if-conversion* indirect-inlining \
+    inline-functions-called-once inline-limit* inline-small-functions ipa-* ira-* ivopts \
+    lifetime-dse* loop-* lto-compression-level=* lto-partition=* modulo-sched* move-loop-* \
+    opt-info* optimize-strlen partial-inlining peel-loops peephole* predictive-commoning \
+    prefetch-loop-arrays regmove rename-registers reorder-* rerun-* sched* selective-scheduling* \
+    shrink-wrap* signaling-nans simd-cost-model=* split-ivs-in-unroller split-loops split-paths \
+    stack-reuse=* strength-reduce thread-jumps toplevel-reorder tracer track-macro-expansion* \
+    tree-* unroll-all-loops unsafe-loop-optimizations unswitch-loops var-tracking* \
+    variable-expansion-in-unroller vect-cost-model* web whole-program";
+
+/// Switches that match [`GCC_SWITCHES`] but that clang implements.
+const CLANG_SWITCHES: &str = "tree-vectorize tree-slp-vectorize";
+
+/// The host's own headers and libraries, which are for another C library and processor.
+const HOST_FOLDERS: &str = "\
+    /usr/include /usr/include/x86_64-linux-gnu /usr/include/aarch64-linux-gnu /lib /lib64 /usr/lib \
+    /usr/lib64 /lib/x86_64-linux-gnu /usr/lib/x86_64-linux-gnu /usr/lib/aarch64-linux-gnu \
+    /usr/lib/gcc/*";
+
+/// Whether `text` matches one of the space-separated `patterns`.
+pub(crate) fn matches_any(patterns: &str, text: &str) -> bool {
+    patterns.split_whitespace().any(|pattern| match pattern.strip_suffix('*') {
+        Some(prefix) => text.starts_with(prefix),
+        None => text == pattern,
+    })
+}
+
+pub(super) fn is_dropped(option: &str) -> bool {
+    let switch = option.strip_prefix("-fno-").or_else(|| option.strip_prefix("-f"));
+    let folder = ["-I", "-L", "-isystem"].iter().find_map(|name| option.strip_prefix(name));
+    matches_any(DROPPED, option)
+        || option.starts_with("--param=")
+        || option.strip_prefix("-flto=").is_some_and(|mode| !matches_any("thin full", mode))
+        || switch
+            .is_some_and(|it| matches_any(GCC_SWITCHES, it) && !matches_any(CLANG_SWITCHES, it))
+        || folder.is_some_and(|it| matches_any(HOST_FOLDERS, it.trim_end_matches('/')))
+}
+
+/// The name of a library in a host folder, such as `z` for `/usr/lib/libz.a`.
+pub(super) fn host_library(path: &str) -> Option<&str> {
+    let (folder, file) = path.rsplit_once('/')?;
+    let stem = file.strip_suffix(".a").or_else(|| file.strip_suffix(".so"))?;
+    stem.strip_prefix("lib").filter(|_| matches_any(HOST_FOLDERS, folder))
+}

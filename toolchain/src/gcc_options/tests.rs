@@ -1,0 +1,67 @@
+//! Tests of the translation of options.
+
+use std::ffi::OsString;
+
+use super::translate_options;
+
+fn check(cases: &[(&str, &str)]) {
+    for (args, expected) in cases {
+        let args: Vec<OsString> = args.split(' ').map(OsString::from).collect();
+        assert_eq!(translate_options(&args).join(" ".as_ref()), *expected, "{args:?}");
+    }
+}
+
+#[test]
+fn only_emulated_instruction_sets_define_macros() {
+    let sse4_1 = "-D__SSE__=1 -D__SSE2__=1 -D__SSE3__=1 -D__SSSE3__=1 -D__SSE4_1__=1";
+    check(&[
+        ("-march=x86-64", "-D__SSE__=1 -D__SSE2__=1"),
+        ("-msse2", "-D__SSE__=1 -D__SSE2__=1"),
+        ("-mavx2", sse4_1),
+        ("-msse4.2", sse4_1),
+        ("-mtune=native -mpopcnt -mbmi2 -m64", ""),
+        ("-mlong-double-64", "-mlong-double-64"),
+    ]);
+}
+
+#[test]
+fn gcc_switches_are_dropped_unless_they_change_the_language() {
+    check(&[
+        ("-fPIC -pthread -pg -fipa-pta -fno-tree-pre -flto=8 -flto=auto", ""),
+        ("--param max-inline-insns-auto=9 a.c", "a.c"),
+        ("-fno-tree-vectorize -flto=thin", "-fno-tree-vectorize -flto=thin"),
+        ("-funsigned-char -fshort-enums", "-funsigned-char -fshort-enums"),
+        ("-fopenmp=libgomp -fopenmp-simd", "-fopenmp -fopenmp-simd"),
+        ("-Ofast", "-O3 -ffast-math -fno-finite-math-only"),
+    ]);
+}
+
+#[test]
+fn elf_linker_options_are_dropped_with_their_values() {
+    check(&[
+        ("-Wl,--as-needed", ""),
+        ("-Wl,-rpath,/usr/lib,--gc-sections", "-Wl,--gc-sections"),
+        ("-Wl,-rpath=/usr/lib -Wl,--version-script=a.map", ""),
+        ("-Wl,-rpath -Wl,/usr/lib -lm", "-lm"),
+        ("-Xlinker -rpath -Xlinker /a -z now -lm", "-lm"),
+        ("-Wl,-z,relro,-z,stack-size=65536", "-Wl,-z,stack-size=65536"),
+        ("-Wl,-Bstatic,--whole-archive -la -Wl,-Bdynamic", "-Wl,--whole-archive -la"),
+    ]);
+}
+
+#[test]
+fn host_folders_do_not_leak_in() {
+    check(&[
+        ("-I/usr/include/ -isystem /usr/include -L /usr/lib/x86_64-linux-gnu", ""),
+        ("-I/usr/include/eigen3 -L lib", "-I/usr/include/eigen3 -Llib"),
+        ("/usr/lib/x86_64-linux-gnu/libz.so lib/libz.a", "-lz lib/libz.a"),
+    ]);
+}
+
+#[test]
+fn standard_libraries_follow_our_overrides() {
+    check(&[
+        ("-lstdc++ -lc -lgcc -la", "-la -lmanyhands-posix -lc++ -lc++abi"),
+        ("-nostdlib -lc a.o", "-nostdlib a.o -lc"),
+    ]);
+}

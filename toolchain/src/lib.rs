@@ -1,0 +1,28 @@
+//! A C and C++ compiler for the grid: clang, configured to build programs written for Linux.
+//!
+//! - [`arguments`] translates a build's arguments into clang's, without I/O;
+//! - [`dialect`] makes clang accept the same code as GCC, and [`diagnostics`] parses its messages;
+//! - [`library`] has the recipes for zlib and other libraries;
+//! - [`tools`] finds clang and a C library for WASI;
+//! - [`sysroot`] combines that library with our additions (`toolchain/libc`) in a cached folder;
+//! - [`environment`] configures Autoconf, CMake and Meson to use this compiler;
+//! - [`fortran`] turns Fortran 77 into C.
+
+pub mod arguments;
+pub mod common_symbols;
+pub mod diagnostics;
+pub mod dialect;
+pub mod environment;
+mod exceptions;
+pub mod fortran;
+mod gcc_options;
+mod invocation;
+pub mod library;
+mod posix;
+pub mod response_file;
+pub mod sanitizer;
+mod stack;
+pub mod staging;
+pub mod sysroot;
+pub mod tools;
+pub mod wrappers;

@@ -1,0 +1,150 @@
+//! The libraries that `manyhands cc --install` builds, and where they are installed.
+
+use std::ffi::OsString;
+use std::path::{Path, PathBuf};
+
+use super::tools::Tools;
+
+/// Increment this when a change to a recipe or to `toolchain/libc` invalidates installed libraries.
+const ABI: u32 = 1;
+
+/// A source archive.
+#[derive(Debug, PartialEq, Eq)]
+pub struct Source {
+    /// The archive's URL, or `apt-source:SUITE/PACKAGE` for a Debian source package.
+    pub url: &'static str,
+    /// The archive's SHA-256, in hexadecimal.
+    pub sha256: &'static str,
+}
+
+/// A library and its recipe.
+#[derive(Debug, PartialEq, Eq)]
+pub struct Library {
+    /// The name that `--install` takes.
+    pub name: &'static str,
+    /// The pinned version.
+    pub version: &'static str,
+    /// Debian's archive, which comes from the system's mirror and may lack non-free documentation;
+    /// then upstream's, which needs no apt and remains available when Debian updates the package.
+    pub sources: [Source; 2],
+    /// A shell script that builds the unpacked source and installs it to `$DESTDIR$PREFIX`.
+    pub recipe: &'static str,
+    /// Patterns of the library's headers and `-l` options.
+    provides: &'static str,
+}
+
+/// Every library with a recipe.
+pub static LIBRARIES: [Library; 4] = [
+    Library {
+        name: "zlib",
+        version: "1.3.1",
+        sources: [
+            Source {
+                url: "apt-source:trixie/zlib",
+                sha256: "60dd315c07f616887caa029408308a018ace66e3d142726a97db164b3b8f69fb",
+            },
+            Source {
+                url: "https://zlib.net/fossils/zlib-1.3.1.tar.gz",
+                sha256: "9a93b2b7dfdac77ceba5a558a580e74667dd6fede4585b91eefb60f03b72df23",
+            },
+        ],
+        recipe: include_str!("library/zlib.sh"),
+        provides: "zlib.h -lz",
+    },
+    Library {
+        name: "gmp",
+        version: "6.3.0",
+        sources: [
+            Source {
+                url: "apt-source:trixie/gmp",
+                sha256: "bd2966e6d277f79328e894a5a9f3ba3fbf2ed2be81def5f48623e30c23fb1572",
+            },
+            Source {
+                url: "https://ftp.gnu.org/gnu/gmp/gmp-6.3.0.tar.xz",
+                sha256: "a3c2b80201b89e68616f4ad30bc66aee4927c3ce50e33929ca819d5c43538898",
+            },
+        ],
+        recipe: include_str!("library/gmp.sh"),
+        provides: "gmp.h gmpxx.h -lgmp -lgmpxx",
+    },
+    Library {
+        name: "gsl",
+        version: "2.8",
+        sources: [
+            Source {
+                url: "apt-source:trixie/gsl",
+                sha256: "69614b7005133a2d3a75827044164de98670568382e3192888a3185578451a70",
+            },
+            Source {
+                url: "https://ftp.gnu.org/gnu/gsl/gsl-2.8.tar.gz",
+                sha256: "6a99eeed15632c6354895b1dd542ed5a855c0f15d9ad1326c6fe2b2c9e423190",
+            },
+        ],
+        recipe: include_str!("library/gsl.sh"),
+        provides: "gsl/* -lgsl -lgslcblas",
+    },
+    Library {
+        name: "fftw",
+        version: "3.3.10",
+        sources: [
+            Source {
+                url: "apt-source:trixie/fftw3",
+                sha256: "56c932549852cddcfafdab3820b0200c7742675be92179e59e6215b340e26467",
+            },
+            Source {
+                url: "https://www.fftw.org/fftw-3.3.10.tar.gz",
+                sha256: "56c932549852cddcfafdab3820b0200c7742675be92179e59e6215b340e26467",
+            },
+        ],
+        recipe: include_str!("library/fftw.sh"),
+        provides: "fftw3.h -lfftw3 -lfftw3f -lfftw3_threads -lfftw3f_threads",
+    },
+];
+
+impl Library {
+    /// The library with this header or `-l` option.
+    #[must_use]
+    pub fn providing(file: &str) -> Option<&'static Self> {
+        LIBRARIES.iter().find(|it| super::gcc_options::matches_any(it.provides, file))
+    }
+}
+
+/// The folder with one prefix for each installed library. A prefix exists only when it is complete.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Store(PathBuf);
+
+impl Store {
+    /// The store for a compiler. It does not depend on the version of this program.
+    #[must_use]
+    pub fn of(tools: &Tools, cache: &Path) -> Self {
+        Self(cache.join(format!("libraries-{ABI}-clang-{}-{}", tools.version, tools.triple)))
+    }
+
+    /// The store's path.
+    #[must_use]
+    pub fn folder(&self) -> &Path {
+        &self.0
+    }
+
+    /// Where `library` is or would be installed.
+    #[must_use]
+    pub fn prefix(&self, library: &Library) -> PathBuf {
+        self.0.join(format!("{}-{}", library.name, library.version))
+    }
+
+    /// The prefixes of all libraries, installed or not.
+    pub(super) fn prefixes(&self) -> impl Iterator<Item = PathBuf> {
+        LIBRARIES.iter().map(|library| self.prefix(library))
+    }
+
+    /// Clang's options for finding the installed libraries. They belong after the build's own.
+    #[must_use]
+    pub fn search_options(&self) -> Vec<OsString> {
+        let mut options: Vec<OsString> = Vec::new();
+        for prefix in self.prefixes().filter(|it| it.is_dir()) {
+            options.extend(["-isystem".into(), prefix.join("include").into()]);
+            options.extend(["-L".into(), prefix.join("lib").into()]);
+        }
+        options
+    }
+}

@@ -1,0 +1,263 @@
+//! Builds the sysroot: a cached folder with the system's C and C++ libraries for WASI and our
+//! additions to them. Each compiler has its own sysroot.
+
+use std::ffi::OsString;
+use std::num::NonZero;
+use std::panic::resume_unwind;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+use std::sync::Mutex;
+use std::time::UNIX_EPOCH;
+use std::{fs, io, thread};
+
+use manyhands_os::user_cache;
+use thiserror::Error;
+
+use super::arguments::{Exceptions, Language, NO_LTO, OVERRIDE_HEADERS, Target, WRAPPERS, plan};
+use super::posix::{self, FILES};
+use super::staging::create_once;
+use super::tools::Tools;
+
+/// A failure to build the sysroot.
+#[derive(Debug, Error)]
+pub enum SysrootError {
+    /// The user has no cache folder.
+    #[error("cannot find a cache folder for compiled libraries: set HOME or XDG_CACHE_HOME")]
+    NoCache,
+    /// A file could not be written.
+    #[error("cannot write {path}: {source}")]
+    Write {
+        /// The file's path.
+        path: PathBuf,
+        /// The underlying error.
+        source: io::Error,
+    },
+    /// A tool is missing or failed.
+    #[error("cannot build the system libraries: {program} failed: {stderr}", stderr = .said)]
+    Tool {
+        /// The tool's name.
+        program: String,
+        /// The tool's standard error. The field's name is kept for API compatibility.
+        said: String,
+    },
+}
+
+const ARCHIVE: &str = "libmanyhands-posix.a";
+
+/// The files of our library that include sources of libc++, and are compiled only on demand.
+const LIBCXX_FILES: [&str; 2] = ["cxx/filesystem.cc", "cxx/future.cc"];
+
+const CXX_STANDARD: &str = "-std=c++20";
+
+/// The folder for sysroots, in the user's cache folder.
+///
+/// # Errors
+/// If the user has no cache folder.
+pub fn cache() -> Result<PathBuf, SysrootError> {
+    user_cache::folder("cc").ok_or(SysrootError::NoCache)
+}
+
+/// Returns the sysroot for `tools`, and builds it on first use.
+///
+/// # Errors
+/// If the sysroot cannot be built.
+pub fn ensure(
+    tools: &Tools,
+    exceptions: Exceptions,
+    cache: &Path,
+) -> Result<PathBuf, SysrootError> {
+    once(cache, &key(tools, exceptions), |folder| build(tools, exceptions, folder))
+}
+/// The name in earlier releases.
+pub use ensure as made;
+
+/// Returns the folder `name` in `cache`. If it is missing, `fill` populates it first.
+pub(super) fn once<E: From<SysrootError>>(
+    cache: &Path,
+    name: &str,
+    fill: impl FnOnce(&Path) -> Result<(), E>,
+) -> Result<PathBuf, E> {
+    let io_error = |path: &Path, source| SysrootError::Write { path: path.into(), source }.into();
+    create_once(cache.join(name), io_error, |staged| fill(staged).map(|()| staged.to_owned()))
+}
+
+/// A cache key that covers our library and the tools.
+fn key(tools: &Tools, exceptions: Exceptions) -> String {
+    let mut hasher = blake3::Hasher::new();
+    let mut add = |part: &[u8]| {
+        hasher.update(&(part.len() as u64).to_le_bytes());
+        hasher.update(part);
+    };
+    add(format!("{exceptions:?}").as_bytes());
+    for (name, text) in FILES {
+        add(name.as_bytes());
+        add(text.as_bytes());
+    }
+    let cxx = tools.cxx().map(|(_, libraries)| libraries.join("libc++.a"));
+    let files = [Some(tools.clang.clone()), Some(tools.libraries.join("libc.a")), cxx];
+    for file in files.into_iter().flatten() {
+        add(file.as_os_str().as_encoded_bytes());
+        let metadata = fs::metadata(&file).ok();
+        let modified = metadata.as_ref().and_then(|it| it.modified().ok());
+        let modified = modified.and_then(|it| it.duration_since(UNIX_EPOCH).ok());
+        add(format!("{:?} {:?}", metadata.map(|it| it.len()), modified).as_bytes());
+    }
+    hasher.finalize().to_hex()[..16].to_owned()
+}
+
+fn build(tools: &Tools, exceptions: Exceptions, folder: &Path) -> Result<(), SysrootError> {
+    let our_headers = folder.join("include").join(tools.triple);
+    let libraries = folder.join("lib").join(tools.triple);
+    create(&libraries)?;
+    for (name, text) in FILES {
+        // Clang searches the target's folder first, so our headers go there.
+        let path = match name.strip_prefix("include/") {
+            Some(header) if !OVERRIDE_HEADERS.iter().any(|first| name.starts_with(first)) => {
+                our_headers.join(header)
+            }
+            Some(_) | None => folder.join(name),
+        };
+        create(path.parent().unwrap_or(folder))?;
+        write(&path, text)?;
+    }
+    let wrappers = posix::wrapped().into_iter().map(|name| format!("-Wl,--wrap={name}\n"));
+    write(&folder.join(WRAPPERS), wrappers.collect::<String>())?;
+    let (cxx, cxx_libraries) = tools.cxx().unzip();
+    if let Some(cxx) = cxx {
+        link(&cxx, &folder.join("include/c++"))?;
+    }
+    link_all(&tools.headers, &folder.join("include"))?;
+    for source in cxx_libraries.iter().chain([&tools.libraries]) {
+        link_all(source, &libraries)?;
+    }
+    compile(tools, exceptions, folder)
+}
+
+/// Compiles our library. Its C++ files are skipped if no C++ library is installed.
+fn compile(tools: &Tools, exceptions: Exceptions, folder: &Path) -> Result<(), SysrootError> {
+    let target = Target { triple: tools.triple, sysroot: folder, exceptions, is_trial: false };
+    let folder = &folder.join("src");
+    let cxx = tools.cxx().map(|_| (Language::Cxx, ".cc", CXX_STANDARD));
+    let library = target.sysroot.join("lib").join(tools.triple).join(ARCHIVE);
+    for (language, extension, standard) in
+        [Some((Language::C, ".c", "-std=c11")), cxx].into_iter().flatten()
+    {
+        let files = FILES.iter().filter_map(|(name, _)| name.strip_prefix("src/"));
+        let files = files.filter(|file| file.ends_with(extension) && !LIBCXX_FILES.contains(file));
+        let (files, options) = (&files.collect::<Vec<_>>(), &[standard]);
+        archive(tools, target, Sources { language, options, folder, files }, &library)?;
+    }
+    Ok(())
+}
+
+/// Where [`compile_libcxx`] puts its archive.
+#[doc(hidden)]
+#[must_use]
+pub fn libcxx_archive(target: Target<'_>) -> PathBuf {
+    target.sysroot.join("libcxx/libmanyhands-libcxx.a")
+}
+
+/// Compiles the parts of libc++ that distributions leave out, once, from `sources/libcxx`.
+///
+/// # Errors
+/// If the sources do not compile.
+#[doc(hidden)]
+pub fn compile_libcxx(
+    tools: &Tools,
+    target: Target<'_>,
+    sources: &Path,
+) -> Result<PathBuf, SysrootError> {
+    let library = libcxx_archive(target);
+    once(target.sysroot, "libcxx", |staged| {
+        let include = format!("-I{}", sources.display());
+        // `__FILE__` must not leak this machine's paths into programs.
+        let prefix = format!("-ffile-prefix-map={}/=", sources.display());
+        let (options, folder) = (&[CXX_STANDARD, &include, &prefix], &target.sysroot.join("src"));
+        let staged = staged.join(library.file_name().unwrap_or_default());
+        let sources = Sources { language: Language::Cxx, options, folder, files: &LIBCXX_FILES };
+        archive(tools, target, sources, &staged)
+    })?;
+    Ok(library)
+}
+
+/// Files in one folder that are compiled with the same options.
+#[derive(Clone, Copy)]
+pub(super) struct Sources<'a> {
+    pub(super) language: Language,
+    pub(super) options: &'a [&'a str],
+    pub(super) folder: &'a Path,
+    pub(super) files: &'a [&'a str],
+}
+
+/// Compiles `sources` in parallel, and adds the objects to `library`.
+pub(super) fn archive(
+    tools: &Tools,
+    target: Target<'_>,
+    sources: Sources<'_>,
+    library: &Path,
+) -> Result<(), SysrootError> {
+    let Sources { language, options, folder, files } = sources;
+    let object = |file: &str| OsString::from(format!("{}.o", file.replace('/', "-")));
+    let compile = |file: &str| {
+        let args = ["-D_GNU_SOURCE", NO_LTO, "-w", "-c", file].into_iter();
+        let args = args.chain(options.iter().copied()).chain(["-o"]).map(OsString::from);
+        let args: Vec<OsString> = args.chain([object(file)]).collect();
+        let failed = |stderr| SysrootError::Tool { program: "clang".into(), said: stderr };
+        let plan = plan(language, &args, target).map_err(|error| failed(error.to_string()))?;
+        run(&tools.clang, plan.arguments, folder)
+    };
+    let queue = Mutex::new(files.iter());
+    let next = || queue.lock().ok()?.next();
+    thread::scope(|scope| {
+        let work = || std::iter::from_fn(next).try_for_each(|file| compile(file));
+        let cores = thread::available_parallelism().map_or(1, NonZero::get);
+        let threads: Vec<_> = (0..cores).map(|_| scope.spawn(work)).collect();
+        threads.into_iter().try_for_each(|it| it.join().unwrap_or_else(|it| resume_unwind(it)))
+    })?;
+    let objects = files.iter().map(|file| object(file));
+    run(&tools.archiver, ["rcs".into(), library.into()].into_iter().chain(objects), folder)
+}
+
+fn run(
+    program: &Path,
+    arguments: impl IntoIterator<Item = OsString>,
+    folder: &Path,
+) -> Result<(), SysrootError> {
+    let failed = |text| SysrootError::Tool { program: program.display().to_string(), said: text };
+    let output = Command::new(program).args(arguments).current_dir(folder).output();
+    let output = output.map_err(|error| failed(error.to_string()))?;
+    let stderr = String::from_utf8_lossy(&output.stderr).into_owned();
+    if output.status.success() { Ok(()) } else { Err(failed(stderr)) }
+}
+
+pub(super) fn write(path: &Path, bytes: impl AsRef<[u8]>) -> Result<(), SysrootError> {
+    fs::write(path, bytes).map_err(|source| SysrootError::Write { path: path.to_owned(), source })
+}
+
+fn create(folder: &Path) -> Result<(), SysrootError> {
+    fs::create_dir_all(folder)
+        .map_err(|source| SysrootError::Write { path: folder.to_path_buf(), source })
+}
+
+/// Symlinks each entry of `from` into `into`, unless the name already exists.
+fn link_all(from: &Path, into: &Path) -> Result<(), SysrootError> {
+    for entry in fs::read_dir(from).into_iter().flatten().flatten() {
+        let name = into.join(entry.file_name());
+        if !name.exists() {
+            link(&entry.path(), &name)?;
+        }
+    }
+    Ok(())
+}
+
+fn link(original: &Path, name: &Path) -> Result<(), SysrootError> {
+    #[cfg(unix)]
+    let linked = std::os::unix::fs::symlink(original, name);
+    #[cfg(windows)]
+    let linked = if original.is_dir() {
+        std::os::windows::fs::symlink_dir(original, name)
+    } else {
+        std::os::windows::fs::symlink_file(original, name)
+    };
+    linked.map_err(|source| SysrootError::Write { path: name.to_path_buf(), source })
+}

@@ -1,0 +1,121 @@
+//! Shell scripts that stand in for the host's compilers and binary tools.
+
+use std::ffi::OsString;
+use std::fmt::Display;
+use std::path::Path;
+use std::{env, fs, io};
+
+use super::sysroot::{self, SysrootError};
+use super::tools::{SearchPaths, Tools};
+
+/// The wrappers of the host's own C and C++ compilers.
+pub(super) const HOST_CC: &str = "host-cc";
+pub(super) const HOST_CXX: &str = "host-c++";
+
+/// Prefixes under which distributions also install GCC and binutils.
+const TRIPLES: [&str; 2] = ["x86_64-linux-gnu-", "aarch64-linux-gnu-"];
+
+/// The GCC and clang versions that Makefiles may specify.
+const VERSIONS: std::ops::RangeInclusive<u32> = 5..=25;
+
+const CLANG_WITH_NO_WASM_OPT: u32 = 20;
+
+/// A `strip` that only copies, for `-o`. GNU strip rejects modules, and traps need symbol names.
+const STRIP: &str = r#"while [ $# -gt 0 ]; do
+    case $1 in
+        -o) output=$2; shift ;;
+        -R | -K | -N) shift ;;
+        -*) ;;
+        *) input=$1 ;;
+    esac
+    shift
+done
+[ -z "$output" ] || [ "$input" = "$output" ] || cp "$input" "$output""#;
+
+/// Name and text of each wrapper. `program` is this executable.
+pub(super) fn scripts(program: &Path, tools: &Tools, host: &SearchPaths) -> Vec<(String, String)> {
+    let exec = |path: &Path, first: &str| format!("exec {} {first} \"$@\"", quoted(path.display()));
+    let mut commands = vec![
+        ("cc gcc clang", exec(program, "cc")),
+        ("c++ g++ clang++", exec(program, "c++")),
+        ("f77 g77 gfortran", exec(program, "f77")),
+        ("c89", exec(program, "cc -std=c89")),
+        ("c99", exec(program, "cc -std=c99")),
+        ("ar gcc-ar", exec(&tools.archiver, "")),
+        // Only the last argument is an archive.
+        (
+            "ranlib gcc-ranlib",
+            format!("for last; do :; done\nexec {} s \"$last\"", quoted(tools.archiver.display())),
+        ),
+        ("strip", STRIP.to_owned()),
+        // `cpp` reads standard input if it has no file, and treats every file as C.
+        ("cpp", format!("{}\n{}", CPP_INPUT, exec(program, "cc -E -x c $stdin"))),
+    ];
+    commands.extend(tools.nm().map(|nm| ("nm gcc-nm", exec(&nm, ""))));
+    let mut scripts = Vec::new();
+    for (names, command) in commands {
+        let names = names.split(' ').flat_map(aliases);
+        scripts.extend(names.map(|name| (name, command.clone())));
+    }
+    let path = env::join_paths(&host.path).unwrap_or_default();
+    for (name, real) in [(HOST_CC, "cc"), (HOST_CXX, "c++")] {
+        let command = format!("PATH={}\nexec {real} \"$@\"", quoted(path.display()));
+        scripts.push((name.to_owned(), command));
+    }
+    scripts.into_iter().map(|(name, command)| (name, format!("#!/bin/sh\n{command}\n"))).collect()
+}
+
+/// The option that keeps clang from running a `wasm-opt` that happens to be installed. Old versions
+/// reject our modules, and any version would change their digest.
+///
+/// # Errors
+/// If the dummy `wasm-opt` for an older clang cannot be written.
+pub fn without_wasm_opt(tools: &Tools, cache: &Path) -> Result<OsString, SysrootError> {
+    if tools.version >= CLANG_WITH_NO_WASM_OPT {
+        return Ok("--no-wasm-opt".into());
+    }
+    // Clang searches a `-B` folder first. It runs `wasm-opt` in place, so an empty script suffices.
+    let folder = sysroot::once(cache, "no-wasm-opt", |folder| {
+        let path = folder.join("wasm-opt");
+        write_script(&path, "#!/bin/sh\n").map_err(|source| SysrootError::Write { path, source })
+    })?;
+    let mut option = OsString::from("-B");
+    option.push(folder);
+    Ok(option)
+}
+
+pub(super) fn write_script(path: &Path, text: &str) -> io::Result<()> {
+    fs::write(path, text)?;
+    #[cfg(unix)]
+    fs::set_permissions(path, std::os::unix::fs::PermissionsExt::from_mode(0o755))?;
+    Ok(())
+}
+
+const CPP_INPUT: &str = r#"stdin=-
+for it; do if [ "$it" = - ] || [ -f "$it" ]; then stdin=; fi; done"#;
+
+/// A tool's name, and its spellings with a triple or a version.
+fn aliases(name: &str) -> Vec<String> {
+    let mut names = vec![name.to_owned()];
+    if matches!(name, "gcc" | "g++" | "gfortran" | "clang" | "clang++" | "gcc-ar" | "gcc-ranlib") {
+        names.extend(VERSIONS.map(|version| format!("{name}-{version}")));
+    }
+    let prefixed = |triple| names.iter().map(move |name| format!("{triple}{name}"));
+    TRIPLES.into_iter().chain([""]).flat_map(prefixed).collect()
+}
+
+/// Quotes a value for a POSIX shell.
+pub(super) fn quoted(value: impl Display) -> String {
+    format!("'{}'", value.to_string().replace('\'', r"'\''"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn values_are_quoted_for_a_shell() {
+        assert_eq!(quoted("/bin/manyhands cc"), "'/bin/manyhands cc'");
+        assert_eq!(quoted("it's"), r"'it'\''s'");
+    }
+}

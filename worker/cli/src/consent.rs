@@ -1,0 +1,183 @@
+//! Obtains and records the volunteer's consent, without which the worker joins no project.
+
+pub(super) mod sharing;
+mod text;
+
+use std::io::{self, IsTerminal as _};
+use std::path::Path;
+
+use manyhands_console::failure::Failure;
+use manyhands_console::terminal::{Style, plain};
+use manyhands_console::{clock, prompt};
+use manyhands_core::base::time::Timestamp;
+use manyhands_proto::invite::Invite;
+use manyhands_worker::config::{Config, ProjectConfig};
+use manyhands_worker::consent::{ConsentMethod, ConsentState, Consents, Event, Record, project};
+use manyhands_worker::slots::Priority;
+use manyhands_worker::{SlotProgram, doctor};
+
+use self::text::Facts;
+use crate::context::Context;
+use crate::failure;
+
+/// In a non-interactive run, skips the projects whose consent was withdrawn, so the others
+/// continue.
+pub(super) fn skip_withdrawn(config: &mut Config, context: &Context) -> Result<(), Failure> {
+    if is_interactive() {
+        return Ok(());
+    }
+    let consents = read(&config.data_dir)?;
+    let is_withdrawn = |project: &ProjectConfig| {
+        matches!(state(&consents, &project.invite), ConsentState::Withdrawn(_))
+    };
+    // If all were withdrawn, let `require` report the error.
+    if config.projects.iter().all(is_withdrawn) {
+        return Ok(());
+    }
+    for project in config.projects.extract_if(.., |project| is_withdrawn(project)) {
+        context.terminal.note(&format!("skipping {}: consent was withdrawn", project.name()));
+    }
+    Ok(())
+}
+
+/// Whether the user can be prompted. Prompts go to stderr, so stdout may be redirected.
+fn is_interactive() -> bool {
+    io::stdin().is_terminal() && io::stderr().is_terminal()
+}
+
+/// Obtains and records consent for each project. Returns the method of the last new consent, if
+/// any.
+pub(super) async fn require(
+    config: &Config,
+    slots: &SlotProgram,
+    yes: bool,
+    context: &Context,
+) -> Result<Option<ConsentMethod>, Failure> {
+    let mut last_method = None;
+    for project in &config.projects {
+        if let Some(method) = obtain(config, &project.invite, slots, yes, context).await? {
+            record(&config.data_dir, &project.invite, method, text::digest())?;
+            last_method = Some(method);
+        }
+    }
+    Ok(last_method)
+}
+
+/// Records consent to the text with this digest.
+pub(super) fn record(
+    data: &Path,
+    invite: &Invite,
+    method: ConsentMethod,
+    digest: String,
+) -> Result<(), Failure> {
+    let (at, project, version, user) = (clock::now(), project(invite), text::VERSION, user());
+    let record =
+        Record { at, event: Event::Given, project, version, text: digest, how: method, user };
+    read(data)?.append(record).map_err(failure::consent)
+}
+
+/// Reads the consent records in a data folder.
+pub(super) fn read(data: &Path) -> Result<Consents, Failure> {
+    Consents::read(data).map_err(failure::consent)
+}
+
+/// A project's consent state for the current version of the text.
+pub(super) fn state(consents: &Consents, invite: &Invite) -> ConsentState {
+    consents.state(&project(invite), text::VERSION)
+}
+
+/// The text for the consent page, as headings and paragraphs, and its digest.
+pub(super) async fn terms(
+    config: &Config,
+    invite: &Invite,
+    slots: &SlotProgram,
+    has_tray: bool,
+) -> Result<(Vec<(String, String)>, String), Failure> {
+    let record = read(&config.data_dir)?.path();
+    Ok(text::for_page(&gather_facts(config, invite, slots, &record).await?, has_tray))
+}
+
+/// Obtains consent from `--yes` or a prompt, without recording it. Returns `None` if already given.
+pub(super) async fn obtain(
+    config: &Config,
+    invite: &Invite,
+    slots: &SlotProgram,
+    yes: bool,
+    context: &Context,
+) -> Result<Option<ConsentMethod>, Failure> {
+    let consents = read(&config.data_dir)?;
+    match state(&consents, invite) {
+        ConsentState::Given => Ok(None),
+        ConsentState::Unknown if yes => Ok(Some(ConsentMethod::Flag)),
+        _ if is_interactive() => {
+            prompt(&gather_facts(config, invite, slots, &consents.path()).await?, context)?;
+            Ok(Some(ConsentMethod::Asked)) // consent was given at the prompt
+        }
+        // `--yes` does not override a withdrawal, or an installed service would rejoin by itself.
+        ConsentState::Withdrawn(at) => Err(consent_withdrawn(at, &config.data_dir)),
+        ConsentState::Unknown => Err(consent_required()),
+    }
+}
+
+/// Creates the record that withdraws `consent`.
+pub(super) fn withdrawal(consent: &Record) -> Record {
+    let (at, user) = (clock::now(), user());
+    Record { at, event: Event::Withdrawn, how: ConsentMethod::Leave, user, ..consent.clone() }
+}
+
+async fn gather_facts(
+    config: &Config,
+    invite: &Invite,
+    slots: &SlotProgram,
+    record: &Path,
+) -> Result<Facts, Failure> {
+    let slot = doctor::inspect_slot(slots.clone(), config.priority).await?;
+    Ok(Facts {
+        address: invite.endpoint().to_string(),
+        nickname: config.nickname.clone(),
+        isa: plain(&slot.isa),
+        isolation: slot.walls, // the isolation layers
+        slots: config.slots.get(),
+        low_priority: config.priority == Priority::Lowest,
+        cache_bytes: config.cache_bytes_max,
+        sharing: config.sharing,
+        record: record.display().to_string(),
+    })
+}
+
+fn prompt(facts: &Facts, context: &Context) -> Result<(), Failure> {
+    let title =
+        Style::Strong.paint("Lend this machine? Please read before you agree.", context.terminal);
+    let question = format!("{title}\n{}Do you agree? [y/N] ", text::for_terminal(facts));
+    // Blocking is fine because nothing else runs yet. Ctrl-C exits.
+    if prompt::confirm(&question)? {
+        return Ok(());
+    }
+    Err(Failure::failed("consent declined: no project was joined"))
+}
+
+fn consent_required() -> Failure {
+    Failure::bad_input("cannot join the project: there is no terminal to ask for your consent")
+        .hint("run this command once in a terminal, or pass --yes to consent without a prompt")
+}
+
+fn consent_withdrawn(at: Timestamp, data_dir: &Path) -> Failure {
+    let (age, folder) = (clock::now().since(at), data_dir.display());
+    Failure::bad_input(format!("cannot join: consent was withdrawn {age} ago (see {folder})"))
+        .hint("--yes cannot override a withdrawal: run this command in a terminal to agree again")
+}
+
+#[cfg(unix)]
+fn user() -> String {
+    use nix::unistd::{Uid, User};
+    let id = Uid::effective();
+    match User::from_uid(id) {
+        Ok(Some(user)) => user.name,
+        Ok(None) | Err(_) => format!("user {id}"),
+    }
+}
+
+#[cfg(not(unix))]
+fn user() -> String {
+    std::env::var("USERNAME").unwrap_or_else(|_unknown| "an unknown user".to_owned())
+}

@@ -1,0 +1,23 @@
+//! Maps the worker library's errors to exit codes: bad input, or an ordinary failure.
+
+use manyhands_console::failure::Failure;
+use manyhands_worker::consent::ConsentError;
+use manyhands_worker::personal_data::DataError;
+
+pub(crate) fn consent(error: ConsentError) -> Failure {
+    match error {
+        // The consent file is corrupt.
+        ConsentError::Spoilt { .. } => Failure::bad_input(error),
+        // `Home` wraps a data folder error.
+        ConsentError::Io { .. } | ConsentError::Home(_) => Failure::failed(error),
+    }
+}
+
+pub(crate) fn data(error: DataError) -> Failure {
+    match error {
+        // The folder has no worker data, or belongs to a coordinator.
+        DataError::Nothing(_) | DataError::Shared(_) => Failure::bad_input(error),
+        DataError::Consent(error) => consent(error),
+        DataError::Worker(_) | DataError::Io { .. } => Failure::failed(error),
+    }
+}

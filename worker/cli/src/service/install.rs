@@ -1,0 +1,169 @@
+//! `manyhands worker install` on Unix: writes the service's files and starts it.
+
+use std::path::{Path, PathBuf};
+
+use manyhands_console::failure::Failure;
+use manyhands_worker::config::{Config, RawConfig};
+
+use super::definition::{MARKER, Service, ServicePaths, inside_home};
+use super::files::{self, PlannedFile};
+use super::select::service;
+use crate::context::Context;
+use crate::install::Install;
+use crate::{consent, settings};
+
+struct Plan {
+    service: Service,
+    config: Config,
+    program: PathBuf,
+    files: Vec<PlannedFile>,
+}
+
+impl Install {
+    pub(crate) async fn run(self, context: &Context) -> Result<(), Failure> {
+        let plan = self.plan(context)?;
+        if self.print {
+            return plan.print(self.no_start, context);
+        }
+        self.check(&plan)?;
+        let slots = settings::slot_program(&self.slot_command)?;
+        if self.scope.system {
+            // The service runs as a different user, and records the consent on its first start.
+            for project in &plan.config.projects {
+                consent::obtain(&plan.config, &project.invite, &slots, self.yes, context).await?;
+            }
+        } else {
+            consent::require(&plan.config, &slots, self.yes, context).await?;
+        }
+        for file in &plan.files {
+            file.write()?;
+            context.terminal.line(&format!("wrote {}", file.path.display()))?;
+        }
+        if self.no_start {
+            return Ok(());
+        }
+        let mut start = plan.service.start.iter();
+        start.try_for_each(|argv| files::run(argv)).map_err(|failure| {
+            failure.hint("the service stays installed; `manyhands worker uninstall` removes it")
+        })?;
+        context
+            .terminal
+            .line("the worker is running, and will start automatically after a reboot")?;
+        if let Some(note) = plan.service.note {
+            context.terminal.note(note);
+        }
+        Ok(())
+    }
+
+    fn plan(&self, context: &Context) -> Result<Plan, Failure> {
+        let service = service(self.scope.system)?;
+        let mut raw = settings::read_config(self.config.as_deref())?;
+        raw.nickname = self.nickname.clone().or(raw.nickname);
+        raw.join(self.join.clone());
+        let data = match &service.data {
+            Some(folder) => folder.clone(),
+            None => settings::data_dir(self.data.clone(), &raw, context)?,
+        };
+        let data = std::path::absolute(data)?;
+        raw.data_dir = Some(data.clone());
+        let mut files = Vec::new();
+        let settings = match &self.config {
+            Some(path) => std::path::absolute(path)?,
+            None => {
+                let text = settings(&raw);
+                files.push(PlannedFile { path: service.settings.clone(), text, mode: 0o600 });
+                service.settings.clone()
+            }
+        };
+        let program = std::env::current_exe()?;
+        let paths = ServicePaths { program: &program, settings: &settings, data: &data };
+        let text = service.describe(&paths)?;
+        files.push(PlannedFile { path: service.file.clone(), text, mode: 0o644 });
+        let config = Config::new(raw).map_err(Failure::bad_input)?;
+        Ok(Plan { service, config, program, files })
+    }
+
+    /// Checks the preconditions before anything is changed.
+    fn check(&self, plan: &Plan) -> Result<(), Failure> {
+        if self.scope.system && !nix::unistd::Uid::effective().is_root() {
+            let hint = "use sudo, or omit --system to install a service for your user";
+            return Err(Failure::bad_input("only root can install a system service").hint(hint));
+        }
+        plan.service.check_program(&plan.program)?;
+        if !self.no_start {
+            plan.service.check_system()?;
+        }
+        plan.files.iter().try_for_each(|file| files::check_generated(&file.path))
+    }
+}
+
+impl Plan {
+    fn print(&self, no_start: bool, context: &Context) -> Result<(), Failure> {
+        let terminal = context.terminal;
+        for PlannedFile { path, text, mode } in &self.files {
+            terminal.line(&format!("write {} (mode {mode:03o}):\n{text}", path.display()))?;
+        }
+        let start = if no_start { &[][..] } else { &self.service.start };
+        start.iter().try_for_each(|argv| terminal.line(&format!("run: {}", argv.join(" "))))
+    }
+}
+
+/// Renders the settings file. A data folder that is not UTF-8 is omitted; the service file rejects
+/// it.
+fn settings(raw: &RawConfig) -> String {
+    let text = |text: &str| toml::Value::from(text).to_string();
+    let mut lines = vec![format!("# {MARKER}")];
+    lines.extend(raw.invite.as_ref().map(|it| format!("invite = {}", text(&it.to_string()))));
+    lines.extend(raw.nickname.as_ref().map(|it| format!("nickname = {}", text(it))));
+    let home = std::env::home_dir();
+    let data_dir = raw.data_dir.as_ref().and_then(|it| abbreviate_home(it, home.as_deref()));
+    lines.extend(data_dir.map(|it| format!("data_dir = {}", text(&it))));
+    // Tables come last, because any later key would belong to them.
+    for project in &raw.project {
+        lines.push(format!("[[project]]\ninvite = {}", text(&project.invite.to_string())));
+    }
+    lines.iter().map(|line| format!("{line}\n")).collect()
+}
+
+/// Abbreviates the home folder as `~`, so that the path stays valid if the home folder moves.
+fn abbreviate_home(path: &Path, home: Option<&Path>) -> Option<String> {
+    match inside_home(path, home) {
+        Some(inside) => Some(format!("~/{}", inside.to_str()?)),
+        None => path.to_str().map(str::to_owned),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use manyhands_proto::invite::Invite;
+
+    use super::*;
+
+    #[test]
+    fn paths_in_home_use_a_tilde() {
+        let abbreviate =
+            |path, home: &str| abbreviate_home(Path::new(path), Some(Path::new(home))).unwrap();
+        assert_eq!(abbreviate("/home/ada/.config/manyhands", "/home/ada"), "~/.config/manyhands");
+        assert_eq!(abbreviate("/var/lib/x", "/home/ada"), "/var/lib/x");
+        assert_eq!(abbreviate("/var/lib/x", "/"), "/var/lib/x");
+    }
+
+    #[test]
+    fn settings_round_trip() {
+        let invites: [Invite; 2] = [
+            "manyhands://192.0.2.1:1/#25njqamcweflpvkl73j4szahhihoc4xt3ktcgjnpaingr5yhkena",
+            "manyhands+plain://127.0.0.1:9/",
+        ]
+        .map(|invite| invite.parse().unwrap());
+        for count in 1..=invites.len() {
+            let mut raw = RawConfig {
+                nickname: Some("attic \"2\"".to_owned()),
+                data_dir: Some("/var/lib/x".into()),
+                ..RawConfig::default()
+            };
+            raw.join(invites[..count].to_vec());
+            let parsed = RawConfig::parse(&settings(&raw), Path::new("w.toml")).unwrap();
+            assert_eq!(parsed, raw);
+        }
+    }
+}

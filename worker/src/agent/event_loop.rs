@@ -1,0 +1,184 @@
+//! The agent's event loop, which drives one `Protocol` state machine for each project.
+//!
+//! After each event, [`Agent::advance`] performs the actions of every state machine, fills the free
+//! slots and sends the pending messages. Downloads, hashing and uploads run as tasks whose results
+//! are events.
+
+use std::task::Poll;
+
+use manyhands_core::base::time::Timestamp;
+use manyhands_core::worker::governor::{ControlCommand, Decision};
+use manyhands_core::worker::protocol::{Conditions, Network};
+use tokio::sync::watch;
+use tokio::time::Instant;
+
+use super::machine::ProjectIndex;
+use super::project::{Project, Wakeup};
+use super::runs;
+use super::state::Agent;
+use crate::clock;
+use crate::error::WorkerError;
+
+/// Tells a running worker whether and how to stop.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Stop {
+    /// Keep running.
+    Run,
+    /// Checkpoint, report, return unfinished leases and exit, as after SIGTERM.
+    Drain,
+    /// Exit immediately. The next start resumes from the state on disk.
+    Now,
+}
+
+impl Agent {
+    /// Runs until told to stop, the disk fails, or the coordinator permanently refuses this host.
+    pub(crate) async fn run(mut self, mut stop: watch::Receiver<Stop>) -> Result<(), WorkerError> {
+        let result = self.serve(&mut stop).await;
+        self.machine.pool.shutdown().await;
+        for project in &mut self.projects {
+            project.tasks.shutdown().await;
+        }
+        self.save_state();
+        let closed: Vec<_> = self.projects.into_iter().map(|it| it.spool.close()).collect();
+        match result {
+            // The spool's own error is more specific than `SpoolStopped`.
+            Ok(()) | Err(WorkerError::SpoolStopped(_)) => {
+                closed.into_iter().collect::<Result<(), _>>()?;
+            }
+            Err(error) => return Err(error),
+        }
+        if self.machine.pilot.never_connected() {
+            return Err(WorkerError::NeverMet); // never reached the coordinator
+        }
+        Ok(())
+    }
+
+    async fn serve(&mut self, stop: &mut watch::Receiver<Stop>) -> Result<(), WorkerError> {
+        loop {
+            match *stop.borrow_and_update() {
+                Stop::Run if !self.machine.is_stop_sender_dropped => {}
+                Stop::Run | Stop::Drain => self.drain(),
+                Stop::Now => return Ok(()),
+            }
+            self.drain_if_finished();
+            self.drain_if_idle();
+            let polled_at = clock::monotonic();
+            self.advance().await?;
+            if self.is_drained() {
+                return Ok(());
+            }
+            self.wait(stop, self.wakes_at(polled_at)).await?;
+        }
+    }
+
+    /// Waits for one event and handles it.
+    async fn wait(
+        &mut self,
+        stop: &mut watch::Receiver<Stop>,
+        wakes_at: Option<Instant>,
+    ) -> Result<(), WorkerError> {
+        let Self { machine, projects, next_to_poll } = self;
+        tokio::select! {
+            (index, wakeup) = wait_for_any(projects, *next_to_poll) => {
+                *next_to_poll = index.0 + 1;
+                projects[index.0].on_wakeup(wakeup, machine)
+            }
+            (slot, event) = machine.pool.next() => {
+                runs::on_slot_event(slot, event, projects, machine);
+                Ok(())
+            }
+            () = machine.governor.due() => {
+                self.govern();
+                self.publish_snapshot();
+                Ok(())
+            }
+            Some(call) = machine.requests.recv() => {
+                self.on_request(call);
+                Ok(())
+            }
+            changed = stop.changed(), if !machine.is_stop_sender_dropped => {
+                machine.is_stop_sender_dropped = changed.is_err();
+                Ok(())
+            }
+            () = sleep_until(wakes_at) => {
+                self.kill_overdue_runs();
+                Ok(())
+            }
+        }
+    }
+
+    /// The next timeout of a state machine or of the drain.
+    fn wakes_at(&self, polled_at: Timestamp) -> Option<Instant> {
+        let timeouts = self.projects.iter().filter_map(|it| it.protocol.next_timeout(polled_at));
+        timeouts.map(clock::instant).chain(self.drain_wakes_at()).min()
+    }
+
+    /// Performs actions, fills slots and sends messages.
+    async fn advance(&mut self) -> Result<(), WorkerError> {
+        self.perform().await?;
+        self.fill_slots();
+        // A run that could not start has a report now.
+        self.perform().await?;
+        self.projects.iter_mut().for_each(Project::send);
+        self.publish_status();
+        Ok(())
+    }
+
+    async fn perform(&mut self) -> Result<(), WorkerError> {
+        for index in self.indices() {
+            let conditions = self.conditions(index);
+            self.projects[index.0].protocol.set_conditions(conditions);
+            self.projects[index.0].perform(&mut self.machine).await?;
+        }
+        Ok(())
+    }
+
+    /// The limits that the governor and the other projects impose on a project.
+    fn conditions(&self, index: ProjectIndex) -> Conditions {
+        let governor = &self.machine.governor;
+        let (decision, slots) = (&governor.decision, self.slots_for(index));
+        let is_finishing = governor.owner_command() == ControlCommand::Finish;
+        let has_no_share = slots == 0 && self.machine.has_several_projects();
+        // The coordinator refuses the claims of a host that has no verified work.
+        let may_self_assign = self.projects[index.0].credit.has_credit() && !is_finishing;
+        Conditions {
+            slots: (*decision != Decision::NOTHING).then_some(slots),
+            offline_slots: if may_self_assign { decision.slots } else { 0 },
+            requests_leases: decision.fetches && !has_no_share,
+            returns_queue: has_no_share || is_finishing || governor.is_long_pause(),
+            network: match (&decision.no_network, decision.no_downloads) {
+                (Some(_), _) => Network::Forbidden,
+                (None, true) => Network::UploadOnly,
+                (None, false) => Network::Allowed,
+            },
+            outlook: governor.forecast, // expected availability
+        }
+    }
+}
+
+/// Waits for the next wakeup of any project, polling from index `first`.
+async fn wait_for_any(projects: &mut [Project], first: usize) -> (ProjectIndex, Wakeup) {
+    let mut waits: Vec<_> = projects
+        .iter_mut()
+        .map(|it| Box::pin(async move { (it.index, it.wait().await) }))
+        .collect();
+    let first = first % waits.len();
+    waits.rotate_left(first);
+    std::future::poll_fn(|cx| {
+        for next in &mut waits {
+            if let Poll::Ready(event) = next.as_mut().poll(cx) {
+                return Poll::Ready(event);
+            }
+        }
+        Poll::Pending
+    })
+    .await
+}
+
+/// Sleeps until `instant`, or forever if it is `None`.
+async fn sleep_until(instant: Option<Instant>) {
+    match instant {
+        Some(instant) => tokio::time::sleep_until(instant).await,
+        None => std::future::pending().await,
+    }
+}

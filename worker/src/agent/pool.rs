@@ -1,0 +1,189 @@
+//! The pool of slots. Each slot has a task that receives commands and sends events.
+//!
+//! A slot's duty cycle is a watched value rather than a command. That makes it idempotent, and it
+//! also applies to a run that is still starting.
+
+use std::path::{Path, PathBuf};
+
+use manyhands_sandbox::{HostError, HostErrorKind, RunReport};
+use tokio::sync::{mpsc, watch};
+use tokio::task::JoinSet;
+
+use super::compiler::Compiler;
+use super::throttle::{DutyCycle, Throttle};
+use crate::slots::{CompileLimits, RunSpec, Slot, SlotCommand, SlotEvent};
+
+/// Capacity of a slot's command queue, which must hold a run followed by a drain and a kill.
+const COMMANDS_MAX: usize = 4;
+
+/// Capacity of the event queue, per slot.
+const EVENTS_MAX: usize = 8;
+
+#[derive(Debug)]
+enum PoolCommand {
+    Run(Box<RunSpec>),
+    Checkpoint,
+    Drain,
+    Kill,
+}
+
+/// All slots of this worker.
+#[derive(Debug)]
+pub(super) struct SlotPool {
+    commands: Vec<mpsc::Sender<PoolCommand>>,
+    duty_cycles: Vec<watch::Sender<DutyCycle>>,
+    events: mpsc::Receiver<(usize, SlotEvent)>,
+    tasks: JoinSet<()>,
+    pub(super) compiler: Compiler,
+}
+
+impl SlotPool {
+    /// Spawns the slots' tasks. `memory_bytes` limits the compiler. Processes start on demand.
+    pub(super) fn start(
+        slot_command: &SlotCommand,
+        slots_folder: &Path,
+        slots: usize,
+        memory_bytes: u64,
+    ) -> Self {
+        let (sender, events) = mpsc::channel(EVENTS_MAX * slots);
+        let mut tasks = JoinSet::new();
+        let senders = (0..slots).map(|index| {
+            let (command_tx, commands) = mpsc::channel(COMMANDS_MAX);
+            let mut slot_command = slot_command.clone();
+            // `room` holds the paths that the slot may access.
+            slot_command.room.writable.push(slot_folder(slots_folder, index));
+            let (duty_cycle, receiver) = watch::channel(DutyCycle::FULL);
+            let throttle = Throttle::new(receiver, index);
+            let task = SlotTask { index, commands, throttle, events: sender.clone() };
+            tasks.spawn(task.serve(Slot::new(slot_command)));
+            (command_tx, duty_cycle)
+        });
+        let (commands, duty_cycles) = senders.unzip();
+        let compiler_folder = slot_folder(slots_folder, slots);
+        let limits = CompileLimits { memory_bytes, threads: slots };
+        let compiler = Compiler::start(slot_command.clone(), compiler_folder, limits);
+        Self { commands, duty_cycles, events, tasks, compiler }
+    }
+
+    /// Sets the share of the time that a slot may run.
+    pub(super) fn throttle(&self, slot: usize, duty_cycle: DutyCycle) {
+        self.duty_cycles[slot]
+            .send_if_modified(|current| std::mem::replace(current, duty_cycle) != duty_cycle);
+    }
+
+    pub(super) async fn next(&mut self) -> (usize, SlotEvent) {
+        match self.events.recv().await {
+            Some(event) => event,
+            // The tasks live as long as the pool, so there are no more events after shutdown.
+            None => std::future::pending().await,
+        }
+    }
+
+    /// Starts a run in a free slot.
+    pub(super) fn run(&self, slot: usize, spec: RunSpec) {
+        self.send_command(slot, PoolCommand::Run(Box::new(spec)));
+    }
+
+    /// Asks a slot's run to checkpoint. Only step programs react.
+    pub(super) fn checkpoint(&self, slot: usize) {
+        self.send_command(slot, PoolCommand::Checkpoint);
+    }
+
+    /// Asks a slot's run to checkpoint and exit. Only step programs react.
+    pub(super) fn drain(&self, slot: usize) {
+        self.send_command(slot, PoolCommand::Drain);
+    }
+
+    /// Kills a slot's run, or its idle process.
+    pub(super) fn kill(&self, slot: usize) {
+        self.send_command(slot, PoolCommand::Kill);
+    }
+
+    fn send_command(&self, slot: usize, command: PoolCommand) {
+        if let Err(error) = self.commands[slot].try_send(command) {
+            tracing::error!(slot, %error, "cannot send a command to a program's process");
+        }
+    }
+
+    /// Stops all slots and waits for their tasks.
+    pub(super) async fn shutdown(&mut self) {
+        self.compiler.shutdown().await;
+        self.tasks.shutdown().await;
+    }
+}
+
+struct SlotTask {
+    index: usize,
+    commands: mpsc::Receiver<PoolCommand>,
+    throttle: Throttle,
+    events: mpsc::Sender<(usize, SlotEvent)>,
+}
+
+impl SlotTask {
+    /// Executes commands until the pool is dropped.
+    async fn serve(mut self, mut slot: Slot) {
+        while let Some(command) = self.commands.recv().await {
+            match command {
+                PoolCommand::Run(spec) => {
+                    if !self.run(&mut slot, &spec).await {
+                        return;
+                    }
+                }
+                // No run is active, so this stops the idle process.
+                PoolCommand::Kill => slot.stop_process(),
+                // The run has ended in the meantime.
+                PoolCommand::Checkpoint | PoolCommand::Drain => {}
+            }
+        }
+    }
+
+    /// Runs a replica to completion. Returns `false` if the pool was dropped.
+    async fn run(&mut self, slot: &mut Slot, spec: &RunSpec) -> bool {
+        let mut run = match slot.start(spec).await {
+            Ok(run) => run,
+            Err(error) => {
+                let report = RunReport::of_host_error(HostError::new(HostErrorKind::Slot, error));
+                return self.events.send((self.index, SlotEvent::Ended(report))).await.is_ok();
+            }
+        };
+        let control = run.control();
+        self.throttle.reset();
+        loop {
+            let wakeup = tokio::select! {
+                wakeup = run.wait() => wakeup,
+                is_running = self.throttle.next_change() => {
+                    if is_running { control.resume().await } else { control.pause().await }
+                    continue;
+                }
+                command = self.commands.recv() => {
+                    match command {
+                        Some(PoolCommand::Checkpoint) => control.checkpoint_now().await,
+                        Some(PoolCommand::Drain) => control.drain().await,
+                        Some(PoolCommand::Kill) => control.kill().await,
+                        Some(PoolCommand::Run(_)) => tracing::error!(self.index, "slot is busy"),
+                        None => return false,
+                    }
+                    continue;
+                }
+            };
+            let Some(wakeup) = wakeup else { return true };
+            // Outside `select!`, so that the event of a process's exit cannot be lost to
+            // cancellation.
+            let Some(event) = run.react(wakeup).await else { continue };
+            // The next command may arrive as soon as the final event is sent.
+            let is_final = matches!(event, SlotEvent::Ended(_) | SlotEvent::Killed);
+            if self.events.send((self.index, event)).await.is_err() {
+                return false;
+            }
+            if is_final {
+                return true;
+            }
+        }
+    }
+}
+
+/// The folder for a slot's checkpoints and large outputs. The compiler uses the index after the
+/// last slot.
+pub(super) fn slot_folder(slots: &Path, slot: usize) -> PathBuf {
+    slots.join(slot.to_string())
+}

@@ -1,0 +1,126 @@
+//! Starts runs in free slots, and turns slot events into state machine events.
+//!
+//! `core/src/schedule/share.rs` decides which project gets a free slot.
+
+use std::collections::BTreeSet;
+
+use manyhands_core::base::time::Span;
+use manyhands_core::schedule::share;
+use manyhands_core::worker::protocol::{Failure, FailureKind, RunEvent};
+use manyhands_sandbox::Outcome;
+
+use super::machine::{Machine, ProjectIndex, RunState, SlotMode};
+use super::pool::slot_folder;
+use super::project::Project;
+use super::state::Agent;
+use super::{failure, run_spec};
+use crate::slots::SlotEvent;
+
+/// Assumed run time until a project's first run has ended.
+const RUN_TIME_GUESS: Span = Span::minutes(1);
+
+impl Agent {
+    /// Starts a ready replica in each free slot.
+    pub(super) fn fill_slots(&mut self) {
+        let Self { machine, projects, .. } = self;
+        if machine.draining.is_some() {
+            return;
+        }
+        let indices = |projects: &[Project], matches: fn(&Project) -> bool| {
+            projects.iter().filter(|it| matches(it)).map(|it| it.index).collect::<BTreeSet<_>>()
+        };
+        // Tell the fair-share scheduler which projects have work.
+        machine.shares.set_active(&indices(projects, Project::has_work));
+        while machine.may_start()
+            && let Some(slot) = machine.assignments.iter().position(Option::is_none)
+            && let Some(index) = machine.shares.next(indices(projects, Project::can_start))
+            && start_run(slot, &mut projects[index.0], machine)
+        {}
+    }
+
+    /// The number of slots for which a project should hold leases.
+    pub(super) fn slots_for(&self, index: ProjectIndex) -> u32 {
+        let others = self.projects.iter().filter(|other| other.index != index && other.has_work());
+        let other_shares: Vec<u32> = others.map(|other| other.share).collect();
+        let slots = self.machine.governor.decision.slots;
+        share::slots_for(self.projects[index.0].share, &other_shares, slots)
+    }
+}
+
+/// Starts a project's next lease in a free slot. Returns `false` if it has none.
+fn start_run(slot: usize, project: &mut Project, machine: &mut Machine) -> bool {
+    let Some(run) = project.protocol.start_run() else { return false };
+    let replica = run.grant.lease.replica;
+    machine.resume(slot);
+    match run_spec::build(&run, &slot_folder(&machine.slots_folder, slot), &machine.config) {
+        Ok(spec) => {
+            let expected = project.protocol.run_time().average().unwrap_or(RUN_TIME_GUESS);
+            machine.assign(slot, project.index, replica, expected);
+            machine.pool.run(slot, spec);
+        }
+        Err(error) => {
+            project.on_run(replica, RunEvent::Failed(Failure::new(FailureKind::Host, &error)));
+        }
+    }
+    true
+}
+
+/// Forwards a slot's event to the project whose replica occupies the slot.
+pub(super) fn on_slot_event(
+    slot: usize,
+    event: SlotEvent,
+    projects: &mut [Project],
+    machine: &mut Machine,
+) {
+    let Some(assignment) = &mut machine.assignments[slot] else { return };
+    let (project, replica) = (&mut projects[assignment.project.0], assignment.replica);
+    if assignment.state == RunState::Abandoned {
+        if matches!(event, SlotEvent::Ended(_) | SlotEvent::Killed) {
+            machine.clear_folder(slot);
+            machine.free(slot);
+        }
+        return;
+    }
+    let event = match event {
+        SlotEvent::Started { step } => {
+            if step > 0 {
+                tracing::info!(slot, step, "resumed from a checkpoint");
+            }
+            RunEvent::Started
+        }
+        SlotEvent::Progress { ppm, cpu_ms, .. } => {
+            machine.record_cpu_time(slot, cpu_ms);
+            RunEvent::Progress(ppm, Span(cpu_ms))
+        }
+        SlotEvent::Checkpointed(checkpointed) => {
+            if matches!(machine.modes[slot], SlotMode::Saving(_)) {
+                machine.suspend(slot);
+            }
+            RunEvent::Checkpointed(checkpointed.path)
+        }
+        SlotEvent::Killed => RunEvent::Stopped,
+        SlotEvent::Ended(run) => {
+            assignment.state = RunState::StoringOutputs;
+            machine.record_cpu_time(slot, run.usage.cpu_ms);
+            project.computed_ms = project.computed_ms.saturating_add(run.usage.cpu_ms);
+            project.on_run(replica, RunEvent::Took(Span(run.usage.wall_ms))); // run duration
+            match run.outcome {
+                Outcome::Drained(checkpointed) => {
+                    project.on_run(replica, RunEvent::Checkpointed(checkpointed.path));
+                    RunEvent::Stopped
+                }
+                Outcome::HostError(error) => {
+                    machine.clear_folder(slot);
+                    RunEvent::Failed(failure::from_run(&error))
+                }
+                Outcome::Success(_) | Outcome::AppError(_) | Outcome::Halted(_) => {
+                    RunEvent::Finished(Box::new(run))
+                }
+            }
+        }
+    };
+    if matches!(event, RunEvent::Stopped | RunEvent::Failed(_)) {
+        machine.free(slot);
+    }
+    project.on_run(replica, event);
+}

@@ -1,0 +1,222 @@
+//! Builds the status snapshots that the control socket and the web page serve. The field names are
+//! JSON keys, which `control/SNAPSHOT.md` explains.
+
+use manyhands_core::api::reply::LeaseGrant;
+use manyhands_core::base::limits::NAME_BYTES_MAX;
+use manyhands_core::worker::governor::ControlCommand;
+use manyhands_core::worker::protocol::JobDescription;
+use manyhands_core::worker::self_assign::is_unnumbered;
+use manyhands_proto::identity::PublicKey;
+
+use super::machine::{Assignment, SlotMode};
+use super::project::Project;
+use super::state::Agent;
+use crate::clock;
+use crate::control::snapshot::{
+    Backlog, Coordinator, DaySummary, GovernorSummary, Network, OwnerCommand, ProjectSummary,
+    Sensor, Sharing, Slot, SlotState, Snapshot, VERSION, Work,
+};
+
+impl Agent {
+    /// Publishes a snapshot if there are any watchers.
+    pub(super) fn publish_snapshot(&self) {
+        if self.machine.snapshots.receiver_count() > 0 {
+            self.machine.snapshots.send_replace(self.snapshot_json().into());
+        }
+    }
+
+    pub(super) fn snapshot_json(&self) -> String {
+        // Serialising plain numbers and strings cannot fail.
+        serde_json::to_string(&self.snapshot()).unwrap_or_default()
+    }
+
+    pub(super) fn snapshot(&self) -> Snapshot {
+        let governor = &self.machine.governor.core;
+        let (today_bytes, day_max_bytes) = governor.network_today();
+        let sensors =
+            governor.sensor_values().into_iter().map(|(name, value)| Sensor { name, value });
+        let projects: Vec<_> = self.projects.iter().map(|it| self.project_summary(it)).collect();
+        let first = projects.first().cloned().unwrap_or_default();
+        let sites = self.projects.iter().filter_map(|it| it.site.summary(it.index.0, &it.name));
+        Snapshot {
+            version: VERSION,
+            at_ms: clock::now().0,
+            nickname: self.machine.config.nickname.clone(),
+            coordinator: first.coordinator,
+            governor: self.governor_summary(),
+            slots: (0..self.machine.assignments.len())
+                .map(|slot| self.slot_summary(slot))
+                .collect(),
+            held: self.backlog(),
+            compiling: self.machine.pool.compiler.progress(),
+            sensors: sensors.collect(),
+            blind: governor.inactive_rules(),
+            missing_isolation: self.machine.missing_isolation.clone(),
+            last_error: self.machine.last_error.clone(),
+            network: Network { today_bytes, day_max_bytes },
+            sharing: Some(self.sharing_summary()),
+            credit: projects.iter().map(|project| project.credit).sum(),
+            projects,
+            sites: sites.collect(),
+            days: DaySummary::history(governor.tally(), clock::local().day),
+        }
+    }
+
+    fn project_summary(&self, project: &Project) -> ProjectSummary {
+        let assignments = self.machine.assignments.iter().flatten();
+        ProjectSummary {
+            name: project.name.clone(),
+            share: project.share,
+            coordinator: Coordinator {
+                place: project.address(),
+                is_connected: project.connection.attached.is_some(),
+                refused: project.connection.refusal.clone(),
+                away: project.connection.outage.clone(),
+            },
+            slots: assignments.filter(|assignment| assignment.project == project.index).count(),
+            units: project.protocol.leases().open(),
+            computed_ms: project.computed_ms,
+            credit: project.credit.summary(),
+        }
+    }
+
+    /// The peer traffic of all projects together.
+    fn sharing_summary(&self) -> Sharing {
+        let governor = &self.machine.governor;
+        let (tally, no_network) = (governor.core.tally(), governor.decision.no_network.as_ref());
+        let summaries = self.projects.iter().map(|it| it.peers.summary(tally, no_network));
+        summaries.reduce(Sharing::merge).unwrap_or_default()
+    }
+
+    fn governor_summary(&self) -> GovernorSummary {
+        let decision = &self.machine.governor.decision;
+        GovernorSummary {
+            sentence: self.machine.governor.core.explain(),
+            slots: decision.slots,
+            cpu_percent: decision.cpu_percent,
+            reason: decision.reason.as_ref().map(Into::into),
+            no_network: decision.no_network.as_ref().map(Into::into),
+            // The last command from the machine's owner.
+            wish: match self.machine.governor.owner_command() {
+                ControlCommand::Resume => OwnerCommand::Resume,
+                ControlCommand::Pause => OwnerCommand::Pause,
+                ControlCommand::Snooze(remaining) => OwnerCommand::Snooze { left_ms: remaining.0 },
+                ControlCommand::Finish => OwnerCommand::Finish,
+            },
+            is_draining: self.machine.draining.is_some(),
+        }
+    }
+
+    fn backlog(&self) -> Backlog {
+        let count =
+            |counter: fn(&Project) -> usize| self.projects.iter().map(counter).sum::<usize>();
+        Backlog {
+            units: count(|project| project.protocol.leases().open())
+                .saturating_sub(self.machine.busy_slots()),
+            ready: count(|project| project.protocol.leases().ready()),
+            reports: count(|project| project.protocol.leases().ended()),
+            chosen: count(|project| project.protocol.unclaimed()),
+            reported: self.machine.status.borrow().reported,
+            computed_ms: self.projects.iter().map(|project| project.computed_ms).sum(),
+        }
+    }
+
+    fn slot_summary(&self, number: usize) -> Slot {
+        let work = self.work(number);
+        let state = match (&work, self.machine.modes[number]) {
+            (None, _) => SlotState::Free,
+            (Some(_), SlotMode::Running) => SlotState::Running,
+            (Some(_), SlotMode::Saving(_)) => SlotState::Saving,
+            (Some(_), SlotMode::Suspended) => SlotState::Stopped,
+            (Some(_), SlotMode::Evicted) => SlotState::Emptied, // memory released
+        };
+        Slot { number, state, work }
+    }
+
+    fn work(&self, slot: usize) -> Option<Work> {
+        let Assignment { project, replica, .. } = self.machine.assignments[slot]?;
+        let project = &self.projects[project.0];
+        let entry = project.protocol.leases().get(replica)?;
+        let description = project.protocol.jobs().description(replica.unit.job)?;
+        let draft = entry.job.as_ref()?.manifest.draft();
+        Some(Work {
+            project: project.name.clone(),
+            replica: replica.to_string(),
+            job: draft.name.clone(),
+            description: draft.description.clone(),
+            submitter: submitter(description),
+            why: explain_lease(&entry.grant.lease),
+            progress_ppm: entry.progress_ppm,
+            cpu_ms: entry.cpu.0,
+        })
+    }
+}
+
+/// The submitter's name according to the coordinator, or else the start of the signing key.
+fn submitter(job: &JobDescription) -> String {
+    if !job.submitter_name.is_empty() {
+        return job.submitter_name.chars().take(NAME_BYTES_MAX).collect();
+    }
+    match PublicKey::from_bytes(&job.submitter) {
+        Ok(key) => format!("key {:.8}", key.to_string()),
+        Err(_invalid) => "unknown".to_owned(),
+    }
+}
+
+/// Explains why this host computes a unit. Hosts never learn which replicas are audits.
+fn explain_lease(lease: &LeaseGrant) -> String {
+    let unit = lease.replica.unit.index;
+    if is_unnumbered(lease.replica) {
+        return format!("unit {unit}, picked by this worker (coordinator unreachable)");
+    }
+    let number = lease.replica.number + 1;
+    if let Some(replay) = lease.replay {
+        let step = replay.until_step;
+        return format!("replay of unit {unit} up to step {step}, to check a disputed result");
+    }
+    match lease.resume_from {
+        Some(checkpoint) => {
+            let step = checkpoint.step;
+            format!("replica {number} of unit {unit}, resumed from a checkpoint at step {step}")
+        }
+        None => format!("replica {number} of unit {unit}, assigned by the coordinator"),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use manyhands_core::base::digest::Digest;
+    use manyhands_core::base::id::JobId;
+    use manyhands_core::base::time::Timestamp;
+
+    use super::*;
+
+    #[test]
+    fn submitter_is_named_or_unknown() {
+        let job = |name: &str| JobDescription {
+            id: JobId(1),
+            manifest: Digest([0; 32]),
+            manifest_bytes: 0,
+            submitter: Vec::new(),
+            signature: Vec::new(),
+            submitter_name: name.to_owned(),
+        };
+        assert_eq!(submitter(&job("ada")), "ada");
+        assert_eq!(submitter(&job("")), "unknown");
+    }
+
+    #[test]
+    fn lease_explanation_does_not_reveal_audits() {
+        let replica = JobId(1).unit(17).replica(1);
+        let grant = LeaseGrant {
+            inputs: None,
+            replica,
+            deadline_at: Timestamp(1),
+            hard_deadline_at: Timestamp(2),
+            resume_from: None,
+            replay: None,
+            raised: Default::default(), // no limit overrides
+        };
+        assert_eq!(explain_lease(&grant), "replica 2 of unit 17, assigned by the coordinator");
+    }
+}

@@ -1,0 +1,96 @@
+//! Updates the [`Status`](crate::control::Status) that the worker's own process watches.
+
+use manyhands_core::worker::governor::Decision;
+use manyhands_core::worker::protocol::Phase;
+
+use super::machine::{Assignment, ProjectIndex, SlotMode};
+use super::project::Project;
+use super::state::Agent;
+use crate::control::{CoordinatorStatus, GovernorStatus, Running};
+
+impl Agent {
+    /// Updates the status, and notifies watchers if it changed.
+    pub(super) fn publish_status(&self) {
+        let draining = self.machine.draining.is_some();
+        let open: usize =
+            self.projects.iter().map(|project| project.protocol.leases().open()).sum();
+        let waiting = open.saturating_sub(self.machine.busy_slots());
+        self.machine.status.send_if_modified(|status| {
+            let mut changed = status.draining != draining;
+            (status.draining, status.waiting) = (draining, waiting);
+            status.coordinators.resize_with(self.projects.len(), Default::default);
+            for (entry, project) in status.coordinators.iter_mut().zip(&self.projects) {
+                changed |= update_coordinator(entry, project);
+            }
+            status.slots.resize(self.machine.assignments.len(), None);
+            for (slot, entry) in status.slots.iter_mut().enumerate() {
+                changed |= self.update_slot(slot, entry);
+            }
+            changed | self.update_governor(&mut status.governed) // the governor's decision
+        });
+    }
+
+    /// Updates a slot's status. Returns whether it changed.
+    fn update_slot(&self, slot: usize, entry: &mut Option<Running>) -> bool {
+        let assignment = self.machine.assignments[slot];
+        let is_same = |assignment: Assignment, entry: &Running| {
+            assignment.belongs_to(ProjectIndex(entry.project), entry.replica)
+        };
+        match (entry.as_mut(), assignment) {
+            // Most events only advance the progress.
+            (Some(entry), Some(assignment)) if is_same(assignment, entry) => {
+                let lease =
+                    self.projects[assignment.project.0].protocol.leases().get(assignment.replica);
+                let progress_ppm = lease.map_or(0, |lease| lease.progress_ppm);
+                let current = (progress_ppm, self.machine.modes[slot] != SlotMode::Running);
+                let changed = (entry.progress_ppm, entry.stopped) != current;
+                (entry.progress_ppm, entry.stopped) = current;
+                changed
+            }
+            (None, None) => false,
+            _ => {
+                *entry = self.running_replica(slot);
+                true
+            }
+        }
+    }
+
+    /// Updates the governor's status if the slot count or the reason changed, and returns whether
+    /// it did. The sentence alone does not count, because it may contain a countdown.
+    fn update_governor(&self, entry: &mut GovernorStatus) -> bool {
+        let Decision { slots, reason, .. } = &self.machine.governor.decision;
+        let is_same = (entry.slots, &entry.reason) == (*slots, reason);
+        if is_same && !entry.sentence.is_empty() {
+            return false;
+        }
+        let sentence = self.machine.governor.core.explain();
+        *entry = GovernorStatus { slots: *slots, reason: reason.clone(), sentence };
+        true
+    }
+
+    fn running_replica(&self, slot: usize) -> Option<Running> {
+        let Assignment { project, replica, .. } = self.machine.assignments[slot]?;
+        let lease = self.projects[project.0].protocol.leases().get(replica)?;
+        let job = lease.job.as_ref()?.manifest.draft().name.clone();
+        let (progress_ppm, stopped) =
+            (lease.progress_ppm, self.machine.modes[slot] != SlotMode::Running);
+        let replica = Running { project: project.0, replica, job, progress_ppm, stopped };
+        (lease.phase == Phase::Running).then_some(replica)
+    }
+}
+
+/// Updates a coordinator's status. Returns whether it changed.
+fn update_coordinator(entry: &mut CoordinatorStatus, project: &Project) -> bool {
+    let attached = project.connection.attached.as_ref();
+    // `place` is the address of the last connection.
+    let current = CoordinatorStatus {
+        connected: attached.is_some(),
+        place: attached
+            .map_or_else(|| entry.place.clone(), |attached| attached.endpoint.to_string()),
+        refused: project.connection.refusal.clone(),
+        away: project.connection.outage.clone(),
+    };
+    let changed = *entry != current;
+    *entry = current;
+    changed
+}

@@ -1,0 +1,177 @@
+//! The worker's connection to one slot process: start-up, handshake, sending and shutdown.
+//! *Orders* are requests to the slot, *notes* are its replies, and a `Wish` is a control command.
+
+use std::io;
+use std::path::PathBuf;
+use std::process::ExitStatus;
+use std::time::Duration;
+
+use bytes::Bytes;
+use futures_util::SinkExt;
+use manyhands_os::advice;
+use manyhands_proto::slot::v1;
+use prost::Message;
+use tokio::io::AsyncReadExt;
+use tokio::time::timeout;
+use tokio_stream::StreamExt;
+use tokio_util::codec::{FramedRead, FramedWrite, LengthDelimitedCodec};
+
+use crate::isolation::StartAttempt;
+use crate::slots::command::{RunSpec, SlotCommand};
+use crate::slots::frame::{self, FRAME_BYTES_MAX};
+use crate::slots::handshake::{self, Ready};
+use crate::slots::{cgroup, process, wire};
+
+/// The longest wait for the handshake. The engine normally starts within milliseconds.
+const START_TIMEOUT: Duration = Duration::from_secs(60);
+
+/// The amount of a dead slot's error output that is reported.
+const STDERR_BYTES_MAX: u64 = 2 << 10;
+
+/// A failure to start a slot or a run.
+#[derive(Debug, thiserror::Error)]
+pub enum SlotError {
+    /// The process could not be spawned.
+    #[error("cannot start {} to run programs: {}", .program.display(), advice::file(error))]
+    Start {
+        /// The slot executable.
+        program: PathBuf,
+        /// The error from the operating system.
+        error: io::Error,
+    },
+    /// The arguments and standard input do not fit into one frame.
+    #[error(
+        "arguments and standard input total {bytes} bytes, but the limit is {FRAME_BYTES_MAX}; \
+         use an input file"
+    )]
+    TooLong {
+        /// The size of the message.
+        bytes: usize,
+    },
+    /// The process did not complete the handshake.
+    #[error("the process that runs programs ({}) failed to start: {cause}", .program.display())]
+    NotReady {
+        /// The slot executable.
+        program: PathBuf,
+        /// A description of the failure.
+        cause: String,
+    },
+    /// Writing to the process failed.
+    #[error("cannot send a message to the program's process: {}", advice::describe(.0))]
+    Pipe(io::Error),
+}
+
+impl SlotError {
+    /// The message without the program's path.
+    fn cause(&self) -> String {
+        match self {
+            Self::Start { error, .. } => advice::describe(error),
+            Self::NotReady { cause, .. } => cause.clone(),
+            Self::TooLong { .. } | Self::Pipe(_) => self.to_string(),
+        }
+    }
+}
+
+/// A running slot process and its pipes. Dropping it kills the process.
+#[derive(Debug)]
+pub(super) struct Connection {
+    pub(super) child: process::Child,
+    orders: FramedWrite<process::Orders, LengthDelimitedCodec>,
+    control_pipe: FramedWrite<process::ControlPipe, LengthDelimitedCodec>,
+    pub(super) notes: FramedRead<process::Notes, LengthDelimitedCodec>,
+    stderr: process::ErrorPipe,
+    pub(super) ready: Ready,
+    /// The number of runs sent to this process.
+    pub(super) runs: u64,
+}
+
+impl Connection {
+    /// Starts a process and waits for its handshake.
+    pub(super) async fn start(command: &SlotCommand) -> Result<Self, SlotError> {
+        let mut attempt = StartAttempt::first();
+        loop {
+            match Self::start_once(command, &attempt).await {
+                Ok(connection) => {
+                    attempt.record_success();
+                    return Ok(connection);
+                }
+                Err(error) => attempt = attempt.retry(&error.cause()).ok_or(error)?,
+            }
+        }
+    }
+
+    async fn start_once(command: &SlotCommand, attempt: &StartAttempt) -> Result<Self, SlotError> {
+        let mut connection = Self::spawn(command, attempt).await?;
+        let send_result = connection.send(handshake::setup_order(command)).await;
+        let cause = match timeout(START_TIMEOUT, connection.notes.next()).await {
+            Ok(Some(Ok(bytes))) => match handshake::parse_ready(&bytes) {
+                Ok(ready) => return send_result.map(|()| Self { ready, ..connection }),
+                Err(error) => error.to_string(),
+            },
+            Ok(Some(Err(error))) => error.to_string(),
+            Ok(None) => connection.kill().await.1,
+            Err(_elapsed) => format!("no response within {} s", START_TIMEOUT.as_secs()),
+        };
+        Err(SlotError::NotReady { program: command.program.clone(), cause })
+    }
+
+    async fn spawn(command: &SlotCommand, attempt: &StartAttempt) -> Result<Self, SlotError> {
+        let start_error = |error| SlotError::Start { program: command.program.clone(), error };
+        let spawned = process::start(command, attempt).await.map_err(start_error)?;
+        if let Some(folder) = &command.group {
+            cgroup::add_slot(folder, spawned.child.id());
+        }
+        Ok(Self {
+            child: spawned.child,
+            orders: FramedWrite::new(spawned.orders, frame::codec()),
+            control_pipe: FramedWrite::new(spawned.control_pipe, frame::codec()),
+            notes: FramedRead::new(spawned.notes, frame::codec()),
+            stderr: spawned.stderr,
+            ready: Ready::default(),
+            runs: 0,
+        })
+    }
+
+    pub(super) fn cpu_time(&self) -> Option<Duration> {
+        process::cpu_time(&self.child)
+    }
+
+    pub(super) async fn send_run(&mut self, spec: &RunSpec) -> Result<(), SlotError> {
+        // A stopped process would not read the order.
+        process::resume(&self.child);
+        process::limit_run(&self.child, spec);
+        self.runs += 1;
+        // An `Order` is a message from the agent to the slot.
+        self.send(v1::order::Order::Run(Box::new(wire::from_spec(spec, self.runs)))).await
+    }
+
+    async fn send(&mut self, order: v1::order::Order) -> Result<(), SlotError> {
+        let bytes: Bytes = v1::Order { order: Some(order) }.encode_to_vec().into();
+        if bytes.len() > FRAME_BYTES_MAX {
+            return Err(SlotError::TooLong { bytes: bytes.len() });
+        }
+        self.orders.send(bytes).await.map_err(SlotError::Pipe)
+    }
+
+    /// Sends a control command to the latest run.
+    pub(super) async fn send_control(&mut self, command: v1::wish::Wish) -> io::Result<()> {
+        let message = v1::Wish { run: self.runs, wish: Some(command) }; // a run command
+        self.control_pipe.send(Bytes::from(message.encode_to_vec())).await
+    }
+
+    /// Kills and reaps the process. Returns its exit status, and a description of the exit that
+    /// includes its error output.
+    pub(super) async fn kill(mut self) -> (Option<ExitStatus>, String) {
+        // Kill even a process that has closed its pipes, because it might never exit.
+        drop(self.child.start_kill());
+        let status = self.child.wait().await.ok();
+        let mut stderr = Vec::new();
+        drop(self.stderr.take(STDERR_BYTES_MAX).read_to_end(&mut stderr).await);
+        let exit = status.and_then(process::describe_exit);
+        let exit = exit.unwrap_or_else(|| "the program's process exited unexpectedly".to_owned());
+        match String::from_utf8_lossy(&stderr).trim() {
+            "" => (status, exit),
+            stderr => (status, format!("{exit}: {stderr}")),
+        }
+    }
+}
