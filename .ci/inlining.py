@@ -11,14 +11,24 @@ ID_KEYS = {"id", "items", "impls", "implementations", "variants", "fields", "tup
 IDS_PER_CRATE = 1_000_000
 
 
+def reexported_crates(api: Api, crate: str) -> set[str]:
+    """The other crates of the workspace whose items this one re-exports, also indirectly."""
+    uses = (entry["inner"].get("use") for entry in api.crates[crate]["index"].values())
+    targets = (api.item(crate, use["id"]) for use in uses if use)
+    direct = {target.crate for target in targets if target} - {crate}
+    return direct.union(*(reexported_crates(api, other) for other in direct))
+
+
 def inline_reexports(api: Api, crate: str) -> Json:
     """The crate's JSON, as if it defined all items of the workspace that it can reach."""
-    order = [crate, *sorted(api.crates.keys() - {crate})]
+    order = [crate, *sorted(reexported_crates(api, crate))]
 
     def new_id(owner: str, old_id: int) -> int:
         path = api.crates[owner]["paths"].get(str(old_id))
         if path and path["crate_id"] != 0:
-            owner, old_id = api.definitions.get((*path["path"], path["kind"]), (owner, old_id))
+            definition = api.definitions.get((*path["path"], path["kind"]))
+            if definition and definition[0] in order:
+                owner, old_id = definition
         return order.index(owner) * IDS_PER_CRATE + int(old_id)
 
     def renumber(owner: str, node: Any, key: str = "") -> Any:

@@ -48,7 +48,7 @@ fn engine_shared_by_refuted_hosts_is_reported() {
     };
     assert_eq!(receipt.disputes, Disputes { settled: 2, found_wrong: 2, broken: vec![broken] });
     let line = receipt.to_string();
-    let settled = "; 2 disputes settled, 2 proved a host wrong; engine ";
+    let settled = "; 2 disputes settled, 2 proved a host wrong; worker version ";
     assert!(line.contains(settled) && line.contains(&engine), "{line}");
 }
 

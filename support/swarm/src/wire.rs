@@ -318,7 +318,7 @@ mod tests {
         let error = error_after(|record| record.addresses[0].port = 25);
         assert!(error.starts_with("record 1: addresses[0]: peer port 25 is not"), "{error}");
         let forged = error_after(|record| record.seq = 2);
-        assert!(forged.starts_with("record 1: signature: "), "{forged}");
+        assert!(forged.starts_with("record 1: the signature by `key` is invalid"), "{forged}");
         let records = vec![v1::PeerRecord::default(); 9];
         let too_many = wrap(Kind::Names(v1::PeerNames { records }));
         assert!(matches!(decode(too_many, PIECES), Err(WireError::TooMany { count: 9, .. })));

@@ -188,7 +188,7 @@ mod tests {
     fn archive_with_another_digest_is_refused() {
         let archive = tempfile::NamedTempFile::new().unwrap();
         let failure = read_matching(&LIBRARIES[0], &[archive.path()]).unwrap_err();
-        assert!(failure.message().contains("checksum of zlib"), "{failure:?}");
+        assert!(failure.message().contains("checksum for zlib"), "{failure:?}");
     }
 
     #[test]

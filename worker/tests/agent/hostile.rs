@@ -65,7 +65,7 @@ async fn missing_manifest_is_reported() {
 
 #[tokio::test]
 async fn unit_index_out_of_range_is_refused() {
-    assert_contains(&refusal(Job::new(HELLO), 100).await, "no unit 100");
+    assert_contains(&refusal(Job::new(HELLO), 100).await, "unit 100, but the job has no such");
 }
 
 #[tokio::test]

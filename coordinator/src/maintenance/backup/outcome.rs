@@ -124,8 +124,8 @@ pub enum BackupError {
     Database(#[from] CopyError),
     /// The grid is in PostgreSQL, but no database URL is configured.
     #[error(
-        "this grid's database is {0}: to back it up, specify it with --database, --config or \
-         MANYHANDS_DATABASE"
+        "this grid's database is {0}: specify it with --database, --config or MANYHANDS_DATABASE. \
+         The backup will then include the database, the key and the files in `blobs`"
     )]
     Postgres(String),
     /// PostgreSQL or the bucket cannot be used.

@@ -162,7 +162,7 @@ fn unsupported_version_is_named_in_the_error() {
     let folder = tempfile::tempdir().unwrap();
     let (program, path) = walk_checkpoint(folder.path());
     let original = fs::read(&path).unwrap();
-    for (offset, expected) in [(8, "format 9"), (12, "profile 9")] {
+    for (offset, expected) in [(8, "format version 9"), (12, "profile version 9")] {
         let mut bytes = original.clone();
         bytes[offset] = 9;
         fs::write(&path, &bytes).unwrap();
