@@ -114,7 +114,7 @@ grid() {
     manyhands receipt 1 --json | tee "$dir/receipt.json"
     local receipt
     receipt=$(tr -d ' \n' <"$dir/receipt.json")
-    [[ $receipt == *'"isas":["aarch64","x86_64"]'* && $receipt == *'"replicas_invalid":0,'* ]]
+    [[ $receipt == *'"isas":["aarch64","x86_64"]'* && $receipt == *'"replicas":{"invalid":0,'* ]]
     log "success: both instruction sets gave the same result for every unit"
 }
 

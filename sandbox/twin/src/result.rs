@@ -59,7 +59,9 @@ impl CaseResult {
             }
             Outcome::AppError(error) => match error.kind {
                 AppErrorKind::Trap(_) => (Status::Trap, error.kind.to_string()),
-                _ => (Status::Failure, error.kind.to_string()),
+                AppErrorKind::Exit(_) | AppErrorKind::Limit(_) | AppErrorKind::Step(_) => {
+                    (Status::Failure, error.kind.to_string())
+                }
             },
             Outcome::HostError(error) => return Self::host_error(error.kind),
             // Cases are never drained or halted.

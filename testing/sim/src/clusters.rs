@@ -1,6 +1,6 @@
 //! Corrects confidence intervals for clustering: one undetected liar leaves several wrong results.
 //!
-//! An *identity* is a host under one key. Its wrong results are all detected or all missed
+//! An *identity* is one epoch of a host. Its wrong results are all detected or all missed
 //! together, so the independent trials are identities and not units. The *design effect* (Kish,
 //! *Survey Sampling*, 1965) is the factor by which this inflates the variance of a count. Dividing
 //! the trials by it gives the effective sample size, which [`Interval`](crate::interval::Interval)

@@ -245,7 +245,7 @@ impl Coordinator {
 }
 
 fn unexpected_reply(reply: Reply) -> Fault {
-    Fault::Confused(Box::new(reply)) // an unexpected reply
+    Fault::Confused(Box::new(reply))
 }
 
 /// The position of a host in `host_indices`. IDs start at 1.

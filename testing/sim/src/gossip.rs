@@ -1,7 +1,7 @@
 //! Measures how fast a new coordinator record (its signed addresses) spreads among workers that
 //! lost their coordinator.
 //!
-//! Simulated workers run the real code: [`Looking`] schedules the rounds of requests,
+//! Simulated workers run the real code: [`SearchSchedule`] times the rounds of requests,
 //! [`Table`](peer::Table) chooses the peers to query, and [`CoordinatorLocator`] accepts the
 //! record. Only the network is modelled. Dials to the coordinator, which delay a real worker's
 //! rounds, are omitted.

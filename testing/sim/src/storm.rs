@@ -1,7 +1,6 @@
 //! Measures the reconnection storm after a coordinator outage, using the workers' real retry
-//! policy.
-//! The coordinator restarts either at the same address or at a new one, which hosts learn by
-//! querying peers on the `Looking` schedule.
+//! policy. The coordinator restarts either at the same address or at a new one, which hosts learn
+//! by querying peers on their `SearchSchedule`.
 
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;

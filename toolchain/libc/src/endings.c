@@ -16,7 +16,7 @@ static void run_exit_checks(void) {
     const uint64_t *page = null;
     uint64_t bits = 0;
     for (size_t i = 0; i < NULL_PAGE_BYTES / sizeof *page; i++) bits |= page[i];
-    /* `client/src/job_file/need.rs` recognises our programs by the beginning of this text. */
+    /* `client/src/job_file/sandbox_profile.rs` recognises our programs by this text. */
     if (bits != 0) {
         manyhands_give_up("null pointer: the program wrote through one, or used up its "
                           "stack; on Linux it would have crashed", "");

@@ -1,8 +1,8 @@
 //! Grants leases for the units that a host assigned to itself during a coordinator outage.
 //!
 //! These are ordinary leases, so reports, credit and blame work as usual. The difference is that
-//! `unit/sampling.rs` has a second host check every such result. `worker/selfchosen/SELFCHOSEN.md`
-//! explains why that is sufficient.
+//! `unit/sampling.rs` has a second host check every such result. The reasons why that is
+//! sufficient are in `worker/self_assign/SELF_ASSIGN.md`.
 
 use std::collections::BTreeMap;
 

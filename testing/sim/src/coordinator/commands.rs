@@ -141,7 +141,7 @@ impl Coordinator {
                 // The engine recalls leases that the host has not started.
                 Effect::CallBack { host, replicas } => self.send(host, Inbound::CallBack(replicas)),
                 Effect::Refill { host } => self.refill(host, now)?, // may get more leases now
-                // The host was drawn as an auditor.
+                // The host has an audit or a dispute question to answer.
                 Effect::Turn { host } => self.assign_check(host, now)?,
                 Effect::JobEnded { job, .. } => {
                     for index in self.described_jobs.remove(&job).unwrap_or_default() {

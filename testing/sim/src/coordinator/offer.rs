@@ -13,7 +13,7 @@ use super::{Coordinator, Fault, Outgoing, unexpected_reply};
 use crate::message::CloseReason;
 
 impl Coordinator {
-    /// Requests one extra lease for a host that was drawn to check a result.
+    /// Requests one extra lease for a host that was assigned an audit or a dispute question.
     pub(super) fn assign_check(&mut self, host: HostId, now: Timestamp) -> Result<(), Fault> {
         let Some(index) = self.connected_index(host) else { return Ok(()) };
         self.dequeue(index);

@@ -91,7 +91,7 @@ impl Coordinator {
             Uplink::Bye => {
                 self.end_session(index);
                 // `Go` marks the host as disconnected.
-                self.execute(Command::Go(host), now)?; // the host has disconnected
+                self.execute(Command::Go(host), now)?;
             }
             // `Hello` is handled above, and no host sends the deprecated variants.
             _ => {}
