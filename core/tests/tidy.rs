@@ -165,8 +165,6 @@ fn no_crate_has_import_cycles() {
         let found = modules(&files, folder).cycles().into_iter();
         cycles.extend(found.map(|(at, uses)| format!("{} [{at}] {uses:?}", folder.display())));
     }
-    // Its two submodules use its error type. Moving that would change the released guest's digest.
-    cycles.retain(|cycle| !cycle.starts_with("tasks/dedoppler/src [filterbank]"));
     assert!(cycles.is_empty(), "\n{}", cycles.join("\n").replace('"', ""));
 }
 

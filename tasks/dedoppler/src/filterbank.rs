@@ -5,9 +5,8 @@
 //! The input is untrusted: every length and number is validated before use.
 
 mod header;
-mod samples;
+pub(crate) mod samples;
 
-pub use header::Header;
 use thiserror::Error;
 
 use crate::plane::Plane;
@@ -78,14 +77,31 @@ pub enum FilterbankError {
     },
 }
 
-impl Filterbank {
-    /// Parses a complete file. An incomplete last row is ignored.
-    ///
-    /// # Errors
-    /// If the file is not a valid filterbank file, or uses an unsupported variant.
-    pub fn parse(bytes: &[u8]) -> Result<Self, FilterbankError> {
-        let (header, data) = Header::parse(bytes)?;
-        let samples = samples::decode(&header, data)?;
-        Ok(Self { header, samples })
+/// The metadata of an observation.
+#[derive(Debug, Clone, PartialEq)]
+pub struct Header {
+    /// The name of the source; "unnamed" if the file has none.
+    pub source_name: String,
+    /// Start time of the first row, as a Modified Julian Date.
+    pub tstart_mjd: f64,
+    /// Duration of a row, in seconds.
+    pub tsamp_s: f64,
+    /// Centre of the first channel, in MHz.
+    pub fch1_mhz: f64,
+    /// Step from one channel to the next, in MHz; often negative.
+    pub foff_mhz: f64,
+    /// Number of channels per row.
+    pub channels: usize,
+    /// Bits per sample: 8 and 16 are integers, 32 is floating point.
+    pub bits: u32,
+    /// Whether integer samples are signed.
+    pub is_signed: bool,
+}
+
+impl Header {
+    /// The frequency of a channel's centre, in MHz.
+    #[must_use]
+    pub fn frequency_mhz(&self, channel: f64) -> f64 {
+        self.fch1_mhz + self.foff_mhz * channel
     }
 }

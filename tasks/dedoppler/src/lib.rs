@@ -11,6 +11,7 @@
 
 pub mod arguments;
 pub mod filterbank;
+mod filterbank_file;
 pub mod flatten;
 pub mod hits;
 pub mod picture;

@@ -1,7 +1,34 @@
 //! Parses a filterbank header. The header is a list of keywords with values, and each keyword
 //! determines the type of its value.
+//!
+//! It starts with `HEADER_START` and ends with `HEADER_END`. These keywords are used:
+//!
+//! | keyword | type | meaning |
+//! |---|---|---|
+//! | `source_name` | string | the observed object |
+//! | `tstart` | `f64` | the time of the first row, as a Modified Julian Date |
+//! | `tsamp` | `f64` | the duration of a row, in seconds |
+//! | `fch1` | `f64` | the centre of the first channel, in MHz |
+//! | `foff` | `f64` | the step between channels, in MHz |
+//! | `fchannel` | `f64` | the centre of the next channel in a frequency table |
+//! | `nchans` | `i32` | the number of channels |
+//! | `nbits` | `i32` | the bits per sample |
+//! | `nifs` | `i32` | the number of polarisations, which must be 1 |
+//! | `signed` | byte | whether integer samples are signed |
+//!
+//! A string is its length as a `u32`, followed by that many bytes. Keywords are strings too. All
+//! numbers are little-endian.
+//!
+//! A file has either `fch1` and `foff`, or a frequency table with one `fchannel` for each channel.
+//! The table's channels must be evenly spaced.
+//!
+//! Other known keywords are skipped. An unknown one is an error, because the size of its value is
+//! unknown too.
+//!
+//! The compiled module contains the line numbers of this file's bounds checks, so moving one
+//! of them changes its digest.
 
-use crate::filterbank::{FilterbankError, FilterbankError as Error};
+use crate::filterbank::{FilterbankError, FilterbankError as Error, Header};
 
 /// Maximum length of a keyword or string value.
 const TEXT_BYTES_MAX: u32 = 80;
@@ -9,36 +36,9 @@ const TEXT_BYTES_MAX: u32 = 80;
 /// Maximum number of keywords, not counting `fchannel` entries. Real headers have about twenty.
 const KEYWORDS_MAX: usize = 256;
 
-/// The metadata of an observation.
-#[derive(Debug, Clone, PartialEq)]
-pub struct Header {
-    /// The name of the source; "unnamed" if the file has none.
-    pub source_name: String,
-    /// Start time of the first row, as a Modified Julian Date.
-    pub tstart_mjd: f64,
-    /// Duration of a row, in seconds.
-    pub tsamp_s: f64,
-    /// Centre of the first channel, in MHz.
-    pub fch1_mhz: f64,
-    /// Step from one channel to the next, in MHz; often negative.
-    pub foff_mhz: f64,
-    /// Number of channels per row.
-    pub channels: usize,
-    /// Bits per sample: 8 and 16 are integers, 32 is floating point.
-    pub bits: u32,
-    /// Whether integer samples are signed.
-    pub is_signed: bool,
-}
-
 impl Header {
-    /// The frequency of a channel's centre, in MHz.
-    #[must_use]
-    pub fn frequency_mhz(&self, channel: f64) -> f64 {
-        self.fch1_mhz + self.foff_mhz * channel
-    }
-
     /// Parses the header, and returns it with the remaining bytes.
-    pub(super) fn parse(bytes: &[u8]) -> Result<(Self, &[u8]), FilterbankError> {
+    pub(crate) fn parse(bytes: &[u8]) -> Result<(Self, &[u8]), FilterbankError> {
         let mut reader = Reader { bytes, offset: 0 };
         if reader.text().ok() != Some("HEADER_START") {
             return Err(Error::NotFilterbank);

@@ -7,7 +7,7 @@ use crate::plane::Plane;
 const CELLS_MAX: usize = 1 << 25;
 
 /// Converts the bytes after the header to power values.
-pub(super) fn decode(header: &Header, data: &[u8]) -> Result<Plane, FilterbankError> {
+pub(crate) fn decode(header: &Header, data: &[u8]) -> Result<Plane, FilterbankError> {
     let width = header.bits as usize / 8;
     let rows = data.len() / width / header.channels;
     if rows < 2 {
