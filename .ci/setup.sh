@@ -64,8 +64,8 @@ unpack_libf2c() {
 
 install_tools() {
     local packages=(chromium curl f2c firefox-esr flake8 haproxy make mypy nginx-light openssl
-        pebble pgbouncer postgresql shellcheck systemd wasi-libc {clang,lld,llvm}-22
-        lib{clang-rt,c++,c++abi}-22-dev-wasm32)
+        pebble pgbouncer postgresql shellcheck systemd wasi-libc xz-utils
+        {clang,lld,llvm}-22 lib{clang-rt,c++,c++abi}-22-dev-wasm32)
     command -v npm >/dev/null || packages+=(nodejs npm)
     apt_install "${packages[@]}"
     conda_environment servers "${conda_packages[@]}" >/dev/null
@@ -74,6 +74,9 @@ install_tools() {
 }
 
 compile_tests() { cargo test --workspace --all-targets --locked --no-run; }
+
+# The 64-bit libraries of `manyhands cc`. They are built only when their sources have changed.
+install_sysroot() { "$CARGO_TARGET_DIR/debug/manyhands" cc --install sysroot; }
 
 # Runs a test suite, and fails if it skips a test that may-skip.txt does not list. A missing tool
 # makes tests skip, so that they are usable on any machine.

@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # Builds and packages a release. Linux, per processor: an archive, a .deb and an .rpm. Windows: a
 # ZIP, an installer and an MSI. Each platform also gets the bare binary for `manyhands update` and
-# the Python client's wheel. Finally: the sandbox's Python runtimes, and signed checksums.
+# the Python client's wheel. Finally: the sandbox's Python runtimes, the sysroot of `manyhands cc`,
+# and signed checksums.
 #
 #   deploy/release.sh [OPTION...] [x86_64] [aarch64] [windows]
 #
@@ -170,6 +171,10 @@ for processor in "${processors[@]}"; do
     fi
     deploy/packages/notices.py "$processor-unknown-linux-gnu" > "$work/licences.txt"
     pack "$processor" "$program"
+    # The sysroot is the same for all platforms, and needs a program that runs here.
+    if [ -z "$binary" ] && [ "$processor" = "$(uname -m)" ]; then
+        deploy/packages/sysroot.sh "$program" "$out"
+    fi
     [ -z "$extension" ] || pack_wheel "$processor" "$program" "$extension"
 done
 

@@ -7,7 +7,7 @@ fn main() -> io::Result<()> {
     let variable = |name| env::var_os(name).map(PathBuf::from).ok_or(io::ErrorKind::NotFound);
     let library = variable("CARGO_MANIFEST_DIR")?.join("libc");
     let mut entries = Vec::new();
-    for folder in ["include", "src"] {
+    for folder in ["include", "src", "wasm32", "wasm64"] {
         println!("cargo::rerun-if-changed=libc/{folder}");
         list(&library, folder, &mut entries)?;
     }

@@ -1,4 +1,5 @@
-//! Builds each program of `toolchain/libc/tests/{native,loud}` and runs it in the sandbox.
+//! Builds each program of `toolchain/libc/tests/{native,loud}` and runs it in the sandbox, with
+//! `-m64` and with `-m32`.
 //!
 //! A program in `native` must print and exit like its build by GCC with glibc, and report no stub.
 //! A program in `loud` makes an unsupported call, which its log must report. Comment lines in a
@@ -6,6 +7,8 @@
 //!
 //! - `// flags: -fopenmp -std=c++17` for both compilers, and `// args: -v x` for both runs;
 //! - `// log: TEXT`, once for each text that the sandbox's log must contain;
+//!   `// log -m32: TEXT` applies to one ABI;
+//! - `// only: -m64`, if the program is for one ABI;
 //! - `// fails`, if a `loud` program must end with an error.
 #![expect(clippy::unwrap_used, reason = "test helpers may panic")]
 
@@ -15,7 +18,7 @@ use std::process::{Command, ExitCode, Output, Stdio};
 
 use libtest_mimic::{Arguments, Completion, Trial};
 use manyhands::cc::tools::{Surroundings, Tools};
-use manyhands_test_support::trial::needs_libcxx;
+use manyhands_test_support::trial::{needs_libcxx, needs_sysroot};
 
 const MANYHANDS: &str = env!("CARGO_BIN_EXE_manyhands");
 
@@ -28,11 +31,18 @@ fn main() -> ExitCode {
     for (kind, test) in [("native", matches_native as Test), ("loud", reports_its_limit)] {
         for entry in fs::read_dir(tests.join(kind)).unwrap() {
             let path = entry.unwrap().path();
-            let name = format!("{kind}::{}", path.file_name().unwrap().display());
-            trials.push(Trial::ignorable_test(name, move || {
-                let result = Program::read(path).and_then(|program| test(&program));
-                Ok(result.map_or_else(Completion::ignored_with, |()| Completion::Completed))
-            }));
+            let source = fs::read_to_string(&path).unwrap();
+            for abi in ["-m64", "-m32"] {
+                let program = Program { path: path.clone(), source: source.clone(), abi };
+                if program.settings("only:").any(|it| it != abi) {
+                    continue;
+                }
+                let name = format!("{kind}::{}{abi}", path.file_name().unwrap().display());
+                trials.push(Trial::ignorable_test(name, move || {
+                    let result = program.needs_libraries().and_then(|()| test(&program));
+                    Ok(result.map_or_else(Completion::ignored_with, |()| Completion::Completed))
+                }));
+            }
         }
     }
     trials.sort_by(|one, other| one.name().cmp(other.name()));
@@ -64,7 +74,8 @@ fn reports_its_limit(program: &Program) -> Result<(), String> {
     let grid = program.run_on_grid();
     let log = String::from_utf8_lossy(&grid.stderr);
     assert!(program.settings("log:").next().is_some(), "the program has no `// log:` line");
-    for text in program.settings("log:") {
+    let for_abi = format!("log {}:", program.abi);
+    for text in program.settings("log:").chain(program.settings(&for_abi)) {
         assert!(log.contains(text), "`{text}` is not in the log:\n{log}");
     }
     assert_eq!(grid.status.success(), program.settings("fails").next().is_none(), "{log}");
@@ -74,17 +85,21 @@ fn reports_its_limit(program: &Program) -> Result<(), String> {
 struct Program {
     path: PathBuf,
     source: String,
+    /// The option that selects the ABI.
+    abi: &'static str,
 }
 
 impl Program {
-    fn read(path: PathBuf) -> Result<Self, String> {
+    fn needs_libraries(&self) -> Result<(), String> {
         Tools::find(&Surroundings::detect()).map_err(|missing| missing.to_string())?;
-        let program = Self { source: fs::read_to_string(&path).unwrap(), path };
+        if self.abi == "-m64" {
+            return needs_sysroot(MANYHANDS);
+        }
         let downloaded = ["<barrier>", "<filesystem>", "<future>", "<shared_mutex>"];
-        if downloaded.iter().any(|header| program.source.contains(header)) {
+        if downloaded.iter().any(|header| self.source.contains(header)) {
             needs_libcxx(MANYHANDS)?;
         }
-        Ok(program)
+        Ok(())
     }
 
     fn is_cxx(&self) -> bool {
@@ -99,7 +114,7 @@ impl Program {
 
     fn run_on_grid(&self) -> Output {
         let compiler = if self.is_cxx() { "c++" } else { "cc" };
-        self.build_and_run(&[MANYHANDS, compiler], &[MANYHANDS, "cc-run"])
+        self.build_and_run(&[MANYHANDS, compiler, self.abi], &[MANYHANDS, "cc-run"])
     }
 
     /// Builds the program and runs it in an empty folder, through `runner` if there is one.

@@ -4,9 +4,10 @@
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
-use manyhands_passes::serial;
+use manyhands_passes::{memory32, serial};
 use thiserror::Error;
 
+use super::abi::Abi;
 pub use super::exceptions::Exceptions;
 use super::gcc_options::translate_options;
 use super::invocation::{Invocation, Product};
@@ -56,13 +57,21 @@ pub enum Refused {
     Shared,
 }
 
-/// Macros that programs expect on Unix, and macros that enable wasi-libc's emulations.
-const DEFINITIONS: [&str; 8] = [
+/// Macros that programs expect on Unix.
+const DEFINITIONS: [&str; 4] = [
     "-D__unix__=1",
     "-D__unix=1",
     // Programs for x86-64 may assume SSE2: see `toolchain/libc/include/x86`.
     "-D__SSE__=1",
     "-D__SSE2__=1",
+];
+
+/// The options for 64-bit Linux.
+const OPTIONS_64: [&str; 4] =
+    ["-D__linux__=1", "-D__linux=1", "-D__gnu_linux__=1", "-stdlib=libstdc++"];
+
+/// Macros that enable wasi-libc's emulations.
+const OPTIONS_32: [&str; 4] = [
     "-D_WASI_EMULATED_SIGNAL",
     "-D_WASI_EMULATED_PROCESS_CLOCKS",
     "-D_WASI_EMULATED_MMAN",
@@ -77,7 +86,7 @@ pub(super) const OVERRIDE_HEADERS: [&str; 2] = ["include/x86", "include/cxx"];
 pub const WRAPPERS: &str = "wrappers.rsp";
 
 /// Our library (`toolchain/libc`) comes first, so that it overrides the C library.
-const LIBRARIES: [&str; 6] = [
+const LIBRARIES_32: [&str; 6] = [
     "-lmanyhands-posix",
     "-lwasi-emulated-signal",
     "-lwasi-emulated-process-clocks",
@@ -114,6 +123,7 @@ pub fn plan(language: Language, args: &[OsString], target: Target<'_>) -> Result
     if invocation.product == Product::Shared {
         return Err(Refused::Shared);
     }
+    let (abi, is_sanitized) = (Abi::of(target.triple), texts.contains(&sanitizer::OPTION));
     let mut arguments = platform(language, target);
     if !invocation.has_opt_level {
         arguments.push("-O2".into());
@@ -128,18 +138,30 @@ pub fn plan(language: Language, args: &[OsString], target: Target<'_>) -> Result
     }
     // A relocatable object gets no startup code, because the final link adds it.
     arguments.extend(texts.contains(&"-r").then(|| "-nostdlib".into()));
-    if texts.contains(&sanitizer::OPTION) {
-        arguments.extend(sanitizer::CHECKS.map(OsString::from));
+    if is_sanitized {
+        arguments.extend(sanitizer::checks(abi).iter().map(OsString::from));
     }
     arguments.push("--end-no-unused-arguments".into());
-    arguments.extend(translate_options(args).into_iter().filter(|it| it != sanitizer::OPTION));
+    arguments.extend(translate_options(args, abi).into_iter().filter(|it| it != sanitizer::OPTION));
     if invocation.product != Product::Program || invocation.is_bare {
         return Ok(Plan { arguments, program: None, is_trial: false });
     }
-    arguments.push(joined("@", &target.sysroot.join(WRAPPERS)));
     arguments.push(stack::option(&texts).into());
     arguments.push(format!("-Wl,--export-if-defined={}", serial::TLS_BASE).into());
-    arguments.extend(LIBRARIES.map(OsString::from));
+    match abi {
+        Abi::Lp64 => {
+            // Our `libc.a` includes compiler-rt, which clang would look for among its own files.
+            arguments.push("-nodefaultlibs".into());
+            arguments.extend((language == Language::Cxx).then(|| "-lstdc++".into()));
+            arguments.push("-lc".into());
+            let checked = || format!("-Wl,--export={}", memory32::BAD_ADDRESS).into();
+            arguments.extend(is_sanitized.then(checked));
+        }
+        Abi::Ilp32 => {
+            arguments.push(joined("@", &target.sysroot.join(WRAPPERS)));
+            arguments.extend(LIBRARIES_32.map(OsString::from));
+        }
+    }
     let is_trial = invocation.is_trial || target.is_trial;
     let program = Some(invocation.output.unwrap_or("a.out").into());
     Ok(Plan { arguments, program, is_trial })
@@ -195,7 +217,8 @@ fn platform(language: Language, target: Target<'_>) -> Vec<OsString> {
     for prefix in OVERRIDE_HEADERS {
         arguments.extend(["-isystem".into(), target.sysroot.join(prefix).into_os_string()]);
     }
-    arguments.extend(DEFINITIONS.map(OsString::from));
+    let options = if Abi::of(target.triple) == Abi::Lp64 { OPTIONS_64 } else { OPTIONS_32 };
+    arguments.extend(DEFINITIONS.into_iter().chain(options).map(OsString::from));
     arguments.extend(exception_options(target.exceptions, language).iter().map(OsString::from));
     arguments
 }
@@ -242,10 +265,11 @@ mod tests {
         assert!(command.contains("--driver-mode=g++"), "{command}");
         let (args, libraries) = command.split_once("a.o -lfoo -o a ").unwrap();
         assert!(!args.contains("-l"), "{args}");
-        let prefix = "@/s/wrappers.rsp -Wl,--stack-first,-z,stack-size=8454144";
+        let prefix = "-Wl,--stack-first,-z,stack-size=8454144";
         assert!(libraries.starts_with(prefix), "{libraries}");
         // The linker uses the first library that defines a symbol.
-        assert!(libraries.contains("-lmanyhands-posix -lwasi-emulated-signal"), "{libraries}");
+        let ours = "@/s/wrappers.rsp -lmanyhands-posix -lwasi-emulated-signal";
+        assert!(libraries.contains(ours), "{libraries}");
     }
 
     #[test]

@@ -1,6 +1,7 @@
 //! Emulates `-fcommon`, which lets several C files each define `int n;`. WebAssembly has no common
 //! symbols, so these tentative definitions become weak symbols.
 
+use std::borrow::Cow;
 use std::collections::BTreeSet;
 
 /// Options that make clang print the sources' LLVM IR instead of compiling them.
@@ -26,6 +27,18 @@ pub fn header(ir: &str) -> String {
     names.flat_map(|name| ["#pragma weak ", name, "\n"]).collect()
 }
 
+/// Makes the common symbols in `ir` weak. 64-bit code gets this instead of a [`header`].
+#[doc(hidden)]
+#[must_use]
+pub fn as_weak(ir: &str) -> String {
+    let weakened = |line: &str| {
+        let (name, rest) = line.strip_prefix('@')?.split_once(" = ")?;
+        Some(format!("@{name} = weak {}", rest.strip_prefix("common ")?))
+    };
+    let lines = ir.split_inclusive('\n');
+    lines.map(|line| weakened(line).map_or(Cow::Borrowed(line), Cow::Owned)).collect()
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -35,5 +48,11 @@ mod tests {
         let ir = "@a = common global i32 0\n@b = common global i32 0\n@.lock = common global i8 0\n\
                   @a = external global i32\n@b = hidden global i32 42\n";
         assert_eq!(header(ir), "#pragma weak a\n");
+    }
+
+    #[test]
+    fn only_the_linkage_becomes_weak() {
+        let ir = |linkage| format!("@a = {linkage} global i32 0\n@s = constant c\" = common \"\n");
+        assert_eq!(as_weak(&ir("common")), ir("weak"));
     }
 }

@@ -3,12 +3,14 @@
 
 use std::collections::BTreeSet;
 
+use super::abi::Abi;
 use super::library::Library;
 
 /// Start of a line that `-fdiagnostics-parseable-fixits` prints.
 pub const FIX_IT: &str = "fix-it:\"";
 
-/// C library functions that do not return an `int`, so that an implicitly declared call traps.
+/// C library functions that do not return an `int`, so that an implicitly declared call traps with
+/// `-m32`.
 const PROTOTYPES: [&str; 11] = [
     "long long time(long long *);",
     "long long clock(void);",
@@ -63,9 +65,17 @@ pub struct Findings {
     /// The latest line, as `file:line`, with a format conversion that clang does not recognise.
     /// Clang matches the later conversions on that line with the wrong arguments.
     unknown_conversion: Option<String>,
+    abi: Abi,
 }
 
 impl Findings {
+    /// No findings yet, for code of this ABI. Most of them concern only 32-bit code.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn new(abi: Abi) -> Self {
+        Self { abi, ..Self::default() }
+    }
+
     /// Processes the next line of clang's standard error.
     pub fn read(&mut self, line: &str) {
         let line = without_colour(line.trim_end());
@@ -77,8 +87,8 @@ impl Findings {
                 self.unknown_conversion.clone_from(&source_line);
             }
             let is_paired = source_line.is_none() || source_line != self.unknown_conversion;
-            self.wants_fix =
-                is_format_mismatch(message) && is_paired || message.contains("-Wmain-return-type");
+            self.wants_fix = self.abi == Abi::Ilp32 && is_format_mismatch(message) && is_paired
+                || message.contains("-Wmain-return-type");
             self.read_warning(origin, message);
         } else if let Some((origin, message)) = line.split_once("error: ") {
             self.wants_fix = false;
@@ -92,14 +102,16 @@ impl Findings {
     }
 
     fn read_warning(&mut self, origin: &str, message: &str) {
-        if is_format_mismatch(message) {
+        let is_32_bit = self.abi == Abi::Ilp32;
+        let mixes_pointers = message.starts_with("incompatible pointer types");
+        if is_32_bit && is_format_mismatch(message) {
             self.warnings.insert(format!(
                 "{origin}: this format string produces wrong numbers, because `long` has 32 bits \
-                 on the grid; use PRId64 or a cast"
+                 with -m32; use PRId64 or a cast"
             ));
-        } else if message.starts_with("incompatible pointer types") && mixes_longs(message) {
+        } else if is_32_bit && mixes_pointers && mixes_longs(message) {
             self.errors.insert(format!(
-                "{origin}: a pointer to `long` (32 bits on the grid) is mixed with a pointer to a \
+                "{origin}: a pointer to `long` (32 bits with -m32) is mixed with a pointer to a \
                  64-bit integer; declare both with the same type"
             ));
         } else if let Some(name) = message.strip_prefix("function signature mismatch: ") {
@@ -109,7 +121,7 @@ impl Findings {
                  program; include its header. If your own function has the same name as a C \
                  library function, rename it or make it `static`"
             ));
-        } else if message.contains("-Wimplicit-function-declaration") {
+        } else if is_32_bit && message.contains("-Wimplicit-function-declaration") {
             let call = format!(" {}(", message.split('\'').nth(1).unwrap_or_default());
             self.prototypes.extend(PROTOTYPES.iter().find(|it| it.contains(&call)));
         } else {
@@ -171,6 +183,10 @@ fn remedy(message: &str) -> Option<String> {
     let text = if message.contains("unknown file type") || message.contains("neither Wasm object") {
         "some object files are not WebAssembly. If they are from an earlier build, run \
          `make clean` or build in a fresh copy of the source"
+    } else if message.contains("wasm32 object file") || message.contains("wasm64 object file") {
+        "32-bit and 64-bit object files cannot be linked together. Programs are 64-bit unless they \
+         are built with -m32, as all were in earlier releases. Rebuild the objects and libraries \
+         (`make clean`), or use -m32 for all of them and for the link"
     } else if message.strip_prefix("duplicate symbol: ").is_some_and(|it| ALLOCATOR.contains(&it)) {
         "a program with its own allocator must define all of `malloc`, `calloc`, `realloc` and \
          `free`, and each other allocation function that it uses"

@@ -6,6 +6,7 @@ use std::path::Path;
 
 use thiserror::Error;
 
+use super::abi::Abi;
 use super::arguments::Language;
 use super::gcc_options::{is_unavailable_instruction_set, matches_any};
 
@@ -18,8 +19,13 @@ const WARNINGS: &str = "\
     elaborated-enum-class non-pod-varargs";
 
 /// The warnings that [`super::diagnostics`] acts on. They stay enabled under `-w`.
-const NEEDED_WARNINGS: &str =
-    "-Wformat -Wincompatible-pointer-types -Wimplicit-function-declaration -Wmain-return-type";
+const NEEDED_WARNINGS: &str = "-Wmain-return-type";
+
+/// The further warnings that it acts on with `-m32`, and the options that would hide them.
+const NEEDED_WARNINGS_32: &str =
+    "-Wformat -Wincompatible-pointer-types -Wimplicit-function-declaration";
+const HIDING_OPTIONS_32: &str = "-Wno-format -Wformat=0 -Wno-incompatible-pointer-types \
+    -Wno-implicit-function-declaration -Wno-implicit";
 
 /// Default options, each with its minimum clang version. The build's own options override them.
 const DEFAULTS: [(u32, &str); 6] = [
@@ -57,7 +63,7 @@ pub fn caveats(args: &[OsString]) -> Vec<String> {
     let caveat = |option: &str| {
         let reason = match option {
             "-march=x86-64" | "-march=x86-64-v2" => return None,
-            _ if matches_any("-m32 -mfpmath=387* -mfpmath=both", option) => "x87 excess precision",
+            _ if matches_any("-mfpmath=387* -mfpmath=both", option) => "x87 excess precision",
             _ if matches_any("-march=* -mfma* -mavx512*", option) => "fused multiply-add",
             _ if matches_any("-Ofast -ffast-math -funsafe-math-optimizations", option) => {
                 "a different order of operations"
@@ -75,11 +81,26 @@ pub fn caveats(args: &[OsString]) -> Vec<String> {
     args.iter().filter_map(|it| caveat(it.to_str()?)).collect()
 }
 
-/// Prepends GCC-compatible defaults to the arguments, and drops those that only GCC tolerates.
+/// Prepends GCC-compatible defaults to the arguments of a 32-bit build, and drops those that only
+/// GCC tolerates.
 ///
 /// # Errors
 /// [`Unsupported`].
 pub fn as_gcc(
+    language: Language,
+    clang_version: u32,
+    args: &[OsString],
+) -> Result<Vec<OsString>, Unsupported> {
+    as_gcc_for(Abi::Ilp32, language, clang_version, args)
+}
+
+/// Like [`as_gcc`], for either ABI.
+///
+/// # Errors
+/// [`Unsupported`].
+#[doc(hidden)]
+pub fn as_gcc_for(
+    abi: Abi,
     language: Language,
     clang_version: u32,
     args: &[OsString],
@@ -115,12 +136,12 @@ pub fn as_gcc(
     clang_args.push("--end-no-unused-arguments".into());
     let is_dropped = |option: &str| {
         // Clang's warnings differ from GCC's, and `diagnostics` relies on some of them.
-        let hides_or_fails = "-Werror -pedantic-errors -w -Wno-format -Wformat=0 \
-            -Wno-incompatible-pointer-types -Wno-implicit-function-declaration -Wno-implicit";
+        let hides_or_fails = "-Werror -pedantic-errors -w";
         // WebAssembly has no common symbols: see `common_symbols`.
         option == "-fcommon"
             || matches_any(other_standard, option)
             || !is_test && matches_any(hides_or_fails, option)
+            || !is_test && abi == Abi::Ilp32 && matches_any(HIDING_OPTIONS_32, option)
     };
     clang_args.extend(args.iter().filter(|it| !it.to_str().is_some_and(is_dropped)).cloned());
     // Libtool probes the compiler with `g++ -v`. Our linker options must not trigger a link.
@@ -129,7 +150,9 @@ pub fn as_gcc(
     }
     if has("-w") && !is_test {
         clang_args.push("-Wno-everything".into());
-        clang_args.extend(NEEDED_WARNINGS.split(' ').map(OsString::from));
+        let needed =
+            [NEEDED_WARNINGS].into_iter().chain((abi == Abi::Ilp32).then_some(NEEDED_WARNINGS_32));
+        clang_args.extend(needed.flat_map(|it| it.split(' ')).map(OsString::from));
     }
     Ok(clang_args)
 }

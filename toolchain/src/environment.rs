@@ -3,6 +3,7 @@
 use std::path::{Path, PathBuf};
 use std::{env, fs, io};
 
+use super::abi::Abi;
 use super::library::Store;
 use super::staging::create_once;
 use super::tools::{MARKER, SearchPaths, Tools};
@@ -138,10 +139,11 @@ impl Environment {
         // For `find_library(m)` and the like.
         let libraries = tools.libraries.display();
         let prefixes = self.prefixes(tools, "").join(";");
+        let processor = Abi::of(tools.triple).processor();
         format!(
             "# For CMake, by `manyhands cc --print-env`.\n\
              set(CMAKE_SYSTEM_NAME Linux)\n\
-             set(CMAKE_SYSTEM_PROCESSOR wasm32)\n\
+             set(CMAKE_SYSTEM_PROCESSOR {processor})\n\
              set(CMAKE_C_COMPILER \"{program}\" cc)\n\
              set(CMAKE_CXX_COMPILER \"{program}\" c++)\n\
              set(CMAKE_CROSSCOMPILING_EMULATOR \"{program}\" cc-run)\n\
@@ -160,6 +162,7 @@ impl Environment {
     fn meson(&self, tools: &Tools) -> String {
         let (program, archiver) = (self.program.display(), tools.archiver.display());
         let packages = self.prefixes(tools, "/lib/pkgconfig").join("', '");
+        let processor = Abi::of(tools.triple).processor();
         format!(
             "# For Meson, by `manyhands cc --print-env`.\n\
              [binaries]\n\
@@ -172,8 +175,8 @@ impl Environment {
              default_library = 'static'\n\
              [host_machine]\n\
              system = 'linux'\n\
-             cpu_family = 'wasm32'\n\
-             cpu = 'wasm32'\n\
+             cpu_family = '{processor}'\n\
+             cpu = '{processor}'\n\
              endian = 'little'\n"
         )
     }

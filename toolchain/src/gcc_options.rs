@@ -10,6 +10,8 @@ pub(super) use ignored::matches_any;
 use ignored::{host_library, is_dropped};
 use linker::{FOR_LINKER, filter_linker_options, joined};
 
+use super::abi::Abi;
+
 /// The x86 instruction sets that our C library emulates. Each includes the previous ones.
 const X86: [(&str, &str); 5] = [
     ("-msse", "-D__SSE__=1"),
@@ -35,7 +37,7 @@ pub(super) fn is_unavailable_instruction_set(option: &str) -> bool {
 }
 
 /// Translates a build's arguments into clang's.
-pub(super) fn translate_options(args: &[OsString]) -> Vec<OsString> {
+pub(super) fn translate_options(args: &[OsString], abi: Abi) -> Vec<OsString> {
     let mut clang_args = Vec::new();
     for option in joined(args) {
         match option.to_str() {
@@ -45,7 +47,9 @@ pub(super) fn translate_options(args: &[OsString]) -> Vec<OsString> {
     }
     let has = |names| args.iter().filter_map(|it| it.to_str()).any(|it| matches_any(names, it));
     if has("-lstdc++ -lsupc++") {
-        clang_args.extend([OVERRIDES, "-lc++", "-lc++abi"].map(OsString::from));
+        let libraries: &[&str] =
+            if abi == Abi::Lp64 { &["-lstdc++"] } else { &[OVERRIDES, "-lc++", "-lc++abi"] };
+        clang_args.extend(libraries.iter().map(OsString::from));
     }
     if has("-lc") && has("-nostdlib -nodefaultlibs") {
         clang_args.push("-lc".into());

@@ -4,10 +4,14 @@
 //! - [`dialect`] makes clang accept the same code as GCC, and [`diagnostics`] parses its messages;
 //! - [`library`] has the recipes for zlib and other libraries;
 //! - [`tools`] finds clang and a C library for WASI;
-//! - [`sysroot`] combines that library with our additions (`toolchain/libc`) in a cached folder;
+//! - [`sysroot`] combines that library with our additions (`toolchain/libc`) for `-m32`, and
+//!   `sysroot64` has the sources of the default, 64-bit libraries;
+//! - `jobs` splits clang's work, so that passes can edit the LLVM IR of 64-bit code;
 //! - [`environment`] configures Autoconf, CMake and Meson to use this compiler;
 //! - [`fortran`] turns Fortran 77 into C.
 
+#[doc(hidden)]
+pub mod abi;
 pub mod arguments;
 pub mod common_symbols;
 pub mod diagnostics;
@@ -17,6 +21,8 @@ mod exceptions;
 pub mod fortran;
 mod gcc_options;
 mod invocation;
+#[doc(hidden)]
+pub mod jobs;
 pub mod library;
 mod posix;
 pub mod response_file;
@@ -24,5 +30,7 @@ pub mod sanitizer;
 mod stack;
 pub mod staging;
 pub mod sysroot;
+#[doc(hidden)]
+pub mod sysroot64;
 pub mod tools;
 pub mod wrappers;

@@ -5,9 +5,15 @@ use std::collections::BTreeSet;
 /// Path and text of every header and source file, from `build.rs`.
 pub(super) const FILES: &[(&str, &str)] = include!(concat!(env!("OUT_DIR"), "/posix.rs"));
 
+/// The files of the 32-bit library, with the shared and the specific ones in the same folders.
+pub(super) fn files_32() -> impl Iterator<Item = (&'static str, &'static str)> {
+    let files = FILES.iter().filter(|(name, _)| !name.starts_with("wasm64/"));
+    files.map(|(name, text)| (name.strip_prefix("wasm32/").unwrap_or(name), *text))
+}
+
 /// The functions that the library intercepts: each `__wrap_NAME` needs the linker's `--wrap=NAME`.
 pub(super) fn wrapped() -> BTreeSet<&'static str> {
-    FILES.iter().flat_map(|(_, text)| wrapped_in(text)).collect()
+    files_32().flat_map(|(_, text)| wrapped_in(text)).collect()
 }
 
 fn wrapped_in(text: &str) -> impl Iterator<Item = &str> {

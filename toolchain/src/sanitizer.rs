@@ -1,6 +1,8 @@
 //! The diagnostic build: clang's checks for code that behaves differently here than on x86-64.
 //! `toolchain/libc/src/sanitizer.c` decides which findings matter and reports them.
 
+use super::abi::Abi;
+
 /// Our option for the diagnostic build.
 pub const OPTION: &str = "--sanitize";
 
@@ -8,8 +10,14 @@ pub const OPTION: &str = "--sanitize";
 pub const VARIABLE: &str = "MANYHANDS_CC_SANITIZE";
 
 /// The clang options that [`OPTION`] expands to.
-pub(super) const CHECKS: [&str; 3] = [
-    "-fsanitize=signed-integer-overflow,unsigned-integer-overflow,implicit-integer-truncation",
-    "-fsanitize=shift,unsigned-shift-base,float-cast-overflow",
-    "-fsanitize=null,pointer-overflow",
-];
+pub(super) const fn checks(abi: Abi) -> &'static [&'static str] {
+    const POINTERS_AND_CASTS: &str = "-fsanitize=null,pointer-overflow,float-cast-overflow";
+    match abi {
+        Abi::Lp64 => &[POINTERS_AND_CASTS],
+        Abi::Ilp32 => &[
+            POINTERS_AND_CASTS,
+            "-fsanitize=signed-integer-overflow,unsigned-integer-overflow",
+            "-fsanitize=implicit-integer-truncation,shift,unsigned-shift-base",
+        ],
+    }
+}

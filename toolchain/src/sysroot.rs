@@ -1,5 +1,5 @@
-//! Builds the sysroot: a cached folder with the system's C and C++ libraries for WASI and our
-//! additions to them. Each compiler has its own sysroot.
+//! Builds the 32-bit sysroot: a cached folder with the system's C and C++ libraries for WASI and
+//! our additions to them. Each compiler has its own sysroot.
 
 use std::ffi::OsString;
 use std::num::NonZero;
@@ -14,7 +14,7 @@ use manyhands_os::user_cache;
 use thiserror::Error;
 
 use super::arguments::{Exceptions, Language, NO_LTO, OVERRIDE_HEADERS, Target, WRAPPERS, plan};
-use super::posix::{self, FILES};
+use super::posix::{self, files_32};
 use super::staging::create_once;
 use super::tools::Tools;
 
@@ -89,7 +89,7 @@ fn key(tools: &Tools, exceptions: Exceptions) -> String {
         hasher.update(part);
     };
     add(format!("{exceptions:?}").as_bytes());
-    for (name, text) in FILES {
+    for (name, text) in files_32() {
         add(name.as_bytes());
         add(text.as_bytes());
     }
@@ -109,7 +109,7 @@ fn build(tools: &Tools, exceptions: Exceptions, folder: &Path) -> Result<(), Sys
     let our_headers = folder.join("include").join(tools.triple);
     let libraries = folder.join("lib").join(tools.triple);
     create(&libraries)?;
-    for (name, text) in FILES {
+    for (name, text) in files_32() {
         // Clang searches the target's folder first, so our headers go there.
         let path = match name.strip_prefix("include/") {
             Some(header) if !OVERRIDE_HEADERS.iter().any(|first| name.starts_with(first)) => {
@@ -142,7 +142,7 @@ fn compile(tools: &Tools, exceptions: Exceptions, folder: &Path) -> Result<(), S
     for (language, extension, standard) in
         [Some((Language::C, ".c", "-std=c11")), cxx].into_iter().flatten()
     {
-        let files = FILES.iter().filter_map(|(name, _)| name.strip_prefix("src/"));
+        let files = files_32().filter_map(|(name, _)| name.strip_prefix("src/"));
         let files = files.filter(|file| file.ends_with(extension) && !LIBCXX_FILES.contains(file));
         let (files, options) = (&files.collect::<Vec<_>>(), &[standard]);
         archive(tools, target, Sources { language, options, folder, files }, &library)?;
@@ -204,7 +204,8 @@ pub(super) fn archive(
         let args: Vec<OsString> = args.chain([object(file)]).collect();
         let failed = |stderr| SysrootError::Tool { program: "clang".into(), said: stderr };
         let plan = plan(language, &args, target).map_err(|error| failed(error.to_string()))?;
-        run(&tools.clang, plan.arguments, folder)
+        let mut command = tools.clang_command().map_err(|error| failed(error.to_string()))?;
+        run(command.args(plan.arguments).current_dir(folder))
     };
     let queue = Mutex::new(files.iter());
     let next = || queue.lock().ok()?.next();
@@ -215,16 +216,13 @@ pub(super) fn archive(
         threads.into_iter().try_for_each(|it| it.join().unwrap_or_else(|it| resume_unwind(it)))
     })?;
     let objects = files.iter().map(|file| object(file));
-    run(&tools.archiver, ["rcs".into(), library.into()].into_iter().chain(objects), folder)
+    run(Command::new(&tools.archiver).arg("rcs").arg(library).args(objects).current_dir(folder))
 }
 
-fn run(
-    program: &Path,
-    arguments: impl IntoIterator<Item = OsString>,
-    folder: &Path,
-) -> Result<(), SysrootError> {
-    let failed = |text| SysrootError::Tool { program: program.display().to_string(), said: text };
-    let output = Command::new(program).args(arguments).current_dir(folder).output();
+fn run(command: &mut Command) -> Result<(), SysrootError> {
+    let output = command.output();
+    let program = command.get_program().display();
+    let failed = |text| SysrootError::Tool { program: program.to_string(), said: text };
     let output = output.map_err(|error| failed(error.to_string()))?;
     let stderr = String::from_utf8_lossy(&output.stderr).into_owned();
     if output.status.success() { Ok(()) } else { Err(failed(stderr)) }

@@ -2,9 +2,12 @@
 
 use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
-use std::{env, fs};
+use std::process::Command;
+use std::{env, fs, io};
 
 use thiserror::Error;
+
+use super::abi::{Abi, TRIPLE_64, WIDENING_SUBCOMMAND};
 
 /// A file that marks a folder of wrappers, so that our own search for tools skips it.
 pub(super) const MARKER: &str = ".manyhands-wrappers";
@@ -17,6 +20,9 @@ const SYSROOTS: [&str; 3] = ["/usr", "/usr/share/wasi-sysroot", "/usr/wasm32-was
 
 /// Target triples for WASI, newest first.
 const TRIPLES: [&str; 2] = ["wasm32-wasip1", "wasm32-wasi"];
+
+/// The oldest clang that compiles 64-bit programs.
+const CLANG_64_MIN: u32 = 22;
 
 /// The paths of a complete toolchain.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -123,9 +129,34 @@ impl Tools {
     /// # Errors
     /// If a part is missing. The message says what to install.
     pub fn find(paths: &SearchPaths) -> Result<Self, Missing> {
+        Self::first(paths, |clang| Self::for_clang(clang, paths))
+    }
+
+    /// Finds the first compiler for 64-bit programs, whose libraries are in `sysroot`.
+    ///
+    /// # Errors
+    /// If a part is missing. The message says what to install.
+    #[doc(hidden)]
+    pub fn find_64(paths: &SearchPaths, sysroot: &Path) -> Result<Self, Missing> {
+        Self::first(paths, |clang| {
+            let prefix = installation(clang)?;
+            let folders = entries(&prefix.join("lib/clang"));
+            let version = folders.iter().filter_map(|it| major_version(it)).max();
+            let version = version.filter(|it| *it >= CLANG_64_MIN).ok_or("version 22 or newer")?;
+            let archiver = paths.archiver(&prefix, version).ok_or("an `ar` (binutils or llvm)")?;
+            let (clang, triple) = (clang.to_path_buf(), TRIPLE_64);
+            let (headers, libraries) = (sysroot.join("include"), sysroot.join("lib").join(triple));
+            Ok(Self { clang, version, archiver, prefix, triple, headers, libraries })
+        })
+    }
+
+    fn first(
+        paths: &SearchPaths,
+        complete: impl Fn(&Path) -> Result<Self, &'static str>,
+    ) -> Result<Self, Missing> {
         let mut problems = Vec::new();
         for clang in paths.compilers() {
-            match Self::for_clang(&clang, paths) {
+            match complete(&clang) {
                 Ok(tools) => return Ok(tools),
                 Err(part) => problems.push(format!("{} lacks {part}", clang.display())),
             }
@@ -137,23 +168,35 @@ impl Tools {
 
     /// Finds the tools that belong to `clang`. The error names the missing part.
     fn for_clang(clang: &Path, paths: &SearchPaths) -> Result<Self, &'static str> {
-        let real = fs::canonicalize(clang).map_err(|_absent| "an executable file")?;
-        let prefix = real.ancestors().nth(2).ok_or("an installation folder")?;
-        if !prefix.join("bin/wasm-ld").exists() {
-            return Err("`wasm-ld` (lld)");
-        }
+        let prefix = &installation(clang)?;
         let version = version(prefix).ok_or("a wasm32 runtime library (libclang-rt-dev-wasm32)")?;
         let bundled = [prefix.join("share/wasi-sysroot")];
         let roots = bundled.into_iter().chain(SYSROOTS.map(PathBuf::from));
         let (triple, headers, libraries) =
             roots.filter_map(|root| library(&root)).next().ok_or("a C library (wasi-libc)")?;
         let archiver = paths.archiver(prefix, version).ok_or("an `ar` (binutils or llvm)")?;
-        let (clang, prefix) = (clang.to_path_buf(), prefix.to_path_buf());
+        let (clang, prefix) = (clang.to_path_buf(), prefix.clone());
         Ok(Self { clang, version, archiver, prefix, triple, headers, libraries })
     }
 
+    /// The command that runs clang. For 64-bit programs, it does so through this executable.
+    ///
+    /// # Errors
+    /// If the executable's path is unknown.
+    #[doc(hidden)]
+    pub fn clang_command(&self) -> io::Result<Command> {
+        if Abi::of(self.triple) == Abi::Ilp32 {
+            return Ok(Command::new(&self.clang));
+        }
+        let mut command = Command::new(env::current_exe()?);
+        command.arg(WIDENING_SUBCOMMAND).arg(&self.clang);
+        Ok(command)
+    }
+
     /// The `llvm-nm` that belongs to the archiver. GNU `nm` cannot read our objects.
-    pub(super) fn nm(&self) -> Option<PathBuf> {
+    #[doc(hidden)]
+    #[must_use]
+    pub fn nm(&self) -> Option<PathBuf> {
         let suffix = name(&self.archiver).strip_prefix("llvm-ar")?.to_owned();
         Some(self.archiver.with_file_name(format!("llvm-nm{suffix}"))).filter(|it| it.is_file())
     }
@@ -171,6 +214,18 @@ impl Tools {
     }
 }
 
+/// The folder that `clang` and its linker are installed in. The error names the missing part.
+fn installation(clang: &Path) -> Result<PathBuf, &'static str> {
+    let real = fs::canonicalize(clang).map_err(|_absent| "an executable file")?;
+    let prefix = real.ancestors().nth(2).ok_or("an installation folder")?;
+    if prefix.join("bin/wasm-ld").exists() { Ok(prefix.to_owned()) } else { Err("`wasm-ld` (lld)") }
+}
+
+/// The major version in the name of one of clang's resource folders.
+fn major_version(folder: &Path) -> Option<u32> {
+    name(folder).split('.').next()?.parse().ok()
+}
+
 /// The version of the clang in `prefix`, if its builtins library for WASI is installed.
 fn version(prefix: &Path) -> Option<u32> {
     let is_for_wasi = |folder: &PathBuf| {
@@ -180,7 +235,7 @@ fn version(prefix: &Path) -> Option<u32> {
     let versions = entries(&prefix.join("lib/clang")).into_iter();
     let mut complete =
         versions.filter(|version| entries(&version.join("lib")).iter().any(is_for_wasi));
-    name(&complete.next()?).split('.').next()?.parse().ok()
+    major_version(&complete.next()?)
 }
 
 /// Finds a C library for WASI in `root`. Returns its triple, header folder and library folder.

@@ -16,9 +16,18 @@ const HEADER: &str = include_str!("../../../toolchain/libc/tests/alone.h");
 const CALLS: &str = include_str!("../../../toolchain/libc/tests/alone.txt");
 
 pub(crate) fn every_library_function_works_alone() -> Result<(), String> {
+    run_all("-m64")
+}
+
+pub(crate) fn every_library_function_works_alone_with_m32() -> Result<(), String> {
+    run_all("-m32")
+}
+
+/// The list of functions always comes from the 32-bit library, which is an archive of its own.
+fn run_all(abi: &str) -> Result<(), String> {
     let folder = Folder::new()?;
     folder.write("alone.h", HEADER);
-    folder.manyhands("cc -fno-builtin -c -x c-header alone.h -o alone.pch");
+    folder.manyhands(&format!("cc {abi} -fno-builtin -c -x c-header alone.h -o alone.pch"));
     let functions = functions(&folder)?;
     assert!(functions["strtod"] && !functions["rand"], "{functions:?}");
     let calls = calls();
@@ -31,11 +40,13 @@ pub(crate) fn every_library_function_works_alone() -> Result<(), String> {
     // The short run covers the functions that may depend on linker wrapping, and the parsers.
     let is_short = |name: &str| name == "atol" || name.starts_with("strto");
     let names = functions.iter().filter(|(it, wraps)| campaign_size(**wraps || is_short(it), true));
+    // The 64-bit library has other internal functions.
+    let names = names.filter(|(name, _)| abi == "-m32" || is_public(name));
     let (queue, failures) = (Mutex::new(names.map(|(name, _)| name)), Mutex::new(Vec::new()));
     let next = || queue.lock().unwrap().next();
     let work = || {
         while let Some(name) = next() {
-            let failure = run_alone(&folder, name, calls.get(name.as_str()).copied()).err();
+            let failure = run_alone(&folder, abi, name, calls.get(name.as_str()).copied()).err();
             failures.lock().unwrap().extend(failure);
         }
     };
@@ -61,7 +72,7 @@ fn functions(folder: &Folder) -> Result<BTreeMap<String, bool>, String> {
     if !dump.is_file() {
         return Err("llvm-objdump is not installed".into());
     }
-    let archive = folder.manyhands("cc -print-file-name=libmanyhands-posix.a");
+    let archive = folder.manyhands("cc -m32 -print-file-name=libmanyhands-posix.a");
     let listing = Command::new(dump).args(["--syms", archive.trim()]).output().unwrap().stdout;
     let mut functions = BTreeMap::new();
     for object in str::from_utf8(&listing).unwrap().split("libmanyhands-posix.a(") {
@@ -89,11 +100,11 @@ fn program(line: &str) -> (String, i32) {
 }
 
 /// A function of the compiler's ABI has no `call`: the program only takes its address.
-fn run_alone(folder: &Folder, name: &str, call: Option<&str>) -> Result<(), String> {
+fn run_alone(folder: &Folder, abi: &str, name: &str, call: Option<&str>) -> Result<(), String> {
     let (body, status) = call.map_or_else(|| (format!("LINK({name})"), 0), program);
     folder.write(&format!("{name}.c"), &body);
     let libraries = if call.is_none() { "-lc++ -lc++abi" } else { "" };
-    let build = format!("$M cc -w -fno-builtin -include-pch alone.pch {name}.c {libraries}");
+    let build = format!("$M cc {abi} -w -fno-builtin -include-pch alone.pch {name}.c {libraries}");
     let run = format!("$M cc-run ../{name}.wasm </dev/null");
     let script = format!("{build} -o {name}.wasm\nmkdir {name}.run\ncd {name}.run\n{run}");
     match folder.shell(&script) {

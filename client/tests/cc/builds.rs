@@ -55,6 +55,30 @@ pub(crate) fn tentative_definitions_are_merged() -> Result<(), String> {
     Ok(())
 }
 
+pub(crate) fn calls_without_a_prototype_are_adapted_across_files() -> Result<(), String> {
+    let folder = Folder::new()?;
+    folder.write(
+        "other.c",
+        r#"#include <stdarg.h>
+        #include <stdio.h>
+        void say(const char *format, ...) {
+            va_list values;
+            va_start(values, format);
+            vprintf(format, values);
+        }
+        long twice(long number, long *absent) { return absent ? 0 : 2 * number; }"#,
+    );
+    folder.write("main.c", r#"int main() { say("%d %d %g %s", twice(21, 0), 7, 0.5, "end"); }"#);
+    for options in ["-O2", "-O2 -s", "-O2 -fno-lto", "-O0"] {
+        let script = format!("$M cc -w {options} main.c other.c; $M cc-run a.out");
+        assert_eq!(folder.shell(&script), (0, "42 7 0.5 end".to_owned()), "{options}");
+    }
+    // `configure` finds functions by linking such a call.
+    folder.write("probe.c", "char absent();\nint main() { return absent(); }");
+    folder.expect("$M cc probe.c", 1, "undefined symbol: absent");
+    Ok(())
+}
+
 pub(crate) fn stale_native_objects_are_reported() -> Result<(), String> {
     let folder = Folder::new()?;
     folder.needs("make gcc")?;
@@ -154,14 +178,20 @@ pub(crate) fn code_that_assumes_a_64_bit_long_is_fixed_or_reported() -> Result<(
             show(big);
         }"#,
     );
-    assert_eq!(folder.shell("$M cc -w formats.c -o formats"), (0, String::new()));
-    assert_eq!(folder.manyhands("cc-run formats"), "  5000000000|1|-1|1|5000000000\n");
+    for abi in ["-m64", "-m32"] {
+        assert_eq!(
+            folder.shell(&format!("$M cc {abi} -w formats.c -o formats")),
+            (0, String::new())
+        );
+        assert_eq!(folder.manyhands("cc-run formats"), "  5000000000|1|-1|1|5000000000\n");
+    }
     let in_macro = "#define SHOW(n) printf(\"%ld\", n)\nint main(void) { SHOW(1LL); }";
     folder.write("macro.c", &format!("#include <stdio.h>\n{in_macro}"));
-    folder.expect("$M cc --run sh -c 'gcc -w -c macro.c 2>/dev/null'", 0, "wrong numbers");
+    folder.expect("$M cc -m32 --run sh -c 'gcc -w -c macro.c 2>/dev/null'", 0, "wrong numbers");
     folder.write("pointer.c", "#include <time.h>\nint main(void) { long now; time(&now); }");
-    folder.expect("$M cc -w -c pointer.c", 1, "pointer to `long`");
+    folder.expect("$M cc -m32 -w -c pointer.c", 1, "pointer to `long`");
     folder.expect("test -e pointer.o", 1, "");
+    assert_eq!(folder.shell("$M cc -w -c macro.c pointer.c"), (0, String::new()));
     Ok(())
 }
 

@@ -3,6 +3,7 @@
 //! Without a WebAssembly compiler, the tests are reported as ignored, with the missing tool.
 #![expect(clippy::unwrap_used, reason = "test helpers may panic")]
 
+mod abi;
 mod alone;
 mod builds;
 mod output;
@@ -15,7 +16,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, ExitCode, Output};
 
 use manyhands::cc::tools::{SearchPaths, Tools};
-use manyhands_test_support::trial::needs_libcxx;
+use manyhands_test_support::trial::needs_sysroot;
 
 use crate::builds::{
     build_tools_get_inputs_and_keep_outputs, code_that_assumes_a_64_bit_long_is_fixed_or_reported,
@@ -26,7 +27,14 @@ use crate::builds::{
 
 fn main() -> ExitCode {
     manyhands_test_support::run_trials!(
+        abi::mixed_objects_are_refused_with_advice,
+        abi::m32_applies_to_a_whole_build,
+        abi::step_program_needs_no_change,
+        abi::whole_cxx_library_is_there,
+        abi::check_names_calls_that_depend_on_argument_order,
+        abi::sysroot_is_installed_from_its_release_file,
         alone::every_library_function_works_alone,
+        alone::every_library_function_works_alone_with_m32,
         output::invalid_module_is_reported_and_not_written,
         output::killed_link_keeps_the_previous_program,
         output::dependency_file_names_the_program,
@@ -45,6 +53,7 @@ fn main() -> ExitCode {
         installed_wasm_opt_is_not_run,
         build_tools_get_inputs_and_keep_outputs,
         legacy_code_that_gcc_accepts_compiles,
+        builds::calls_without_a_prototype_are_adapted_across_files,
         code_that_assumes_a_64_bit_long_is_fixed_or_reported,
         stale_native_objects_are_reported,
         tentative_definitions_are_merged,
@@ -62,6 +71,7 @@ impl Folder {
     /// Creates the folder, or returns the missing compiler tool as an error.
     fn new() -> Result<Self, String> {
         Tools::find(&SearchPaths::detect()).map_err(|missing| missing.to_string())?;
+        needs_sysroot(env!("CARGO_BIN_EXE_manyhands"))?;
         Ok(Self(tempfile::tempdir().unwrap()))
     }
 
@@ -101,7 +111,9 @@ impl Folder {
 
     /// Creates the cache folder `cache`, with the compiled sysroots but no installed libraries.
     fn share_sysroot(&self) {
-        let script = r#"$M cc --version
+        let script = r#"$M cc -m32 --version
+            mkdir -p cache/manyhands/cc
+            ln -s "${XDG_CACHE_HOME:-$HOME/.cache}"/manyhands/cc/sysroot-*/ cache/manyhands/cc
             for sysroot in "${XDG_CACHE_HOME:-$HOME/.cache}"/manyhands/cc/????????????????/; do
                 copy=cache/manyhands/cc/$(basename "$sysroot")
                 mkdir -p "$copy"
@@ -170,6 +182,8 @@ fn check_compares_a_c_program_with_its_native_build() -> Result<(), String> {
     folder.write("a.c", source);
     folder.run("gcc", "-DREAL=double a.c -o native");
     folder.manyhands("cc -O2 -DREAL=double a.c -o program.wasm");
+    folder.expect("$M check job.toml --native native", 0, "the native results are identical");
+    folder.manyhands("cc -m32 -O2 -DREAL=double a.c -o program.wasm");
     let (code, report) = folder.shell("$M check job.toml --native native");
     for part in ["unit 0    identical", "native   10000000000", "sandbox  1410065408"] {
         assert!(code == 1 && report.contains(part), "{report}");
@@ -209,7 +223,6 @@ fn cxx_program_uses_the_standard_library() -> Result<(), String> {
 
 fn threaded_program_resumes_from_a_checkpoint() -> Result<(), String> {
     let folder = Folder::new()?;
-    needs_libcxx(env!("CARGO_BIN_EXE_manyhands"))?;
     let pool = include_str!("../../../toolchain/libc/tests/native/threads_pool.cc");
     folder.write("pool.cc", &pool.replace("i < 20000", "i < 500000"));
     folder.manyhands("c++ -std=c++17 -o pool.wasm pool.cc");

@@ -27,11 +27,15 @@ pub(crate) fn own_definition_is_called_directly() -> Result<(), String> {
     let folder = Folder::new()?;
     folder.write("own.c", DEFINITIONS);
     folder.write("main.c", CALLER);
-    let library = "$M cc -w -c own.c; $M cc --run -- sh -c '$AR rc libown.a own.o'";
-    folder.expect(library, 0, "");
-    for inputs in ["-O0 own.c", "-O2 own.c", "-L. -lown"] {
-        let script = format!("$M cc -w main.c {inputs} -o main >printed; test ! -s printed");
-        folder.expect(&format!("{script}; $M cc-run main 21"), 0, "7 21 own 9 d ok");
+    for abi in ["-m64", "-m32"] {
+        let library =
+            format!("$M cc {abi} -w -c own.c; $M cc --run -- sh -c '$AR rc libown.a own.o'");
+        folder.expect(&library, 0, "");
+        for inputs in ["-O0 own.c", "-O2 own.c", "-L. -lown"] {
+            let script =
+                format!("$M cc {abi} -w main.c {inputs} -o main >printed; test ! -s printed");
+            folder.expect(&format!("{script}; $M cc-run main 21"), 0, "7 21 own 9 d ok");
+        }
     }
     Ok(())
 }
@@ -44,7 +48,10 @@ pub(crate) fn own_wrapper_replaces_ours_with_a_warning() -> Result<(), String> {
         void *__wrap_malloc(size_t size) { return __real_malloc(last = size); }
         int main(void) { void *volatile memory = malloc(42); return memory ? last : 0; }";
     folder.write("main.c", program);
-    folder.expect("$M cc main.c -Wl,--wrap=malloc -o main", 0, "`__real_malloc` is wasi-libc's");
+    let build = "$M cc main.c -Wl,--wrap=malloc -o main";
+    folder.expect(&format!("{build} -m32"), 0, "`__real_malloc` is wasi-libc's");
     folder.expect("$M cc-run main", 42, "");
+    // The 64-bit library does not use the option itself.
+    assert_eq!(folder.shell(&format!("{build}; $M cc-run main")), (42, String::new()));
     Ok(())
 }

@@ -14,7 +14,7 @@ pub(crate) fn libcxx_is_needed_only_by_programs_that_use_it() -> Result<(), Stri
     folder.share_sysroot();
     let manyhands = |line: &str| format!("XDG_CACHE_HOME=$PWD/cache $M {line}");
     folder.write("plain.cc", "#include <iostream>\nint main() { std::cout << 1; }");
-    folder.expect(&manyhands("c++ plain.cc -o before"), 0, "");
+    folder.expect(&manyhands("c++ -m32 plain.cc -o before"), 0, "");
     folder.expect("test -e cache/manyhands/cc/libcxx-*", 1, "");
 
     folder.expect(
@@ -25,14 +25,14 @@ pub(crate) fn libcxx_is_needed_only_by_programs_that_use_it() -> Result<(), Stri
     // A damaged copy of the sources is replaced.
     folder.expect("mkdir -p cache/manyhands/cc/libcxx-22.1.8/libcxx", 0, "");
     folder.expect(&manyhands(&format!("cc --install libc++ --from '{wheel}'")), 0, "is installed");
-    folder.expect(&manyhands("c++ plain.cc -o after"), 0, "");
+    folder.expect(&manyhands("c++ -m32 plain.cc -o after"), 0, "");
     assert_eq!(code_of(&folder, "before"), code_of(&folder, "after"));
 
     // As after an upgrade: the sources are cached, and the new sysroot lacks their archive.
     folder.expect("rm -r cache/manyhands/cc/????????????????/libcxx", 0, "");
     let program = "#include <future>\nint main() { return std::async([] { return 7; }).get(); }";
     folder.write("future.cc", program);
-    folder.expect(&manyhands("c++ future.cc -o future"), 0, "");
+    folder.expect(&manyhands("c++ -m32 future.cc -o future"), 0, "");
     folder.expect("$M cc-run future", 7, "");
     Ok(())
 }

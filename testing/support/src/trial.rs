@@ -32,7 +32,23 @@ pub fn pinned_source(name: &str) -> Result<String, String> {
     Ok(String::from_utf8(output.stdout).unwrap().trim_end().to_owned())
 }
 
-/// Installs the downloaded parts of libc++ for `manyhands`, or says why that is impossible here.
+/// Installs the 64-bit sysroot for `manyhands`, or says why that is impossible here. It is built
+/// from source only if `MANYHANDS_SOURCES` allows downloads.
+pub fn needs_sysroot(manyhands: &str) -> Result<(), String> {
+    let may_download = std::env::var_os("MANYHANDS_SOURCES").is_some();
+    let mut install = Command::new(manyhands);
+    install.args(["cc", "--install", "sysroot"]).args((!may_download).then_some("--from=none"));
+    let output = install.output().unwrap();
+    assert!(
+        output.status.success() || !may_download,
+        "{}",
+        String::from_utf8_lossy(&output.stderr)
+    );
+    let reason = "the sysroot is not installed, and MANYHANDS_SOURCES names no folder for sources";
+    output.status.success().then_some(()).ok_or_else(|| reason.to_owned())
+}
+
+/// Installs the parts of libc++ that `-m32` downloads, or says why that is impossible here.
 pub fn needs_libcxx(manyhands: &str) -> Result<(), String> {
     let supplied = pinned_source("libcxx").map(|wheel| format!("--from={wheel}"));
     let mut install = Command::new(manyhands);

@@ -10,6 +10,7 @@ use std::{env, fs};
 
 use manyhands_console::failure::Failure;
 use manyhands_console::terminal::Terminal;
+use manyhands_toolchain::abi::Abi;
 use manyhands_toolchain::arguments::output;
 use manyhands_toolchain::common_symbols;
 use manyhands_toolchain::diagnostics::{FIX_IT, Findings};
@@ -51,8 +52,8 @@ pub(super) fn run(compiler: &Compiler, arguments: &[OsString]) -> Result<ExitCod
     let can_repeat = !arguments.iter().any(|it| it == "-");
     let intercepted = Intercepted::parse(arguments, compiler.target().sysroot)?;
     let attempt = |arguments: &[OsString]| match &intercepted {
-        Some(intercepted) => Run::traced(compiler.clang(), arguments, intercepted),
-        None => Run::execute(compiler.clang(), arguments),
+        Some(intercepted) => Run::traced(compiler, arguments, intercepted),
+        None => Run::execute(compiler.tools.clang_command()?, arguments, compiler.abi()),
     };
     let mut run = attempt(arguments)?;
     let scratch = tempfile::tempdir()?;
@@ -100,8 +101,16 @@ pub(super) fn run(compiler: &Compiler, arguments: &[OsString]) -> Result<ExitCod
 
 /// Warns about options whose effect on a native program's results cannot be reproduced: once at the
 /// end of a build under `--run`, and otherwise when linking.
-pub(super) fn warn_about_options(args: &[OsString], is_link: bool) {
-    for text in dialect::caveats(args).into_iter().map(|it| format!("warning: {it}")) {
+pub(super) fn warn_about_options(compiler: &Compiler, args: &[OsString], is_link: bool) {
+    let mut caveats = dialect::caveats(args);
+    if compiler.is_fallback && !is_feature_test(args) {
+        caveats.push(
+            "`long` and pointers have 32 bits, because 64-bit programs need clang 22 or newer; \
+             install that, or pass -m32"
+                .to_owned(),
+        );
+    }
+    for text in caveats.into_iter().map(|it| format!("warning: {it}")) {
         if !Entry::Warning(text.clone()).record() && is_link {
             show(&text);
         }
@@ -130,16 +139,21 @@ impl Run {
         Entry::Compiled(has_succeeded || is_feature_test).record();
     }
 
-    fn traced(mut clang: Command, arguments: &[OsString], names: &Intercepted) -> io::Result<Self> {
+    fn traced(
+        compiler: &Compiler,
+        arguments: &[OsString],
+        names: &Intercepted,
+    ) -> io::Result<Self> {
         let (mut file, mut output) = (tempfile::tempfile()?, Vec::new());
+        let mut clang = compiler.tools.clang_command()?;
         clang.args(names.trace_options()).stdout(file.try_clone()?);
-        let run = Self::execute(clang, arguments)?;
+        let run = Self::execute(clang, arguments, compiler.abi())?;
         file.rewind()?;
         file.read_to_end(&mut output)?;
         Ok(Self { trace: names.read(&output), ..run })
     }
 
-    fn execute(mut clang: Command, arguments: &[OsString]) -> io::Result<Self> {
+    fn execute(mut clang: Command, arguments: &[OsString], abi: Abi) -> io::Result<Self> {
         clang.args(["--start-no-unused-arguments", "-fdiagnostics-parseable-fixits"]);
         let is_plain =
             env::var_os("NO_COLOR").is_some() || env::var("TERM").is_ok_and(|it| it == "dumb");
@@ -149,7 +163,7 @@ impl Run {
         clang.arg("--end-no-unused-arguments").args(arguments);
         let mut child = clang.stderr(Stdio::piped()).spawn()?;
         let mut lines = BufReader::new(child.stderr.take().ok_or(io::ErrorKind::BrokenPipe)?);
-        let (mut findings, mut diagnostics) = (Findings::default(), Vec::new());
+        let (mut findings, mut diagnostics) = (Findings::new(abi), Vec::new());
         let mut line = Vec::new();
         while lines.by_ref().take(LINE_BYTES_MAX).read_until(b'\n', &mut line)? > 0 {
             findings.read(&String::from_utf8_lossy(&line));

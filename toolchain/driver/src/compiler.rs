@@ -3,13 +3,13 @@
 use std::env;
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
-use std::process::Command;
 
 use manyhands_console::failure::Failure;
+use manyhands_toolchain::abi::{Abi, M32_VARIABLE};
 use manyhands_toolchain::arguments::{Exceptions, Plan, Target};
 use manyhands_toolchain::library::Store;
 use manyhands_toolchain::tools::{SearchPaths, Tools};
-use manyhands_toolchain::{sysroot, wrappers};
+use manyhands_toolchain::{sysroot, sysroot64, wrappers};
 
 /// Forces WebAssembly exceptions, even if the sandbox does not support them.
 const EXCEPTIONS: &str = "-fwasm-exceptions";
@@ -23,27 +23,49 @@ pub(super) struct Compiler {
     pub(super) tools: Tools,
     exceptions: Exceptions,
     sysroot: PathBuf,
+    /// Whether it is 32-bit only because clang is too old.
+    pub(super) is_fallback: bool,
 }
 
 impl Compiler {
     pub(super) fn find(args: &[OsString]) -> Result<Self, Failure> {
-        let tools = Tools::find(&SearchPaths::detect()).map_err(Failure::failed)?;
+        Self::find_with(args, &[])
+    }
+
+    /// `release_files` are candidates for the 64-bit sysroot, if that is not installed yet.
+    pub(super) fn find_with(args: &[OsString], release_files: &[&Path]) -> Result<Self, Failure> {
+        let (paths, cache) = (SearchPaths::detect(), cache()?);
+        let whole_build = env::var_os(M32_VARIABLE).filter(|it| it == "1").map(|_| Abi::Ilp32);
+        if whole_build.or_else(|| Abi::requested(args)) == Some(Abi::Ilp32) {
+            return Self::find_32(args, &paths);
+        }
+        match Tools::find_64(&paths, &sysroot64::folder(&cache)) {
+            Ok(tools) => {
+                let sysroot = super::sysroot::ensure(&tools, &cache, release_files)?;
+                Ok(Self { tools, exceptions: Exceptions::Caught, sysroot, is_fallback: false })
+            }
+            Err(_missing) => Ok(Self { is_fallback: true, ..Self::find_32(args, &paths)? }),
+        }
+    }
+
+    fn find_32(args: &[OsString], paths: &SearchPaths) -> Result<Self, Failure> {
+        let tools = Tools::find(paths).map_err(Failure::failed)?;
         let is_forced = args.iter().any(|it| it == EXCEPTIONS);
         let is_supported =
             |program: &[u8]| is_forced || manyhands_prepare::prepare(program).is_ok();
         let exceptions = Exceptions::best(tools.version, is_supported);
         let sysroot = sysroot::ensure(&tools, exceptions, &cache()?).map_err(Failure::failed)?;
-        Ok(Self { tools, exceptions, sysroot })
+        Ok(Self { tools, exceptions, sysroot, is_fallback: false })
+    }
+
+    pub(super) fn abi(&self) -> Abi {
+        Abi::of(self.tools.triple)
     }
 
     pub(super) fn target(&self) -> Target<'_> {
-        let Self { tools, exceptions, sysroot } = self;
+        let Self { tools, exceptions, sysroot, .. } = self;
         let is_trial = env::var_os(TRIAL).is_some();
         Target { triple: tools.triple, sysroot, exceptions: *exceptions, is_trial }
-    }
-
-    pub(super) fn clang(&self) -> Command {
-        Command::new(&self.tools.clang)
     }
 
     /// The plan's arguments, plus options for the installed libraries.

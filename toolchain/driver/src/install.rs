@@ -16,7 +16,7 @@ use manyhands_toolchain::staging::create_once;
 
 use super::compiler::Compiler;
 use super::download::{self, FILE_BYTES_MAX, cannot_write, has_digest, read_verified};
-use super::libcxx;
+use super::{libcxx, sysroot};
 
 /// The caller's build variables, which must not affect a library that all builds share.
 const CLEARED: &str = "\
@@ -25,34 +25,91 @@ const CLEARED: &str = "\
 /// Machine code rather than bitcode, so that a program's link does not recompile the library.
 const FLAGS: &str = "-O2 -fno-lto";
 
-/// Installs the libraries that `arguments` specify, with a build environment of `variables`.
-pub(super) fn install(
-    arguments: &[OsString],
-    compiler: &Compiler,
-    store: &Store,
-    variables: &[Variable],
-) -> Result<ExitCode, Failure> {
-    let Request { libraries, has_libcxx, archives } = parse(arguments)?;
-    let terminal = Terminal::detect();
-    if has_libcxx {
-        let archive = libcxx::install(compiler, &archives)?;
-        terminal.note(&format!("{} is installed in {}", libcxx::NAME, archive.display()));
-    }
-    for library in libraries {
-        let Library { name, version, .. } = library;
-        let fill = |staging: &Path| {
-            check_unquoted(store.folder())?;
-            let archive = match archives.as_slice() {
-                [] => download_any(library, staging, terminal)?,
-                archives => read_matching(library, archives)?,
-            };
-            terminal.note(&format!("building {name} {version}"));
-            build(library, &archive, store, variables, staging)
+/// The parsed arguments of `--install`.
+#[derive(Default)]
+pub(super) struct Request<'a> {
+    libraries: Vec<&'static Library>,
+    has_libcxx: bool,
+    has_sysroot: bool,
+    /// The values of `--from`.
+    archives: Vec<&'a Path>,
+}
+
+impl<'a> Request<'a> {
+    pub(super) fn parse(arguments: &'a [OsString]) -> Result<Self, Failure> {
+        let usage = |problem: String| {
+            let names = LIBRARIES.iter().map(|it| it.name).chain([sysroot::NAME, libcxx::NAME]);
+            let names = names.collect::<Vec<_>>().join(", ");
+            Failure::bad_input(problem).hint(format!("available libraries: {names}"))
         };
-        let prefix = create_once(store.prefix(library), cannot_write, fill)?;
-        terminal.note(&format!("{name} {version} is installed in {}", prefix.display()));
+        let mut request = Self::default();
+        let mut rest = arguments.iter();
+        while let Some(argument) = rest.next() {
+            if argument == "--from" {
+                let archive =
+                    rest.next().ok_or_else(|| Failure::bad_input("--from needs a file"))?;
+                request.archives.push(Path::new(archive));
+            } else if let Some(archive) =
+                argument.to_str().and_then(|it| it.strip_prefix("--from="))
+            {
+                request.archives.push(Path::new(archive));
+            } else if argument == libcxx::NAME {
+                request.has_libcxx = true;
+            } else if argument == sysroot::NAME {
+                request.has_sysroot = true;
+            } else {
+                let library = LIBRARIES.iter().find(|it| argument == it.name);
+                let unknown = || usage(format!("unknown library `{}`", argument.display()));
+                request.libraries.push(library.ok_or_else(unknown)?);
+            }
+        }
+        if request.libraries.is_empty() && !request.has_libcxx && !request.has_sysroot {
+            return Err(usage("--install needs the name of a library".to_owned()));
+        }
+        Ok(request)
     }
-    Ok(ExitCode::SUCCESS)
+
+    pub(super) const fn is_only_libcxx(&self) -> bool {
+        self.has_libcxx && !self.has_sysroot && self.libraries.is_empty()
+    }
+
+    /// The candidates for the sysroot's release file.
+    pub(super) fn release_files(&self) -> &[&'a Path] {
+        if self.has_sysroot { &self.archives } else { &[] }
+    }
+
+    /// Installs the libraries, with a build environment of `variables`.
+    pub(super) fn install(
+        &self,
+        compiler: &Compiler,
+        store: &Store,
+        variables: &[Variable],
+    ) -> Result<ExitCode, Failure> {
+        let terminal = Terminal::detect();
+        if self.has_sysroot {
+            let folder = compiler.target().sysroot.display();
+            terminal.note(&format!("the {} is installed in {folder}", sysroot::NAME));
+        }
+        if self.has_libcxx {
+            let archive = libcxx::install(&Compiler::find(&["-m32".into()])?, &self.archives)?;
+            terminal.note(&format!("{} is installed in {}", libcxx::NAME, archive.display()));
+        }
+        for library in &self.libraries {
+            let Library { name, version, .. } = library;
+            let fill = |staging: &Path| {
+                check_unquoted(store.folder())?;
+                let archive = match self.archives.as_slice() {
+                    [] => download_any(library, staging, terminal)?,
+                    archives => read_matching(library, archives)?,
+                };
+                terminal.note(&format!("building {name} {version}"));
+                build(library, &archive, store, variables, staging)
+            };
+            let prefix = create_once(store.prefix(library), cannot_write, fill)?;
+            terminal.note(&format!("{name} {version} is installed in {}", prefix.display()));
+        }
+        Ok(ExitCode::SUCCESS)
+    }
 }
 
 /// The libraries' Makefiles do not quote paths, so `make install` would remove other files.
@@ -62,42 +119,6 @@ fn check_unquoted(folder: &Path) -> Result<(), Failure> {
     let problem =
         format!("cannot build in {}: make cannot handle {character:?} in a path", folder.display());
     Err(Failure::bad_input(problem).hint("set XDG_CACHE_HOME to a path without that character"))
-}
-
-/// The parsed arguments of `--install`.
-#[derive(Default)]
-struct Request<'a> {
-    libraries: Vec<&'static Library>,
-    has_libcxx: bool,
-    /// The values of `--from`.
-    archives: Vec<&'a Path>,
-}
-
-fn parse(arguments: &[OsString]) -> Result<Request<'_>, Failure> {
-    let usage = |problem: String| {
-        let names: Vec<_> = LIBRARIES.iter().map(|it| it.name).chain([libcxx::NAME]).collect();
-        Failure::bad_input(problem).hint(format!("available libraries: {}", names.join(", ")))
-    };
-    let mut request = Request::default();
-    let mut rest = arguments.iter();
-    while let Some(argument) = rest.next() {
-        if argument == "--from" {
-            let archive = rest.next().ok_or_else(|| Failure::bad_input("--from needs a file"))?;
-            request.archives.push(Path::new(archive));
-        } else if let Some(archive) = argument.to_str().and_then(|it| it.strip_prefix("--from=")) {
-            request.archives.push(Path::new(archive));
-        } else if argument == libcxx::NAME {
-            request.has_libcxx = true;
-        } else {
-            let library = LIBRARIES.iter().find(|it| argument == it.name);
-            let unknown = || usage(format!("unknown library `{}`", argument.display()));
-            request.libraries.push(library.ok_or_else(unknown)?);
-        }
-    }
-    if request.libraries.is_empty() && !request.has_libcxx {
-        return Err(usage("--install needs the name of a library".to_owned()));
-    }
-    Ok(request)
 }
 
 /// Downloads the first available source archive of `library`.
@@ -158,10 +179,10 @@ fn build(
     );
     let mut shell = Command::new("sh");
     shell.args(["-exc", &format!("{unpack}\n{}", library.recipe)]).current_dir(staging);
+    shell.envs(variables.iter().cloned()).envs([("CFLAGS", FLAGS), ("CXXFLAGS", FLAGS)]);
     for name in CLEARED.split_whitespace() {
         shell.env_remove(name);
     }
-    shell.envs(variables.iter().cloned()).envs([("CFLAGS", FLAGS), ("CXXFLAGS", FLAGS)]);
     shell.env("PREFIX", &prefix).env("DESTDIR", &root).env("AUTOCONF_OPTIONS", autoconf);
     shell.env("MAKEFLAGS", env::var("MAKEFLAGS").unwrap_or_else(|_| format!("-j{cores}")));
     let status = shell.stdin(Stdio::null()).stdout(log.try_clone()?).stderr(log).status()?;
@@ -202,7 +223,7 @@ mod tests {
     fn only_known_libraries_are_accepted() {
         let count = |line: &str| {
             let arguments: Vec<_> = line.split_whitespace().map(OsString::from).collect();
-            parse(&arguments).ok().map(|it| (it.libraries.len(), it.archives.len()))
+            Request::parse(&arguments).ok().map(|it| (it.libraries.len(), it.archives.len()))
         };
         assert_eq!(count("zlib --from a gmp --from=b"), Some((2, 2)));
         assert_eq!(count("libc++ --from a"), Some((0, 1)));

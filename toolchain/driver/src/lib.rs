@@ -12,15 +12,18 @@ mod libcxx;
 mod output;
 mod overrides;
 mod setup;
+mod sysroot;
 mod trial;
+mod widening;
 
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
-use std::process::ExitCode;
+use std::process::{Command, ExitCode};
 use std::{env, fs};
 
 use clap::Args;
 use manyhands_console::failure::Failure;
+use manyhands_toolchain::abi::{Abi, WIDENING_SUBCOMMAND};
 use manyhands_toolchain::arguments::{Language, NO_LTO, Plan, module, plan};
 use manyhands_toolchain::fortran::{self, blocks};
 use manyhands_toolchain::tools::SearchPaths;
@@ -41,19 +44,19 @@ pub struct Cc {
     /// Run a build command, such as `make`, with this compiler instead of gcc and g++
     #[arg(long, value_name = "COMMAND", num_args = 1..)]
     run: Vec<OsString>,
-    /// Build and install libraries for all later builds: zlib, gmp, gsl, fftw, libc++
+    /// Build and install libraries for all later builds: zlib, gmp, gsl, fftw, sysroot, libc++
     #[arg(long, value_name = "LIBRARY", num_args = 1..)]
     install: Vec<String>,
-    /// With --install: use this source archive instead of downloading it
+    /// With --install: use this archive instead of downloading it
     #[arg(long, value_name = "ARCHIVE")]
     from: Vec<PathBuf>,
     /// Print CC, CXX, AR and other variables for `configure`, CMake and Meson, as shell commands
     #[arg(long)]
     print_env: bool,
-    /// Make `manyhands check` report overflows of `long`, bad float casts and null dereferences
+    /// Make `manyhands check` report null and wild pointers, and bad casts of floats
     #[arg(long)]
     sanitize: bool,
-    /// Arguments for clang
+    /// Arguments for clang; -m32 selects 32-bit pointers and `long`
     #[arg(value_name = "ARGS", trailing_var_arg = true, allow_hyphen_values = true)]
     arguments: Vec<OsString>,
 }
@@ -71,6 +74,8 @@ pub enum Call {
     Help,
     /// Run a test program that a build has compiled.
     Try(Vec<OsString>),
+    /// Run clang for a 64-bit program.
+    Clang(Vec<OsString>),
 }
 
 impl Call {
@@ -95,6 +100,7 @@ impl Call {
             "c++" => Some(Self::Compile(Language::Cxx, args)),
             "f77" => Some(Self::Fortran(args)),
             trial::RUN => Some(Self::Try(args)),
+            WIDENING_SUBCOMMAND => Some(Self::Clang(args)),
             _ => None,
         }
     }
@@ -110,23 +116,28 @@ impl Call {
                 Ok(ExitCode::SUCCESS)
             }
             Self::Try(arguments) => trial::run_trial(&arguments),
+            Self::Clang(arguments) => widening::run(&arguments),
         }
     }
 }
 
 fn compile(language: Language, args: &[OsString]) -> Result<ExitCode, Failure> {
-    let compiler = Compiler::find(args)?;
     let sanitize = env::var_os(sanitizer::VARIABLE).filter(|it| it == "1");
     let args = &[args, sanitize.map(|_| sanitizer::OPTION.into()).as_slice()].concat();
     let args = &response_file::expanded(args);
-    clang::warn_about_options(args, module(args).is_some());
+    let compiler = Compiler::find(args)?;
+    clang::warn_about_options(&compiler, args, module(args).is_some());
     let uses_fcommon = args.iter().rfind(|it| *it == "-fcommon" || *it == "-fno-common");
     let uses_fcommon = uses_fcommon.is_some_and(|it| it == "-fcommon");
-    let args = &dialect::as_gcc(language, compiler.tools.version, args).map_err(Failure::failed)?;
+    let args = &dialect::as_gcc_for(compiler.abi(), language, compiler.tools.version, args)
+        .map_err(Failure::failed)?;
     let plan = plan(language, args, compiler.target()).map_err(Failure::failed)?;
     let mut arguments = compiler.arguments(&plan)?;
     if uses_fcommon && language == Language::C {
-        arguments.extend(clang::weak_globals(compiler.clang(), &arguments)?);
+        arguments.extend(match compiler.abi() {
+            Abi::Lp64 => vec!["-fcommon".into()],
+            Abi::Ilp32 => clang::weak_globals(Command::new(&compiler.tools.clang), &arguments)?,
+        });
     }
     let output = Output::new(args)?;
     arguments.extend(output.iter().flat_map(Output::options));

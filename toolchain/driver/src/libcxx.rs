@@ -1,4 +1,4 @@
-//! Adds the parts of libc++ that distributions leave out for WASI: futures, shared mutexes,
+//! For `-m32`, adds the parts of libc++ that distributions leave out: futures, shared mutexes,
 //! barriers and file system operations. Their sources are downloaded when a link first needs them.
 
 use std::ffi::OsString;
@@ -7,6 +7,7 @@ use std::path::{Path, PathBuf};
 
 use manyhands_console::failure::Failure;
 use manyhands_console::terminal::Terminal;
+use manyhands_toolchain::abi::Abi;
 use manyhands_toolchain::staging::create_once;
 use manyhands_toolchain::sysroot;
 
@@ -52,7 +53,8 @@ const SYMBOLS: [&str; 7] = [
 pub(super) fn is_needed(compiler: &Compiler, arguments: &[OsString], diagnostics: &str) -> bool {
     // A parallel link may have installed the archive since this link started.
     let archive = sysroot::libcxx_archive(compiler.target());
-    compiler.tools.version == CLANG_VERSION
+    compiler.abi() == Abi::Ilp32
+        && compiler.tools.version == CLANG_VERSION
         && !arguments.contains(&archive.into())
         && diagnostics.lines().any(reports_missing_part)
 }

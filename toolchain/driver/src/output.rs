@@ -9,7 +9,7 @@ use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
 
 use manyhands_console::failure::Failure;
-use manyhands_passes::{resumable, serial};
+use manyhands_passes::{adapters, argument_order, memory32, resumable, serial};
 use manyhands_prepare::Refusal;
 use manyhands_toolchain::arguments::{Plan, module};
 use manyhands_toolchain::dialect::is_feature_test;
@@ -97,10 +97,13 @@ impl<'a> Output<'a> {
     }
 }
 
-/// The single-threaded form of a linked module, validated. A valid module that workers would refuse
-/// gets only a warning, because a later tool may change it.
+/// The 32-bit, single-threaded form of a linked module, validated. A valid module that workers
+/// would refuse gets only a warning, because a later tool may change it.
 fn lowered(linked: Vec<u8>, is_for_grid: bool) -> Result<Vec<u8>, Refusal> {
-    let module = serial::lower(&linked)?.unwrap_or(linked);
+    let module = argument_order::resolve(&linked)?.unwrap_or(linked);
+    let module = adapters::link(&module)?.unwrap_or(module);
+    let module = memory32::lower(&module)?.unwrap_or(module);
+    let module = serial::lower(&module)?.unwrap_or(module);
     match manyhands_prepare::validate(&module) {
         Err(invalid @ Refusal::Invalid { .. }) => return Err(invalid),
         Err(refusal) if is_for_grid => {

@@ -6,63 +6,86 @@ use std::io::{self, Write as _};
 use std::process::ExitCode;
 
 use manyhands_console::failure::Failure;
+use manyhands_toolchain::abi::M32_VARIABLE;
 use manyhands_toolchain::environment::Environment;
 use manyhands_toolchain::library::Store;
 use manyhands_toolchain::sanitizer;
 
+use super::build;
 use super::compiler::{Compiler, cache};
-use super::{build, install};
+use super::install::Request;
 
 pub(super) const HELP: &str = "--help";
+
+/// The options that may precede a setup option, with the variables that apply them to a build.
+const MODIFIERS: [(&str, &str); 2] =
+    [(sanitizer::OPTION, sanitizer::VARIABLE), ("-m32", M32_VARIABLE)];
 
 /// A setup option with its arguments.
 #[derive(Debug, PartialEq, Eq)]
 #[expect(unnameable_types, reason = "callers only pass it on")]
-pub enum Setup {
-    PrintEnv { sanitize: bool },
-    Run { sanitize: bool, command: Vec<OsString> },
+pub struct Setup {
+    /// The [`MODIFIERS`] that precede the option.
+    modifiers: Vec<OsString>,
+    action: Action,
+}
+
+#[derive(Debug, PartialEq, Eq)]
+enum Action {
+    PrintEnv,
+    Run(Vec<OsString>),
     Install(Vec<OsString>),
 }
 
 impl Setup {
-    /// The option must come first, or after `--sanitize`: other arguments are clang's.
+    /// Only modifiers may precede the option: other arguments are clang's.
     pub(super) fn parse(arguments: &[OsString]) -> Option<Self> {
-        let sanitize = arguments.first()? == sanitizer::OPTION;
-        let (option, rest) = arguments[usize::from(sanitize)..].split_first()?;
-        match option.to_str()? {
-            "--print-env" if rest.is_empty() => Some(Self::PrintEnv { sanitize }),
+        let is_modifier = |it: &OsString| MODIFIERS.iter().any(|(option, _)| it == option);
+        let (modifiers, arguments) =
+            arguments.split_at(arguments.iter().position(|it| !is_modifier(it))?);
+        let (option, rest) = arguments.split_first()?;
+        let action = match option.to_str()? {
+            "--print-env" if rest.is_empty() => Action::PrintEnv,
             // A `--help` after the command's name belongs to that command.
-            "--run" if rest != [HELP] => Some(Self::Run { sanitize, command: rest.to_vec() }),
+            "--run" if rest != [HELP] => Action::Run(rest.to_vec()),
             "--install" | "--from" if !rest.contains(&HELP.into()) => {
-                let others = arguments.iter().filter(|it| *it != "--install");
-                Some(Self::Install(others.cloned().collect()))
+                Action::Install(arguments.iter().filter(|it| *it != "--install").cloned().collect())
             }
-            _ => None,
-        }
+            _ => return None,
+        };
+        Some(Self { modifiers: modifiers.to_vec(), action })
     }
 
     pub(super) fn run(self) -> Result<ExitCode, Failure> {
-        // This also builds the sysroot, before a parallel build needs it.
-        let (compiler, cache) = (Compiler::find(&[])?, cache()?);
+        let request = match &self.action {
+            Action::Install(arguments) => Request::parse(arguments)?,
+            Action::PrintEnv | Action::Run(_) => Request::default(),
+        };
+        let mut options = self.modifiers.clone();
+        // Only 32-bit programs use libc++.
+        options.extend(request.is_only_libcxx().then(|| "-m32".into()));
+        // This also installs the sysroot, before a parallel build needs it.
+        let (compiler, cache) = (Compiler::find_with(&options, request.release_files())?, cache()?);
         let tools = &compiler.tools;
         let environment =
             Environment { program: env::current_exe()?, folder: cache.join("environment") };
-        match self {
-            Self::PrintEnv { sanitize } => {
-                if sanitize {
-                    writeln!(io::stdout(), "export {}=1", sanitizer::VARIABLE)?;
+        let modifiers = MODIFIERS.iter().filter(|(option, _)| options.contains(&option.into()));
+        let variables = || {
+            let mut variables = environment.with_wrappers(tools)?;
+            variables.extend(modifiers.clone().map(|(_, name)| (*name, "1".to_owned())));
+            io::Result::Ok(variables)
+        };
+        match &self.action {
+            Action::PrintEnv => {
+                for (_, name) in modifiers {
+                    writeln!(io::stdout(), "export {name}=1")?;
                 }
                 io::stdout().write_all(environment.write(tools)?.as_bytes())?;
                 Ok(ExitCode::SUCCESS)
             }
-            Self::Run { sanitize, command } => {
-                let mut variables = environment.with_wrappers(tools)?;
-                variables.extend(sanitize.then(|| (sanitizer::VARIABLE, "1".to_owned())));
-                build::run(&command, variables)
-            }
-            Self::Install(arguments) => {
-                let variables = environment.with_wrappers(tools)?;
-                install::install(&arguments, &compiler, &Store::of(tools, &cache), &variables)
+            Action::Run(command) => build::run(command, variables()?),
+            Action::Install(_) => {
+                request.install(&compiler, &Store::of(tools, &cache), &variables()?)
             }
         }
     }
@@ -78,8 +101,14 @@ mod tests {
 
     #[test]
     fn arguments_after_run_belong_to_the_command() {
-        let expected = Setup::Run { sanitize: true, command: words("./configure --help") };
-        assert_eq!(Setup::parse(&words("--sanitize --run ./configure --help")), Some(expected));
+        let expected = Setup {
+            modifiers: words("--sanitize -m32"),
+            action: Action::Run(words("./configure --help")),
+        };
+        assert_eq!(
+            Setup::parse(&words("--sanitize -m32 --run ./configure --help")),
+            Some(expected)
+        );
         for line in ["--run --help", "--sanitize", "a.c --run", "--install zlib --help"] {
             assert_eq!(Setup::parse(&words(line)), None, "{line}");
         }

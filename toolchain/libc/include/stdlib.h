@@ -1,8 +1,11 @@
-/* <stdlib.h> with the POSIX and GNU functions that wasi-libc lacks. */
+/* <stdlib.h> with the POSIX and GNU functions that the C library lacks. */
 #include_next <stdlib.h>
 #ifndef MANYHANDS_STDLIB_H
 #define MANYHANDS_STDLIB_H
+#include <sys/types.h>
+#ifndef WEXITSTATUS
 #include <sys/wait.h>
+#endif
 #ifdef __cplusplus
 extern "C" {
 #endif

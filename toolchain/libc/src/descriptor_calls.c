@@ -41,6 +41,7 @@ static result after_write(result error, int fd, const size_t *done, filesize off
     return 0;
 }
 
+#ifdef __wasm32__
 /* `_exit` skips the destructor that writes shared mappings back. */
 _Noreturn void __real__exit(int);
 _Noreturn void __wrap__exit(int status) {
@@ -48,6 +49,7 @@ _Noreturn void __wrap__exit(int status) {
     __real__exit(status);
 }
 _Noreturn void __wrap__Exit(int status) { __wrap__exit(status); }
+#endif
 
 static result write_parts(int fd, const __wasi_ciovec_t *parts, size_t count, size_t *done) {
     FORWARD(__wasi_fd_write, file->pipe->write(file, parts, count, done), parts, count, done);
@@ -91,7 +93,7 @@ result __wrap___wasi_fd_readdir(int fd, uint8_t *buffer, size_t size, __wasi_dir
     FORWARD(__wasi_fd_readdir, ENOTDIR, buffer, size, cookie, done);
 }
 result __wrap___wasi_fd_filestat_set_size(int fd, filesize size) {
-    if (file_of(fd) != NULL && file_of(fd)->access == O_RDONLY) return EINVAL;
+    if (file_of(fd) != NULL && file_of(fd)->access == R_OK) return EINVAL;
     FORWARD(__wasi_fd_filestat_set_size, EINVAL, size);
 }
 result __wrap___wasi_fd_filestat_set_times(int fd, __wasi_timestamp_t accessed,

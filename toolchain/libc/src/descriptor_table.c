@@ -14,9 +14,9 @@ __typeof__(fdopen) __real_fdopen;
 
 /* The second reference is never released. */
 static struct open_file standard_streams[] = {
-    {.real = 0, .references = 2, .access = O_RDONLY},
-    {.real = 1, .references = 2, .access = O_WRONLY},
-    {.real = 2, .references = 2, .access = O_WRONLY},
+    {.real = 0, .references = 2, .access = R_OK},
+    {.real = 1, .references = 2, .access = W_OK},
+    {.real = 2, .references = 2, .access = W_OK},
 };
 
 struct descriptor manyhands_descriptors[DESCRIPTORS_MAX] = {
@@ -65,7 +65,7 @@ OURS FILE *__wrap_freopen(const char *path, const char *mode, FILE *stream) {
 OURS FILE *__wrap_fdopen(int number, const char *mode) {
     struct open_file *file = file_of(number);
     if (file == NULL) return refuse_pointer(EBADF);
-    int needed = strchr(mode, '+') != NULL ? O_RDWR : mode[0] == 'r' ? O_RDONLY : O_WRONLY;
+    int needed = strchr(mode, '+') != NULL ? R_OK | W_OK : mode[0] == 'r' ? R_OK : W_OK;
     if ((file->access & needed) != needed) return refuse_pointer(EINVAL);
     return positioned(__real_fdopen(number, mode), mode);
 }

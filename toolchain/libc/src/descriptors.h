@@ -5,7 +5,9 @@
  * streams and preopened directories are never closed. */
 #ifndef DESCRIPTORS_H
 #define DESCRIPTORS_H
+#include <fcntl.h>
 #include <stdbool.h>
+#include <unistd.h>
 #include <wasi/api.h>
 
 #include "ours.h"
@@ -32,11 +34,28 @@ struct pipe_operations {
 struct open_file {
     __wasi_fd_t real; /* The sandbox's descriptor. Unused for a pipe. */
     unsigned references;
-    int access;                         /* O_RDONLY, O_WRONLY or O_RDWR. */
+    int access;                         /* R_OK, W_OK or both. */
     char *path;                         /* Relative to the root, as it was opened, or NULL. */
     const struct pipe_operations *pipe; /* NULL unless this is an end of a pipe. */
     __wasi_fdflags_t pipe_flags;
+    bool is_listed;             /* Whether it is a directory that has been read. */
+    __wasi_dircookie_t cookie;  /* The position in that directory. */
 };
+
+/* The `access` for the flags of `open`. */
+static inline int access_of(int flags) {
+    int mode = flags & O_ACCMODE;
+    return (mode == O_RDONLY || mode == O_RDWR ? R_OK : 0) |
+           (mode == O_WRONLY || mode == O_RDWR ? W_OK : 0);
+}
+
+/* The WASI flags for the status flags of `open`. */
+static inline __wasi_fdflags_t fdflags_of(int flags) {
+    return (flags & O_APPEND ? __WASI_FDFLAGS_APPEND : 0) |
+           (flags & O_NONBLOCK ? __WASI_FDFLAGS_NONBLOCK : 0) |
+           (flags & O_DSYNC ? __WASI_FDFLAGS_DSYNC : 0) |
+           ((flags & O_SYNC) == O_SYNC ? __WASI_FDFLAGS_SYNC : 0);
+}
 
 struct descriptor {
     struct open_file *file; /* NULL if the number is free. */
@@ -58,6 +77,10 @@ void manyhands_release_file(struct open_file *file);
 
 /* Makes `number` refer to `file`, which may be NULL, and releases the file it referred to. */
 void manyhands_set_descriptor(int number, struct open_file *file, bool close_on_exec);
+
+/* Unlike `dup3`, this accepts equal descriptors. */
+int manyhands_dup3(int from, int to, int flags);
+int manyhands_fcntl(int number, int command, long argument);
 
 /* Set once the program has a shared file mapping. */
 extern const struct mapping_hooks {

@@ -24,12 +24,14 @@ static void run_exit_checks(void) {
     if (manyhands_at_end != NULL) manyhands_at_end();
 }
 
-/* When `main` returns 0, this is the last call of the C library. */
+#ifdef __wasm32__
+/* When `main` returns 0, this is the last call of wasi-libc. */
 void __real___stdio_exit(void);
 void __wrap___stdio_exit(void) {
     __real___stdio_exit();
     run_exit_checks();
 }
+#endif
 
 /* Whether `text`, a list of numbers, contains `code`. */
 static int list_contains(const char *text, unsigned code) {

@@ -17,11 +17,11 @@ OURS unsigned __wasm_setjmp_test(jmp_buf env, void *owner) {
 }
 OURS _Noreturn void __wasm_longjmp(jmp_buf env, int value) {
     env->arguments[0] = env;
-    env->arguments[1] = (void *)(value == 0 ? 1 : value);
+    env->arguments[1] = (void *)(long)(value == 0 ? 1 : value);
     __builtin_wasm_throw(LONGJMP_TAG, env->arguments);
 }
 __asm__(".weak __c_longjmp\n"
-        ".tagtype __c_longjmp i32\n"
+        ".tagtype __c_longjmp " POINTER_TYPE "\n"
         "__c_longjmp:\n");
 #else
 /* Without exception support, `setjmp` returns only once, and `longjmp` ends the program. */

@@ -12,8 +12,8 @@
 
 #include "descriptors.h"
 
-/* Just under 2 GiB, so that pages times page size fits in a `long`. */
-enum { PAGE = 4096, PAGES = LONG_MAX / PAGE };
+/* Just under 4 GiB, or as much as fits in a `long`. */
+enum { PAGE = 4096, PAGES = (LONG_MAX < UINT_MAX ? LONG_MAX : UINT_MAX) / PAGE };
 
 /* The linker defines these. */
 extern char __stack_low[] __attribute__((__weak__)), __stack_high[] __attribute__((__weak__));
@@ -34,7 +34,10 @@ OURS int getloadavg(double averages[], int count) {
 }
 OURS int sysinfo(struct sysinfo *into) {
     *into = (struct sysinfo){
-        .totalram = PAGES * PAGE, .freeram = get_avphys_pages() * PAGE, .procs = 1, .mem_unit = 1};
+        .totalram = (long)PAGES * PAGE,
+        .freeram = get_avphys_pages() * PAGE,
+        .procs = 1,
+        .mem_unit = 1};
     return 0;
 }
 
@@ -126,7 +129,7 @@ OURS int setrlimit(int resource, const struct rlimit *request) {
 
 OURS int sched_getcpu(void) { return 0; }
 OURS int sched_getaffinity(pid_t process, size_t size, cpu_set_t *set) {
-    if (size < sizeof set->bits[0]) return refuse(EINVAL);
+    if (size < sizeof(long)) return refuse(EINVAL);
     CPU_ZERO_S(size, set);
     CPU_SET_S(0, size, set);
     return 0;

@@ -203,7 +203,7 @@ OURS void *mmap(void *address, size_t length, int protection, int flags, int des
     if (!(flags & MAP_ANONYMOUS)) {
         struct open_file *file = file_of(descriptor);
         if (file == NULL) return failed(EBADF);
-        int needed = request.is_shared && request.was_writable ? O_RDWR : O_RDONLY;
+        int needed = request.is_shared && request.was_writable ? R_OK | W_OK : R_OK;
         if ((file->access & needed) != needed) return failed(EACCES);
         __wasi_filestat_t status = status_of(file);
         if (status.filetype == __WASI_FILETYPE_REGULAR_FILE) {
@@ -272,7 +272,7 @@ OURS int mprotect(void *start, size_t length, int protection) {
     if (isolate(start, length) != 0) return -1;
     for (struct mapping *it = mappings; it != NULL; it = it->next) {
         if (!is_inside(it, start, length) || it->file == NULL || !it->is_shared) continue;
-        if (it->file->access != O_RDWR) return refuse(EACCES);
+        if (it->file->access != (R_OK | W_OK)) return refuse(EACCES);
         it->was_writable = true;
         report_aliases(it);
     }

@@ -7,10 +7,11 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "ours.h"
+#include "descriptors.h"
 #include "permissions.h"
 
-/* wasi-libc passes every path to these, after it has resolved the working directory. */
+/* wasi-libc passes every path to these, after it has resolved the working directory. Our system
+ * calls for musl do the same. */
 int __real___wasilibc_nocwd_fstatat(int, const char *, struct stat *, int);
 int __real___wasilibc_nocwd_openat_nomode(int, const char *, int);
 int __real___wasilibc_nocwd_mkdirat_nomode(int, const char *);
@@ -40,8 +41,7 @@ int manyhands_set_mode(ino_t inode, mode_t mode) {
     return 0;
 }
 
-/* Fills in the fields that WASI lacks. */
-static int complete(struct stat *status) {
+int manyhands_complete_status(struct stat *status) {
     /* There are no sockets: that is the type which our pipes have in WASI. */
     if (S_ISSOCK(status->st_mode)) status->st_mode = S_IFIFO;
     if (status->st_ino < mode_count && (modes[status->st_ino] & IS_RECORDED)) {
@@ -59,11 +59,15 @@ static int complete(struct stat *status) {
     return 0;
 }
 
+#ifdef __wasm32__
 OURS int __wrap_fstat(int descriptor, struct stat *status) {
-    return __real_fstat(descriptor, status) != 0 ? -1 : complete(status);
+    return __real_fstat(descriptor, status) != 0 ? -1 : manyhands_complete_status(status);
 }
+#endif
+
 int __wrap___wasilibc_nocwd_fstatat(int at, const char *path, struct stat *status, int flags) {
-    return __real___wasilibc_nocwd_fstatat(at, path, status, flags) != 0 ? -1 : complete(status);
+    if (__real___wasilibc_nocwd_fstatat(at, path, status, flags) != 0) return -1;
+    return manyhands_complete_status(status);
 }
 
 /* `access` is a combination of R_OK, W_OK and X_OK. */
@@ -100,12 +104,13 @@ int __wrap___wasilibc_nocwd_openat_nomode(int at, const char *path, int flags) {
     mode_t mode = creation_mode(0666);
     bool is_new = false;
     struct stat status;
-    if (mode_count > 0 || (flags & O_WRONLY) || (flags & O_CREAT)) {
-        int saved = errno, access = (flags & O_RDONLY ? R_OK : 0) | (flags & O_WRONLY ? W_OK : 0);
+    int access = access_of(flags);
+    if (mode_count > 0 || (access & W_OK) || (flags & O_CREAT)) {
+        int saved = errno;
         is_new = __wrap___wasilibc_nocwd_fstatat(at, path, &status, 0) != 0;
         errno = saved;
         if (!is_new && (~flags & (O_CREAT | O_EXCL))) {
-            if (S_ISDIR(status.st_mode) && (flags & O_WRONLY)) return refuse(EISDIR);
+            if (S_ISDIR(status.st_mode) && (access & W_OK)) return refuse(EISDIR);
             if (!permits(&status, access)) return refuse(EACCES);
         }
     }

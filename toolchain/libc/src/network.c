@@ -6,7 +6,9 @@
 
 #include "ours.h"
 
+#ifndef h_errno
 OURS int h_errno = 0;
+#endif
 
 OURS int socket(int family, int type, int protocol) {
     STUB("socket: fails with EAFNOSUPPORT, as there is no network");

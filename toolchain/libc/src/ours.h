@@ -12,6 +12,14 @@ extern "C" {
 
 #define OURS __attribute__((__weak__))
 
+#ifdef __wasm64__
+/* The sysroot's build renames the functions of musl that we replace, so neither is needed. */
+#define UNLABELLED(name)
+#define LOADS_REAL(name)
+#define POINTER_TYPE "i64"
+#else
+#define POINTER_TYPE "i32"
+
 /* Exports a function that its header labels `manyhands_NAME` under its own name, too, for callers
  * without the header, such as `configure`. */
 #define UNLABELLED(name)                                                                           \
@@ -22,6 +30,7 @@ extern "C" {
  * libc's NAME only if some object refers to it, and otherwise silently resolves `__real_NAME` to
  * function 0. The variable itself is never linked in. */
 #define LOADS_REAL(name) OURS __typeof__(name) *const manyhands_loads_##name = name
+#endif
 
 /* Sets `errno` and returns -1. */
 static inline int refuse(int error) {

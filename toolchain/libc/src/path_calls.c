@@ -7,7 +7,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
-#include <wasi/libc-find-relpath.h>
 
 #include "descriptors.h"
 
@@ -19,6 +18,7 @@ REAL(__wasi_path_open);
 REAL(__wasi_path_readlink);
 REAL(__wasi_path_filestat_get);
 extern char *__wasilibc_cwd;
+int __wasilibc_find_abspath(const char *path, const char **prefix, const char **relative);
 
 /* The sandbox's descriptor of the root directory, once a path has been resolved. */
 static int root = -1;
@@ -164,8 +164,8 @@ result __wrap___wasi_path_open(int fd, __wasi_lookupflags_t lookup, const char *
                                            flags, &file->real);
     if (error != 0) return free(file), diagnose(&at, error);
     if (at.from_root[0] != '\0') file->path = strcpy((char *)(file + 1), at.from_root);
-    if (rights & __WASI_RIGHTS_FD_READ) file->access |= O_RDONLY;
-    if (rights & __WASI_RIGHTS_FD_WRITE) file->access |= O_WRONLY;
+    if (rights & __WASI_RIGHTS_FD_READ) file->access |= R_OK;
+    if (rights & __WASI_RIGHTS_FD_WRITE) file->access |= W_OK;
     manyhands_set_descriptor(*opened = number, file, close_on_exec);
     return 0;
 }

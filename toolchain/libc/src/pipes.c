@@ -18,7 +18,7 @@ struct pipe {
 };
 
 static struct pipe *pipe_of(struct open_file *end) {
-    return (struct pipe *)(end->access == O_RDONLY ? end : end - 1);
+    return (struct pipe *)(end->access == R_OK ? end : end - 1);
 }
 
 static uint64_t total_length(const __wasi_ciovec_t *parts, size_t count) {
@@ -34,7 +34,7 @@ static __wasi_errno_t read_pipe(struct open_file *end, const __wasi_iovec_t *par
     *done = 0;
     if (total_length((const __wasi_ciovec_t *)parts, count) == 0) return 0;
     for (unsigned round = 0; pipe->length == 0 && pipe->writer.references > 0; round++) {
-        if (end->pipe_flags & O_NONBLOCK) return EAGAIN;
+        if (end->pipe_flags & __WASI_FDFLAGS_NONBLOCK) return EAGAIN;
         manyhands_back_off(round, "the program is stuck reading a pipe that nothing writes to");
     }
     for (; count > 0; parts++, count--) {
@@ -49,7 +49,7 @@ static __wasi_errno_t read_pipe(struct open_file *end, const __wasi_iovec_t *par
 static __wasi_errno_t await_space(struct pipe *pipe, size_t needed) {
     for (unsigned round = 0; pipe->reader.references > 0; round++) {
         if (CAPACITY - pipe->length >= needed) return 0;
-        if (pipe->writer.pipe_flags & O_NONBLOCK) return EAGAIN;
+        if (pipe->writer.pipe_flags & __WASI_FDFLAGS_NONBLOCK) return EAGAIN;
         manyhands_back_off(round, "the program is stuck writing to a full pipe that nothing reads");
     }
     raise(SIGPIPE);
@@ -109,10 +109,10 @@ static int create_pipe(int ends[2], int flags) {
     if (writer < 0) return refuse(EMFILE);
     struct pipe *pipe = calloc(1, sizeof *pipe);
     if (pipe == NULL) return refuse(ENFILE);
-    struct open_file end = {.pipe = &operations, .pipe_flags = flags & O_NONBLOCK};
+    struct open_file end = {.pipe = &operations, .pipe_flags = fdflags_of(flags)};
     pipe->reader = pipe->writer = end;
-    pipe->reader.access = O_RDONLY;
-    pipe->writer.access = O_WRONLY;
+    pipe->reader.access = R_OK;
+    pipe->writer.access = W_OK;
     manyhands_set_descriptor(ends[0] = reader, &pipe->reader, flags & O_CLOEXEC);
     manyhands_set_descriptor(ends[1] = writer, &pipe->writer, flags & O_CLOEXEC);
     return 0;

@@ -1,13 +1,14 @@
 /* Diagnostics for the scientist. They go straight to the sandbox's descriptor 2, so they reach the
  * unit's log and never an output, however the program has redirected its streams. */
+#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "ours.h"
 
+/* WASI's `ciovec`, which has 32-bit fields with either ABI. */
 struct part {
-    const char *text;
-    size_t length;
+    uint32_t text, length;
 };
 
 __attribute__((__import_module__("wasi_snapshot_preview1"), __import_name__("fd_write"))) int
@@ -16,12 +17,12 @@ __imported_wasi_snapshot_preview1_fd_write(int descriptor, int parts, int count,
 /* Uses a single write, so that the line is not split. `texts` ends with NULL. */
 static void write_line(const char *const texts[]) {
     struct part parts[8];
-    size_t count = 0, written;
+    uint32_t count = 0, written;
     for (; texts[count] != NULL; count++) {
-        parts[count] = (struct part){texts[count], strlen(texts[count])};
+        parts[count] = (struct part){(uintptr_t)texts[count], strlen(texts[count])};
     }
-    parts[count++] = (struct part){"\n", 1};
-    __imported_wasi_snapshot_preview1_fd_write(2, (int)parts, (int)count, (int)&written);
+    parts[count++] = (struct part){(uintptr_t)"\n", 1};
+    __imported_wasi_snapshot_preview1_fd_write(2, (uintptr_t)parts, count, (uintptr_t)&written);
 }
 
 void manyhands_report(const char *kind, const char *text) {

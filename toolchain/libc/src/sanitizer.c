@@ -30,10 +30,10 @@ struct check {
 
 enum { REPORTED = UINT32_MAX };
 
-/* Ignores repeated findings, and those in libc++'s headers, which allow for type widths. */
+/* Ignores repeated findings, and those in the C++ library's headers, which are portable. */
 static bool is_silent(const struct check *check) {
     const struct location *at = &check->location;
-    return at->column == REPORTED || (at->file != NULL && strstr(at->file, "/include/c++/v1/"));
+    return at->column == REPORTED || (at->file != NULL && strstr(at->file, "/include/c++/"));
 }
 
 __attribute__((__format__(printf, 2, 3))) static void report(struct check *check,
@@ -112,7 +112,11 @@ OURS void __ubsan_handle_float_cast_overflow(struct check *check, uintptr_t from
     long double value;
     switch (check->type->info) {
     case 32: value = (union { uintptr_t bits; float number; }){from}.number; break;
+#ifdef __wasm64__
+    case 64: value = (union { uintptr_t bits; double number; }){from}.number; break;
+#else
     case 64: value = *(const double *)from; break;
+#endif
     default: value = *(const long double *)from;
     }
     report(check, "%Lg is out of the range of %s; the result would differ on x86", value,
@@ -135,3 +139,13 @@ OURS void __ubsan_handle_type_mismatch_v1(struct access_check *access, uintptr_t
 OURS void __ubsan_handle_pointer_overflow(struct check *check, uintptr_t base, uintptr_t result) {
     if (base == 0 && result != 0) report(check, "null pointer used with offset %lu", result);
 }
+
+#ifdef __wasm64__
+/* `toolchain/passes/src/memory32.rs` adds a call before each access whose address it would wrap. */
+__attribute__((__export_name__("manyhands_bad_address"))) void manyhands_bad_address(long address) {
+    char text[100];
+    sprintf(text, "access to the address %#lx, which is above 4 GiB", address);
+    manyhands_report("sanitizer", text);
+    manyhands_give_up("invalid pointer: on Linux the program would have crashed", "");
+}
+#endif

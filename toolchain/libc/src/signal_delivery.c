@@ -11,7 +11,7 @@
 
 struct signal_state manyhands_signals;
 
-/* Only their addresses matter: SIG_IGN and SIG_ERR. */
+/* Only their addresses matter: wasi-libc's SIG_IGN and SIG_ERR. */
 OURS void __SIG_IGN(int number) {}
 OURS void __SIG_ERR(int number) { __builtin_trap(); }
 
@@ -20,7 +20,7 @@ bool manyhands_is_ignored(int number) {
     return action == SIG_IGN || (action == SIG_DFL && (IGNORED_BY_DEFAULT & BIT(number)));
 }
 
-int manyhands_first_pending(sigset_t set) {
+int manyhands_first_pending(signal_bits set) {
     for (int number = 1; number < NSIG; number++) {
         if (signals.pending[number].count > 0 && (set & BIT(number))) return number;
     }
@@ -44,8 +44,8 @@ void manyhands_deliver_pending(void) {
             manyhands_give_up("the program was terminated by a signal: ", strsignal(number));
         }
         if (action.sa_flags & SA_RESETHAND) signals.actions[number].sa_handler = SIG_DFL;
-        sigset_t previous = signals.blocked;
-        signals.blocked |= action.sa_mask & ~UNBLOCKABLE;
+        signal_bits previous = signals.blocked;
+        signals.blocked |= BITS(&action.sa_mask) & ~UNBLOCKABLE;
         if (!(action.sa_flags & SA_NODEFER)) signals.blocked |= BIT(number);
         signals.handled++;
         if (action.sa_flags & SA_SIGINFO) {

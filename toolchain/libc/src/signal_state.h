@@ -6,12 +6,16 @@
 
 #include "signals.h"
 
+/* A set of signals, which is also the first word of a `sigset_t`. */
+typedef unsigned long long __attribute__((__may_alias__)) signal_bits;
+#define BITS(set) (*(signal_bits *)(set))
+
 #define BIT(number) (1ULL << ((number) - 1))
 #define UNBLOCKABLE (BIT(SIGKILL) | BIT(SIGSTOP))
 
 extern struct signal_state {
     struct sigaction actions[NSIG];
-    sigset_t blocked;
+    signal_bits blocked;
     /* Real-time signals queue; other signals are pending at most once. */
     struct {
         unsigned count;
@@ -29,7 +33,7 @@ static inline bool is_signal(int number) { return number > 0 && number < NSIG; }
 bool manyhands_is_ignored(int number);
 
 /* The lowest pending signal in `set`, or 0. */
-int manyhands_first_pending(sigset_t set);
+int manyhands_first_pending(signal_bits set);
 
 /* Removes a pending signal and describes it. */
 siginfo_t manyhands_take_signal(int number);

@@ -50,32 +50,32 @@ OURS int sigaltstack(const stack_t *restrict request, stack_t *restrict previous
     return 0;
 }
 
-OURS int sigemptyset(sigset_t *set) { return *set = 0, 0; }
-OURS int sigfillset(sigset_t *set) { return *set = ~0ULL, 0; }
+OURS int sigemptyset(sigset_t *set) { return *set = (sigset_t){0}, 0; }
+OURS int sigfillset(sigset_t *set) { return *set = (sigset_t){~0ULL}, 0; }
 OURS int sigaddset(sigset_t *set, int number) {
-    return is_signal(number) ? (*set |= BIT(number), 0) : refuse(EINVAL);
+    return is_signal(number) ? (BITS(set) |= BIT(number), 0) : refuse(EINVAL);
 }
 OURS int sigdelset(sigset_t *set, int number) {
-    return is_signal(number) ? (*set &= ~BIT(number), 0) : refuse(EINVAL);
+    return is_signal(number) ? (BITS(set) &= ~BIT(number), 0) : refuse(EINVAL);
 }
 OURS int sigismember(const sigset_t *set, int number) {
-    return is_signal(number) ? (*set & BIT(number)) != 0 : refuse(EINVAL);
+    return is_signal(number) ? (BITS(set) & BIT(number)) != 0 : refuse(EINVAL);
 }
 
-static void set_mask(sigset_t mask) {
+static void set_mask(signal_bits mask) {
     signals.blocked = mask & ~UNBLOCKABLE;
     manyhands_deliver_pending();
 }
 
 OURS int sigprocmask(int how, const sigset_t *restrict set, sigset_t *restrict previous) {
-    sigset_t mask = signals.blocked;
+    signal_bits mask = signals.blocked;
     if (set != NULL) switch (how) {
-    case SIG_BLOCK: mask |= *set; break;
-    case SIG_UNBLOCK: mask &= ~*set; break;
-    case SIG_SETMASK: mask = *set; break;
+    case SIG_BLOCK: mask |= BITS(set); break;
+    case SIG_UNBLOCK: mask &= ~BITS(set); break;
+    case SIG_SETMASK: mask = BITS(set); break;
     default: return refuse(EINVAL);
     }
-    if (previous != NULL) *previous = signals.blocked;
+    if (previous != NULL) *previous = (sigset_t){signals.blocked};
     set_mask(mask);
     return 0;
 }
@@ -84,9 +84,9 @@ OURS int pthread_sigmask(int how, const sigset_t *restrict set, sigset_t *restri
 }
 
 OURS int sigpending(sigset_t *into) {
-    *into = 0;
+    *into = (sigset_t){0};
     for (int number = 1; number < NSIG; number++) {
-        if (signals.pending[number].count > 0) *into |= BIT(number);
+        if (signals.pending[number].count > 0) BITS(into) |= BIT(number);
     }
     return 0;
 }
@@ -102,17 +102,17 @@ static int await_handler(unsigned handled) {
 OURS int pause(void) { return await_handler(signals.handled); }
 OURS int sigsuspend(const sigset_t *mask) {
     unsigned handled = signals.handled;
-    sigset_t previous = signals.blocked;
-    set_mask(*mask);
+    signal_bits previous = signals.blocked;
+    set_mask(BITS(mask));
     await_handler(handled);
     set_mask(previous);
     return refuse(EINTR);
 }
 OURS int sigwait(const sigset_t *restrict set, int *restrict into) {
-    for (unsigned round = 0; manyhands_first_pending(*set) == 0; round++) {
+    for (unsigned round = 0; manyhands_first_pending(BITS(set)) == 0; round++) {
         manyhands_back_off(round, no_signal);
     }
-    *into = manyhands_take_signal(manyhands_first_pending(*set)).si_signo;
+    *into = manyhands_take_signal(manyhands_first_pending(BITS(set))).si_signo;
     return 0;
 }
 

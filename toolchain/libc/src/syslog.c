@@ -1,4 +1,5 @@
 /* The system log. As on a Linux machine without a log daemon, only LOG_PERROR has an effect. */
+#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 #include <syslog.h>

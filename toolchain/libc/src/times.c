@@ -32,4 +32,6 @@ OURS int getrusage(int who, struct rusage *into) {
 }
 
 OURS int clock_settime(clockid_t clock, const struct timespec *time) { return refuse(EPERM); }
-OURS int settimeofday(const struct timeval *time, const void *zone) { return refuse(EPERM); }
+OURS int settimeofday(const struct timeval *time, const struct timezone *zone) {
+    return refuse(EPERM);
+}

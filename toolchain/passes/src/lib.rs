@@ -1,15 +1,20 @@
-//! The compiler's post-link passes, and analyses of linked programs.
+//! The compiler's passes, on LLVM IR and on linked modules, and analyses of linked programs.
 //!
 //! These passes run on the scientist's machine, and change the module that a job submits. They are
 //! not part of preparation, which every worker repeats.
 
+pub mod adapters;
+pub mod argument_order;
 mod call_graph;
 pub mod clock;
 pub mod interpreter;
+mod llvm;
 pub mod long_double;
+pub mod memory32;
 mod reencode;
 pub mod resumable;
 pub mod serial;
 pub mod stack;
 mod suspend;
 pub mod unsupported;
+pub mod varargs;

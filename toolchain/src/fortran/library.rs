@@ -4,6 +4,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use super::FortranError;
+use crate::abi::Abi;
 use crate::arguments::{Language, Target};
 use crate::sysroot::{Sources, archive, once, write};
 use crate::tools::Tools;
@@ -21,10 +22,16 @@ const OPTIONS: [&str; 5] =
 /// The header that `arithchk.c` would generate.
 const ARITHMETIC: &str = "#define IEEE_8087\n#define Arith_Kind_ASL 1\n#define Double_Align\n";
 
-/// Void functions that generated code declares as returning `int`, with their parameter counts.
-/// WebAssembly traps on that mismatch, so each is renamed and gets a wrapper that returns 0.
-const VOID_FUNCTIONS: [(&str, usize); 5] =
-    [("s_copy", 4), ("s_cat", 5), ("getarg_", 3), ("getenv_", 4), ("exit_", 1)];
+/// Void functions that generated code declares as returning `int`, with their parameters: `p`
+/// for a pointer, and `l` for a length. WebAssembly traps on that mismatch, so each is renamed and
+/// gets a wrapper that returns 0.
+const VOID_FUNCTIONS: [(&str, &str); 5] = [
+    ("s_copy", "ppll"),
+    ("s_cat", "ppppl"),
+    ("getarg_", "ppl"),
+    ("getenv_", "ppll"),
+    ("exit_", "p"),
+];
 
 /// Returns the library's folder, and builds it from `source` on first use.
 pub(super) fn ensure(
@@ -34,11 +41,12 @@ pub(super) fn ensure(
 ) -> Result<PathBuf, FortranError> {
     once(target.sysroot, concat!("f2c-", env!("CARGO_PKG_VERSION")), |folder| {
         let source = source.filter(|it| it.join("f2c.h0").is_file());
-        let mut files = copy(source.ok_or(FortranError::NoLibrary)?, folder)?;
+        let source = source.ok_or(FortranError::NoLibrary)?;
+        let mut files = copy(source, folder, Abi::of(target.triple))?;
         write(&folder.join("arith.h"), ARITHMETIC)?;
-        for (name, count) in VOID_FUNCTIONS {
+        for (name, kinds) in VOID_FUNCTIONS {
             let file = format!("with_result_{name}.c");
-            write(&folder.join(&file), wrapper_source(name, count))?;
+            write(&folder.join(&file), wrapper_source(name, kinds))?;
             files.push(file);
         }
         let renamed = VOID_FUNCTIONS.map(|(name, _)| format!("-D{name}=f2c_{name}"));
@@ -50,7 +58,7 @@ pub(super) fn ensure(
 }
 
 /// Copies the sources and headers, renaming `.h0` to `.h`. Returns the names of the sources.
-fn copy(from: &Path, to: &Path) -> Result<Vec<String>, FortranError> {
+fn copy(from: &Path, to: &Path, abi: Abi) -> Result<Vec<String>, FortranError> {
     let io_error = |source| FortranError::File { path: from.to_owned(), source };
     let mut sources = Vec::new();
     for entry in fs::read_dir(from).map_err(io_error)? {
@@ -58,7 +66,12 @@ fn copy(from: &Path, to: &Path) -> Result<Vec<String>, FortranError> {
         let read = || fs::read(from.join(&name)).map_err(io_error);
         match name.rsplit_once('.') {
             Some(("f2c", "h0")) => {
-                write(&to.join("f2c.h"), [b"#define INTEGER_STAR_8\n".to_vec(), read()?].concat())?;
+                let mut header = String::from_utf8_lossy(&read()?).into_owned();
+                if abi == Abi::Lp64 {
+                    // A default `INTEGER` has 32 bits.
+                    header = header.replace(" long int ", " int ");
+                }
+                write(&to.join("f2c.h"), format!("#define INTEGER_STAR_8\n{header}"))?;
             }
             Some((stem, "h" | "h0")) if stem != "f2c" => {
                 write(&to.join(format!("{stem}.h")), read()?)?
@@ -74,11 +87,14 @@ fn copy(from: &Path, to: &Path) -> Result<Vec<String>, FortranError> {
     Ok(sources)
 }
 
-/// Generates the wrapper of a void function. Pointers and lengths have the width of an `int`.
-fn wrapper_source(name: &str, count: usize) -> String {
-    let list =
-        |kind| (0..count).map(|index| format!("{kind}a{index}")).collect::<Vec<_>>().join(", ");
-    let (parameters, arguments) = (list("int "), list(""));
+/// Generates the wrapper of a void function.
+fn wrapper_source(name: &str, kinds: &str) -> String {
+    let list = |pointer: &str, length: &str| {
+        let ty = |kind| if kind == 'p' { pointer } else { length };
+        let items = kinds.chars().zip(0..).map(|(kind, index)| format!("{}a{index}", ty(kind)));
+        items.collect::<Vec<_>>().join(", ")
+    };
+    let (parameters, arguments) = (list("void *", "int "), list("", ""));
     format!(
         "#undef {name}\nvoid f2c_{name}({parameters});\n\
          int {name}({parameters}) {{ f2c_{name}({arguments}); return 0; }}\n"

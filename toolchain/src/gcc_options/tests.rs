@@ -3,11 +3,12 @@
 use std::ffi::OsString;
 
 use super::translate_options;
+use crate::abi::Abi;
 
 fn check(cases: &[(&str, &str)]) {
     for (args, expected) in cases {
         let args: Vec<OsString> = args.split(' ').map(OsString::from).collect();
-        assert_eq!(translate_options(&args).join(" ".as_ref()), *expected, "{args:?}");
+        assert_eq!(translate_options(&args, Abi::Ilp32).join(" ".as_ref()), *expected, "{args:?}");
     }
 }
 

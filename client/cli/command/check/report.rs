@@ -4,6 +4,7 @@ use manyhands::job_file::JobFile;
 use manyhands::local_run::RepeatedRun;
 use manyhands_console::failure::Failure;
 use manyhands_console::listing::hex;
+use manyhands_passes::argument_order;
 use manyhands_passes::long_double::long_double_call;
 use manyhands_passes::unsupported::unsupported_calls;
 use manyhands_prepare::Report;
@@ -34,6 +35,8 @@ pub(super) struct CheckRow {
     /// Calls in the module that fail if they are reached, such as `fork`.
     pub(super) wants: Vec<CallRow>,
     pub(super) long_double: Option<LongDoubleRow>,
+    /// Calls whose arguments have side effects, which GCC evaluates in another order.
+    pub(super) argument_order: Vec<String>,
     pub(super) outcome: &'static str,
     pub(super) message: Option<String>,
     pub(super) reproducible: bool,
@@ -128,7 +131,10 @@ pub(super) fn verdict(row: &CheckRow) -> Result<(), Failure> {
     if !row.reproducible {
         return Err(Failure::failed("the two runs differ, so hosts would disagree on the result"));
     }
-    row.native.as_ref().map_or(Ok(()), |it| it.verdict(row.findings.has_stub(), collision_hint))
+    let (has_stub, has_unordered_call) = (row.findings.has_stub(), !row.argument_order.is_empty());
+    row.native
+        .as_ref()
+        .map_or(Ok(()), |it| it.verdict(has_stub, has_unordered_call, collision_hint))
 }
 
 pub(super) fn row(
@@ -180,6 +186,7 @@ pub(super) fn row(
             .collect(),
         long_double: long_double_call(module)
             .map(|call| LongDoubleRow { called: call.called, caller: call.caller }),
+        argument_order: argument_order::findings(module),
         outcome,
         message,
         reproducible: runs.report.is_reproducible,

@@ -20,9 +20,11 @@ const UNREPEATABLE_HINT: &str = "the native program's output varies between runs
     times or dates, seed from the clock, or have racing threads. Exclude such text with `--ignore \
     TEXT`, `--mask TEXT` or `--skip NAME`, or give the program a fixed seed and one thread";
 const STUB_HINT: &str = "the unsupported calls in the warnings above may cause the difference";
-const SANITIZE_HINT: &str = "`long` has only 32 bits in the sandbox and may overflow: build with \
-    `manyhands cc --sanitize` to find out. If the differences are harmless, allow them with \
-    `--ignore`, `--mask`, `--skip` or `--tolerance`";
+const SANITIZE_HINT: &str = "build with `manyhands cc --sanitize` to find casts, pointers and, \
+    with -m32, overflows of `long` that behave differently in the sandbox. If the differences are \
+    harmless, allow them with `--ignore`, `--mask`, `--skip` or `--tolerance`";
+const ORDER_HINT: &str = "the order in which arguments are evaluated may cause the difference: in \
+    the calls listed above, compute the arguments in separate statements, last one first";
 const SCRATCH_HINT: &str = "the native program runs in a scratch folder: `/in` and `/out` work in \
     arguments and `env`, but not if they are hard-coded in its source";
 
@@ -233,6 +235,7 @@ impl NativeRow {
     pub(super) fn verdict(
         &self,
         has_stub: bool,
+        has_unordered_call: bool,
         collision_hint: Option<&str>,
     ) -> Result<(), Failure> {
         for SampleRow { unit, sandbox, native, .. } in &self.samples {
@@ -262,6 +265,7 @@ impl NativeRow {
         let hints = [
             is_unrepeatable.then_some(UNREPEATABLE_HINT),
             has_stub.then_some(STUB_HINT),
+            (has_repeatable_difference && has_unordered_call).then_some(ORDER_HINT),
             (has_repeatable_difference && !has_stub).then_some(SANITIZE_HINT),
         ];
         let units: Vec<String> = different().map(|sample| sample.unit.to_string()).collect();

@@ -56,6 +56,7 @@ fn show_run(terminal: Terminal, row: &CheckRow) -> Result<(), Failure> {
             "emulated: about 75 times slower than on x86, with 113 bits of precision, not 64",
         )?;
     }
+    show_argument_order(terminal, &row.argument_order)?;
     let PreparedRow { profile, size_bytes, blake3, .. } = &row.prepared;
     let size = Size(*size_bytes as u64);
     let digest = &blake3[..16];
@@ -83,6 +84,21 @@ fn show_run(terminal: Terminal, row: &CheckRow) -> Result<(), Failure> {
     if row.units > 1 {
         let cpu = Span(row.cpu_ms.saturating_mul(row.units.into()));
         field("job total", &format!("about {cpu} of CPU time for one replica of every unit"))?;
+    }
+    Ok(())
+}
+
+fn show_argument_order(terminal: Terminal, calls: &[String]) -> Result<(), Failure> {
+    const SHOWN_MAX: usize = 5;
+    if !calls.is_empty() {
+        let text = "these calls have arguments with side effects, which GCC evaluates in reverse:";
+        field(terminal, "order", text)?;
+    }
+    for call in calls.iter().take(SHOWN_MAX) {
+        field(terminal, "", &sanitise(call))?;
+    }
+    if let Some(more @ 1..) = calls.len().checked_sub(SHOWN_MAX) {
+        field(terminal, "", &format!("and {more} more; `--json` lists them"))?;
     }
     Ok(())
 }

@@ -4,6 +4,7 @@
 
 mod differential;
 mod legacy_exceptions;
+mod memory32;
 mod metering;
 mod migration;
 mod nan;

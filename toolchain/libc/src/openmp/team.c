@@ -108,7 +108,7 @@ static void run_next(struct team *team, struct member *parent) {
 
 /* Whether a region has several barriers and does not depend on the size of its team. `manyhands cc`
  * replaces the body after linking: see `toolchain/passes/src/serial/openmp.rs`. */
-OURS bool manyhands_omp_is_serial(void (*region)()) { return false; }
+OURS bool manyhands_omp_is_serial(uint32_t region) { return false; }
 
 void *const manyhands_omp_functions[] = {__kmpc_barrier, omp_get_thread_num, omp_get_num_threads,
                                          manyhands_omp_is_serial};
@@ -130,7 +130,7 @@ OURS void __kmpc_fork_call(void *location, int32_t count, void (*region)(), ...)
     if (size > omp_get_thread_limit()) size = omp_get_thread_limit();
     if (size > THREADS_MAX) manyhands_give_up("more than 4096 OpenMP threads", "");
     if (parent->team->active_level > 0 || omp_get_dynamic()) size = 1;
-    if (size > 1 && manyhands_omp_is_serial(region)) {
+    if (size > 1 && manyhands_omp_is_serial((uintptr_t)region)) {
         STUB("OpenMP: a parallel region with several barriers runs with only one thread");
         size = 1;
     }

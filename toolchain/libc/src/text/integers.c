@@ -1,5 +1,5 @@
-/* Converts text to integers. Unlike musl, glibc leaves errno alone if there is no number. A value
- * that would fit Linux's 64-bit long, but does not fit ours, is reported. */
+/* Converts text to integers. Unlike musl, glibc leaves errno alone if there is no number. With
+ * -m32, a value that does not fit into a long is reported. */
 #include <ctype.h>
 #include <inttypes.h>
 #include <limits.h>
@@ -68,7 +68,7 @@ OURS uintmax_t strtoumax(const char *text, char **end, int base) {
 
 OURS long strtol(const char *text, char **end, int base) {
     struct integer number = parse(text, end, base);
-    if (!fits_signed(number, LONG_MAX)) {
+    if (sizeof(long) == 4 && !fits_signed(number, LONG_MAX)) {
         STUB("strtol: a number does not fit into a long, which has 32 bits here");
     }
     return to_signed(number, LONG_MAX);
@@ -76,7 +76,7 @@ OURS long strtol(const char *text, char **end, int base) {
 
 OURS unsigned long strtoul(const char *text, char **end, int base) {
     struct integer number = parse(text, end, base);
-    if (number.has_overflowed || number.magnitude > ULONG_MAX) {
+    if (sizeof(long) == 4 && (number.has_overflowed || number.magnitude > ULONG_MAX)) {
         STUB("strtoul: a number does not fit into an unsigned long, which has 32 bits here");
     }
     return to_unsigned(number, ULONG_MAX);

@@ -105,9 +105,12 @@ static void put_integer(struct output *out, const struct directive *d, const cha
     put_field(out, d, prefix, minimum > size ? minimum - size : 0, digits, size);
 }
 
+static int has_64_bits(const struct directive *d) {
+    return d->length == LONG_LONG || (d->length == LONG && sizeof(long) == 8);
+}
+
 static void put_signed(struct output *out, const struct directive *d, va_list *arguments) {
-    long long value =
-        d->length == LONG_LONG ? va_arg(*arguments, long long) : va_arg(*arguments, int);
+    long long value = has_64_bits(d) ? va_arg(*arguments, long long) : va_arg(*arguments, int);
     if (d->length == CHAR) value = (signed char)value;
     if (d->length == SHORT) value = (short)value;
     const char *sign = value < 0 ? "-" : d->flags & PLUS ? "+" : d->flags & SPACE ? " " : "";
@@ -115,8 +118,8 @@ static void put_signed(struct output *out, const struct directive *d, va_list *a
 }
 
 static void put_unsigned(struct output *out, const struct directive *d, va_list *arguments) {
-    unsigned long long value = d->length == LONG_LONG ? va_arg(*arguments, unsigned long long)
-                                                      : va_arg(*arguments, unsigned);
+    unsigned long long value =
+        has_64_bits(d) ? va_arg(*arguments, unsigned long long) : va_arg(*arguments, unsigned);
     if (d->length == CHAR) value = (unsigned char)value;
     if (d->length == SHORT) value = (unsigned short)value;
     int has_prefix = d->flags & ALTERNATE && value != 0 && !strchr("uo", d->conversion);

@@ -112,7 +112,8 @@ static enum outcome scan_integer(struct input *in, char conversion, enum length 
 
     int is_signed = conversion == 'd' || conversion == 'i';
     long long value = is_signed ? strtoll(in->field, NULL, base) : strtoull(in->field, NULL, base);
-    if (length == LONG && (value < LONG_MIN || value > (is_signed ? LONG_MAX : 0LL + ULONG_MAX))) {
+    int fits_32_bits = value >= INT_MIN && value <= (is_signed ? INT_MAX : 0LL + UINT_MAX);
+    if (length == LONG && sizeof(long) == 4 && !fits_32_bits) {
         STUB("scanf: a number does not fit into a long or size_t, which have 32 bits here");
     }
     store_integer(target, length, value);

@@ -1,9 +1,11 @@
 /* Attributes of threads and of locks. */
+#include <limits.h>
 #include <pthread.h>
 
 #include "scheduler.h"
 
-enum { DETACH_STATE, STACK_SIZE };
+/* Indices into `__s` and `__i`, as in musl, whose other attribute functions are linked too. */
+enum { STACK_SIZE = 0, DETACH_STATE = 3 * sizeof(size_t) / sizeof(int) };
 
 size_t manyhands_requested_stack_bytes(const pthread_attr_t *attributes) {
     return attributes->__u.__s[STACK_SIZE];
@@ -25,11 +27,11 @@ OURS int pthread_attr_getstacksize(const pthread_attr_t *restrict attributes, si
 }
 OURS int pthread_attr_setdetachstate(pthread_attr_t *attributes, int state) {
     if (state != PTHREAD_CREATE_JOINABLE && state != PTHREAD_CREATE_DETACHED) return EINVAL;
-    attributes->__u.__s[DETACH_STATE] = (unsigned long)state;
+    attributes->__u.__i[DETACH_STATE] = state;
     return 0;
 }
 OURS int pthread_attr_getdetachstate(const pthread_attr_t *attributes, int *to) {
-    *to = (int)attributes->__u.__s[DETACH_STATE];
+    *to = attributes->__u.__i[DETACH_STATE];
     return 0;
 }
 
@@ -54,7 +56,7 @@ NO_EFFECT(pthread_attr_destroy, pthread_attr_t *attributes)
 NO_EFFECT(pthread_attr_setscope, pthread_attr_t *attributes, int scope)
 NO_EFFECT(pthread_attr_setinheritsched, pthread_attr_t *attributes, int inherit)
 NO_EFFECT(pthread_attr_setguardsize, pthread_attr_t *attributes, size_t size)
-NO_EFFECT(pthread_attr_setaffinity_np, pthread_attr_t *attributes, size_t size, const void *cpus)
+NO_EFFECT(pthread_attr_setaffinity_np, pthread_attr_t *attributes, size_t size, const cpu_set_t *on)
 NO_EFFECT(pthread_mutexattr_destroy, pthread_mutexattr_t *attributes)
 NO_EFFECT(pthread_mutexattr_setpshared, pthread_mutexattr_t *attributes, int is_shared)
 NO_EFFECT(pthread_mutexattr_setrobust, pthread_mutexattr_t *attributes, int is_robust)

@@ -46,7 +46,7 @@ static void run(struct thread *thread) {
     }
     thread->state = THREAD_RUNNING;
     switch_context(outer, thread);
-    manyhands_fiber_resume(&thread->fiber);
+    manyhands_fiber_resume((uintptr_t)&thread->fiber);
     switch_context(thread, outer);
     if (thread->state != THREAD_ENDED) {
         thread->state = THREAD_SUSPENDED;

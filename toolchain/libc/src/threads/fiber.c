@@ -28,12 +28,12 @@ void manyhands_fiber_create(struct fiber *fiber, size_t stack_bytes) {
         memory = aligned_alloc(ALIGNMENT, bytes);
         if (memory != NULL) break;
     }
-    *fiber = (struct fiber){memory + bytes, memory + MARGIN_BYTES, NULL};
+    *fiber = (struct fiber){(uintptr_t)memory + bytes, (uintptr_t)memory + MARGIN_BYTES, 0};
     stacks++;
 }
 
 void manyhands_fiber_destroy(struct fiber *fiber) {
-    free(fiber->stack_limit - MARGIN_BYTES);
+    free((char *)(uintptr_t)fiber->stack_limit - MARGIN_BYTES);
     stacks--;
 }
 
@@ -43,7 +43,7 @@ static void report_overflow(void) {
 }
 
 /* Placeholders, for a module that `manyhands cc` did not link. */
-void manyhands_fiber_resume(struct fiber *fiber) {
+void manyhands_fiber_resume(uint32_t fiber_address) {
     manyhands_give_up("a program with threads must be linked with `manyhands cc`", "");
 }
 void manyhands_fiber_suspend(void) {}

@@ -7,12 +7,13 @@
 #define FIBER_H
 #include <stdbool.h>
 #include <stddef.h>
+#include <stdint.h>
 
-/* The generated code knows the order of the fields. */
+/* The generated code knows the order of the fields. It uses 32-bit addresses with either ABI. */
 struct fiber {
-    char *stack_pointer, *stack_limit;
-    /* The end of the saved frames; NULL before the first run. */
-    char *cursor;
+    uint32_t stack_pointer, stack_limit;
+    /* The end of the saved frames; 0 before the first run. */
+    uint32_t cursor;
 };
 
 /* Allocates a stack. A size of 0 is the default. */
@@ -20,7 +21,7 @@ void manyhands_fiber_create(struct fiber *fiber, size_t stack_bytes);
 void manyhands_fiber_destroy(struct fiber *fiber);
 
 /* Runs `manyhands_fiber_main`, or continues it, until it returns or suspends. */
-void manyhands_fiber_resume(struct fiber *fiber);
+void manyhands_fiber_resume(uint32_t fiber_address);
 void manyhands_fiber_main(void);
 
 /* Returns from the innermost `manyhands_fiber_resume`. It does nothing while a frame of the fiber

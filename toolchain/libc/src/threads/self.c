@@ -7,7 +7,7 @@
 #define threads manyhands_threads
 
 OURS pthread_t pthread_self(void) { return (pthread_t)threads.current; }
-OURS int pthread_equal(pthread_t one, pthread_t other) { return one == other; }
+OURS int (pthread_equal)(pthread_t one, pthread_t other) { return one == other; }
 
 OURS int pthread_kill(pthread_t thread, int number) {
     if (number == 0) return 0;
@@ -24,7 +24,7 @@ OURS int pthread_setname_np(pthread_t thread, const char *name) {
     return (void)thread, (void)name, 0;
 }
 OURS int pthread_setconcurrency(int level) { return level < 0 ? EINVAL : 0; }
-OURS int pthread_setaffinity_np(pthread_t thread, size_t size, const void *cpus) {
+OURS int pthread_setaffinity_np(pthread_t thread, size_t size, const cpu_set_t *cpus) {
     return (void)thread, (void)size, (void)cpus, 0;
 }
 
@@ -34,7 +34,7 @@ static bool is_not_running(const struct wait *wait) {
     return *(pthread_once_t *)wait->object != ONCE_RUNNING;
 }
 
-OURS int pthread_once(pthread_once_t *once, void (*initialise)(void)) {
+int manyhands_once(pthread_once_t *once, void (*initialise)(void)) {
     if (*once == ONCE_RUNNING) {
         manyhands_wait((struct wait){"pthread_once", is_not_running, once, .deadline = NEVER});
     }
@@ -43,6 +43,9 @@ OURS int pthread_once(pthread_once_t *once, void (*initialise)(void)) {
     initialise();
     *once = ONCE_DONE;
     return 0;
+}
+OURS int pthread_once(pthread_once_t *once, void (*initialise)(void)) {
+    return manyhands_once(once, initialise);
 }
 
 void manyhands_push_cleanup(struct manyhands_cleanup *cleanup) {

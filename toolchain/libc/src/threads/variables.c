@@ -10,7 +10,7 @@
 #ifdef __wasm_atomics__
 __asm__(".globl __tls_size\n"
         ".export_name __tls_size, __tls_size\n"
-        ".globaltype __tls_size, i32, immutable\n"
+        ".globaltype __tls_size, " POINTER_TYPE ", immutable\n"
         "__tls_size:\n");
 
 enum { ALIGNMENT = 4096 };

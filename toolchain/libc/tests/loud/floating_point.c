@@ -3,7 +3,7 @@
 // log: stub: _mm_rcp_ps
 // log: stub: fetestexcept:
 // log: stub: feenableexcept:
-// log: stub: lround, lrint:
+// log -m32: stub: lround, lrint:
 // log: stub: setlocale:
 // log: can only round to nearest
 // fails

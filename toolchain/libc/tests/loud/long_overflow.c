@@ -1,3 +1,4 @@
+// only: -m32
 // log: stub: strtol: a number does not fit
 // log: stub: strtoul: a number does not fit
 // log: stub: atol: a number does not fit

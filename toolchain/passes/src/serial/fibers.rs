@@ -54,11 +54,7 @@ pub(super) fn link(wasm: &[u8]) -> Result<Option<Vec<u8>>, Refusal> {
 
 /// Resolves the pointers in [`FUNCTIONS`] to function indices.
 fn library_functions(info: &ModuleInfo<'_>) -> Result<[Option<u32>; 4], BinaryReaderError> {
-    let Some(pointers) = exported_data(info, FUNCTIONS)?.as_chunks().0.first_chunk() else {
-        return Ok([None; 4]);
-    };
-    let table = function_table(info)?;
-    Ok(pointers.map(|pointer| resolve(&table, pointer)))
+    Ok(resolve(&function_table(info)?, exported_data(info, FUNCTIONS)?))
 }
 
 /// A fiber's frames are saved into the unused part of its stack, from the limit upwards.

@@ -44,14 +44,16 @@ pub(super) fn build_is_serial(
     info: &ModuleInfo<'_>,
     functions: &[u8],
 ) -> Result<Option<(u32, Function)>, BinaryReaderError> {
-    let Some(pointers) = functions.as_chunks().0.first_chunk::<4>() else { return Ok(None) };
+    if functions.is_empty() {
+        return Ok(None);
+    }
     let table = function_table(info)?;
     let mut graph = vec![Vec::new(); info.functions.len()];
     let defined = graph.iter_mut().skip(info.imported_function_count() as usize);
     for (ops, body) in defined.zip(&info.code) {
         call_graph::read_flow(body, ops)?;
     }
-    let [barrier, thread_number, team_size, replaced] = pointers.map(|p| resolve(&table, p));
+    let [barrier, thread_number, team_size, replaced] = resolve(&table, functions);
     let summaries = summarise(&graph, |index| {
         let is_this = |function: Option<u32>| function.is_some_and(|f| f as usize == index);
         let barriers = is_this(barrier).into();

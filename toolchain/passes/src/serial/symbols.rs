@@ -42,8 +42,13 @@ pub(super) fn function_table(info: &ModuleInfo<'_>) -> Result<Vec<(i32, u32)>, B
     Ok(table)
 }
 
-/// Looks up a little-endian function pointer in a [`function_table`].
-pub(super) fn resolve(table: &[(i32, u32)], pointer: [u8; 4]) -> Option<u32> {
-    let pointer = i32::from_le_bytes(pointer);
-    table.iter().find(|(slot, _)| *slot == pointer).map(|(_, function)| *function)
+/// Looks up the four function pointers at the start of `data` in a [`function_table`].
+pub(super) fn resolve(table: &[(i32, u32)], data: &[u8]) -> [Option<u32>; 4] {
+    // No pointer is null, so a zero is the upper half of a 64-bit one.
+    let words = data.as_chunks().0.iter().map(|word| i32::from_le_bytes(*word));
+    let mut pointers = words.filter(|word| *word != 0);
+    std::array::from_fn(|_| {
+        let pointer = pointers.next()?;
+        table.iter().find(|(slot, _)| *slot == pointer).map(|(_, function)| *function)
+    })
 }

@@ -15,7 +15,7 @@ struct itimerval {
 #endif
 int getitimer(int, struct itimerval *);
 int setitimer(int, const struct itimerval *__restrict, struct itimerval *__restrict);
-int settimeofday(const struct timeval *, const void *);
+int settimeofday(const struct timeval *, const struct timezone *);
 int futimes(int, const struct timeval[2]);
 int lutimes(const char *, const struct timeval[2]);
 #ifdef __cplusplus

@@ -1,6 +1,7 @@
 /* POSIX threads. They are cooperative and never run in parallel: see `src/threads/scheduler.h`. */
 #ifndef _PTHREAD_H
 #define _PTHREAD_H
+#include <bits/pthread_cleanup.h>
 #include <sched.h>
 #include <sys/types.h>
 #include <time.h>
@@ -125,27 +126,12 @@ int pthread_attr_setstacksize(pthread_attr_t *, size_t);
 int pthread_attr_getstacksize(const pthread_attr_t *__restrict, size_t *__restrict);
 int pthread_attr_setscope(pthread_attr_t *, int);
 int pthread_attr_setinheritsched(pthread_attr_t *, int);
-int pthread_attr_setaffinity_np(pthread_attr_t *, size_t, const void *);
-int pthread_setaffinity_np(pthread_t, size_t, const void *);
+struct cpu_set_t;
+int pthread_attr_setaffinity_np(pthread_attr_t *, size_t, const struct cpu_set_t *);
+int pthread_setaffinity_np(pthread_t, size_t, const struct cpu_set_t *);
 int pthread_yield(void);
 int pthread_setname_np(pthread_t, const char *);
 int pthread_setconcurrency(int);
-
-struct manyhands_cleanup {
-    void (*handler)(void *);
-    void *argument;
-    struct manyhands_cleanup *outer;
-};
-void manyhands_push_cleanup(struct manyhands_cleanup *);
-void manyhands_pop_cleanup(int);
-
-#define pthread_cleanup_push(handler, argument)                                                    \
-    do {                                                                                           \
-        struct manyhands_cleanup manyhands_handler = {(handler), (argument), 0};                   \
-        manyhands_push_cleanup(&manyhands_handler);
-#define pthread_cleanup_pop(is_run)                                                                \
-        manyhands_pop_cleanup(is_run);                                                             \
-    } while (0)
 
 #ifdef __cplusplus
 }

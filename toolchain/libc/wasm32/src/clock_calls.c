@@ -1,21 +1,8 @@
 /* Supports Linux's clock identifiers, and checks the time zone, which is always UTC. */
-#include <stdbool.h>
-#include <stdlib.h>
-#include <string.h>
 #include <time.h>
-#include <wasi/api.h>
 
 #include "clocks.h"
 #include "ours.h"
-
-void manyhands_check_zone(void) {
-    const char *zone = getenv("TZ");
-    if (zone == NULL) return;
-    zone += *zone == ':';
-    if (strncmp(zone, "Etc/", 4) == 0) zone += 4;
-    if (strncmp(zone, "UTC", 3) == 0 || strncmp(zone, "GMT", 3) == 0) zone += 3;
-    if (zone[strspn(zone, "+-0:")] != '\0') STUB("localtime, mktime: TZ is ignored; times are UTC");
-}
 
 /* `localtime` and `mktime` call this to get the offset from UTC. */
 void __real___secs_to_zone(long long, int, int *, int *, long *, const char **);
@@ -23,15 +10,6 @@ void __wrap___secs_to_zone(long long time, int is_local, int *is_dst, int *offse
                            long *other_offset, const char **name) {
     manyhands_check_zone();
     __real___secs_to_zone(time, is_local, is_dst, offset, other_offset, name);
-}
-
-/* All sandbox clocks return the calendar time, so CPU time is measured from the first call. */
-long long manyhands_cpu_time_ns(void) {
-    static __wasi_timestamp_t start;
-    static bool is_started;
-    __wasi_timestamp_t now = 0;
-    if (!is_started) is_started = __wasi_clock_time_get(__WASI_CLOCKID_MONOTONIC, 1, &start) == 0;
-    return __wasi_clock_time_get(__WASI_CLOCKID_MONOTONIC, 1, &now) == 0 ? now - start : 0;
 }
 
 /* Returns wasi-libc's clock ID (an address), or 0. Precompiled libraries pass such IDs already. */

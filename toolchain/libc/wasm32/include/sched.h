@@ -6,7 +6,7 @@
 extern "C" {
 #endif
 #define CPU_SETSIZE 1024
-typedef struct {
+typedef struct cpu_set_t {
     unsigned bits[CPU_SETSIZE / 32];
 } cpu_set_t;
 

@@ -1,0 +1,103 @@
+//! Installs the 64-bit sysroot on first use: from a release file if there is one, else from source.
+
+use std::path::{Path, PathBuf};
+use std::process::{Command, Stdio};
+use std::{env, fs, io};
+
+use manyhands_console::failure::Failure;
+use manyhands_console::terminal::Terminal;
+use manyhands_toolchain::staging::create_once;
+use manyhands_toolchain::sysroot64::{self, ID_FILE};
+use manyhands_toolchain::tools::Tools;
+
+use super::download::{cannot_write, shell};
+
+/// The name that `--install` takes.
+pub(super) const NAME: &str = "sysroot";
+
+const RELEASE_FILE: &str = concat!("manyhands-sysroot-", env!("CARGO_PKG_VERSION"), ".tar.gz");
+
+/// Where the release file may be, relative to the executable's folder.
+const RELEASE_FOLDERS: [&str; 2] = [".", "../share/manyhands"];
+
+/// Returns the sysroot's folder in `cache`, and installs it first if necessary. `supplied` are the
+/// files of `--from`.
+pub(super) fn ensure(tools: &Tools, cache: &Path, supplied: &[&Path]) -> Result<PathBuf, Failure> {
+    create_once(sysroot64::folder(cache), cannot_write, |staging| {
+        let sysroot = staging.join(NAME);
+        if supplied.is_empty() {
+            let shipped = shipped_file();
+            let unpacked = shipped.as_ref().map(|file| unpack(file, &sysroot));
+            if let Some(Err(problem)) = &unpacked {
+                Terminal::detect().note(&format!("manyhands cc: warning: {problem}"));
+            }
+            if !matches!(unpacked, Some(Ok(()))) {
+                build(tools, staging, &sysroot)?;
+            }
+        } else {
+            unpack_any(supplied, &sysroot)?;
+        }
+        Ok(sysroot)
+    })
+}
+
+fn shipped_file() -> Option<PathBuf> {
+    let executable = env::current_exe().and_then(fs::canonicalize).ok()?;
+    let files = RELEASE_FOLDERS.map(|folder| executable.with_file_name(folder).join(RELEASE_FILE));
+    files.into_iter().find(|file| file.is_file())
+}
+
+fn unpack_any(files: &[&Path], sysroot: &Path) -> Result<(), Failure> {
+    let mut problems = Vec::new();
+    for file in files {
+        match unpack(file, sysroot) {
+            Ok(()) => return Ok(()),
+            Err(problem) => problems.push(problem),
+        }
+    }
+    Err(Failure::bad_input(problems.join("; "))
+        .hint(format!("use the release file {RELEASE_FILE}")))
+}
+
+/// Unpacks a release file. After a failure, the folder `sysroot` does not exist.
+fn unpack(file: &Path, sysroot: &Path) -> Result<(), String> {
+    let unpack = || {
+        let file = fs::canonicalize(file).map_err(|error| error.to_string())?;
+        fs::create_dir(sysroot).map_err(|error| error.to_string())?;
+        shell(r#"tar -xzf "$1" --no-same-owner --strip-components=1"#, &[&file], sysroot)?;
+        let is_ours =
+            fs::read_to_string(sysroot.join(ID_FILE)).is_ok_and(|it| it == sysroot64::id());
+        if is_ours { Ok(()) } else { Err("it is not the sysroot of this release".to_owned()) }
+    };
+    unpack().map_err(|problem| {
+        drop(fs::remove_dir_all(sysroot));
+        format!("cannot use {}: {problem}", file.display())
+    })
+}
+
+fn build(tools: &Tools, staging: &Path, sysroot: &Path) -> Result<(), Failure> {
+    let failed = |problem: &str| {
+        Failure::failed(format!("cannot build the system libraries: {problem}")).hint(format!(
+            "run `manyhands cc --install {NAME} --from {RELEASE_FILE}` with that file of the \
+             release, or compile with -m32"
+        ))
+    };
+    let nm = tools.nm().ok_or_else(|| failed("llvm-nm is missing"))?;
+    Terminal::detect()
+        .note("manyhands cc: building the system libraries (first use only, a few minutes)");
+    // Makefiles cannot handle spaces in paths, so the tools get links in a plain folder.
+    let work = tempfile::tempdir()?;
+    let mut script = Command::new("bash");
+    script.arg(sysroot64::write_build_script(&work.path().join("source"))?);
+    script.args([work.path().join(NAME), work.path().join("build")]);
+    script.env("CLANG", &tools.clang).env("AR", &tools.archiver).env("NM", nm);
+    script.env("MANYHANDS", env::current_exe()?).stdin(Stdio::null()).stdout(io::stderr());
+    if !script.status().map_err(|error| failed(&format!("cannot run bash: {error}")))?.success() {
+        return Err(failed(
+            "see the messages above; the build needs make, GNU tar, xz and a network",
+        ));
+    }
+    fs::write(work.path().join(NAME).join(ID_FILE), sysroot64::id())?;
+    shell(r#"cp -R "$1" "$2""#, &[&work.path().join(NAME), sysroot], staging)
+        .map_err(|it| failed(&it))
+}

@@ -1,0 +1,85 @@
+//! `manyhands cc-clang CLANG ARGS...`: runs clang, and edits the LLVM IR between its front end and
+//! its optimiser. All 64-bit code is compiled this way, including the sysroot.
+
+use std::ffi::OsString;
+use std::io::{self, Write as _};
+use std::path::Path;
+use std::process::{Command, ExitCode, ExitStatus, Stdio};
+use std::{env, fs};
+
+use manyhands_console::failure::Failure;
+use manyhands_passes::{adapters, argument_order, varargs};
+use manyhands_toolchain::abi::WIDENING_SUBCOMMAND;
+use manyhands_toolchain::common_symbols;
+use manyhands_toolchain::jobs::{Job, Listing};
+
+use super::build::exit_code;
+
+/// Set while the sysroot is built. Its functions' internal effects, as in `malloc`, do not matter.
+const SYSROOT_VARIABLE: &str = "MANYHANDS_CC_BUILDS_SYSROOT";
+
+pub(super) fn run(command_line: &[OsString]) -> Result<ExitCode, Failure> {
+    let Some((clang, arguments)) = command_line.split_first() else {
+        return Err(Failure::bad_input(format!("{WIDENING_SUBCOMMAND} needs the path of clang")));
+    };
+    let scratch = tempfile::tempdir()?;
+    let ir = scratch.path().join("widened.ll");
+    let Some(listing) = list_jobs(clang, arguments, scratch.path())?
+        .filter(|listing| listing.jobs.iter().any(|job| job.split(&ir).is_some()))
+    else {
+        return Ok(exit_code(Command::new(clang).args(arguments).status()?));
+    };
+    io::stderr().write_all(&listing.warnings)?;
+    let is_verbose = arguments.iter().any(|it| it == "-v" || it == "--verbose");
+    let is_analysed = env::var_os(SYSROOT_VARIABLE).is_none();
+    for job in &listing.jobs {
+        if is_verbose {
+            // CMake reads the implicit libraries from the linker's command.
+            writeln!(io::stderr(), " {}", job.0.join(" ".as_ref()).display())?;
+        }
+        let status = run_job(job, &ir, is_analysed)?;
+        if !status.success() {
+            return Ok(exit_code(status));
+        }
+    }
+    Ok(ExitCode::SUCCESS)
+}
+
+/// The jobs for `arguments`. `None` if clang should handle them itself, errors included.
+fn list_jobs(
+    clang: &OsString,
+    arguments: &[OsString],
+    scratch: &Path,
+) -> io::Result<Option<Listing>> {
+    if arguments.iter().any(|it| it == "-E" || it == "-###") {
+        return Ok(None);
+    }
+    let mut driver = Command::new(clang);
+    driver.arg("-###").args(arguments).env("TMPDIR", scratch).stdin(Stdio::null());
+    let output = driver.output()?;
+    if !output.status.success() {
+        return Ok(None);
+    }
+    let listing = Listing::parse(&output.stderr);
+    listing.map(Some).ok_or_else(|| io::Error::other("cannot parse the output of `clang -###`"))
+}
+
+fn run_job(job: &Job, ir: &Path, is_analysed: bool) -> io::Result<ExitStatus> {
+    let Some([front, back]) = job.split(ir) else { return command(job).status() };
+    let output = command(&front).stdin(Stdio::inherit()).stderr(Stdio::inherit()).output()?;
+    if !output.status.success() {
+        return Ok(output.status);
+    }
+    // IR escapes all bytes outside of ASCII, except in comments.
+    let text = String::from_utf8_lossy(&output.stdout);
+    let facts = if is_analysed { argument_order::annotate(&text) } else { String::new() };
+    let edited = common_symbols::as_weak(&adapters::redirect(&varargs::widen(&text)));
+    fs::write(ir, edited + &facts)?;
+    command(&back).status()
+}
+
+fn command(job: &Job) -> Command {
+    let mut command = Command::new(&job.0[0]);
+    command.args(&job.0[1..]);
+    command
+}

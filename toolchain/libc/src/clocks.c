@@ -1,0 +1,27 @@
+/* The CPU clock, and the check of the time zone, which is always UTC. */
+#include "clocks.h"
+
+#include <stdbool.h>
+#include <stdlib.h>
+#include <string.h>
+#include <wasi/api.h>
+
+#include "ours.h"
+
+void manyhands_check_zone(void) {
+    const char *zone = getenv("TZ");
+    if (zone == NULL) return;
+    zone += *zone == ':';
+    if (strncmp(zone, "Etc/", 4) == 0) zone += 4;
+    if (strncmp(zone, "UTC", 3) == 0 || strncmp(zone, "GMT", 3) == 0) zone += 3;
+    if (zone[strspn(zone, "+-0:")] != '\0') STUB("localtime, mktime: TZ is ignored; times are UTC");
+}
+
+/* All sandbox clocks return the calendar time, so CPU time is measured from the first call. */
+long long manyhands_cpu_time_ns(void) {
+    static __wasi_timestamp_t start;
+    static bool is_started;
+    __wasi_timestamp_t now = 0;
+    if (!is_started) is_started = __wasi_clock_time_get(__WASI_CLOCKID_MONOTONIC, 1, &start) == 0;
+    return __wasi_clock_time_get(__WASI_CLOCKID_MONOTONIC, 1, &now) == 0 ? now - start : 0;
+}

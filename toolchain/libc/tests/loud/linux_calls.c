@@ -1,0 +1,18 @@
+// only: -m64
+// log: stub: eventfd2: fails with ENOSYS
+// log: stub: semget: fails with ENOSYS
+// log: stub: syscall: fails with ENOSYS
+// log: memory: an allocation returned NULL
+/* System calls that musl has and the sandbox lacks, and a size that must not wrap around. */
+#include <errno.h>
+#include <stdlib.h>
+#include <sys/eventfd.h>
+#include <sys/sem.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+int main(void) {
+    void *volatile memory = malloc((1UL << 48) + 16);
+    int have_failed = eventfd(0, 0) < 0 && semget(1, 1, 0) < 0 && syscall(9999) < 0;
+    return !(have_failed && errno == ENOSYS && syscall(SYS_gettid) == getpid() && memory == NULL);
+}

@@ -1,0 +1,250 @@
+#!/usr/bin/env bash
+# Builds the 64-bit sysroot from pinned sources: musl with our Linux layer, compiler-rt and
+# libstdc++. `manyhands cc` embeds this script, and runs it if it finds no release file.
+#
+#   build.sh SYSROOT WORK
+#
+# It needs make and the GNU versions of tar and sed, and these variables:
+#   CLANG, AR, NM   clang 22 or newer, and its llvm-ar and llvm-nm
+#   MANYHANDS       the manyhands executable, which widens variadic arguments
+#
+# A second run with the same WORK folder continues after the last complete step.
+set -euo pipefail
+shopt -s inherit_errexit nullglob
+
+here=$(cd "$(dirname "$0")" && pwd)
+mkdir -p "$1" "$2"
+sysroot=$(cd "$1" && pwd) work=$(cd "$2" && pwd)
+triple=wasm64-wasip1
+include=$sysroot/include lib=$sysroot/lib/$triple
+jobs=$(getconf _NPROCESSORS_ONLN)
+cd "$work"
+unset CFLAGS CXXFLAGS CPPFLAGS LDFLAGS LIBS CPP CXXCPP CONFIG_SITE MAKEFLAGS MAKELEVEL MFLAGS
+export LC_ALL=C MANYHANDS_CC_BUILDS_SYSROOT=1
+
+target="--target=$triple --sysroot=$sysroot -O2 -msimd128 -matomics -ffp-contract=off -w"
+target+=" -ffile-prefix-map=$work/= -ffile-prefix-map=$sysroot/= -D__linux__ -D__unix__"
+exceptions="-mllvm -wasm-enable-sjlj -mllvm -wasm-use-legacy-eh=false"
+clang="$CLANG $target"
+widening="$MANYHANDS cc-clang $CLANG $target"
+
+# step NAME [TEXT]: runs the function NAME, with its output in NAME.log, unless it has succeeded.
+step() {
+    [ ! -e "$1.done" ] || return 0
+    [ $# = 1 ] || echo "$2"
+    (set -e; "$1") >"$1.log" 2>&1 &
+    wait $! || { tail -n 30 "$1.log" | cut -c 1-300 >&2; return 1; }
+    touch "$1.done"
+}
+
+# unpack NAME [PATTERN...]: unpacks these parts of a pinned source into the folder NAME.
+unpack() {
+    local archive
+    archive=$("$here/../../../deploy/sources/fetch.sh" "$1")
+    rm -rf "$1" && mkdir "$1"
+    # Debian's archive of GCC contains the real one.
+    if [[ $archive == */gcc-*.orig.tar.gz* ]]; then
+        tar -xOf "$archive" --wildcards '*/gcc-*.tar.xz' >"$1.tar.xz"
+        archive=$1.tar.xz
+    fi
+    tar -xf "$archive" -C "$1" --strip-components=1 --exclude=testsuite/'*'/'*' --wildcards "${@:2}"
+}
+
+# compile COMMAND FILE...: compiles each file to FILE.o, in parallel.
+compile() { printf '%s\n' "${@:2}" | xargs -P "$jobs" -I '{}' sh -c "$1 -c '{}' -o '{}.o'"; }
+
+defined_symbols() { "$NM" --defined-only --extern-only "$@"; }
+
+unpack_c_sources() {
+    unpack musl
+    unpack wasi-libc-source '*/dlmalloc/src/malloc.c' '*/public/wasi/api.h' '*/LICENSE-MIT'
+}
+
+unpack_large_sources() {
+    unpack compiler-rt '*/compiler-rt/lib/builtins/*' '*/compiler-rt/LICENSE.TXT'
+    unpack gcc --no-wildcards-match-slash '*/libstdc++-v3' '*/libgcc/*.h' '*/gcc/BASE-VER' \
+        '*/gcc/DATESTAMP' '*/config' '*/config-ml.in' '*/config.*' '*/include' '*/*install*' \
+        '*/ltmain.sh' '*/libtool-ldflags' '*/missing' '*/libiberty/cp-demangle.*' '*/COPYING*'
+}
+
+# The port has the types and constants of x86-64, except for the floating-point ones.
+port_musl() {
+    cd musl
+    mkdir -p arch/wasm64/bits
+    cp arch/x86_64/{kstat.h,ksigaction.h} arch/wasm64
+    cp arch/x86_64/bits/{*.in,limits.h,mman.h,posix.h,sem.h,setjmp.h,signal.h,stat.h} \
+        arch/aarch64/bits/float.h arch/wasm64/bits
+    cp -R "$here"/musl/* .
+    cp "$here/src/system_calls.h" arch/wasm64
+    # As in glibc: an integer `pthread_t`, the size of buffers, and a fully buffered `stdout`.
+    sed -i 's/^\(#define BUFSIZ\) .*/\1 8192/' include/stdio.h
+    sed -i "s/\(\.lbf = \)'.n'/\1EOF/" src/stdio/stdout.c
+    sed -i -E 's/^(#define (PRI|SCN).FAST(16|32) +)"/\1__PRI64 "/' include/inttypes.h
+
+    # Leave out what needs a kernel's threads, an ELF loader or another allocator.
+    mkdir -p kept
+    mv src/thread/{clone,default_attr,pthread_attr_{get,setsched*},pthread_barrierattr_*}.c kept
+    (
+        cd src
+        rm -rf {aio,ldso,malloc,mq,thread}/* setjmp/*.c conf/sysconf.c exit/abort.c \
+            env/__{libc_start_main,reset_tls,stack_chk_fail}.c internal/vdso.c \
+            linux/{brk,sbrk,clone,membarrier}.c misc/{getauxval,wordexp,forkpty}.c \
+            network/{res_*,lookup_*,getaddrinfo,getnameinfo,gethostby*,getservby*,resolvconf}.c \
+            passwd/*getsp*.c process/{_Fork,fork,posix_spawn,system}.c \
+            signal/{sigsetjmp*,siglongjmp,restore,sigaction,signal}.c \
+            stdio/{__lockfile,flockfile,ftrylockfile,funlockfile}.c time/{__tz,__map_file,timer_*}.c
+    )
+    mv kept/* src/thread
+    make -s ARCH=wasm64 prefix="$sysroot" install-headers
+    sed -i 's/^typedef struct __pthread \* pthread_t;/typedef unsigned long pthread_t;/' \
+        "$include/bits/alltypes.h"
+
+    # Clang searches the target's folder first, so our headers go there.
+    mkdir -p "$include"/{wasi,$triple}
+    cp -R "$here"/../include/* "$here"/include/* "$include/$triple"
+    rm -rf "${include:?}"/{cxx,x86} && mv "$include/$triple"/{cxx,x86} "$include"
+    # The sandbox's interface, without its 32-bit layout and with Linux's error numbers.
+    sed -E -e '/^#ifndef __wasm32__/,/^#endif/c #include <errno.h>' -e '/^_Static_assert/d' \
+        -e 's/^(#define __WASI_ERRNO_([A-Z0-9]+)) .*/\1 E\2/' \
+        -e 's/ ESUCCESS$/ 0/; s/ ENOTCAPABLE$/ EACCES/' \
+        ../wasi-libc-source/libc-bottom-half/headers/public/wasi/api.h >"$include/wasi/api.h"
+}
+
+# Our functions take the names of those that they wrap, and `compile_musl` renames the originals.
+# Their prefix is not the linker's, which would collide with a program's own use of `--wrap`.
+compile_layer() {
+    rm -rf layer && mkdir layer
+    cp -R "$here"/../src/* "$here"/src/* "$here"/crt layer
+    cd layer
+    find . -type f -exec sed -i 's/\b__wrap_//g; s/\b__real_/__base_/g' {} +
+    cp ../wasi-libc-source/dlmalloc/src/malloc.c dlmalloc.inc
+    sed -nE 's/^#define (__WASI_ERRNO_[A-Z0-9]+) .*C\(([0-9]+)\).*/[\2] = \1,/p' \
+        ../wasi-libc-source/libc-bottom-half/headers/public/wasi/api.h >wasi_errors.inc
+    sed -nE 's/^#define __NR_([a-z0-9_]+)\s+([0-9]+)$/[\2] = "\1",/p' \
+        ../musl/arch/wasm64/bits/syscall.h.in >system_call_names.inc
+    compile "$widening -std=c11 -D_GNU_SOURCE -fno-strict-aliasing -mexception-handling \
+        $exceptions -D__SSE2__ -isystem $include/x86 -I." ./*.c ./*/*.c
+    mkdir -p "$lib"
+    mv crt/crt1.c.o "$lib/crt1.o"
+    mv crt/crt1-reactor.c.o "$lib/crt1-reactor.o"
+}
+
+# Compiles a file of musl. If OBJECT.sed exists, it is applied to the file's LLVM IR.
+write_musl_compiler() {
+    cat >musl-cc <<END
+#!/bin/sh -e
+for source; do object=\$previous previous=\$source; done
+compiler="$clang"
+if grep -qE 'va_(arg|start)|printf|syslog|strfmon' "\$source"; then compiler="$widening"; fi
+[ -e "\$object.sed" ] || exec \$compiler "\$@"
+\$compiler "\$@" -S -emit-llvm -o "\$object.ll"
+sed -E -i -f "\$object.sed" "\$object.ll"
+exec $clang -c "\$object.ll" -o "\$object"
+END
+    chmod +x musl-cc
+}
+
+compile_musl() {
+    write_musl_compiler
+    cd musl
+    local make=(make -s -j"$jobs" ARCH=wasm64 CC="$work/musl-cc" CFLAGS_AUTO= AR="$AR" RANLIB=true)
+    "${make[@]}" lib/libc.a
+    # Each symbol that our layer defines too gets the prefix `__base_`.
+    defined_symbols -j ../layer/{,*/}*.o >ours
+    find obj/src -name '*.o' -print0 | xargs -0 "$NM" --defined-only --extern-only -A |
+        awk 'NR == FNR { ours[$1]; next } $NF in ours { print $1, $NF }' ours - |
+        while read -r object symbol; do
+            printf 's/@%s\\b/@__base_%s/g\n' "$symbol" "$symbol" >>"${object%:}.sed"
+            rm -f "${object%:}"
+        done
+    "${make[@]}" lib/libc.a
+}
+
+compile_builtins() {
+    cd compiler-rt/compiler-rt/lib/builtins
+    rm -f ./*xf*.c ./*[lv]xc3.c ./*bf*.c apple_versioning.c atomic*.c clear_cache.c crt*.c \
+        emutls.c enable_execute_stack.c eprintf.c gcc_personality_v0.c os_version_check.c \
+        trampoline_setup.c
+    # The code that clang generates expects an int from the comparisons.
+    sed -i 's/^typedef long CMP_RESULT/typedef int CMP_RESULT/' fp_compare_impl.inc
+    compile "$clang -fno-builtin" ./*.c
+}
+
+# All of C is in one archive. Linking all of it at once shows that no symbol is missing or doubled.
+archive_libc() {
+    cp musl/lib/libc.a "$lib"
+    "$AR" qs "$lib/libc.a" layer/{,*/}*.o compiler-rt/compiler-rt/lib/builtins/*.o
+    for name in crypt dl m pthread resolv rt util; do "$AR" rcs "$lib/lib$name.a"; done
+    echo 'int main(int count, char **values, char **environment) { return 0; }' |
+        $clang -x c - -nodefaultlibs --no-wasm-opt -o everything.wasm \
+            -Wl,--whole-archive,-lc,--no-gc-sections,--fatal-warnings
+}
+
+configure_libstdcxx() {
+    # Every locale is the C locale, but `newlocale` decides which names are valid.
+    sed -i 's/if (strcmp(__s, "C"))/if (!newlocale(LC_ALL_MASK, __s, 0))/' \
+        gcc/libstdc++-v3/config/locale/generic/c_locale.cc
+    # These rules edit assembly code, for programs that were compiled before GCC 5.
+    sed -i '/@cxx11-ios_failure-lt.s:/,/(CXXCOMPILE) -g0 -c/d' \
+        gcc/libstdc++-v3/src/c++11/Makefile.in
+    # Clang wants this attribute on the first declaration, or not at all.
+    sed -i '/\[\[__noreturn__/d' gcc/libstdc++-v3/src/c++11/assert_fail.cc
+    rm -rf cxx && mkdir -p cxx/{libgcc,libstdc++-v3}
+    cp gcc/libgcc/gthr-posix.h cxx/libgcc/gthr-default.h
+    cd cxx/libstdc++-v3
+    # Plain clang is faster, and no test program is run.
+    printf '#!/bin/sh\nexec %s -nostdinc++ -nodefaultlibs --no-wasm-opt "$@" -lc\n' "$clang" >../cc
+    chmod +x ../cc
+    ../../gcc/libstdc++-v3/configure --host=wasm64-unknown-linux-musl --prefix="$sysroot" \
+        --build="$(uname -m)-linux-gnu" --with-gxx-include-dir="$include/c++/14" \
+        --disable-{shared,multilib,nls,symvers,linux-futex} \
+        --disable-libstdcxx-{pch,backtrace,filesystem-ts} \
+        --enable-{tls,libstdcxx-threads,libstdcxx-time=yes} --with-libstdcxx-lock-policy=atomic \
+        CC="$PWD/../cc" CXX="$PWD/../cc" CFLAGS= CXXFLAGS= AR="$AR" NM="$NM" RANLIB=true
+}
+
+compile_libstdcxx() {
+    local cxx="$widening -fwasm-exceptions $exceptions -stdlib=libstdc++"
+    cd cxx/libstdc++-v3
+    make -s -j"$jobs" -C include
+    for folder in libsupc++ src; do
+        make -s -j"$jobs" -C $folder LIBTOOLFLAGS=--quiet CC="$widening" \
+            CXX="$cxx -nostdinc++ -D__USING_SJLJ_EXCEPTIONS__ -D__cxa_throw=__base___cxa_throw"
+    done
+    make -s -C include install
+    make -s -C libsupc++ install-stdHEADERS install-bitsHEADERS
+    cp -R "$include"/c++/14/wasm64-unknown-linux-musl/* "$include/c++/14"
+    rm -r "$include/c++/14/wasm64-unknown-linux-musl"
+    cp src/.libs/libstdc++.a "$lib"
+
+    cd "$work/layer/cxx"
+    compile "$cxx" ./*.cc
+    "$AR" d "$lib/libstdc++.a" atexit_thread.o guard.o vterminate.o
+    "$AR" qs "$lib/libstdc++.a" ./*.o
+}
+
+copy_licences() {
+    local into=$sysroot/licences
+    mkdir -p "$into"
+    cp musl/COPYRIGHT "$into/musl.txt"
+    cp wasi-libc-source/LICENSE-MIT "$into/wasi-libc.txt"
+    cp compiler-rt/compiler-rt/LICENSE.TXT "$into/compiler-rt.txt"
+    cat gcc/COPYING.RUNTIME gcc/COPYING3 >"$into/libstdc++.txt"
+    # The GPL asks for directions to the source, and for the script that builds it.
+    cp "$here/../../../deploy/sources/pins.txt" "$into/sources.txt"
+    cp "$here/build.sh" "$into"
+}
+
+step unpack_c_sources "[1/5] downloading the sources, about 260 MB"
+step unpack_large_sources &
+unpacking=$!
+trap wait EXIT
+step port_musl "[2/5] compiling the C library"
+step compile_layer
+step compile_musl
+wait "$unpacking"
+step compile_builtins "[3/5] compiling compiler-rt"
+step archive_libc
+step configure_libstdcxx "[4/5] configuring the C++ library"
+step compile_libstdcxx "[5/5] compiling the C++ library"
+copy_licences

@@ -1,0 +1,5 @@
+/* musl's record of its only thread, which holds `errno` and the current locale. */
+#include "pthread_impl.h"
+
+struct pthread __only_thread = {
+    .self = &__only_thread, .tid = MANYHANDS_PROCESS_ID, .locale = &libc.global_locale};

@@ -1,0 +1,46 @@
+/* The heap: Doug Lea's allocator, from which glibc's descends. `allocation.c` calls it. */
+#include <errno.h>
+#include <stdint.h>
+
+#include "ours.h"
+
+enum { WASM_PAGE = 65536 };
+
+/* Grows the memory by whole pages. `program_break.c` divides them for the program's `sbrk`. */
+void *__real_sbrk(intptr_t increment) {
+    size_t pages = increment == 0 ? __builtin_wasm_memory_size(0)
+                                  : __builtin_wasm_memory_grow(0, increment / WASM_PAGE);
+    return pages == SIZE_MAX ? (errno = ENOMEM, (void *)-1) : (void *)(pages * WASM_PAGE);
+}
+
+#define MORECORE __real_sbrk
+#define MORECORE_CANNOT_TRIM 1
+#define HAVE_MMAP 0
+#define LACKS_TIME_H 1
+#define NO_MALLINFO 1
+#define NO_MALLOC_STATS 1
+#define MALLOC_ALIGNMENT ((size_t)16)
+#define malloc_getpagesize ((size_t)WASM_PAGE)
+#define USE_DL_PREFIX 1
+#define DLMALLOC_EXPORT static inline
+#define ABORT manyhands_give_up("the heap is corrupt; on Linux the program would have crashed", "")
+/* The file comes from wasi-libc, whose changes this turns off. */
+#define __wasilibc_unmodified_upstream 1
+#include "dlmalloc.inc"
+
+void *__real_malloc(size_t size) { return dlmalloc(size); }
+void *__real_calloc(size_t count, size_t size) { return dlcalloc(count, size); }
+void *__real_realloc(void *old, size_t size) { return dlrealloc(old, size); }
+
+OURS void free(void *memory) { dlfree(memory); }
+OURS void *aligned_alloc(size_t alignment, size_t size) { return dlmemalign(alignment, size); }
+OURS int posix_memalign(void **into, size_t alignment, size_t size) {
+    return dlposix_memalign(into, alignment, size);
+}
+OURS size_t malloc_usable_size(void *memory) { return dlmalloc_usable_size(memory); }
+
+/* musl's allocations for its own use. */
+void *__libc_malloc(size_t size) { return dlmalloc(size); }
+void *__libc_calloc(size_t count, size_t size) { return dlcalloc(count, size); }
+void *__libc_realloc(void *old, size_t size) { return dlrealloc(old, size); }
+void __libc_free(void *memory) { dlfree(memory); }

@@ -1,0 +1,141 @@
+//! Makes C calls without a prototype work as on x86-64, where arguments need not match exactly.
+//!
+//! A WebAssembly call traps unless it has the callee's types, so even `f(0)` for a `long` or a
+//! pointer would. The compiler therefore sends each such call through a placeholder ([`redirect`]).
+//! After linking, the callee's types are known, and [`link`] gives each placeholder its body.
+
+mod placeholders;
+
+use manyhands_wasm::info::{ModuleInfo, STACK_POINTER, to_u32};
+use manyhands_wasm::refusal::Refusal;
+use manyhands_wasm::splice;
+use wasm_encoder::{CodeSection, Function, InstructionSink};
+use wasmparser::{BinaryReaderError, ElementKind, FuncType, FunctionBody, Operator, ValType};
+
+use self::placeholders::MARKER;
+pub use self::placeholders::redirect;
+use crate::call_graph::segment_functions;
+use crate::reencode::unaligned;
+
+/// Returns the wasm64 module with adapters for its placeholders, or `None` if it has none.
+///
+/// # Errors
+/// A [`Refusal`] if `wasm` is malformed.
+pub fn link(wasm: &[u8]) -> Result<Option<Vec<u8>>, Refusal> {
+    let info = ModuleInfo::read(wasm)?;
+    let (mut code, mut is_changed) = (CodeSection::new(), false);
+    let table = function_table(&info)?;
+    for (index, body) in info.defined_functions() {
+        let adapter = target(body)?.and_then(|(pointer, is_variadic)| {
+            let callee = *table.get(usize::try_from(pointer).ok()?.checked_sub(1)?)?;
+            let (from, to) = (info.function_type(index)?, info.function_type(callee)?);
+            adapter(from, callee, to, is_variadic)
+        });
+        is_changed |= adapter.is_some();
+        match adapter {
+            Some(adapter) => code.function(&adapter),
+            None => code.raw(body.as_bytes()),
+        };
+    }
+    is_changed.then(|| splice::replace(wasm, &[&code])).transpose()
+}
+
+/// The functions for the pointers from 1 on. The linker writes them as one segment.
+fn function_table(info: &ModuleInfo<'_>) -> Result<Vec<u32>, BinaryReaderError> {
+    match info.elements().next().transpose()? {
+        Some(segment) if matches!(segment.kind, ElementKind::Active { .. }) => {
+            segment_functions(segment).collect()
+        }
+        _ => Ok(Vec::new()),
+    }
+}
+
+/// The function pointer that a placeholder stands for, and whether that function is variadic.
+fn target(body: &FunctionBody<'_>) -> Result<Option<(i64, bool)>, BinaryReaderError> {
+    let mut constants = Vec::new();
+    for operator in body.get_operators_reader()? {
+        match operator? {
+            Operator::I64Const { value } if value != 0 => constants.push(value),
+            Operator::I64Const { .. } | Operator::LocalGet { .. } | Operator::LocalSet { .. } => {}
+            _ => break,
+        }
+    }
+    Ok(match constants[..] {
+        [MARKER, _own, pointer] => Some((pointer, false)),
+        [MARKER, _own, pointer, _symbol] => Some((pointer, true)),
+        _ => None,
+    })
+}
+
+const fn is_integer(ty: ValType) -> bool {
+    matches!(ty, ValType::I32 | ValType::I64)
+}
+
+/// A function of type `from` that calls `callee`. As on x86-64, integers and floats are matched
+/// separately. `None` if a float has the wrong precision, so that the call traps.
+fn adapter(from: &FuncType, callee: u32, to: &FuncType, is_variadic: bool) -> Option<Function> {
+    let mut function = Function::new([]);
+    let mut code = function.instructions();
+    let mut arguments: Vec<(u32, ValType)> = (0..).zip(from.params().iter().copied()).collect();
+    // A variadic function's last parameter is the address of the further arguments.
+    let fixed = to.params().len().checked_sub(is_variadic.into())?;
+    for &parameter in &to.params()[..fixed] {
+        let next = arguments.iter().position(|(_, ty)| is_integer(*ty) == is_integer(parameter));
+        let argument = next.map(|position| arguments.remove(position));
+        argument.iter().for_each(|(local, _)| _ = code.local_get(*local));
+        convert(argument.map(|(_, ty)| ty), parameter, &mut code)?;
+    }
+    if is_variadic {
+        call_with_buffer(callee, &arguments, &mut code)?;
+    } else {
+        code.call(callee);
+    }
+    // Callers that have no declaration expect an `int`, and mostly ignore it.
+    let (result, expected) = (to.results().first().copied(), from.results().first().copied());
+    let is_used = result.zip(expected).is_some_and(|(a, b)| is_integer(a) == is_integer(b));
+    if result.is_some() && !is_used {
+        code.drop();
+    }
+    if let Some(expected) = expected {
+        convert(result.filter(|_| is_used), expected, &mut code)?;
+    }
+    code.end();
+    Some(function)
+}
+
+/// Converts the value on the stack, or pushes a zero if there is none.
+fn convert(from: Option<ValType>, to: ValType, code: &mut InstructionSink<'_>) -> Option<()> {
+    match (from, to) {
+        (None, ValType::I32) => code.i32_const(0),
+        (None, ValType::I64) => code.i64_const(0),
+        (None, ValType::F32) => code.f32_const(0.0.into()),
+        (None, ValType::F64) => code.f64_const(0.0.into()),
+        (Some(ValType::I32), ValType::I64) => code.i64_extend_i32_u(),
+        (Some(ValType::I64), ValType::I32) => code.i32_wrap_i64(),
+        _ if from == Some(to) => code,
+        _ => return None,
+    };
+    Some(())
+}
+
+/// Calls a variadic function, with the locals `rest` in slots of 8 bytes on the stack.
+fn call_with_buffer(
+    callee: u32,
+    rest: &[(u32, ValType)],
+    code: &mut InstructionSink<'_>,
+) -> Option<()> {
+    let bytes = i64::from(to_u32(rest.len().next_multiple_of(2))) * 8;
+    code.global_get(STACK_POINTER).i64_const(bytes).i64_sub().global_set(STACK_POINTER);
+    for (offset, &(local, ty)) in (0..).step_by(8).zip(rest) {
+        code.global_get(STACK_POINTER).local_get(local);
+        if ty == ValType::F64 {
+            code.f64_store(unaligned(offset));
+        } else {
+            convert(Some(ty), ValType::I64, code)?;
+            code.i64_store(unaligned(offset));
+        }
+    }
+    code.global_get(STACK_POINTER).call(callee);
+    code.global_get(STACK_POINTER).i64_const(bytes).i64_add().global_set(STACK_POINTER);
+    Some(())
+}

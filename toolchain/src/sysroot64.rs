@@ -1,0 +1,82 @@
+//! The 64-bit sysroot: musl with our Linux layer, compiler-rt and libstdc++.
+//!
+//! `toolchain/libc/wasm64/build.sh` builds it, and releases ship it as an archive. Unlike the
+//! 32-bit sysroot, it does not depend on the machine.
+
+use std::path::{Path, PathBuf};
+use std::{fs, io};
+
+use super::posix::FILES;
+use super::wrappers::write_script;
+
+/// The file in a sysroot that holds its [`id`].
+pub const ID_FILE: &str = "ID";
+
+const SCRIPT: &str = "toolchain/libc/wasm64/build.sh";
+
+const PINS: &str = include_str!("../../deploy/sources/pins.txt");
+
+/// The names in [`PINS`] that the script fetches.
+const SOURCES: [&str; 4] = ["musl", "wasi-libc-source", "compiler-rt", "gcc"];
+
+/// Increment this when a change to a pass on LLVM IR invalidates compiled code.
+const CALLING_CONVENTION: u32 = 1;
+
+/// The script and its inputs, with their paths in the repository.
+fn files() -> Vec<(String, String)> {
+    let is_pin = |line: &&str| SOURCES.contains(&line.split(' ').next().unwrap_or_default());
+    let fetching = [
+        ("pins.txt", PINS.split_inclusive('\n').filter(is_pin).collect()),
+        ("fetch.sh", include_str!("../../deploy/sources/fetch.sh").to_owned()),
+        ("download.sh", include_str!("../../deploy/sources/download.sh").to_owned()),
+    ];
+    let library = FILES.iter().filter(|(name, _)| !name.starts_with("wasm32/"));
+    let library = library.map(|(name, text)| (format!("toolchain/libc/{name}"), (*text).into()));
+    library.chain(fetching.map(|(name, text)| (format!("deploy/sources/{name}"), text))).collect()
+}
+
+/// The digest of everything that the sysroot is built from.
+#[must_use]
+pub fn id() -> String {
+    let mut hasher = blake3::Hasher::new();
+    hasher.update(&CALLING_CONVENTION.to_le_bytes());
+    for (name, text) in files() {
+        hasher.update(format!("{name} {}\n", text.len()).as_bytes()).update(text.as_bytes());
+    }
+    hasher.finalize().to_hex()[..16].to_owned()
+}
+
+/// The sysroot's folder in `cache`. It exists only when it is complete.
+#[must_use]
+pub fn folder(cache: &Path) -> PathBuf {
+    cache.join(format!("sysroot-{}", id()))
+}
+
+/// Writes the build script and its inputs below `root`, and returns the script's path.
+///
+/// # Errors
+/// If a file cannot be written.
+pub fn write_build_script(root: &Path) -> io::Result<PathBuf> {
+    for (name, text) in files() {
+        let path = root.join(name);
+        fs::create_dir_all(path.parent().unwrap_or(root))?;
+        if text.starts_with("#!") { write_script(&path, &text) } else { fs::write(path, text) }?;
+    }
+    Ok(root.join(SCRIPT))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn script_gets_a_pin_for_each_source_that_it_unpacks() {
+        let root = tempfile::tempdir().unwrap();
+        let script = fs::read_to_string(write_build_script(root.path()).unwrap()).unwrap();
+        let pins = fs::read_to_string(root.path().join("deploy/sources/pins.txt")).unwrap();
+        let calls = script.lines().filter_map(|line| line.strip_prefix("    unpack "));
+        let names: Vec<_> = calls.filter_map(|rest| rest.split(' ').next()).collect();
+        assert_eq!(names, SOURCES);
+        assert!(names.iter().all(|name| pins.contains(&format!("{name} "))), "{pins}");
+    }
+}
