@@ -14,8 +14,7 @@ input() {
     cp "$1"/tutorial/globins4.hmm .
     for copy in $(seq 200); do sed "s/^>/>$copy-/" "$1"/tutorial/globins45.fa; done >proteins.fa
 }
-# --max disables the filters. The first one converts negative floats to unsigned bytes, which is
-# undefined in C: x86 gives the intended value, but WebAssembly gives 0 and rejects everything.
+# --max disables the filters, so that the run takes seconds.
 job='args = ["--max", "--noali", "globins4.hmm", "proteins.fa"]'
 # The first line contains the program's name as it was invoked.
 differs='^.*(CPU time|Mc/sec|# Current|# \w+ :: ).*\n'

@@ -6,7 +6,7 @@ use std::ffi::OsString;
 pub const M32_VARIABLE: &str = "MANYHANDS_CC_M32";
 
 /// The subcommand of `manyhands` that runs clang with our passes on LLVM IR.
-pub const WIDENING_SUBCOMMAND: &str = "cc-clang";
+pub const CLANG_SUBCOMMAND: &str = "cc-clang";
 
 /// Clang's target for [`Abi::Lp64`].
 pub(crate) const TRIPLE_64: &str = "wasm64-wasip1";

@@ -143,7 +143,9 @@ pub fn plan(language: Language, args: &[OsString], target: Target<'_>) -> Result
     }
     arguments.push("--end-no-unused-arguments".into());
     arguments.extend(translate_options(args, abi).into_iter().filter(|it| it != sanitizer::OPTION));
-    if invocation.product != Product::Program || invocation.is_bare {
+    // The 64-bit C library needs our memory layout, even if the build links it by hand.
+    let names_libc = abi == Abi::Lp64 && texts.contains(&"-lc") && !texts.contains(&"-r");
+    if invocation.product != Product::Program || invocation.is_bare && !names_libc {
         return Ok(Plan { arguments, program: None, is_trial: false });
     }
     arguments.push(stack::option(&texts).into());

@@ -63,7 +63,7 @@ pub fn caveats(args: &[OsString]) -> Vec<String> {
     let caveat = |option: &str| {
         let reason = match option {
             "-march=x86-64" | "-march=x86-64-v2" => return None,
-            _ if matches_any("-mfpmath=387* -mfpmath=both", option) => "x87 excess precision",
+            _ if matches_any("-m32 -mfpmath=387* -mfpmath=both", option) => "x87 excess precision",
             _ if matches_any("-march=* -mfma* -mavx512*", option) => "fused multiply-add",
             _ if matches_any("-Ofast -ffast-math -funsafe-math-optimizations", option) => {
                 "a different order of operations"

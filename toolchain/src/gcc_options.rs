@@ -41,6 +41,8 @@ pub(super) fn translate_options(args: &[OsString], abi: Abi) -> Vec<OsString> {
     let mut clang_args = Vec::new();
     for option in joined(args) {
         match option.to_str() {
+            Some("-stdlib=libc++" | "-lc++abi") if abi == Abi::Lp64 => {}
+            Some("-lc++") if abi == Abi::Lp64 => clang_args.push("-lstdc++".into()),
             Some(text) => clang_args.extend(translate_option(text).into_iter().map(OsString::from)),
             None => clang_args.push(option),
         }

@@ -11,12 +11,12 @@ pub const VARIABLE: &str = "MANYHANDS_CC_SANITIZE";
 
 /// The clang options that [`OPTION`] expands to.
 pub(super) const fn checks(abi: Abi) -> &'static [&'static str] {
-    const POINTERS_AND_CASTS: &str = "-fsanitize=null,pointer-overflow,float-cast-overflow";
+    const POINTERS: &str = "-fsanitize=null,pointer-overflow";
     match abi {
-        Abi::Lp64 => &[POINTERS_AND_CASTS],
+        Abi::Lp64 => &[POINTERS],
         Abi::Ilp32 => &[
-            POINTERS_AND_CASTS,
-            "-fsanitize=signed-integer-overflow,unsigned-integer-overflow",
+            POINTERS,
+            "-fsanitize=signed-integer-overflow,unsigned-integer-overflow,float-cast-overflow",
             "-fsanitize=implicit-integer-truncation,shift,unsigned-shift-base",
         ],
     }

@@ -7,7 +7,7 @@ use std::{env, fs, io};
 
 use thiserror::Error;
 
-use super::abi::{Abi, TRIPLE_64, WIDENING_SUBCOMMAND};
+use super::abi::{Abi, CLANG_SUBCOMMAND, TRIPLE_64};
 
 /// A file that marks a folder of wrappers, so that our own search for tools skips it.
 pub(super) const MARKER: &str = ".manyhands-wrappers";
@@ -189,7 +189,7 @@ impl Tools {
             return Ok(Command::new(&self.clang));
         }
         let mut command = Command::new(env::current_exe()?);
-        command.arg(WIDENING_SUBCOMMAND).arg(&self.clang);
+        command.arg(CLANG_SUBCOMMAND).arg(&self.clang);
         Ok(command)
     }
 

@@ -26,6 +26,20 @@ pub(crate) fn m32_applies_to_a_whole_build() -> Result<(), String> {
     Ok(())
 }
 
+pub(crate) fn options_of_earlier_builds_keep_working() -> Result<(), String> {
+    let folder = Folder::new()?;
+    folder.write(
+        "a.c",
+        r#"#include <fcntl.h>
+        int main(void) { return open("a", O_CREAT | O_WRONLY) < 0 || open("a", O_RDONLY) < 0; }"#,
+    );
+    folder.expect("$M cc -nodefaultlibs a.c -lc -lgcc; $M cc-run a.out", 0, "");
+    folder.expect("$M cc -MJ entry.json -c a.c; cat entry.json", 0, r#""file": "a.c""#);
+    folder.write("a.cc", "#include <vector>\nint main() { return std::vector<int>(3).size(); }");
+    folder.expect("$M c++ -stdlib=libc++ a.cc -lc++ -lc++abi -o b; $M cc-run b", 3, "is ignored");
+    Ok(())
+}
+
 pub(crate) fn step_program_needs_no_change() -> Result<(), String> {
     let folder = Folder::new()?;
     folder.write("manyhands.h", include_str!("../../../tasks/c/manyhands.h"));

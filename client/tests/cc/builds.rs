@@ -73,6 +73,10 @@ pub(crate) fn calls_without_a_prototype_are_adapted_across_files() -> Result<(),
         let script = format!("$M cc -w {options} main.c other.c; $M cc-run a.out");
         assert_eq!(folder.shell(&script), (0, "42 7 0.5 end".to_owned()), "{options}");
     }
+    // The first argument must not be taken for the address of the result.
+    folder.write("pair.c", "struct pair { int a, b; } pair(int *a) { return (struct pair){}; }");
+    folder.write("main.c", "int main() { int a[2]; pair(a); }");
+    folder.expect("$M cc -w main.c pair.c; $M cc-run a.out", 1, "trapped");
     // `configure` finds functions by linking such a call.
     folder.write("probe.c", "char absent();\nint main() { return absent(); }");
     folder.expect("$M cc probe.c", 1, "undefined symbol: absent");

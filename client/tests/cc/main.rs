@@ -29,6 +29,7 @@ fn main() -> ExitCode {
     manyhands_test_support::run_trials!(
         abi::mixed_objects_are_refused_with_advice,
         abi::m32_applies_to_a_whole_build,
+        abi::options_of_earlier_builds_keep_working,
         abi::step_program_needs_no_change,
         abi::whole_cxx_library_is_there,
         abi::check_names_calls_that_depend_on_argument_order,

@@ -17,7 +17,7 @@ use manyhands_toolchain::diagnostics::{FIX_IT, Findings};
 use manyhands_toolchain::dialect::{self, is_feature_test};
 
 use super::compiler::{Compiler, for_linker};
-use super::journal::Entry;
+use super::journal::{self, Entry};
 use super::overrides::{self, Intercepted, Trace};
 use super::{build, libcxx};
 
@@ -102,7 +102,16 @@ pub(super) fn run(compiler: &Compiler, arguments: &[OsString]) -> Result<ExitCod
 /// Warns about options whose effect on a native program's results cannot be reproduced: once at the
 /// end of a build under `--run`, and otherwise when linking.
 pub(super) fn warn_about_options(compiler: &Compiler, args: &[OsString], is_link: bool) {
-    let mut caveats = dialect::caveats(args);
+    // Outside of a build, `-m32` is the user's choice for the grid, not that of a native build.
+    let is_build = env::var_os(journal::VARIABLE).is_some();
+    let native: Vec<_> = args.iter().filter(|it| is_build || *it != "-m32").cloned().collect();
+    let mut caveats = dialect::caveats(&native);
+    if compiler.abi() == Abi::Lp64 && args.iter().any(|it| it == "-stdlib=libc++") {
+        caveats.push(
+            "`-stdlib=libc++` is ignored, so random numbers and the order of ties are libstdc++'s"
+                .to_owned(),
+        );
+    }
     if compiler.is_fallback && !is_feature_test(args) {
         caveats.push(
             "`long` and pointers have 32 bits, because 64-bit programs need clang 22 or newer; \

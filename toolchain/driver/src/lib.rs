@@ -7,6 +7,7 @@ mod clang;
 mod compiler;
 mod download;
 mod install;
+mod ir_passes;
 mod journal;
 mod libcxx;
 mod output;
@@ -14,7 +15,6 @@ mod overrides;
 mod setup;
 mod sysroot;
 mod trial;
-mod widening;
 
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
@@ -23,7 +23,7 @@ use std::{env, fs};
 
 use clap::Args;
 use manyhands_console::failure::Failure;
-use manyhands_toolchain::abi::{Abi, WIDENING_SUBCOMMAND};
+use manyhands_toolchain::abi::{Abi, CLANG_SUBCOMMAND};
 use manyhands_toolchain::arguments::{Language, NO_LTO, Plan, module, plan};
 use manyhands_toolchain::fortran::{self, blocks};
 use manyhands_toolchain::tools::SearchPaths;
@@ -53,7 +53,7 @@ pub struct Cc {
     /// Print CC, CXX, AR and other variables for `configure`, CMake and Meson, as shell commands
     #[arg(long)]
     print_env: bool,
-    /// Make `manyhands check` report null and wild pointers, and bad casts of floats
+    /// Make `manyhands check` report null and wild pointers, and with -m32 overflows of `long`
     #[arg(long)]
     sanitize: bool,
     /// Arguments for clang; -m32 selects 32-bit pointers and `long`
@@ -82,6 +82,10 @@ impl Call {
     /// Recognises a compiler invocation by its subcommand, or by a name such as `manyhands-cc`.
     pub fn parse(command_line: &[OsString]) -> Option<Self> {
         let (program, rest) = command_line.split_first()?;
+        // We call ourselves this way, whatever the executable's name.
+        if let Some(arguments) = rest.strip_prefix(&[CLANG_SUBCOMMAND.into()]) {
+            return Some(Self::Clang(arguments.to_vec()));
+        }
         let name = Path::new(program).file_stem()?.to_str()?;
         let (name, arguments) = match name.strip_prefix("manyhands-") {
             Some(name) => (name, rest),
@@ -100,7 +104,6 @@ impl Call {
             "c++" => Some(Self::Compile(Language::Cxx, args)),
             "f77" => Some(Self::Fortran(args)),
             trial::RUN => Some(Self::Try(args)),
-            WIDENING_SUBCOMMAND => Some(Self::Clang(args)),
             _ => None,
         }
     }
@@ -116,7 +119,7 @@ impl Call {
                 Ok(ExitCode::SUCCESS)
             }
             Self::Try(arguments) => trial::run_trial(&arguments),
-            Self::Clang(arguments) => widening::run(&arguments),
+            Self::Clang(arguments) => ir_passes::run(&arguments),
         }
     }
 }
@@ -190,6 +193,7 @@ mod tests {
         assert_eq!(call("/usr/bin/manyhands c++ --version"), compiled(Language::Cxx, "--version"));
         assert_eq!(call("/opt/manyhands-c++ -v"), compiled(Language::Cxx, "-v"));
         assert_eq!(call("manyhands cc-run ./conftest"), Some(Call::Try(vec!["./conftest".into()])));
+        assert_eq!(call("manyhands-cc cc-clang clang"), Some(Call::Clang(vec!["clang".into()])));
         assert_eq!(call("manyhands check job.toml"), None);
         assert_eq!(call("manyhands cc --help"), Some(Call::Help));
         assert_eq!(call("manyhands f77 a.f --help"), Some(Call::Help));

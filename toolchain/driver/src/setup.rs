@@ -66,6 +66,9 @@ impl Setup {
         options.extend(request.is_only_libcxx().then(|| "-m32".into()));
         // This also installs the sysroot, before a parallel build needs it.
         let (compiler, cache) = (Compiler::find_with(&options, request.release_files())?, cache()?);
+        // The recipes must know the ABI even if it is only a fallback.
+        let is_install = matches!(self.action, Action::Install(_));
+        options.extend((is_install && compiler.is_fallback).then(|| "-m32".into()));
         let tools = &compiler.tools;
         let environment =
             Environment { program: env::current_exe()?, folder: cache.join("environment") };

@@ -85,12 +85,14 @@ fn build(tools: &Tools, staging: &Path, sysroot: &Path) -> Result<(), Failure> {
     let nm = tools.nm().ok_or_else(|| failed("llvm-nm is missing"))?;
     Terminal::detect()
         .note("manyhands cc: building the system libraries (first use only, a few minutes)");
-    // Makefiles cannot handle spaces in paths, so the tools get links in a plain folder.
+    // Not in the cache, whose path may have spaces.
     let work = tempfile::tempdir()?;
     let mut script = Command::new("bash");
     script.arg(sysroot64::write_build_script(&work.path().join("source"))?);
     script.args([work.path().join(NAME), work.path().join("build")]);
-    script.env("CLANG", &tools.clang).env("AR", &tools.archiver).env("NM", nm);
+    for (name, tool) in [("CLANG", &tools.clang), ("AR", &tools.archiver), ("NM", &nm)] {
+        script.env(name, std::path::absolute(tool)?);
+    }
     script.env("MANYHANDS", env::current_exe()?).stdin(Stdio::null()).stdout(io::stderr());
     if !script.status().map_err(|error| failed(&format!("cannot run bash: {error}")))?.success() {
         return Err(failed(

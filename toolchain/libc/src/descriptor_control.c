@@ -45,6 +45,11 @@ int manyhands_fcntl(int number, int command, long argument) {
         __wasi_errno_t error = __wasi_fd_fdstat_set_flags(number, fdflags_of(argument));
         return error != 0 ? refuse(error) : 0;
     }
+#ifdef F_OFD_SETLK
+    case F_OFD_SETLK:
+    case F_OFD_SETLKW: return 0;
+    case F_OFD_GETLK:
+#endif
     case F_GETLK: ((struct flock *)argument)->l_type = F_UNLCK; return 0;
     case F_SETLK:
     case F_SETLKW:

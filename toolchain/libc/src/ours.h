@@ -67,6 +67,12 @@ extern void (*manyhands_at_end)(void);
  * weak. */
 void manyhands_wait_for_change(const char *call, volatile void *byte);
 
+/* 0 for the main thread. The function is defined if the program links the scheduler. */
+int manyhands_thread_number(void) OURS;
+static inline int thread_number(void) {
+    return manyhands_thread_number != NULL ? manyhands_thread_number() : 0;
+}
+
 /* Writes a message to standard error and ends the program. */
 __attribute__((__noreturn__)) void manyhands_give_up(const char *sentence, const char *subject);
 

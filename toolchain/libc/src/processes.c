@@ -88,7 +88,7 @@ static pid_t only_process(pid_t process) {
     return process == 0 || process == getpid() ? getpid() : refuse(ESRCH);
 }
 OURS pid_t getppid(void) { return 1; }
-OURS pid_t gettid(void) { return getpid(); }
+OURS pid_t gettid(void) { return getpid() + thread_number(); }
 OURS pid_t getpgrp(void) { return getpid(); }
 OURS pid_t getpgid(pid_t process) { return only_process(process); }
 OURS pid_t getsid(pid_t process) { return only_process(process); }

@@ -112,11 +112,7 @@ OURS void __ubsan_handle_float_cast_overflow(struct check *check, uintptr_t from
     long double value;
     switch (check->type->info) {
     case 32: value = (union { uintptr_t bits; float number; }){from}.number; break;
-#ifdef __wasm64__
-    case 64: value = (union { uintptr_t bits; double number; }){from}.number; break;
-#else
     case 64: value = *(const double *)from; break;
-#endif
     default: value = *(const long double *)from;
     }
     report(check, "%Lg is out of the range of %s; the result would differ on x86", value,

@@ -5,8 +5,8 @@
 #   build.sh SYSROOT WORK
 #
 # It needs make and the GNU versions of tar and sed, and these variables:
-#   CLANG, AR, NM   clang 22 or newer, and its llvm-ar and llvm-nm
-#   MANYHANDS       the manyhands executable, which widens variadic arguments
+#   CLANG, AR, NM   the absolute paths of clang 22 or newer, and of its llvm-ar and llvm-nm
+#   MANYHANDS       the manyhands executable, which applies our passes on LLVM IR
 #
 # A second run with the same WORK folder continues after the last complete step.
 set -euo pipefail
@@ -18,7 +18,18 @@ sysroot=$(cd "$1" && pwd) work=$(cd "$2" && pwd)
 triple=wasm64-wasip1
 include=$sysroot/include lib=$sysroot/lib/$triple
 jobs=$(getconf _NPROCESSORS_ONLN)
+if [[ $sysroot$work == *[[:space:]\'\"]* ]]; then
+    echo "make cannot build in $work: use a path without spaces or quotes, also for TMPDIR" >&2
+    exit 2
+fi
 cd "$work"
+# The tools' own paths may have spaces.
+mkdir -p bin
+for tool in CLANG:clang AR:llvm-ar NM:llvm-nm MANYHANDS:manyhands; do
+    variable=${tool%:*}
+    ln -sf "${!variable}" "bin/${tool#*:}"
+    declare "$variable=$work/bin/${tool#*:}"
+done
 unset CFLAGS CXXFLAGS CPPFLAGS LDFLAGS LIBS CPP CXXCPP CONFIG_SITE MAKEFLAGS MAKELEVEL MFLAGS
 export LC_ALL=C MANYHANDS_CC_BUILDS_SYSROOT=1
 
@@ -26,7 +37,7 @@ target="--target=$triple --sysroot=$sysroot -O2 -msimd128 -matomics -ffp-contrac
 target+=" -ffile-prefix-map=$work/= -ffile-prefix-map=$sysroot/= -D__linux__ -D__unix__"
 exceptions="-mllvm -wasm-enable-sjlj -mllvm -wasm-use-legacy-eh=false"
 clang="$CLANG $target"
-widening="$MANYHANDS cc-clang $CLANG $target"
+with_passes="$MANYHANDS cc-clang $CLANG $target"
 
 # step NAME [TEXT]: runs the function NAME, with its output in NAME.log, unless it has succeeded.
 step() {
@@ -43,7 +54,7 @@ unpack() {
     archive=$("$here/../../../deploy/sources/fetch.sh" "$1")
     rm -rf "$1" && mkdir "$1"
     # Debian's archive of GCC contains the real one.
-    if [[ $archive == */gcc-*.orig.tar.gz* ]]; then
+    if [ "$1" = gcc ] && [ "$(head -c 2 "$archive")" = $'\x1f\x8b' ]; then
         tar -xOf "$archive" --wildcards '*/gcc-*.tar.xz' >"$1.tar.xz"
         archive=$1.tar.xz
     fi
@@ -122,7 +133,7 @@ compile_layer() {
         ../wasi-libc-source/libc-bottom-half/headers/public/wasi/api.h >wasi_errors.inc
     sed -nE 's/^#define __NR_([a-z0-9_]+)\s+([0-9]+)$/[\2] = "\1",/p' \
         ../musl/arch/wasm64/bits/syscall.h.in >system_call_names.inc
-    compile "$widening -std=c11 -D_GNU_SOURCE -fno-strict-aliasing -mexception-handling \
+    compile "$with_passes -std=c11 -D_GNU_SOURCE -fno-strict-aliasing -mexception-handling \
         $exceptions -D__SSE2__ -isystem $include/x86 -I." ./*.c ./*/*.c
     mkdir -p "$lib"
     mv crt/crt1.c.o "$lib/crt1.o"
@@ -135,7 +146,7 @@ write_musl_compiler() {
 #!/bin/sh -e
 for source; do object=\$previous previous=\$source; done
 compiler="$clang"
-if grep -qE 'va_(arg|start)|printf|syslog|strfmon' "\$source"; then compiler="$widening"; fi
+if grep -qE 'va_(arg|start)|printf|syslog|strfmon' "\$source"; then compiler="$with_passes"; fi
 [ -e "\$object.sed" ] || exec \$compiler "\$@"
 \$compiler "\$@" -S -emit-llvm -o "\$object.ll"
 sed -E -i -f "\$object.sed" "\$object.ll"
@@ -204,11 +215,11 @@ configure_libstdcxx() {
 }
 
 compile_libstdcxx() {
-    local cxx="$widening -fwasm-exceptions $exceptions -stdlib=libstdc++"
+    local cxx="$with_passes -fwasm-exceptions $exceptions -stdlib=libstdc++"
     cd cxx/libstdc++-v3
     make -s -j"$jobs" -C include
     for folder in libsupc++ src; do
-        make -s -j"$jobs" -C $folder LIBTOOLFLAGS=--quiet CC="$widening" \
+        make -s -j"$jobs" -C $folder LIBTOOLFLAGS=--quiet CC="$with_passes" \
             CXX="$cxx -nostdinc++ -D__USING_SJLJ_EXCEPTIONS__ -D__cxa_throw=__base___cxa_throw"
     done
     make -s -C include install

@@ -51,18 +51,18 @@ fn function_table(info: &ModuleInfo<'_>) -> Result<Vec<u32>, BinaryReaderError> 
 }
 
 /// The function pointer that a placeholder stands for, and whether that function is variadic.
+/// `None` also if it takes or returns a structure, so that the call traps.
 fn target(body: &FunctionBody<'_>) -> Result<Option<(i64, bool)>, BinaryReaderError> {
     let mut constants = Vec::new();
     for operator in body.get_operators_reader()? {
         match operator? {
-            Operator::I64Const { value } if value != 0 => constants.push(value),
-            Operator::I64Const { .. } | Operator::LocalGet { .. } | Operator::LocalSet { .. } => {}
+            Operator::I64Const { value } => constants.push(value),
+            Operator::LocalGet { .. } | Operator::LocalSet { .. } => {}
             _ => break,
         }
     }
     Ok(match constants[..] {
-        [MARKER, _own, pointer] => Some((pointer, false)),
-        [MARKER, _own, pointer, _symbol] => Some((pointer, true)),
+        [MARKER, _own, pointer, variadic, 0] => Some((pointer, variadic != 0)),
         _ => None,
     })
 }

@@ -6,6 +6,7 @@
 pub mod adapters;
 pub mod argument_order;
 mod call_graph;
+pub mod casts;
 pub mod clock;
 pub mod interpreter;
 mod llvm;

@@ -20,9 +20,9 @@ const UNREPEATABLE_HINT: &str = "the native program's output varies between runs
     times or dates, seed from the clock, or have racing threads. Exclude such text with `--ignore \
     TEXT`, `--mask TEXT` or `--skip NAME`, or give the program a fixed seed and one thread";
 const STUB_HINT: &str = "the unsupported calls in the warnings above may cause the difference";
-const SANITIZE_HINT: &str = "build with `manyhands cc --sanitize` to find casts, pointers and, \
-    with -m32, overflows of `long` that behave differently in the sandbox. If the differences are \
-    harmless, allow them with `--ignore`, `--mask`, `--skip` or `--tolerance`";
+const SANITIZE_HINT: &str = "build with `manyhands cc --sanitize` to find bad pointers and, with \
+    -m32, overflows of `long`. If the differences are harmless, allow them with \
+    `--ignore`, `--mask`, `--skip` or `--tolerance`";
 const ORDER_HINT: &str = "the order in which arguments are evaluated may cause the difference: in \
     the calls listed above, compute the arguments in separate statements, last one first";
 const SCRATCH_HINT: &str = "the native program runs in a scratch folder: `/in` and `/out` work in \

@@ -71,6 +71,8 @@ OURS int pthread_create(pthread_t *restrict into, const pthread_attr_t *restrict
     int detach = PTHREAD_CREATE_JOINABLE;
     if (attributes != NULL) pthread_attr_getdetachstate(attributes, &detach);
     *thread = (struct thread){.state = THREAD_NEW, .start = start, .value = argument};
+    static int created;
+    thread->number = ++created;
     thread->is_detached = detach == PTHREAD_CREATE_DETACHED;
     if (attributes != NULL) thread->stack_bytes = manyhands_requested_stack_bytes(attributes);
     manyhands_enqueue(thread);

@@ -23,6 +23,8 @@ void manyhands_fiber_suspend(void) __attribute__((__weak__));
 long long manyhands_alarm_due_ns(void) __attribute__((__weak__));
 void manyhands_alarm_fire(void) __attribute__((__weak__));
 
+int manyhands_thread_number(void) { return threads.current->number; }
+
 int64_t manyhands_now(void) {
     __wasi_timestamp_t now = 0;
     (void)!__wasi_clock_time_get(__WASI_CLOCKID_MONOTONIC, 1, &now);

@@ -38,6 +38,8 @@ struct wait {
 struct thread {
     /* A running thread has frames on the call stack: it is the current thread or its resumer. */
     enum { THREAD_RUNNING, THREAD_NEW, THREAD_SUSPENDED, THREAD_ENDED } state;
+    /* Counts the threads in the order of their creation. */
+    int number;
     /* Links in the wait queue. */
     struct thread *next, *previous;
     /* Valid while the thread is queued. */

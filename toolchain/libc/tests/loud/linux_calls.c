@@ -1,6 +1,7 @@
 // only: -m64
 // log: stub: eventfd2: fails with ENOSYS
 // log: stub: semget: fails with ENOSYS
+// log: stub: futex: fails with ENOSYS
 // log: stub: syscall: fails with ENOSYS
 // log: memory: an allocation returned NULL
 /* System calls that musl has and the sandbox lacks, and a size that must not wrap around. */
@@ -13,6 +14,7 @@
 
 int main(void) {
     void *volatile memory = malloc((1UL << 48) + 16);
+    syscall(SYS_futex, &(int){0}, 0, 1, NULL);
     int have_failed = eventfd(0, 0) < 0 && semget(1, 1, 0) < 0 && syscall(9999) < 0;
     return !(have_failed && errno == ENOSYS && syscall(SYS_gettid) == getpid() && memory == NULL);
 }

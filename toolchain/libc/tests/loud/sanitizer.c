@@ -3,7 +3,7 @@
 // log -m32: sanitizer.c:19:26: 100000 * 6364136 overflows 'unsigned long'
 // log -m32: sanitizer.c:20:21: shifting 1 by 40 overflows 'long'
 // log -m32: sanitizer.c:21:18: 10000000000 does not fit 'long'
-// log: sanitizer.c:22:18: -1.5 is out of the range of 'unsigned char'
+// log -m32: sanitizer.c:22:18: -1.5 is out of the range of 'unsigned char'
 // log -m32: sanitizer.c:23:18: 1e+10 is out of the range of 'long'
 // log: sanitizer.c:24:18: null pointer dereference of type 'int'
 // log: sanitizer.c:25:18: null pointer used with offset 12

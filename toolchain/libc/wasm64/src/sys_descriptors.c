@@ -29,10 +29,23 @@ long manyhands_sys_pwritev(int fd, const void *parts, long count, long offset) {
     return counted(__wasi_fd_pwrite(fd, parts, count, offset, &done), &done);
 }
 
+/* -1 unless it is a regular file. */
+static long size_of(int fd) {
+    __wasi_filestat_t status;
+    if (__wasi_fd_filestat_get(fd, &status) != 0) return -1;
+    return status.filetype == __WASI_FILETYPE_REGULAR_FILE ? (long)status.size : -1;
+}
+
 long manyhands_sys_lseek(int fd, long offset, int whence) {
     struct open_file *file = file_of(fd);
     if (file == NULL) return -EBADF;
-    if ((unsigned)whence > SEEK_END) return -EINVAL;
+    if ((unsigned)whence > SEEK_HOLE) return -EINVAL;
+    /* Files have no holes. */
+    if (whence > SEEK_END && file->pipe == NULL) {
+        if (offset < 0 || offset >= size_of(fd)) return -ENXIO;
+        if (whence == SEEK_HOLE) offset = size_of(fd);
+        whence = SEEK_SET;
+    }
     if (file->is_listed) return file->cookie = (whence == SEEK_CUR ? file->cookie : 0) + offset;
     __wasi_filesize_t position;
     __wasi_errno_t error = __wasi_fd_seek(fd, offset, whence, &position);
@@ -50,13 +63,26 @@ long manyhands_sys_fcntl(int fd, int command, long argument) {
     return result < 0 ? -errno : result;
 }
 
-/* No descriptor is a terminal. */
+static long count_unread(int fd, int *count) {
+    struct open_file *file = file_of(fd);
+    if (file->pipe != NULL) {
+        __wasi_event_t event = {.type = __WASI_EVENTTYPE_FD_READ};
+        file->pipe->poll(file, &event);
+        return *count = event.fd_readwrite.nbytes, 0;
+    }
+    long position = manyhands_sys_lseek(fd, 0, SEEK_CUR), size = size_of(fd);
+    return position < 0 || size < 0 ? -ENOTTY : (*count = size - position, 0);
+}
+
+static long set_blocking(int fd, bool is_blocking) {
+    long flags = manyhands_sys_fcntl(fd, F_GETFL, 0) & ~O_NONBLOCK;
+    return manyhands_sys_fcntl(fd, F_SETFL, flags | (is_blocking ? 0 : O_NONBLOCK));
+}
+
 long manyhands_sys_ioctl(int fd, int request, void *argument) {
     if (file_of(fd) == NULL) return -EBADF;
-    if (request == FIONREAD || request == FIONBIO) {
-        STUB("ioctl: FIONREAD and FIONBIO fail with ENOTTY; use poll and fcntl");
-    }
-    return -ENOTTY;
+    if (request == FIONREAD) return count_unread(fd, argument);
+    return request == FIONBIO ? set_blocking(fd, *(int *)argument == 0) : -ENOTTY;
 }
 
 long manyhands_sys_ftruncate(int fd, long size) {

@@ -106,6 +106,7 @@ long manyhands_sys_fstat(int fd, void *status) {
 }
 
 long manyhands_sys_fstatat(int at, const char *path, void *status, int flags) {
+    if ((flags & AT_EMPTY_PATH) && path != NULL && *path == '\0') path = ".";
     RESOLVE(at, path);
     return negated(__wasilibc_nocwd_fstatat(at, path, status, flags));
 }

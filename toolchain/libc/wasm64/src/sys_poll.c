@@ -1,4 +1,4 @@
-/* The system calls that wait for descriptors. Those with a signal mask ignore it. */
+/* The system calls that wait for descriptors. */
 #include <poll.h>
 #include <stdlib.h>
 #include <sys/select.h>
@@ -41,6 +41,11 @@ static long wait_for(struct pollfd *requests, size_t count, __wasi_timestamp_t t
     for (struct pollfd *it = requests; it < requests + count; it++) {
         it->revents = 0;
         if (it->fd < 0) continue;
+        /* A closed descriptor and a hang-up are reported even if nothing is requested. */
+        struct open_file *file = file_of(it->fd);
+        __wasi_event_t event = {(uintptr_t)it, file == NULL ? EBADF : 0, __WASI_EVENTTYPE_FD_READ};
+        if (file == NULL || (file->pipe != NULL && file->pipe->poll(file, &event))) record(&event);
+        if (it->revents != 0) timeout_ns = 0;
         if (it->events & READING) subs[used++] = subscription(it, __WASI_EVENTTYPE_FD_READ);
         if (it->events & WRITING) subs[used++] = subscription(it, __WASI_EVENTTYPE_FD_WRITE);
     }
@@ -63,7 +68,9 @@ long manyhands_sys_poll(void *requests, unsigned long count, int timeout_ms) {
     return wait_for(requests, count, timeout_ms < 0 ? FOREVER : timeout_ms * (SECOND / 1000));
 }
 
-long manyhands_sys_ppoll(void *requests, unsigned long count, const void *timeout) {
+long manyhands_sys_ppoll(void *requests, unsigned long count, const void *timeout,
+                         const void *mask) {
+    if (mask != NULL) STUB("ppoll, pselect: the signal mask is ignored");
     const struct timespec *time = timeout;
     if (time == NULL) return wait_for(requests, count, FOREVER);
     if (time->tv_sec < 0 || time->tv_nsec < 0 || time->tv_nsec >= SECOND) return -EINVAL;
@@ -77,8 +84,8 @@ static bool keep_if(bool is_ready, int fd, fd_set *set) {
     return set != NULL && FD_ISSET(fd, set);
 }
 
-long manyhands_sys_pselect(int count, void *reads, void *writes, void *errors,
-                           const void *timeout) {
+long manyhands_sys_pselect(int count, void *reads, void *writes, void *errors, const void *timeout,
+                           const void *mask) {
     if (count < 0) return -EINVAL;
     if (count > FD_SETSIZE) count = FD_SETSIZE;
     struct pollfd requests[count + 1];
@@ -86,9 +93,9 @@ long manyhands_sys_pselect(int count, void *reads, void *writes, void *errors,
         short events = (keep_if(true, fd, reads) ? POLLIN : 0) |
                        (keep_if(true, fd, writes) ? POLLOUT : 0);
         if (events != 0 && file_of(fd) == NULL) return -EBADF;
-        requests[fd] = (struct pollfd){fd, events};
+        requests[fd] = (struct pollfd){events != 0 ? fd : -1, events};
     }
-    long ready = manyhands_sys_ppoll(requests, count, timeout);
+    long ready = manyhands_sys_ppoll(requests, count, timeout, mask);
     if (ready < 0) return ready;
     ready = 0;
     for (int fd = 0; fd < count; fd++) {
@@ -103,5 +110,5 @@ long manyhands_sys_pselect(int count, void *reads, void *writes, void *errors,
 long manyhands_sys_select(int count, void *reads, void *writes, void *errors, const void *timeout) {
     const struct timeval *time = timeout;
     struct timespec exact = {time ? time->tv_sec : 0, time ? time->tv_usec * 1000 : 0};
-    return manyhands_sys_pselect(count, reads, writes, errors, time ? &exact : NULL);
+    return manyhands_sys_pselect(count, reads, writes, errors, time ? &exact : NULL, NULL);
 }

@@ -8,7 +8,9 @@
 #include "descriptors.h"
 #include "system_calls.h"
 
-static bool is_clock(int clock) { return clock >= CLOCK_REALTIME && clock <= CLOCK_BOOTTIME; }
+static bool is_clock(int clock) {
+    return (clock >= CLOCK_REALTIME && clock <= CLOCK_BOOTTIME) || clock == CLOCK_TAI;
+}
 
 /* All of the sandbox's clocks show the same time. */
 long manyhands_sys_clock_gettime(int clock, void *time) {
@@ -41,6 +43,8 @@ long manyhands_sys_uname(void *names) {
     *(struct utsname *)names = (struct utsname){"Linux", "localhost", "6.1.0", "#1", "wasm64"};
     return 0;
 }
+
+long manyhands_sys_thread_number(void) { return thread_number(); }
 
 long manyhands_sys_exit(int status) {
     /* `_exit` skips the destructor that writes shared mappings back. */

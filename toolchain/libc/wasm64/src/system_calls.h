@@ -39,15 +39,18 @@ long manyhands_sys_getcwd(char *into, unsigned long size);
 
 /* sys_poll.c */
 long manyhands_sys_poll(void *requests, unsigned long count, int timeout_ms);
-long manyhands_sys_ppoll(void *requests, unsigned long count, const void *timeout);
+long manyhands_sys_ppoll(void *requests, unsigned long count, const void *timeout,
+                         const void *mask);
 long manyhands_sys_select(int count, void *reads, void *writes, void *errors, const void *timeout);
-long manyhands_sys_pselect(int count, void *reads, void *writes, void *errors, const void *timeout);
+long manyhands_sys_pselect(int count, void *reads, void *writes, void *errors, const void *timeout,
+                           const void *mask);
 
 /* sys_process.c */
 long manyhands_sys_clock_gettime(int clock, void *time);
 long manyhands_sys_clock_getres(int clock, void *time);
 long manyhands_sys_getrandom(void *into, unsigned long size);
 long manyhands_sys_uname(void *names);
+long manyhands_sys_thread_number(void);
 long manyhands_sys_exit(int status);
 /* Reports the call, and returns -ENOSYS. */
 long manyhands_sys_unsupported(long number);

@@ -1,17 +1,20 @@
 //! Adds the placeholders to the LLVM IR of a C file.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::fmt::Write as _;
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 
 use crate::llvm::{Signature, type_of};
 
-/// The first constant in a placeholder. Three addresses follow: its own, the callee's, and that of
-/// the callee's [`VARIADIC`] symbol, which the linker sets to 0 if there is none.
+/// The first constant in a placeholder. Its own address follows, then the callee's, then those of
+/// the callee's two symbols below. The linker sets the address of an absent one to 0.
 pub(super) const MARKER: i64 = 0x6d68_2d61_6461_7074;
 
 /// The suffix of a symbol that is defined along with each variadic function.
 const VARIADIC: &str = ".is.variadic";
+
+/// The same for a function that takes or returns something else than scalars.
+const COMPOUND: &str = ".is.compound";
 
 /// The types that take one register on x86-64, and one value in WebAssembly.
 const SCALARS: [&str; 8] = ["void", "i8", "i16", "i32", "i64", "ptr", "float", "double"];
@@ -22,28 +25,29 @@ fn types<'a>(signature: &Signature<'a>) -> Vec<&'a str> {
     [result].into_iter().chain(signature.items.iter().map(|it| type_of(it))).collect()
 }
 
-/// Whether a call has only scalar types, and differs from the callee's declaration. Without a
-/// prototype, the declaration has just `...`.
-fn needs_adapter(call: &Signature<'_>, declared: &[&str]) -> bool {
+fn is_scalar(signature: &Signature<'_>) -> bool {
     let is_in_memory = |item: &&str| item.contains(" byval(") || item.contains(" sret(");
-    let types = types(call);
-    types != declared
-        && types.iter().all(|it| SCALARS.contains(it))
-        && !call.items.iter().any(is_in_memory)
+    types(signature).iter().all(|it| SCALARS.contains(it) || *it == "...")
+        && !signature.items.iter().any(is_in_memory)
 }
 
 /// Redirects the direct calls in `ir` that may not match their callee.
 #[must_use]
 pub fn redirect(ir: &str) -> String {
-    let (mut declared, mut variadic) = (BTreeMap::new(), BTreeSet::new());
+    let (mut declared, mut symbols) = (BTreeMap::new(), BTreeMap::new());
     for line in ir.lines().filter(|it| it.starts_with("declare ") || it.starts_with("define ")) {
         // C++ always has prototypes.
         let Some(function) = Signature::find(line).filter(|it| !it.name.starts_with("@_Z")) else {
             continue;
         };
-        let is_inline = line.contains(" available_externally ");
-        if line.starts_with("define ") && function.items.last() == Some(&"...") && !is_inline {
-            variadic.insert((function.name, line.starts_with("define internal ")));
+        if line.starts_with("define ") && !line.contains(" available_externally ") {
+            let linkage = if line.starts_with("define internal ") { "internal" } else { "weak" };
+            let is_variadic = function.items.last() == Some(&"...");
+            let suffixes =
+                [is_variadic.then_some(VARIADIC), (!is_scalar(&function)).then_some(COMPOUND)];
+            for suffix in suffixes.into_iter().flatten() {
+                symbols.insert((function.name, suffix), format!("{linkage} constant i8 0"));
+            }
         }
         declared.insert(function.name, types(&function));
     }
@@ -55,7 +59,9 @@ pub fn redirect(ir: &str) -> String {
         let call = Some(line).filter(|it| it.starts_with("  ") && it.contains(" call "));
         let call = call.and_then(Signature::find).filter(|call| {
             let is_plain = !call.head.contains('"') && !call.name.starts_with("@llvm.");
-            is_plain && declared.get(call.name).is_some_and(|it| needs_adapter(call, it))
+            // Without a prototype, the declaration has just `...`.
+            let may_differ = declared.get(call.name).is_some_and(|it| *it != types(call));
+            is_plain && may_differ && is_scalar(call)
         });
         let Some(call) = call else {
             output.push_str(line);
@@ -65,16 +71,14 @@ pub fn redirect(ir: &str) -> String {
         _ = write!(output, "{}{name}({}{}", call.head, call.items.join(", "), call.tail);
         placeholders.insert(name, call);
     }
-    for (name, is_static) in &variadic {
-        let linkage = if *is_static { "internal" } else { "weak" };
-        _ = writeln!(output, "{name}{VARIADIC} = {linkage} constant i8 0");
-    }
-    let mut symbols: BTreeSet<_> = variadic.iter().map(|(name, _)| *name).collect();
     for (name, call) in &placeholders {
-        if symbols.insert(call.name) {
-            _ = writeln!(output, "{}{VARIADIC} = extern_weak constant i8", call.name);
+        for suffix in [VARIADIC, COMPOUND] {
+            symbols.entry((call.name, suffix)).or_insert_with(|| "extern_weak constant i8".into());
         }
         output.push_str(&placeholder(name, call));
+    }
+    for ((name, suffix), definition) in symbols {
+        _ = writeln!(output, "{name}{suffix} = {definition}");
     }
     output
 }
@@ -87,7 +91,8 @@ fn placeholder(name: &str, call: &Signature<'_>) -> String {
     let (result, parameters) = (types[0], parameters.collect::<Vec<_>>());
     let mut text =
         format!("define weak {result} {name}({}) noinline optnone {{\n", parameters.join(", "));
-    let pointers = [name, callee, &format!("{callee}{VARIADIC}")].map(|it| format!("ptr {it}"));
+    let pointers = [name, callee, &format!("{callee}{VARIADIC}"), &format!("{callee}{COMPOUND}")]
+        .map(|it| format!("ptr {it}"));
     for constant in [format!("i64 {MARKER}")].into_iter().chain(pointers) {
         _ = writeln!(text, r#"  call void asm sideeffect "", "r"({constant})"#);
     }

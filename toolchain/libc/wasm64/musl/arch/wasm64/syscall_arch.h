@@ -9,7 +9,8 @@
 #define __SYSCALL_LL_E(x) (x)
 #define __SYSCALL_LL_O(x) (x)
 
-/* The constants of <fcntl.h>, which not all of musl's files may include. */
+/* Constants of headers that not all of musl's files may include. */
+enum { LINUX_TIOCGWINSZ = 0x5413 };
 enum { LINUX_AT_FDCWD = -100, LINUX_AT_SYMLINK_NOFOLLOW = 0x100, LINUX_AT_REMOVEDIR = 0x200 };
 
 #define SYSCALL_INLINE static inline __attribute__((__always_inline__)) long
@@ -32,7 +33,8 @@ SYSCALL_INLINE __syscall_cp(long n, long a, long b, long c, long d, long e, long
     case SYS_dup2: return manyhands_sys_dup3(a, b, 0);
     case SYS_dup3: return manyhands_sys_dup3(a, b, c);
     case SYS_fcntl: return manyhands_sys_fcntl(a, b, c);
-    case SYS_ioctl: return manyhands_sys_ioctl(a, b, P(c));
+    /* stdio asks whether a descriptor is a terminal. */
+    case SYS_ioctl: return b == LINUX_TIOCGWINSZ ? -ENOTTY : manyhands_sys_ioctl(a, b, P(c));
     case SYS_fstat: return manyhands_sys_fstat(a, P(b));
     case SYS_ftruncate: return manyhands_sys_ftruncate(a, b);
     case SYS_fallocate: return manyhands_sys_fallocate(a, c, d);
@@ -68,28 +70,30 @@ SYSCALL_INLINE __syscall_cp(long n, long a, long b, long c, long d, long e, long
     case SYS_getcwd: return manyhands_sys_getcwd(P(a), b);
 
     case SYS_poll: return manyhands_sys_poll(P(a), b, c);
-    case SYS_ppoll: return manyhands_sys_ppoll(P(a), b, P(c));
+    case SYS_ppoll: return manyhands_sys_ppoll(P(a), b, P(c), P(d));
     case SYS_select: return manyhands_sys_select(a, P(b), P(c), P(d), P(e));
-    case SYS_pselect6: return manyhands_sys_pselect(a, P(b), P(c), P(d), P(e));
+    case SYS_pselect6:
+        return manyhands_sys_pselect(a, P(b), P(c), P(d), P(e), f ? *(void **)f : 0);
 
     case SYS_clock_gettime: return manyhands_sys_clock_gettime(a, P(b));
     case SYS_clock_getres: return manyhands_sys_clock_getres(a, P(b));
     case SYS_getrandom: return manyhands_sys_getrandom(P(a), b);
     case SYS_uname: return manyhands_sys_uname(P(a));
-    case SYS_getpid:
-    case SYS_gettid: return MANYHANDS_PROCESS_ID;
+    case SYS_getpid: return MANYHANDS_PROCESS_ID;
+    case SYS_gettid: return MANYHANDS_PROCESS_ID + manyhands_sys_thread_number();
     case SYS_exit:
     case SYS_exit_group: return manyhands_sys_exit(a);
-    /* musl blocks signals around its own critical sections, in which none can arrive here. */
-    case SYS_rt_sigprocmask: return 0;
-    /* There is one thread and one priority. */
+    /* SCHED_FIFO and SCHED_RR have priorities. */
+    case SYS_sched_get_priority_min: return a == 1 || a == 2;
+    case SYS_sched_get_priority_max: return a == 1 || a == 2 ? 99 : 0;
+
+    /* musl itself needs no locks, no blocking of signals and no fallbacks for old kernels here.
+     * Only a program's own `syscall` has a number that is not constant. */
     case SYS_futex:
-    case SYS_sched_get_priority_min:
-    case SYS_sched_get_priority_max: return 0;
-    /* musl's fallbacks for old kernels, which it never needs. */
+    case SYS_rt_sigprocmask:
     case SYS_gettimeofday:
     case SYS_futimesat:
-    case SYS_utimes: return -ENOSYS;
+    case SYS_utimes: return __builtin_constant_p(n) ? 0 : manyhands_sys_unsupported(n);
     default: return manyhands_sys_unsupported(n);
     }
 }

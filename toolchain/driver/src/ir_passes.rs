@@ -8,8 +8,8 @@ use std::process::{Command, ExitCode, ExitStatus, Stdio};
 use std::{env, fs};
 
 use manyhands_console::failure::Failure;
-use manyhands_passes::{adapters, argument_order, varargs};
-use manyhands_toolchain::abi::WIDENING_SUBCOMMAND;
+use manyhands_passes::{adapters, argument_order, casts, varargs};
+use manyhands_toolchain::abi::CLANG_SUBCOMMAND;
 use manyhands_toolchain::common_symbols;
 use manyhands_toolchain::jobs::{Job, Listing};
 
@@ -20,16 +20,20 @@ const SYSROOT_VARIABLE: &str = "MANYHANDS_CC_BUILDS_SYSROOT";
 
 pub(super) fn run(command_line: &[OsString]) -> Result<ExitCode, Failure> {
     let Some((clang, arguments)) = command_line.split_first() else {
-        return Err(Failure::bad_input(format!("{WIDENING_SUBCOMMAND} needs the path of clang")));
+        return Err(Failure::bad_input(format!("{CLANG_SUBCOMMAND} needs the path of clang")));
     };
     let scratch = tempfile::tempdir()?;
-    let ir = scratch.path().join("widened.ll");
+    let ir = scratch.path().join("edited.ll");
     let Some(listing) = list_jobs(clang, arguments, scratch.path())?
         .filter(|listing| listing.jobs.iter().any(|job| job.split(&ir).is_some()))
     else {
         return Ok(exit_code(Command::new(clang).args(arguments).status()?));
     };
     io::stderr().write_all(&listing.warnings)?;
+    if arguments.iter().any(|it| it.as_encoded_bytes().starts_with(b"-MJ")) {
+        // The driver writes that compilation database itself.
+        Command::new(clang).args(arguments).args(["-fdriver-only", "-w"]).status()?;
+    }
     let is_verbose = arguments.iter().any(|it| it == "-v" || it == "--verbose");
     let is_analysed = env::var_os(SYSROOT_VARIABLE).is_none();
     for job in &listing.jobs {
@@ -73,7 +77,8 @@ fn run_job(job: &Job, ir: &Path, is_analysed: bool) -> io::Result<ExitStatus> {
     // IR escapes all bytes outside of ASCII, except in comments.
     let text = String::from_utf8_lossy(&output.stdout);
     let facts = if is_analysed { argument_order::annotate(&text) } else { String::new() };
-    let edited = common_symbols::as_weak(&adapters::redirect(&varargs::widen(&text)));
+    let passes = [varargs::widen, adapters::redirect, casts::as_on_x86, common_symbols::as_weak];
+    let edited = passes.iter().fold(text.into_owned(), |text, pass| pass(&text));
     fs::write(ir, edited + &facts)?;
     command(&back).status()
 }
