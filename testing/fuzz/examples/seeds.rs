@@ -35,6 +35,7 @@ fn main() -> Result<(), Failure> {
     evidence()?;
     cluster()?;
     documents()?;
+    compiler()?;
     texts()
 }
 
@@ -377,6 +378,20 @@ fn documents() -> Result<(), Failure> {
     write("documents", "head", &ledger::head_line(&identity(1), head)?)?;
     let value = serde_json::json!({ "a": [1, -1, "ä\n"], "b": {} });
     write("documents", "value", &canonical::write(&value)?)
+}
+
+fn compiler() -> Result<(), Failure> {
+    let ir = "define internal i32 @f(ptr %p, ...) {
+  %0 = load double, ptr @g
+  %c = fptoui double %0 to i8
+  %r = call i32 @h(ptr %p)
+  call void (i32, ...) @v(i32 %r, i32 %r, i8 %c)
+}
+declare i32 @h(...)
+";
+    write("compiler", "ir", ir.as_bytes())?;
+    let jobs = r#" "clang" "-cc1" "-S" "-o" "a\\" "-x" "c" "a.c""#;
+    write("compiler", "jobs", format!("{jobs}\n").as_bytes())
 }
 
 fn texts() -> Result<(), Failure> {

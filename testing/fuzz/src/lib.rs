@@ -37,7 +37,10 @@ pub fn peer_message(bytes: &[u8]) {
 
 /// Module preparation, which must be idempotent.
 pub fn module(bytes: &[u8]) {
-    // The post-link pass of `manyhands cc` must handle any input.
+    // The post-link passes of `manyhands cc` must handle any input.
+    drop(manyhands_passes::argument_order::resolve(bytes));
+    drop(manyhands_passes::adapters::link(bytes));
+    drop(manyhands_passes::memory32::lower(bytes));
     if let Ok(Some(lowered)) = manyhands_passes::serial::lower(bytes) {
         drop(manyhands_prepare::prepare(&lowered));
     }
@@ -210,4 +213,17 @@ where
 
 fn trimmed(line: &[u8]) -> &[u8] {
     line.strip_suffix(b"\n").unwrap_or(line)
+}
+
+/// Clang's list of jobs, and its LLVM IR.
+pub fn compiler(bytes: &[u8]) {
+    use manyhands_passes::{adapters, argument_order, casts, varargs};
+
+    for job in manyhands_toolchain::jobs::Listing::parse(bytes).into_iter().flat_map(|it| it.jobs) {
+        drop(job.split("a.ll".as_ref()));
+    }
+    let text = String::from_utf8_lossy(bytes);
+    for pass in [varargs::widen, adapters::redirect, casts::as_on_x86, argument_order::annotate] {
+        drop(pass(&text));
+    }
 }

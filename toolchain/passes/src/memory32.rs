@@ -18,7 +18,7 @@ use wasm_encoder::{
     MemoryType, Module, TableType, ValType,
 };
 use wasmparser::{
-    DataKind, ElementKind, ExternalKind, FuncToValidate, FunctionBody, Operator, Parser,
+    DataKind, ElementKind, ExternalKind, FuncToValidate, FunctionBody, Operator, Parser, TypeRef,
     ValidPayload, Validator, ValidatorResources, WasmFeatures,
 };
 
@@ -29,7 +29,7 @@ pub const BAD_ADDRESS: &str = "manyhands_bad_address";
 
 const PAGES_MAX: u64 = (1 << 32) / PAGE_BYTES;
 
-/// Returns the lowered module, or `None` if `wasm` has no 64-bit memory.
+/// Returns the lowered module, or `None` if `wasm` defines no 64-bit memory.
 ///
 /// The linker's globals hold addresses, and become `i32` too: the stack pointer, and all exported
 /// ones. The other passes rely on that.
@@ -38,7 +38,9 @@ const PAGES_MAX: u64 = (1 << 32) / PAGE_BYTES;
 /// A [`Refusal`] if `wasm` is invalid, or does not fit into 4 GiB.
 pub fn lower(wasm: &[u8]) -> Result<Option<Vec<u8>>, Refusal> {
     let info = ModuleInfo::read(wasm)?;
-    if !info.memories.iter().any(|memory| memory.memory64) {
+    // Workers refuse a module that imports anything but functions.
+    let imports_functions = info.imports.iter().all(|it| matches!(it.ty, TypeRef::Func(_)));
+    if !imports_functions || !info.memories.iter().any(|memory| memory.memory64) {
         return Ok(None);
     }
     if let Some(memory) = info.memories.iter().find(|memory| memory.initial > PAGES_MAX) {
@@ -199,6 +201,13 @@ mod tests {
     #[test]
     fn module_with_a_32_bit_memory_is_unchanged() {
         assert_eq!(lowered("(memory 1)"), Ok(None));
+    }
+
+    #[test]
+    fn module_with_an_imported_table_is_left_to_be_refused() {
+        let text = r#"(import "a" "b" (table i64 1 funcref)) (memory i64 1)
+            (func (drop (table.size)))"#;
+        assert_eq!(lowered(text), Ok(None));
     }
 
     #[test]

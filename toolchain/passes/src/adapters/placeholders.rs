@@ -13,7 +13,7 @@ pub(super) const MARKER: i64 = 0x6d68_2d61_6461_7074;
 /// The suffix of a symbol that is defined along with each variadic function.
 const VARIADIC: &str = ".is.variadic";
 
-/// The same for a function that takes or returns something else than scalars.
+/// The same for a function that takes or returns anything but scalars.
 const COMPOUND: &str = ".is.compound";
 
 /// The types that take one register on x86-64, and one value in WebAssembly.
