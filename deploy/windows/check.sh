@@ -61,6 +61,9 @@ if [ -z "$packages" ]; then
     done
 fi
 
+# One step compiles a program, and will have no network.
+"$linux" cc --install sysroot
+
 # In its own network namespace, so that the workers' LAN discovery reaches nobody.
 unshare --net sh -c 'ip link set lo up && exec "$@"' sh \
     xvfb-run -a -s '-screen 0 1024x700x24 -nolisten tcp' \
