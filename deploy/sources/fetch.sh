@@ -1,17 +1,17 @@
 #!/usr/bin/env bash
 # Prints the path of a file of pins.txt, and downloads it first if necessary.
 #
-#   deploy/sources/fetch.sh NAME
+#   deploy/sources/fetch.sh NAME [PINS]     PINS is another file in the format of pins.txt
 #
 # The files are kept in MANYHANDS_SOURCES, by default ~/.cache/manyhands/sources. For a machine
 # without a network, copy them into that folder, under any name.
 set -euo pipefail
 
 here=$(cd "$(dirname "$0")" && pwd)
-name=${1:?usage: fetch.sh NAME}
+name=${1:?usage: fetch.sh NAME [PINS]} list=${2:-$here/pins.txt}
 folder=${MANYHANDS_SOURCES:-${XDG_CACHE_HOME:-$HOME/.cache}/manyhands/sources}
-pins=$(awk -v name="$name" '$1 == name' "$here/pins.txt")
-[ -n "$pins" ] || { echo "$here/pins.txt has no source named $name" >&2; exit 2; }
+pins=$(awk -v name="$name" '$1 == name' "$list")
+[ -n "$pins" ] || { echo "$list has no source named $name" >&2; exit 2; }
 mkdir -p "$folder"
 folder=$(cd "$folder" && pwd)
 
