@@ -200,7 +200,7 @@ pub fn output(args: &[OsString]) -> Option<PathBuf> {
 }
 
 /// Converts the arguments to strings. One that is not UTF-8 can only be a file name.
-fn texts(args: &[OsString]) -> Vec<&str> {
+pub(super) fn texts(args: &[OsString]) -> Vec<&str> {
     args.iter().map(|it| it.to_str().unwrap_or("file")).collect()
 }
 

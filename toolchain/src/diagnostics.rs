@@ -28,11 +28,14 @@ const PROTOTYPES: [&str; 11] = [
 /// The allocation functions, which the C library defines in a single object file.
 const ALLOCATOR: [&str; 4] = ["malloc", "calloc", "realloc", "free"];
 
+const THIS: &str = "this->";
+
 const ASSEMBLY: &str = "\
     x86 assembly cannot be compiled. Choose the build's portable code: for `configure`, add \
     `--host=wasm32-unknown-linux-gnu` or an option such as `--disable-asm`";
 
-/// A replacement for one conversion of a `printf` or `scanf` format, or for the `void` of `main`.
+/// A replacement for one conversion of a `printf` or `scanf` format, for the `void` of `main`, or
+/// for a member's name that lacks `this->`.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Fix {
     /// The source file, as clang names it.
@@ -92,6 +95,7 @@ impl Findings {
             self.read_warning(origin, message);
         } else if let Some((origin, message)) = line.split_once("error: ") {
             self.wants_fix = false;
+            self.fixes.extend(Fix::qualify_member(origin, message));
             let undefined = "undefined template 'std::basic_string<";
             self.headers.extend(message.contains(undefined).then_some("string"));
             if is_about_assembly(origin, message) {
@@ -113,6 +117,11 @@ impl Findings {
             self.errors.insert(format!(
                 "{origin}: a pointer to `long` (32 bits with -m32) is mixed with a pointer to a \
                  64-bit integer; declare both with the same type"
+            ));
+        } else if message.starts_with("unknown attribute 'scalar_storage_order'") {
+            self.errors.insert(format!(
+                "{origin}: clang ignores `scalar_storage_order`, so the fields would have the \
+                 wrong byte order; swap their bytes in the program"
             ));
         } else if let Some(name) = message.strip_prefix("function signature mismatch: ") {
             self.has_main_with_environment |= name == "main";
@@ -231,6 +240,20 @@ impl Fix {
         })
     }
 
+    /// With `-fpermissive`, GCC finds a member of a dependent base class without `this->`.
+    fn qualify_member(origin: &str, message: &str) -> Option<Self> {
+        let rest = message.strip_prefix("explicit qualification required to use member '")?;
+        let (name, _) = rest.split_once('\'')?;
+        let (origin, column) = origin.strip_suffix(": ")?.rsplit_once(':')?;
+        let ((file, line), column) = (origin.rsplit_once(':')?, column.parse::<usize>().ok()?);
+        Some(Self {
+            file: file.to_owned(),
+            line: line.parse().ok()?,
+            columns: (column, column.checked_add(name.len())?),
+            replacement: format!("{THIS}{name}"),
+        })
+    }
+
     /// Whether both fixes replace the same conversion.
     #[must_use]
     pub fn is_at_same_place(&self, other: &Self) -> bool {
@@ -251,6 +274,7 @@ impl Fix {
                 *replacement.last_mut()? = conversion;
             }
             [b'%', ..] | [b'v', b'o', b'i', b'd'] => {}
+            ref name if replacement.strip_prefix(THIS.as_bytes()) == Some(name) => {}
             _ => return None,
         }
         source.splice(range, replacement);

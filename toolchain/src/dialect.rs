@@ -19,7 +19,7 @@ const WARNINGS: &str = "\
     elaborated-enum-class non-pod-varargs";
 
 /// The warnings that [`super::diagnostics`] acts on. They stay enabled under `-w`.
-const NEEDED_WARNINGS: &str = "-Wmain-return-type";
+const NEEDED_WARNINGS: &str = "-Wmain-return-type -Wunknown-attributes";
 
 /// The further warnings that it acts on with `-m32`, and the options that would hide them.
 const NEEDED_WARNINGS_32: &str =
@@ -130,6 +130,8 @@ pub fn as_gcc_for(
     clang_args.extend(WARNINGS.split_whitespace().map(|name| format!("-Wno-error={name}").into()));
     // No `-fwrapv` if the build wants overflows reported.
     clang_args.extend((!has("-fsanitize=* --sanitize -ftrapv")).then(|| "-fwrapv".into()));
+    // `diagnostics` corrects some of these errors, and must see all of them.
+    clang_args.extend(has("-fpermissive").then(|| "-ferror-limit=0".into()));
     if language == Language::Cxx && clang_version < CLANG_WITH_CXX17 && !has("-x*") {
         clang_args.push("-std=gnu++17".into());
     }

@@ -57,7 +57,9 @@ impl Environment {
                 "CC" => "gcc",
                 "CXX" => "g++",
                 "F77" | "FC" => "f77",
+                "AR" => "ar",
                 "RANLIB" => "ranlib",
+                "STRIP" => "strip",
                 _ => continue,
             };
             wrapper.clone_into(value);
@@ -144,12 +146,13 @@ impl Environment {
             "# For CMake, by `manyhands cc --print-env`.\n\
              set(CMAKE_SYSTEM_NAME Linux)\n\
              set(CMAKE_SYSTEM_PROCESSOR {processor})\n\
-             set(CMAKE_C_COMPILER \"{program}\" cc)\n\
-             set(CMAKE_CXX_COMPILER \"{program}\" c++)\n\
+             set(CMAKE_C_COMPILER \"${{CMAKE_CURRENT_LIST_DIR}}/bin/cc\")\n\
+             set(CMAKE_CXX_COMPILER \"${{CMAKE_CURRENT_LIST_DIR}}/bin/c++\")\n\
              set(CMAKE_CROSSCOMPILING_EMULATOR \"{program}\" cc-run)\n\
              set(CMAKE_AR \"{archiver}\" CACHE FILEPATH \"\")\n\
              set(CMAKE_RANLIB \"${{CMAKE_CURRENT_LIST_DIR}}/bin/ranlib\" CACHE FILEPATH \"\")\n\
              set(CMAKE_STRIP \"${{CMAKE_CURRENT_LIST_DIR}}/bin/strip\" CACHE FILEPATH \"\")\n\
+             set(CMAKE_SKIP_RPATH ON CACHE BOOL \"\")\n\
              set(BUILD_SHARED_LIBS OFF CACHE BOOL \"\")\n\
              list(APPEND CMAKE_PREFIX_PATH \"{prefixes}\")\n\
              list(APPEND CMAKE_LIBRARY_PATH \"{libraries}\")\n\

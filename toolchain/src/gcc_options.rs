@@ -8,7 +8,8 @@ use std::ffi::OsString;
 
 pub(super) use ignored::matches_any;
 use ignored::{host_library, is_dropped};
-use linker::{FOR_LINKER, filter_linker_options, joined};
+pub(super) use linker::joined;
+use linker::{FOR_LINKER, filter_linker_options};
 
 use super::abi::Abi;
 
@@ -39,8 +40,15 @@ pub(super) fn is_unavailable_instruction_set(option: &str) -> bool {
 /// Translates a build's arguments into clang's.
 pub(super) fn translate_options(args: &[OsString], abi: Abi) -> Vec<OsString> {
     let mut clang_args = Vec::new();
-    for option in joined(args) {
+    let options = joined(args);
+    // The folders before GCC's `-I-` are only for `#include "..."`.
+    let quoted_end = options.iter().position(|it| it == "-I-").unwrap_or(0);
+    for (index, option) in options.into_iter().enumerate() {
         match option.to_str() {
+            Some("-I-") => {}
+            Some(text) if index < quoted_end && text.starts_with("-I") => {
+                clang_args.push(format!("-iquote{}", &text[2..]).into());
+            }
             Some("-stdlib=libc++" | "-lc++abi") if abi == Abi::Lp64 => {}
             Some("-lc++") if abi == Abi::Lp64 => clang_args.push("-lstdc++".into()),
             Some(text) => clang_args.extend(translate_option(text).into_iter().map(OsString::from)),
@@ -86,8 +94,8 @@ fn translate_option(option: &str) -> Vec<String> {
     let replaced: &[&str] = match option {
         // With these options, clang deletes code that uses an infinity or a NaN; GCC mostly keeps
         // it.
-        "-Ofast" => &["-O3", "-ffast-math", "-fno-finite-math-only"],
-        "-ffast-math" => &["-ffast-math", "-fno-finite-math-only"],
+        "-Ofast" => &["-O3", "-ffast-math", "-fhonor-infinities", "-fhonor-nans"],
+        "-ffast-math" => &["-ffast-math", "-fhonor-infinities", "-fhonor-nans"],
         // These are linked last: see `translate_options`.
         "-lc" | "-lstdc++" | "-lsupc++" => &[],
         // GCC always searches this folder after the build's folders.

@@ -6,6 +6,9 @@ use std::path::Path;
 /// The options of `clang -cc1` that generate code.
 const ACTIONS: [&str; 4] = ["-emit-obj", "-emit-llvm-bc", "-emit-llvm", "-S"];
 
+/// Without the second option, a constant that does not fit an integer type would become poison.
+const FRONT_OPTIONS: [&str; 2] = ["-disable-llvm-passes", "-fno-strict-float-cast-overflow"];
+
 /// The parsed output of `clang -###`.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub struct Listing {
@@ -87,7 +90,8 @@ impl Job {
         *front.get_mut(output + 1)? = "-".into();
         // Our passes recognise values by their names.
         front.retain(|it| it != "-discard-value-names");
-        front.extend(["-disable-llvm-passes".into(), "-x".into(), language.clone(), input.clone()]);
+        front.extend(FRONT_OPTIONS.map(OsString::from));
+        front.extend(["-x".into(), language.clone(), input.clone()]);
         let back = [command, &["-x".into(), "ir".into(), ir.into()]].concat();
         Some([Self(front), Self(back)])
     }
@@ -117,7 +121,7 @@ mod tests {
         assert_eq!(
             split("clang -cc1 -emit-obj -discard-value-names -o a.o -x c a.c"),
             Some([
-                job("clang -cc1 -emit-llvm -o - -disable-llvm-passes -x c a.c"),
+                job(&format!("clang -cc1 -emit-llvm -o - {} -x c a.c", FRONT_OPTIONS.join(" "))),
                 job("clang -cc1 -emit-obj -discard-value-names -o a.o -x ir a.ll"),
             ])
         );

@@ -6,6 +6,7 @@
 //! - [`tools`] finds clang and a C library for WASI;
 //! - [`sysroot`] combines that library with our additions (`toolchain/libc`) for `-m32`, and
 //!   `sysroot64` has the sources of the default, 64-bit libraries;
+//! - `shared_library` links a build's own shared libraries statically;
 //! - `jobs` splits clang's work, so that passes can edit the LLVM IR of 64-bit code;
 //! - [`environment`] configures Autoconf, CMake and Meson to use this compiler;
 //! - [`fortran`] turns Fortran 77 into C.
@@ -27,6 +28,8 @@ pub mod library;
 mod posix;
 pub mod response_file;
 pub mod sanitizer;
+#[doc(hidden)]
+pub mod shared_library;
 mod stack;
 pub mod staging;
 pub mod sysroot;

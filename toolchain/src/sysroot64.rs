@@ -17,7 +17,7 @@ const SCRIPT: &str = "toolchain/libc/wasm64/build.sh";
 const PINS: &str = include_str!("../../deploy/sources/pins.txt");
 
 /// The names in [`PINS`] that the script fetches.
-const SOURCES: [&str; 4] = ["musl", "wasi-libc-source", "compiler-rt", "gcc"];
+const SOURCES: [&str; 5] = ["musl", "glibc", "wasi-libc-source", "compiler-rt", "gcc"];
 
 /// Increment this when a change to a pass on LLVM IR invalidates compiled code.
 const CALLING_CONVENTION: u32 = 1;

@@ -193,12 +193,12 @@ impl Tools {
         Ok(command)
     }
 
-    /// The `llvm-nm` that belongs to the archiver. GNU `nm` cannot read our objects.
+    /// LLVM's version of a tool such as `nm`, beside the archiver. GNU's cannot read our objects.
     #[doc(hidden)]
     #[must_use]
-    pub fn nm(&self) -> Option<PathBuf> {
+    pub fn binary_tool(&self, tool: &str) -> Option<PathBuf> {
         let suffix = name(&self.archiver).strip_prefix("llvm-ar")?.to_owned();
-        Some(self.archiver.with_file_name(format!("llvm-nm{suffix}"))).filter(|it| it.is_file())
+        Some(self.archiver.with_file_name(format!("llvm-{tool}{suffix}"))).filter(|it| it.is_file())
     }
 
     /// The C++ library's headers and archives: the compiler's own, or those beside the C library.

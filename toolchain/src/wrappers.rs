@@ -51,7 +51,9 @@ pub(super) fn scripts(program: &Path, tools: &Tools, host: &SearchPaths) -> Vec<
         // `cpp` reads standard input if it has no file, and treats every file as C.
         ("cpp", format!("{}\n{}", CPP_INPUT, exec(program, "cc -E -x c $stdin"))),
     ];
-    commands.extend(tools.nm().map(|nm| ("nm gcc-nm", exec(&nm, ""))));
+    for (names, tool) in [("nm gcc-nm", "nm"), ("size", "size"), ("objdump", "objdump")] {
+        commands.extend(tools.binary_tool(tool).map(|path| (names, exec(&path, ""))));
+    }
     let mut scripts = Vec::new();
     for (names, command) in commands {
         let names = names.split(' ').flat_map(aliases);
@@ -62,6 +64,13 @@ pub(super) fn scripts(program: &Path, tools: &Tools, host: &SearchPaths) -> Vec<
         let command = format!("PATH={}\nexec {real} \"$@\"", quoted(path.display()));
         scripts.push((name.to_owned(), command));
     }
+    // Makefiles call `ld` for these two kinds of link. Otherwise it is libtool that probes it.
+    let partial = exec(program, "cc");
+    let linker = format!(
+        "case \" $* \" in *' -r '* | *' -shared '*) {partial} ;; esac\nPATH={}\nexec ld \"$@\"",
+        quoted(path.display())
+    );
+    scripts.push(("ld".to_owned(), linker));
     scripts.into_iter().map(|(name, command)| (name, format!("#!/bin/sh\n{command}\n"))).collect()
 }
 

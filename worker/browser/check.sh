@@ -5,8 +5,8 @@
 #   check.sh --short                       without the corpus and the test of a long unit
 #
 # Needs node, npm, chromium, firefox-esr, nginx and openssl, and the binaries that
-# `cargo test --workspace` builds. Set MANYHANDS and TWIN to use other binaries.
-# If MANYHANDS_RUNTIMES is set, a Python call is tested too.
+# `cargo test --workspace` builds. Set MANYHANDS and TWIN to use other binaries, and WORKER for a
+# native worker of another release. If MANYHANDS_RUNTIMES is set, a Python call is tested too.
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
 target=$(realpath -m "${CARGO_TARGET_DIR:-$here/../../target}")

@@ -8,15 +8,17 @@ const MAKEFILE: &str = "\
 CC = gcc
 FLAGS = -O2 -Wall -Werror -mavx2 -mpopcnt -fipa-pta -flto=auto -I/usr/include
 installed: program
+\tsize program
 \tstrip program
 \tinstall -s program installed
 program: main.cc libanswer.a
 \tg++ $(FLAGS) main.cc -L. -L/usr/lib/x86_64-linux-gnu -Wl,-Bstatic -lanswer -lrt -static -o $@
 libanswer.a: answer.o
-\tar rc $@ answer.o
+\tld -r answer.o -o all.o
+\tar rc $@ all.o
 \tranlib $@
 answer.o: answer.c answer.h
-\t$(CC) $(FLAGS) -c answer.c
+\t$(CC) $(FLAGS) -I- -I. -c answer.c
 answer.h: generate.c
 \t$(CC_FOR_BUILD) generate.c -o generate
 \t./generate | cpp -P -DBASE=34 >$@
@@ -36,6 +38,8 @@ pub(crate) fn makefile_that_names_gcc_builds() -> Result<(), String> {
         "main.cc",
         "#include <iostream>\nextern \"C\" int answer();\nint main() { std::cout << answer(); }",
     );
+    // Autoconf's `AC_CHECK_PROG` finds only names without a folder.
+    folder.expect("$M cc --run sh -c 'echo $CC $AR $RANLIB $STRIP'", 0, "gcc ar ranlib strip");
     folder.expect("$M cc --run g++ -v", 0, "clang version");
     // Nested, as when a script that uses `--run` is itself run that way.
     folder.expect("$M cc --run $M cc --run make", 0, "");
@@ -77,9 +81,60 @@ pub(crate) fn calls_without_a_prototype_are_adapted_across_files() -> Result<(),
     folder.write("pair.c", "struct pair { int a, b; } pair(int *a) { return (struct pair){}; }");
     folder.write("main.c", "int main() { int a[2]; pair(a); }");
     folder.expect("$M cc -w main.c pair.c; $M cc-run a.out", 1, "trapped");
+    // Nor a variadic argument for the address of all of them.
+    folder.write("main.c", r#"void say(), (*volatile f)() = say; int main() { f("%d", 7); }"#);
+    folder.expect("$M cc -w main.c other.c; $M cc-run a.out", 1, "of another type");
     // `configure` finds functions by linking such a call.
     folder.write("probe.c", "char absent();\nint main() { return absent(); }");
     folder.expect("$M cc probe.c", 1, "undefined symbol: absent");
+    Ok(())
+}
+
+pub(crate) fn own_shared_libraries_are_linked_statically() -> Result<(), String> {
+    let folder = Folder::new()?;
+    folder.write("base.c", "int base = 40;");
+    folder.write("middle.c", "extern int base;\nint answer(void) { return base; }");
+    // Nothing refers to this file, so an archive would leave it out.
+    folder.write(
+        "registration.cc",
+        r#"#include <string>
+        extern "C" int base;
+        static int registered = base += std::stoi("2");"#,
+    );
+    folder.write("main.c", "int answer(void);\nint main(void) { return answer(); }");
+    let build = "mkdir lib; $M cc -shared -fPIC base.c -o lib/libbase.so
+        $M cc -c middle.c
+        $M c++ -shared -s -Wl,-soname,libmiddle.so.1 middle.o registration.cc -L lib -lbase \
+            -o libmiddle.so.1
+        ln -s libmiddle.so.1 libmiddle.so";
+    // The second build finds its own outputs.
+    folder.expect(&format!("{build}; rm -r lib libmiddle.so; {build}"), 0, "");
+    for libraries in ["-L. -lmiddle", "libmiddle.so.1 -L. -l:libmiddle.so lib/libbase.so"] {
+        folder.expect(&format!("$M cc main.c {libraries}; $M cc-run a.out"), 42, "");
+    }
+    folder.expect("cp base.c conftest.c; $M cc -shared conftest.c", 1, "is not supported");
+    Ok(())
+}
+
+pub(crate) fn cmake_project_may_set_its_compiler_and_install_a_shared_library() -> Result<(), String>
+{
+    let folder = Folder::new()?;
+    folder.needs("cmake make")?;
+    folder.write(
+        "CMakeLists.txt",
+        "cmake_minimum_required(VERSION 3.13)
+        project(answer C)
+        set(CMAKE_C_COMPILER gcc)
+        add_library(answer SHARED answer.c)
+        set_target_properties(answer PROPERTIES VERSION 1.2 SOVERSION 1)
+        add_executable(program main.c)
+        target_link_libraries(program answer)
+        install(TARGETS answer program)",
+    );
+    folder.write("answer.c", "int answer(void) { return 42; }");
+    folder.write("main.c", "int answer(void);\nint main(void) { return answer(); }");
+    let build = "cmake -DCMAKE_INSTALL_PREFIX=prefix . && make install";
+    folder.expect(&format!("$M cc --run sh -c '{build}'; $M cc-run prefix/bin/program"), 42, "");
     Ok(())
 }
 
@@ -164,6 +219,15 @@ pub(crate) fn legacy_code_that_gcc_accepts_compiles() -> Result<(), String> {
     );
     folder.manyhands("c++ -fpermissive -Wall -Werror -Wlogical-op old.cc -o old");
     assert_eq!(folder.manyhands("cc-run old"), "41");
+    folder.write(
+        "base.h",
+        "template <class T> struct Base { int one(T) { return 1; } };
+        template <class T> struct Sum : Base<T> { int two(T t) { return one(t) + one(t); } };",
+    );
+    folder.write("sum.cc", "#include \"base.h\"\nint main() { return Sum<int>().two(0); }");
+    folder.expect("$M c++ -fpermissive sum.cc; $M cc-run a.out", 2, "");
+    folder.write("order.c", r#"struct __attribute__((scalar_storage_order("big-endian"))) s {};"#);
+    folder.expect("$M cc -w -c order.c", 1, "wrong byte order");
     Ok(())
 }
 

@@ -26,6 +26,7 @@ use manyhands_console::failure::Failure;
 use manyhands_toolchain::abi::{Abi, CLANG_SUBCOMMAND};
 use manyhands_toolchain::arguments::{Language, NO_LTO, Plan, module, plan};
 use manyhands_toolchain::fortran::{self, blocks};
+use manyhands_toolchain::shared_library::{self, Link};
 use manyhands_toolchain::tools::SearchPaths;
 use manyhands_toolchain::{dialect, response_file, sanitizer};
 
@@ -128,6 +129,15 @@ fn compile(language: Language, args: &[OsString]) -> Result<ExitCode, Failure> {
     let sanitize = env::var_os(sanitizer::VARIABLE).filter(|it| it == "1");
     let args = &[args, sanitize.map(|_| sanitizer::OPTION.into()).as_slice()].concat();
     let args = &response_file::expanded(args);
+    // A feature test for shared libraries must fail, so that the build chooses static ones.
+    if let Some(link) = Link::parse(language, args)?.filter(|_| !dialect::is_feature_test(args)) {
+        return link_library(language, link);
+    }
+    let scratch = module(args).map(|_| tempfile::tempdir()).transpose()?;
+    let args = &match &scratch {
+        Some(scratch) => shared_library::resolve(args, scratch.path())?,
+        None => args.clone(),
+    };
     let compiler = Compiler::find(args)?;
     clang::warn_about_options(&compiler, args, module(args).is_some());
     let uses_fcommon = args.iter().rfind(|it| *it == "-fcommon" || *it == "-fno-common");
@@ -145,6 +155,19 @@ fn compile(language: Language, args: &[OsString]) -> Result<ExitCode, Failure> {
     let output = Output::new(args)?;
     arguments.extend(output.iter().flat_map(Output::options));
     finish(output, &plan, clang::run(&compiler, &arguments)?)
+}
+
+fn link_library(language: Language, mut link: Link) -> Result<ExitCode, Failure> {
+    let scratch = tempfile::tempdir()?;
+    let object = scratch.path().join("library.o");
+    link.arguments.extend(["-o".into(), object.clone().into()]);
+    let code = compile(language, &link.arguments)?;
+    if code == ExitCode::SUCCESS {
+        let library = [link.header.into_bytes(), fs::read(&object)?].concat();
+        output::replace(&link.output, &library, &object)
+            .map_err(|error| download::cannot_write(&link.output, error))?;
+    }
+    Ok(code)
 }
 
 fn compile_fortran(args: &[OsString]) -> Result<ExitCode, Failure> {

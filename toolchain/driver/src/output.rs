@@ -28,8 +28,7 @@ pub(super) struct Output<'a> {
 impl<'a> Output<'a> {
     /// Returns `None` unless `args` link a regular file, which `-o /dev/null` does not.
     pub(super) fn new(args: &'a [OsString]) -> io::Result<Option<Self>> {
-        let is_regular = |it: &PathBuf| it.as_os_str() != "-" && (it.is_file() || !it.exists());
-        let Some(path) = module(args).filter(is_regular) else { return Ok(None) };
+        let Some(path) = module(args).filter(|it| is_regular(it)) else { return Ok(None) };
         Ok(Some(Self { args, path, staging: tempfile::tempdir()? }))
     }
 
@@ -67,7 +66,7 @@ impl<'a> Output<'a> {
         let is_module = bytes.starts_with(b"\0asm");
         if is_module {
             let refused = |refusal| Failure::failed(format!("{}: {refusal}", self.path.display()));
-            bytes = lowered(bytes, plan.program.is_some() && !is_feature_test).map_err(refused)?;
+            bytes = lowered(bytes, plan.program.is_some(), is_feature_test).map_err(refused)?;
             resumable::mark_as_default(&mut bytes);
             if plan.is_trial {
                 bytes = trial::runnable(&bytes)?;
@@ -88,25 +87,41 @@ impl<'a> Output<'a> {
                 fs::copy(entry.path(), self.path.with_file_name(entry.file_name()))?;
             }
         }
-        let mut file = NamedTempFile::new_in(self.path.parent().unwrap_or_else(|| Path::new(".")))?;
-        file.write_all(bytes)?;
-        // Some file systems have no permissions.
-        drop(file.as_file().set_permissions(fs::metadata(self.staged())?.permissions()));
-        file.persist(&self.path)?;
-        Ok(())
+        replace(&self.path, bytes, &self.staged())
     }
+}
+
+/// Replaces the file at `path` atomically. It gets the permissions of the file `model`.
+pub(super) fn replace(path: &Path, bytes: &[u8], model: &Path) -> io::Result<()> {
+    if !is_regular(path) {
+        return fs::write(path, bytes);
+    }
+    let mut file = NamedTempFile::new_in(path.parent().unwrap_or_else(|| Path::new(".")))?;
+    file.write_all(bytes)?;
+    // Some file systems have no permissions.
+    drop(file.as_file().set_permissions(fs::metadata(model)?.permissions()));
+    file.persist(path)?;
+    Ok(())
+}
+
+/// Whether an output is an ordinary file, and not a device or standard output.
+fn is_regular(path: &Path) -> bool {
+    path.as_os_str() != "-" && (path.is_file() || !path.exists())
 }
 
 /// The 32-bit, single-threaded form of a linked module, validated. A valid module that workers
 /// would refuse gets only a warning, because a later tool may change it.
-fn lowered(linked: Vec<u8>, is_for_grid: bool) -> Result<Vec<u8>, Refusal> {
+fn lowered(linked: Vec<u8>, has_libc: bool, is_feature_test: bool) -> Result<Vec<u8>, Refusal> {
     let module = argument_order::resolve(&linked)?.unwrap_or(linked);
     let module = adapters::link(&module)?.unwrap_or(module);
-    let module = memory32::lower(&module)?.unwrap_or(module);
+    let module = match memory32::lower(&module)? {
+        Some(narrow) if has_libc => adapters::link_indirect(&narrow)?.unwrap_or(narrow),
+        narrow => narrow.unwrap_or(module),
+    };
     let module = serial::lower(&module)?.unwrap_or(module);
     match manyhands_prepare::validate(&module) {
         Err(invalid @ Refusal::Invalid { .. }) => return Err(invalid),
-        Err(refusal) if is_for_grid => {
+        Err(refusal) if has_libc && !is_feature_test => {
             clang::show(&format!("warning: workers will refuse this program: {refusal}"));
         }
         Ok(()) | Err(_) => {}

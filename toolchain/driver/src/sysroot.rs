@@ -25,17 +25,13 @@ const RELEASE_FOLDERS: [&str; 2] = [".", "../share/manyhands"];
 pub(super) fn ensure(tools: &Tools, cache: &Path, supplied: &[&Path]) -> Result<PathBuf, Failure> {
     create_once(sysroot64::folder(cache), cannot_write, |staging| {
         let sysroot = staging.join(NAME);
-        if supplied.is_empty() {
-            let shipped = shipped_file();
-            let unpacked = shipped.as_ref().map(|file| unpack(file, &sysroot));
-            if let Some(Err(problem)) = &unpacked {
-                Terminal::detect().note(&format!("manyhands cc: warning: {problem}"));
-            }
-            if !matches!(unpacked, Some(Ok(()))) {
-                build(tools, staging, &sysroot)?;
-            }
-        } else {
+        if !supplied.is_empty() {
             unpack_any(supplied, &sysroot)?;
+        } else if let Some(Err(problem)) = shipped_file().map(|file| unpack(&file, &sysroot)) {
+            Terminal::detect().note(&format!("manyhands cc: warning: {problem}"));
+        }
+        if !sysroot.exists() {
+            build(tools, staging, &sysroot)?;
         }
         Ok(sysroot)
     })
@@ -82,7 +78,7 @@ fn build(tools: &Tools, staging: &Path, sysroot: &Path) -> Result<(), Failure> {
              release, or compile with -m32"
         ))
     };
-    let nm = tools.nm().ok_or_else(|| failed("llvm-nm is missing"))?;
+    let nm = tools.binary_tool("nm").ok_or_else(|| failed("llvm-nm is missing"))?;
     Terminal::detect()
         .note("manyhands cc: building the system libraries (first use only, a few minutes)");
     // Not in the cache, whose path may have spaces.

@@ -7,6 +7,9 @@
 #ifdef __cplusplus
 extern "C" {
 #endif
+#if defined(__wasm64__) && !defined(__cplusplus)
+int(isnan)(double), (isinf)(double);
+#endif
 int isnanf(float);
 int isnanl(long double);
 int isinff(float);

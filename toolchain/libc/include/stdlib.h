@@ -51,6 +51,21 @@ int mrand48_r(struct drand48_data *, long *);
 int erand48_r(unsigned short[3], struct drand48_data *, double *);
 #endif
 
+#if defined(__wasm64__) && (defined(_GNU_SOURCE) || defined(_BSD_SOURCE))
+long long strtoq(const char *, char **, int);
+unsigned long long strtouq(const char *, char **, int);
+unsigned arc4random(void);
+unsigned arc4random_uniform(unsigned);
+void arc4random_buf(void *, size_t);
+#endif
+
+#if defined(__wasm64__) && defined(_GNU_SOURCE)
+long strtol_l(const char *, char **, int, struct __locale_struct *);
+long long strtoll_l(const char *, char **, int, struct __locale_struct *);
+unsigned long strtoul_l(const char *, char **, int, struct __locale_struct *);
+unsigned long long strtoull_l(const char *, char **, int, struct __locale_struct *);
+#endif
+
 #ifdef _LARGEFILE64_SOURCE
 #define mkstemp64 mkstemp
 #define mkostemp64 mkostemp

@@ -68,14 +68,16 @@ defined_symbols() { "$NM" --defined-only --extern-only "$@"; }
 
 unpack_c_sources() {
     unpack musl
+    unpack glibc '*/misc/sys/queue.h'
     unpack wasi-libc-source '*/dlmalloc/src/malloc.c' '*/public/wasi/api.h' '*/LICENSE-MIT'
 }
 
 unpack_large_sources() {
     unpack compiler-rt '*/compiler-rt/lib/builtins/*' '*/compiler-rt/LICENSE.TXT'
-    unpack gcc --no-wildcards-match-slash '*/libstdc++-v3' '*/libgcc/*.h' '*/gcc/BASE-VER' \
-        '*/gcc/DATESTAMP' '*/config' '*/config-ml.in' '*/config.*' '*/include' '*/*install*' \
-        '*/ltmain.sh' '*/libtool-ldflags' '*/missing' '*/libiberty/cp-demangle.*' '*/COPYING*'
+    unpack gcc --no-wildcards-match-slash '*/libstdc++-v3' '*/libgcc/*.[ch]' \
+        '*/gcc/BASE-VER' '*/gcc/DATESTAMP' '*/config' '*/config-ml.in' '*/config.*' '*/include' \
+        '*/*install*' '*/ltmain.sh' '*/libtool-ldflags' '*/missing' '*/libiberty/cp-demangle.*' \
+        '*/COPYING*'
 }
 
 # The port has the types and constants of x86-64, except for the floating-point ones.
@@ -91,6 +93,13 @@ port_musl() {
     sed -i 's/^\(#define BUFSIZ\) .*/\1 8192/' include/stdio.h
     sed -i "s/\(\.lbf = \)'.n'/\1EOF/" src/stdio/stdout.c
     sed -i -E 's/^(#define (PRI|SCN).FAST(16|32) +)"/\1__PRI64 "/' include/inttypes.h
+    # Programs assign to the standard streams, and use the size of `FILE`.
+    sed -i 's/FILE \*const std/FILE *std/' include/stdio.h src/stdio/std{in,out,err}.c
+    sed -i '/^#\(define\|undef\) std/d' src/include/stdio.h
+    sed -i 's/^#if __STDC_VERSION__ < 201112L/#if 1/' include/stdio.h
+    # `nftw` leaks a descriptor if its callback ends the walk at a directory.
+    sed -i -e '/if (!(flags & FTW_DEPTH)/ { n' \
+        -e 's/return r;/{ if (type == FTW_D \&\& fd_limit) close(dfd); & }/ }' src/misc/nftw.c
 
     # Leave out what needs a kernel's threads, an ELF loader or another allocator.
     mkdir -p kept
@@ -113,6 +122,7 @@ port_musl() {
     # Clang searches the target's folder first, so our headers go there.
     mkdir -p "$include"/{wasi,$triple}
     cp -R "$here"/../include/* "$here"/include/* "$include/$triple"
+    cp ../glibc/misc/sys/queue.h "$include/sys"
     rm -rf "${include:?}"/{cxx,x86} && mv "$include/$triple"/{cxx,x86} "$include"
     # The sandbox's interface, without its 32-bit layout and with Linux's error numbers.
     sed -E -e '/^#ifndef __wasm32__/,/^#endif/c #include <errno.h>' -e '/^_Static_assert/d' \
@@ -178,7 +188,13 @@ compile_builtins() {
         trampoline_setup.c
     # The code that clang generates expects an int from the comparisons.
     sed -i 's/^typedef long CMP_RESULT/typedef int CMP_RESULT/' fp_compare_impl.inc
-    compile "$clang -fno-builtin" ./*.c
+    # Complex division comes from libgcc, because compiler-rt's rounds differently.
+    sed -n '/^#if((defined(L_mulhc3)/,/all complex float routines/p' "$work/gcc/libgcc/libgcc2.c" \
+        >libgcc_complex.inc
+    for mode in s d t; do
+        printf '#define L_div%sc3\n#include "%s"\n' $mode libgcc_modes.h >div${mode}c3.c
+    done
+    compile "$clang -fno-builtin -I. -I$work/layer" ./*.c
 }
 
 # All of C is in one archive. Linking all of it at once shows that no symbol is missing or doubled.
@@ -238,15 +254,16 @@ copy_licences() {
     local into=$sysroot/licences
     mkdir -p "$into"
     cp musl/COPYRIGHT "$into/musl.txt"
+    sed '/\*\//q' glibc/misc/sys/queue.h >"$into/sys-queue.txt"
     cp wasi-libc-source/LICENSE-MIT "$into/wasi-libc.txt"
     cp compiler-rt/compiler-rt/LICENSE.TXT "$into/compiler-rt.txt"
-    cat gcc/COPYING.RUNTIME gcc/COPYING3 >"$into/libstdc++.txt"
+    cat gcc/COPYING.RUNTIME gcc/COPYING3 >"$into/gcc.txt"
     # The GPL asks for directions to the source, and for the script that builds it.
     cp "$here/../../../deploy/sources/pins.txt" "$into/sources.txt"
     cp "$here/build.sh" "$into"
 }
 
-step unpack_c_sources "[1/5] downloading the sources, about 260 MB"
+step unpack_c_sources "[1/5] downloading the sources, about 280 MB"
 step unpack_large_sources &
 unpacking=$!
 trap wait EXIT

@@ -3,19 +3,23 @@
 //! A WebAssembly call traps unless it has the callee's types, so even `f(0)` for a `long` or a
 //! pointer would. The compiler therefore sends each such call through a placeholder ([`redirect`]).
 //! After linking, the callee's types are known, and [`link`] gives each placeholder its body.
+//! [`link_indirect`] does the like for calls through pointers.
 
+mod indirect;
 mod placeholders;
 
 use manyhands_wasm::info::{ModuleInfo, STACK_POINTER, to_u32};
 use manyhands_wasm::refusal::Refusal;
 use manyhands_wasm::splice;
 use wasm_encoder::{CodeSection, Function, InstructionSink};
-use wasmparser::{BinaryReaderError, ElementKind, FuncType, FunctionBody, Operator, ValType};
+use wasmparser::{BinaryReaderError, FuncType, FunctionBody, Operator, ValType};
 
+pub use self::indirect::link_indirect;
 use self::placeholders::MARKER;
 pub use self::placeholders::redirect;
-use crate::call_graph::segment_functions;
+use crate::call_graph::function_table;
 use crate::reencode::unaligned;
+use crate::varargs;
 
 /// Returns the wasm64 module with adapters for its placeholders, or `None` if it has none.
 ///
@@ -26,10 +30,10 @@ pub fn link(wasm: &[u8]) -> Result<Option<Vec<u8>>, Refusal> {
     let (mut code, mut is_changed) = (CodeSection::new(), false);
     let table = function_table(&info)?;
     for (index, body) in info.defined_functions() {
-        let adapter = target(body)?.and_then(|(pointer, is_variadic)| {
-            let callee = *table.get(usize::try_from(pointer).ok()?.checked_sub(1)?)?;
+        let adapter = target(body)?.and_then(|pointer| {
+            let callee = *table.get(&i32::try_from(pointer).ok()?)?;
             let (from, to) = (info.function_type(index)?, info.function_type(callee)?);
-            adapter(from, callee, to, is_variadic)
+            adapter(from, callee, to, is_variadic(&info, callee).ok()?)
         });
         is_changed |= adapter.is_some();
         match adapter {
@@ -40,19 +44,9 @@ pub fn link(wasm: &[u8]) -> Result<Option<Vec<u8>>, Refusal> {
     is_changed.then(|| splice::replace(wasm, &[&code])).transpose()
 }
 
-/// The functions for the pointers from 1 on. The linker writes them as one segment.
-fn function_table(info: &ModuleInfo<'_>) -> Result<Vec<u32>, BinaryReaderError> {
-    match info.elements().next().transpose()? {
-        Some(segment) if matches!(segment.kind, ElementKind::Active { .. }) => {
-            segment_functions(segment).collect()
-        }
-        _ => Ok(Vec::new()),
-    }
-}
-
-/// The function pointer that a placeholder stands for, and whether that function is variadic.
-/// `None` also if it takes or returns a structure, so that the call traps.
-fn target(body: &FunctionBody<'_>) -> Result<Option<(i64, bool)>, BinaryReaderError> {
+/// The function pointer that a placeholder stands for. `None` also if that function takes or
+/// returns a structure, so that the call traps.
+fn target(body: &FunctionBody<'_>) -> Result<Option<i64>, BinaryReaderError> {
     let mut constants = Vec::new();
     for operator in body.get_operators_reader()? {
         match operator? {
@@ -62,7 +56,7 @@ fn target(body: &FunctionBody<'_>) -> Result<Option<(i64, bool)>, BinaryReaderEr
         }
     }
     Ok(match constants[..] {
-        [MARKER, _own, pointer, variadic, 0] => Some((pointer, variadic != 0)),
+        [MARKER, _own, pointer, 0] => Some(pointer),
         _ => None,
     })
 }
@@ -71,36 +65,58 @@ const fn is_integer(ty: ValType) -> bool {
     matches!(ty, ValType::I32 | ValType::I64)
 }
 
-/// A function of type `from` that calls `callee`. As on x86-64, integers and floats are matched
-/// separately. `None` if a float has the wrong precision, so that the call traps.
+/// Whether a function reads variadic arguments.
+fn is_variadic(info: &ModuleInfo<'_>, function: u32) -> Result<bool, BinaryReaderError> {
+    let defined = function.checked_sub(info.imported_function_count());
+    let Some(body) = defined.and_then(|it| info.code.get(it as usize)) else { return Ok(false) };
+    let mut operators = body.get_operators_reader()?.into_iter();
+    Ok(operators.any(|it| matches!(it, Ok(Operator::I64Const { value: varargs::MARKER }))))
+}
+
+/// A function of type `from` that calls `callee`.
 fn adapter(from: &FuncType, callee: u32, to: &FuncType, is_variadic: bool) -> Option<Function> {
     let mut function = Function::new([]);
-    let mut code = function.instructions();
-    let mut arguments: Vec<(u32, ValType)> = (0..).zip(from.params().iter().copied()).collect();
     // A variadic function's last parameter is the address of the further arguments.
-    let fixed = to.params().len().checked_sub(is_variadic.into())?;
-    for &parameter in &to.params()[..fixed] {
+    let fixed = &to.params()[..to.params().len().checked_sub(is_variadic.into())?];
+    forward(from, fixed, to.results(), &mut function.instructions(), |code, rest| {
+        if is_variadic {
+            call_with_buffer(callee, rest, code)
+        } else {
+            code.call(callee);
+            Some(())
+        }
+    })?;
+    function.instructions().end();
+    Some(function)
+}
+
+/// Passes the parameters of a function of type `from` on, and converts the result. `call` emits the
+/// call, and gets the locals that are left over.
+///
+/// As on x86-64, integers and floats are matched separately. Returns `None` if a float has the
+/// wrong precision, so that the call traps.
+fn forward(
+    from: &FuncType,
+    parameters: &[ValType],
+    results: &[ValType],
+    code: &mut InstructionSink<'_>,
+    call: impl FnOnce(&mut InstructionSink<'_>, &[(u32, ValType)]) -> Option<()>,
+) -> Option<()> {
+    let mut arguments: Vec<(u32, ValType)> = (0..).zip(from.params().iter().copied()).collect();
+    for &parameter in parameters {
         let next = arguments.iter().position(|(_, ty)| is_integer(*ty) == is_integer(parameter));
         let argument = next.map(|position| arguments.remove(position));
         argument.iter().for_each(|(local, _)| _ = code.local_get(*local));
-        convert(argument.map(|(_, ty)| ty), parameter, &mut code)?;
+        convert(argument.map(|(_, ty)| ty), parameter, code)?;
     }
-    if is_variadic {
-        call_with_buffer(callee, &arguments, &mut code)?;
-    } else {
-        code.call(callee);
-    }
+    call(code, &arguments)?;
     // Callers that have no declaration expect an `int`, and mostly ignore it.
-    let (result, expected) = (to.results().first().copied(), from.results().first().copied());
+    let (result, expected) = (results.first().copied(), from.results().first().copied());
     let is_used = result.zip(expected).is_some_and(|(a, b)| is_integer(a) == is_integer(b));
     if result.is_some() && !is_used {
         code.drop();
     }
-    if let Some(expected) = expected {
-        convert(result.filter(|_| is_used), expected, &mut code)?;
-    }
-    code.end();
-    Some(function)
+    expected.map_or(Some(()), |expected| convert(result.filter(|_| is_used), expected, code))
 }
 
 /// Converts the value on the stack, or pushes a zero if there is none.

@@ -1,7 +1,10 @@
 //! Reads the parts of a call graph: a function's direct calls with the control flow around them,
 //! and the functions in an element segment.
 
-use wasmparser::{BinaryReaderError, Element, ElementItems, FunctionBody, Operator};
+use std::collections::BTreeMap;
+
+use manyhands_wasm::info::ModuleInfo;
+use wasmparser::{BinaryReaderError, Element, ElementItems, ElementKind, FunctionBody, Operator};
 
 /// An instruction that affects the paths through a function.
 #[derive(Debug, Clone, Copy)]
@@ -50,6 +53,26 @@ pub(crate) fn read_flow_partial(body: &FunctionBody<'_>) -> Vec<FlowOp> {
     let mut ops = Vec::new();
     drop(read_flow(body, &mut ops));
     ops
+}
+
+/// Maps each C function pointer (a table index) to the index of its function.
+pub(crate) fn function_table(
+    info: &ModuleInfo<'_>,
+) -> Result<BTreeMap<i32, u32>, BinaryReaderError> {
+    let mut table = BTreeMap::new();
+    for element in info.elements() {
+        let element = element?;
+        let ElementKind::Active { offset_expr, .. } = &element.kind else { continue };
+        let first = match offset_expr.get_operators_reader().read()? {
+            Operator::I32Const { value } => value,
+            Operator::I64Const { value } => i32::try_from(value).unwrap_or(i32::MAX),
+            _ => continue,
+        };
+        for (pointer, function) in (first..i32::MAX).zip(segment_functions(element)) {
+            table.insert(pointer, function?);
+        }
+    }
+    Ok(table)
 }
 
 /// The functions that an element segment lists by index.

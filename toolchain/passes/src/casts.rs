@@ -3,10 +3,12 @@
 //!
 //! WebAssembly saturates. x86 converts to a signed integer of 32 or 64 bits, which is the minimum
 //! if the value does not fit, and keeps the low bits. Programs rely on that for negative values.
+//! GCC saturates a constant, so that stays as it is.
 
 use std::fmt::Write as _;
 
-/// Replaces the conversions of `float` and `double` in `ir`.
+/// Replaces the saturating conversions of `float` and `double` in `ir`, which clang emits under
+/// `-fno-strict-float-cast-overflow`.
 #[must_use]
 pub fn as_on_x86(ir: &str) -> String {
     let mut output = String::with_capacity(ir.len());
@@ -30,13 +32,15 @@ struct Cast<'a> {
 
 impl<'a> Cast<'a> {
     fn parse(line: &'a str) -> Option<Self> {
-        let (result, rest) = line.strip_prefix("  ")?.split_once(" = fpto")?;
-        let words: Vec<&str> = rest.split([' ', ',', '\n']).take(5).collect();
-        let [sign, float, operand, "to", integer] = words[..] else { return None };
+        let (result, rest) = line.strip_prefix("  ")?.split_once(" = call ")?;
+        let (integer, rest) = rest.split_once(" @llvm.fpto")?;
+        let ((sign, _), (_, argument)) = (rest.split_once('.')?, rest.split_once('(')?);
+        let (float, operand) = argument.split_once(')')?.0.split_once(' ')?;
         let float = [("float", "f32"), ("double", "f64")].into_iter().find(|it| it.0 == float)?;
         let bits =
             integer.strip_prefix('i')?.parse().ok().filter(|it| [8, 16, 32, 64].contains(it))?;
-        Some(Self { result, is_signed: sign == "si", float, operand, bits })
+        let is_signed = sign == "si";
+        operand.starts_with('%').then_some(Self { result, is_signed, float, operand, bits })
     }
 
     /// `name` is the prefix of the new values.

@@ -9,9 +9,9 @@ use manyhands_wasm::info::{ModuleInfo, to_u32};
 use manyhands_wasm::refusal::Refusal;
 use wasm_encoder::reencode::{Error, Reencode, utils};
 use wasm_encoder::{
-    CodeSection, ConstExpr, EntityType, ExportSection, Function, FunctionSection, GlobalSection,
-    GlobalType, ImportSection, InstructionSink, MemArg, MemorySection, MemoryType, Module,
-    SectionId, TypeSection, ValType,
+    CodeSection, ConstExpr, DataSection, ElementSection, Elements, EntityType, ExportSection,
+    Function, FunctionSection, GlobalSection, GlobalType, ImportSection, InstructionSink, MemArg,
+    MemorySection, MemoryType, Module, SectionId, TableType, TypeSection, ValType,
 };
 use wasmparser::{FunctionBody, Operator, Parser};
 
@@ -60,6 +60,10 @@ pub(crate) struct Edits {
     pub(crate) first_global: Option<ConstExpr>,
     /// A new initial size for the memory.
     pub(crate) memory_pages: Option<u64>,
+    /// Functions to append to the table, if the module has an element section.
+    pub(crate) table_entries: Vec<u32>,
+    /// The address and bytes of a segment to append, if the module has a data section.
+    pub(crate) data: Option<(u32, Vec<u8>)>,
     /// A replacement for all exports.
     pub(crate) exports: Option<ExportSection>,
     pub(crate) drops_custom_sections: bool,
@@ -175,6 +179,44 @@ impl<P: Pass> Reencode for Encoder<'_, P> {
             let memory = self.memory_type(memory?)?;
             let minimum = self.edits.memory_pages.unwrap_or(memory.minimum);
             memories.memory(MemoryType { minimum, ..memory });
+        }
+        Ok(())
+    }
+
+    fn table_type(&mut self, table: wasmparser::TableType) -> Result<TableType, Error> {
+        let (table, added) =
+            (utils::table_type(self, table)?, self.edits.table_entries.len() as u64);
+        let (minimum, maximum) = (table.minimum + added, table.maximum.map(|it| it + added));
+        Ok(TableType { minimum, maximum, ..table })
+    }
+
+    fn parse_element_section(
+        &mut self,
+        elements: &mut ElementSection,
+        section: wasmparser::ElementSectionReader<'_>,
+    ) -> Result<(), Error> {
+        utils::parse_element_section(self, elements, section)?;
+        if let ([(table, _)], entries @ [_, ..]) =
+            (&self.info.tables[..], &self.edits.table_entries[..])
+        {
+            let end = ConstExpr::i32_const(i32::try_from(table.initial).unwrap_or(-1));
+            elements.active(None, &end, Elements::Functions(entries.into()));
+        }
+        Ok(())
+    }
+
+    fn data_count(&mut self, count: u32) -> Result<u32, Error> {
+        Ok(count + u32::from(self.edits.data.is_some()))
+    }
+
+    fn parse_data_section(
+        &mut self,
+        data: &mut DataSection,
+        section: wasmparser::DataSectionReader<'_>,
+    ) -> Result<(), Error> {
+        utils::parse_data_section(self, data, section)?;
+        if let Some((address, bytes)) = self.edits.data.take() {
+            data.active(0, &ConstExpr::i32_const(address.cast_signed()), bytes);
         }
         Ok(())
     }

@@ -4,10 +4,16 @@
 //! number, and so does every other mismatch of `int` and `long` that is harmless on x86-64. Here a
 //! caller adds a zero after each such argument, and `va_arg` skips it.
 
+use std::fmt::Write as _;
+
 use crate::llvm::{list, type_of};
 
 /// The IR types that occupy 4 bytes in the argument buffer.
 const NARROW: [&str; 6] = ["i1", "i8", "i16", "i32", "half", "float"];
+
+/// A constant in the code of each function that calls `va_start`, by which the passes after linking
+/// recognise it. LLVM does not inline such a function.
+pub(crate) const MARKER: i64 = 0x6d68_2d76_6172_6961;
 
 const PADDING: &str = "i32 0";
 
@@ -19,6 +25,9 @@ pub fn widen(ir: &str) -> String {
         // Instructions are indented. Other lines may hold any text, as string constants.
         let edited = line.starts_with("  ").then(|| widen_step(line).or_else(|| pad_call(line)));
         widened.push_str(edited.flatten().as_deref().unwrap_or(line));
+        if line.starts_with("  call void @llvm.va_start") {
+            _ = writeln!(widened, r#"  call void asm sideeffect "", "r"(i64 {MARKER})"#);
+        }
     }
     widened
 }

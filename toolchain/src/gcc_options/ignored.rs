@@ -28,7 +28,11 @@ const GCC_SWITCHES: &str = "\
     shrink-wrap* signaling-nans simd-cost-model=* split-ivs-in-unroller split-loops split-paths \
     stack-reuse=* strength-reduce thread-jumps toplevel-reorder tracer track-macro-expansion* \
     tree-* unroll-all-loops unsafe-loop-optimizations unswitch-loops var-tracking* \
-    variable-expansion-in-unroller vect-cost-model* web whole-program";
+    variable-expansion-in-unroller vect-cost-model* web whole-program \
+    auto-inc-dec combine-stack-adjustments compare-elim enforce-eh-specs for-scope function-cse \
+    hoist-adjacent-loads isolate-erroneous-paths-* live-range-shrinkage nonansi-builtins \
+    optimize-register-move pretty-templates ree section-anchors sel-sched-* split-wide-types* \
+    ssa-* store-merging version-loops-for-strides";
 
 /// Switches that match [`GCC_SWITCHES`] but that clang implements.
 const CLANG_SWITCHES: &str = "tree-vectorize tree-slp-vectorize";

@@ -20,7 +20,7 @@ const ELF_WITH_VALUE: &str = "rpath rpath-link R soname h version-script dynamic
 
 /// Joins options with their values, and adjacent linker options into one list: libtool and CMake
 /// pass a linker option and its value separately.
-pub(super) fn joined(args: &[OsString]) -> Vec<OsString> {
+pub(crate) fn joined(args: &[OsString]) -> Vec<OsString> {
     let mut clang_args: Vec<OsString> = Vec::new();
     let mut rest = args.iter().peekable();
     while let Some(option) = rest.next() {

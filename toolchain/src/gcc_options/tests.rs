@@ -33,7 +33,7 @@ fn gcc_switches_are_dropped_unless_they_change_the_language() {
         ("-fno-tree-vectorize -flto=thin", "-fno-tree-vectorize -flto=thin"),
         ("-funsigned-char -fshort-enums", "-funsigned-char -fshort-enums"),
         ("-fopenmp=libgomp -fopenmp-simd", "-fopenmp -fopenmp-simd"),
-        ("-Ofast", "-O3 -ffast-math -fno-finite-math-only"),
+        ("-Ofast", "-O3 -ffast-math -fhonor-infinities -fhonor-nans"),
     ]);
 }
 
@@ -54,6 +54,7 @@ fn elf_linker_options_are_dropped_with_their_values() {
 fn host_folders_do_not_leak_in() {
     check(&[
         ("-I/usr/include/ -isystem /usr/include -L /usr/lib/x86_64-linux-gnu", ""),
+        ("-Ia -I b -I- -Ic", "-iquotea -iquoteb -Ic"),
         ("-I/usr/include/eigen3 -L lib", "-I/usr/include/eigen3 -Llib"),
         ("/usr/lib/x86_64-linux-gnu/libz.so lib/libz.a", "-lz lib/libz.a"),
     ]);

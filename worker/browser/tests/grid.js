@@ -8,7 +8,7 @@ import { tmpdir } from "node:os";
 import { setTimeout } from "node:timers/promises";
 import { promisify } from "node:util";
 
-const { MANYHANDS, REPOSITORY } = process.env;
+const { MANYHANDS, REPOSITORY, WORKER = MANYHANDS } = process.env;
 
 async function freePort() {
   const server = createServer().listen(0, "127.0.0.1");
@@ -23,9 +23,9 @@ async function isListening(port) {
   return once(socket, "connect").then(() => Boolean(socket.destroy()), () => false);
 }
 
-/** Starts `manyhands`, and waits for its first line. */
-async function start(...args) {
-  const child = spawn(MANYHANDS, args, { stdio: ["ignore", "pipe", "ignore"] });
+/** Starts a program, and waits for its first line. */
+async function start(program, ...args) {
+  const child = spawn(program, args, { stdio: ["ignore", "pipe", "ignore"] });
   await once(child.stdout, "data");
   return child;
 }
@@ -58,7 +58,7 @@ export class Grid {
   async restart() {
     await stop(this.coordinator, "SIGKILL");
     const settings = ["--data", `${this.folder}/data`, "--config", `${this.folder}/grid.toml`];
-    this.coordinator = await start("coordinator", "--listen", this.listen, ...settings);
+    this.coordinator = await start(MANYHANDS, "coordinator", "--listen", this.listen, ...settings);
   }
 
   /** Moves the site behind nginx with the shipped configuration, and a self-signed certificate. */
@@ -88,10 +88,16 @@ export class Grid {
   }
 
   async addWorker() {
-    const config = this.write("worker.toml", `invite = "${await this.invite("worker")}"
+    this.write("worker.toml", `invite = "${await this.invite("worker")}"
       data_dir = "${this.folder}/worker"\nslots = 1\nslot_memory = "1 GiB"\nalways = true
       priority = "inherited"\nlan = false\n[peers]\nmode = "off"`);
-    this.worker = await start("worker", "--yes", "--config", config);
+    await this.restartWorker();
+  }
+
+  /** Kills the native worker if it is running, and starts it again. */
+  async restartWorker() {
+    await stop(this.worker, "SIGKILL");
+    this.worker = await start(WORKER, "worker", "--yes", "--config", `${this.folder}/worker.toml`);
   }
 
   invite(role) {

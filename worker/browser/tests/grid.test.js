@@ -25,6 +25,28 @@ int main() {
     }
 }`;
 
+/** Four threads that need a 64-bit `long`, and whose sum does not depend on their order. */
+const THREADS = `#include <pthread.h>
+#include <stdio.h>
+#include <stdlib.h>
+static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+static unsigned long total;
+static _Thread_local unsigned long state;
+static void *work(void *seed) {
+    state = (unsigned long)seed;
+    for (int round = 0; round < 5000; round++) {
+        for (int i = 0; i < 5000; i++) state = (state ^ state >> 31) * 6364136223846793005 + 1;
+        pthread_mutex_lock(&lock), total += state, pthread_mutex_unlock(&lock);
+    }
+    return NULL;
+}
+int main(int count, char **values) {
+    pthread_t threads[4];
+    for (long i = 0; i < 4; i++) pthread_create(threads + i, 0, work, (void *)atol(values[1]) + i);
+    for (int i = 0; i < 4; i++) pthread_join(threads[i], NULL);
+    printf("%lu\\n", total);
+}`;
+
 const PYTHON = `import sys, manyhands
 with manyhands.Grid(profile=sys.argv[1], quorum=2, progress=False) as grid:
     print(list(grid.map(lambda n: sum(k * k for k in range(n)), [10, 100, 1000])))`;
@@ -119,6 +141,27 @@ test("a unit survives a closed tab, a pause and a coordinator's crash", LONG, as
   await grid.addWorker();
   await grid.run("watch", job);
   await waitFor(page, () => document.querySelector("#verified").textContent === "1");
+});
+
+test("a 64-bit job with threads survives a killed worker, with native results", async (t) => {
+  const [grid, browser] = await setUp(t, "chromium");
+  const [source, native] = [grid.write("a.c", THREADS), `${grid.folder}/native`];
+  await promisify(execFile)("cc", ["-O2", "-pthread", source, "-o", native]);
+  await grid.run("cc", "-pthread", source, "-o", `${grid.folder}/a.wasm`);
+  const seeds = [1, 2, 3, 4, 5, 6].map((it) => it * 2 ** 40);
+  const job = await grid.submit(grid.write("a.toml", `name = "a"\nmodule = "a.wasm"
+    args = ["{seed}"]\nquorum.size = 2\n[[axis]]\nname = "seed"\nvalues = [${seeds}]`));
+  await grid.addWorker();
+  const page = await openPage(browser, grid);
+  await page.click("#start");
+  await waitFor(page, () => Number(document.querySelector("#verified").textContent) > 0);
+  await grid.restartWorker();
+  await grid.run("watch", job);
+  await grid.run("fetch", job, "--to", `${grid.folder}/results`);
+  for (const [unit, seed] of seeds.entries()) {
+    const { stdout } = await promisify(execFile)(native, [String(seed)]);
+    assert.equal(readFileSync(`${grid.folder}/results/${unit}-stdout`, "utf8"), stdout);
+  }
 });
 
 test("a tab behind nginx runs a workflow, and skips jobs closed to browsers", async (t) => {

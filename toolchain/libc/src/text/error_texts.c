@@ -3,6 +3,18 @@
 
 char *__real_strerror(int);
 
+static int is_known(int error) { return __real_strerror(error) != __real_strerror(-1); }
+
+/* Not `sprintf`, which would make every caller large. */
+static char *unknown(int error) {
+    static const char prefix[] = "Unknown error ";
+    static char text[32];
+    char *start = text + sizeof text - 1;
+    for (int rest = error; rest != 0; rest /= 10) *--start = '0' + __builtin_abs(rest % 10);
+    if (error < 0) *--start = '-';
+    return __builtin_memcpy(start - (sizeof prefix - 1), prefix, sizeof prefix - 1);
+}
+
 OURS char *__wrap_strerror(int error) {
     switch (error) {
     case 0: return "Success";
@@ -25,6 +37,6 @@ OURS char *__wrap_strerror(int error) {
     case ESPIPE: return "Illegal seek";
     case ETIMEDOUT: return "Connection timed out";
     case EXDEV: return "Invalid cross-device link";
-    default: return __real_strerror(error);
+    default: return is_known(error) ? __real_strerror(error) : unknown(error);
     }
 }

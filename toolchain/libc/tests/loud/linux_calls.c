@@ -3,6 +3,8 @@
 // log: stub: semget: fails with ENOSYS
 // log: stub: futex: fails with ENOSYS
 // log: stub: syscall: fails with ENOSYS
+// log: stub: timer_create: fails with ENOSYS
+// log: stub: wordexp: fails
 // log: memory: an allocation returned NULL
 /* System calls that musl has and the sandbox lacks, and a size that must not wrap around. */
 #include <errno.h>
@@ -10,11 +12,14 @@
 #include <sys/eventfd.h>
 #include <sys/sem.h>
 #include <sys/syscall.h>
+#include <time.h>
 #include <unistd.h>
+#include <wordexp.h>
 
 int main(void) {
     void *volatile memory = malloc((1UL << 48) + 16);
     syscall(SYS_futex, &(int){0}, 0, 1, NULL);
+    wordexp("~", &(wordexp_t){0}, 0), timer_create(CLOCK_REALTIME, NULL, &(timer_t){0});
     int have_failed = eventfd(0, 0) < 0 && semget(1, 1, 0) < 0 && syscall(9999) < 0;
     return !(have_failed && errno == ENOSYS && syscall(SYS_gettid) == getpid() && memory == NULL);
 }

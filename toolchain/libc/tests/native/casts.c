@@ -16,4 +16,5 @@ int main(void) {
         volatile float rough = precise;
         SHOW_CASTS(precise), SHOW_CASTS(rough);
     }
+    SHOW_CASTS(1e30), SHOW_CASTS(-1.0), SHOW_CASTS(300.0f), SHOW_CASTS(-INFINITY);
 }

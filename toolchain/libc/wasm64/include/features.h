@@ -6,6 +6,12 @@
 #define _LARGEFILE64_SOURCE 1
 #endif
 
+#include <sys/cdefs.h>
+
+#ifndef __GNUC_PREREQ
+#define __GNUC_PREREQ(major, minor) (__GNUC__ * 1000 + __GNUC_MINOR__ >= (major) * 1000 + (minor))
+#endif
+
 /* Internal types that programs use. */
 #if !defined(MANYHANDS_FEATURES_H) && !defined(__ASSEMBLER__)
 #define MANYHANDS_FEATURES_H

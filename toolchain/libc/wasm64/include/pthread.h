@@ -22,6 +22,10 @@ struct cpu_set_t;
 int pthread_attr_setaffinity_np(pthread_attr_t *, size_t, const struct cpu_set_t *);
 int pthread_cond_clockwait(pthread_cond_t *__restrict, pthread_mutex_t *__restrict, clockid_t,
                            const struct timespec *__restrict);
+int pthread_mutex_clocklock(pthread_mutex_t *, clockid_t, const struct timespec *);
+int pthread_rwlock_clockrdlock(pthread_rwlock_t *, clockid_t, const struct timespec *);
+int pthread_rwlock_clockwrlock(pthread_rwlock_t *, clockid_t, const struct timespec *);
+int pthread_clockjoin_np(pthread_t, void **, clockid_t, const struct timespec *);
 int pthread_yield(void);
 
 #ifdef __cplusplus

@@ -6,7 +6,10 @@
 extern "C" {
 #endif
 
+#if defined(_GNU_SOURCE) || defined(_BSD_SOURCE)
 void closefrom(int);
+char *getwd(char *);
+#endif
 
 #define _SC_LEVEL1_DCACHE_SIZE 188
 #define _SC_LEVEL1_DCACHE_LINESIZE 190

@@ -6,14 +6,11 @@ use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 
 use crate::llvm::{Signature, type_of};
 
-/// The first constant in a placeholder. Its own address follows, then the callee's, then those of
-/// the callee's two symbols below. The linker sets the address of an absent one to 0.
+/// The first constant in a placeholder. Its own address follows, then the callee's, then that of
+/// the callee's [`COMPOUND`] symbol. The linker sets the address of an absent symbol to 0.
 pub(super) const MARKER: i64 = 0x6d68_2d61_6461_7074;
 
-/// The suffix of a symbol that is defined along with each variadic function.
-const VARIADIC: &str = ".is.variadic";
-
-/// The same for a function that takes or returns anything but scalars.
+/// The suffix of a symbol that is defined for each function that takes or returns a non-scalar.
 const COMPOUND: &str = ".is.compound";
 
 /// The types that take one register on x86-64, and one value in WebAssembly.
@@ -40,14 +37,10 @@ pub fn redirect(ir: &str) -> String {
         let Some(function) = Signature::find(line).filter(|it| !it.name.starts_with("@_Z")) else {
             continue;
         };
-        if line.starts_with("define ") && !line.contains(" available_externally ") {
+        let is_defined = line.starts_with("define ") && !line.contains(" available_externally ");
+        if is_defined && !is_scalar(&function) {
             let linkage = if line.starts_with("define internal ") { "internal" } else { "weak" };
-            let is_variadic = function.items.last() == Some(&"...");
-            let suffixes =
-                [is_variadic.then_some(VARIADIC), (!is_scalar(&function)).then_some(COMPOUND)];
-            for suffix in suffixes.into_iter().flatten() {
-                symbols.insert((function.name, suffix), format!("{linkage} constant i8 0"));
-            }
+            symbols.insert(function.name, format!("{linkage} constant i8 0"));
         }
         declared.insert(function.name, types(&function));
     }
@@ -72,13 +65,11 @@ pub fn redirect(ir: &str) -> String {
         placeholders.insert(name, call);
     }
     for (name, call) in &placeholders {
-        for suffix in [VARIADIC, COMPOUND] {
-            symbols.entry((call.name, suffix)).or_insert_with(|| "extern_weak constant i8".into());
-        }
+        symbols.entry(call.name).or_insert_with(|| "extern_weak constant i8".into());
         output.push_str(&placeholder(name, call));
     }
-    for ((name, suffix), definition) in symbols {
-        _ = writeln!(output, "{name}{suffix} = {definition}");
+    for (name, definition) in symbols {
+        _ = writeln!(output, "{name}{COMPOUND} = {definition}");
     }
     output
 }
@@ -91,8 +82,7 @@ fn placeholder(name: &str, call: &Signature<'_>) -> String {
     let (result, parameters) = (types[0], parameters.collect::<Vec<_>>());
     let mut text =
         format!("define weak {result} {name}({}) noinline optnone {{\n", parameters.join(", "));
-    let pointers = [name, callee, &format!("{callee}{VARIADIC}"), &format!("{callee}{COMPOUND}")]
-        .map(|it| format!("ptr {it}"));
+    let pointers = [name, callee, &format!("{callee}{COMPOUND}")].map(|it| format!("ptr {it}"));
     for constant in [format!("i64 {MARKER}")].into_iter().chain(pointers) {
         _ = writeln!(text, r#"  call void asm sideeffect "", "r"({constant})"#);
     }

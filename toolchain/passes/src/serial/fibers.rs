@@ -9,7 +9,8 @@ use wasm_encoder::ValType::I32;
 use wasm_encoder::{BlockType, ConstExpr, Function, InstructionSink};
 use wasmparser::{BinaryReaderError, Operator};
 
-use super::symbols::{exported_data, function_table, resolve};
+use super::symbols::{exported_data, resolve};
+use crate::call_graph::function_table;
 use crate::reencode::unaligned;
 use crate::suspend::{self, CallGraph, Globals, REWINDING, RUNNING, Runtime, UNWINDING};
 

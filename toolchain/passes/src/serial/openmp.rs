@@ -7,7 +7,7 @@ use manyhands_wasm::info::ModuleInfo;
 use wasm_encoder::Function;
 use wasmparser::BinaryReaderError;
 
-use super::symbols::{function_table, resolve};
+use super::symbols::resolve;
 use crate::call_graph::{self, FlowOp};
 
 /// The saturated barrier count: two or more.
@@ -47,7 +47,7 @@ pub(super) fn build_is_serial(
     if functions.is_empty() {
         return Ok(None);
     }
-    let table = function_table(info)?;
+    let table = call_graph::function_table(info)?;
     let mut graph = vec![Vec::new(); info.functions.len()];
     let defined = graph.iter_mut().skip(info.imported_function_count() as usize);
     for (ops, body) in defined.zip(&info.code) {

@@ -1,9 +1,9 @@
 //! Reads the data that `toolchain/libc` exports for the post-link passes.
 
-use manyhands_wasm::info::{ModuleInfo, const_i32};
-use wasmparser::{BinaryReaderError, DataKind, ElementKind, ExternalKind};
+use std::collections::BTreeMap;
 
-use crate::call_graph;
+use manyhands_wasm::info::{ModuleInfo, const_i32};
+use wasmparser::{BinaryReaderError, DataKind, ExternalKind};
 
 /// Returns the initial memory from the address in the exported global `name` to the end of its data
 /// segment. The slice is empty if there is no such export or segment.
@@ -26,29 +26,10 @@ pub(super) fn exported_data<'a>(
     Ok(&[])
 }
 
-/// Returns each C function pointer (a table index) with the index of its function.
-pub(super) fn function_table(info: &ModuleInfo<'_>) -> Result<Vec<(i32, u32)>, BinaryReaderError> {
-    let mut table = Vec::new();
-    for element in info.elements() {
-        let element = element?;
-        if let ElementKind::Active { offset_expr, .. } = &element.kind
-            && let Some(first) = const_i32(offset_expr)?
-        {
-            let functions =
-                call_graph::segment_functions(element).collect::<Result<Vec<_>, _>>()?;
-            table.extend((first..=i32::MAX).zip(functions));
-        }
-    }
-    Ok(table)
-}
-
-/// Looks up the four function pointers at the start of `data` in a [`function_table`].
-pub(super) fn resolve(table: &[(i32, u32)], data: &[u8]) -> [Option<u32>; 4] {
+/// Looks up the four function pointers at the start of `data` in the function table.
+pub(super) fn resolve(table: &BTreeMap<i32, u32>, data: &[u8]) -> [Option<u32>; 4] {
     // No pointer is null, so a zero is the upper half of a 64-bit one.
     let words = data.as_chunks().0.iter().map(|word| i32::from_le_bytes(*word));
     let mut pointers = words.filter(|word| *word != 0);
-    std::array::from_fn(|_| {
-        let pointer = pointers.next()?;
-        table.iter().find(|(slot, _)| *slot == pointer).map(|(_, function)| *function)
-    })
+    std::array::from_fn(|_| table.get(&pointers.next()?).copied())
 }

@@ -1,0 +1,3 @@
+/* glibc's tracing of allocations, which does nothing unless MALLOC_TRACE is set. */
+#define mtrace() ((void)0)
+#define muntrace() ((void)0)
