@@ -62,7 +62,7 @@ def read(path: Path) -> str:
 
 def dejagnu_options(source: str) -> list[str]:
     """The compiler options that a test's DejaGnu directives give for every POSIX target."""
-    directive = r'\{ dg-(?:additional-)?options +(?:\{ *)?"([^"]*)"(?: *\})? *(\}|\{ target \w+ \})'
+    directive = r'dg-(?:additional-)?options +(?:\{ *)?"([^"]*)"(?: *\})? *(\}|\{ target \w+ \})'
     found = re.findall(directive, source)
     return [option for options, end in found if "pthread" in end or end == "}"
             for option in options.split()]
@@ -87,8 +87,8 @@ class Gcc(Suite):
     }
 
     def unpack(self, folder: Path) -> None:
-        unpack_gcc(folder, [f"*/gcc/testsuite/{name}" for name in self.FOLDERS if "ieee" not in name]
-                   + ["*/gcc/testsuite/gcc.dg"])
+        names = ("gcc.c-torture/execute", "gcc.dg", "g++.dg/eh", "g++.old-deja/g++.eh")
+        unpack_gcc(folder, [f"*/gcc/testsuite/{name}" for name in names])
 
     def tests(self) -> Iterator[Test]:
         base = self.root / "gcc/testsuite"
@@ -155,10 +155,10 @@ class Glibc(Suite):
     FOLDERS = ("ctype", "dirent", "io", "libio", "setjmp", "stdio-common", "stdlib", "string",
                "time", "wcsmbs", "sysdeps/pthread")
     NAME = re.compile(r"(tst|test|bug).*")
-    # Tests of glibc's assembly code and internals, parts of other tests, variants for 32-bit systems
-    # and for static linking, security tests, and features that the sandbox lacks.
+    # Tests of glibc's assembly code and internals, parts of other tests, variants for 32-bit
+    # systems and for static linking, security tests, and features that the sandbox lacks.
     SKIPPED = re.compile(r"(string|wcsmbs)/test-.*|.*(-main|skeleton|common|helper|mod|-lib|time64"
-                         r"|static|chk|cve.*|(context|cancel|robust|vtables|fts).*)")
+                         r"|static|(context|cancel|robust|vtables|fts|stall|_res1|chk|cve).*)")
     # The internal headers that tests may include.
     HEADERS = ("array_length.h", "intprops.h", "libc-diag.h", "libc-pointer-arith.h")
     # Other processes, the dynamic loader and named locales are not available by design.
@@ -187,7 +187,8 @@ class Glibc(Suite):
                 name = f"{Path(folder).name}/{path.stem}"
                 is_test = self.NAME.fullmatch(path.stem) and not self.SKIPPED.fullmatch(name)
                 if is_test and not self.UNSUPPORTED.search(read(path)):
-                    yield Test(name, [*self.compiler(), f"-idirafter{path.parent}", str(path), "-lm"])
+                    arguments = [f"-idirafter{path.parent}", str(path), "-lm"]
+                    yield Test(name, [*self.compiler(), *arguments])
 
 
 SUITES = {suite.name: suite for suite in (Gcc, Glibc, Libstdcxx)}

@@ -1,7 +1,7 @@
 //! Emulates a build's own shared libraries by linking them statically.
 //!
-//! `-shared` writes a header with the libraries that it was given, then one relocatable object. So a
-//! program that uses the library gets all of its constructors and its dependencies, as on Linux.
+//! `-shared` writes a header with the libraries that it was given, then one relocatable object. So
+//! a program that uses the library gets all of its constructors and its dependencies, as on Linux.
 
 use std::collections::{BTreeSet, VecDeque};
 use std::ffi::OsString;

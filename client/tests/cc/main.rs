@@ -56,7 +56,7 @@ fn main() -> ExitCode {
         legacy_code_that_gcc_accepts_compiles,
         builds::calls_without_a_prototype_are_adapted_across_files,
         builds::own_shared_libraries_are_linked_statically,
-        builds::cmake_project_may_set_its_compiler_and_install_a_shared_library,
+        builds::cmake_project_with_own_compiler_and_shared_library_builds,
         code_that_assumes_a_64_bit_long_is_fixed_or_reported,
         stale_native_objects_are_reported,
         tentative_definitions_are_merged,

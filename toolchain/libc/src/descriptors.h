@@ -38,8 +38,7 @@ struct open_file {
     char *path;                         /* Relative to the root, as it was opened, or NULL. */
     const struct pipe_operations *pipe; /* NULL unless this is an end of a pipe. */
     __wasi_fdflags_t pipe_flags;
-    bool is_listed;             /* Whether it is a directory that has been read. */
-    __wasi_dircookie_t cookie;  /* The position in that directory. */
+    __wasi_dircookie_t cookie; /* The position in a directory. */
 };
 
 /* The `access` for the flags of `open`. */

@@ -17,11 +17,11 @@ OURS int pthread_cond_destroy(pthread_cond_t *condition) { return (void)conditio
 
 static bool is_signalled(const struct wait *wait) { return wait->value; }
 
-/* Wakes the `count` threads that have waited longest. */
-static int wake(const pthread_cond_t *condition, int count) {
+/* Wakes the `count` threads that have waited longest for a condition variable or a barrier. */
+static int wake(const void *object, int count) {
     for (struct thread *thread = threads.first; thread && count > 0; thread = thread->next) {
         struct wait *wait = &thread->wait;
-        if (wait->is_over != is_signalled || wait->object != condition || wait->value) continue;
+        if (wait->is_over != is_signalled || wait->object != object || wait->value) continue;
         wait->value = true;
         count--;
     }
@@ -83,7 +83,7 @@ OURS int sem_trywait(sem_t *semaphore) {
 }
 
 struct __attribute__((__may_alias__)) barrier {
-    int size, arrived, round;
+    int size, arrived;
 };
 _Static_assert(sizeof(struct barrier) <= sizeof(pthread_barrier_t), "it is stored in one");
 
@@ -95,17 +95,14 @@ OURS int pthread_barrier_init(pthread_barrier_t *restrict barrier,
 }
 OURS int pthread_barrier_destroy(pthread_barrier_t *barrier) { return (void)barrier, 0; }
 
-static bool have_all_arrived(const struct wait *wait) {
-    return ((struct barrier *)wait->object)->round != wait->value;
-}
-
+/* The waiters do not read the barrier again, because the last thread may destroy it at once. */
 OURS int pthread_barrier_wait(pthread_barrier_t *handle) {
     struct barrier *barrier = (struct barrier *)handle;
     if (++barrier->arrived < barrier->size) {
-        return manyhands_wait((struct wait){"pthread_barrier_wait", have_all_arrived, barrier,
-                                            barrier->round, .deadline = NEVER});
+        return manyhands_wait((struct wait){"pthread_barrier_wait", is_signalled, barrier,
+                                            .deadline = NEVER});
     }
     barrier->arrived = 0;
-    barrier->round++;
+    wake(barrier, INT_MAX);
     return PTHREAD_BARRIER_SERIAL_THREAD;
 }

@@ -90,8 +90,14 @@ OURS int pthread_detach(pthread_t id) {
     return 0;
 }
 
+static bool is_alone(const struct wait *wait) {
+    return threads.first == NULL || (threads.first == &threads.main && threads.main.next == NULL);
+}
+
+/* After `pthread_exit`, the main thread waits until it is alone. */
 static bool has_ended(const struct wait *wait) {
-    return ((struct thread *)wait->object)->state == THREAD_ENDED;
+    const struct thread *thread = wait->object;
+    return thread->state == THREAD_ENDED || thread->wait.is_over == is_alone;
 }
 
 OURS int pthread_timedjoin_np(pthread_t id, void **result, const struct timespec *abstime) {
@@ -105,7 +111,7 @@ OURS int pthread_timedjoin_np(pthread_t id, void **result, const struct timespec
                                              .is_cancellable = true});
     if (unless_cancelled(error) != 0) return error;
     if (result != NULL) *result = thread->value;
-    free(thread);
+    if (thread != &threads.main) free(thread);
     return 0;
 }
 
@@ -117,10 +123,6 @@ OURS int pthread_tryjoin_np(pthread_t thread, void **result) {
     int error = pthread_timedjoin_np(thread, result, &(struct timespec){0, 0});
     if (error == ETIMEDOUT) manyhands_yield("pthread_tryjoin_np");
     return error == ETIMEDOUT ? EBUSY : error;
-}
-
-static bool is_alone(const struct wait *wait) {
-    return threads.first == NULL || (threads.first == &threads.main && threads.main.next == NULL);
 }
 
 OURS void pthread_exit(void *result) {

@@ -52,6 +52,10 @@ int main(void) {
     puts(strerror(-7)), puts(strerror(1234));
     int unused = dup(1);
     SHOW(close(unused) + ftw(".", stop, 4)), SHOW(dup(1) == unused);
+    SHOW(lseek(open(".", O_RDONLY), 0, SEEK_SET));
+    char words[] = " a b", *rest;
+    puts(strtok_r(words, " ", &rest)), puts(strtok_r(NULL, " ", &rest)), SHOW(rest - words);
+    lcong48((unsigned short[7]){1, 2, 3, 4, 5, 6, 7}), srand48(1), SHOW(lrand48());
     threads();
 
     FILE *original = stdout;

@@ -46,10 +46,14 @@ long manyhands_sys_lseek(int fd, long offset, int whence) {
         if (whence == SEEK_HOLE) offset = size_of(fd);
         whence = SEEK_SET;
     }
-    if (file->is_listed) return file->cookie = (whence == SEEK_CUR ? file->cookie : 0) + offset;
     __wasi_filesize_t position;
     __wasi_errno_t error = __wasi_fd_seek(fd, offset, whence, &position);
-    return error != 0 ? -error : (long)position;
+    if (error == 0) return position;
+    __wasi_filestat_t status;
+    if (__wasi_fd_filestat_get(fd, &status) != 0 || status.filetype != __WASI_FILETYPE_DIRECTORY) {
+        return -error;
+    }
+    return file->cookie = (whence == SEEK_CUR ? file->cookie : 0) + offset;
 }
 
 long manyhands_sys_close(int fd) { return -__wasi_fd_close(fd); }
@@ -110,7 +114,6 @@ long manyhands_sys_getdents(int fd, char *entries, unsigned long size) {
     size_t listed, used = 0;
     __wasi_errno_t error = __wasi_fd_readdir(fd, listing, sizeof listing, file->cookie, &listed);
     if (error != 0) return -error;
-    file->is_listed = true;
     __wasi_dirent_t header;
     for (size_t at = 0; at + sizeof header <= listed; at += header.d_namlen) {
         memcpy(&header, listing + at, sizeof header);

@@ -52,7 +52,7 @@ OURS int pthread_getcpuclockid(pthread_t thread, clockid_t *clock) {
     return *clock = CLOCK_THREAD_CPUTIME_ID, 0;
 }
 OURS int pthread_getconcurrency(void) { return 0; }
-OURS int pthread_rwlockattr_setpshared(pthread_rwlockattr_t *attributes, int is_shared) { return 0; }
+OURS int pthread_rwlockattr_setpshared(pthread_rwlockattr_t *attributes, int shared) { return 0; }
 
 /* Programs that also run on macOS use named semaphores between their own threads. */
 static struct named {
