@@ -116,8 +116,7 @@ pub(crate) fn own_shared_libraries_are_linked_statically() -> Result<(), String>
     Ok(())
 }
 
-pub(crate) fn cmake_project_with_own_compiler_and_shared_library_builds() -> Result<(), String>
-{
+pub(crate) fn cmake_project_with_own_compiler_and_shared_library_builds() -> Result<(), String> {
     let folder = Folder::new()?;
     folder.needs("cmake make")?;
     folder.write(
