@@ -1,0 +1,3 @@
+# shellcheck shell=bash disable=SC2034,SC2154
+needs=libbpp-seq
+build() { cmake -DCMAKE_INSTALL_PREFIX="$prefix" -DBUILD_TESTING=OFF . && make install; }

@@ -1,0 +1,7 @@
+# shellcheck shell=bash disable=SC2034,SC2154
+packages=cmake
+build() {
+    cmake -B out -DCMAKE_INSTALL_PREFIX="$prefix" -Dtiff-{tools,tests,contrib,docs}=OFF \
+        -D{cxx,zlib,jpeg,old-jpeg}=OFF
+    make -C out install
+}
