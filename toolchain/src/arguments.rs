@@ -49,7 +49,7 @@ pub struct Plan {
 /// An unsupported request from a build.
 #[derive(Debug, Clone, PartialEq, Eq, Error)]
 pub enum Refused {
-    /// The sandbox cannot load shared libraries.
+    /// The sandbox cannot load shared libraries. The driver emulates them before it plans a link.
     #[error(
         "`-shared` is not supported: grid programs are linked statically; configure the build \
          with `--disable-shared`, or `-DBUILD_SHARED_LIBS=OFF` for CMake"

@@ -1,5 +1,5 @@
 //! The diagnostic build: clang's checks for code that behaves differently here than on x86-64.
-//! `toolchain/libc/src/sanitizer.c` decides which findings matter and reports them.
+//! The handlers in `toolchain/libc` decide which findings matter, and report them.
 
 use super::abi::Abi;
 

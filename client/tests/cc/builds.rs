@@ -112,7 +112,6 @@ pub(crate) fn own_shared_libraries_are_linked_statically() -> Result<(), String>
     for libraries in ["-L. -lmiddle", "libmiddle.so.1 -L. -l:libmiddle.so lib/libbase.so"] {
         folder.expect(&format!("$M cc main.c {libraries}; $M cc-run a.out"), 42, "");
     }
-    folder.expect("cp base.c conftest.c; $M cc -shared conftest.c", 1, "is not supported");
     Ok(())
 }
 

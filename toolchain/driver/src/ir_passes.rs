@@ -8,7 +8,7 @@ use std::process::{Command, ExitCode, ExitStatus, Stdio};
 use std::{env, fs};
 
 use manyhands_console::failure::Failure;
-use manyhands_passes::{adapters, argument_order, casts, varargs};
+use manyhands_passes::{adapters, allocations, argument_order, casts, varargs};
 use manyhands_toolchain::abi::CLANG_SUBCOMMAND;
 use manyhands_toolchain::common_symbols;
 use manyhands_toolchain::jobs::{Job, Listing};
@@ -77,7 +77,13 @@ fn run_job(job: &Job, ir: &Path, is_analysed: bool) -> io::Result<ExitStatus> {
     // IR escapes all bytes outside of ASCII, except in comments.
     let text = String::from_utf8_lossy(&output.stdout);
     let facts = if is_analysed { argument_order::annotate(&text) } else { String::new() };
-    let passes = [varargs::widen, adapters::redirect, casts::as_on_x86, common_symbols::as_weak];
+    let passes = [
+        varargs::widen,
+        adapters::redirect,
+        casts::as_on_x86,
+        allocations::keep,
+        common_symbols::as_weak,
+    ];
     let edited = passes.iter().fold(text.into_owned(), |text, pass| pass(&text));
     fs::write(ir, edited + &facts)?;
     command(&back).status()

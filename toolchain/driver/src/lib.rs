@@ -129,8 +129,7 @@ fn compile(language: Language, args: &[OsString]) -> Result<ExitCode, Failure> {
     let sanitize = env::var_os(sanitizer::VARIABLE).filter(|it| it == "1");
     let args = &[args, sanitize.map(|_| sanitizer::OPTION.into()).as_slice()].concat();
     let args = &response_file::expanded(args);
-    // A feature test for shared libraries must fail, so that the build chooses static ones.
-    if let Some(link) = Link::parse(language, args)?.filter(|_| !dialect::is_feature_test(args)) {
+    if let Some(link) = Link::parse(language, args)? {
         return link_library(language, link);
     }
     let scratch = module(args).map(|_| tempfile::tempdir()).transpose()?;

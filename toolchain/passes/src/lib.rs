@@ -4,6 +4,7 @@
 //! not part of preparation, which every worker repeats.
 
 pub mod adapters;
+pub mod allocations;
 pub mod argument_order;
 mod call_graph;
 pub mod casts;

@@ -12,7 +12,7 @@ const DROPPED: &str = "\
     -fstack-protector* -fstack-clash-protection -fcf-protection* -specs=* --specs=* \
     -p -pg --coverage -ftest-coverage -fprofile-* -gsplit-dwarf -gstabs* -frecord-gcc-switches \
     -latomic -lgomp -lomp -ffinite-math-only -fmax-errors=* \
-    -lgcc -lgcc_s -lgcc_eh -lgcov -lssp -lstdc++fs -lquadmath -lgfortran -lmvec -lnsl";
+    -lgcc -lgcc_s -lgcc_eh -lgcov -lssp -lstdc++fs -lstdc++exp -lquadmath -lgfortran -lmvec -lnsl";
 
 /// GCC's optimiser and diagnostic switches, without `-f` or `-fno-`.
 const GCC_SWITCHES: &str = "\

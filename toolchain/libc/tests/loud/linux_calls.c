@@ -5,7 +5,7 @@
 // log: stub: syscall: fails with ENOSYS
 // log: stub: timer_create: fails with ENOSYS
 // log: stub: wordexp: fails
-// log: memory: an allocation returned NULL
+// log: memory: an allocation returned NULL, as it is larger than the 4 GiB
 /* System calls that musl has and the sandbox lacks, and a size that must not wrap around. */
 #include <errno.h>
 #include <stdlib.h>

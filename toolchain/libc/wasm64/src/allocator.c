@@ -23,14 +23,19 @@ void *__real_sbrk(intptr_t increment) {
 #define malloc_getpagesize ((size_t)WASM_PAGE)
 #define USE_DL_PREFIX 1
 #define DLMALLOC_EXPORT static inline
-#define ABORT manyhands_give_up("the heap is corrupt; on Linux the program would have crashed", "")
+#define ABORT manyhands_give_up("the heap is corrupt: a write outside a block, or a bad `free`", "")
 /* The file comes from wasi-libc, whose changes this turns off. */
 #define __wasilibc_unmodified_upstream 1
 #include "dlmalloc.inc"
 
-void *__real_malloc(size_t size) { return dlmalloc(size); }
-void *__real_calloc(size_t count, size_t size) { return dlcalloc(count, size); }
-void *__real_realloc(void *old, size_t size) { return dlrealloc(old, size); }
+/* Like glibc, notices that the program has written past the end of the last block. */
+static void check_top(void) {
+    if (gm->top != NULL && chunksize(gm->top) > gm->footprint) ABORT;
+}
+
+void *__real_malloc(size_t size) { return check_top(), dlmalloc(size); }
+void *__real_calloc(size_t count, size_t size) { return check_top(), dlcalloc(count, size); }
+void *__real_realloc(void *old, size_t size) { return check_top(), dlrealloc(old, size); }
 
 OURS void free(void *memory) { dlfree(memory); }
 OURS void *aligned_alloc(size_t alignment, size_t size) { return dlmemalign(alignment, size); }
