@@ -1,40 +1,29 @@
-// A program that never sleeps may poll for a thread. Atomics of each width keep their meaning.
 // flags: -pthread
+/* Threads that poll a flag under a lock must let the others run, and `trylock` must not block. */
 #include <pthread.h>
-#include <stdatomic.h>
-#include <stdint.h>
 #include <stdio.h>
+#include <unistd.h>
 
-#define EXERCISE(type)                                                                             \
-    do {                                                                                           \
-        static volatile _Atomic type cells[3];                                                     \
-        volatile _Atomic type *cell = &cells[1];                                                   \
-        atomic_store(cell, (type)0x8182838485868788);                                              \
-        type old[8], wrong = 1, right = (type)-3;                                                  \
-        old[0] = atomic_fetch_add(cell, 0x7f);                                                     \
-        old[1] = atomic_fetch_sub(cell, 9);                                                        \
-        old[2] = atomic_fetch_and(cell, (type)~0x22);                                              \
-        old[3] = atomic_fetch_or(cell, 0x41);                                                      \
-        old[4] = atomic_fetch_xor(cell, 0x0f);                                                     \
-        old[5] = atomic_exchange(cell, (type)-3);                                                  \
-        old[6] = atomic_compare_exchange_strong(cell, &wrong, 5);                                  \
-        old[7] = atomic_compare_exchange_strong(cell, &right, 6);                                  \
-        atomic_thread_fence(memory_order_seq_cst);                                                 \
-        for (int i = 0; i < 8; i++) printf("%llx ", (long long)old[i]);                            \
-        printf("%llx %d %d %d\n", (long long)wrong, (int)cells[0], (int)*cell, (int)cells[2]);     \
-    } while (0)
+static pthread_rwlock_t shared = PTHREAD_RWLOCK_INITIALIZER;
+static pthread_spinlock_t spin;
+static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
+static volatile int stage;
 
-static atomic_int result;
-static void *compute(void *unused) { return result = 42, NULL; }
+static void *poll_flag(void *unused) {
+    while (stage < 1) pthread_rwlock_rdlock(&shared), pthread_rwlock_unlock(&shared);
+    while (stage < 2) pthread_spin_lock(&spin), pthread_spin_unlock(&spin);
+    while (pthread_mutex_trylock(&mutex) == 0) pthread_mutex_unlock(&mutex);
+    return "the mutex is busy";
+}
 
 int main(void) {
     pthread_t thread;
-    pthread_create(&thread, NULL, compute, NULL);
-    while (result == 0) continue;
-    printf("%d\n", result);
-    EXERCISE(int8_t);
-    EXERCISE(uint8_t);
-    EXERCISE(int16_t);
-    EXERCISE(uint32_t);
-    EXERCISE(int64_t);
+    void *result;
+    pthread_spin_init(&spin, PTHREAD_PROCESS_PRIVATE);
+    pthread_create(&thread, NULL, poll_flag, NULL);
+    for (; stage < 2; stage++) usleep(2000);
+    usleep(2000);
+    pthread_mutex_lock(&mutex);
+    pthread_join(thread, &result);
+    puts(result);
 }
