@@ -63,8 +63,8 @@ unpack_libf2c() {
 }
 
 install_tools() {
-    local packages=(chromium cmake curl f2c firefox-esr flake8 haproxy make mypy nginx-light
-        openssl pebble pgbouncer postgresql shellcheck systemd wasi-libc xz-utils
+    local packages=(chromium cmake curl f2c firefox-esr flake8 haproxy make meson mypy nginx-light
+        ninja-build openssl pebble pgbouncer postgresql shellcheck systemd wasi-libc xz-utils
         {clang,lld,llvm}-22 lib{clang-rt,c++,c++abi}-22-dev-wasm32)
     command -v npm >/dev/null || packages+=(nodejs npm)
     apt_install "${packages[@]}"

@@ -3,7 +3,7 @@
 # Prints a table, and fails if a program cannot be built or differs. README.md has the details.
 #
 #   testing/corpus/run.sh [NAME...]
-# shellcheck disable=SC1090,SC2016,SC2086,SC2154
+# shellcheck disable=SC1090,SC2016,SC2046,SC2086,SC2154
 set -uo pipefail
 
 here=$(cd "$(dirname "$0")" && pwd)

@@ -141,6 +141,8 @@ pub fn as_gcc_for(
         let hides_or_fails = "-Werror -pedantic-errors -w";
         // WebAssembly has no common symbols: see `common_symbols`.
         option == "-fcommon"
+            // Meson's probes would fail on those of our own warnings that this clang lacks.
+            || option == "-Werror=unknown-warning-option"
             || matches_any(other_standard, option)
             || !is_test && matches_any(hides_or_fails, option)
             || !is_test && abi == Abi::Ilp32 && matches_any(HIDING_OPTIONS_32, option)

@@ -172,6 +172,8 @@ impl Environment {
              c = ['{program}', 'cc']\n\
              cpp = ['{program}', 'c++']\n\
              ar = '{archiver}'\n\
+             pkgconfig = 'pkg-config'\n\
+             pkg-config = 'pkg-config'\n\
              [properties]\n\
              pkg_config_libdir = ['{packages}']\n\
              [built-in options]\n\

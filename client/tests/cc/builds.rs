@@ -136,6 +136,23 @@ pub(crate) fn cmake_project_with_own_compiler_and_shared_library_builds() -> Res
     Ok(())
 }
 
+pub(crate) fn meson_probes_find_the_platform() -> Result<(), String> {
+    let folder = Folder::new()?;
+    folder.needs("meson ninja")?;
+    folder.write(
+        "meson.build",
+        "project('probes', 'c')
+        cc = meson.get_compiler('c')
+        assert(cc.has_header('unistd.h') and not cc.has_header('absent.h'))
+        assert(cc.has_function('strdup') and not cc.has_function('absent'))
+        executable('program', 'main.c', c_args: '-DSIZE=@0@'.format(cc.sizeof('long')))",
+    );
+    folder.write("main.c", "int main(void) { return SIZE; }");
+    let setup = "meson setup --cross-file $($M cc --print-env | sed -n '$s/.* //p') build";
+    folder.expect(&format!("{setup}; ninja -C build; $M cc-run build/program"), 8, "");
+    Ok(())
+}
+
 pub(crate) fn stale_native_objects_are_reported() -> Result<(), String> {
     let folder = Folder::new()?;
     folder.needs("make gcc")?;

@@ -55,6 +55,7 @@ fn main() -> ExitCode {
         build_tools_get_inputs_and_keep_outputs,
         legacy_code_that_gcc_accepts_compiles,
         builds::calls_without_a_prototype_are_adapted_across_files,
+        builds::meson_probes_find_the_platform,
         builds::own_shared_libraries_are_linked_statically,
         builds::cmake_project_with_own_compiler_and_shared_library_builds,
         code_that_assumes_a_64_bit_long_is_fixed_or_reported,
