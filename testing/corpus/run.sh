@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Builds Debian's source packages for the grid, and compares each program with Debian's own build.
-# Prints a table, and fails if a program cannot be built or differs. README.md has the details.
+# Prints a table, and fails if a result is not the expected one. README.md has the details.
 #
 #   testing/corpus/run.sh [NAME...]
 # shellcheck disable=SC1090,SC2016,SC2046,SC2086,SC2154
@@ -13,7 +13,7 @@ export prefix=$work/prefix MAKEFLAGS=${MAKEFLAGS:--j$(nproc)}
 
 load() {
     name=$1 about='' binary='' native='' packages='' libraries='' needs='' patched='' job=''
-    compare=()
+    limit='' compare=()
     . "$here/recipes/$name.sh"
 }
 
@@ -60,12 +60,15 @@ printf '| package | computes | compared with native |\n|---|---|---|\n'
 for program; do
     load "$program" || exit
     if ! build_once "$name"; then
-        result='not built' status=1
+        result='not built'
     elif ! compare_with_native; then
-        result=differs status=1
+        result=differs
     else
         result=equal
     fi
+    # A known limit must still hold, and it does not excuse a failed build.
+    [ "$result" = "$([ -n "$limit" ] && echo differs || echo equal)" ] || status=1
+    [ "$result" != differs ] || result=${limit:-differs}
     echo "| $name | $about | $result |"
 done
 exit $status

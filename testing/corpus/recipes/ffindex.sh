@@ -15,3 +15,4 @@ input() {
 }
 job='args = ["-s", "-i", "proteins.ffdata", "proteins.ffindex", "proteins.fasta"]
 outputs = ["proteins.ff*"]'
+limit='fails: it maps 6.4 GB at once'

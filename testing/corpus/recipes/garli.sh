@@ -13,3 +13,4 @@ input() {
 job='args = ["-b", "garli.conf"]
 outputs = ["tree.best.tre"]'
 compare=(--mask Compiled --mask 'Time used')
+limit='equal to 5 digits: it uses -ffast-math, of which the build warns'
