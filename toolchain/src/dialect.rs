@@ -16,7 +16,7 @@ const WARNINGS: &str = "\
     incompatible-function-pointer-types return-type return-mismatch c++11-narrowing \
     c++11-narrowing-const-reference reserved-user-defined-literal dynamic-exception-spec \
     missing-template-arg-list-after-template-kw enum-constexpr-conversion \
-    elaborated-enum-class non-pod-varargs";
+    elaborated-enum-class non-pod-varargs parentheses";
 
 /// The warnings that [`super::diagnostics`] acts on. They stay enabled under `-w`.
 const NEEDED_WARNINGS: &str = "-Wmain-return-type -Wunknown-attributes";

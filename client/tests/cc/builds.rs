@@ -201,6 +201,7 @@ pub(crate) fn legacy_code_that_gcc_accepts_compiles() -> Result<(), String> {
         "old.c",
         r#"static count = 2;
         nothing() { return; }
+        chained(a, b) { return a > b > 0; }
         main() {
             char *pointer = 0L + count;
             int *other = &pointer;

@@ -12,3 +12,4 @@ input() {
     funtable 'events.txt[TEXT(x:J:512,y:J:512)]' events.fits
 }
 job='args = ["events.fits", "annulus 256 256 0 200 n=40", "circle 60 60 40"]'
+limit='fails: it runs a compiler'

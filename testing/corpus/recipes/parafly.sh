@@ -6,3 +6,4 @@ build() { ./configure && make; }
 input() { for i in $(seq 50); do echo "seq $((i * 1000)) | cksum"; done >commands; }
 job='args = ["-c", "commands", "-CPU", "1"]
 outputs = ["commands.completed"]'
+limit='fails: it runs other programs'

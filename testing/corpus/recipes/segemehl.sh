@@ -21,3 +21,4 @@ input() {
 }
 job='args = ["-x", "genome.idx", "-d", "genome.fa", "-q", "reads.fa"]'
 compare=(--ignore @PG)
+limit='differs: it reads uninitialised memory'
