@@ -26,8 +26,8 @@ unpack() {
 }
 
 compile() {
-    [ -z "$packages" ] || DEBIAN_FRONTEND=noninteractive \
-        apt-get install -y -qq --no-install-recommends -o DPkg::Lock::Timeout=600 $packages || return
+    [ -z "$packages" ] || DEBIAN_FRONTEND=noninteractive apt-get install -y -qq \
+        --no-install-recommends -o DPkg::Lock::Timeout=600 $packages || return
     [ -z "$libraries" ] || "$manyhands" cc --install $libraries || return
     rm -rf grid && mkdir grid && cd grid && unpack || return
     CFLAGS=-O2 CXXFLAGS=-O2 CPPFLAGS=-I$prefix/include LDFLAGS=-L$prefix/lib \
