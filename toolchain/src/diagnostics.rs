@@ -94,7 +94,10 @@ impl Findings {
 
     fn read_warning(&mut self, origin: &str, message: &str) {
         if self.abi == Abi::Ilp32 {
-            ilp32::read_warning(self, origin, message);
+            let located = |text| format!("{origin}: {text}");
+            self.warnings.extend(ilp32::warning(message).map(located));
+            self.errors.extend(ilp32::error(message).map(located));
+            self.prototypes.extend(ilp32::prototype(message));
         }
         if message.starts_with("unknown attribute 'scalar_storage_order'") {
             self.errors.insert(format!(

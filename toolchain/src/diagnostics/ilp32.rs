@@ -1,7 +1,5 @@
 //! The warnings that matter only with `-m32`, where `long` has 32 bits.
 
-use super::Findings;
-
 /// C library functions that do not return an `int`, so that an implicitly declared call traps.
 const PROTOTYPES: [&str; 11] = [
     "long long time(long long *);",
@@ -17,21 +15,27 @@ const PROTOTYPES: [&str; 11] = [
     "void tzset(void);",
 ];
 
-pub(super) fn read_warning(findings: &mut Findings, origin: &str, message: &str) {
-    if is_format_mismatch(message) {
-        findings.warnings.insert(format!(
-            "{origin}: this format string produces wrong numbers, because `long` has 32 bits with \
-             -m32; use PRId64 or a cast"
-        ));
-    } else if message.starts_with("incompatible pointer types") && mixes_longs(message) {
-        findings.errors.insert(format!(
-            "{origin}: a pointer to `long` (32 bits with -m32) is mixed with a pointer to a 64-bit \
-             integer; declare both with the same type"
-        ));
-    } else if message.contains("-Wimplicit-function-declaration") {
-        let call = format!(" {}(", message.split('\'').nth(1).unwrap_or_default());
-        findings.prototypes.extend(PROTOTYPES.iter().find(|it| it.contains(&call)));
-    }
+/// Our warning for clang's `message`.
+pub(super) fn warning(message: &str) -> Option<&'static str> {
+    is_format_mismatch(message).then_some(
+        "this format string produces wrong numbers, because `long` has 32 bits with -m32; use \
+         PRId64 or a cast",
+    )
+}
+
+/// Our error for clang's `message`.
+pub(super) fn error(message: &str) -> Option<&'static str> {
+    (message.starts_with("incompatible pointer types") && mixes_longs(message)).then_some(
+        "a pointer to `long` (32 bits with -m32) is mixed with a pointer to a 64-bit integer; \
+         declare both with the same type",
+    )
+}
+
+/// The declaration whose lack clang's `message` reports.
+pub(super) fn prototype(message: &str) -> Option<&'static str> {
+    let is_implicit = message.contains("-Wimplicit-function-declaration");
+    let call = format!(" {}(", message.split('\'').nth(1).filter(|_| is_implicit)?);
+    PROTOTYPES.into_iter().find(|it| it.contains(&call))
 }
 
 /// The types that a message quotes, with each typedef replaced by its `aka`.
