@@ -55,6 +55,7 @@ compare_with_native() (
 )
 
 [ $# -gt 0 ] || set -- $(cd "$here/recipes" && grep -l '^binary=' -- *.sh | sed 's/\.sh$//')
+mkdir -p "$prefix"/{include,lib/pkgconfig}
 status=0
 printf '| package | computes | compared with native |\n|---|---|---|\n'
 for program; do

@@ -1,0 +1,15 @@
+# shellcheck shell=bash disable=SC2034,SC2154
+about='reconstruction of a magnetic resonance image'
+packages='ismrmrd-tools cmake' native=/usr/bin/ismrmrd_recon_cartesian_2d
+binary=utilities/ismrmrd_recon_cartesian_2d libraries=fftw needs='boost1.74 hdf5'
+build() {
+    # The recipe of Boost installs only its headers, and this program uses none of its libraries.
+    cmake -DBUILD_{TESTS,EXAMPLES}=OFF -DBoost_NO_BOOST_CMAKE=ON \
+        -DBoost_{PROGRAM_OPTIONS,RANDOM}_LIBRARY="$prefix/lib/libhdf5.a" .
+    make ismrmrd_recon_cartesian_2d
+}
+input() { ismrmrd_generate_cartesian_shepp_logan -n 0 -o phantom.h5 >/dev/null; }
+job='args = ["phantom.h5"]
+outputs = ["phantom.h5"]'
+# HDF5 stores the time of each change. Use h5diff to compare the images.
+compare=(--skip phantom.h5)
