@@ -2,10 +2,13 @@
 //! failures with a known remedy.
 
 mod ilp32;
+mod literal_suffix;
 
 use std::collections::BTreeSet;
 
 use self::ilp32::is_format_mismatch;
+#[doc(hidden)]
+pub use self::literal_suffix::separate_macros;
 use super::abi::Abi;
 use super::library::Library;
 
@@ -50,6 +53,11 @@ pub struct Findings {
     pub remedies: BTreeSet<String>,
     /// Whether `main` takes a third parameter.
     pub has_main_with_environment: bool,
+    /// The source files that need `separate_macros`.
+    #[doc(hidden)]
+    pub files_with_macro_suffix: BTreeSet<String>,
+    /// Whether the latest error is about such a suffix. Its notes name further files.
+    is_in_suffix_error: bool,
     /// Whether to collect the fix-its of the latest diagnostic.
     wants_fix: bool,
     /// The latest line, as `file:line`, with a format conversion that clang does not recognise.
@@ -89,6 +97,12 @@ impl Findings {
                 self.remedies.insert(ASSEMBLY.to_owned());
             }
             self.remedies.extend(remedy(message));
+            self.is_in_suffix_error = literal_suffix::is_error(message);
+        }
+        if self.is_in_suffix_error
+            && let Some((origin, _)) = line.split_once(": ")
+        {
+            self.files_with_macro_suffix.extend(position(origin).map(|it| it.0.to_owned()));
         }
     }
 
@@ -115,6 +129,13 @@ impl Findings {
             self.remedies.extend(remedy(message));
         }
     }
+}
+
+/// Parses `file:line:column`.
+fn position(origin: &str) -> Option<(&str, usize, usize)> {
+    let (rest, column) = origin.rsplit_once(':')?;
+    let (file, line) = rest.rsplit_once(':')?;
+    Some((file, line.parse().ok()?, column.parse().ok()?))
 }
 
 fn is_about_assembly(origin: &str, message: &str) -> bool {
@@ -183,11 +204,10 @@ impl Fix {
     fn qualify_member(origin: &str, message: &str) -> Option<Self> {
         let rest = message.strip_prefix("explicit qualification required to use member '")?;
         let (name, _) = rest.split_once('\'')?;
-        let (origin, column) = origin.strip_suffix(": ")?.rsplit_once(':')?;
-        let ((file, line), column) = (origin.rsplit_once(':')?, column.parse::<usize>().ok()?);
+        let (file, line, column) = position(origin.strip_suffix(": ")?)?;
         Some(Self {
             file: file.to_owned(),
-            line: line.parse().ok()?,
+            line,
             columns: (column, column.checked_add(name.len())?),
             replacement: format!("{THIS}{name}"),
         })

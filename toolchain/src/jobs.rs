@@ -121,7 +121,8 @@ mod tests {
         assert_eq!(
             split("clang -cc1 -emit-obj -discard-value-names -o a.o -x c a.c"),
             Some([
-                job(&format!("clang -cc1 -emit-llvm -o - {} -x c a.c", FRONT_OPTIONS.join(" "))),
+                job("clang -cc1 -emit-llvm -o - -disable-llvm-passes \
+                     -fno-strict-float-cast-overflow -x c a.c"),
                 job("clang -cc1 -emit-obj -discard-value-names -o a.o -x ir a.ll"),
             ])
         );

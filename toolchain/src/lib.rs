@@ -7,7 +7,7 @@
 //! - [`sysroot`] combines that library with our additions (`toolchain/libc`) for `-m32`, and
 //!   `sysroot64` has the sources of the default, 64-bit libraries;
 //! - `shared_library` links a build's own shared libraries statically;
-//! - `jobs` splits clang's work, so that passes can edit the LLVM IR of 64-bit code;
+//! - `jobs` splits clang's work, so that `ir` can edit the LLVM IR of 64-bit code;
 //! - [`environment`] configures Autoconf, CMake and Meson to use this compiler;
 //! - [`fortran`] turns Fortran 77 into C.
 
@@ -22,6 +22,8 @@ mod exceptions;
 pub mod fortran;
 mod gcc_options;
 mod invocation;
+#[doc(hidden)]
+pub mod ir;
 #[doc(hidden)]
 pub mod jobs;
 pub mod library;

@@ -3,10 +3,13 @@
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
+use super::abi::Abi;
+use super::sysroot64::CALLING_CONVENTION;
 use super::tools::Tools;
 
-/// Increment this when a change to a recipe or to `toolchain/libc` invalidates installed libraries.
-const ABI: u32 = 1;
+/// Increment this and [`CALLING_CONVENTION`] when a change to a recipe or to `toolchain/libc`
+/// invalidates installed libraries.
+const ABI_32: u32 = 1;
 
 /// A source archive.
 #[derive(Debug, PartialEq, Eq)]
@@ -117,7 +120,8 @@ impl Store {
     /// The store for a compiler. It does not depend on the version of this program.
     #[must_use]
     pub fn of(tools: &Tools, cache: &Path) -> Self {
-        Self(cache.join(format!("libraries-{ABI}-clang-{}-{}", tools.version, tools.triple)))
+        let abi = if Abi::of(tools.triple) == Abi::Lp64 { CALLING_CONVENTION } else { ABI_32 };
+        Self(cache.join(format!("libraries-{abi}-clang-{}-{}", tools.version, tools.triple)))
     }
 
     /// The store's path.

@@ -75,13 +75,14 @@ fn find(argument: &str, folders: &[PathBuf]) -> Option<PathBuf> {
         Some(file) => vec![file.to_owned()],
         None => vec![format!("lib{name}.so"), format!("lib{name}.a")],
     };
-    let mut paths = folders.iter().flat_map(|folder| names.iter().map(|it| folder.join(it)));
+    let paths = folders.iter().flat_map(|folder| names.iter().map(|it| folder.join(it)));
     let is_archive = |path: &Path| path.extension().is_some_and(|it| it == "a") && path.is_file();
-    paths.find(|it| is_library(it) || is_archive(it)).filter(|it| is_library(it))
+    paths.take_while(|it| !is_archive(it)).find(|it| is_library(it))
 }
 
 /// Splits a library into its dependencies and its object.
-fn parse(library: &[u8]) -> Option<(Vec<OsString>, &[u8])> {
+#[must_use]
+pub fn parse(library: &[u8]) -> Option<(Vec<OsString>, &[u8])> {
     let end = memchr::memmem::find(library, b"\n\n")?;
     let lines = str::from_utf8(&library[..end]).ok()?.lines().skip(1);
     Some((lines.map(OsString::from).collect(), &library[end + 2..]))

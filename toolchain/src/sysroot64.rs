@@ -19,8 +19,8 @@ const PINS: &str = include_str!("../../deploy/sources/pins.txt");
 /// The names in [`PINS`] that the script fetches.
 const SOURCES: [&str; 5] = ["musl", "glibc", "wasi-libc-source", "compiler-rt", "gcc"];
 
-/// Increment this when a change to a pass on LLVM IR invalidates compiled code.
-const CALLING_CONVENTION: u32 = 1;
+/// Increment this when a change to the compiler invalidates compiled 64-bit code.
+pub(super) const CALLING_CONVENTION: u32 = 2;
 
 /// The script and its inputs, with their paths in the repository.
 fn files() -> Vec<(String, String)> {

@@ -60,16 +60,11 @@ pub(super) fn scripts(program: &Path, tools: &Tools, host: &SearchPaths) -> Vec<
         scripts.extend(names.map(|name| (name, command.clone())));
     }
     let path = env::join_paths(&host.path).unwrap_or_default();
-    for (name, real) in [(HOST_CC, "cc"), (HOST_CXX, "c++")] {
-        let command = format!("PATH={}\nexec {real} \"$@\"", quoted(path.display()));
-        scripts.push((name.to_owned(), command));
-    }
+    let on_host = |tool: &str| format!("PATH={}\nexec {tool} \"$@\"", quoted(path.display()));
+    scripts.extend([(HOST_CC.to_owned(), on_host("cc")), (HOST_CXX.to_owned(), on_host("c++"))]);
     // Makefiles call `ld` for these two kinds of link. Otherwise it is libtool that probes it.
-    let partial = exec(program, "cc");
-    let linker = format!(
-        "case \" $* \" in *' -r '* | *' -shared '*) {partial} ;; esac\nPATH={}\nexec ld \"$@\"",
-        quoted(path.display())
-    );
+    let (ours, probed) = (exec(program, "cc"), on_host("ld"));
+    let linker = format!("case \" $* \" in *' -r '* | *' -shared '*) {ours} ;; esac\n{probed}");
     scripts.push(("ld".to_owned(), linker));
     scripts.into_iter().map(|(name, command)| (name, format!("#!/bin/sh\n{command}\n"))).collect()
 }

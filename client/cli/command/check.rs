@@ -5,6 +5,7 @@ mod checkpoint;
 mod compare;
 mod findings;
 mod format;
+mod heap;
 mod hints;
 mod native;
 mod report;
@@ -34,7 +35,7 @@ use manyhands_worker::sandbox::{Outcome, RunReport, Unit};
 
 use self::checkpoint::CheckpointRow;
 use self::compare::{Agreement, Rules};
-use self::findings::Findings;
+use self::findings::{Findings, HEAP};
 use self::native::NativeProgram;
 use self::report::CheckRow;
 use self::sample::{NativeRow, SampleRow};
@@ -248,18 +249,24 @@ impl Check {
         if let Some(folder) = &folder {
             save_outputs(folder, &sample::outputs(&run), &run.log, terminal)?;
         }
+        let rules = Rules {
+            tolerance: self.tolerance,
+            ignore: self.ignore.clone(),
+            mask: self.mask.clone(),
+            skip: self.skip.clone(),
+        };
+        let heap_warning = |unit: Unit, run: RunReport| {
+            let (job, rules) = (Arc::clone(job), rules.clone());
+            blocking(&compiled, move |it| heap::dependence(&job, it, unit, &run, &rules))
+        };
         let Some(program) = native else {
+            findings.add_heap(first, heap_warning(unit, run).await?);
             return Ok(row(findings, None));
         };
         let mut sampler = Sampler {
             job: &job.manifest,
             program,
-            rules: Rules {
-                tolerance: self.tolerance,
-                ignore: self.ignore.clone(),
-                mask: self.mask.clone(),
-                skip: self.skip.clone(),
-            },
+            rules: rules.clone(),
             save_folder: folder,
             terminal,
             samples: Vec::new(),
@@ -272,7 +279,10 @@ impl Check {
                 (run, diagnostics) = blocking(&compiled, move |it| it.run_once(copy)).await?;
                 findings.add(index, &diagnostics, unit.limits.memory_bytes);
             }
-            sampler.compare(index, &unit, &run).await?;
+            let agreement = sampler.compare(index, &unit, &run).await?;
+            if agreement == Agreement::Different && !findings.has(&[HEAP]) {
+                findings.add_heap(index, heap_warning(unit.clone(), run.clone()).await?);
+            }
         }
         let native =
             NativeRow::new(program.path.display().to_string(), sampler.rules, sampler.samples);
@@ -291,7 +301,12 @@ struct Sampler<'a> {
 }
 
 impl Sampler<'_> {
-    async fn compare(&mut self, index: u32, unit: &Unit, run: &RunReport) -> Result<(), Failure> {
+    async fn compare(
+        &mut self,
+        index: u32,
+        unit: &Unit,
+        run: &RunReport,
+    ) -> Result<Agreement, Failure> {
         if self.terminal.live() {
             self.terminal.note(&format!("running unit {index} natively"));
         }
@@ -309,8 +324,9 @@ impl Sampler<'_> {
             let second = self.program.run(unit, self.job).await?;
             row.add_rerun([&native, &second], self.job, &self.rules);
         }
+        let agreement = row.agreement;
         self.samples.push(row);
-        Ok(())
+        Ok(agreement)
     }
 }
 

@@ -40,6 +40,26 @@ pub(crate) fn options_of_earlier_builds_keep_working() -> Result<(), String> {
     Ok(())
 }
 
+pub(crate) fn va_list_works_in_every_standard() -> Result<(), String> {
+    let folder = Folder::new()?;
+    folder.write(
+        "a.c",
+        "#include <stdarg.h>
+        static int next(va_list list) { return va_arg(list, int); }
+        static int second(int n, ...) {
+            va_list list;
+            va_start(list, n);
+            return next(list), next(list);
+        }
+        int main(void) { return second(0, 1, 2); }\n",
+    );
+    for standard in ["c89", "c23", "c++98 -xc++"] {
+        let build = format!("$M cc -std={standard} -pedantic -Wall a.c; $M cc-run a.out");
+        assert_eq!(folder.shell(&build), (2, String::new()));
+    }
+    Ok(())
+}
+
 pub(crate) fn step_program_needs_no_change() -> Result<(), String> {
     let folder = Folder::new()?;
     folder.write("manyhands.h", include_str!("../../../tasks/c/manyhands.h"));
@@ -119,6 +139,42 @@ pub(crate) fn check_names_calls_that_depend_on_argument_order() -> Result<(), St
     ];
     assert_eq!(report["argument_order"], serde_json::json!(expected));
     folder.expect("$M check job.toml", 0, expected[1]);
+    Ok(())
+}
+
+pub(crate) fn check_warns_if_results_depend_on_the_heap() -> Result<(), String> {
+    let folder = Folder::new()?;
+    folder.write(
+        "a.c",
+        r#"#include <stdio.h>
+        #include <stdlib.h>
+        int main(int count, char **values) {
+            long *volatile block = calloc(1, 8);
+            block = realloc(block, 800);
+            switch (*values[1]) {
+            case 'c': return printf("%ld", block[0]) < 0;
+            case 'u': return printf("%ld", block[99]) < 0;
+            case 'f': return block[99] != 0;
+            case 'o':
+                for (int i = 0; i < 20; i++) {
+                    char *volatile old = malloc(100), *volatile next = malloc(100);
+                    free(old);
+                    printf("%d", (char *)malloc(100) < next);
+                }
+            }
+        }"#,
+    );
+    folder.manyhands("cc a.c -o program.wasm");
+    for (case, text) in [
+        ("correct", "✓ two runs gave identical results"),
+        ("uninitialised", "`stdout` changes if new heap blocks"),
+        ("failure", "the program fails if new heap blocks"),
+        ("order", "`stdout` changes if new heap blocks"),
+    ] {
+        folder.write("job.toml", &format!("{JOB}args = [{case:?}]"));
+        folder.expect("$M check job.toml", 0, text);
+    }
+    folder.expect("$M check job.toml --native true", 1, "the warnings above may explain");
     Ok(())
 }
 

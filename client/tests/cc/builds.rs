@@ -242,6 +242,13 @@ pub(crate) fn legacy_code_that_gcc_accepts_compiles() -> Result<(), String> {
     );
     folder.write("sum.cc", "#include \"base.h\"\nint main() { return Sum<int>().two(0); }");
     folder.expect("$M c++ -fpermissive sum.cc; $M cc-run a.out", 2, "");
+    folder.write("built.h", "#define BUILT \"at \"__TIME__\n");
+    folder.write(
+        "date.cc",
+        r#"#include "built.h"
+        int main() { return sizeof("on "__DATE__" "__TIME__) + sizeof(BUILT); }"#,
+    );
+    folder.expect("$M c++ date.cc; $M cc-run a.out", 24 + 12, "");
     folder.write("order.c", r#"struct __attribute__((scalar_storage_order("big-endian"))) s {};"#);
     folder.expect("$M cc -w -c order.c", 1, "wrong byte order");
     Ok(())

@@ -30,9 +30,11 @@ fn main() -> ExitCode {
         abi::mixed_objects_are_refused_with_advice,
         abi::m32_applies_to_a_whole_build,
         abi::options_of_earlier_builds_keep_working,
+        abi::va_list_works_in_every_standard,
         abi::step_program_needs_no_change,
         abi::whole_cxx_library_is_there,
         abi::check_names_calls_that_depend_on_argument_order,
+        abi::check_warns_if_results_depend_on_the_heap,
         abi::sysroot_is_installed_from_its_release_file,
         alone::every_library_function_works_alone,
         alone::every_library_function_works_alone_with_m32,
@@ -287,7 +289,12 @@ fn fortran_program_shares_common_blocks() -> Result<(), String> {
     );
     folder.manyhands("f77 -std=legacy -D VALUE=42 -c fill.F");
     folder.manyhands("f77 -Wl,--fatal-warnings main.f fill.o -o program");
-    assert_eq!(folder.manyhands("cc-run program last"), "last! 42  7 1.414  9000000000000\n");
+    folder.manyhands("f77 -shared fill.o -o libfill.so");
+    folder.manyhands("f77 main.f -L. -lfill -o shared");
+    for program in ["program", "shared"] {
+        let printed = folder.manyhands(&format!("cc-run {program} last"));
+        assert_eq!(printed, "last! 42  7 1.414  9000000000000\n");
+    }
     Ok(())
 }
 

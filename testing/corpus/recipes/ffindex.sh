@@ -16,3 +16,4 @@ input() {
 job='args = ["-s", "-i", "proteins.ffdata", "proteins.ffindex", "proteins.fasta"]
 outputs = ["proteins.ff*"]'
 limit='fails: it maps 6.4 GB at once'
+reported='an allocation returned NULL'

@@ -13,3 +13,4 @@ input() {
 }
 job='args = ["events.fits", "annulus 256 256 0 200 n=40", "circle 60 60 40"]'
 limit='fails: it runs a compiler'
+reported='no compiler found'

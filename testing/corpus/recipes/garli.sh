@@ -14,3 +14,4 @@ job='args = ["-b", "garli.conf"]
 outputs = ["tree.best.tre"]'
 compare=(--mask Compiled --mask 'Time used')
 limit='equal to 5 digits: it uses -ffast-math, of which the build warns'
+reported='the native program may use a different order'

@@ -1,3 +1,6 @@
 # shellcheck shell=bash disable=SC2034,SC2154
 needs='libbpp-phyl libbpp-seq-omics'
-build() { cmake -DCMAKE_INSTALL_PREFIX="$prefix" -DBUILD_TESTING=OFF . && make install; }
+build() {
+    cmake -DCMAKE_INSTALL_PREFIX="$prefix" -DBUILD_TESTING=OFF -DCMAKE_BUILD_TYPE=None .
+    make install
+}

@@ -7,3 +7,4 @@ input() { for i in $(seq 50); do echo "seq $((i * 1000)) | cksum"; done >command
 job='args = ["-c", "commands", "-CPU", "1"]
 outputs = ["commands.completed"]'
 limit='fails: it runs other programs'
+reported='call to system'

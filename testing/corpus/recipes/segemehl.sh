@@ -22,3 +22,4 @@ input() {
 job='args = ["-x", "genome.idx", "-d", "genome.fa", "-q", "reads.fa"]'
 compare=(--ignore @PG)
 limit='differs: it reads uninitialised memory'
+reported='changes if new heap blocks'

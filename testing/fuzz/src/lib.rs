@@ -215,15 +215,14 @@ fn trimmed(line: &[u8]) -> &[u8] {
     line.strip_suffix(b"\n").unwrap_or(line)
 }
 
-/// Clang's list of jobs, and its LLVM IR.
+/// Clang's list of jobs and its LLVM IR, a source file, and a shared library.
 pub fn compiler(bytes: &[u8]) {
-    use manyhands_passes::{adapters, argument_order, casts, varargs};
+    use manyhands_toolchain::{diagnostics, ir, jobs, shared_library};
 
-    for job in manyhands_toolchain::jobs::Listing::parse(bytes).into_iter().flat_map(|it| it.jobs) {
+    for job in jobs::Listing::parse(bytes).into_iter().flat_map(|it| it.jobs) {
         drop(job.split("a.ll".as_ref()));
     }
-    let text = String::from_utf8_lossy(bytes);
-    for pass in [varargs::widen, adapters::redirect, casts::as_on_x86, argument_order::annotate] {
-        drop(pass(&text));
-    }
+    drop(ir::edit(bytes, true));
+    drop(diagnostics::separate_macros(bytes));
+    drop(shared_library::parse(bytes));
 }

@@ -13,7 +13,7 @@ use manyhands_console::terminal::Terminal;
 use manyhands_toolchain::abi::Abi;
 use manyhands_toolchain::arguments::output;
 use manyhands_toolchain::common_symbols;
-use manyhands_toolchain::diagnostics::{FIX_IT, Findings};
+use manyhands_toolchain::diagnostics::{FIX_IT, Findings, separate_macros};
 use manyhands_toolchain::dialect::{self, is_feature_test};
 
 use super::compiler::{Compiler, for_linker};
@@ -198,6 +198,11 @@ fn corrections(findings: &Findings, scratch: &Path) -> io::Result<Vec<OsString>>
         let source = sources.entry(&fix.file).or_insert_with(|| fs::read(&fix.file));
         if let Ok(source) = source {
             fix.apply(source);
+        }
+    }
+    for file in &findings.files_with_macro_suffix {
+        if let Ok(source) = sources.entry(file).or_insert_with(|| fs::read(file)) {
+            *source = separate_macros(source);
         }
     }
     let mut options: Vec<OsString> = Vec::new();

@@ -8,9 +8,9 @@ use std::process::{Command, ExitCode, ExitStatus, Stdio};
 use std::{env, fs};
 
 use manyhands_console::failure::Failure;
-use manyhands_passes::{adapters, allocations, argument_order, casts, varargs};
+use manyhands_passes::varargs::ARRAY_VA_LIST;
 use manyhands_toolchain::abi::CLANG_SUBCOMMAND;
-use manyhands_toolchain::common_symbols;
+use manyhands_toolchain::ir;
 use manyhands_toolchain::jobs::{Job, Listing};
 
 use super::build::exit_code;
@@ -22,6 +22,10 @@ pub(super) fn run(command_line: &[OsString]) -> Result<ExitCode, Failure> {
     let Some((clang, arguments)) = command_line.split_first() else {
         return Err(Failure::bad_input(format!("{CLANG_SUBCOMMAND} needs the path of clang")));
     };
+    let quiet =
+        [&["--start-no-unused-arguments"], &ARRAY_VA_LIST[..], &["--end-no-unused-arguments"]];
+    let ours = quiet.concat().into_iter().map(OsString::from);
+    let arguments: &Vec<OsString> = &arguments.iter().cloned().chain(ours).collect();
     let scratch = tempfile::tempdir()?;
     let ir = scratch.path().join("edited.ll");
     let Some(listing) = list_jobs(clang, arguments, scratch.path())?
@@ -74,18 +78,7 @@ fn run_job(job: &Job, ir: &Path, is_analysed: bool) -> io::Result<ExitStatus> {
     if !output.status.success() {
         return Ok(output.status);
     }
-    // IR escapes all bytes outside of ASCII, except in comments.
-    let text = String::from_utf8_lossy(&output.stdout);
-    let facts = if is_analysed { argument_order::annotate(&text) } else { String::new() };
-    let passes = [
-        varargs::widen,
-        adapters::redirect,
-        casts::as_on_x86,
-        allocations::keep,
-        common_symbols::as_weak,
-    ];
-    let edited = passes.iter().fold(text.into_owned(), |text, pass| pass(&text));
-    fs::write(ir, edited + &facts)?;
+    fs::write(ir, ir::edit(&output.stdout, is_analysed))?;
     command(&back).status()
 }
 

@@ -19,7 +19,7 @@ mod trial;
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 use std::process::{Command, ExitCode};
-use std::{env, fs};
+use std::{env, fs, io};
 
 use clap::Args;
 use manyhands_console::failure::Failure;
@@ -113,7 +113,9 @@ impl Call {
     pub fn run(self, cli: fn() -> clap::Command) -> Result<ExitCode, Failure> {
         match self {
             Self::Compile(language, arguments) => compile(language, &arguments),
-            Self::Fortran(arguments) => compile_fortran(&arguments),
+            Self::Fortran(arguments) => {
+                with_shared_libraries(Language::C, &arguments, compile_fortran)
+            }
             Self::Setup(setup) => setup.run(),
             Self::Help => {
                 cli().get_matches_from(["manyhands", "cc", HELP]);
@@ -128,15 +130,34 @@ impl Call {
 fn compile(language: Language, args: &[OsString]) -> Result<ExitCode, Failure> {
     let sanitize = env::var_os(sanitizer::VARIABLE).filter(|it| it == "1");
     let args = &[args, sanitize.map(|_| sanitizer::OPTION.into()).as_slice()].concat();
-    let args = &response_file::expanded(args);
-    if let Some(link) = Link::parse(language, args)? {
-        return link_library(language, link);
-    }
-    let scratch = module(args).map(|_| tempfile::tempdir()).transpose()?;
-    let args = &match &scratch {
-        Some(scratch) => shared_library::resolve(args, scratch.path())?,
-        None => args.clone(),
+    with_shared_libraries(language, args, |args| compile_c(language, args))
+}
+
+/// Calls `compile` with arguments that neither link nor use a shared library.
+fn with_shared_libraries(
+    language: Language,
+    args: &[OsString],
+    compile: impl FnOnce(&[OsString]) -> Result<ExitCode, Failure>,
+) -> Result<ExitCode, Failure> {
+    let (args, scratch) = (&response_file::expanded(args), tempfile::tempdir()?);
+    let Some(mut link) = Link::parse(language, args)? else {
+        return match module(args) {
+            Some(_) => compile(&shared_library::resolve(args, scratch.path())?),
+            None => compile(args),
+        };
     };
+    let object = scratch.path().join("library.o");
+    link.arguments.extend(["-o".into(), object.clone().into()]);
+    let code = compile(&link.arguments)?;
+    if code == ExitCode::SUCCESS {
+        let library = [link.header.into_bytes(), fs::read(&object)?].concat();
+        output::replace(&link.output, &library, &object)
+            .map_err(|error| download::cannot_write(&link.output, error))?;
+    }
+    Ok(code)
+}
+
+fn compile_c(language: Language, args: &[OsString]) -> Result<ExitCode, Failure> {
     let compiler = Compiler::find(args)?;
     clang::warn_about_options(&compiler, args, module(args).is_some());
     let uses_fcommon = args.iter().rfind(|it| *it == "-fcommon" || *it == "-fno-common");
@@ -156,19 +177,6 @@ fn compile(language: Language, args: &[OsString]) -> Result<ExitCode, Failure> {
     finish(output, &plan, clang::run(&compiler, &arguments)?)
 }
 
-fn link_library(language: Language, mut link: Link) -> Result<ExitCode, Failure> {
-    let scratch = tempfile::tempdir()?;
-    let object = scratch.path().join("library.o");
-    link.arguments.extend(["-o".into(), object.clone().into()]);
-    let code = compile(language, &link.arguments)?;
-    if code == ExitCode::SUCCESS {
-        let library = [link.header.into_bytes(), fs::read(&object)?].concat();
-        output::replace(&link.output, &library, &object)
-            .map_err(|error| download::cannot_write(&link.output, error))?;
-    }
-    Ok(code)
-}
-
 fn compile_fortran(args: &[OsString]) -> Result<ExitCode, Failure> {
     let (compiler, scratch) = (Compiler::find(args)?, tempfile::tempdir()?);
     let (paths, toolchain) = (SearchPaths::detect(), (&compiler.tools, compiler.target()));
@@ -182,13 +190,20 @@ fn compile_fortran(args: &[OsString]) -> Result<ExitCode, Failure> {
     let mut code = clang::run(&compiler, &arguments)?;
     if let Some(output) =
         output.as_ref().filter(|_| plan.program.is_some() && code == ExitCode::SUCCESS)
-        && let Some(largest_blocks) = blocks::widest(&fs::read(output.staged())?)
+        && let Some(largest_blocks) = blocks::widest(&with_objects(output, &args)?)
     {
         let blocks_source = scratch.path().join("blocks.c");
         fs::write(&blocks_source, largest_blocks)?;
         code = clang::run(&compiler, &[vec![blocks_source.into()], arguments].concat())?;
     }
     finish(output, &plan, code)
+}
+
+/// The linked program and its object files, since it lacks the notes of a partially linked one.
+fn with_objects(output: &Output<'_>, args: &[OsString]) -> io::Result<Vec<u8>> {
+    let objects = args.iter().filter(|it| Path::new(it).extension() == Some("o".as_ref()));
+    let objects = objects.flat_map(fs::read).flatten();
+    Ok(fs::read(output.staged())?.into_iter().chain(objects).collect())
 }
 
 fn finish(output: Option<Output<'_>>, plan: &Plan, code: ExitCode) -> Result<ExitCode, Failure> {

@@ -156,7 +156,7 @@ write_musl_compiler() {
 #!/bin/sh -e
 for source; do object=\$previous previous=\$source; done
 compiler="$clang"
-if grep -qE 'va_(arg|start)|printf|syslog|strfmon' "\$source"; then compiler="$with_passes"; fi
+if grep -qE 'va_(arg|list)|printf|syslog|strfmon' "\$source"; then compiler="$with_passes"; fi
 [ -e "\$object.sed" ] || exec \$compiler "\$@"
 \$compiler "\$@" -S -emit-llvm -o "\$object.ll"
 sed -E -i -f "\$object.sed" "\$object.ll"

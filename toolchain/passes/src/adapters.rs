@@ -8,6 +8,8 @@
 mod indirect;
 mod placeholders;
 
+use std::collections::BTreeMap;
+
 use manyhands_wasm::info::{ModuleInfo, STACK_POINTER, to_u32};
 use manyhands_wasm::refusal::Refusal;
 use manyhands_wasm::splice;
@@ -28,12 +30,13 @@ use crate::varargs;
 pub fn link(wasm: &[u8]) -> Result<Option<Vec<u8>>, Refusal> {
     let info = ModuleInfo::read(wasm)?;
     let (mut code, mut is_changed) = (CodeSection::new(), false);
-    let table = function_table(&info)?;
+    let (table, mut variadic) = (function_table(&info)?, BTreeMap::new());
     for (index, body) in info.defined_functions() {
         let adapter = target(body)?.and_then(|pointer| {
             let callee = *table.get(&i32::try_from(pointer).ok()?)?;
             let (from, to) = (info.function_type(index)?, info.function_type(callee)?);
-            adapter(from, callee, to, is_variadic(&info, callee).ok()?)
+            let scan = || is_variadic(&info, callee).ok();
+            adapter(from, callee, to, (*variadic.entry(callee).or_insert_with(scan))?)
         });
         is_changed |= adapter.is_some();
         match adapter {

@@ -27,7 +27,7 @@ use self::code::Context;
 /// The export of the sanitizer's handler, which takes the address and does not return.
 pub const BAD_ADDRESS: &str = "manyhands_bad_address";
 
-const PAGES_MAX: u64 = (1 << 32) / PAGE_BYTES;
+pub(crate) const PAGES_MAX: u64 = (1 << 32) / PAGE_BYTES;
 
 /// Returns the lowered module, or `None` if `wasm` defines no 64-bit memory.
 ///

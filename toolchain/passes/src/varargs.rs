@@ -8,6 +8,20 @@ use std::fmt::Write as _;
 
 use crate::llvm::{list, type_of};
 
+/// Clang's options that make `va_list` an array of 24 bytes, as on x86-64, instead of a `void *`.
+///
+/// A function that takes a list then advances its caller's, and C++ does not convert other pointers
+/// to one. The first element holds clang's own list, to which the macros redirect its built-ins.
+pub const ARRAY_VA_LIST: [&str; 7] = [
+    "-Wno-variadic-macros",
+    "-D__builtin_va_list=__typeof__(__builtin_va_list[1][3])",
+    "-D__builtin_va_start(list,last)=__builtin_va_start(**(list),last)",
+    "-D__builtin_c23_va_start(...)=__builtin_c23_va_start(**__VA_ARGS__)",
+    "-D__builtin_va_arg(list,type)=__builtin_va_arg(**(list),type)",
+    "-D__builtin_va_copy(to,from)=__builtin_va_copy(**(to),**(from))",
+    "-D__builtin_va_end(list)=__builtin_va_end(**(list))",
+];
+
 /// The IR types that occupy 4 bytes in the argument buffer.
 const NARROW: [&str; 6] = ["i1", "i8", "i16", "i32", "half", "float"];
 

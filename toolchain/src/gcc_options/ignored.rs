@@ -16,23 +16,23 @@ const DROPPED: &str = "\
 
 /// GCC's optimiser and diagnostic switches, without `-f` or `-fno-`.
 const GCC_SWITCHES: &str = "\
-    aggressive-loop-optimizations align-* allow-store-data-races analyzer* branch-* caller-saves \
-    code-hoisting concepts conserve-stack cprop-registers crossjumping cse-* dce defer-pop dse \
-    devirtualize* diagnostics-plain-output early-inlining excess-precision=* \
-    expensive-optimizations ext-numeric-literals fat-lto-objects float-store force-addr force-mem \
-    forward-propagate gcse* graphite* guess-branch-probability if-conversion* indirect-inlining \
-    inline-functions-called-once inline-limit* inline-small-functions ipa-* ira-* ivopts \
-    lifetime-dse* loop-* lto-compression-level=* lto-partition=* modulo-sched* move-loop-* \
-    opt-info* optimize-strlen partial-inlining peel-loops peephole* predictive-commoning \
-    prefetch-loop-arrays regmove rename-registers reorder-* rerun-* sched* selective-scheduling* \
+    aggressive-loop-optimizations align-* allow-store-data-races analyzer* auto-inc-dec branch-* \
+    caller-saves code-hoisting combine-stack-adjustments compare-elim concepts conserve-stack \
+    cprop-registers crossjumping cse-* dce defer-pop devirtualize* diagnostics-plain-output dse \
+    early-inlining enforce-eh-specs excess-precision=* expensive-optimizations \
+    ext-numeric-literals fat-lto-objects float-store for-scope force-addr force-mem \
+    forward-propagate function-cse gcse* graphite* guess-branch-probability hoist-adjacent-loads \
+    if-conversion* indirect-inlining inline-functions-called-once inline-limit* \
+    inline-small-functions ipa-* ira-* isolate-erroneous-paths-* ivopts lifetime-dse* \
+    live-range-shrinkage loop-* lto-compression-level=* lto-partition=* modulo-sched* move-loop-* \
+    nonansi-builtins opt-info* optimize-register-move optimize-strlen partial-inlining peel-loops \
+    peephole* predictive-commoning prefetch-loop-arrays pretty-templates ree regmove \
+    rename-registers reorder-* rerun-* sched* section-anchors sel-sched-* selective-scheduling* \
     shrink-wrap* signaling-nans simd-cost-model=* split-ivs-in-unroller split-loops split-paths \
-    stack-reuse=* strength-reduce thread-jumps toplevel-reorder tracer track-macro-expansion* \
-    tree-* unroll-all-loops unsafe-loop-optimizations unswitch-loops var-tracking* \
-    variable-expansion-in-unroller vect-cost-model* web whole-program \
-    auto-inc-dec combine-stack-adjustments compare-elim enforce-eh-specs for-scope function-cse \
-    hoist-adjacent-loads isolate-erroneous-paths-* live-range-shrinkage nonansi-builtins \
-    optimize-register-move pretty-templates ree section-anchors sel-sched-* split-wide-types* \
-    ssa-* store-merging version-loops-for-strides";
+    split-wide-types* ssa-* stack-reuse=* store-merging strength-reduce thread-jumps \
+    toplevel-reorder tracer track-macro-expansion* tree-* unroll-all-loops \
+    unsafe-loop-optimizations unswitch-loops var-tracking* variable-expansion-in-unroller \
+    vect-cost-model* version-loops-for-strides web whole-program";
 
 /// Switches that match [`GCC_SWITCHES`] but that clang implements.
 const CLANG_SWITCHES: &str = "tree-vectorize tree-slp-vectorize";

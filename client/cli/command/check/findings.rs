@@ -8,9 +8,10 @@ use manyhands_core::base::size::Size;
 use manyhands_worker::sandbox::Diagnostics;
 use serde::Serialize;
 
+pub(super) const HEAP: &str = "heap";
 const MEMORY: &str = "memory";
 const SANITIZER: &str = "sanitizer";
-const STUB: &str = "stub";
+pub(super) const STUB: &str = "stub";
 
 /// The distinct findings of all units that ran.
 #[derive(Debug, Default, Serialize)]
@@ -25,7 +26,7 @@ pub(super) struct Findings {
 
 #[derive(Debug, Serialize)]
 struct Finding {
-    /// `stub`, `sanitizer`, `memory` or `file`.
+    /// `stub`, `sanitizer`, `memory`, `heap` or `file`.
     kind: &'static str,
     text: String,
     /// The first unit that had it.
@@ -62,12 +63,17 @@ impl Findings {
         self.findings_truncated |= diagnostics.is_truncated;
     }
 
+    /// Adds the warning that the results of `unit` depend on the heap.
+    pub(super) fn add_heap(&mut self, unit: u32, warning: Option<String>) {
+        self.findings.extend(warning.map(|text| Finding { kind: HEAP, text, unit }));
+    }
+
     pub(super) fn len(&self) -> usize {
         self.findings.len()
     }
 
-    pub(super) fn has_stub(&self) -> bool {
-        self.findings.iter().any(|finding| finding.kind == STUB)
+    pub(super) fn has(&self, kinds: &[&str]) -> bool {
+        self.findings.iter().any(|finding| kinds.contains(&finding.kind))
     }
 
     /// Removes from a log the lines that are shown as findings.
@@ -90,7 +96,7 @@ impl Findings {
         if self.findings_truncated {
             terminal.line(&format!("{} further warnings were not recorded", label("warning")))?;
         }
-        if self.has_stub() {
+        if self.has(&[STUB]) {
             terminal.note(
                 "hint: with `env = { MANYHANDS_STRICT = \"1\" }`, a unit on the grid fails as soon \
                  as it makes a call that the sandbox does not support",

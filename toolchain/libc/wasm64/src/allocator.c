@@ -2,6 +2,7 @@
 #include <errno.h>
 #include <stdint.h>
 
+#include "environment.h"
 #include "ours.h"
 
 enum { WASM_PAGE = 65536 };
@@ -33,9 +34,31 @@ static void check_top(void) {
     if (gm->top != NULL && chunksize(gm->top) > gm->footprint) ABORT;
 }
 
-void *__real_malloc(size_t size) { return check_top(), dlmalloc(size); }
+/* To see whether results depend on the heap, `manyhands check` repeats a run with garbage in new
+ * blocks. They also get padding, which changes their order. */
+bool manyhands_perturbs_heap;
+
+static void *perturbed_realloc(void *old, size_t size) {
+    enum { GARBAGE = 0x5a, GARBAGE_BYTES_MAX = 64 << 20 };
+    static uint32_t state;
+    state = state * 1664525 + 1013904223;
+    size_t kept = dlmalloc_usable_size(old), padding = (state >> 30) * MALLOC_ALIGNMENT;
+    char *block = dlrealloc(old, size > UINT32_MAX ? size : size + padding);
+    size_t end = dlmalloc_usable_size(block);
+    if (end > GARBAGE_BYTES_MAX) end = GARBAGE_BYTES_MAX;
+    if (end > kept) memset(block + kept, GARBAGE, end - kept);
+    return block;
+}
+
+void *__real_malloc(size_t size) {
+    check_top();
+    return manyhands_perturbs_heap ? perturbed_realloc(NULL, size) : dlmalloc(size);
+}
 void *__real_calloc(size_t count, size_t size) { return check_top(), dlcalloc(count, size); }
-void *__real_realloc(void *old, size_t size) { return check_top(), dlrealloc(old, size); }
+void *__real_realloc(void *old, size_t size) {
+    check_top();
+    return manyhands_perturbs_heap ? perturbed_realloc(old, size) : dlrealloc(old, size);
+}
 
 OURS void free(void *memory) { dlfree(memory); }
 OURS void *aligned_alloc(size_t alignment, size_t size) { return dlmemalign(alignment, size); }

@@ -29,6 +29,9 @@ struct arguments manyhands_arguments;
 void manyhands_read_environment(void) {
     size_t count;
     __environ = read_strings(__wasi_environ_sizes_get, __wasi_environ_get, &count);
+    for (char **entry = __environ; *entry != NULL; entry++) {
+        manyhands_perturbs_heap |= strcmp(*entry, "MANYHANDS_PERTURB_HEAP=1") == 0;
+    }
     char **values = read_strings(__wasi_args_sizes_get, __wasi_args_get, &count);
     manyhands_arguments = (struct arguments){count, values};
     __progname_full = count > 0 ? values[0] : "";

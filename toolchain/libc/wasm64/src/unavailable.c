@@ -1,6 +1,4 @@
-/* Stubs for functions that musl declares, and whose own code needs a kernel or a network. */
-#include <netdb.h>
-#include <resolv.h>
+/* Stubs for functions that musl declares, and whose own code needs a kernel or a shell. */
 #include <signal.h>
 #include <sys/auxv.h>
 #include <time.h>
@@ -30,23 +28,4 @@ OURS void wordfree(wordexp_t *words) {}
 OURS unsigned long getauxval(unsigned long type) {
     STUB("getauxval: finds no entry");
     return errno = ENOENT, 0;
-}
-
-OURS int res_init(void) { return 0; }
-OURS int res_query(const char *name, int class, int type, unsigned char *answer, int size) {
-    STUB("res_query: fails, as there is no network");
-    return h_errno = HOST_NOT_FOUND, -1;
-}
-OURS int res_search(const char *name, int class, int type, unsigned char *answer, int size) {
-    return res_query(name, class, type, answer, size);
-}
-
-OURS struct hostent *gethostbyname2(const char *name, int family) { return gethostbyname(name); }
-OURS int gethostbyname_r(const char *name, struct hostent *entry, char *buffer, size_t size,
-                         struct hostent **result, int *error) {
-    return *result = gethostbyname(name), *error = h_errno, 0;
-}
-OURS int gethostbyaddr_r(const void *address, socklen_t length, int family, struct hostent *entry,
-                         char *buffer, size_t size, struct hostent **result, int *error) {
-    return *result = gethostbyaddr(address, length, family), *error = h_errno, 0;
 }

@@ -14,6 +14,7 @@ use wasmparser::{FuncType, Operator, ValType};
 
 use super::{forward, is_integer, is_variadic};
 use crate::call_graph::function_table;
+use crate::memory32::PAGES_MAX;
 use crate::reencode::{Edits, Pass, Site, reencode, unaligned};
 
 /// A function's type index, and whether it is variadic.
@@ -28,7 +29,7 @@ pub fn link_indirect(wasm: &[u8]) -> Result<Option<Vec<u8>>, Refusal> {
     let ([memory], [(table, _)]) = (&info.memories[..], &info.tables[..]) else { return Ok(None) };
     let Ok(size) = u32::try_from(table.initial) else { return Ok(None) };
     let pages = memory.initial + table.initial.div_ceil(PAGE_BYTES);
-    let has_room = pages <= memory.maximum.unwrap_or((1 << 32) / PAGE_BYTES);
+    let has_room = pages <= memory.maximum.unwrap_or(PAGES_MAX);
     let Some(Classes { numbers, by_pointer }) = Classes::read(&info, size)?.filter(|_| has_room)
     else {
         return Ok(None);

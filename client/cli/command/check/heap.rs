@@ -1,0 +1,51 @@
+//! Tests whether a unit's results depend on the addresses or the initial contents of heap blocks.
+//! Those are equal on all hosts, but not in a native run.
+
+use manyhands::job_file::JobFile;
+use manyhands::local_run::CompiledJob;
+use manyhands_worker::sandbox::{GuestEnvironment, Outcome, RunReport, Unit, environment};
+
+use super::compare::{Agreement, Rules};
+use super::sample::{compare_outputs, job_outputs};
+
+/// With this variable, the 64-bit C library moves new blocks and fills them with garbage.
+const PERTURB: &str = "MANYHANDS_PERTURB_HEAP=1";
+
+/// Garbage may cause an endless loop. So the run gets a few times the CPU time of the first.
+const CPU_FACTOR: u64 = 5;
+const CPU_MS_MIN: u64 = 10_000;
+
+/// Repeats the run `first` of `unit` on a perturbed heap. Returns a warning if its results change.
+pub(super) fn dependence(
+    job: &JobFile,
+    compiled: &CompiledJob,
+    mut unit: Unit,
+    first: &RunReport,
+    rules: &Rules,
+) -> Option<String> {
+    let has_succeeded = |run: &RunReport| matches!(run.outcome, Outcome::Success(_));
+    memchr::memmem::find(&job.module.bytes, PERTURB.as_bytes()).filter(|_| has_succeeded(first))?;
+    // The oldest sandbox profile has fixed variables, so such a unit runs with the next one.
+    let defaults = || GuestEnvironment { env: environment([]), outputs: Vec::new() };
+    unit.furniture.get_or_insert_with(defaults).env.push(PERTURB.to_owned());
+    unit.limits.cpu_ms = first.usage.cpu_ms.saturating_mul(CPU_FACTOR).max(CPU_MS_MIN);
+    let (second, diagnostics) = compiled.run_once(unit);
+    if diagnostics.hit_memory_limit || matches!(second.outcome, Outcome::HostError(_)) {
+        return None;
+    }
+    let effect = if has_succeeded(&second) {
+        let [before, after] = [first, &second].map(|run| job_outputs(run, &job.manifest));
+        let mut files = compare_outputs(&before, &after, &job.manifest, rules).into_iter();
+        format!(
+            "`{}` changes",
+            files.find(|it| it.comparison.agreement == Agreement::Different)?.name
+        )
+    } else {
+        "the program fails".to_owned()
+    };
+    Some(format!(
+        "{effect} if new heap blocks have other addresses and contents, so native results may \
+         differ. The program uses uninitialised memory, which Valgrind can locate, or it prints or \
+         orders pointers"
+    ))
+}
