@@ -98,6 +98,8 @@ impl Findings {
             }
             self.remedies.extend(remedy(message));
             self.is_in_suffix_error = literal_suffix::is_error(message);
+        } else if let Some(message) = line.strip_prefix("LLVM ERROR: ") {
+            self.remedies.extend(remedy(message));
         }
         if self.is_in_suffix_error
             && let Some((origin, _)) = line.split_once(": ")
@@ -168,6 +170,8 @@ fn remedy(message: &str) -> Option<String> {
     {
         "`__x86_64__` is not defined here, so the source may have skipped its SSE headers. Choose \
          the build's portable target, or add `-D__x86_64__` to the compiler's options"
+    } else if message.contains("setjmp within a catch clause") {
+        "`setjmp` cannot be compiled inside of a `catch` block: move it into a function of its own"
     } else if message.contains("archive has no index") {
         "this linker needs the index that `llvm-ar` writes: install the llvm package that matches \
          your clang version"

@@ -79,7 +79,7 @@ pub fn in_c(
     }
     clang_args.extend(CLANG_OPTIONS.map(OsString::from));
     clang_args.extend(["-I".into(), library.clone().into()]);
-    if Invocation::parse(&texts).product == Product::Program && !texts.contains(&"-r") {
+    if Invocation::parse(&texts).product == Product::Program {
         clang_args.push(library.join(library::ARCHIVE).into());
     }
     Ok(clang_args)

@@ -6,10 +6,10 @@ mod linker;
 
 use std::ffi::OsString;
 
-pub(super) use ignored::matches_any;
-use ignored::{host_library, is_dropped};
-pub(super) use linker::joined;
-use linker::{FOR_LINKER, filter_linker_options};
+use ignored::is_dropped;
+pub(super) use ignored::{host_library, matches_any};
+use linker::filter_linker_options;
+pub(super) use linker::{FOR_LINKER, joined};
 
 use super::abi::Abi;
 

@@ -7,7 +7,7 @@ const BEFORE_LINKING: [&str; 9] =
     ["-c", "-S", "-E", "-M", "-MM", "-fsyntax-only", "--precompile", "-emit-ast", "--analyze"];
 
 /// Options whose value is the next argument, which must not be mistaken for an input.
-const WITH_VALUE: [&str; 22] = [
+pub(super) const WITH_VALUE: [&str; 22] = [
     "-o",
     "-I",
     "-L",

@@ -1,125 +1,208 @@
 //! Emulates a build's own shared libraries by linking them statically.
 //!
-//! `-shared` writes a header with the libraries that it was given, then one relocatable object. So
-//! a program that uses the library gets all of its constructors and its dependencies, as on Linux.
+//! `-shared` does not link: it bundles its objects with the names of the libraries that they need.
+//! A program that uses the library gets all of them, so their constructors run as on Linux.
 
-use std::collections::{BTreeSet, VecDeque};
+mod bundle;
+
+use std::collections::BTreeSet;
 use std::ffi::OsString;
 use std::fs::{self, File};
 use std::io::{self, Read as _};
 use std::path::{self, Path, PathBuf};
 
+pub use self::bundle::{Entry, parse};
+use self::bundle::{Input, MAGIC};
 use super::arguments::{Language, output, texts};
-use super::gcc_options::{joined, matches_any};
-use super::invocation::{Invocation, Product};
+use super::gcc_options::{FOR_LINKER, host_library, joined, matches_any};
+use super::invocation::{Invocation, Product, WITH_VALUE};
 
-/// The header's first line. One line for each dependency follows, then an empty one.
-const MAGIC: &str = "!<manyhands shared library>\n";
+const OBJECTS: [&[u8]; 3] = [b"\0asm", b"BC\xc0\xde", b"\x7fELF"];
+const ARCHIVE: &[u8] = b"!<arch>";
+/// Such an archive has only the paths of its members, so it cannot be copied.
+const THIN_ARCHIVE: &[u8] = b"!<thin>";
+
+const WHOLE: &str = "--whole-archive";
+const NOT_WHOLE: &str = "--no-whole-archive";
 
 /// The link of a shared library.
 #[derive(Debug)]
 pub struct Link {
     /// The library's path.
     pub output: PathBuf,
-    /// The arguments that link its object, except for `-o`.
-    pub arguments: Vec<OsString>,
-    /// The text that precedes that object.
-    pub header: String,
+    /// The compiler's arguments for each source file among the inputs.
+    pub compilations: Vec<Vec<OsString>>,
+    entries: Vec<Entry<PathBuf>>,
 }
 
 impl Link {
-    /// Returns `None` unless `args` link a shared library.
+    /// Returns `None` unless `args` link a shared library. Its compilations write to `scratch`.
     ///
     /// # Errors
     /// If the working folder is unknown.
-    pub fn parse(language: Language, args: &[OsString]) -> io::Result<Option<Self>> {
+    pub fn parse(
+        language: Language,
+        args: &[OsString],
+        scratch: &Path,
+    ) -> io::Result<Option<Self>> {
         if Invocation::parse(&texts(args)).product != Product::Shared {
             return Ok(None);
         }
-        let output = output(args).unwrap_or_else(|| "a.out".into());
-        let (mut arguments, mut needed) = (Vec::new(), Vec::new());
-        for argument in joined(args) {
-            let text = argument.to_str().unwrap_or_default();
-            if let Some(folder) = text.strip_prefix("-L").filter(|it| !it.is_empty()) {
-                needed.push(format!("-L{}", path::absolute(folder)?.display()));
-            } else if text.starts_with("-l") {
-                needed.push(text.to_owned());
-            } else if Path::new(text) != output && is_library(Path::new(text)) {
-                needed.push(path::absolute(text)?.display().to_string());
-            } else if !matches_any("-shared --shared -s", text) {
-                arguments.push(argument);
+        let (mut options, mut sources, mut entries) = (Vec::new(), Vec::new(), Vec::new());
+        let (mut rest, mut is_whole) = (joined(args).into_iter(), false);
+        while let Some(argument) = rest.next() {
+            let (text, path) = (&*argument.to_string_lossy(), Path::new(&argument));
+            let mut add = |input, is_whole| entries.push(Entry { input, is_whole });
+            if let Some(list) = text.strip_prefix(FOR_LINKER) {
+                let last = list.rsplit(',').find(|it| [WHOLE, NOT_WHOLE].contains(it));
+                is_whole = last.map_or(is_whole, |it| it == WHOLE);
+            } else if WITH_VALUE.contains(&text) {
+                options.extend([argument.clone()].into_iter().chain(rest.next()));
+            } else if let Some(folder) = text.strip_prefix("-L") {
+                add(Input::Argument(format!("-L{}", path::absolute(folder)?.display())), false);
+            } else if text.starts_with("-l") || host_library(text).is_some() {
+                add(Input::Argument(text.to_owned()), is_whole);
+            } else if text.starts_with('-') && text != "-" {
+                options.extend((!matches_any("-shared --shared", text)).then(|| argument.clone()));
+            } else if starts_with(path, &[MAGIC.as_bytes(), THIN_ARCHIVE]) {
+                add(Input::Argument(path::absolute(path)?.display().to_string()), is_whole);
+            } else if starts_with(path, &[ARCHIVE]) {
+                add(Input::File(path.into()), is_whole);
+            } else if starts_with(path, &OBJECTS) {
+                add(Input::File(path.into()), true);
+            } else {
+                let object = scratch.join(format!("{}.o", sources.len()));
+                add(Input::File(object.clone()), true);
+                sources.push(vec![argument.clone(), "-c".into(), "-o".into(), object.into()]);
             }
         }
-        needed.extend((language == Language::Cxx).then(|| "-lstdc++".to_owned()));
-        arguments.extend(["-r", "-Wl,--no-gc-sections"].map(OsString::from));
-        let lines = needed.iter().filter(|it| !it.contains('\n')).flat_map(|it| [it, "\n"]);
-        let header = [MAGIC].into_iter().chain(lines).chain(["\n"]).collect();
-        Ok(Some(Self { output, arguments, header }))
+        if language == Language::Cxx {
+            entries.push(Entry { input: Input::Argument("-lstdc++".into()), is_whole: false });
+        }
+        options.push("-Qunused-arguments".into());
+        let compilations = sources.iter().map(|it| [&options[..], it].concat()).collect();
+        Ok(Some(Self {
+            output: output(args).unwrap_or_else(|| "a.out".into()),
+            compilations,
+            entries,
+        }))
+    }
+
+    /// The library's contents, once the compilations have run.
+    ///
+    /// # Errors
+    /// If an input cannot be read.
+    pub fn bundle(&self) -> io::Result<Vec<u8>> {
+        bundle::write(&self.entries)
     }
 }
 
-fn is_library(path: &Path) -> bool {
-    let mut start = [0; MAGIC.len()];
+fn starts_with(path: &Path, prefixes: &[&[u8]]) -> bool {
+    let mut start = Vec::new();
     // Opening a pipe would consume it.
     path.is_file()
-        && File::open(path).and_then(|mut it| it.read_exact(&mut start)).is_ok()
-        && start == MAGIC.as_bytes()
-}
-
-/// The library that `argument` names, unless the linker would find an archive first.
-fn find(argument: &str, folders: &[PathBuf]) -> Option<PathBuf> {
-    let Some(name) = argument.strip_prefix("-l") else {
-        return Some(PathBuf::from(argument)).filter(|it| is_library(it));
-    };
-    let names = match name.strip_prefix(':') {
-        Some(file) => vec![file.to_owned()],
-        None => vec![format!("lib{name}.so"), format!("lib{name}.a")],
-    };
-    let paths = folders.iter().flat_map(|folder| names.iter().map(|it| folder.join(it)));
-    let is_archive = |path: &Path| path.extension().is_some_and(|it| it == "a") && path.is_file();
-    paths.take_while(|it| !is_archive(it)).find(|it| is_library(it))
-}
-
-/// Splits a library into its dependencies and its object.
-#[must_use]
-pub fn parse(library: &[u8]) -> Option<(Vec<OsString>, &[u8])> {
-    let end = memchr::memmem::find(library, b"\n\n")?;
-    let lines = str::from_utf8(&library[..end]).ok()?.lines().skip(1);
-    Some((lines.map(OsString::from).collect(), &library[end + 2..]))
+        && File::open(path)
+            .and_then(|it| it.take(MAGIC.len() as u64).read_to_end(&mut start))
+            .is_ok()
+        && prefixes.iter().any(|it| start.starts_with(it))
 }
 
 /// Replaces the libraries in the arguments of a program's link with their dependencies and their
 /// objects, which are written to `scratch`.
 ///
 /// # Errors
-/// If a library is truncated, or its object cannot be written.
+/// If a library is truncated, or its objects cannot be written.
 pub fn resolve(args: &[OsString], scratch: &Path) -> io::Result<Vec<OsString>> {
-    let folders_in = |args: &[OsString]| -> Vec<PathBuf> {
-        args.iter().filter_map(|it| Some(it.to_str()?.strip_prefix("-L")?.into())).collect()
-    };
-    let mut pending = VecDeque::from(joined(args));
-    let mut folders = folders_in(pending.make_contiguous());
-    let (mut resolved, mut seen) = (Vec::new(), BTreeSet::new());
-    while let Some(argument) = pending.pop_front() {
-        let is_output = resolved.last().is_some_and(|it| it == "-o");
-        let Some(path) = argument.to_str().filter(|_| !is_output).and_then(|it| find(it, &folders))
-        else {
-            resolved.push(argument);
-            continue;
+    let joined = joined(args);
+    let mut resolver = Resolver { scratch: scratch.into(), ..Resolver::default() };
+    resolver.folders.extend(joined.iter().filter_map(|it| folder(it.to_str()?)));
+    let mut own = Vec::new();
+    // Linux runs the constructors of the last library first.
+    for (index, argument) in joined.iter().enumerate().rev() {
+        let is_output = joined[..index].last().is_some_and(|it| it == "-o");
+        match argument.to_str().filter(|_| !is_output).and_then(|it| resolver.find(it)) {
+            Some(library) => resolver.load(&library)?,
+            None => own.push(argument.clone()),
+        }
+    }
+    if own.len() == joined.len() {
+        return Ok(args.to_vec());
+    }
+    own.reverse();
+    let [start, end] = [WHOLE, NOT_WHOLE].map(|it| vec![format!("{FOR_LINKER}{it}").into()]);
+    Ok([start, resolver.whole, end, own, resolver.searched].concat())
+}
+
+fn folder(argument: &str) -> Option<PathBuf> {
+    argument.strip_prefix("-L").map(PathBuf::from)
+}
+
+#[derive(Default)]
+struct Resolver {
+    scratch: PathBuf,
+    folders: Vec<PathBuf>,
+    /// The digests of the libraries and the objects that are loaded.
+    seen: BTreeSet<[u8; 32]>,
+    /// The inputs that are linked completely, in the order of their constructors.
+    whole: Vec<OsString>,
+    /// The other libraries, and their folders.
+    searched: Vec<OsString>,
+}
+
+impl Resolver {
+    /// The library that `argument` names, unless the linker would find an archive first.
+    fn find(&self, argument: &str) -> Option<PathBuf> {
+        let is_library = |path: &PathBuf| starts_with(path, &[MAGIC.as_bytes()]);
+        let Some(name) = argument.strip_prefix("-l") else {
+            return Some(argument.into()).filter(is_library);
         };
-        let library = fs::read(&path)?;
-        if !seen.insert(*blake3::hash(&library).as_bytes()) {
-            continue;
+        let names = match name.strip_prefix(':') {
+            Some(file) => vec![file.to_owned()],
+            None => vec![format!("lib{name}.so"), format!("lib{name}.a")],
+        };
+        let paths = self.folders.iter().flat_map(|folder| names.iter().map(|it| folder.join(it)));
+        let is_archive = |path: &Path| path.extension() == Some("a".as_ref()) && path.is_file();
+        paths.take_while(|it| !is_archive(it)).find(is_library)
+    }
+
+    fn is_new(&mut self, bytes: &[u8]) -> bool {
+        self.seen.insert(blake3::hash(bytes).into())
+    }
+
+    /// Adds the library at `path`, after the libraries that it needs.
+    fn load(&mut self, path: &Path) -> io::Result<()> {
+        let library = fs::read(path)?;
+        if !self.is_new(&library) {
+            return Ok(());
         }
         let truncated = || io::Error::other(format!("{} is truncated", path.display()));
-        let (needed, object) = parse(&library).ok_or_else(truncated)?;
-        let name = path.file_name().unwrap_or_default().display();
-        let copy = scratch.join(format!("{}-{name}.o", seen.len()));
-        fs::write(&copy, object)?;
-        // Like `--as-needed`, this links the object only if the program uses it.
-        resolved.extend(["-Wl,--start-lib".into(), copy.into(), "-Wl,--end-lib".into()]);
-        folders.extend(folders_in(&needed));
-        pending.extend(needed);
+        let (mut whole, mut needed) = (Vec::new(), Vec::new());
+        for Entry { input, is_whole } in parse(&library).ok_or_else(truncated)? {
+            match input {
+                Input::Argument(argument) => {
+                    self.folders.extend(folder(&argument));
+                    needed.push((argument, is_whole));
+                }
+                Input::File(bytes) if is_whole && !self.is_new(bytes) => {}
+                Input::File(bytes) => {
+                    let name = path.file_name().unwrap_or_default().display();
+                    let copy = self
+                        .scratch
+                        .join(format!("{name}-{}.o", &blake3::hash(bytes).to_hex()[..16]));
+                    fs::write(&copy, bytes)?;
+                    if is_whole { &mut whole } else { &mut self.searched }.push(copy.into());
+                }
+            }
+        }
+        let position = self.searched.len();
+        for (argument, is_whole) in needed.into_iter().rev() {
+            match self.find(&argument) {
+                Some(library) => self.load(&library)?,
+                None if is_whole => whole.push(argument.into()),
+                None => self.searched.insert(position, argument.into()),
+            }
+        }
+        self.whole.append(&mut whole);
+        Ok(())
     }
-    Ok(if seen.is_empty() { args.to_vec() } else { resolved })
 }

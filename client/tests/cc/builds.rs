@@ -115,6 +115,36 @@ pub(crate) fn own_shared_libraries_are_linked_statically() -> Result<(), String>
     Ok(())
 }
 
+pub(crate) fn shared_libraries_keep_archives_and_constructor_order() -> Result<(), String> {
+    let folder = Folder::new()?;
+    folder.needs("g++")?;
+    folder.write(
+        "part.cc",
+        r#"extern "C" int puts(const char *);
+        extern thread_local int calls;
+        static int start() try { throw NAME; } catch (const char *name) { return puts(name); }
+        static int started = start() + calls++;"#,
+    );
+    folder.write("main.cc", "thread_local int calls;\nint main() { return calls; }");
+    let build = r#"rm -f *.a *.so
+        for n in base first second whole thin unused own; do
+            g++ -fPIC -DNAME=\"$n\" -c part.cc -o $n.o
+        done
+        ar rc whole.a whole.o; ar rcT thin.a thin.o; ar rc unused.a unused.o
+        link="g++ -Wl,--no-as-needed,-rpath,. -L."
+        $link -shared base.o -o libbase.so
+        $link -shared first.o -lbase unused.a -o libfirst.so
+        $link -shared second.o -lbase -Wl,--whole-archive whole.a thin.a \
+            -Wl,--no-whole-archive -o libsecond.so
+        rm whole.a unused.a
+        $link main.cc own.o -lfirst -lsecond"#;
+    folder.write("build.sh", build);
+    let (code, grid) = folder.shell("$M cc --run sh -e build.sh; $M cc-run a.out");
+    assert_eq!((code, grid.as_str()), (6, "base\nsecond\nwhole\nthin\nfirst\nown\n"));
+    assert_eq!(folder.shell("sh -e build.sh; ./a.out"), (code, grid));
+    Ok(())
+}
+
 pub(crate) fn cmake_project_with_own_compiler_and_shared_library_builds() -> Result<(), String> {
     let folder = Folder::new()?;
     folder.needs("cmake make")?;
@@ -249,6 +279,12 @@ pub(crate) fn legacy_code_that_gcc_accepts_compiles() -> Result<(), String> {
         int main() { return sizeof("on "__DATE__" "__TIME__) + sizeof(BUILT); }"#,
     );
     folder.expect("$M c++ date.cc; $M cc-run a.out", 24 + 12, "");
+    folder.write(
+        "jump.cc",
+        "#include <csetjmp>
+        int main() { jmp_buf at; try { throw 1; } catch (int) { setjmp(at); } }",
+    );
+    folder.expect("! $M c++ jump.cc", 0, "move it into a function of its own");
     folder.write("order.c", r#"struct __attribute__((scalar_storage_order("big-endian"))) s {};"#);
     folder.expect("$M cc -w -c order.c", 1, "wrong byte order");
     Ok(())

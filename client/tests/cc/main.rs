@@ -59,6 +59,7 @@ fn main() -> ExitCode {
         builds::calls_without_a_prototype_are_adapted_across_files,
         builds::meson_probes_find_the_platform,
         builds::own_shared_libraries_are_linked_statically,
+        builds::shared_libraries_keep_archives_and_constructor_order,
         builds::cmake_project_with_own_compiler_and_shared_library_builds,
         code_that_assumes_a_64_bit_long_is_fixed_or_reported,
         stale_native_objects_are_reported,
@@ -291,7 +292,9 @@ fn fortran_program_shares_common_blocks() -> Result<(), String> {
     folder.manyhands("f77 -Wl,--fatal-warnings main.f fill.o -o program");
     folder.manyhands("f77 -shared fill.o -o libfill.so");
     folder.manyhands("f77 main.f -L. -lfill -o shared");
-    for program in ["program", "shared"] {
+    folder.manyhands("cc -r fill.o -o partial.o");
+    folder.manyhands("f77 main.f partial.o -o partial");
+    for program in ["program", "shared", "partial"] {
         let printed = folder.manyhands(&format!("cc-run {program} last"));
         assert_eq!(printed, "last! 42  7 1.414  9000000000000\n");
     }

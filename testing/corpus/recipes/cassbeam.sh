@@ -8,3 +8,5 @@ job='args = ["vla-1500MHz.in", "out=beam"]
 outputs = ["beam.*"]'
 # It prints the addresses of its structures.
 compare=(--mask 0x)
+limit='two pixels differ by 1, from rounding'
+reported='1 byte differs'

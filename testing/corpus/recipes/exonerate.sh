@@ -16,3 +16,5 @@ input() {
 }
 job='args = ["--model", "protein2genome", "--score", "40", "proteins.fa", "dna.fa"]'
 compare=(--ignore 'Command line:' --ignore Hostname:)
+limit='the order of its results differs, as between native runs'
+reported='a second native run also differs'

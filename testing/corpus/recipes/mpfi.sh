@@ -1,3 +1,7 @@
 # shellcheck shell=bash disable=SC2034,SC2154
 packages='automake libtool' needs=mpfr4
-build() { autoreconf -fi && ./configure --prefix="$prefix" && make -C src install; }
+build() {
+    # The release lacks this file, whose function Sollya does not use.
+    touch src/div_ext.c
+    autoreconf -fi && ./configure --prefix="$prefix" && make -C src install
+}

@@ -17,3 +17,5 @@ job='args = ["simulate", "-S", "1", "-t", "1", "-l", "75", "-B", "HG00513.PE76.m
 outputs = ["reads*.fq"]'
 compare=(--ignore 'Compile Date' --ignore 'Current time' --ignore 'Command line'
     --ignore elapsed)
+limit='fails: its OpenMP threads wait for each other'
+reported='in sem_wait'

@@ -137,24 +137,24 @@ fn compile(language: Language, args: &[OsString]) -> Result<ExitCode, Failure> {
 fn with_shared_libraries(
     language: Language,
     args: &[OsString],
-    compile: impl FnOnce(&[OsString]) -> Result<ExitCode, Failure>,
+    compile: impl Fn(&[OsString]) -> Result<ExitCode, Failure>,
 ) -> Result<ExitCode, Failure> {
     let (args, scratch) = (&response_file::expanded(args), tempfile::tempdir()?);
-    let Some(mut link) = Link::parse(language, args)? else {
+    let Some(link) = Link::parse(language, args, scratch.path())? else {
         return match module(args) {
             Some(_) => compile(&shared_library::resolve(args, scratch.path())?),
             None => compile(args),
         };
     };
-    let object = scratch.path().join("library.o");
-    link.arguments.extend(["-o".into(), object.clone().into()]);
-    let code = compile(&link.arguments)?;
-    if code == ExitCode::SUCCESS {
-        let library = [link.header.into_bytes(), fs::read(&object)?].concat();
-        output::replace(&link.output, &library, &object)
-            .map_err(|error| download::cannot_write(&link.output, error))?;
+    for arguments in &link.compilations {
+        let code = compile(arguments)?;
+        if code != ExitCode::SUCCESS {
+            return Ok(code);
+        }
     }
-    Ok(code)
+    output::replace(&link.output, &link.bundle()?, &env::current_exe()?)
+        .map_err(|error| download::cannot_write(&link.output, error))?;
+    Ok(ExitCode::SUCCESS)
 }
 
 fn compile_c(language: Language, args: &[OsString]) -> Result<ExitCode, Failure> {

@@ -100,6 +100,10 @@ port_musl() {
     # `nftw` leaks a descriptor if its callback ends the walk at a directory.
     sed -i -e '/if (!(flags & FTW_DEPTH)/ { n' \
         -e 's/return r;/{ if (type == FTW_D \&\& fd_limit) close(dfd); & }/ }' src/misc/nftw.c
+    # Regular expressions get glibc's limit, `{,n}`, back references and escapes.
+    sed -i 's/^\(#define RE_DUP_MAX\) .*/\1 32767/' include/limits.h
+    sed -i -e "s/^\tif (\*s == ',')$/& min = MAX(min, 0),/; s/!ere && \((unsigned)\*s-'1'\)/\1/" \
+        -e "s/{'[tnrfaedD]', \"[^\"]*\"},//g; /^\t\tcase 'x':/,/^\t\t\tbreak;/d" src/regex/regcomp.c
 
     # Leave out what needs a kernel's threads, an ELF loader or another allocator.
     mkdir -p kept
@@ -216,6 +220,9 @@ configure_libstdcxx() {
         gcc/libstdc++-v3/src/c++11/Makefile.in
     # Clang wants this attribute on the first declaration, or not at all.
     sed -i '/\[\[__noreturn__/d' gcc/libstdc++-v3/src/c++11/assert_fail.cc
+    # GCC computes these logarithms when it compiles, but clang only those of a double.
+    sed -i 's/std::log(__r) . std::log(2.0L)/__builtin_log2(double(__r))/' \
+        gcc/libstdc++-v3/include/bits/random.tcc
     rm -rf cxx && mkdir -p cxx/{libgcc,libstdc++-v3}
     cp gcc/libgcc/gthr-posix.h cxx/libgcc/gthr-default.h
     cd cxx/libstdc++-v3

@@ -63,7 +63,7 @@ pub(super) fn is_dropped(option: &str) -> bool {
 }
 
 /// The name of a library in a host folder, such as `z` for `/usr/lib/libz.a`.
-pub(super) fn host_library(path: &str) -> Option<&str> {
+pub(crate) fn host_library(path: &str) -> Option<&str> {
     let (folder, file) = path.rsplit_once('/')?;
     let stem = file.strip_suffix(".a").or_else(|| file.strip_suffix(".so"))?;
     stem.strip_prefix("lib").filter(|_| matches_any(HOST_FOLDERS, folder))

@@ -5,7 +5,7 @@ use std::ffi::OsString;
 use super::matches_any;
 
 /// Prefix of a comma-separated list of linker options.
-pub(super) const FOR_LINKER: &str = "-Wl,";
+pub(crate) const FOR_LINKER: &str = "-Wl,";
 
 /// Options of ELF linkers that wasm-ld does not support or need, without their dashes.
 const ELF: &str = "\

@@ -56,16 +56,3 @@ OURS long double complex csqrtl(long double complex z) {
     long double smaller = fabsl(y) / (2 * larger);
     return x >= 0 ? CMPLXL(larger, copysignl(smaller, y)) : CMPLXL(smaller, copysignl(larger, y));
 }
-
-/* musl's version reduces the real part by a value of pi that has a float's precision. */
-OURS long double complex catanl(long double complex z) {
-    if (!is_finite(z)) return catan(narrow(z));
-    long double x = creall(z), y = fabsl(cimagl(z));
-    if (fabsl(x) > 0x1p60L || y > 0x1p60L) {
-        long double modulus = hypotl(x, y);
-        return CMPLXL(copysignl(M_PI_2l, x), cimagl(z) / modulus / modulus);
-    }
-    long double real = atan2l(2 * x, (1 - y) * (1 + y) - x * x) / 2;
-    long double imaginary = log1pl(4 * y / (x * x + (1 - y) * (1 - y))) / 4;
-    return CMPLXL(real, copysignl(imaginary, cimagl(z)));
-}

@@ -60,6 +60,11 @@ void manyhands_omp_blocked(const char *construct) {
                       construct);
 }
 
+/* For the thread scheduler, which does not know the other threads of a team. */
+void manyhands_omp_report_deadlock(const char *call) {
+    if (manyhands_omp->team->active_level > 0) manyhands_omp_blocked(call);
+}
+
 /* A call through a pointer must have exactly the arguments of the function, so each count needs
  * its own call. ARGUMENTS_n(i) is n of them from index i, and CALLS_n(i) the cases from i on. */
 #define ARGUMENTS_1(i) , arguments[i]

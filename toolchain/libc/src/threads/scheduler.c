@@ -87,8 +87,12 @@ static struct thread *first_ready(int64_t *deadline) {
     return NULL;
 }
 
+/* Defined in OpenMP programs. */
+void manyhands_omp_report_deadlock(const char *call) __attribute__((__weak__));
+
 static _Noreturn void report_deadlock(void) {
     const char *call = threads.current->wait.call;
+    if (manyhands_omp_report_deadlock != NULL) manyhands_omp_report_deadlock(call);
     if (threads.current != &threads.main) {
         manyhands_give_up("deadlock: during exception unwinding, a destructor cannot wait for the "
                           "main thread or another unwinding thread; it is blocked in ", call);

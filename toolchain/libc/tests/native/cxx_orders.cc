@@ -36,6 +36,12 @@ static void random_numbers() {
     draw("poisson", std::poisson_distribution<>(40));
     draw("binomial", std::binomial_distribution<>(100, 0.3));
     draw("geometric", std::geometric_distribution<>(0.1));
+    std::ranlux24 narrow;
+    std::ranlux48 middle;
+    std::mt19937_64 wide;
+    std::cout << std::generate_canonical<float, 24>(narrow) << ' '
+              << std::generate_canonical<double, 53>(middle) << ' '
+              << std::generate_canonical<double, 53>(wide) << '\n';
     std::vector<int> numbers(12), sample;
     std::iota(numbers.begin(), numbers.end(), 0);
     std::shuffle(numbers.begin(), numbers.end(), std::mt19937_64(1));
