@@ -211,10 +211,11 @@ pub(crate) fn build_tools_get_inputs_and_keep_outputs() -> Result<(), String> {
             mkdir("made", 0777);
             fputc(fgetc(fopen(arguments[1], "r")), fopen("made/file", "w"));
             putchar(getchar());
-            return 3;
+            return fgetc(fopen("settings", "r")) - '0';
         }"#,
     );
     folder.write("named", "a");
+    folder.write("settings", "3");
     folder.write("redirected", "b");
     let script = "MANYHANDS_CC_TRIAL=1 $M cc tool.c -o tool
         ./tool named <redirected || echo $? $(cat made/file)";

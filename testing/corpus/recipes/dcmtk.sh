@@ -4,7 +4,12 @@ packages='dcmtk cmake' native=/usr/bin/dcm2pnm
 binary=build/bin/dcm2pnm libraries=zlib
 build() {
     cmake -B build -DDCMTK_MODULES='ofstd;oflog;dcmdata;dcmimgle;dcmimage' \
-        -DDCMTK_DEFAULT_DICT=builtin -DDCMTK_WITH_{TIFF,PNG,XML,OPENSSL,ICONV,ICU}=OFF
+        -DDCMTK_DEFAULT_DICT=builtin -DDCMTK_WITH_{TIFF,PNG,XML,OPENSSL,ICONV,ICU}=OFF \
+        -DDCMTK_NO_TRY_RUN=ON -DDCMTK_FIXED_ICONV_CONVERSION_FLAGS=AbortTranscodingOnIllegalSequence \
+        -DDCMTK_ICONV_FLAGS_ANALYZED=ON -DDCMTK_STDLIBC_ICONV_HAS_DEFAULT_ENCODING=OFF
+    # Its cross builds need a description of the number types, which are those of the host.
+    "$CXX_FOR_BUILD" -I{build/config/include,ofstd/include,ofstd/libsrc} config/tests/arith.cc
+    ./a.out build/config/include/dcmtk/config/arith.h
     make -C build dcm2pnm
 }
 input() {

@@ -76,7 +76,7 @@ pub(super) fn run_trial(arguments: &[OsString]) -> Result<ExitCode, Failure> {
     let sandbox = Sandbox::new(None).map_err(Failure::failed)?;
     let program = sandbox.load(&prepared.digest, || Ok(prepared.bytes));
     let program = program.map_err(Failure::failed)?;
-    let mut unit = unit(arguments)?;
+    let mut unit = unit(arguments, module)?;
     let report = run(&program, unit.clone(), Control::default());
     io::stderr().write_all(report.log.as_bytes())?;
     match report.outcome {
@@ -101,10 +101,14 @@ pub(super) fn run_trial(arguments: &[OsString]) -> Result<ExitCode, Failure> {
     }
 }
 
-/// A unit whose inputs are the files below the working folder that the arguments specify.
-fn unit(arguments: &[OsString]) -> io::Result<Unit> {
+/// A unit whose inputs are the files below the working folder that the arguments or the module's
+/// strings specify.
+fn unit(arguments: &[OsString], module: &[u8]) -> io::Result<Unit> {
     let args: Vec<String> = arguments.iter().map(|it| it.to_string_lossy().into_owned()).collect();
-    let names = args.iter().skip(1).map(|it| it.trim_start_matches("./"));
+    let strings = module.split(|byte| *byte == 0).flat_map(str::from_utf8);
+    let strings = strings.filter(|it| it.len() > 1 && !it.contains(char::is_control));
+    let names = args.iter().skip(1).map(String::as_str).chain(strings);
+    let names = names.map(|it| it.trim_start_matches("./"));
     let is_below = |name: &&str| {
         let path = Path::new(name);
         path.components().all(|it| matches!(it, Component::Normal(_))) && path.is_file()
