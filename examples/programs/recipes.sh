@@ -15,6 +15,7 @@ all_programs() { (cd "$recipes" && grep -l '^binary=' -- *.sh | sed 's/\.sh$//')
 load() {
     name=$1 about='' binary='' native='' packages='' libraries='' needs='' patched='' job=''
     differs='' limit='' reported='' compare=()
+    verify() { :; }
     . "$recipes/$name.sh"
 }
 

@@ -16,7 +16,8 @@ export MAKEFLAGS=${MAKEFLAGS:--j$(nproc)}
 
 compare_with_native() (
     write_job && cd "$work/$name" && rm -rf runs || return
-    "$manyhands" check job.toml --native "$native" --keep runs "${compare[@]}" >check.log 2>&1
+    "$manyhands" check job.toml --native "$native" --keep runs "${compare[@]}" >check.log 2>&1 &&
+        (cd runs/unit-0 && verify) >>check.log 2>&1
 )
 
 [ $# -gt 0 ] || set -- $(all_programs)

@@ -3,6 +3,8 @@ about='affine registration of 3D images'
 packages='cmtk cmake' native=/usr/lib/cmtk/bin/registration
 binary=build/bin/registration libraries=zlib
 build() {
+    # Its build compiles these files even without DICOM support, and the program does not use them.
+    truncate -s 0 libs/IO/cmtkImage{File,Stack}DICOM.cxx
     cmake -B build -DCMAKE_CXX_STANDARD=11 -DBUILD_TESTING=OFF -DCMTK_BUILD_MXML=ON \
         -DCMTK_USE_{DCMTK,FFTW,BZIP2,LZMA}=OFF
     make -C build registration

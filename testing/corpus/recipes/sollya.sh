@@ -5,7 +5,7 @@ binary=sollya needs='fplll libxml2 mpfi'
 build() {
     ACLOCAL_PATH=/usr/share/gnulib/m4 autoreconf -fi
     ./configure --with-xml2-config="$prefix/bin/xml2-config"
-    make SUBDIRS=
+    make SUBDIRS= man_MANS=
 }
 input() {
     echo 'f = log(1 + exp(x)); domain = [-1; 1];
