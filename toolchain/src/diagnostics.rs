@@ -53,6 +53,9 @@ pub struct Findings {
     pub remedies: BTreeSet<String>,
     /// Whether `main` takes a third parameter.
     pub has_main_with_environment: bool,
+    /// Options with which clang accepts the source as GCC does.
+    #[doc(hidden)]
+    pub options: BTreeSet<&'static str>,
     /// The source files that need `separate_macros`.
     #[doc(hidden)]
     pub files_with_macro_suffix: BTreeSet<String>,
@@ -97,6 +100,7 @@ impl Findings {
                 self.remedies.insert(ASSEMBLY.to_owned());
             }
             self.remedies.extend(remedy(message));
+            self.options.extend(is_in_template(message).then_some("-fdelayed-template-parsing"));
             self.is_in_suffix_error = literal_suffix::is_error(message);
         } else if let Some(message) = line.strip_prefix("LLVM ERROR: ") {
             self.remedies.extend(remedy(message));
@@ -138,6 +142,12 @@ fn position(origin: &str) -> Option<(&str, usize, usize)> {
     let (rest, column) = origin.rsplit_once(':')?;
     let (file, line) = rest.rsplit_once(':')?;
     Some((file, line.parse().ok()?, column.parse().ok()?))
+}
+
+/// Whether an error may be in a template that is never instantiated, where GCC does not see it.
+fn is_in_template(message: &str) -> bool {
+    message.starts_with("no member named") && message.contains('<')
+        || message.starts_with("cannot assign to non-static data member")
 }
 
 fn is_about_assembly(origin: &str, message: &str) -> bool {

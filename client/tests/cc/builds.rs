@@ -266,6 +266,11 @@ pub(crate) fn legacy_code_that_gcc_accepts_compiles() -> Result<(), String> {
     );
     folder.manyhands("c++ -fpermissive -Wall -Werror -Wlogical-op old.cc -o old");
     assert_eq!(folder.manyhands("cc-run old"), "41");
+    Ok(())
+}
+
+pub(crate) fn code_that_clang_rejects_is_corrected_or_explained() -> Result<(), String> {
+    let folder = Folder::new()?;
     folder.write(
         "base.h",
         "template <class T> struct Base { int one(T) { return 1; } };
@@ -273,6 +278,18 @@ pub(crate) fn legacy_code_that_gcc_accepts_compiles() -> Result<(), String> {
     );
     folder.write("sum.cc", "#include \"base.h\"\nint main() { return Sum<int>().two(0); }");
     folder.expect("$M c++ -fpermissive sum.cc; $M cc-run a.out", 2, "");
+    for unused in ["length = other.length", "other.misspelled()"] {
+        let source = format!(
+            "#include <string>
+            template <class T> struct Text {{
+                const int length = 3;
+                void copy(const Text &other) {{ {unused}; }}
+            }};
+            int main() {{ return Text<std::string>().length; }}"
+        );
+        folder.write("unused.cc", &source);
+        folder.expect("$M c++ unused.cc; $M cc-run a.out", 3, "");
+    }
     folder.write("built.h", "#define BUILT \"at \"__TIME__\n");
     folder.write(
         "date.cc",

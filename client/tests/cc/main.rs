@@ -56,6 +56,7 @@ fn main() -> ExitCode {
         installed_wasm_opt_is_not_run,
         build_tools_get_inputs_and_keep_outputs,
         legacy_code_that_gcc_accepts_compiles,
+        builds::code_that_clang_rejects_is_corrected_or_explained,
         builds::calls_without_a_prototype_are_adapted_across_files,
         builds::meson_probes_find_the_platform,
         builds::own_shared_libraries_are_linked_statically,

@@ -6,3 +6,4 @@ build() { cmake -DBUILD_STATIC=ON . && make bppphysamp; }
 input() { cp "$1"/examples/LSU/* .; }
 job='args = ["param=PhySamp.bpp"]
 outputs = ["LSU.20.*"]'
+compare=(--ignore 'execution time')

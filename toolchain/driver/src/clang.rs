@@ -213,6 +213,7 @@ fn corrections(findings: &Findings, scratch: &Path) -> io::Result<Vec<OsString>>
         options.extend(["-Xclang", "-remap-file", "-Xclang", &mapping].map(OsString::from));
     }
     options.extend(findings.headers.iter().flat_map(include_options));
+    options.extend(findings.options.iter().map(OsString::from));
     if !findings.prototypes.is_empty() {
         let prototypes: Vec<&str> = findings.prototypes.iter().copied().collect();
         let text = format!("#ifndef __cplusplus\n{}\n#endif\n", prototypes.join("\n"));
