@@ -3,8 +3,8 @@ about='multiple sequence alignment'
 binary=src/Linux/muscle
 needs=hmmer
 build() {
-    # muscle supports only three operating systems, so the build defines one of them.
-    export CPPFLAGS="$CPPFLAGS -Dlinux=1"
+    # muscle expects 32-bit pointers on every processor that it does not know.
+    export CPPFLAGS="$CPPFLAGS -D__x86_64__"
     make -C src CXXFLAGS="$CXXFLAGS -fopenmp"
 }
 input() { cp "$work"/hmmer/native/tutorial/globins45.fa .; }

@@ -9,7 +9,7 @@ use thiserror::Error;
 
 use super::abi::Abi;
 pub use super::exceptions::Exceptions;
-use super::gcc_options::translate_options;
+use super::gcc_options::{matches_any, translate_options};
 use super::invocation::{Invocation, Product};
 use super::{sanitizer, stack};
 
@@ -70,6 +70,9 @@ const DEFINITIONS: [&str; 4] = [
 const OPTIONS_64: [&str; 4] =
     ["-D__linux__=1", "-D__linux=1", "-D__gnu_linux__=1", "-stdlib=libstdc++"];
 
+/// Older spellings, which GCC defines unless it follows a standard strictly.
+const GNU_MACROS: [&str; 2] = ["-Dlinux=1", "-Dunix=1"];
+
 /// Macros that enable wasi-libc's emulations.
 const OPTIONS_32: [&str; 4] = [
     "-D_WASI_EMULATED_SIGNAL",
@@ -125,6 +128,9 @@ pub fn plan(language: Language, args: &[OsString], target: Target<'_>) -> Result
     }
     let (abi, is_sanitized) = (Abi::of(target.triple), texts.contains(&sanitizer::OPTION));
     let mut arguments = platform(language, target);
+    if abi == Abi::Lp64 && !texts.iter().any(|it| matches_any("-ansi -std=c* -std=iso*", it)) {
+        arguments.extend(GNU_MACROS.map(OsString::from));
+    }
     if !invocation.has_opt_level {
         arguments.push("-O2".into());
     }

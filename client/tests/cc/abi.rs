@@ -40,6 +40,14 @@ pub(crate) fn options_of_earlier_builds_keep_working() -> Result<(), String> {
     Ok(())
 }
 
+pub(crate) fn linux_is_a_macro_unless_the_standard_is_strict() -> Result<(), String> {
+    let folder = Folder::new()?;
+    for (option, text) in [("", "1 1"), ("-std=gnu99", "1 1"), ("-std=c99", "linux unix")] {
+        folder.expect(&format!("echo linux unix | $M cc {option} -E -P -"), 0, text);
+    }
+    Ok(())
+}
+
 pub(crate) fn va_list_works_in_every_standard() -> Result<(), String> {
     let folder = Folder::new()?;
     folder.write(

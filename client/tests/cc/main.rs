@@ -30,6 +30,7 @@ fn main() -> ExitCode {
         abi::mixed_objects_are_refused_with_advice,
         abi::m32_applies_to_a_whole_build,
         abi::options_of_earlier_builds_keep_working,
+        abi::linux_is_a_macro_unless_the_standard_is_strict,
         abi::va_list_works_in_every_standard,
         abi::step_program_needs_no_change,
         abi::whole_cxx_library_is_there,
