@@ -60,6 +60,12 @@ static _Alignas(65536) char a[4096], b[4096];
 #define A ((void *)a)
 #define B ((void *)b)
 #define TEXT(text) ((char[64]){text})
+/* A `va_list` with one argument. */
+#ifdef __wasm64__
+#define LIST(value) (void *)(long *[3]){(long[]){value}}
+#else
+#define LIST(value) (long[]){value}
+#endif
 #define WORDS(...) ((char *[]){__VA_ARGS__, NULL})
 
 static void *start(void *argument) { return argument; }

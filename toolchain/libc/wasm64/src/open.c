@@ -6,8 +6,8 @@
 #include "system_calls.h"
 
 static int open_with(int at, const char *path, int flags, va_list rest) {
-    /* On WebAssembly, the list is a null pointer if it is empty. */
-    mode_t mode = rest != NULL ? va_arg(rest, mode_t) : 0666;
+    /* On WebAssembly, an empty list starts with a null pointer. */
+    mode_t mode = *(void **)rest != NULL ? va_arg(rest, mode_t) : 0666;
     long result = manyhands_sys_openat(at, path, flags, mode);
     return result < 0 ? refuse(-result) : result;
 }
