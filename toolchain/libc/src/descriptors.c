@@ -29,8 +29,8 @@ OURS int lockf(int number, int operation, off_t length) {
 OURS int fcntl(int number, int command, ...) {
     va_list rest;
     va_start(rest, command);
-    /* On WebAssembly, the list is a null pointer if the caller has passed no argument. */
-    long argument = rest != NULL ? va_arg(rest, long) : 0;
+    /* On WebAssembly, the list starts with a null pointer if the caller passed no argument. */
+    long argument = *(void **)&rest != NULL ? va_arg(rest, long) : 0;
     va_end(rest);
     return manyhands_fcntl(number, command, argument);
 }
