@@ -1,9 +1,9 @@
 # shellcheck shell=bash disable=SC2034,SC2154
 about='mapping of short reads with gaps'
 packages=segemehl native=/usr/bin/segemehl
-binary=segemehl.x libraries=zlib needs=htslib
+binary=segemehl.x libraries=zlib needs='bzip2 htslib'
 # The Makefile also links ncurses, which the program does not use.
-build() { make segemehl LIB='-lhts -lhtscodecs -lz -lm -lpthread'; }
+build() { make segemehl LIB='-lhts -lhtscodecs -lbz2 -lz -lm -lpthread'; }
 input() {
     awk 'function base() { return substr("ACGT", 1 + int(rand() * 4), 1) }
     BEGIN {
