@@ -52,6 +52,8 @@ impl Link {
         let (mut rest, mut is_whole) = (joined(args).into_iter(), false);
         while let Some(argument) = rest.next() {
             let (text, path) = (&*argument.to_string_lossy(), Path::new(&argument));
+            let start = first_bytes(path);
+            let starts_with = |prefixes: &[&[u8]]| prefixes.iter().any(|it| start.starts_with(it));
             let mut add = |input, is_whole| entries.push(Entry { input, is_whole });
             if let Some(list) = text.strip_prefix(FOR_LINKER) {
                 let last = list.rsplit(',').find(|it| [WHOLE, NOT_WHOLE].contains(it));
@@ -64,11 +66,11 @@ impl Link {
                 add(Input::Argument(text.to_owned()), is_whole);
             } else if text.starts_with('-') && text != "-" {
                 options.extend((!matches_any("-shared --shared", text)).then(|| argument.clone()));
-            } else if starts_with(path, &[MAGIC.as_bytes(), THIN_ARCHIVE]) {
+            } else if starts_with(&[MAGIC.as_bytes(), THIN_ARCHIVE]) {
                 add(Input::Argument(path::absolute(path)?.display().to_string()), is_whole);
-            } else if starts_with(path, &[ARCHIVE]) {
+            } else if starts_with(&[ARCHIVE]) {
                 add(Input::File(path.into()), is_whole);
-            } else if starts_with(path, &OBJECTS) {
+            } else if starts_with(&OBJECTS) {
                 add(Input::File(path.into()), true);
             } else {
                 let object = scratch.join(format!("{}.o", sources.len()));
@@ -97,14 +99,14 @@ impl Link {
     }
 }
 
-fn starts_with(path: &Path, prefixes: &[&[u8]]) -> bool {
+/// Enough of a file to tell its kind. Empty unless `path` is a readable, regular file.
+fn first_bytes(path: &Path) -> Vec<u8> {
     let mut start = Vec::new();
     // Opening a pipe would consume it.
-    path.is_file()
-        && File::open(path)
-            .and_then(|it| it.take(MAGIC.len() as u64).read_to_end(&mut start))
-            .is_ok()
-        && prefixes.iter().any(|it| start.starts_with(it))
+    if path.is_file() {
+        drop(File::open(path).and_then(|it| it.take(MAGIC.len() as u64).read_to_end(&mut start)));
+    }
+    start
 }
 
 /// Replaces the libraries in the arguments of a program's link with their dependencies and their
@@ -152,7 +154,7 @@ struct Resolver {
 impl Resolver {
     /// The library that `argument` names, unless the linker would find an archive first.
     fn find(&self, argument: &str) -> Option<PathBuf> {
-        let is_library = |path: &PathBuf| starts_with(path, &[MAGIC.as_bytes()]);
+        let is_library = |path: &PathBuf| first_bytes(path) == MAGIC.as_bytes();
         let Some(name) = argument.strip_prefix("-l") else {
             return Some(argument.into()).filter(is_library);
         };
@@ -165,14 +167,10 @@ impl Resolver {
         paths.take_while(|it| !is_archive(it)).find(is_library)
     }
 
-    fn is_new(&mut self, bytes: &[u8]) -> bool {
-        self.seen.insert(blake3::hash(bytes).into())
-    }
-
     /// Adds the library at `path`, after the libraries that it needs.
     fn load(&mut self, path: &Path) -> io::Result<()> {
         let library = fs::read(path)?;
-        if !self.is_new(&library) {
+        if !self.seen.insert(blake3::hash(&library).into()) {
             return Ok(());
         }
         let truncated = || io::Error::other(format!("{} is truncated", path.display()));
@@ -183,12 +181,13 @@ impl Resolver {
                     self.folders.extend(folder(&argument));
                     needed.push((argument, is_whole));
                 }
-                Input::File(bytes) if is_whole && !self.is_new(bytes) => {}
                 Input::File(bytes) => {
+                    let digest = blake3::hash(bytes);
+                    if is_whole && !self.seen.insert(digest.into()) {
+                        continue;
+                    }
                     let name = path.file_name().unwrap_or_default().display();
-                    let copy = self
-                        .scratch
-                        .join(format!("{name}-{}.o", &blake3::hash(bytes).to_hex()[..16]));
+                    let copy = self.scratch.join(format!("{name}-{}.o", &digest.to_hex()[..16]));
                     fs::write(&copy, bytes)?;
                     if is_whole { &mut whole } else { &mut self.searched }.push(copy.into());
                 }
