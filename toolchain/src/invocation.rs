@@ -7,8 +7,9 @@ const BEFORE_LINKING: [&str; 9] =
     ["-c", "-S", "-E", "-M", "-MM", "-fsyntax-only", "--precompile", "-emit-ast", "--analyze"];
 
 /// Options whose value is the next argument, which must not be mistaken for an input.
-pub(super) const WITH_VALUE: [&str; 22] = [
+pub(super) const WITH_VALUE: [&str; 23] = [
     "-o",
+    "--output",
     "-I",
     "-L",
     "-D",

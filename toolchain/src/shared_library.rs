@@ -35,19 +35,18 @@ pub struct Link {
     entries: Vec<Entry<PathBuf>>,
 }
 
+/// Whether `args` link a shared library.
+#[must_use]
+pub fn is_link(args: &[OsString]) -> bool {
+    Invocation::parse(&texts(args)).product == Product::Shared
+}
+
 impl Link {
-    /// Returns `None` unless `args` link a shared library. Its compilations write to `scratch`.
+    /// Parses the arguments of such a link. Its compilations write to `scratch`.
     ///
     /// # Errors
     /// If the working folder is unknown.
-    pub fn parse(
-        language: Language,
-        args: &[OsString],
-        scratch: &Path,
-    ) -> io::Result<Option<Self>> {
-        if Invocation::parse(&texts(args)).product != Product::Shared {
-            return Ok(None);
-        }
+    pub fn parse(language: Language, args: &[OsString], scratch: &Path) -> io::Result<Self> {
         let (mut options, mut sources, mut entries) = (Vec::new(), Vec::new(), Vec::new());
         let (mut rest, mut is_whole) = (joined(args).into_iter(), false);
         while let Some(argument) = rest.next() {
@@ -83,11 +82,7 @@ impl Link {
         }
         options.push("-Qunused-arguments".into());
         let compilations = sources.iter().map(|it| [&options[..], it].concat()).collect();
-        Ok(Some(Self {
-            output: output(args).unwrap_or_else(|| "a.out".into()),
-            compilations,
-            entries,
-        }))
+        Ok(Self { output: output(args).unwrap_or_else(|| "a.out".into()), compilations, entries })
     }
 
     /// The library's contents, once the compilations have run.
@@ -121,7 +116,7 @@ pub fn resolve(args: &[OsString], scratch: &Path) -> io::Result<Vec<OsString>> {
     let mut own = Vec::new();
     // Linux runs the constructors of the last library first.
     for (index, argument) in joined.iter().enumerate().rev() {
-        let is_output = joined[..index].last().is_some_and(|it| it == "-o");
+        let is_output = joined[..index].last().is_some_and(|it| it == "-o" || it == "--output");
         match argument.to_str().filter(|_| !is_output).and_then(|it| resolver.find(it)) {
             Some(library) => resolver.load(&library)?,
             None => own.push(argument.clone()),

@@ -280,7 +280,7 @@ impl Check {
                 findings.add(index, &diagnostics, unit.limits.memory_bytes);
             }
             let agreement = sampler.compare(index, &unit, &run).await?;
-            if agreement == Agreement::Different && !findings.has(&[HEAP]) {
+            if agreement == Agreement::Different && !findings.has(HEAP) {
                 findings.add_heap(index, heap_warning(unit.clone(), run.clone()).await?);
             }
         }

@@ -42,8 +42,8 @@ pub(crate) fn options_of_earlier_builds_keep_working() -> Result<(), String> {
 
 pub(crate) fn linux_is_a_macro_unless_the_standard_is_strict() -> Result<(), String> {
     let folder = Folder::new()?;
-    for (option, text) in [("", "1 1"), ("-std=gnu99", "1 1"), ("-std=c99", "linux unix")] {
-        folder.expect(&format!("echo linux unix | $M cc {option} -E -P -"), 0, text);
+    for (option, text) in [("", "[1 1]"), ("-std=gnu99", "[1 1]"), ("-std=c99", "[linux unix]")] {
+        folder.expect(&format!("echo '[linux unix]' | $M cc {option} -E -P -"), 0, text);
     }
     Ok(())
 }
@@ -182,7 +182,7 @@ pub(crate) fn check_warns_if_results_depend_on_the_heap() -> Result<(), String> 
         folder.write("job.toml", &format!("{JOB}args = [{case:?}]"));
         folder.expect("$M check job.toml", 0, text);
     }
-    folder.expect("$M check job.toml --native true", 1, "the warnings above may explain");
+    folder.expect("$M check job.toml --native true", 1, "the warning about the heap may explain");
     Ok(())
 }
 

@@ -139,13 +139,16 @@ fn with_shared_libraries(
     args: &[OsString],
     compile: impl Fn(&[OsString]) -> Result<ExitCode, Failure>,
 ) -> Result<ExitCode, Failure> {
-    let (args, scratch) = (&response_file::expanded(args), tempfile::tempdir()?);
-    let Some(link) = Link::parse(language, args, scratch.path())? else {
-        return match module(args) {
-            Some(_) => compile(&shared_library::resolve(args, scratch.path())?),
-            None => compile(args),
-        };
-    };
+    let args = &response_file::expanded(args);
+    if module(args).is_some() {
+        let scratch = tempfile::tempdir()?;
+        return compile(&shared_library::resolve(args, scratch.path())?);
+    }
+    if !shared_library::is_link(args) {
+        return compile(args);
+    }
+    let scratch = tempfile::tempdir()?;
+    let link = Link::parse(language, args, scratch.path())?;
     for arguments in &link.compilations {
         let code = compile(arguments)?;
         if code != ExitCode::SUCCESS {

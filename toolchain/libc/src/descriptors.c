@@ -29,8 +29,7 @@ OURS int lockf(int number, int operation, off_t length) {
 OURS int fcntl(int number, int command, ...) {
     va_list rest;
     va_start(rest, command);
-    /* On WebAssembly, the list starts with a null pointer if the caller passed no argument. */
-    long argument = *(void **)&rest != NULL ? va_arg(rest, long) : 0;
+    long argument = HAS_ARGUMENTS(rest) ? va_arg(rest, long) : 0;
     va_end(rest);
     return manyhands_fcntl(number, command, argument);
 }

@@ -32,6 +32,9 @@ extern "C" {
 #define LOADS_REAL(name) OURS __typeof__(name) *const manyhands_loads_##name = name
 #endif
 
+/* Whether the caller passed a variadic argument. If not, WebAssembly's list is a null pointer. */
+#define HAS_ARGUMENTS(list) (*(void **)&(list) != NULL)
+
 /* Sets `errno` and returns -1. */
 static inline int refuse(int error) {
     errno = error;

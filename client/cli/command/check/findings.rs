@@ -11,7 +11,7 @@ use serde::Serialize;
 pub(super) const HEAP: &str = "heap";
 const MEMORY: &str = "memory";
 const SANITIZER: &str = "sanitizer";
-pub(super) const STUB: &str = "stub";
+const STUB: &str = "stub";
 
 /// The distinct findings of all units that ran.
 #[derive(Debug, Default, Serialize)]
@@ -72,8 +72,17 @@ impl Findings {
         self.findings.len()
     }
 
-    pub(super) fn has(&self, kinds: &[&str]) -> bool {
-        self.findings.iter().any(|finding| kinds.contains(&finding.kind))
+    pub(super) fn has(&self, kind: &str) -> bool {
+        self.findings.iter().any(|finding| finding.kind == kind)
+    }
+
+    /// Points to a finding that could explain a difference from the native program.
+    pub(super) fn cause_hint(&self) -> Option<&'static str> {
+        let hints = [
+            (STUB, "the unsupported calls in the warnings above may cause the difference"),
+            (HEAP, "the warning about the heap may explain the difference"),
+        ];
+        hints.into_iter().find_map(|(kind, hint)| self.has(kind).then_some(hint))
     }
 
     /// Removes from a log the lines that are shown as findings.
@@ -96,7 +105,7 @@ impl Findings {
         if self.findings_truncated {
             terminal.line(&format!("{} further warnings were not recorded", label("warning")))?;
         }
-        if self.has(&[STUB]) {
+        if self.has(STUB) {
             terminal.note(
                 "hint: with `env = { MANYHANDS_STRICT = \"1\" }`, a unit on the grid fails as soon \
                  as it makes a call that the sandbox does not support",

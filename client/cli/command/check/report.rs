@@ -12,7 +12,7 @@ use manyhands_worker::sandbox::{AppError, Content, Outcome, Output, RunReport};
 use serde::Serialize;
 
 use super::checkpoint::CheckpointRow;
-use super::findings::{Findings, HEAP, STUB};
+use super::findings::Findings;
 use super::hints;
 use super::sample::NativeRow;
 use super::scratch::output_name;
@@ -131,11 +131,11 @@ pub(super) fn verdict(row: &CheckRow) -> Result<(), Failure> {
     if !row.reproducible {
         return Err(Failure::failed("the two runs differ, so hosts would disagree on the result"));
     }
-    let (has_cause, has_unordered_call) =
-        (row.findings.has(&[STUB, HEAP]), !row.argument_order.is_empty());
+    let (cause_hint, has_unordered_call) =
+        (row.findings.cause_hint(), !row.argument_order.is_empty());
     row.native
         .as_ref()
-        .map_or(Ok(()), |it| it.verdict(has_cause, has_unordered_call, collision_hint))
+        .map_or(Ok(()), |it| it.verdict(cause_hint, has_unordered_call, collision_hint))
 }
 
 pub(super) fn row(

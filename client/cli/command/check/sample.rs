@@ -19,7 +19,6 @@ const MEASURABLE: Duration = Duration::from_millis(50);
 const UNREPEATABLE_HINT: &str = "the native program's output varies between runs: it may print \
     times or dates, seed from the clock, or have racing threads. Exclude such text with `--ignore \
     TEXT`, `--mask TEXT` or `--skip NAME`, or give the program a fixed seed and one thread";
-const WARNING_HINT: &str = "the warnings above may explain the difference";
 const SANITIZE_HINT: &str = "build with `manyhands cc --sanitize` to find bad pointers and, with \
     -m32, overflows of `long`. If the differences are harmless, allow them with \
     `--ignore`, `--mask`, `--skip` or `--tolerance`";
@@ -231,11 +230,11 @@ impl NativeRow {
         Self { program, rules, agreement, slowdown, samples }
     }
 
-    /// Fails unless every sample succeeded in both runs, with matching outputs. `has_cause` tells
-    /// whether a finding could explain a difference.
+    /// Fails unless every sample succeeded in both runs, with matching outputs. `cause_hint`
+    /// points to a finding that could explain a difference.
     pub(super) fn verdict(
         &self,
-        has_cause: bool,
+        cause_hint: Option<&str>,
         has_unordered_call: bool,
         collision_hint: Option<&str>,
     ) -> Result<(), Failure> {
@@ -265,9 +264,9 @@ impl NativeRow {
         });
         let hints = [
             is_unrepeatable.then_some(UNREPEATABLE_HINT),
-            has_cause.then_some(WARNING_HINT),
+            cause_hint,
             (has_repeatable_difference && has_unordered_call).then_some(ORDER_HINT),
-            (has_repeatable_difference && !has_cause).then_some(SANITIZE_HINT),
+            (has_repeatable_difference && cause_hint.is_none()).then_some(SANITIZE_HINT),
         ];
         let units: Vec<String> = different().map(|sample| sample.unit.to_string()).collect();
         let (plural, units) = (if units.len() == 1 { "" } else { "s" }, units.join(", "));

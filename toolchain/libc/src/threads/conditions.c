@@ -42,8 +42,7 @@ OURS int pthread_cond_timedwait(pthread_cond_t *restrict condition, pthread_mute
 }
 OURS int pthread_cond_clockwait(pthread_cond_t *restrict condition, pthread_mutex_t *restrict mutex,
                                 clockid_t clock, const struct timespec *restrict abstime) {
-    if (clock != CLOCK_REALTIME && clock != CLOCK_MONOTONIC) return EINVAL;
-    return pthread_cond_timedwait(condition, mutex, abstime);
+    return is_clock(clock) ? pthread_cond_timedwait(condition, mutex, abstime) : EINVAL;
 }
 OURS int pthread_cond_wait(pthread_cond_t *restrict condition, pthread_mutex_t *restrict mutex) {
     return pthread_cond_timedwait(condition, mutex, NULL);

@@ -99,6 +99,11 @@ int64_t manyhands_now(void);
 /* Saturates, because programs pass the largest time to mean "forever". NULL gives NEVER. */
 int64_t manyhands_nanoseconds(const struct timespec *time);
 
+/* The clocks of deadlines, which all show the same time. */
+static inline bool is_clock(clockid_t clock) {
+    return clock == CLOCK_REALTIME || clock == CLOCK_MONOTONIC;
+}
+
 static inline bool is_valid_time(const struct timespec *time) {
     return time == NULL || (time->tv_nsec >= 0 && time->tv_nsec < SECOND);
 }

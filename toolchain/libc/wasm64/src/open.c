@@ -5,9 +5,8 @@
 #include "ours.h"
 #include "system_calls.h"
 
-static int open_with(int at, const char *path, int flags, va_list rest) {
-    /* On WebAssembly, an empty list starts with a null pointer. */
-    mode_t mode = *(void **)rest != NULL ? va_arg(rest, mode_t) : 0666;
+static int open_with(int at, const char *path, int flags, va_list *rest) {
+    mode_t mode = HAS_ARGUMENTS(*rest) ? va_arg(*rest, mode_t) : 0666;
     long result = manyhands_sys_openat(at, path, flags, mode);
     return result < 0 ? refuse(-result) : result;
 }
@@ -15,7 +14,7 @@ static int open_with(int at, const char *path, int flags, va_list rest) {
 OURS int open(const char *path, int flags, ...) {
     va_list rest;
     va_start(rest, flags);
-    int result = open_with(AT_FDCWD, path, flags, rest);
+    int result = open_with(AT_FDCWD, path, flags, &rest);
     va_end(rest);
     return result;
 }
@@ -23,7 +22,7 @@ OURS int open(const char *path, int flags, ...) {
 OURS int openat(int at, const char *path, int flags, ...) {
     va_list rest;
     va_start(rest, flags);
-    int result = open_with(at, path, flags, rest);
+    int result = open_with(at, path, flags, &rest);
     va_end(rest);
     return result;
 }

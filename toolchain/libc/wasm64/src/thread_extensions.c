@@ -7,10 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "ours.h"
-
-/* All clocks show the same time. */
-static int is_clock(clockid_t clock) { return clock == CLOCK_REALTIME || clock == CLOCK_MONOTONIC; }
+#include "threads/scheduler.h"
 
 typedef const struct timespec *deadline;
 
