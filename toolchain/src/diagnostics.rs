@@ -3,6 +3,7 @@
 
 mod ilp32;
 mod literal_suffix;
+mod va_list;
 
 use std::collections::BTreeSet;
 
@@ -24,8 +25,8 @@ const ASSEMBLY: &str = "\
     x86 assembly cannot be compiled. Choose the build's portable code: for `configure`, add \
     `--host=wasm32-unknown-linux-gnu` or an option such as `--disable-asm`";
 
-/// A replacement for one conversion of a `printf` or `scanf` format, for the `void` of `main`, or
-/// for a member's name that lacks `this->`.
+/// A replacement for one conversion of a `printf` or `scanf` format, for the `void` of `main`,
+/// for a member's name that lacks `this->`, or for the `&` before a `va_list`.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Fix {
     /// The source file, as clang names it.
@@ -59,14 +60,20 @@ pub struct Findings {
     /// The source files that need `separate_macros`.
     #[doc(hidden)]
     pub files_with_macro_suffix: BTreeSet<String>,
-    /// Whether the latest error is about such a suffix. Its notes name further files.
-    is_in_suffix_error: bool,
+    /// The latest diagnostic, if the places in its notes matter too.
+    topic: Option<Topic>,
     /// Whether to collect the fix-its of the latest diagnostic.
     wants_fix: bool,
     /// The latest line, as `file:line`, with a format conversion that clang does not recognise.
     /// Clang matches the later conversions on that line with the wrong arguments.
     unknown_conversion: Option<String>,
     abi: Abi,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Topic {
+    LiteralSuffix,
+    VaListAddress,
 }
 
 impl Findings {
@@ -90,6 +97,7 @@ impl Findings {
             let is_paired = source_line.is_none() || source_line != self.unknown_conversion;
             self.wants_fix = self.abi == Abi::Ilp32 && is_format_mismatch(message) && is_paired
                 || message.contains("-Wmain-return-type");
+            self.topic = va_list::is_mismatch(message).then_some(Topic::VaListAddress);
             self.read_warning(origin, message);
         } else if let Some((origin, message)) = line.split_once("error: ") {
             self.wants_fix = false;
@@ -101,14 +109,18 @@ impl Findings {
             }
             self.remedies.extend(remedy(message));
             self.options.extend(is_in_template(message).then_some("-fdelayed-template-parsing"));
-            self.is_in_suffix_error = literal_suffix::is_error(message);
+            self.topic = literal_suffix::is_error(message).then_some(Topic::LiteralSuffix);
         } else if let Some(message) = line.strip_prefix("LLVM ERROR: ") {
             self.remedies.extend(remedy(message));
         }
-        if self.is_in_suffix_error
-            && let Some((origin, _)) = line.split_once(": ")
-        {
-            self.files_with_macro_suffix.extend(position(origin).map(|it| it.0.to_owned()));
+        match (self.topic, line.split_once(": ")) {
+            (Some(Topic::LiteralSuffix), Some((origin, _))) => {
+                self.files_with_macro_suffix.extend(position(origin).map(|it| it.0.to_owned()));
+            }
+            (Some(Topic::VaListAddress), Some((origin, _))) => {
+                self.fixes.extend(va_list::fixes(origin));
+            }
+            _ => {}
         }
     }
 
@@ -124,6 +136,8 @@ impl Findings {
                 "{origin}: clang ignores `scalar_storage_order`, so the fields would have the \
                  wrong byte order; swap their bytes in the program"
             ));
+        } else if va_list::is_mismatch(message) {
+            self.errors.insert(format!("{origin}: {}", va_list::ERROR));
         } else if let Some(name) = message.strip_prefix("function signature mismatch: ") {
             self.has_main_with_environment |= name == "main";
             self.warnings.insert(format!(
@@ -248,6 +262,7 @@ impl Fix {
             }
             [b'%', ..] | [b'v', b'o', b'i', b'd'] => {}
             ref name if replacement.strip_prefix(THIS.as_bytes()) == Some(name) => {}
+            ref text if va_list::replaces(&replacement, text) => {}
             _ => return None,
         }
         source.splice(range, replacement);

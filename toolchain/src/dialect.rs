@@ -19,13 +19,13 @@ const WARNINGS: &str = "\
     elaborated-enum-class non-pod-varargs parentheses";
 
 /// The warnings that [`super::diagnostics`] acts on. They stay enabled under `-w`.
-const NEEDED_WARNINGS: &str = "-Wmain-return-type -Wunknown-attributes";
+const NEEDED_WARNINGS: &str =
+    "-Wmain-return-type -Wunknown-attributes -Wincompatible-pointer-types";
 
 /// The further warnings that it acts on with `-m32`, and the options that would hide them.
-const NEEDED_WARNINGS_32: &str =
-    "-Wformat -Wincompatible-pointer-types -Wimplicit-function-declaration";
-const HIDING_OPTIONS_32: &str = "-Wno-format -Wformat=0 -Wno-incompatible-pointer-types \
-    -Wno-implicit-function-declaration -Wno-implicit";
+const NEEDED_WARNINGS_32: &str = "-Wformat -Wimplicit-function-declaration";
+const HIDING_OPTIONS_32: &str =
+    "-Wno-format -Wformat=0 -Wno-implicit-function-declaration -Wno-implicit";
 
 /// Default options, each with its minimum clang version. The build's own options override them.
 const DEFAULTS: [(u32, &str); 6] = [
@@ -138,7 +138,7 @@ pub fn as_gcc_for(
     clang_args.push("--end-no-unused-arguments".into());
     let is_dropped = |option: &str| {
         // Clang's warnings differ from GCC's, and `diagnostics` relies on some of them.
-        let hides_or_fails = "-Werror -pedantic-errors -w";
+        let hides_or_fails = "-Werror -pedantic-errors -w -Wno-incompatible-pointer-types";
         // WebAssembly has no common symbols: see `common_symbols`.
         option == "-fcommon"
             // Meson's probes would fail on those of our own warnings that this clang lacks.

@@ -48,6 +48,29 @@ pub(crate) fn linux_is_a_macro_unless_the_standard_is_strict() -> Result<(), Str
     Ok(())
 }
 
+pub(crate) fn address_of_a_va_list_parameter_works_or_is_refused() -> Result<(), String> {
+    let folder = Folder::new()?;
+    folder.write(
+        "a.c",
+        "#include <stdarg.h>
+        #define ADDRESS(list) (&list)
+        static int next(va_list *list) { return va_arg(*list, int); }
+        static int two(va_list list) {
+            int first = next(ADDRESS(list));
+            return 10 * first + next(&list);
+        }
+        static int three(int n, ...) {
+            va_list list;
+            va_start(list, n);
+            return n = next(ADDRESS(list)), 100 * n + two(list);
+        }
+        int main(void) { return three(0, 1, 2, 3); }\n",
+    );
+    folder.expect("$M cc -w a.c; $M cc-run a.out", 123, "");
+    folder.expect("sed -i 's/(&list)$/( \\&list)/' a.c; $M cc a.c", 1, "Use `va_copy`");
+    Ok(())
+}
+
 pub(crate) fn va_list_works_in_every_standard() -> Result<(), String> {
     let folder = Folder::new()?;
     folder.write(

@@ -32,6 +32,7 @@ fn main() -> ExitCode {
         abi::options_of_earlier_builds_keep_working,
         abi::linux_is_a_macro_unless_the_standard_is_strict,
         abi::va_list_works_in_every_standard,
+        abi::address_of_a_va_list_parameter_works_or_is_refused,
         abi::step_program_needs_no_change,
         abi::whole_cxx_library_is_there,
         abi::check_names_calls_that_depend_on_argument_order,
