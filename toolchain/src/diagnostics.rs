@@ -1,12 +1,14 @@
 //! Scans clang's diagnostics for bugs that are harmless on x86-64 but harmful here, and for
 //! failures with a known remedy.
 
+mod fix;
 mod ilp32;
 mod literal_suffix;
-mod va_list;
 
 use std::collections::BTreeSet;
 
+pub use self::fix::Fix;
+use self::fix::position;
 use self::ilp32::is_format_mismatch;
 #[doc(hidden)]
 pub use self::literal_suffix::separate_macros;
@@ -19,23 +21,13 @@ pub const FIX_IT: &str = "fix-it:\"";
 /// The allocation functions, which the C library defines in a single object file.
 const ALLOCATOR: [&str; 4] = ["malloc", "calloc", "realloc", "free"];
 
-const THIS: &str = "this->";
-
 const ASSEMBLY: &str = "\
     x86 assembly cannot be compiled. Choose the build's portable code: for `configure`, add \
     `--host=wasm32-unknown-linux-gnu` or an option such as `--disable-asm`";
 
-/// A replacement for one conversion of a `printf` or `scanf` format, for the `void` of `main`,
-/// for a member's name that lacks `this->`, or for the `&` before a `va_list`.
-#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub struct Fix {
-    /// The source file, as clang names it.
-    pub file: String,
-    line: usize,
-    /// The start column and the exclusive end column, counted in bytes from 1.
-    columns: (usize, usize),
-    replacement: String,
-}
+const VA_LIST: &str = "\
+    the address of a `va_list` parameter is not a `va_list *`, because that type is an array as on \
+    x86-64. Use `va_copy`, or add `-D__x86_64__ -D__amd64__` if the source has code for that case";
 
 /// The findings from one run of clang.
 #[derive(Debug, Default, PartialEq, Eq)]
@@ -97,7 +89,7 @@ impl Findings {
             let is_paired = source_line.is_none() || source_line != self.unknown_conversion;
             self.wants_fix = self.abi == Abi::Ilp32 && is_format_mismatch(message) && is_paired
                 || message.contains("-Wmain-return-type");
-            self.topic = va_list::is_mismatch(message).then_some(Topic::VaListAddress);
+            self.topic = is_va_list_address(message).then_some(Topic::VaListAddress);
             self.read_warning(origin, message);
         } else if let Some((origin, message)) = line.split_once("error: ") {
             self.wants_fix = false;
@@ -118,7 +110,7 @@ impl Findings {
                 self.files_with_macro_suffix.extend(position(origin).map(|it| it.0.to_owned()));
             }
             (Some(Topic::VaListAddress), Some((origin, _))) => {
-                self.fixes.extend(va_list::fixes(origin));
+                self.fixes.extend(Fix::cast_va_list(origin));
             }
             _ => {}
         }
@@ -136,8 +128,8 @@ impl Findings {
                 "{origin}: clang ignores `scalar_storage_order`, so the fields would have the \
                  wrong byte order; swap their bytes in the program"
             ));
-        } else if va_list::is_mismatch(message) {
-            self.errors.insert(format!("{origin}: {}", va_list::ERROR));
+        } else if is_va_list_address(message) {
+            self.errors.insert(format!("{origin}: {VA_LIST}"));
         } else if let Some(name) = message.strip_prefix("function signature mismatch: ") {
             self.has_main_with_environment |= name == "main";
             self.warnings.insert(format!(
@@ -151,17 +143,15 @@ impl Findings {
     }
 }
 
-/// Parses `file:line:column`.
-fn position(origin: &str) -> Option<(&str, usize, usize)> {
-    let (rest, column) = origin.rsplit_once(':')?;
-    let (file, line) = rest.rsplit_once(':')?;
-    Some((file, line.parse().ok()?, column.parse().ok()?))
-}
-
 /// Whether an error may be in a template that is never instantiated, where GCC does not see it.
 fn is_in_template(message: &str) -> bool {
     message.starts_with("no member named") && message.contains('<')
         || message.starts_with("cannot assign to non-static data member")
+}
+
+fn is_va_list_address(message: &str) -> bool {
+    message.starts_with("incompatible pointer types")
+        && message.contains("'__builtin_va_list (**)[3]'")
 }
 
 fn is_about_assembly(origin: &str, message: &str) -> bool {
@@ -210,64 +200,6 @@ fn without_colour(line: &str) -> String {
     let first = parts.next().unwrap_or_default();
     let rest = parts.map(|part| part.split_once('m').map_or(part, |(_, text)| text));
     [first].into_iter().chain(rest).collect()
-}
-
-impl Fix {
-    /// Parses `a.c":{6:76-6:80}:"%5llu"`.
-    fn parse(text: &str) -> Option<Self> {
-        let (file, rest) = text.split_once("\":{")?;
-        let (range, replacement) = rest.split_once("}:\"")?;
-        let numbers: Vec<usize> = range.split([':', '-']).flat_map(str::parse).collect();
-        let [line, start, last_line, end] = numbers[..] else { return None };
-        let replacement = replacement.strip_suffix('"')?.to_owned();
-        (line == last_line && start < end).then(|| Self {
-            file: file.to_owned(),
-            line,
-            columns: (start, end),
-            replacement,
-        })
-    }
-
-    /// With `-fpermissive`, GCC finds a member of a dependent base class without `this->`.
-    fn qualify_member(origin: &str, message: &str) -> Option<Self> {
-        let rest = message.strip_prefix("explicit qualification required to use member '")?;
-        let (name, _) = rest.split_once('\'')?;
-        let (file, line, column) = position(origin.strip_suffix(": ")?)?;
-        Some(Self {
-            file: file.to_owned(),
-            line,
-            columns: (column, column.checked_add(name.len())?),
-            replacement: format!("{THIS}{name}"),
-        })
-    }
-
-    /// Whether both fixes replace the same conversion.
-    #[must_use]
-    pub fn is_at_same_place(&self, other: &Self) -> bool {
-        (&self.file, self.line, self.columns) == (&other.file, other.line, other.columns)
-    }
-
-    /// Applies the fix to `source`. Fixes of one line must be applied from right to left.
-    /// Returns `None` if the source does not have the expected text at that position.
-    pub fn apply(&self, source: &mut Vec<u8>) -> Option<()> {
-        let lines = source.split_inclusive(|byte| *byte == b'\n');
-        let offset: usize = lines.take(self.line.checked_sub(1)?).map(<[u8]>::len).sum();
-        let (start, end) = self.columns;
-        let range = offset + start.checked_sub(1)?..offset + end - 1;
-        let mut replacement = self.replacement.clone().into_bytes();
-        match *source.get(range.clone())? {
-            // Clang also corrects the signedness, which would change how a value is printed.
-            [b'%', .., conversion] if self.replacement.contains("ll") => {
-                *replacement.last_mut()? = conversion;
-            }
-            [b'%', ..] | [b'v', b'o', b'i', b'd'] => {}
-            ref name if replacement.strip_prefix(THIS.as_bytes()) == Some(name) => {}
-            ref text if va_list::replaces(&replacement, text) => {}
-            _ => return None,
-        }
-        source.splice(range, replacement);
-        Some(())
-    }
 }
 
 #[cfg(test)]
