@@ -18,6 +18,7 @@ use crate::command::evidence::Evidence;
 use crate::command::fetch::Fetch;
 use crate::command::host::Host;
 use crate::command::hosts::Hosts;
+use crate::command::import::Import;
 use crate::command::invite::Invite;
 use crate::command::invites::Invites;
 use crate::command::jobs::Jobs;
@@ -60,6 +61,7 @@ pub(crate) enum Command {
     Demo(Demo),
     Submit(Submit),
     Cc(Cc),
+    Import(Import),
     Check(Check),
     Jobs(Jobs),
     Watch(Watch),
@@ -102,8 +104,8 @@ const HELP_GROUPS: [(&str, &[&str]); 5] = [
     (
         "Run jobs",
         &[
-            "join", "cc", "check", "submit", "jobs", "watch", "fetch", "hold", "release", "adjust",
-            "cancel", "retry", "delete", "why", "receipt", "verify", "ledger", "site",
+            "join", "cc", "import", "check", "submit", "jobs", "watch", "fetch", "hold", "release",
+            "adjust", "cancel", "retry", "delete", "why", "receipt", "verify", "ledger", "site",
         ],
     ),
     (

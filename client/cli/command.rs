@@ -11,6 +11,7 @@ pub(crate) mod evidence;
 pub(crate) mod fetch;
 pub(crate) mod host;
 pub(crate) mod hosts;
+pub(crate) mod import;
 pub(crate) mod invite;
 pub(crate) mod invites;
 pub(crate) mod jobs;

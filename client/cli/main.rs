@@ -74,6 +74,7 @@ async fn dispatch(command: Command, context: &Context) -> Result<(), Failure> {
         Command::Cancel(it) => it.run(context).await,
         Command::Cc(_) => Err(Failure::bad_input("put `cc` directly after `manyhands`")),
         Command::Check(it) => it.run(context).await,
+        Command::Import(it) => it.run(context.terminal),
         Command::Completions(it) => it.run(Cli::command()),
         Command::Coordinator(it) => it.run(context).await,
         Command::Demo(it) => it.run(context).await,

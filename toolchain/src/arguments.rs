@@ -9,7 +9,7 @@ use thiserror::Error;
 
 use super::abi::Abi;
 pub use super::exceptions::Exceptions;
-use super::gcc_options::{matches_any, translate_options};
+use super::gcc_options::{instruction_sets, matches_any, translate_options};
 use super::invocation::{Invocation, Product};
 use super::{sanitizer, stack};
 
@@ -227,6 +227,7 @@ fn platform(language: Language, target: Target<'_>) -> Vec<OsString> {
     }
     let options = if Abi::of(target.triple) == Abi::Lp64 { OPTIONS_64 } else { OPTIONS_32 };
     arguments.extend(DEFINITIONS.into_iter().chain(options).map(OsString::from));
+    arguments.extend(instruction_sets::builtins().map(OsString::from));
     arguments.extend(exception_options(target.exceptions, language).iter().map(OsString::from));
     arguments
 }

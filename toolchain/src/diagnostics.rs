@@ -1,6 +1,8 @@
 //! Scans clang's diagnostics for bugs that are harmless on x86-64 but harmful here, and for
 //! failures with a known remedy.
 
+mod assembly;
+mod brackets;
 mod fix;
 mod ilp32;
 mod literal_suffix;
@@ -8,10 +10,8 @@ mod literal_suffix;
 use std::collections::BTreeSet;
 
 pub use self::fix::Fix;
-use self::fix::position;
+use self::fix::{FOLD_DEFINITION, position};
 use self::ilp32::is_format_mismatch;
-#[doc(hidden)]
-pub use self::literal_suffix::separate_macros;
 use super::abi::Abi;
 use super::library::Library;
 
@@ -49,9 +49,12 @@ pub struct Findings {
     /// Options with which clang accepts the source as GCC does.
     #[doc(hidden)]
     pub options: BTreeSet<&'static str>,
-    /// The source files that need `separate_macros`.
+    /// The source files that need a correction throughout.
     #[doc(hidden)]
-    pub files_with_macro_suffix: BTreeSet<String>,
+    pub rewrites: BTreeSet<(String, Rewrite)>,
+    /// A source file, and a header that it includes and that does not exist.
+    #[doc(hidden)]
+    pub missing_header: Option<(String, String)>,
     /// The latest diagnostic, if the places in its notes matter too.
     topic: Option<Topic>,
     /// Whether to collect the fix-its of the latest diagnostic.
@@ -64,8 +67,37 @@ pub struct Findings {
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Topic {
-    LiteralSuffix,
+    Rewrite(Rewrite),
     VaListAddress,
+    EnumCast,
+}
+
+/// A correction of all such places in a file.
+#[doc(hidden)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Rewrite {
+    /// Predefined macros directly after a string.
+    LiteralSuffixes,
+    /// Inline assembly with `cpuid` and the like.
+    CpuQueries,
+}
+
+impl Rewrite {
+    fn for_error(message: &str) -> Option<Self> {
+        if message.ends_with(" in asm") {
+            return Some(Self::CpuQueries);
+        }
+        literal_suffix::is_error(message).then_some(Self::LiteralSuffixes)
+    }
+
+    /// Returns the corrected source.
+    #[must_use]
+    pub fn apply(self, source: &[u8]) -> Vec<u8> {
+        match self {
+            Self::LiteralSuffixes => literal_suffix::separate_macros(source),
+            Self::CpuQueries => assembly::translate_cpu_queries(source),
+        }
+    }
 }
 
 impl Findings {
@@ -92,27 +124,49 @@ impl Findings {
             self.topic = is_va_list_address(message).then_some(Topic::VaListAddress);
             self.read_warning(origin, message);
         } else if let Some((origin, message)) = line.split_once("error: ") {
-            self.wants_fix = false;
-            self.fixes.extend(Fix::qualify_member(origin, message));
-            let undefined = "undefined template 'std::basic_string<";
-            self.headers.extend(message.contains(undefined).then_some("string"));
-            if is_about_assembly(origin, message) {
-                self.remedies.insert(ASSEMBLY.to_owned());
-            }
-            self.remedies.extend(remedy(message));
-            self.options.extend(is_in_template(message).then_some("-fdelayed-template-parsing"));
-            self.topic = literal_suffix::is_error(message).then_some(Topic::LiteralSuffix);
+            self.read_error(origin, message);
         } else if let Some(message) = line.strip_prefix("LLVM ERROR: ") {
             self.remedies.extend(remedy(message));
         }
-        match (self.topic, line.split_once(": ")) {
-            (Some(Topic::LiteralSuffix), Some((origin, _))) => {
-                self.files_with_macro_suffix.extend(position(origin).map(|it| it.0.to_owned()));
+        if let Some((origin, rest)) = line.split_once(": ") {
+            self.read_place(origin, rest);
+        }
+    }
+
+    /// Processes the place that a diagnostic or one of its notes names.
+    fn read_place(&mut self, origin: &str, message: &str) {
+        if message.contains("is outside the valid range of values") {
+            self.topic = Some(Topic::EnumCast);
+            self.options.insert(FOLD_DEFINITION);
+        } else if !message.starts_with("note: expanded from macro") {
+            self.topic.take_if(|it| *it == Topic::EnumCast);
+        }
+        match self.topic {
+            Some(Topic::Rewrite(rewrite)) => {
+                self.rewrites.extend(position(origin).map(|it| (it.0.to_owned(), rewrite)));
             }
-            (Some(Topic::VaListAddress), Some((origin, _))) => {
-                self.fixes.extend(Fix::cast_va_list(origin));
-            }
-            _ => {}
+            Some(Topic::VaListAddress) => self.fixes.extend(Fix::cast_va_list(origin)),
+            Some(Topic::EnumCast) => self.fixes.extend(Fix::fold_cast(origin)),
+            None => {}
+        }
+    }
+
+    fn read_error(&mut self, origin: &str, message: &str) {
+        self.wants_fix = false;
+        self.fixes.extend(Fix::qualify_member(origin, message));
+        let undefined = "undefined template 'std::basic_string<";
+        self.headers.extend(message.contains(undefined).then_some("string"));
+        if is_about_assembly(origin, message) {
+            self.remedies.insert(ASSEMBLY.to_owned());
+        }
+        self.remedies.extend(remedy(message));
+        self.options.extend(is_in_template(message).then_some("-fdelayed-template-parsing"));
+        let rewrite = Rewrite::for_error(message);
+        self.headers.extend((rewrite == Some(Rewrite::CpuQueries)).then_some(assembly::HEADER));
+        self.topic = rewrite.map(Topic::Rewrite);
+        let place = origin.strip_suffix(": fatal ").and_then(position);
+        if let Some(((file, ..), header)) = place.zip(missing_header(message)) {
+            self.missing_header = Some((file.to_owned(), header.to_owned()));
         }
     }
 
@@ -159,8 +213,12 @@ fn is_about_assembly(origin: &str, message: &str) -> bool {
     is_in_assembly || message.ends_with(" in asm")
 }
 
+fn missing_header(message: &str) -> Option<&str> {
+    message.strip_suffix("' file not found")?.strip_prefix('\'')
+}
+
 fn remedy(message: &str) -> Option<String> {
-    let header = message.strip_suffix("' file not found").and_then(|it| it.strip_prefix('\''));
+    let header = missing_header(message);
     let missing = header.or_else(|| message.strip_prefix("unable to find library "));
     if let Some(Library { name, .. }) = missing.and_then(Library::providing) {
         return Some(format!("this build needs {name}: run `manyhands cc --install {name}`"));
@@ -184,6 +242,12 @@ fn remedy(message: &str) -> Option<String> {
     {
         "`__x86_64__` is not defined here, so the source may have skipped its SSE headers. Choose \
          the build's portable target, or add `-D__x86_64__` to the compiler's options"
+    } else if ["MFILE", "MIOFILE", "APP_INIT_DATA"]
+        .iter()
+        .any(|it| message.ends_with(&format!("undefined symbol: {it}::{it}()")))
+    {
+        "a file was compiled with BOINC's own headers, which do not match our library. Remove \
+         their copies from the application's folder"
     } else if message.contains("setjmp within a catch clause") {
         "`setjmp` cannot be compiled inside of a `catch` block: move it into a function of its own"
     } else if message.contains("archive has no index") {

@@ -8,7 +8,7 @@ use thiserror::Error;
 
 use super::abi::Abi;
 use super::arguments::Language;
-use super::gcc_options::{is_unavailable_instruction_set, matches_any};
+use super::gcc_options::{instruction_sets, matches_any};
 
 /// Diagnostics that are errors in clang, and at most warnings in GCC 12.
 const WARNINGS: &str = "\
@@ -78,7 +78,8 @@ pub fn caveats(args: &[OsString]) -> Vec<String> {
     if is_feature_test(args) {
         return Vec::new();
     }
-    args.iter().filter_map(|it| caveat(it.to_str()?)).collect()
+    let options = args.iter().filter_map(|it| it.to_str());
+    options.flat_map(|it| [caveat(it), instruction_sets::caveat(it)]).flatten().collect()
 }
 
 /// Prepends GCC-compatible defaults to the arguments of a 32-bit build, and drops those that only
@@ -109,7 +110,7 @@ pub fn as_gcc_for(
     let has = |patterns| texts().any(|it| matches_any(patterns, it));
     let is_test = is_feature_test(args);
     // Failing a feature test makes the build choose its portable code.
-    if let Some(option) = texts().find(|it| is_test && is_unavailable_instruction_set(it)) {
+    if let Some(option) = texts().find(|it| is_test && instruction_sets::is_hidden(it)) {
         return Err(Unsupported(option.to_owned()));
     }
     // Clang would ignore this option and compute different results.
@@ -176,8 +177,9 @@ mod tests {
     fn feature_tests_see_real_failures() {
         assert_eq!(translate(Language::C, "-Werror -mavx2 a.c").unwrap(), "-mavx2 a.c");
         assert_eq!(translate(Language::C, "-Werror conftest.c").unwrap(), "-Werror conftest.c");
-        assert!(translate(Language::C, "-mavx2 conftest.c").is_err());
-        assert!(translate(Language::C, "-mpopcnt -o CMakeFiles/cmTC_1.dir/src.c.o src.c").is_err());
+        assert!(translate(Language::C, "-mavx2 conftest.c").is_ok());
+        assert!(translate(Language::C, "-mfma conftest.c").is_err());
+        assert!(translate(Language::C, "-mbmi2 -o CMakeFiles/cmTC_1.dir/src.c.o src.c").is_err());
     }
 
     #[test]

@@ -2,6 +2,7 @@
 //! WebAssembly.
 
 mod ignored;
+pub(super) mod instruction_sets;
 mod linker;
 
 use std::ffi::OsString;
@@ -13,33 +14,13 @@ pub(super) use linker::{FOR_LINKER, joined};
 
 use super::abi::Abi;
 
-/// The x86 instruction sets that our C library emulates. Each includes the previous ones.
-const X86: [(&str, &str); 5] = [
-    ("-msse", "-D__SSE__=1"),
-    ("-msse2", "-D__SSE2__=1"),
-    ("-msse3", "-D__SSE3__=1"),
-    ("-mssse3", "-D__SSSE3__=1"),
-    ("-msse4.1", "-D__SSE4_1__=1"),
-];
-
-/// Instruction sets that imply SSE4.1 and are not emulated, so their own macros stay undefined.
-const BEYOND_SSE4_1: &str = "-msse4 -msse4.2 -msse4a -mavx* -mfma* -mf16c";
-
 /// Our library overrides parts of the C and C++ libraries, so it must precede them.
 const OVERRIDES: &str = "-lmanyhands-posix";
 
-/// Whether `option` enables x86 instructions that are not emulated.
-pub(super) fn is_unavailable_instruction_set(option: &str) -> bool {
-    matches_any(BEYOND_SSE4_1, option)
-        || matches_any(
-            "-mmmx -mpopcnt -mabm -mlzcnt -mbmi -mbmi2 -maes -mpclmul -msha -madx",
-            option,
-        )
-}
-
 /// Translates a build's arguments into clang's.
 pub(super) fn translate_options(args: &[OsString], abi: Abi) -> Vec<OsString> {
-    let mut clang_args = Vec::new();
+    let macros = instruction_sets::definitions(args.iter().filter_map(|it| it.to_str()));
+    let mut clang_args: Vec<OsString> = macros.into_iter().map(OsString::from).collect();
     let options = joined(args);
     // The folders before GCC's `-I-` are only for `#include "..."`.
     let quoted_end = options.iter().position(|it| it == "-I-").unwrap_or(0);
@@ -76,14 +57,6 @@ fn translate_option(option: &str) -> Vec<String> {
             vec![format!("-Wl,{}", supported.join(","))]
         };
     }
-    let best = match option {
-        "-march=x86-64" | "-march=k8" => "-msse2",
-        it if it.starts_with("-march=") || matches_any(BEYOND_SSE4_1, it) => "-msse4.1",
-        it => it,
-    };
-    if let Some(last) = X86.iter().position(|(name, _)| *name == best) {
-        return X86[..=last].iter().map(|(_, definition)| (*definition).to_owned()).collect();
-    }
     // Clang ignores the pragmas unless it uses its own OpenMP runtime.
     if option.starts_with("-fopenmp=") {
         return vec!["-fopenmp".to_owned()];
@@ -100,7 +73,7 @@ fn translate_option(option: &str) -> Vec<String> {
         "-lc" | "-lstdc++" | "-lsupc++" => &[],
         // GCC always searches this folder after the build's folders.
         "-I/usr/local/include" => &["-idirafter", "/usr/local/include"],
-        it if is_dropped(it) => &[],
+        it if is_dropped(it) || instruction_sets::is_selection(it) => &[],
         it => &[it],
     };
     replaced.iter().map(|it| (*it).to_owned()).collect()

@@ -37,6 +37,11 @@ pub struct Library {
 }
 
 /// Every library with a recipe.
+pub fn all() -> impl Iterator<Item = &'static Library> {
+    LIBRARIES.iter().chain(&MORE_LIBRARIES)
+}
+
+/// The first libraries of [`all`]. The array's length is part of the released API.
 pub static LIBRARIES: [Library; 4] = [
     Library {
         name: "zlib",
@@ -104,11 +109,106 @@ pub static LIBRARIES: [Library; 4] = [
     },
 ];
 
+static MORE_LIBRARIES: [Library; 5] = [
+    Library {
+        name: "bzip2",
+        version: "1.0.8",
+        sources: [
+            Source {
+                url: "apt-source:trixie/bzip2",
+                sha256: "ab5a03176ee106d3f0fa90e381da478ddae405918153cca248e682cd0c4a2269",
+            },
+            Source {
+                url: "https://sourceware.org/pub/bzip2/bzip2-1.0.8.tar.gz",
+                sha256: "ab5a03176ee106d3f0fa90e381da478ddae405918153cca248e682cd0c4a2269",
+            },
+        ],
+        recipe: include_str!("library/bzip2.sh"),
+        provides: "bzlib.h -lbz2",
+    },
+    Library {
+        name: "xz",
+        version: "5.8.1",
+        sources: [
+            Source {
+                url: "apt-source:trixie/xz-utils",
+                sha256: "0b54f79df85912504de0b14aec7971e3f964491af1812d83447005807513cd9e",
+            },
+            Source {
+                url: "https://github.com/tukaani-project/xz/releases/download/v5.8.1/\
+                      xz-5.8.1.tar.xz",
+                sha256: "0b54f79df85912504de0b14aec7971e3f964491af1812d83447005807513cd9e",
+            },
+        ],
+        recipe: include_str!("library/xz.sh"),
+        provides: "lzma.h -llzma",
+    },
+    Library {
+        name: "mpfr",
+        version: "4.2.2",
+        sources: [
+            Source {
+                url: "apt-source:trixie/mpfr4",
+                sha256: "b67ba0383ef7e8a8563734e2e889ef5ec3c3b898a01d00fa0a6869ad81c6ce01",
+            },
+            Source {
+                url: "https://ftp.gnu.org/gnu/mpfr/mpfr-4.2.2.tar.xz",
+                sha256: "b67ba0383ef7e8a8563734e2e889ef5ec3c3b898a01d00fa0a6869ad81c6ce01",
+            },
+        ],
+        recipe: include_str!("library/mpfr.sh"),
+        provides: "mpfr.h -lmpfr",
+    },
+    Library {
+        name: "eigen",
+        version: "3.4.0",
+        sources: [
+            Source {
+                url: "apt-source:trixie/eigen3",
+                sha256: "b4c198460eba6f28d34894e3a5710998818515104d6e74e5cc331ce31e46e626",
+            },
+            Source {
+                url: "https://gitlab.com/libeigen/eigen/-/archive/3.4.0/eigen-3.4.0.tar.gz",
+                sha256: "8586084f71f9bde545ee7fa6d00288b264a2b7ac3607b974e54d13e7162c1c72",
+            },
+        ],
+        recipe: include_str!("library/eigen.sh"),
+        provides: "Eigen/* eigen3/*",
+    },
+    Library {
+        name: "boost",
+        version: "1.83.0",
+        sources: [
+            Source {
+                url: "apt-source:trixie/boost1.83",
+                sha256: "404df4b4072fc7f2d4483d4fc2d61ff6f554dd80c9a812652684d5952e881c91",
+            },
+            Source {
+                url: "https://archives.boost.io/release/1.83.0/source/boost_1_83_0.tar.bz2",
+                sha256: "6478edfe2f3305127cffe8caf73ea0176c53769f4bf1585be237eb30798c3b8e",
+            },
+        ],
+        recipe: include_str!("library/boost.sh"),
+        provides: "boost/* -lboost_*",
+    },
+];
+
 impl Library {
+    /// The libraries that must be installed before this one.
+    #[doc(hidden)]
+    pub fn dependencies(&self) -> impl Iterator<Item = &'static Self> {
+        let names: &[&str] = match self.name {
+            "mpfr" => &["gmp"],
+            "boost" => &["zlib", "bzip2"],
+            _ => &[],
+        };
+        all().filter(move |it| names.contains(&it.name))
+    }
+
     /// The library with this header or `-l` option.
     #[must_use]
     pub fn providing(file: &str) -> Option<&'static Self> {
-        LIBRARIES.iter().find(|it| super::gcc_options::matches_any(it.provides, file))
+        all().find(|it| super::gcc_options::matches_any(it.provides, file))
     }
 }
 
@@ -137,8 +237,9 @@ impl Store {
     }
 
     /// The prefixes of all libraries, installed or not.
-    pub(super) fn prefixes(&self) -> impl Iterator<Item = PathBuf> {
-        LIBRARIES.iter().map(|library| self.prefix(library))
+    #[doc(hidden)]
+    pub fn prefixes(&self) -> impl Iterator<Item = PathBuf> {
+        all().map(|library| self.prefix(library))
     }
 
     /// Clang's options for finding the installed libraries. They belong after the build's own.

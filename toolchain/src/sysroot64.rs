@@ -17,7 +17,7 @@ const SCRIPT: &str = "toolchain/libc/wasm64/build.sh";
 const PINS: &str = include_str!("../../deploy/sources/pins.txt");
 
 /// The names in [`PINS`] that the script fetches.
-const SOURCES: [&str; 5] = ["musl", "glibc", "wasi-libc-source", "compiler-rt", "gcc"];
+const SOURCES: [&str; 6] = ["musl", "glibc", "wasi-libc-source", "compiler-rt", "gcc", "simde"];
 
 /// Increment this when a change to the compiler invalidates compiled 64-bit code.
 pub(super) const CALLING_CONVENTION: u32 = 2;
@@ -75,7 +75,8 @@ mod tests {
         let script = fs::read_to_string(write_build_script(root.path()).unwrap()).unwrap();
         let pins = fs::read_to_string(root.path().join("deploy/sources/pins.txt")).unwrap();
         let calls = script.lines().filter_map(|line| line.strip_prefix("    unpack "));
-        let names: Vec<_> = calls.filter_map(|rest| rest.split(' ').next()).collect();
+        // `simde.sh` fetches its own source.
+        let names: Vec<_> = calls.filter_map(|it| it.split(' ').next()).chain(["simde"]).collect();
         assert_eq!(names, SOURCES);
         assert!(names.iter().all(|name| pins.contains(&format!("{name} "))), "{pins}");
     }

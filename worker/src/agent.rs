@@ -27,6 +27,7 @@ mod runs;
 mod site;
 mod snapshot;
 mod source;
+mod stack;
 mod state;
 mod status;
 mod tasks;

@@ -10,7 +10,9 @@ use manyhands_core::base::digest::Digest;
 use manyhands_core::job::manifest::{AppVersion, Draft, profile};
 use manyhands_core::job::requirement;
 use manyhands_passes::{clock, resumable, stack};
-use manyhands_prepare::{Kind, MODULE_BYTES_MAX, Prepared, Refusal, Report, prepare};
+use manyhands_prepare::{
+    Kind, MODULE_BYTES_MAX, Prepared, Refusal, Report, count_work_for_clock, prepare,
+};
 
 use super::error::{JobFileError, Problem};
 use super::policy::size_bytes;
@@ -81,6 +83,27 @@ impl Program {
         // Validate the unmodified module, so that offsets in an error refer to the user's file.
         let report = prepare(&bytes)?.report;
         Ok(Self::from_parts(bytes, report))
+    }
+
+    /// Applies the job file's `clock` key.
+    pub(super) fn with_clock(
+        self,
+        source: &SourceText,
+        raw: &RawJob,
+    ) -> Result<Self, JobFileError> {
+        let Some(key) = raw.clock.as_ref().filter(|it| *it.get_ref() == raw::Clock::Work) else {
+            return Ok(self);
+        };
+        let rewrite = || {
+            let Some(counted) = count_work_for_clock(&self.bytes)? else { return Ok(self.clone()) };
+            let bytes = clock::advance_with_work(&counted)?;
+            let report = prepare(&bytes)?.report;
+            Ok(Self::from_parts(bytes, report))
+        };
+        rewrite().map_err(|refusal: Refusal| {
+            let path = raw.module.get_ref().into();
+            source.error(key.span(), Problem::Module { path, refusal: refusal.into() })
+        })
     }
 
     /// Returns the resumable form of the program, if the job uses checkpoints.

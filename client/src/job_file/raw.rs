@@ -20,6 +20,8 @@ pub(super) struct RawJob {
     /// Whether to make the program resumable, so that an interrupted unit continues from a
     /// checkpoint. Default: true for commands built by `manyhands cc`, false for other programs.
     pub(super) checkpoint: Option<Spanned<bool>>,
+    /// What advances the program's clock. Default: each read.
+    pub(super) clock: Option<Spanned<Clock>>,
     /// The program's arguments; `{axis}` stands for the unit's value on that axis.
     #[serde(default)]
     pub(super) args: Vec<Spanned<String>>,
@@ -80,6 +82,16 @@ pub(super) enum Kind {
     Command,
     /// Called step by step, and can be checkpointed between steps.
     Step,
+}
+
+/// What advances a program's clock, besides sleeping.
+#[derive(Clone, Copy, Debug, Deserialize, PartialEq, Eq)]
+#[serde(rename_all = "lowercase")]
+pub(super) enum Clock {
+    /// Each read, by a fixed amount.
+    Reads,
+    /// The work count.
+    Work,
 }
 
 /// Standard input. Its keys are those of an [`Input`].

@@ -40,6 +40,7 @@ pub(super) fn resolve_job(
     let mut warnings = Vec::new();
     let loaded = files.program(&raw.module)?;
     loaded.check_kind(source, raw)?;
+    let loaded = loaded.with_clock(source, raw)?;
     let resumable = loaded.resumable_form(source, raw)?;
     let original = resumable.is_some().then(|| loaded.bytes());
     let program = resumable.unwrap_or_else(|| loaded.clone());

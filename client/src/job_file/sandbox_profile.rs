@@ -27,11 +27,14 @@ const FOLDERS: [&str; 4] = ["/in/", "/out/", "/in\0", "/out\0"];
 /// lack it. Their jobs without files still get the first profile, so the digests do not change.
 const CC_MARKER: &[u8] = b"null pointer: the program wrote through one";
 
+/// A custom section of our BOINC library, whose programs report progress but need a working folder.
+const BOINC_MARKER: &[u8] = b"manyhands.boinc";
+
 pub(super) fn needs_newer_profile(draft: &Draft, module: &[u8], report: &Report) -> bool {
     let imports =
         |names: &[&str]| names.iter().any(|name| report.imports.iter().any(|it| it == name));
     let has = |text: &[u8]| memchr::memmem::find(module, text).is_some();
-    if profile::need(draft).is_some() || report.profile_min > profile::FIRST {
+    if profile::need(draft).is_some() || report.profile_min > profile::FIRST || has(BOINC_MARKER) {
         return true;
     }
     // A program written for the grid is assumed to use only what the first profile has.

@@ -5,11 +5,14 @@
 
 mod abi;
 mod alone;
+mod boinc;
 mod builds;
 mod output;
 mod overrides;
+mod running;
 mod sources;
 mod tutorial;
+mod x86;
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -40,6 +43,19 @@ fn main() -> ExitCode {
         abi::sysroot_is_installed_from_its_release_file,
         alone::every_library_function_works_alone,
         alone::every_library_function_works_alone_with_m32,
+        boinc::library_gives_the_results_of_the_original,
+        boinc::imported_application_survives_a_restart,
+        boinc::c_application_shows_stubs_and_its_last_words,
+        boinc::import_finds_the_inputs_of_each_unit,
+        running::trap_names_functions_and_lines,
+        running::line_table_does_not_change_the_work_count,
+        running::mismatched_call_is_explained,
+        running::time_budget_ends_after_the_same_work,
+        x86::intrinsics_equal_the_hardware,
+        x86::intrinsics_compile_in_every_dialect,
+        x86::all_feature_tests_agree,
+        x86::constants_outside_of_an_enumeration_compile,
+        x86::queries_name_files_that_exist,
         output::invalid_module_is_reported_and_not_written,
         output::killed_link_keeps_the_previous_program,
         output::dependency_file_names_the_program,

@@ -13,7 +13,7 @@ use crate::process::{Process, stderr, stdout};
 const NEEDS_SERVERS: &str = "it needs servers; `deploy/cluster/check.sh` runs it";
 
 /// Commands that are not run here, and why.
-const SKIPPED: [(&str, &str); 30] = [
+const SKIPPED: [(&str, &str); 31] = [
     ("manyhands coordinator backup /mnt/backup/grid --config grid.toml", NEEDS_SERVERS),
     (
         "manyhands coordinator restore /mnt/backup/grid --data new --database \
@@ -41,6 +41,7 @@ const SKIPPED: [(&str, &str); 30] = [
     ("manyhands cc --run make", "it needs clang; the test `cc` runs a build"),
     ("manyhands cc --sanitize --run make", "it needs clang; the test `cc` runs a build"),
     ("manyhands check job.toml --native ../native/program", "the test `check` compares builds"),
+    ("manyhands import boinc app_in app_out inputs --module app", "the test `cc` imports one"),
     ("GOOS=wasip1 GOARCH=wasm go build -o program.wasm .", "it needs Go"),
     (
         "rustup target add wasm32-wasip1 && RUSTFLAGS=\"-C target-feature=+simd128\" \

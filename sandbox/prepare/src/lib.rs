@@ -21,6 +21,8 @@ mod nan;
 mod sections;
 
 pub use manyhands_wasm::abi;
+#[doc(hidden)]
+pub use manyhands_wasm::backtrace;
 pub use manyhands_wasm::features::FEATURES;
 use manyhands_wasm::features::{self, Exceptions};
 use manyhands_wasm::info::{ModuleInfo, to_u32};
@@ -109,6 +111,20 @@ pub fn prepare(wasm: &[u8]) -> Result<Prepared, Refusal> {
 pub fn validate(wasm: &[u8]) -> Result<(), Refusal> {
     let result = features::validate(wasm).and_then(|_| interface::check(&ModuleInfo::read(wasm)?));
     result.map(drop).map_err(|refusal| refusal.with_function_name(wasm))
+}
+
+/// Adds a work counter as the last global, which is current whenever the module reads the clock.
+/// Returns `None` if it never does. The result is an ordinary module that still needs [`prepare`].
+///
+/// # Errors
+/// A [`Refusal`] if the module is invalid, or a function becomes too large.
+#[doc(hidden)]
+pub fn count_work_for_clock(wasm: &[u8]) -> Result<Option<Vec<u8>>, Refusal> {
+    features::validate(wasm)?;
+    let info = ModuleInfo::read(wasm)?;
+    let Some((clock, _)) = info.wasi_import("clock_time_get") else { return Ok(None) };
+    let converted = legacy::convert(wasm, &info)?;
+    Ok(Some(meter::add_counter(converted.as_deref().unwrap_or(wasm), &info, Some(clock))?.bytes))
 }
 
 fn prepare_inner(wasm: &[u8]) -> Result<Prepared, Refusal> {

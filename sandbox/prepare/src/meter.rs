@@ -37,9 +37,19 @@ pub(crate) struct Metered {
 /// # Errors
 /// If a function becomes too large. The error's location refers to `input`, the original module.
 pub(crate) fn instrument(wasm: &[u8], input: &ModuleInfo<'_>) -> Result<Metered, Refusal> {
+    add_counter(wasm, input, None)
+}
+
+/// Adds a counter as the last global. With an `observer`, it is not exported, and is current
+/// whenever that import is called.
+pub(crate) fn add_counter(
+    wasm: &[u8],
+    input: &ModuleInfo<'_>,
+    observer: Option<u32>,
+) -> Result<Metered, Refusal> {
     let info = ModuleInfo::read(wasm)?;
     let (counter, imported) = (to_u32(info.globals.len()), info.imported_function_count());
-    let throwers = &Throwers::analyse(&info)?;
+    let throwers = &Throwers::analyse(&info, observer)?;
     let context = emit::Context { wasm, types: &info.types, imported, counter, throwers };
     let (mut code, mut loops, mut loops_settled) = (CodeSection::new(), 0_u32, 0_u32);
     for (index, body) in info.defined_functions() {
@@ -60,7 +70,8 @@ pub(crate) fn instrument(wasm: &[u8], input: &ModuleInfo<'_>) -> Result<Metered,
     ExportKind::Global.encode(&mut export);
     counter.encode(&mut export);
     let exports = RawEntries::copy(wasm, SectionId::Export, info.export_section.as_ref());
-    let bytes = splice::replace(wasm, &[&globals, &exports.with_entries(1, &export), &code])?;
+    let exports = if observer.is_none() { exports.with_entries(1, &export) } else { exports };
+    let bytes = splice::replace(wasm, &[&globals, &exports, &code])?;
     Ok(Metered { bytes, loops, loops_settled })
 }
 

@@ -6,6 +6,7 @@
 use std::fmt;
 
 use manyhands_core::base::size::Size;
+use manyhands_prepare::backtrace::Frame;
 use thiserror::Error;
 
 /// A failure caused by the program. It is equal on every machine, so a quorum can agree on it.
@@ -19,6 +20,10 @@ pub struct AppError {
     /// The memory limit, if it refused an allocation during this run. Not part of the digest: a
     /// resumed run has no record of earlier refusals, and older workers do not record them.
     pub memory_limit_bytes: Option<u64>,
+    /// The active calls at a trap, innermost first. Not part of the digest: they depend on the
+    /// engine, and older workers and browsers do not record them.
+    #[doc(hidden)]
+    pub stack: Vec<Frame>,
 }
 
 impl AppError {

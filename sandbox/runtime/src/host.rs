@@ -58,7 +58,7 @@ pub(crate) struct HostState {
     pub(crate) stdout: Vec<u8>,
     pub(crate) log: Log,
     pub(crate) progress_ppm: u32,
-    /// The first files, by name, that match no output pattern. Not in checkpoints.
+    /// The first files, by name, that are not returned. Not in checkpoints.
     pub(crate) discarded_files: Vec<String>,
     /// Whether the memory limit refused an allocation. Not in checkpoints.
     pub(crate) hit_memory_limit: bool,
@@ -158,6 +158,11 @@ impl HostState {
             outputs.push(Output::inline("stdout".to_owned(), stdout.into()));
         }
         Ok(outputs)
+    }
+
+    /// Records that all files are discarded, because the program failed.
+    pub(crate) fn discard_files(&mut self) {
+        self.discarded_files = self.files.outputs().into_keys().take(DISCARDED_FILES_MAX).collect();
     }
 
     /// Stops collecting diagnostics, and returns them.

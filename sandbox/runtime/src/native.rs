@@ -1,5 +1,6 @@
 //! Compiles and runs guests with wasmtime.
 
+mod backtrace;
 mod benchmark;
 mod check;
 mod checkpointer;
@@ -15,6 +16,7 @@ mod state;
 mod store;
 mod warm;
 
+pub use self::backtrace::describe_stack;
 pub use self::benchmark::BenchmarkSandbox;
 pub use self::check::{CheckReport, check, check_with_diagnostics, check_with_interruption};
 pub use self::code_cache::CompiledError;

@@ -18,7 +18,8 @@ pub struct RunReport {
     pub state_hash: Option<[u8; 32]>,
     /// The head and the tail of the guest's standard error.
     pub log: String,
-    /// The first discarded files, which matched no output pattern. Empty in a report from a slot.
+    /// The first files that matched no output pattern, or that a failed run wrote. Empty in a
+    /// report from a slot.
     pub left: Vec<String>,
 }
 

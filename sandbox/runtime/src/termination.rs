@@ -1,5 +1,7 @@
 //! Converts the reason why a guest stopped into the outcome of its run, for any engine.
 
+use manyhands_prepare::backtrace::Frame;
+
 use crate::errno::Stop;
 use crate::failure::{AppError, AppErrorKind, HostError, Limit};
 use crate::host::HostState;
@@ -13,6 +15,8 @@ const MESSAGE_BYTES_MAX: usize = 2 << 10;
 pub(crate) enum Termination {
     Success,
     AppError(AppErrorKind),
+    /// A trap or a stack overflow, with the active calls.
+    Trap(AppErrorKind, Vec<Frame>),
     HostError(HostError),
 }
 
@@ -34,19 +38,21 @@ impl From<HostError> for Termination {
 
 impl Termination {
     pub(crate) fn into_outcome(self, host: &mut HostState) -> Outcome {
-        let kind = match self {
+        let (kind, stack) = match self {
             Self::HostError(error) => return Outcome::HostError(error),
-            Self::AppError(kind) => kind,
+            Self::AppError(kind) => (kind, Vec::new()),
+            Self::Trap(kind, stack) => (kind, stack),
             Self::Success => match host.take_outputs() {
                 Ok(outputs) => return Outcome::Success(outputs),
-                Err(limit) => AppErrorKind::Limit(limit),
+                Err(limit) => (AppErrorKind::Limit(limit), Vec::new()),
             },
         };
+        host.discard_files();
         // The depth of a stack overflow depends on the CPU, and so does the log up to that point.
         let is_portable = kind != AppErrorKind::Limit(Limit::Calls);
         let message = if is_portable { host.log.tail(MESSAGE_BYTES_MAX) } else { String::new() };
         let memory_limit_bytes =
             (is_portable && host.hit_memory_limit).then_some(host.limits.memory_bytes);
-        Outcome::AppError(AppError { kind, message, memory_limit_bytes })
+        Outcome::AppError(AppError { kind, message, memory_limit_bytes, stack })
     }
 }

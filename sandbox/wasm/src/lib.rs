@@ -4,11 +4,13 @@
 //! the compiler's post-link passes.
 
 pub mod abi;
+pub mod backtrace;
 pub mod checkpointable;
 pub mod features;
 pub mod info;
 pub mod interface;
 pub mod legacy;
+pub mod lines;
 pub mod names;
 pub mod refusal;
 pub mod splice;

@@ -40,7 +40,7 @@ fn payloads(wasm: &[u8]) -> impl Iterator<Item = Payload<'_>> {
     Parser::new(0).parse_all(wasm).map_while(Result::ok)
 }
 
-fn sanitise(name: &str) -> Box<str> {
+pub(crate) fn sanitise(name: &str) -> Box<str> {
     let mut truncated: String = name.chars().take(NAME_CHARS_MAX).collect();
     if truncated.len() < name.len() {
         truncated.push('…');

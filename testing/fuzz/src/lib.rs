@@ -223,6 +223,9 @@ pub fn compiler(bytes: &[u8]) {
         drop(job.split("a.ll".as_ref()));
     }
     drop(ir::edit(bytes, true));
-    drop(diagnostics::separate_macros(bytes));
+    drop(diagnostics::Rewrite::LiteralSuffixes.apply(bytes));
+    drop(diagnostics::Rewrite::CpuQueries.apply(bytes));
+    let frames = [manyhands_prepare::backtrace::Frame { function: 0, offset: 40 }];
+    drop(manyhands_prepare::backtrace::describe(&frames, bytes, || Some(bytes.to_vec())));
     drop(shared_library::parse(bytes));
 }

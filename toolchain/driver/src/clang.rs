@@ -1,7 +1,6 @@
 //! Runs clang and acts on its diagnostics: recompiles with corrections for code that works only on
 //! x86-64, and adds advice.
 
-use std::collections::BTreeMap;
 use std::ffi::OsString;
 use std::io::{self, BufRead as _, BufReader, IsTerminal as _, Read as _, Seek as _, Write as _};
 use std::path::{Path, PathBuf};
@@ -12,14 +11,14 @@ use manyhands_console::failure::Failure;
 use manyhands_console::terminal::Terminal;
 use manyhands_toolchain::abi::Abi;
 use manyhands_toolchain::arguments::output;
-use manyhands_toolchain::common_symbols;
-use manyhands_toolchain::diagnostics::{FIX_IT, Findings, separate_macros};
+use manyhands_toolchain::diagnostics::{FIX_IT, Findings};
 use manyhands_toolchain::dialect::{self, is_feature_test};
 
 use super::compiler::{Compiler, for_linker};
+use super::corrections::Corrections;
 use super::journal::{self, Entry};
 use super::overrides::{self, Intercepted, Trace};
-use super::{build, libcxx};
+use super::{boinc, build, libcxx, simde};
 
 /// Buffer limit for diagnostics. Beyond it, they are printed immediately.
 const BUFFER_BYTES_MAX: usize = 16 << 20;
@@ -27,14 +26,8 @@ const BUFFER_BYTES_MAX: usize = 16 << 20;
 /// A longer line is read in pieces.
 const LINE_BYTES_MAX: u64 = 1 << 20;
 
-/// An adapter for a `main` with three parameters, since the startup code passes only two. It is
-/// valid as both C and C++.
-const MAIN_ADAPTER: &str = r#"
-extern char **environment __asm__("environ");
-int own_main(int, char **, char **) __asm__("main");
-int adapter(int, char **) __asm__("__main_argc_argv");
-int adapter(int count, char **arguments) { return own_main(count, arguments, environment); }
-"#;
+/// A correction may reveal further errors, such as those after a missing header.
+const CORRECTED_RUNS_MAX: usize = 4;
 
 /// One run of clang.
 struct Run {
@@ -56,10 +49,19 @@ pub(super) fn run(compiler: &Compiler, arguments: &[OsString]) -> Result<ExitCod
         None => Run::execute(compiler.tools.clang_command()?, arguments, compiler.abi()),
     };
     let mut run = attempt(arguments)?;
-    let scratch = tempfile::tempdir()?;
-    let corrections = corrections(&run.findings, scratch.path())?;
-    let mut corrected = [&corrections, arguments].concat();
-    if can_repeat && !corrections.is_empty() {
+    let (mut corrections, mut corrected) = (Corrections::new()?, arguments.to_vec());
+    let sysroot = compiler.target().sysroot;
+    for _ in 0..CORRECTED_RUNS_MAX {
+        let lacked_simde = simde::is_missing(&run.findings);
+        if lacked_simde {
+            simde::install(sysroot)?;
+        }
+        let headers = boinc::for_missing_header(&run.findings, sysroot);
+        let has_new_headers = headers.is_some_and(|it| corrections.add_options(it));
+        if !can_repeat || !(corrections.add(&run.findings)? || has_new_headers || lacked_simde) {
+            break;
+        }
+        corrected = [&corrections.write()?, arguments].concat();
         run = attempt(&corrected)?;
     }
     if libcxx::is_needed(compiler, arguments, &String::from_utf8_lossy(&run.diagnostics)) {
@@ -186,76 +188,6 @@ impl Run {
         }
         Ok(Self { status: child.wait()?, findings, diagnostics, trace: Trace::default() })
     }
-}
-
-/// Options that make clang read corrected copies of the sources, which are written to `scratch`.
-fn corrections(findings: &Findings, scratch: &Path) -> io::Result<Vec<OsString>> {
-    let mut sources = BTreeMap::new();
-    let mut fixes: Vec<_> = findings.fixes.iter().rev().collect();
-    // A template gets one fix per instantiation. Apply one; any remaining mismatch is reported.
-    fixes.dedup_by(|one, other| one.is_at_same_place(other));
-    for fix in fixes {
-        let source = sources.entry(&fix.file).or_insert_with(|| fs::read(&fix.file));
-        if let Ok(source) = source {
-            fix.apply(source);
-        }
-    }
-    for file in &findings.files_with_macro_suffix {
-        if let Ok(source) = sources.entry(file).or_insert_with(|| fs::read(file)) {
-            *source = separate_macros(source);
-        }
-    }
-    let mut options: Vec<OsString> = Vec::new();
-    for (number, (file, source)) in sources.into_iter().enumerate() {
-        let (Ok(source), copy) = (source, scratch.join(number.to_string())) else { continue };
-        fs::write(&copy, source)?;
-        let mapping = format!("{file};{}", copy.display());
-        options.extend(["-Xclang", "-remap-file", "-Xclang", &mapping].map(OsString::from));
-    }
-    options.extend(findings.headers.iter().flat_map(include_options));
-    options.extend(findings.options.iter().map(OsString::from));
-    if !findings.prototypes.is_empty() {
-        let prototypes: Vec<&str> = findings.prototypes.iter().copied().collect();
-        let text = format!("#ifndef __cplusplus\n{}\n#endif\n", prototypes.join("\n"));
-        options.extend(include_options(cached_header(&text)?));
-    }
-    if findings.has_main_with_environment {
-        let adapter = scratch.join("main-adapter.c");
-        fs::write(&adapter, MAIN_ADAPTER)?;
-        options.push(adapter.into());
-    }
-    Ok(options)
-}
-
-/// Options that emulate `-fcommon` for the compilation with these `arguments`.
-pub(super) fn weak_globals(
-    mut clang: Command,
-    arguments: &[OsString],
-) -> io::Result<Vec<OsString>> {
-    // If this compilation fails, it yields no IR; the real compilation then reports the errors.
-    let ir = clang.args(arguments).args(common_symbols::PRINT_IR.split(' ')).output()?.stdout;
-    let text = common_symbols::header(&String::from_utf8_lossy(&ir));
-    if text.is_empty() {
-        return Ok(Vec::new());
-    }
-    Ok(include_options(cached_header(&text)?).into())
-}
-
-/// The options that include `header` before each source file.
-fn include_options(header: impl Into<OsString>) -> [OsString; 4] {
-    ["-Xclang".into(), "-include".into(), "-Xclang".into(), header.into()]
-}
-
-/// Writes a header to the cache. It must outlive this run, because dependency files refer to it.
-fn cached_header(text: &str) -> io::Result<PathBuf> {
-    let cache = manyhands_toolchain::sysroot::cache().map_err(io::Error::other)?;
-    let path = cache.join(format!("header-{}.h", &blake3::hash(text.as_bytes()).to_hex()[..16]));
-    if !path.is_file() {
-        let mut staged = tempfile::NamedTempFile::new_in(cache)?;
-        staged.write_all(text.as_bytes())?;
-        staged.persist(&path)?;
-    }
-    Ok(path)
 }
 
 /// Removes the file that `-o` specifies, or else clang's default outputs.

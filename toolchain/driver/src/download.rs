@@ -12,8 +12,8 @@ use sha2::{Digest as _, Sha256};
 
 const SCRIPT: &str = include_str!("../../../deploy/sources/download.sh");
 
-/// The download size limit: four times the size of the largest archive.
-pub(super) const FILE_BYTES_MAX: u64 = 36 << 20;
+/// The download size limit: a little more than Boost's archive, which is the largest.
+pub(super) const FILE_BYTES_MAX: u64 = 128 << 20;
 
 /// Downloads the files of `origin` into `folder`. The caller verifies them, even after an error: a
 /// package client may fail on a file that is not needed.

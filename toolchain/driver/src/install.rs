@@ -11,7 +11,7 @@ use manyhands_console::failure::Failure;
 use manyhands_console::mirror::Mirror;
 use manyhands_console::terminal::Terminal;
 use manyhands_toolchain::environment::Variable;
-use manyhands_toolchain::library::{LIBRARIES, Library, Store};
+use manyhands_toolchain::library::{self, Library, Store};
 use manyhands_toolchain::staging::create_once;
 
 use super::compiler::Compiler;
@@ -38,7 +38,7 @@ pub(super) struct Request<'a> {
 impl<'a> Request<'a> {
     pub(super) fn parse(arguments: &'a [OsString]) -> Result<Self, Failure> {
         let usage = |problem: String| {
-            let names = LIBRARIES.iter().map(|it| it.name).chain([sysroot::NAME, libcxx::NAME]);
+            let names = library::all().map(|it| it.name).chain([sysroot::NAME, libcxx::NAME]);
             let names = names.collect::<Vec<_>>().join(", ");
             Failure::bad_input(problem).hint(format!("available libraries: {names}"))
         };
@@ -58,9 +58,10 @@ impl<'a> Request<'a> {
             } else if argument == sysroot::NAME {
                 request.has_sysroot = true;
             } else {
-                let library = LIBRARIES.iter().find(|it| argument == it.name);
+                let library = library::all().find(|it| argument == it.name);
                 let unknown = || usage(format!("unknown library `{}`", argument.display()));
-                request.libraries.push(library.ok_or_else(unknown)?);
+                let library = library.ok_or_else(unknown)?;
+                request.libraries.extend(library.dependencies().chain([library]));
             }
         }
         if request.libraries.is_empty() && !request.has_libcxx && !request.has_sysroot {
@@ -208,7 +209,7 @@ mod tests {
     #[test]
     fn archive_with_another_digest_is_refused() {
         let archive = tempfile::NamedTempFile::new().unwrap();
-        let failure = read_matching(&LIBRARIES[0], &[archive.path()]).unwrap_err();
+        let failure = read_matching(&library::LIBRARIES[0], &[archive.path()]).unwrap_err();
         assert!(failure.message().contains("checksum for zlib"), "{failure:?}");
     }
 
@@ -227,6 +228,6 @@ mod tests {
         };
         assert_eq!(count("zlib --from a gmp --from=b"), Some((2, 2)));
         assert_eq!(count("libc++ --from a"), Some((0, 1)));
-        assert_eq!(["", "zlib --from", "boost"].map(count), [None; 3]);
+        assert_eq!(["", "zlib --from", "qt"].map(count), [None; 3]);
     }
 }

@@ -2,9 +2,12 @@
 //!
 //! Build systems call these like any compiler, so `clap` does not parse their arguments.
 
+mod boinc;
 mod build;
 mod clang;
 mod compiler;
+mod corrections;
+mod debug_info;
 mod download;
 mod install;
 mod ir_passes;
@@ -12,7 +15,9 @@ mod journal;
 mod libcxx;
 mod output;
 mod overrides;
+mod queries;
 mod setup;
+mod simde;
 mod sysroot;
 mod trial;
 
@@ -23,6 +28,7 @@ use std::{env, fs, io};
 
 use clap::Args;
 use manyhands_console::failure::Failure;
+use manyhands_console::terminal::Terminal;
 use manyhands_toolchain::abi::{Abi, CLANG_SUBCOMMAND};
 use manyhands_toolchain::arguments::{Language, NO_LTO, Plan, module, plan};
 use manyhands_toolchain::fortran::{self, blocks};
@@ -45,7 +51,8 @@ pub struct Cc {
     /// Run a build command, such as `make`, with this compiler instead of gcc and g++
     #[arg(long, value_name = "COMMAND", num_args = 1..)]
     run: Vec<OsString>,
-    /// Build and install libraries for all later builds: zlib, gmp, gsl, fftw, sysroot, libc++
+    /// Build and install libraries for all later builds: zlib, bzip2, xz, gmp, mpfr, gsl, fftw,
+    /// eigen, boost, sysroot, libc++
     #[arg(long, value_name = "LIBRARY", num_args = 1..)]
     install: Vec<String>,
     /// With --install: use this archive instead of downloading it
@@ -162,6 +169,13 @@ fn with_shared_libraries(
 
 fn compile_c(language: Language, args: &[OsString]) -> Result<ExitCode, Failure> {
     let compiler = Compiler::find(args)?;
+    if let Some(answer) = queries::answer(&compiler, args)? {
+        return Terminal::detect().line(&answer).map(|()| ExitCode::SUCCESS);
+    }
+    let args = &match compiler.abi() {
+        Abi::Lp64 => boinc::substitute(args, compiler.target().sysroot),
+        Abi::Ilp32 => args.to_vec(),
+    };
     clang::warn_about_options(&compiler, args, module(args).is_some());
     let uses_fcommon = args.iter().rfind(|it| *it == "-fcommon" || *it == "-fno-common");
     let uses_fcommon = uses_fcommon.is_some_and(|it| it == "-fcommon");
@@ -172,7 +186,9 @@ fn compile_c(language: Language, args: &[OsString]) -> Result<ExitCode, Failure>
     if uses_fcommon && language == Language::C {
         arguments.extend(match compiler.abi() {
             Abi::Lp64 => vec!["-fcommon".into()],
-            Abi::Ilp32 => clang::weak_globals(Command::new(&compiler.tools.clang), &arguments)?,
+            Abi::Ilp32 => {
+                corrections::weak_globals(Command::new(&compiler.tools.clang), &arguments)?
+            }
         });
     }
     let output = Output::new(args)?;

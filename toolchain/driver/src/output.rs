@@ -16,7 +16,7 @@ use manyhands_toolchain::dialect::is_feature_test;
 use tempfile::{NamedTempFile, TempDir};
 
 use super::download::cannot_write;
-use super::{clang, journal, trial};
+use super::{clang, debug_info, journal, trial};
 
 /// The output file of a link.
 pub(super) struct Output<'a> {
@@ -112,7 +112,8 @@ fn is_regular(path: &Path) -> bool {
 /// The 32-bit, single-threaded form of a linked module, validated. A valid module that workers
 /// would refuse gets only a warning, because a later tool may change it.
 fn lowered(linked: Vec<u8>, has_libc: bool, is_feature_test: bool) -> Result<Vec<u8>, Refusal> {
-    let module = argument_order::resolve(&linked)?.unwrap_or(linked);
+    let module = debug_info::to_line_table(&linked)?.unwrap_or(linked);
+    let module = argument_order::resolve(&module)?.unwrap_or(module);
     let module = adapters::link(&module)?.unwrap_or(module);
     let module = match memory32::lower(&module)? {
         Some(narrow) if has_libc => adapters::link_indirect(&narrow)?.unwrap_or(narrow),

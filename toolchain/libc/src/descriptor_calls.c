@@ -59,7 +59,17 @@ static result write_parts_at(int fd, const __wasi_ciovec_t *parts, size_t count,
     FORWARD(__wasi_fd_pwrite, ESPIPE, parts, count, offset, done);
 }
 
+/* A failed unit returns no files, so its log gets a copy of a redirected standard error. */
+static void copy_to_log(int fd, const __wasi_ciovec_t *parts, size_t count) {
+    REAL(__wasi_fd_write);
+    struct open_file *file = file_of(fd);
+    size_t done;
+    if (fd != STDERR_FILENO || file == NULL || file->pipe != NULL || file->real == fd) return;
+    __real___wasi_fd_write(STDERR_FILENO, parts, count, &done);
+}
+
 result __wrap___wasi_fd_write(int fd, const __wasi_ciovec_t *parts, size_t count, size_t *done) {
+    copy_to_log(fd, parts, count);
     return after_write(write_parts(fd, parts, count, done), fd, done, CURRENT);
 }
 result __wrap___wasi_fd_pwrite(int fd, const __wasi_ciovec_t *parts, size_t count, filesize offset,

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Builds the 64-bit sysroot from pinned sources: musl with our Linux layer, compiler-rt and
-# libstdc++. `manyhands cc` embeds this script, and runs it if it finds no release file.
+# Builds the 64-bit sysroot from pinned sources: musl with our Linux layer, compiler-rt, libstdc++,
+# SIMDe and our BOINC library. `manyhands cc` embeds this, and runs it if it finds no release file.
 #
 #   build.sh SYSROOT WORK
 #
@@ -257,6 +257,27 @@ compile_libstdcxx() {
     "$AR" qs "$lib/libstdc++.a" ./*.o
 }
 
+install_simde() { "$here/simde.sh" "$include/x86/manyhands-simde"; }
+
+# Builds look for the library in the folders of BOINC's source tree, or in an installation's.
+compile_boinc() {
+    local tree=$sysroot/boinc folder header name
+    rm -rf boinc "$tree" && cp -R "$here/boinc/src" boinc && cp -R "$here/boinc/include" "$tree"
+    cd boinc
+    compile "$with_passes -fwasm-exceptions $exceptions -stdlib=libstdc++ -std=c++20 -I$tree \
+        -I../layer" ./*.cc
+    "$AR" rcs "$lib/libmanyhands-boinc.a" ./*.o
+    for folder in api lib boinc include/boinc; do
+        mkdir -p "$tree/$folder"
+        for header in "$tree"/*.h; do
+            name=${header##*/}
+            echo "#include \"$(sed -E 's|[a-z]+|..|g' <<<$folder)/$name\"" >"$tree/$folder/$name"
+        done
+    done
+    # `manyhands cc` replaces these in a link, but Makefiles need them to exist.
+    for name in {api,lib}/libboinc{,_api,_graphics2,_opencl}.a; do "$AR" rcs "$tree/$name"; done
+}
+
 copy_licences() {
     local into=$sysroot/licences
     mkdir -p "$into"
@@ -264,6 +285,7 @@ copy_licences() {
     sed '/\*\//q' glibc/misc/sys/queue.h >"$into/sys-queue.txt"
     cp wasi-libc-source/LICENSE-MIT "$into/wasi-libc.txt"
     cp compiler-rt/compiler-rt/LICENSE.TXT "$into/compiler-rt.txt"
+    cp "$include/x86/manyhands-simde/COPYING" "$into/simde.txt"
     cat gcc/COPYING.RUNTIME gcc/COPYING3 >"$into/gcc.txt"
     # The GPL asks for directions to the source, and for the script that builds it.
     cp "$here/../../../deploy/sources/pins.txt" "$into/sources.txt"
@@ -282,4 +304,6 @@ step compile_builtins "[3/5] compiling compiler-rt"
 step archive_libc
 step configure_libstdcxx "[4/5] configuring the C++ library"
 step compile_libstdcxx "[5/5] compiling the C++ library"
+step compile_boinc
+step install_simde
 copy_licences

@@ -5,6 +5,9 @@
 //! offset of some years, drawn from the unit's random stream, which all replicas share. The wrapper
 //! is part of the module, so it also works in older sandboxes.
 
+mod timeouts;
+mod work;
+
 use manyhands_wasm::features;
 use manyhands_wasm::info::{ModuleInfo, to_u32};
 use manyhands_wasm::refusal::Refusal;
@@ -12,23 +15,12 @@ use wasm_encoder::{BlockType, ConstExpr, Function, GlobalType, ValType};
 
 #[doc(hidden)]
 pub use self::add_random_offset as scatter;
+#[doc(hidden)]
+pub use self::work::advance_with_work;
 use crate::reencode::{Edits, Pass, reencode, unaligned};
 
 /// The exclusive upper bound of the offset: 17 years, so that the time in seconds fits in 32 bits.
 const OFFSET_NS_MAX: i64 = 17 * 365 * 86_400 * 1_000_000_000;
-
-/// The size of WASI's `subscription` struct, the input of `poll_oneoff`.
-const SUBSCRIPTION_BYTES: i32 = 48;
-/// The offset of its event type, which is 0 for a clock subscription.
-const TAG_FIELD: u64 = 8;
-/// The offset of its timeout.
-const TIME_FIELD: u64 = 24;
-/// The offset of its clock flags.
-const FLAGS_FIELD: u64 = 40;
-/// The flag that marks the timeout as an absolute time instead of a duration.
-const ABSOLUTE: i32 = 1;
-/// A flag bit that WASI does not use. It marks a timeout that was shifted to the sandbox's clock.
-const SHIFTED: i32 = 1 << 15;
 
 /// Wraps the module's clock to add a per-unit offset. Returns `None` if it does not read a clock.
 ///
@@ -121,50 +113,10 @@ impl ClockOffset {
 
     /// `(subscriptions, events, count, events_count) -> errno`.
     fn poll_body(&self, poll: Import) -> Function {
-        let (subscriptions, events, count, events_count) = (0, 1, 2, 3);
         let mut body = Function::new([]);
         let mut code = body.instructions();
-        code.local_get(subscriptions).local_get(count).call(self.shift_timeouts());
-        code.local_get(subscriptions).local_get(events).local_get(count).local_get(events_count);
-        code.call(poll.index);
-        code.local_get(subscriptions).local_get(count).call(self.shift_timeouts()).end();
-        body
-    }
-
-    /// `(subscriptions, count)`. Called before `poll_oneoff` to subtract the offset from absolute
-    /// timeouts, and afterwards to restore them.
-    fn shift_timeouts_body(&self) -> Function {
-        let (entry, remaining, flags) = (0, 1, 2);
-        let mut body = Function::new([(1, ValType::I32)]);
-        let mut code = body.instructions();
-        let shift = |code: &mut wasm_encoder::InstructionSink<'_>, subtract: bool| {
-            code.local_get(entry).local_get(flags).i32_const(SHIFTED).i32_xor();
-            code.i32_store16(unaligned(FLAGS_FIELD));
-            code.local_get(entry).local_get(entry).i64_load(unaligned(TIME_FIELD));
-            code.global_get(self.offset_global());
-            if subtract {
-                code.i64_sub()
-            } else {
-                code.i64_add()
-            };
-            code.i64_store(unaligned(TIME_FIELD));
-        };
-        code.global_get(self.offset_global()).i64_eqz().if_(BlockType::Empty).return_().end();
-        code.block(BlockType::Empty).loop_(BlockType::Empty);
-        code.local_get(remaining).i32_eqz().br_if(1);
-        code.local_get(entry).i32_load8_u(unaligned(TAG_FIELD)).i32_eqz().if_(BlockType::Empty);
-        code.local_get(entry).i32_load16_u(unaligned(FLAGS_FIELD)).local_tee(flags);
-        code.i32_const(SHIFTED).i32_and().if_(BlockType::Empty);
-        shift(&mut code, false);
-        code.else_().local_get(flags).i32_const(ABSOLUTE).i32_and();
-        // A timeout below the offset would underflow, so it is left unchanged.
-        code.local_get(entry).i64_load(unaligned(TIME_FIELD)).global_get(self.offset_global());
-        code.i64_ge_u().i32_and().if_(BlockType::Empty);
-        shift(&mut code, true);
-        code.end().end().end();
-        code.local_get(entry).i32_const(SUBSCRIPTION_BYTES).i32_add().local_set(entry);
-        code.local_get(remaining).i32_const(1).i32_sub().local_set(remaining);
-        code.br(0).end().end().end();
+        timeouts::call_poll(poll.index, self.shift_timeouts(), &mut code);
+        code.end();
         body
     }
 
@@ -172,7 +124,10 @@ impl ClockOffset {
         let mut appended = vec![(self.clock.ty, self.clock_body())];
         if let Some(poll) = self.poll {
             appended.push((poll.ty, self.poll_body(poll)));
-            appended.push((self.types + 1, self.shift_timeouts_body()));
+            let shift = timeouts::shift_body(timeouts::RANDOM_MARK, |code| {
+                _ = code.global_get(self.offset_global())
+            });
+            appended.push((self.types + 1, shift));
         }
         let offset = GlobalType { val_type: ValType::I64, mutable: true, shared: false };
         Edits {

@@ -10,6 +10,7 @@ mod call_graph;
 pub mod casts;
 pub mod clock;
 pub mod interpreter;
+pub mod lines;
 mod llvm;
 pub mod long_double;
 pub mod memory32;

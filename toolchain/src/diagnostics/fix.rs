@@ -1,10 +1,18 @@
 //! Corrections at the places in the source that diagnostics name.
 
+use super::brackets::closing;
+
 const THIS: &str = "this->";
 const VA_LIST_CAST: &str = "(__builtin_va_list *)";
 
+/// Clang refuses a constant outside of an enumeration's range, which GCC accepts. In this macro it
+/// only has to fold the expression, which it does as GCC would.
+const FOLD: &str = "__manyhands_fold";
+pub(super) const FOLD_DEFINITION: &str =
+    "-D__manyhands_fold(...)=(__builtin_constant_p(__VA_ARGS__)?(__VA_ARGS__):(__VA_ARGS__))";
+
 /// A replacement for one conversion of a `printf` or `scanf` format, for the `void` of `main`,
-/// for a member's name that lacks `this->`, or for the `&` before a `va_list`.
+/// for a member's name that lacks `this->`, for the `&` before a `va_list`, or for a cast.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Fix {
     /// The source file, as clang names it.
@@ -60,6 +68,17 @@ impl Fix {
         })
     }
 
+    /// Wraps the cast at `origin` in [`FOLD`].
+    pub(super) fn fold_cast(origin: &str) -> Option<Self> {
+        let (file, line, column) = position(origin)?;
+        Some(Self {
+            file: file.to_owned(),
+            line,
+            columns: (column, column),
+            replacement: FOLD.into(),
+        })
+    }
+
     /// Whether both fixes replace the same conversion.
     #[must_use]
     pub fn is_at_same_place(&self, other: &Self) -> bool {
@@ -73,6 +92,12 @@ impl Fix {
         let offset: usize = lines.take(self.line.checked_sub(1)?).map(<[u8]>::len).sum();
         let (start, end) = self.columns;
         let range = offset + start.checked_sub(1)?..offset + end - 1;
+        if self.replacement == FOLD {
+            let end = range.start + cast_length(source.get(range.start..)?)?;
+            source.insert(end, b')');
+            source.splice(range, format!("{FOLD}(").into_bytes());
+            return Some(());
+        }
         let mut replacement = self.replacement.clone().into_bytes();
         match *source.get(range.clone())? {
             // Clang also corrects the signedness, which would change how a value is printed.
@@ -88,6 +113,30 @@ impl Fix {
         source.splice(range, replacement);
         Some(())
     }
+}
+
+/// The length of `static_cast<T>(a)`, `T(a)`, `(T)(a)`, `(T)-1` or a template's parameter at the
+/// start of `source`.
+fn cast_length(source: &[u8]) -> Option<usize> {
+    let text = source.utf8_chunks().next()?.valid();
+    let is_name = |it: char| it.is_alphanumeric() || it == '_' || it == ':';
+    let (name, after_name) = text.split_at(text.find(|it| !is_name(it))?);
+    let end = || Some(closing(text)? + 1);
+    if !name.is_empty() {
+        let is_macro = name.len() > 2 && !name.contains(char::is_lowercase);
+        return match after_name.chars().next()? {
+            '(' => end().filter(|_| !is_macro),
+            '<' => end().filter(|_| name == "static_cast"),
+            _ => Some(name.len()),
+        };
+    }
+    let operand = text[end()?..].trim_start_matches([' ', '-', '~']);
+    let length = match operand.find(|it| !is_name(it)).filter(|_| text.starts_with('('))? {
+        length if operand[length..].starts_with('(') => closing(operand)? + 1,
+        0 => return None,
+        length => length,
+    };
+    Some(text.len() - operand.len() + length)
 }
 
 /// Parses `file:line:column`.

@@ -10,8 +10,7 @@ pub(super) fn is_error(message: &str) -> bool {
 }
 
 /// Inserts a space between each string literal and a predefined macro that follows it.
-#[must_use]
-pub fn separate_macros(source: &[u8]) -> Vec<u8> {
+pub(super) fn separate_macros(source: &[u8]) -> Vec<u8> {
     let (mut corrected, mut quote, mut is_escaped) = (Vec::new(), None, false);
     for (at, &byte) in source.iter().enumerate() {
         corrected.push(byte);

@@ -6,7 +6,7 @@ const DROPPED: &str = "\
     -mno-sse* -mno-ssse3 -mno-avx* -mno-fma* -mno-mmx -mvzeroupper -mno-vzeroupper -malign-data=* \
     -mprefer-* -mpreferred-stack-boundary=* -momit-leaf-frame-pointer -mno-omit-leaf-frame-pointer \
     -minline-* -maccumulate-outgoing-args -mtls-dialect=* \
-    -mmmx -mpopcnt -mabm -mlzcnt -mbmi -mbmi2 -maes -mpclmul -msha -mcx16 -madx -mmovbe -mrdrnd \
+    -mno-popcnt -mno-lzcnt -mno-bmi* -mno-f16c -mcx16 -mmovbe -mrdrnd -mxsave* -mfxsr -msahf \
     -pthread -pthreads -fPIC -fPIE -fpic -fpie -pie -no-pie -static-pie -rdynamic -fno-plt \
     -static-lib* -shared-libgcc -fuse-ld=* -fuse-linker-plugin -fno-use-linker-plugin \
     -fstack-protector* -fstack-clash-protection -fcf-protection* -specs=* --specs=* \

@@ -14,13 +14,10 @@ fn check(cases: &[(&str, &str)]) {
 
 #[test]
 fn only_emulated_instruction_sets_define_macros() {
-    let sse4_1 = "-D__SSE__=1 -D__SSE2__=1 -D__SSE3__=1 -D__SSSE3__=1 -D__SSE4_1__=1";
     check(&[
-        ("-march=x86-64", "-D__SSE__=1 -D__SSE2__=1"),
-        ("-msse2", "-D__SSE__=1 -D__SSE2__=1"),
-        ("-mavx2", sse4_1),
-        ("-msse4.2", sse4_1),
-        ("-mtune=native -mpopcnt -mbmi2 -m64", ""),
+        ("-march=x86-64 -msse2", ""),
+        ("-mssse3 a.c", "-D__SSE3__=1 -D__SSSE3__=1 a.c"),
+        ("-mtune=native -maes -mbmi2 -m64", "-D__BMI2__=1"),
         ("-mlong-double-64", "-mlong-double-64"),
     ]);
 }

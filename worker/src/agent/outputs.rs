@@ -13,8 +13,10 @@ use manyhands_core::job::manifest::Manifest;
 use manyhands_core::unit::replica::{self, CheckpointRef, Usage};
 use manyhands_core::worker::protocol::{Report, message_tail};
 use manyhands_sandbox::checkpoint::Checkpointed;
-use manyhands_sandbox::{AppError, Content, Halted, Outcome, Output, RunReport, guest};
+use manyhands_sandbox::{Content, Halted, Outcome, Output, RunReport, guest};
 
+use super::job::Job;
+use super::stack;
 use crate::cache::{Cache, CacheError, Pin};
 
 /// How outputs are stored.
@@ -33,7 +35,8 @@ pub(super) fn are_inline(run: &RunReport, options: OutputOptions) -> bool {
     let outputs = match &run.outcome {
         Outcome::Success(outputs) => outputs,
         Outcome::Halted(halted) => return halted.checkpoint.is_none(),
-        Outcome::AppError(_) | Outcome::HostError(_) | Outcome::Drained(_) => return true,
+        Outcome::AppError(error) => return error.stack.is_empty(),
+        Outcome::HostError(_) | Outcome::Drained(_) => return true,
     };
     let inline = |output: &Output| {
         matches!(output.content, Content::Inline(_)) && output.size_bytes < options.inline_bytes_max
@@ -46,7 +49,7 @@ pub(super) fn are_inline(run: &RunReport, options: OutputOptions) -> bool {
 /// cannot be stored.
 pub(super) async fn report(
     replica: ReplicaId,
-    manifest: &Manifest,
+    job: &Job,
     run: RunReport,
     options: OutputOptions,
     cache: &Cache,
@@ -60,17 +63,21 @@ pub(super) async fn report(
     };
     let mut store = OutputStore { options, cache, blobs: Vec::new() };
     let outcome = match run.outcome {
-        Outcome::Success(outputs) => match guest::unreturnable(manifest, &outputs) {
+        Outcome::Success(outputs) => match guest::unreturnable(&job.manifest, &outputs) {
             Some(message) => {
                 outputs.iter().for_each(discard);
                 ReportOutcome::AppError { error: Digest::of(message.as_bytes()), message, usage }
             }
             None => {
-                let outputs = store.store_all(outputs, manifest).await?;
+                let outputs = store.store_all(outputs, &job.manifest).await?;
                 ReportOutcome::Success { outputs, usage }
             }
         },
-        Outcome::AppError(error) => app_error(&error, usage),
+        Outcome::AppError(error) => {
+            let message = error.to_string() + &stack::clause(&error, job, cache).await;
+            let (error, message) = (Digest(error.digest()), message_tail(&message));
+            ReportOutcome::AppError { error, message, usage }
+        }
         Outcome::HostError(error) => {
             ReportOutcome::HostError { message: message_tail(&error.to_string()) }
         }
@@ -163,11 +170,6 @@ fn discard(output: &Output) {
     {
         tracing::warn!(path = %path.display(), %error, "cannot delete an output file");
     }
-}
-
-fn app_error(error: &AppError, usage: Usage) -> ReportOutcome {
-    let digest = Digest(error.digest());
-    ReportOutcome::AppError { error: digest, message: message_tail(&error.to_string()), usage }
 }
 
 #[cfg(test)]

@@ -186,7 +186,7 @@ impl TaskRunner {
         let seal = || Box::new(self.identity.seal_salt(&job.digest, replica.unit.index));
         let (salt, cache) = (is_unnumbered(replica).then(seal), self.cache.clone());
         execute(Box::pin(async move {
-            let stored = outputs::report(replica, &job.manifest, run, options, &cache).await;
+            let stored = outputs::report(replica, &job, run, options, &cache).await;
             let (mut report, blobs) = stored.map_err(|error| failure::from_output(&error))?;
             report.salt = salt;
             Ok(TaskOutput::Report(report, blobs.into_iter().map(Arc::new).collect()))

@@ -366,7 +366,12 @@ impl Drop for Run<'_> {
 
 fn cpu_time_exceeded() -> Outcome {
     let kind = AppErrorKind::Limit(Limit::CpuTime);
-    Outcome::AppError(AppError { kind, message: String::new(), memory_limit_bytes: None })
+    Outcome::AppError(AppError {
+        kind,
+        message: String::new(),
+        memory_limit_bytes: None,
+        stack: Vec::new(),
+    })
 }
 
 fn millis(duration: Duration) -> u64 {

@@ -27,6 +27,17 @@ pub(super) fn trap_hint(run: &RunReport) -> Option<&'static str> {
     )
 }
 
+/// A hint if a failed program wrote `files` that look like logs.
+pub(super) fn files_hint(files: &[String]) -> Option<String> {
+    let is_log = |name: &&String| ["log", "err"].iter().any(|it| name.to_lowercase().contains(it));
+    let name = files.iter().filter(|name| *name != "stderr.txt").find(is_log)?;
+    Some(format!(
+        "the program wrote `{}`, which may have the cause, but a failed unit returns no files. To \
+         see it, send it to `/dev/stderr`",
+        sanitise(name)
+    ))
+}
+
 /// A hint if one of `outputs` has the name of a folder of the sandbox.
 pub(super) fn collision_hint(outputs: &[String]) -> Option<String> {
     let name = outputs.iter().find(|name| *name == "dev" || FOLDERS.contains(&name.as_str()))?;

@@ -7,8 +7,8 @@ use manyhands_console::listing::hex;
 use manyhands_passes::argument_order;
 use manyhands_passes::long_double::long_double_call;
 use manyhands_passes::unsupported::unsupported_calls;
-use manyhands_prepare::Report;
-use manyhands_worker::sandbox::{AppError, Content, Outcome, Output, RunReport};
+use manyhands_prepare::{Report, prepare};
+use manyhands_worker::sandbox::{AppError, Content, Outcome, Output, RunReport, describe_stack};
 use serde::Serialize;
 
 use super::checkpoint::CheckpointRow;
@@ -39,6 +39,8 @@ pub(super) struct CheckRow {
     pub(super) argument_order: Vec<String>,
     pub(super) outcome: &'static str,
     pub(super) message: Option<String>,
+    /// The active calls at a trap, innermost first.
+    pub(super) stack: Vec<String>,
     pub(super) reproducible: bool,
     pub(super) outputs: Vec<OutputRow>,
     /// Entries of the job file's `outputs` that the program did not write.
@@ -112,7 +114,9 @@ pub(super) struct OutputRow {
 pub(super) fn verdict(row: &CheckRow) -> Result<(), Failure> {
     let collision_hint = row.collision_hint.as_deref();
     if let Some(message) = &row.message {
-        return Err(hints::failure(message.clone(), [row.trap_hint, collision_hint]));
+        let files = hints::files_hint(&row.left);
+        let hints = [row.trap_hint, collision_hint, files.as_deref()];
+        return Err(hints::failure(message.clone(), hints));
     }
     row.findings.verdict()?;
     if !row.not_written.is_empty() {
@@ -190,6 +194,7 @@ pub(super) fn row(
         argument_order: argument_order::findings(module),
         outcome,
         message,
+        stack: stack(run, &job_file.module.bytes),
         reproducible: runs.report.is_reproducible,
         outputs,
         not_written,
@@ -211,6 +216,11 @@ pub(super) fn row(
         trap_hint: hints::trap_hint(run),
         collision_hint: hints::collision_hint(&draft.outputs),
     }
+}
+
+fn stack(run: &RunReport, module: &[u8]) -> Vec<String> {
+    let Outcome::AppError(error) = &run.outcome else { return Vec::new() };
+    describe_stack(&error.stack, module, || Some(prepare(module).ok()?.bytes))
 }
 
 /// The first lines of standard output, followed by `…` if there is more.

@@ -81,6 +81,9 @@ fn show_run(terminal: Terminal, row: &CheckRow) -> Result<(), Failure> {
     for (number, line) in row.findings.strip_from(&row.log).trim_end().lines().enumerate() {
         field(if number == 0 { "log" } else { "" }, &sanitise(line))?;
     }
+    for (number, call) in row.stack.iter().enumerate() {
+        field(if number == 0 { "stack" } else { "" }, call)?;
+    }
     if row.units > 1 {
         let cpu = Span(row.cpu_ms.saturating_mul(row.units.into()));
         field("job total", &format!("about {cpu} of CPU time for one replica of every unit"))?;

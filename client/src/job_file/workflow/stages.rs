@@ -70,6 +70,7 @@ fn with_defaults(mut stage: RawJob, file: &RawJob) -> RawJob {
     }
     inherit(&mut stage.description, &file.description);
     inherit(&mut stage.checkpoint, &file.checkpoint);
+    inherit(&mut stage.clock, &file.clock);
     inherit(&mut stage.profile, &file.profile);
     inherit(&mut stage.browsers, &file.browsers);
     inherit(&mut stage.seed, &file.seed);

@@ -19,11 +19,17 @@ pub(super) struct Throwers {
 
 impl Throwers {
     /// Analyses an unmetered module. Metering does not change which functions may throw.
-    pub(super) fn analyse(info: &ModuleInfo<'_>) -> Result<Self, BinaryReaderError> {
-        if info.tags.is_empty() {
+    ///
+    /// `observer` is an import that needs the current count too, and so is treated as if it threw.
+    pub(super) fn analyse(
+        info: &ModuleInfo<'_>,
+        observer: Option<u32>,
+    ) -> Result<Self, BinaryReaderError> {
+        if info.tags.is_empty() && observer.is_none() {
             return Ok(Self::default());
         }
         let mut graph = CallGraph::new(info);
+        graph.throwing.extend(observer);
         for global in info.defined_globals() {
             if let Some(function) = const_function(&global?.init_expr)? {
                 graph.add_reference(function);

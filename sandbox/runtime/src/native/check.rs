@@ -81,7 +81,7 @@ fn compare_runs(first: RunReport, second: &RunReport) -> CheckReport {
 fn outcomes_agree(a: &Outcome, b: &Outcome) -> bool {
     match (a, b) {
         (Outcome::Success(a), Outcome::Success(b)) => a == b,
-        (Outcome::AppError(a), Outcome::AppError(b)) => a == b,
+        (Outcome::AppError(a), Outcome::AppError(b)) => a.digest() == b.digest(),
         _ => false,
     }
 }

@@ -1,9 +1,10 @@
 //! Configures wasmtime. Every engine setting that affects what a guest computes is fixed here.
 
 use std::hash::{Hash, Hasher};
+use std::num::NonZero;
 use std::path::Path;
 
-use manyhands_prepare::PROFILE;
+use manyhands_prepare::{PROFILE, backtrace};
 use thiserror::Error;
 use wasmtime::{Collector, Config, Engine, Linker, Strategy};
 
@@ -106,8 +107,7 @@ pub(super) fn config() -> Config {
     // about a third of the time from the worker's request to the guest's first instruction
     // (benchmark `kernels`), so an instance pool could save only part of that.
     config.memory_init_cow(true);
-    // Only the kind of trap is reported. Preparation strips the names that a backtrace would need.
-    config.wasm_backtrace_max_frames(None);
+    config.wasm_backtrace_max_frames(NonZero::new(backtrace::FRAMES_MAX));
     config
 }
 

@@ -1,10 +1,12 @@
 //! Instantiates a program in wasmtime, calls its entry points, and classifies the engine's errors.
 
 use manyhands_prepare::abi;
+use manyhands_prepare::backtrace::Frame;
 use wasmtime::{
     GcHeapOutOfMemory, Instance, Memory, Store, ThrownException, TypedFunc, Val, WasmResults,
 };
 
+use super::backtrace::frames;
 use super::events::EventSink;
 use super::program::{Program, module_error};
 use super::store::{OutOfMemory, StoreData};
@@ -94,17 +96,18 @@ pub(super) fn classify_error(error: &wasmtime::Error) -> Termination {
         return (*stop).into();
     }
     if let Some(trap) = error.downcast_ref::<wasmtime::Trap>() {
-        return classify_trap(*trap);
+        return classify_trap(*trap, frames(error));
     }
     if error.is::<ThrownException>() {
         return Termination::AppError(AppErrorKind::Trap(Trap::Uncaught));
     }
     let is_out_of_memory = error.is::<OutOfMemory>() || error.is::<GcHeapOutOfMemory<()>>();
     let kind = if is_out_of_memory { HostErrorKind::Memory } else { HostErrorKind::Engine };
-    HostError::new(kind, format!("{error:#}")).into()
+    // The outer error would only add the backtrace.
+    HostError::new(kind, error.root_cause()).into()
 }
 
-fn classify_trap(trap: wasmtime::Trap) -> Termination {
+fn classify_trap(trap: wasmtime::Trap, stack: Vec<Frame>) -> Termination {
     use wasmtime::Trap as T;
     let trap = match trap {
         T::UnreachableCodeReached => Trap::Unreachable,
@@ -116,8 +119,8 @@ fn classify_trap(trap: wasmtime::Trap) -> Termination {
         T::IntegerDivisionByZero => Trap::DivisionByZero,
         T::BadConversionToInteger => Trap::BadConversion,
         T::NullReference => Trap::NullException,
-        T::StackOverflow => return Termination::AppError(AppErrorKind::Limit(Limit::Calls)),
+        T::StackOverflow => return Termination::Trap(AppErrorKind::Limit(Limit::Calls), stack),
         other => return HostError::new(HostErrorKind::Engine, other).into(),
     };
-    Termination::AppError(AppErrorKind::Trap(trap))
+    Termination::Trap(AppErrorKind::Trap(trap), stack)
 }

@@ -6,6 +6,7 @@ use manyhands_prepare::{Kind, abi, fixups_to_branches, prepare};
 use rayon::{ThreadBuilder, ThreadPoolBuilder};
 use wasmtime::{InstancePre, Module};
 
+use super::backtrace::BRANCHES_ON_NAN;
 use super::engine::Sandbox;
 use super::store::StoreData;
 use crate::failure::{HostError, HostErrorKind};
@@ -79,7 +80,7 @@ impl Sandbox {
                  resubmit the job",
             ));
         }
-        if cfg!(target_arch = "x86_64") && !self.engine.is_pulley() {
+        if BRANCHES_ON_NAN && !self.engine.is_pulley() {
             bytes = fixups_to_branches(&bytes).map_err(module_error)?;
         }
         // Under OS-level isolation, only a process that has run no guest may write to the cache.

@@ -1,2 +1,2 @@
-/* SSE4.2's header, which programs include for POPCNT. Its other instructions do not compile. */
+/* SSE4.2, whose intrinsics GCC declares with those of SSE4.1. */
 #include <smmintrin.h>

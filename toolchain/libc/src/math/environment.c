@@ -3,11 +3,13 @@
  * shared by <fenv.h> and <xmmintrin.h>; its flags are only those that the program raised itself. */
 #include <fenv.h>
 #include <fpu_control.h>
-#include <xmmintrin.h>
+#include <mxcsr.h>
 
 #include "../ours.h"
 
-enum { MASK_SHIFT = 7, ROUNDING_SHIFT = 3, DEFAULT_STATE = _MM_MASK_MASK, DENORMALS_ZERO = 0x40 };
+enum { MASK_SHIFT = 7, ROUNDING_SHIFT = 3 };
+enum { DENORMALS_ZERO = 0x40, MASKS = 0x1f80, ROUNDING = 0x6000, FLUSH_TO_ZERO = 0x8000 };
+enum { DEFAULT_STATE = MASKS };
 static unsigned state = DEFAULT_STATE;
 
 static void require_nearest(unsigned mode) {
@@ -23,11 +25,11 @@ static void report_traps(void) {
 unsigned manyhands_get_mxcsr(void) { return state; }
 
 void manyhands_set_mxcsr(unsigned value) {
-    require_nearest((value & _MM_ROUND_MASK) >> ROUNDING_SHIFT);
-    if (value & (_MM_FLUSH_ZERO_ON | DENORMALS_ZERO)) {
+    require_nearest((value & ROUNDING) >> ROUNDING_SHIFT);
+    if (value & (FLUSH_TO_ZERO | DENORMALS_ZERO)) {
         STUB("_mm_setcsr: subnormal numbers are kept, not flushed to zero");
     }
-    if (~value & _MM_MASK_MASK) report_traps();
+    if (~value & MASKS) report_traps();
     state = value;
 }
 

@@ -44,7 +44,8 @@ fn outcome() -> impl Strategy<Value = v1::ended::Outcome> {
             |(kind, message, memory_limit_bytes)| O::AppError(v1::AppError {
                 kind,
                 message,
-                memory_limit_bytes
+                memory_limit_bytes,
+                stack: vec![v1::Frame { function: 7, offset: 900 }]
             })
         ),
         (name(), ".{0,9}")

@@ -1,0 +1,142 @@
+//! Reads BOINC's input and output templates.
+//!
+//! BOINC accepts more than XML: a template may lack a root element, and have a bare `&`.
+
+use std::collections::BTreeMap;
+use std::path::Path;
+
+use manyhands_console::failure::Failure;
+use manyhands_console::mirror::Mirror;
+use manyhands_core::base::text::decode;
+use quick_xml::Reader;
+use quick_xml::escape::unescape;
+use quick_xml::events::Event;
+
+const BYTES_MAX: u64 = 4 << 20;
+
+/// The children of an element, by name. An empty child inside of one, such as `<OUTFILE_0/>`, is
+/// part of its text.
+pub(super) type Fields = BTreeMap<String, String>;
+
+/// The elements of a template.
+#[derive(Debug, Default, PartialEq, Eq)]
+pub(super) struct Template {
+    pub(super) file_infos: Vec<Fields>,
+    pub(super) file_refs: Vec<Fields>,
+    /// All other elements.
+    pub(super) settings: Fields,
+}
+
+impl Template {
+    /// `body` is the element that this kind of template must have.
+    pub(super) fn read(path: &Path, body: &str) -> Result<Self, Failure> {
+        let bytes = Mirror::Folder("".into()).read(&path.to_string_lossy(), BYTES_MAX);
+        let text = decode(bytes.map_err(Failure::bad_input)?).map_err(|it| it.to_string());
+        text.and_then(|text| Self::parse(&text, body))
+            .map_err(|problem| Failure::bad_input(format!("{}: {problem}", path.display())))
+    }
+
+    fn parse(text: &str, body: &str) -> Result<Self, String> {
+        let mut reader = Reader::from_str(text);
+        reader.config_mut().allow_dangling_amp = true;
+        let (mut template, mut open, mut has_body) = (Self::default(), Vec::new(), false);
+        let at = |offset: u64, problem: &dyn std::fmt::Display| {
+            let before = text.bytes().take(usize::try_from(offset).unwrap_or(usize::MAX));
+            format!("line {}: {problem}", 1 + before.filter(|it| *it == b'\n').count())
+        };
+        loop {
+            let event = reader.read_event().map_err(|it| at(reader.error_position(), &it))?;
+            let (Event::Start(tag) | Event::Empty(tag)) = &event else {
+                match event {
+                    Event::End(_) => drop(open.pop()),
+                    Event::Eof => break,
+                    _ => {}
+                }
+                continue;
+            };
+            let name = String::from_utf8_lossy(tag.name().as_ref()).into_owned();
+            let has_content = matches!(event, Event::Start(_));
+            has_body |= name == body;
+            match name.as_str() {
+                "file_info" => template.file_infos.push(Fields::new()),
+                "file_ref" => template.file_refs.push(Fields::new()),
+                "input_template" | "output_template" | "workunit" | "result" => {}
+                _ => {
+                    let content = has_content.then(|| reader.read_text(tag.name())).transpose();
+                    let content = content.map_err(|it| at(reader.error_position(), &it))?;
+                    let value = content.map(|it| text_of(&String::from_utf8_lossy(&it)));
+                    template.fields(open.last()).insert(name, value.unwrap_or_default());
+                    continue;
+                }
+            }
+            open.extend(has_content.then_some(name));
+        }
+        match open.pop() {
+            Some(name) => Err(format!("<{name}> is not closed")),
+            None if has_body => Ok(template),
+            None => Err(format!("there is no <{body}>; name the input template first")),
+        }
+    }
+
+    fn fields(&mut self, parent: Option<&String>) -> &mut Fields {
+        let file = match parent.map(String::as_str) {
+            Some("file_info") => self.file_infos.last_mut(),
+            Some("file_ref") => self.file_refs.last_mut(),
+            _ => None,
+        };
+        file.unwrap_or(&mut self.settings)
+    }
+
+    /// The logical name of each file, with its `<file_info>` if there is one.
+    pub(super) fn files(&self) -> Result<Vec<(&str, Option<&Fields>)>, Failure> {
+        let mut files = Vec::new();
+        for (index, reference) in self.file_refs.iter().enumerate() {
+            let name = reference.get("open_name").filter(|it| !it.is_empty());
+            let name = name.ok_or_else(|| Failure::bad_input("a <file_ref> has no <open_name>"))?;
+            let is_match = |info: &&Fields| {
+                let pairs = [("file_number", "number"), ("file_name", "name")].into_iter();
+                let mut values = pairs.map(|(ours, its)| (reference.get(ours), info.get(its)));
+                values.any(|(ours, its)| ours.is_some() && ours == its)
+            };
+            let info = self.file_infos.iter().find(is_match).or_else(|| self.file_infos.get(index));
+            files.push((name.as_str(), info));
+        }
+        Ok(files)
+    }
+}
+
+fn text_of(content: &str) -> String {
+    let content = content.trim();
+    match content.strip_prefix("<![CDATA[").and_then(|it| it.strip_suffix("]]>")) {
+        Some(literal) => literal.to_owned(),
+        None => unescape(content).map_or_else(|_bare| content.to_owned(), String::from),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn template_needs_no_root_and_no_escapes() {
+        let text = "<file_info><name><OUTFILE_1/></name><optional/></file_info><!-- <a> -->
+            <file_info><name><OUTFILE_0/></name></file_info>
+            <result><file_ref><file_name><OUTFILE_0/></file_name>
+            <open_name> a&amp;b </open_name></file_ref><note>c & d</note></result>";
+        let template = Template::parse(text, "result").unwrap();
+        assert_eq!(template.files().unwrap(), [("a&b", Some(&template.file_infos[1]))]);
+        assert_eq!(template.settings, [("note".to_owned(), "c & d".to_owned())].into());
+    }
+
+    #[test]
+    fn errors_name_their_cause() {
+        for (text, expected) in [
+            ("<workunit>\n<min_quorum>2</workunit>", "line "),
+            ("<workunit><file_ref>", "<file_ref> is not closed"),
+            ("<result></result>", "there is no <workunit>"),
+        ] {
+            let error = Template::parse(text, "workunit").unwrap_err();
+            assert!(error.starts_with(expected), "{error}");
+        }
+    }
+}

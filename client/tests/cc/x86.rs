@@ -1,0 +1,116 @@
+//! Intrinsics, and the ways in which programs ask for the processor's features.
+
+use std::path::Path;
+
+use crate::Folder;
+
+/// Each instruction set: its name in `/proc/cpuinfo`, GCC's option, and GCC's headers.
+const SETS: [(&str, &str, &str); 8] = [
+    ("sse4_2", "-msse4.2", "mmintrin xmmintrin emmintrin pmmintrin tmmintrin smmintrin adxintrin"),
+    ("popcnt", "-mpopcnt", "popcntintrin"),
+    ("abm", "-mlzcnt", "lzcntintrin"),
+    ("avx", "-mavx", "avxintrin"),
+    ("avx2", "-mavx2", "avx2intrin"),
+    ("fma", "-mfma", "fmaintrin"),
+    ("bmi1", "-mbmi", "bmiintrin"),
+    ("bmi2", "-mbmi2", "bmi2intrin"),
+];
+
+pub(crate) fn intrinsics_equal_the_hardware() -> Result<(), String> {
+    let folder = Folder::new()?;
+    folder.needs("gcc python3")?;
+    let has = |name: &str| folder.shell(&format!("grep -qw {name} /proc/cpuinfo")).0 == 0;
+    has(SETS[0].0).then_some(()).ok_or("the reference is an x86-64 processor")?;
+    let sets = SETS.iter().filter(|set| has(set.0));
+    let (options, headers): (Vec<_>, Vec<_>) = sets.map(|set| (set.1, set.2)).unzip();
+    let script =
+        Path::new(env!("CARGO_MANIFEST_DIR")).join("../toolchain/libc/tests/intrinsics.py");
+    let generate = format!("python3 '{}' {} >a.c", script.display(), headers.join(" "));
+    folder.expect(&generate, 0, "");
+    let options = format!("-O1 -w -fno-strict-aliasing -ffp-contract=off {}", options.join(" "));
+    folder.run("gcc", &format!("{options} a.c -lm -o native"));
+    folder.manyhands(&format!("cc {options} -fno-lto a.c -o grid"));
+    let expected = folder.run(folder.0.path().join("native"), "");
+    let printed = folder.manyhands("cc-run grid");
+    assert!(expected.lines().count() > 600 && printed.len() == expected.len(), "{printed}");
+    let lines = expected.lines().zip(printed.lines());
+    let different: Vec<_> = lines.filter(|(native, grid)| native != grid).collect();
+    assert_eq!(different, []);
+    Ok(())
+}
+
+pub(crate) fn intrinsics_compile_in_every_dialect() -> Result<(), String> {
+    let folder = Folder::new()?;
+    folder.write(
+        "a.c",
+        "#include <x86intrin.h>
+        int y1, I;
+        #ifdef __cplusplus
+        void overloaded(__m128) {} void overloaded(__m128i) {} void overloaded(__m128d) {}
+        #endif
+        int main(void) {
+            __m256 a = _mm256_set1_ps(3);
+            return (a + _mm256_fmadd_ps(a, a, a))[5];
+        }\n",
+    );
+    for options in ["-std=c89", "-O0", "-m32", "-xc++ -std=c++98", "-xc++ -std=c++23"] {
+        folder.expect(&format!("$M cc {options} a.c; $M cc-run a.out"), 15, "");
+    }
+    Ok(())
+}
+
+pub(crate) fn all_feature_tests_agree() -> Result<(), String> {
+    let folder = Folder::new()?;
+    folder.write(
+        "a.c",
+        r#"#include <cpuid.h>
+        #include <stdio.h>
+        #define ASK(leaf, r) __asm__ volatile("xchg %%ebx, %1\n\t" /* saves it */ \
+            "cpuid\n\txchgl %%ebx, %k1" : "=a"(r[0]), "=&r"(r[1]), "=c"(r[2]), "=d"(r[3]) \
+            : "a"(leaf), "2"(0))
+        #define SHOW(name, leaf, index, bit) ASK(leaf, words); \
+            __cpuid(leaf, same[0], same[1], same[2], same[3]); \
+            printf("%s %d%d%d ", name, __builtin_cpu_supports(name), !!(words[index] & bit), \
+                !!(same[index] & bit))
+        int main(void) {
+            unsigned words[4], same[4], low, high;
+            __builtin_cpu_init();
+            SHOW("sse2", 1, 3, bit_SSE2); SHOW("sse4.2", 1, 2, bit_SSE4_2);
+            SHOW("avx", 1, 2, bit_AVX); SHOW("avx2", 7, 1, bit_AVX2); SHOW("bmi", 7, 1, bit_BMI);
+            SHOW("fma", 1, 2, bit_FMA); SHOW("bmi2", 7, 1, bit_BMI2);
+            asm(".byte 0x0f, 0x01, 0xd0"
+                : "=a"(low), "=d"(high) : "c"(0));
+            printf("%u %d\n", low, __LINE__);
+        }"#,
+    );
+    let expected = "sse2 111 sse4.2 111 avx 111 avx2 111 bmi 111 fma 000 bmi2 000 7 18\n";
+    folder.expect("$M cc a.c; $M cc-run a.out", 0, expected);
+    let probe = "echo 'int a;' >conftest.c; for it in sse2 sse4.2 avx avx2 bmi fma bmi2; do
+        ! $M cc -m$it -c conftest.c 2>/dev/null || printf '%s ' $it; done; echo end";
+    folder.expect(probe, 0, "sse2 sse4.2 avx avx2 bmi end");
+    Ok(())
+}
+
+pub(crate) fn constants_outside_of_an_enumeration_compile() -> Result<(), String> {
+    let folder = Folder::new()?;
+    folder.write(
+        "a.cc",
+        "#define CAST(type, value) static_cast<type>(value)
+        enum Phase { solid, liquid };
+        template <Phase at> struct Rung { static const int value = at; };
+        template <class T> struct Above { typedef Rung<CAST(T, liquid + 1)> type; };
+        int main() {
+            return Above<Phase>::type::value + Rung<Phase(4)>::value + Rung<(Phase)8>::value;
+        }\n",
+    );
+    folder.expect("$M c++ a.cc; $M cc-run a.out", 14, "");
+    Ok(())
+}
+
+pub(crate) fn queries_name_files_that_exist() -> Result<(), String> {
+    let folder = Folder::new()?;
+    let queries =
+        "sysroot libgcc-file-name file-name=libstdc++.so file-name=libgomp.a prog-name=ar";
+    folder.expect(&format!("for it in {queries}; do ls -d \"$($M cc -print-$it)\"; done"), 0, "");
+    Ok(())
+}

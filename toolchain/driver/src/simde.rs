@@ -1,0 +1,37 @@
+//! For `-m32`, installs SIMDe when a program first includes the x86 intrinsics.
+
+use std::path::Path;
+
+use manyhands_console::failure::Failure;
+use manyhands_toolchain::diagnostics::Findings;
+use manyhands_toolchain::staging::create_once;
+use manyhands_toolchain::sysroot64;
+
+use super::compiler::cache;
+use super::download::{cannot_write, shell};
+
+const NAME: &str = "manyhands-simde";
+const PARENT: &str = "include/x86";
+
+pub(super) fn is_missing(findings: &Findings) -> bool {
+    findings.missing_header.as_ref().is_some_and(|(_, header)| header.starts_with(NAME))
+}
+
+/// Copies it from the 64-bit sysroot if that is installed, and otherwise downloads it.
+pub(super) fn install(sysroot: &Path) -> Result<(), Failure> {
+    let shipped = sysroot64::folder(&cache()?).join(PARENT).join(NAME);
+    let fill = |staging: &Path| {
+        let folder = staging.join(NAME);
+        let result = if shipped.is_dir() {
+            shell(r#"cp -R "$1" "$2""#, &[&shipped, &folder], staging)
+        } else {
+            let script = sysroot64::write_build_script(staging)?.with_file_name("simde.sh");
+            shell(r#"bash "$1" "$2""#, &[&script, &folder], staging)
+        };
+        result.map(|()| folder).map_err(|problem| {
+            Failure::failed(format!("cannot install the x86 intrinsics: {problem}"))
+                .hint("offline, run `manyhands cc --install sysroot --from FILE` first")
+        })
+    };
+    create_once(sysroot.join(PARENT).join(NAME), cannot_write, fill).map(drop)
+}
