@@ -7,6 +7,11 @@
 
 #include "string_compare.h"
 
+#define _MM_FROUND_NO_EXC 8
+#define _MM_MK_INSERTPS_NDX(from, to, zeros) ((from) << 6 | (to) << 4 | (zeros))
+#define _MM_EXTRACT_FLOAT(into, vector, index) ((into) = ((__m128)(vector))[index])
+#define _MM_PICK_OUT_PS(vector, index) _mm_set_ss(((__m128)(vector))[index])
+
 /* All ones in the lanes whose bits are set. */
 X86 __m128 x86_lanes_ps(int bits) { return (__m128)(((__v4si){1, 2, 4, 8} & bits) != 0); }
 X86 __m128d x86_lanes_pd(int bits) { return (__m128d)(((__v2di){1, 2} & bits) != 0); }

@@ -10,6 +10,11 @@
 X86_VECTOR(__v4sf, float, 16);
 typedef __m128 __m128_u __attribute__((__aligned__(1)));
 
+#define _MM_ROUND_NEAREST 0
+#define _MM_ROUND_DOWN 0x2000
+#define _MM_ROUND_UP 0x4000
+#define _MM_ROUND_TOWARD_ZERO 0x6000
+
 #undef _mm_getcsr
 #undef _mm_setcsr
 #undef _MM_GET_ROUNDING_MODE
