@@ -78,14 +78,14 @@ enum Topic {
 pub enum Rewrite {
     /// Predefined macros directly after a string.
     LiteralSuffixes,
-    /// Inline assembly with `cpuid` and the like.
-    CpuQueries,
+    /// Inline assembly that has an equivalent in C.
+    InlineAssembly,
 }
 
 impl Rewrite {
     fn for_error(message: &str) -> Option<Self> {
         if message.ends_with(" in asm") {
-            return Some(Self::CpuQueries);
+            return Some(Self::InlineAssembly);
         }
         literal_suffix::is_error(message).then_some(Self::LiteralSuffixes)
     }
@@ -95,7 +95,7 @@ impl Rewrite {
     pub fn apply(self, source: &[u8]) -> Vec<u8> {
         match self {
             Self::LiteralSuffixes => literal_suffix::separate_macros(source),
-            Self::CpuQueries => assembly::translate_cpu_queries(source),
+            Self::InlineAssembly => assembly::translate(source),
         }
     }
 }
@@ -162,7 +162,7 @@ impl Findings {
         self.remedies.extend(remedy(message));
         self.options.extend(is_in_template(message).then_some("-fdelayed-template-parsing"));
         let rewrite = Rewrite::for_error(message);
-        self.headers.extend((rewrite == Some(Rewrite::CpuQueries)).then_some(assembly::HEADER));
+        self.headers.extend((rewrite == Some(Rewrite::InlineAssembly)).then_some(assembly::HEADER));
         self.topic = rewrite.map(Topic::Rewrite);
         let place = origin.strip_suffix(": fatal ").and_then(position);
         if let Some(((file, ..), header)) = place.zip(missing_header(message)) {
@@ -186,15 +186,22 @@ impl Findings {
             self.errors.insert(format!("{origin}: {VA_LIST}"));
         } else if let Some(name) = message.strip_prefix("function signature mismatch: ") {
             self.has_main_with_environment |= name == "main";
-            self.warnings.insert(format!(
-                "`{name}` is declared differently from its definition, so calling it crashes the \
-                 program; include its header. If your own function has the same name as a C \
-                 library function, rename it or make it `static`"
-            ));
+            self.warnings.insert(mismatch_warning(name));
         } else {
             self.remedies.extend(remedy(message));
         }
     }
+}
+
+/// The warning that calls of the function `name` trap.
+#[doc(hidden)]
+#[must_use]
+pub fn mismatch_warning(name: &str) -> String {
+    format!(
+        "`{name}` is declared differently from its definition, so calling it crashes the program; \
+         include its header. If your own function has the same name as a C library function, \
+         rename it or make it `static`"
+    )
 }
 
 /// Whether an error may be in a template that is never instantiated, where GCC does not see it.

@@ -10,12 +10,16 @@ use std::path::{self, Path, PathBuf};
 
 use clap::{Args, Subcommand};
 use manyhands_console::failure::Failure;
+use manyhands_console::mirror::Mirror;
 use manyhands_console::terminal::{Terminal, plain};
+use manyhands_core::base::text::decode;
 use manyhands_os::advice;
 
 use self::job_text::Job;
 use self::template::Template;
 use crate::plural::counted;
+
+const TEMPLATE_BYTES_MAX: u64 = 4 << 20;
 
 /// Write a job file from the templates of a BOINC application
 #[derive(Debug, Args)]
@@ -62,8 +66,8 @@ fn assignment(text: &str) -> Result<(String, PathBuf), &'static str> {
 impl Import {
     pub(crate) fn run(self, terminal: Terminal) -> Result<(), Failure> {
         let System::Boinc(boinc) = self.system;
-        let input = Template::read(&boinc.input_template, "workunit")?;
-        let output = Template::read(&boinc.output_template, "result")?;
+        let input = read_template(&boinc.input_template, "workunit")?;
+        let output = read_template(&boinc.output_template, "result")?;
         // Paths in a job file are relative to it.
         let is_here =
             boinc.to.parent().is_none_or(|it| it == Path::new("") || it == Path::new("."));
@@ -81,6 +85,13 @@ impl Import {
         terminal.note(&format!("hint: try it with `manyhands check {path} --native PROGRAM`"));
         Ok(())
     }
+}
+
+fn read_template(path: &Path, body: &str) -> Result<Template, Failure> {
+    let bytes = Mirror::Folder("".into()).read(&path.to_string_lossy(), TEMPLATE_BYTES_MAX);
+    let text = decode(bytes.map_err(Failure::bad_input)?).map_err(|it| it.to_string());
+    text.and_then(|text| Template::parse(&text, body))
+        .map_err(|problem| Failure::bad_input(format!("{}: {problem}", path.display())))
 }
 
 fn write_new(path: &Path, text: &str) -> Result<(), Failure> {

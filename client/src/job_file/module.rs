@@ -94,13 +94,11 @@ impl Program {
         let Some(key) = raw.clock.as_ref().filter(|it| *it.get_ref() == raw::Clock::Work) else {
             return Ok(self);
         };
-        let rewrite = || {
-            let Some(counted) = count_work_for_clock(&self.bytes)? else { return Ok(self.clone()) };
-            let bytes = clock::advance_with_work(&counted)?;
-            let report = prepare(&bytes)?.report;
-            Ok(Self::from_parts(bytes, report))
+        let rewrite = |bytes: &[u8]| match count_work_for_clock(bytes)? {
+            Some(counted) => clock::advance_with_work(&counted),
+            None => Ok(bytes.to_vec()),
         };
-        rewrite().map_err(|refusal: Refusal| {
+        self.transformed("work clock", rewrite).map_err(|refusal| {
             let path = raw.module.get_ref().into();
             source.error(key.span(), Problem::Module { path, refusal: refusal.into() })
         })
@@ -123,11 +121,20 @@ impl Program {
     }
 
     fn make_resumable(&self) -> Result<Self, Refusal> {
-        let entry = CacheEntry::resumable(&self.bytes);
+        self.transformed("resumable", |bytes| resumable::transform(bytes, resumable::STEP_WORK))
+    }
+
+    /// Applies `transform`, or takes its result from the cache, where it is called `form`.
+    fn transformed(
+        &self,
+        form: &str,
+        transform: impl FnOnce(&[u8]) -> Result<Vec<u8>, Refusal>,
+    ) -> Result<Self, Refusal> {
+        let entry = CacheEntry::for_form(form, &self.bytes);
         if let Some((bytes, report)) = entry.as_ref().and_then(CacheEntry::get) {
             return Ok(Self::from_parts(bytes, report));
         }
-        let bytes = resumable::transform(&self.bytes, resumable::STEP_WORK)?;
+        let bytes = transform(&self.bytes)?;
         let report = prepare(&bytes)?.report;
         entry.inspect(|entry| entry.put(&bytes, &report));
         Ok(Self::from_parts(bytes, report))

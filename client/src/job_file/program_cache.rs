@@ -44,9 +44,9 @@ impl CacheEntry {
         Self::in_folder(&manyhands_os::user_cache::folder("programs")?, module)
     }
 
-    /// The entry for the resumable form of `module`.
-    pub(super) fn resumable(module: &[u8]) -> Option<Self> {
-        Self::for_module(io::Read::chain(b"resumable\0".as_slice(), module))
+    /// The entry for another form of `module`, such as the resumable one.
+    pub(super) fn for_form(form: &str, module: &[u8]) -> Option<Self> {
+        Self::for_module(io::Read::chain(format!("{form}\0").as_bytes(), module))
     }
 
     fn in_folder(folder: &Path, module: impl io::Read) -> Option<Self> {

@@ -48,8 +48,12 @@ pub(super) fn needs_newer_profile(draft: &Draft, module: &[u8], report: &Report)
         !draft.inputs.is_empty() || !draft.outputs.is_empty() || has(b"/tmp") || has(CC_MARKER);
     let mentions_folder =
         |text: &String| FOLDERS.iter().any(|folder| format!("{text}\0").contains(folder));
-    let uses_folders = FOLDERS.iter().any(|folder| has(folder.as_bytes()))
-        || draft.args.iter().any(mentions_folder);
+    // `./in` and `./out` may be files.
+    let is_named = |folder: &&str| {
+        let mut places = memchr::memmem::find_iter(module, folder);
+        places.any(|at| folder.ends_with('/') || !module[..at].ends_with(b"."))
+    };
+    let uses_folders = FOLDERS.iter().any(is_named) || draft.args.iter().any(mentions_folder);
     let opens_files = imports(&["wasi_snapshot_preview1.path_open"]);
     // A program that opens files without mentioning `/in` or `/out` expects a working folder.
     has_files && opens_files && !uses_folders

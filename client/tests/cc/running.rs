@@ -66,9 +66,45 @@ pub(crate) fn mismatched_call_is_explained() -> Result<(), String> {
     let folder = Folder::new()?;
     folder.write("a.c", "double half(double);\nint main(int n, char **v) { return half(n); }");
     folder.write("b.c", "float half(float a) { return a / 2; }");
-    folder.expect("$M cc -fno-lto a.c b.c", 0, "calling it crashes the program");
+    folder.write("c.c", "double half();\nint main(void) { return half(1.0); }");
     let explanation = "a call of `half` with other types than its definition has";
-    assert_eq!(check(&folder, "")["stack"], json!([explanation, "main"]));
+    for options in ["-fno-lto a.c", "-O2 a.c", "-O2 c.c"] {
+        let (_, printed) = folder.shell(&format!("$M cc -w {options} b.c"));
+        assert_eq!(printed.matches("calling it crashes the program").count(), 1, "{printed}");
+        assert_eq!(check(&folder, "")["stack"], json!([explanation, "main"]));
+    }
+    folder.write("d.c", "double half(double a, int unused) { return a / 2; }");
+    assert_eq!(folder.shell("$M cc -w -O2 c.c d.c"), (0, String::new()));
+    Ok(())
+}
+
+pub(crate) fn silent_failure_names_its_files() -> Result<(), String> {
+    let folder = Folder::new()?;
+    folder.write("a.c", "#include <stdio.h>\nint main(void) { return !!fopen(\"notes\", \"w\"); }");
+    folder.write("job.toml", "name = 'j'\nmodule = 'a.out'");
+    folder.expect("$M cc a.c; $M check job.toml", 1, "the program wrote `notes`, but a failed");
+    Ok(())
+}
+
+pub(crate) fn files_may_be_named_like_folders() -> Result<(), String> {
+    let folder = Folder::new()?;
+    folder.needs("gcc")?;
+    folder.write(
+        "a.c",
+        r#"#include <stdio.h>
+        #include <unistd.h>
+        int main(void) {
+            FILE *scratch = fopen("tmp", "w");
+            fputc(fgetc(fopen("./in", "r")), scratch), fclose(scratch);
+            printf("%d ", rename("tmp", "out")), printf("%d ", access("tmp", F_OK));
+            printf("%c\n", fgetc(fopen("out", "r")));
+        }"#,
+    );
+    folder.write("data", "7");
+    let files = "outputs = ['out']\ninput = [{ path = 'in', file = 'data' }]";
+    folder.write("job.toml", &format!("name = 'j'\nmodule = 'a.out'\n{files}"));
+    let script = "gcc a.c -o native; $M cc a.c; $M check job.toml --native native";
+    folder.expect(script, 0, "0 -1 7");
     Ok(())
 }
 
@@ -81,7 +117,8 @@ pub(crate) fn time_budget_ends_after_the_same_work() -> Result<(), String> {
         #include <time.h>
         int main(int count, char **arguments) {
             unsigned long state = 1, rounds = 0, batch = atol(arguments[1]);
-            for (; clock() < CLOCKS_PER_SEC / 10; rounds++) {
+            unsigned long wanted = count > 2 ? atol(arguments[2]) : 0;
+            for (; (clock() < CLOCKS_PER_SEC / 10 && !wanted) || rounds < wanted; rounds++) {
                 for (unsigned long i = 0; i < batch; i++) state = state * state + i;
             }
             struct timespec due, now;
@@ -98,13 +135,12 @@ pub(crate) fn time_budget_ends_after_the_same_work() -> Result<(), String> {
         check(&folder, &format!("clock = 'work'\nargs = ['{}']\ncheckpoint = {}", it.0, it.1))
     });
     assert_eq!(small["printed"], plain["printed"]);
-    for report in [small, large] {
+    for (batch, report) in [(100, small), (1_000_000, large)] {
         assert!(report["outcome"] == "success" && report["reproducible"] == true, "{report}");
-        // A tenth of a second is 400 million instructions, plus those that count them.
-        assert!(
-            (400..800).contains(&(report["work"][0].as_u64().unwrap() / 1_000_000)),
-            "{report}"
-        );
+        // A tenth of a second is 400 million of the program's own instructions.
+        let rounds = report["printed"][0].as_str().unwrap().split(' ').next().unwrap();
+        let own = check(&folder, &format!("args = ['{batch}', '{rounds}']\ncheckpoint = false"));
+        assert!((400..420).contains(&(own["work"][0].as_u64().unwrap() / 1_000_000)), "{own}");
     }
     Ok(())
 }

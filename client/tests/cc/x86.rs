@@ -91,6 +91,48 @@ pub(crate) fn all_feature_tests_agree() -> Result<(), String> {
     Ok(())
 }
 
+pub(crate) fn assembly_with_one_vector_instruction_works() -> Result<(), String> {
+    let folder = Folder::new()?;
+    folder.write(
+        "a.c",
+        r#"#include <immintrin.h>
+        #include <stdio.h>
+        int main(void) {
+            __m128 a = {1, 5, __builtin_nanf(""), 2}, b = {3, 4, 7, -2};
+            __m256d c = {1, 2, 3, 4}, d = {8, 1, 8, 1}, e;
+            asm("minps %[b], %[a]" : [a] "+x"(a) : [b] "x"(b));
+            asm("subps %1, %0\n\t" : "+x"(b) : "x"(a));
+            asm("vmaxpd %2, %1, %0" : "=x"(e) : "x"(c), "x"(d));
+            asm("vfmadd231pd %1, %2, %0" : "+x"(e) : "x"(c), "x"(d));
+            asm volatile("" : "+x"(e));
+            for (int i = 0; i < 4; i++) printf("%g %g %g,", a[i], b[i], e[i]);
+        }"#,
+    );
+    for language in ["c", "c++"] {
+        let script = format!("$M cc -mavx -x{language} a.c; $M cc-run a.out");
+        folder.expect(&script, 0, "1 2 16,4 0 4,7 0 32,-2 0 8,");
+    }
+    Ok(())
+}
+
+pub(crate) fn code_for_the_kernel_compiles() -> Result<(), String> {
+    let folder = Folder::new()?;
+    Path::new("/usr/include/linux").is_dir().then_some(()).ok_or("linux-libc-dev is missing")?;
+    let source = r#"#include <aio.h>
+        #include <linux/futex.h>
+        #include <linux/perf_event.h>
+        #include <mqueue.h>
+        #include <termio.h>
+        int main(int count, char **arguments) {
+            if (count > 1) return mq_open("/a", 0) + aio_read(0) + PERF_TYPE_SOFTWARE;
+            return FUTEX_REQUEUE;
+        }"#;
+    folder.write("a.c", source);
+    folder.expect("$M cc a.c; $M cc-run a.out", 3, "");
+    folder.expect("cp a.c conftest.c; $M cc -c conftest.c", 1, "'linux/futex.h' file not found");
+    Ok(())
+}
+
 pub(crate) fn constants_outside_of_an_enumeration_compile() -> Result<(), String> {
     let folder = Folder::new()?;
     folder.write(

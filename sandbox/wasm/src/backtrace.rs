@@ -64,10 +64,7 @@ pub fn describe(
 
 /// Explains the functions that the toolchain adds for a call that must trap.
 fn readable(function: &str) -> String {
-    let mismatched = (function.strip_prefix("signature_mismatch:"))
-        .or_else(|| function.strip_suffix("_bitcast_invalid").map(|it| it.trim_start_matches(".L")))
-        .or_else(|| function.split_once(".adapter.").map(|(callee, _)| callee));
-    match mismatched.map(names::sanitise) {
+    match names::mismatched_callee(function).map(names::sanitise) {
         Some(callee) => format!("a call of `{callee}` with other types than its definition has"),
         None if MAIN.contains(&function) => "main".to_owned(),
         None => names::sanitise(function).into(),

@@ -5,6 +5,9 @@ use wasmparser::{ExternalKind, KnownCustom, Name, Parser, Payload};
 /// The longest name shown, in characters. Compilers generate very long names.
 const NAME_CHARS_MAX: usize = 100;
 
+/// The prefix of the function that the linker adds, with a warning, for a mismatched call.
+pub const LINKER_STUB: &str = "signature_mismatch:";
+
 /// Index and name of each function in the name section.
 pub fn functions(wasm: &[u8]) -> impl Iterator<Item = (u32, &str)> {
     let sections = payloads(wasm).filter_map(|payload| {
@@ -34,6 +37,14 @@ pub fn function_name(wasm: &[u8], index: u32) -> Option<Box<str>> {
 /// The name of function `index`, or its number if it has none.
 pub fn describe(wasm: &[u8], index: u32) -> String {
     function_name(wasm, index).map_or_else(|| format!("function {index}"), String::from)
+}
+
+/// The callee, if the toolchain has added `function` for a call with other types than the callee's.
+#[must_use]
+pub fn mismatched_callee(function: &str) -> Option<&str> {
+    (function.strip_prefix(LINKER_STUB))
+        .or_else(|| function.strip_suffix("_bitcast_invalid").map(|it| it.trim_start_matches(".L")))
+        .or_else(|| function.split_once(".adapter.").map(|(callee, _)| callee))
 }
 
 fn payloads(wasm: &[u8]) -> impl Iterator<Item = Payload<'_>> {

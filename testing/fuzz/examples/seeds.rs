@@ -390,6 +390,11 @@ fn compiler() -> Result<(), Failure> {
 declare i32 @h(...)
 ";
     write("compiler", "ir", ir.as_bytes())?;
+    let source = r#"Rung<(Phase)8> a; asm("cpuid" : "=a"(a) : "0"(1));
+asm("minps %1, %0" : "+x"(a) : "x"(b));
+a.c:1:6: note: integer value 8 is outside the valid range of values [0, 1]
+"#;
+    write("compiler", "source", source.as_bytes())?;
     let jobs = r#" "clang" "-cc1" "-S" "-o" "a\\" "-x" "c" "a.c""#;
     write("compiler", "jobs", format!("{jobs}\n").as_bytes())
 }
@@ -399,6 +404,10 @@ fn texts() -> Result<(), Failure> {
     write("texts", "invite", format!("manyhands://grid.example.org:443/#{key}.ab2c").as_bytes())?;
     write("texts", "address", b"[2001:db8::7]:7777")?;
     write("texts", "key", key.to_string().as_bytes())?;
+    let template = "<file_info><number>0</number></file_info>
+<workunit><file_ref><open_name>a&amp;b</open_name></file_ref></workunit>
+";
+    write("texts", "template", template.as_bytes())?;
     write("texts", "unit", b"3/17")?;
     write("texts", "replica", b"3/17/2")?;
     for (name, rule) in manyhands_core::worker::governor::defaults::DEFAULT_RULES {

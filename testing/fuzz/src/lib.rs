@@ -2,6 +2,10 @@
 //! panicking, and every accepted value must survive a round trip through its encoding.
 #![cfg(fuzzing)]
 
+// This parser belongs to the executable, which cannot be a dependency.
+#[path = "../../../client/cli/command/import/template.rs"]
+mod boinc_template;
+
 use std::collections::BTreeSet;
 use std::fmt::Debug;
 use std::str::FromStr;
@@ -173,6 +177,9 @@ pub fn texts(bytes: &[u8]) {
     check_text_round_trip::<UnitId>(text);
     check_text_round_trip::<ReplicaId>(text);
     drop(Token::from_str(text));
+    if let Ok(template) = boinc_template::Template::parse(text, "workunit") {
+        assert!(template.files().iter().all(|it| it.len() == template.file_refs.len()));
+    }
     if let Ok(rule) = Rule::parse("fuzzed", text, &BTreeSet::new()) {
         let again = Rule::parse("fuzzed", &rule.to_string(), &BTreeSet::new());
         assert_eq!(again.map(|again| again.to_string()), Ok(rule.to_string()));
@@ -215,7 +222,7 @@ fn trimmed(line: &[u8]) -> &[u8] {
     line.strip_suffix(b"\n").unwrap_or(line)
 }
 
-/// Clang's list of jobs and its LLVM IR, a source file, and a shared library.
+/// Clang's list of jobs, diagnostics and LLVM IR, a source file, and a shared library.
 pub fn compiler(bytes: &[u8]) {
     use manyhands_toolchain::{diagnostics, ir, jobs, shared_library};
 
@@ -224,7 +231,11 @@ pub fn compiler(bytes: &[u8]) {
     }
     drop(ir::edit(bytes, true));
     drop(diagnostics::Rewrite::LiteralSuffixes.apply(bytes));
-    drop(diagnostics::Rewrite::CpuQueries.apply(bytes));
+    drop(diagnostics::Rewrite::InlineAssembly.apply(bytes));
+    // The input is both the diagnostics and the source that they correct.
+    let mut findings = diagnostics::Findings::default();
+    String::from_utf8_lossy(bytes).lines().for_each(|line| findings.read(line));
+    findings.fixes.iter().for_each(|fix| _ = fix.apply(&mut bytes.to_vec()));
     let frames = [manyhands_prepare::backtrace::Frame { function: 0, offset: 40 }];
     drop(manyhands_prepare::backtrace::describe(&frames, bytes, || Some(bytes.to_vec())));
     drop(shared_library::parse(bytes));

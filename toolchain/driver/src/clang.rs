@@ -18,7 +18,7 @@ use super::compiler::{Compiler, for_linker};
 use super::corrections::Corrections;
 use super::journal::{self, Entry};
 use super::overrides::{self, Intercepted, Trace};
-use super::{boinc, build, libcxx, simde};
+use super::{boinc, build, kernel_headers, libcxx, simde};
 
 /// Buffer limit for diagnostics. Beyond it, they are printed immediately.
 const BUFFER_BYTES_MAX: usize = 16 << 20;
@@ -56,7 +56,8 @@ pub(super) fn run(compiler: &Compiler, arguments: &[OsString]) -> Result<ExitCod
         if lacked_simde {
             simde::install(sysroot)?;
         }
-        let headers = boinc::for_missing_header(&run.findings, sysroot);
+        let headers = boinc::for_missing_header(&run.findings, sysroot)
+            .or_else(|| kernel_headers::for_missing_header(&run.findings, arguments));
         let has_new_headers = headers.is_some_and(|it| corrections.add_options(it));
         if !can_repeat || !(corrections.add(&run.findings)? || has_new_headers || lacked_simde) {
             break;
@@ -132,16 +133,19 @@ pub(super) fn show(advice: &str) {
     Terminal::detect().note(&format!("manyhands cc: {advice}"));
 }
 
+/// Shows a warning, and records it for the summary of a build.
+pub(super) fn warn(text: &str) {
+    let text = format!("warning: {text}");
+    show(&text);
+    Entry::Warning(text).record();
+}
+
 impl Run {
     /// Shows the findings and records them. Feature tests fail and misdeclare functions on purpose.
     fn advise(&self, is_feature_test: bool) {
         let Findings { errors, warnings, remedies, .. } = &self.findings;
         let has_succeeded = self.status.success() && errors.is_empty();
-        for text in warnings.iter().filter(|_| !is_feature_test).map(|it| format!("warning: {it}"))
-        {
-            show(&text);
-            Entry::Warning(text).record();
-        }
+        warnings.iter().filter(|_| !is_feature_test).for_each(|it| warn(it));
         let hints = remedies.iter().filter(|_| !has_succeeded).map(|it| format!("hint: {it}"));
         for text in errors.iter().map(|it| format!("error: {it}")).chain(hints) {
             show(&text);

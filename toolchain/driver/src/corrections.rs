@@ -76,10 +76,12 @@ impl Corrections {
 
     /// Returns whether the text has changed. A file that cannot be read stays as it is.
     fn edit(&mut self, file: &str, edit: impl FnOnce(&mut Vec<u8>)) -> bool {
-        let source = match (self.sources.entry(file.to_owned()), fs::read(file)) {
-            (Entry::Occupied(entry), _) => entry.into_mut(),
-            (Entry::Vacant(entry), Ok(source)) => entry.insert(source),
-            (Entry::Vacant(_), Err(_)) => return false,
+        let source = match self.sources.entry(file.to_owned()) {
+            Entry::Occupied(entry) => entry.into_mut(),
+            Entry::Vacant(entry) => {
+                let Ok(source) = fs::read(file) else { return false };
+                entry.insert(source)
+            }
         };
         let before = source.clone();
         edit(source);

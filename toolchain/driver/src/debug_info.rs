@@ -12,12 +12,14 @@ type Reader<'a> = EndianSlice<'a, LittleEndian>;
 /// Returns the module with a line table instead of DWARF, or `None` if it has no usable DWARF.
 pub(super) fn to_line_table(wasm: &[u8]) -> Result<Option<Vec<u8>>, Refusal> {
     let sections: BTreeMap<&str, &[u8]> = lines::dwarf_sections(wasm).collect();
+    if sections.is_empty() {
+        return Ok(None);
+    }
     let section = |id: SectionId| {
         let bytes = sections.get(id.name()).copied().unwrap_or_default();
         Ok::<_, gimli::Error>(Reader::new(bytes, LittleEndian))
     };
-    let context = Dwarf::load(section).and_then(Context::from_dwarf).ok();
-    let Some(context) = context.filter(|_| !sections.is_empty()) else { return Ok(None) };
+    let Ok(context) = Dwarf::load(section).and_then(Context::from_dwarf) else { return Ok(None) };
     lines::mark(wasm, |address| locate(&context, address).unwrap_or_default()).map(Some)
 }
 

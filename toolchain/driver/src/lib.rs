@@ -12,6 +12,7 @@ mod download;
 mod install;
 mod ir_passes;
 mod journal;
+mod kernel_headers;
 mod libcxx;
 mod output;
 mod overrides;
@@ -169,7 +170,7 @@ fn with_shared_libraries(
 
 fn compile_c(language: Language, args: &[OsString]) -> Result<ExitCode, Failure> {
     let compiler = Compiler::find(args)?;
-    if let Some(answer) = queries::answer(&compiler, args)? {
+    if let Some(answer) = queries::answer(&compiler, args) {
         return Terminal::detect().line(&answer).map(|()| ExitCode::SUCCESS);
     }
     let args = &match compiler.abi() {

@@ -12,6 +12,7 @@ use manyhands_console::failure::Failure;
 use manyhands_passes::{adapters, argument_order, memory32, resumable, serial};
 use manyhands_prepare::Refusal;
 use manyhands_toolchain::arguments::{Plan, module};
+use manyhands_toolchain::diagnostics::mismatch_warning;
 use manyhands_toolchain::dialect::is_feature_test;
 use tempfile::{NamedTempFile, TempDir};
 
@@ -115,6 +116,11 @@ fn lowered(linked: Vec<u8>, has_libc: bool, is_feature_test: bool) -> Result<Vec
     let module = debug_info::to_line_table(&linked)?.unwrap_or(linked);
     let module = argument_order::resolve(&module)?.unwrap_or(module);
     let module = adapters::link(&module)?.unwrap_or(module);
+    if !is_feature_test {
+        for name in adapters::trapping_callees(&module)? {
+            clang::warn(&mismatch_warning(name));
+        }
+    }
     let module = match memory32::lower(&module)? {
         Some(narrow) if has_libc => adapters::link_indirect(&narrow)?.unwrap_or(narrow),
         narrow => narrow.unwrap_or(module),

@@ -3,7 +3,6 @@
 use std::ffi::OsString;
 use std::path::PathBuf;
 
-use manyhands_console::failure::Failure;
 use manyhands_toolchain::library::Store;
 
 use super::boinc;
@@ -13,18 +12,18 @@ use super::compiler::{Compiler, cache};
 const MERGED: [&str; 6] = ["gcc", "gcc_eh", "gcc_s", "gomp", "atomic", "supc++"];
 
 /// The answer to the first such question in `args`.
-pub(super) fn answer(compiler: &Compiler, args: &[OsString]) -> Result<Option<String>, Failure> {
+pub(super) fn answer(compiler: &Compiler, args: &[OsString]) -> Option<String> {
     let Compiler { tools, .. } = compiler;
     let sysroot = compiler.target().sysroot;
-    let libraries = sysroot.join("lib").join(tools.triple);
-    let mut folders = vec![libraries.clone()];
-    folders.extend(Store::of(tools, &cache()?).prefixes().map(|it| it.join("lib")));
     let find = |name: &str| {
         let archive =
             name.split_once(".so").map_or_else(|| name.into(), |it| format!("{}.a", it.0));
         let stem = archive.strip_prefix("lib").and_then(|it| it.strip_suffix(".a"));
         let archive = if stem.is_some_and(|it| MERGED.contains(&it)) { "libm.a" } else { &archive };
-        folders.iter().map(|folder| folder.join(archive)).find(|path| path.is_file())
+        let store = Store::of(tools, &cache().ok()?);
+        let installed = store.prefixes().map(|it| it.join("lib"));
+        let folders = [sysroot.join("lib").join(tools.triple)].into_iter().chain(installed);
+        folders.map(|folder| folder.join(archive)).find(|path| path.is_file())
     };
     let answer = |option: &str| -> Option<PathBuf> {
         match option.split_once('=').unwrap_or((option, "")) {
@@ -41,5 +40,5 @@ pub(super) fn answer(compiler: &Compiler, args: &[OsString]) -> Result<Option<St
         }
     };
     let mut options = args.iter().filter_map(|it| it.to_str()?.strip_prefix('-'));
-    Ok(options.find_map(|it| answer(it.trim_start_matches('-'))).map(|it| it.display().to_string()))
+    options.find_map(|it| answer(it.trim_start_matches('-'))).map(|it| it.display().to_string())
 }

@@ -5,6 +5,7 @@
 #include "diagnostics.h"
 #include "error_numbers.h"
 #include "filesys.h"
+#include "md5_file.h"
 #include "mfile.h"
 #include "parse.h"
 #include "str_util.h"
@@ -29,6 +30,13 @@ static void files() {
     SHOW(is_file("d/c")), SHOW(is_dir("d/c")), SHOW(boinc_file_exists("d/b"));
     BOTH(DirScanner("d").scan(text), text), BOTH(read_file_string("d/c", text), text);
     BOTH(read_file_string("a", text, 4), text), BOTH(read_file_string("a", text, 4, true), text);
+    SHOW(boinc_make_dirs("d", "e/f/g")), SHOW(is_dir("d/e/f")), SHOW(is_dir("d/e/f/g"));
+    boinc_copy("a", "d/e/h"), SHOW(dir_size("d", size)), SHOW(size);
+    SHOW(dir_size("d", size, false)), SHOW(size), SHOW(dir_size("none", size));
+    SHOW(is_dir_follow_symlinks("d")), SHOW(is_file_follow_symlinks("d"));
+    BOTH(md5_file("a", buffer, size), buffer), SHOW(size), SHOW(md5_file("none", buffer, size));
+    FILE_LOCK lock;
+    SHOW(lock.lock("l")), SHOW(is_file("l")), SHOW(lock.unlock("l")), SHOW(is_file("l"));
     SHOW(boinc_truncate("a", 2)), SHOW(boinc_touch_file("a")), SHOW((file_size("a", size), size));
     SHOW(clean_out_dir("d")), SHOW(boinc_rmdir("d")), SHOW(boinc_delete_file("none"));
     SHOW(boinc_fopen("none", "r") == NULL), SHOW(read_file_string("none", text));
@@ -36,6 +44,8 @@ static void files() {
     BOTH(boinc_resolve_filename("link", buffer, sizeof buffer), buffer);
     BOTH(boinc_resolve_filename_s("a", text), text);
     BOTH(boinc_resolve_filename_s("b", text), text);
+    BOTH(boinc_resolve_filename_s("out", text), text), SHOW(boinc_file_exists("out"));
+    SHOW(boinc_touch_file("out")), SHOW(is_file("./out"));
 }
 
 static void elements() {
@@ -77,11 +87,17 @@ static void words() {
     text = " \tMixed Case\n", strip_whitespace(text), downcase_string(text), puts(text.c_str());
     SHOW(starts_with(text, "mix")), SHOW(ends_with(text, "mix"));
     puts(time_to_string(1e9));
+    BOTH(string_substitute("a-b--", buffer, sizeof buffer, "-", "-+"), buffer);
+    SHOW(string_substitute("a-b", buffer, 4, "-", "++"));
+    for (const char *path : {"a/b.c", "d", "e/", ""}) BOTH(path_to_filename(path, text), text);
+    for (int size : {0, 55, 56, 64, 200}) puts(md5_string(std::string(size, 'x')).c_str());
+    const unsigned char bytes[] = "abc";
+    BOTH(md5_block(bytes, 3, buffer, bytes, 2), buffer);
 }
 
 int main() {
     boinc_init();
-    SHOW(drand());
+    SHOW(drand()), SHOW(rand_normal()), SHOW(rand_normal()), SHOW(rand_normal());
     files(), elements(), words();
     boinc_fraction_done(0.25);
     SHOW(boinc_get_fraction_done()), SHOW(boinc_time_to_checkpoint()), SHOW(BOINC_DIAG_DEFAULTS);

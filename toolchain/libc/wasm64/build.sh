@@ -267,6 +267,10 @@ compile_boinc() {
     compile "$with_passes -fwasm-exceptions $exceptions -stdlib=libstdc++ -std=c++20 -I$tree \
         -I../layer" ./*.cc
     "$AR" rcs "$lib/libmanyhands-boinc.a" ./*.o
+    # Applications include these only for the headers that they bring.
+    for name in common_defs coproc hostinfo prefs proc_control procinfo; do
+        echo '#include "app_ipc.h"' >"$tree/$name.h"
+    done
     for folder in api lib boinc include/boinc; do
         mkdir -p "$tree/$folder"
         for header in "$tree"/*.h; do

@@ -8,9 +8,10 @@
 mod indirect;
 mod placeholders;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use manyhands_wasm::info::{ModuleInfo, STACK_POINTER, to_u32};
+use manyhands_wasm::names::{self, LINKER_STUB};
 use manyhands_wasm::refusal::Refusal;
 use manyhands_wasm::splice;
 use wasm_encoder::{CodeSection, Function, InstructionSink};
@@ -45,6 +46,23 @@ pub fn link(wasm: &[u8]) -> Result<Option<Vec<u8>>, Refusal> {
         };
     }
     is_changed.then(|| splice::replace(wasm, &[&code])).transpose()
+}
+
+/// The functions that a module calls with types that no adapter can convert, so that it traps.
+/// Leaves out those that the linker warns of, which it cannot under link-time optimisation.
+///
+/// # Errors
+/// A [`Refusal`] if `adapted`, the result of [`link`], is malformed.
+pub fn trapping_callees(adapted: &[u8]) -> Result<BTreeSet<&str>, Refusal> {
+    let info = ModuleInfo::read(adapted)?;
+    let traps = |index: u32| {
+        let body = info.code.get(index.checked_sub(info.imported_function_count())? as usize)?;
+        let mut operators = body.get_operators_reader().ok()?.into_iter();
+        operators.any(|it| matches!(it, Ok(Operator::Unreachable))).then_some(())
+    };
+    let added = names::functions(adapted).filter(|(_, name)| !name.starts_with(LINKER_STUB));
+    let callee = |(index, name)| names::mismatched_callee(name).filter(|_| traps(index).is_some());
+    Ok(added.filter_map(callee).collect())
 }
 
 /// The function pointer that a placeholder stands for. `None` also if that function takes or

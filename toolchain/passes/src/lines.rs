@@ -6,16 +6,17 @@ use manyhands_wasm::lines::TableWriter;
 use manyhands_wasm::refusal::Refusal;
 use manyhands_wasm::splice::splice;
 use wasm_encoder::{CodeSection, InstructionSink, Section as _};
-use wasmparser::{BinaryReaderError, FunctionBody, Operator, Parser, Payload};
+use wasmparser::{BinaryReaderError, CustomSectionReader, FunctionBody, Operator, Parser, Payload};
 
-const DWARF_PREFIX: &str = ".debug_";
+/// Whether a custom section is DWARF. That refers to offsets in the code, so passes must drop it.
+pub(crate) fn is_dwarf(section: &CustomSectionReader<'_>) -> bool {
+    section.name().starts_with(".debug_")
+}
 
 /// The name and contents of each DWARF section.
 pub fn dwarf_sections(wasm: &[u8]) -> impl Iterator<Item = (&str, &[u8])> {
     Parser::new(0).parse_all(wasm).filter_map(|payload| match payload {
-        Ok(Payload::CustomSection(it)) if it.name().starts_with(DWARF_PREFIX) => {
-            Some((it.name(), it.data()))
-        }
+        Ok(Payload::CustomSection(it)) if is_dwarf(&it) => Some((it.name(), it.data())),
         _ => None,
     })
 }
@@ -34,11 +35,8 @@ pub fn mark(wasm: &[u8], locate: impl Fn(u64) -> Vec<SourceLine>) -> Result<Vec<
     for body in &ModuleInfo::read(wasm)?.code {
         code.raw(&mark_function(wasm, body, &locate, &mut table)?);
     }
-    let is_dwarf = |payload: &Payload<'_>| match payload {
-        Payload::CustomSection(section) => section.name().starts_with(DWARF_PREFIX),
-        _ => false,
-    };
-    let mut module = splice(wasm, &[&code], is_dwarf)?;
+    let should_drop = |it: &Payload<'_>| matches!(it, Payload::CustomSection(it) if is_dwarf(it));
+    let mut module = splice(wasm, &[&code], should_drop)?;
     table.finish().append_to(&mut module);
     Ok(module)
 }

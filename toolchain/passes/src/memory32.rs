@@ -23,6 +23,7 @@ use wasmparser::{
 };
 
 use self::code::Context;
+use crate::lines::is_dwarf;
 
 /// The export of the sanitizer's handler, which takes the address and does not return.
 pub const BAD_ADDRESS: &str = "manyhands_bad_address";
@@ -178,8 +179,7 @@ impl Reencode for Lowering<'_> {
         module: &mut Module,
         section: wasmparser::CustomSectionReader<'_>,
     ) -> Result<(), Error> {
-        // DWARF refers to offsets in the code, which have moved.
-        if !section.name().starts_with(".debug_") {
+        if !is_dwarf(&section) {
             module.section(&self.custom_section(section)?);
         }
         Ok(())

@@ -17,6 +17,7 @@ use wasm_encoder::{CodeSection, ConstExpr, Function, GlobalSection, GlobalType, 
 use wasmparser::{ExternalKind, FuncType, FunctionBody, Payload};
 
 use self::symbols::exported_data;
+use crate::lines::is_dwarf;
 use crate::reencode::function_with_scratch;
 
 /// The global with the address of the running thread's thread-local variables. The linker makes it
@@ -50,8 +51,7 @@ fn lower_atomics(wasm: &[u8]) -> Result<Option<Vec<u8>>, Refusal> {
         sections.push(&globals);
     }
     let should_drop = |payload: &Payload<'_>| match payload {
-        // DWARF refers to offsets in the code, which have moved.
-        Payload::CustomSection(section) => section.name().starts_with(".debug_"),
+        Payload::CustomSection(section) => is_dwarf(section),
         other => matches!(other, Payload::CodeSectionStart { count: 0, .. }),
     };
     splice(wasm, &sections, should_drop).map(Some)

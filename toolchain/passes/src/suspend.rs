@@ -24,6 +24,8 @@ use wasm_encoder::{
 };
 use wasmparser::{Parser, Payload, ValidPayload, Validator};
 
+use crate::lines::is_dwarf;
+
 pub(crate) use self::calls::CallGraph;
 pub(crate) use self::runtime::{Globals, Polls, REWINDING, RUNNING, Runtime, UNWINDING};
 use self::types::Types;
@@ -103,8 +105,7 @@ impl Rewritten<'_> {
         }
         let rewritten: [&dyn Section; 4] = [&types, &functions, &self.globals, &code];
         splice(self.wasm, &[&rewritten, others].concat(), |payload| match payload {
-            // DWARF refers to offsets in the code, which have moved.
-            Payload::CustomSection(section) if section.name().starts_with(".debug_") => true,
+            Payload::CustomSection(section) if is_dwarf(section) => true,
             other => should_drop(other),
         })
     }

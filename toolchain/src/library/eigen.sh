@@ -1,9 +1,5 @@
 # shellcheck shell=sh
 # Eigen has only headers. Programs include them with or without the folder `eigen3`.
-# Clang calls itself GCC 4.2, for which Eigen has a workaround in x86 assembly.
-for header in Eigen/src/Core/arch/SSE/PacketMath.h Eigen/src/Core/arch/AVX/PacketMath.h; do
-    sed 's/EIGEN_COMP_GNUC && EIGEN_COMP_GNUC < 63/0/' $header >edited && mv edited $header
-done
 into=$DESTDIR$PREFIX
 mkdir -p "$into/include/eigen3/unsupported" "$into/lib/pkgconfig" "$into/lib/cmake/Eigen3"
 cp -R Eigen signature_of_eigen3_matrix_library "$into/include/eigen3"

@@ -4,7 +4,7 @@ use manyhands_console::failure::Failure;
 use manyhands_worker::sandbox::{AppErrorKind, Outcome, RunReport, Trap};
 
 use super::format::sanitise;
-use super::scratch::FOLDERS;
+use super::scratch::is_folder_name;
 
 fn trap(run: &RunReport) -> Option<Trap> {
     let Outcome::AppError(error) = &run.outcome else { return None };
@@ -27,20 +27,24 @@ pub(super) fn trap_hint(run: &RunReport) -> Option<&'static str> {
     )
 }
 
-/// A hint if a failed program wrote `files` that look like logs.
-pub(super) fn files_hint(files: &[String]) -> Option<String> {
-    let is_log = |name: &&String| ["log", "err"].iter().any(|it| name.to_lowercase().contains(it));
-    let name = files.iter().filter(|name| *name != "stderr.txt").find(is_log)?;
-    Some(format!(
-        "the program wrote `{}`, which may have the cause, but a failed unit returns no files. To \
-         see it, send it to `/dev/stderr`",
-        sanitise(name)
-    ))
+/// A hint if a program failed without a `log`, but wrote `files`.
+pub(super) fn files_hint(log: &str, files: &[String]) -> Option<String> {
+    (log.is_empty() && !files.is_empty()).then(|| {
+        format!(
+            "the program wrote `{}`, but a failed unit returns no files. If the cause is there, \
+             have the program write it to `/dev/stderr`",
+            sanitise(&files.join("`, `"))
+        )
+    })
 }
 
-/// A hint if one of `outputs` has the name of a folder of the sandbox.
-pub(super) fn collision_hint(outputs: &[String]) -> Option<String> {
-    let name = outputs.iter().find(|name| *name == "dev" || FOLDERS.contains(&name.as_str()))?;
+/// A hint if one of `outputs` has the name of a folder of the sandbox. Only a `module` with our
+/// 64-bit C library can write such a file.
+pub(super) fn collision_hint(outputs: &[String], module: &[u8]) -> Option<String> {
+    let name = outputs.iter().find(|name| is_folder_name(name))?;
+    if memchr::memmem::find(module, b"manyhands_avoid_folder").is_some() {
+        return None;
+    }
     Some(format!(
         "`outputs` lists `{name}`, but the program's working folder already has a subfolder of \
          that name; give the output another name"

@@ -84,7 +84,7 @@ impl NativeProgram {
         let scratch_error = |error: io::Error| {
             Failure::failed(format!("cannot use the scratch folder: {}", advice::file(&error)))
         };
-        let scratch = Scratch::new(unit).map_err(scratch_error)?;
+        let scratch = Scratch::new(unit, &job.draft().outputs).map_err(scratch_error)?;
         let mut command = self.command(unit, job, &scratch).map_err(scratch_error)?;
         let (cpu_before, started) = (children_cpu(), Instant::now());
         let mut process = Process::spawn(&mut command).map_err(|error| {
@@ -130,7 +130,7 @@ impl NativeProgram {
             command.env(name, map(value));
         }
         command.envs(INHERITED.iter().filter_map(|name| Some((name, absolute_folders(name)?))));
-        command.env("PWD", scratch.root()).current_dir(scratch.root());
+        command.env("PWD", scratch.working_folder()).current_dir(scratch.working_folder());
         command.stdin(scratch.stdin()?).stdout(scratch.stdout()?).stderr(Stdio::piped());
         #[cfg(unix)]
         command.arg0(manyhands_worker::guest::PROGRAM_NAME).process_group(0);

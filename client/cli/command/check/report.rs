@@ -114,7 +114,7 @@ pub(super) struct OutputRow {
 pub(super) fn verdict(row: &CheckRow) -> Result<(), Failure> {
     let collision_hint = row.collision_hint.as_deref();
     if let Some(message) = &row.message {
-        let files = hints::files_hint(&row.left);
+        let files = hints::files_hint(&row.log, &row.left);
         let hints = [row.trap_hint, collision_hint, files.as_deref()];
         return Err(hints::failure(message.clone(), hints));
     }
@@ -124,9 +124,9 @@ pub(super) fn verdict(row: &CheckRow) -> Result<(), Failure> {
         let written = written.iter().map(|output| &output.name).chain(&row.left);
         let written: Vec<&str> = written.map(String::as_str).collect();
         let written = if written.is_empty() { "nothing".to_owned() } else { written.join(", ") };
-        let hint = hints::collision_hint(&row.not_written).unwrap_or_else(|| {
-            "each entry in `outputs` must match a file or folder that the program writes".to_owned()
-        });
+        let hint = collision_hint.unwrap_or(
+            "each entry in `outputs` must match a file or folder that the program writes",
+        );
         return Err(Failure::failed(format!(
             "the program did not write `{missing}`, which `outputs` lists; it wrote {written}"
         ))
@@ -214,7 +214,7 @@ pub(super) fn row(
         findings,
         native: None,
         trap_hint: hints::trap_hint(run),
-        collision_hint: hints::collision_hint(&draft.outputs),
+        collision_hint: hints::collision_hint(&draft.outputs, module),
     }
 }
 

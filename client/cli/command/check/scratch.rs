@@ -7,13 +7,16 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime};
 
 use bytes::Bytes;
-use manyhands_worker::sandbox::Unit;
+use manyhands_worker::sandbox::{Input, Unit};
 use tempfile::TempDir;
 
 use super::compare::is_binary;
 
 /// The folders below the sandbox's `/`, which is also the working folder.
-pub(super) const FOLDERS: [&str; 4] = ["in", "out", "tmp", "home"];
+const FOLDERS: [&str; 4] = ["in", "out", "tmp", "home"];
+
+/// Where the program starts if a file of the job has the name of one of [`FOLDERS`].
+const SEPARATE_WORKING_FOLDER: &str = ".work";
 
 /// The modification time of the inputs. A file that still has it is not an output.
 const INPUT_TIME: Duration = Duration::from_secs(1_577_836_800);
@@ -27,11 +30,17 @@ pub(super) fn output_name(output: &str) -> &str {
     output.strip_prefix("out/").unwrap_or(output)
 }
 
+/// Whether the sandbox's working folder has a subfolder of this name.
+pub(super) fn is_folder_name(name: &str) -> bool {
+    name == "dev" || FOLDERS.contains(&name)
+}
+
 /// Holds copies of a unit's inputs. It is deleted when dropped.
 pub(super) struct Scratch {
     /// Contains `root` and the files for standard input and output.
     folder: TempDir,
     root: PathBuf,
+    working_folder: PathBuf,
 }
 
 /// What the native program has written.
@@ -43,7 +52,7 @@ pub(super) struct DiskUsage {
 }
 
 impl Scratch {
-    pub(super) fn new(unit: &Unit) -> io::Result<Self> {
+    pub(super) fn new(unit: &Unit, outputs: &[String]) -> io::Result<Self> {
         let folder = tempfile::Builder::new().prefix("manyhands-native-").tempdir()?;
         // Canonical, so that it is what `getcwd` returns.
         let base = if cfg!(unix) { folder.path().canonicalize()? } else { folder.path().into() };
@@ -51,19 +60,26 @@ impl Scratch {
         for name in FOLDERS {
             fs::create_dir_all(root.join(name))?;
         }
+        let mut names = unit.inputs.iter().map(Input::path).chain(outputs.iter().map(|it| &**it));
+        let is_separate = names.any(|name| FOLDERS.contains(&name));
+        let working_folder =
+            if is_separate { root.join(SEPARATE_WORKING_FOLDER) } else { root.clone() };
+        fs::create_dir_all(&working_folder)?;
         for input in &unit.inputs {
             write_input(&root.join("in").join(input.path()), input.bytes())?;
             if !is_in_standard_folder(input.path()) {
                 write_input(&root.join(input.path()), input.bytes())?;
             }
+            if is_separate {
+                write_input(&working_folder.join(input.path()), input.bytes())?;
+            }
         }
         fs::write(folder.path().join("stdin"), &unit.stdin)?;
-        Ok(Self { folder, root })
+        Ok(Self { folder, root, working_folder })
     }
 
-    /// The working folder.
-    pub(super) fn root(&self) -> &Path {
-        &self.root
+    pub(super) fn working_folder(&self) -> &Path {
+        &self.working_folder
     }
 
     pub(super) fn stdin(&self) -> io::Result<File> {
@@ -80,7 +96,7 @@ impl Scratch {
     pub(super) fn map(&self, text: &str, is_output: impl Fn(&str) -> bool) -> String {
         map_paths(text, &self.root.to_string_lossy(), |path| {
             let first = path.split('/').next().unwrap_or_default();
-            let exists = [self.root(), Path::new("/")].iter().any(|it| it.join(first).exists());
+            let exists = [&self.root, Path::new("/")].iter().any(|it| it.join(first).exists());
             !matches!(first, "" | "dev") && (exists || is_output(path))
         })
     }
@@ -130,7 +146,7 @@ impl Scratch {
         for (path, _) in self.written_files().filter(|(path, _)| path.is_file()) {
             let parts = path.strip_prefix(&self.root).unwrap_or(&path).iter();
             let name = parts.map(|part| part.to_string_lossy()).collect::<Vec<_>>().join("/");
-            if let Some(name) = name.strip_prefix("out/") {
+            if let Some(("out" | SEPARATE_WORKING_FOLDER, name)) = name.split_once('/') {
                 paths.insert(name.to_owned(), path);
             } else if !is_in_standard_folder(&name) {
                 paths.entry(name).or_insert(path);

@@ -29,7 +29,7 @@ pub(super) fn find(
     folder: &Path,
     given: &[(String, PathBuf)],
 ) -> Result<Vec<Input>, Failure> {
-    let files = template.files()?;
+    let files = template.files().map_err(Failure::bad_input)?;
     if let Some((name, _)) = given.iter().find(|(name, _)| files.iter().all(|it| it.0 != name)) {
         return Err(Failure::bad_input(format!("the input template has no logical name `{name}`")));
     }

@@ -61,7 +61,8 @@ impl Job {
         job.add_limits(&input.settings, output)?;
         let words = words(input.settings.get("command_line").map_or("", String::as_str));
         let args = words.iter().map(|it| it.replace('{', "{{").replace('}', "}}"));
-        let outputs: Vec<&str> = output.files()?.into_iter().map(|(name, _)| name).collect();
+        let outputs = output.files().map_err(Failure::bad_input)?;
+        let outputs: Vec<&str> = outputs.into_iter().map(|(name, _)| name).collect();
         let (args, outputs) = (Value::from(args.collect::<Vec<_>>()), Value::from(outputs));
         job.add_units(inputs, &format!("args = {args}\noutputs = {outputs}\n"))?;
         Ok(job)

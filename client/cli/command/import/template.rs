@@ -1,18 +1,12 @@
-//! Reads BOINC's input and output templates.
+//! Parses BOINC's input and output templates.
 //!
 //! BOINC accepts more than XML: a template may lack a root element, and have a bare `&`.
 
 use std::collections::BTreeMap;
-use std::path::Path;
 
-use manyhands_console::failure::Failure;
-use manyhands_console::mirror::Mirror;
-use manyhands_core::base::text::decode;
 use quick_xml::Reader;
 use quick_xml::escape::unescape;
 use quick_xml::events::Event;
-
-const BYTES_MAX: u64 = 4 << 20;
 
 /// The children of an element, by name. An empty child inside of one, such as `<OUTFILE_0/>`, is
 /// part of its text.
@@ -29,14 +23,7 @@ pub(super) struct Template {
 
 impl Template {
     /// `body` is the element that this kind of template must have.
-    pub(super) fn read(path: &Path, body: &str) -> Result<Self, Failure> {
-        let bytes = Mirror::Folder("".into()).read(&path.to_string_lossy(), BYTES_MAX);
-        let text = decode(bytes.map_err(Failure::bad_input)?).map_err(|it| it.to_string());
-        text.and_then(|text| Self::parse(&text, body))
-            .map_err(|problem| Failure::bad_input(format!("{}: {problem}", path.display())))
-    }
-
-    fn parse(text: &str, body: &str) -> Result<Self, String> {
+    pub(super) fn parse(text: &str, body: &str) -> Result<Self, String> {
         let mut reader = Reader::from_str(text);
         reader.config_mut().allow_dangling_amp = true;
         let (mut template, mut open, mut has_body) = (Self::default(), Vec::new(), false);
@@ -88,11 +75,11 @@ impl Template {
     }
 
     /// The logical name of each file, with its `<file_info>` if there is one.
-    pub(super) fn files(&self) -> Result<Vec<(&str, Option<&Fields>)>, Failure> {
+    pub(super) fn files(&self) -> Result<Vec<(&str, Option<&Fields>)>, &'static str> {
         let mut files = Vec::new();
         for (index, reference) in self.file_refs.iter().enumerate() {
             let name = reference.get("open_name").filter(|it| !it.is_empty());
-            let name = name.ok_or_else(|| Failure::bad_input("a <file_ref> has no <open_name>"))?;
+            let name = name.ok_or("a <file_ref> has no <open_name>")?;
             let is_match = |info: &&Fields| {
                 let pairs = [("file_number", "number"), ("file_name", "name")].into_iter();
                 let mut values = pairs.map(|(ours, its)| (reference.get(ours), info.get(its)));

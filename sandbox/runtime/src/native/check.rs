@@ -8,6 +8,7 @@ use super::program::Program;
 use super::run::{run, run_with_diagnostics};
 use crate::checkpoint::Checkpointed;
 use crate::diagnostics::Diagnostics;
+use crate::failure::AppError;
 use crate::outcome::{Halted, Outcome, RunReport};
 use crate::unit::Unit;
 
@@ -81,7 +82,10 @@ fn compare_runs(first: RunReport, second: &RunReport) -> CheckReport {
 fn outcomes_agree(a: &Outcome, b: &Outcome) -> bool {
     match (a, b) {
         (Outcome::Success(a), Outcome::Success(b)) => a == b,
-        (Outcome::AppError(a), Outcome::AppError(b)) => a.digest() == b.digest(),
+        (Outcome::AppError(a), Outcome::AppError(b)) => {
+            // The stack may depend on where a run was resumed.
+            *a == AppError { stack: a.stack.clone(), ..b.clone() }
+        }
         _ => false,
     }
 }

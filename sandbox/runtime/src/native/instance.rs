@@ -3,7 +3,8 @@
 use manyhands_prepare::abi;
 use manyhands_prepare::backtrace::Frame;
 use wasmtime::{
-    GcHeapOutOfMemory, Instance, Memory, Store, ThrownException, TypedFunc, Val, WasmResults,
+    GcHeapOutOfMemory, Instance, Memory, Store, ThrownException, TypedFunc, Val, WasmBacktrace,
+    WasmResults,
 };
 
 use super::backtrace::frames;
@@ -103,8 +104,9 @@ pub(super) fn classify_error(error: &wasmtime::Error) -> Termination {
     }
     let is_out_of_memory = error.is::<OutOfMemory>() || error.is::<GcHeapOutOfMemory<()>>();
     let kind = if is_out_of_memory { HostErrorKind::Memory } else { HostErrorKind::Engine };
-    // The outer error would only add the backtrace.
-    HostError::new(kind, error.root_cause()).into()
+    // The guest's backtrace, which wasmtime adds last, is of no use to the volunteer.
+    let causes = error.chain().skip(error.is::<WasmBacktrace>().into()).map(ToString::to_string);
+    HostError::new(kind, causes.collect::<Vec<_>>().join(": ")).into()
 }
 
 fn classify_trap(trap: wasmtime::Trap, stack: Vec<Frame>) -> Termination {

@@ -5,6 +5,7 @@
 
 #include "clocks.h"
 #include "descriptors.h"
+#include "folder_names.h"
 #include "permissions.h"
 #include "system_calls.h"
 
@@ -20,18 +21,23 @@ int __wasilibc_nocwd_faccessat(int at, const char *path, int access, int flags);
 int __wasilibc_nocwd_mkdirat_nomode(int at, const char *path);
 
 /* Makes `path` relative to the directory `at`, if it is absolute or in the working directory. */
-static int resolve(int *at, const char **path, char buffer[PATH_MAX]) {
+static int resolve(int *at, const char **path, char buffer[PATH_MAX], bool creates_file) {
     if (*path == NULL) return refuse(EFAULT);
     if (*at != AT_FDCWD && **path != '/') return 0;
     const char *prefix;
     *at = __wasilibc_find_relpath_alloc(*path, &prefix, &buffer, &(size_t){PATH_MAX}, false);
-    *path = buffer;
-    return *at < 0 ? -1 : 0;
+    if (*at < 0) return -1;
+    if (**path != '/') {
+        if (creates_file) manyhands_claim_for_file(buffer);
+        manyhands_avoid_folder(*at, buffer);
+    }
+    return *path = buffer, 0;
 }
 
-#define RESOLVE(at, path)                                                                          \
+#define RESOLVE_AS(at, path, creates_file)                                                         \
     char path##_buffer[PATH_MAX];                                                                  \
-    if (resolve(&at, &path, path##_buffer) != 0) return -errno
+    if (resolve(&at, &path, path##_buffer, creates_file) != 0) return -errno
+#define RESOLVE(at, path) RESOLVE_AS(at, path, false)
 
 static long negated(int result) { return result < 0 ? -errno : result; }
 
@@ -60,7 +66,7 @@ int __real___wasilibc_nocwd_openat_nomode(int at, const char *path, int flags) {
 long manyhands_sys_openat(int at, const char *path, int flags, unsigned mode) {
     /* The error of a file system without that feature, so that programs use their fallback. */
     if ((flags & O_TMPFILE) == O_TMPFILE) return -EOPNOTSUPP;
-    RESOLVE(at, path);
+    RESOLVE_AS(at, path, flags & O_CREAT);
     manyhands_requested_mode = mode & 07777;
     return negated(__wasilibc_nocwd_openat_nomode(at, path, flags));
 }
@@ -135,7 +141,7 @@ long manyhands_sys_unlinkat(int at, const char *path, int flags) {
 
 long manyhands_sys_renameat(int from_at, const char *from, int to_at, const char *to) {
     RESOLVE(from_at, from);
-    RESOLVE(to_at, to);
+    RESOLVE_AS(to_at, to, true);
     return -__wasi_path_rename(from_at, from, to_at, to);
 }
 

@@ -66,6 +66,7 @@ extern bool boinc_disable_timer_thread;
 
 void boinc_options_defaults(BOINC_OPTIONS &options);
 inline void options_defaults(BOINC_OPTIONS &options) { boinc_options_defaults(options); }
+inline int start_timer_thread() { return 0; }
 int boinc_init_options_general(BOINC_OPTIONS &options);
 int boinc_get_init_data(APP_INIT_DATA &data);
 int boinc_wu_cpu_time(double &seconds);

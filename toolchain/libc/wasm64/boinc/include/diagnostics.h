@@ -42,6 +42,7 @@ int diagnostics_thread_init(void);
 int diagnostics_finish(void);
 int boinc_finish_diag(void);
 int boinc_install_signal_handlers(void);
+void diagnostics_set_max_file_sizes(double stdout_bytes, double stderr_bytes);
 void boinc_trace(const char *format, ...);
 void boinc_info(const char *format, ...);
 BOINC_END_C

@@ -16,6 +16,7 @@ int boinc_delete_file(const char *path);
 int boinc_touch_file(const char *path);
 int boinc_truncate(const char *path, double size);
 int boinc_mkdir(const char *path);
+int boinc_make_dirs(const char *base, const char *file);
 int boinc_rmdir(const char *path);
 void boinc_getcwd(char *into);
 void relative_to_absolute(const char *path, char *into);
@@ -23,6 +24,8 @@ int boinc_file_exists(const char *path);
 int boinc_file_or_symlink_exists(const char *path);
 int is_file(const char *path);
 int is_dir(const char *path);
+int is_file_follow_symlinks(const char *path);
+int is_dir_follow_symlinks(const char *path);
 int is_symlink(const char *path);
 BOINC_END_C
 
@@ -30,7 +33,17 @@ BOINC_END_C
 #include <string>
 
 int file_size(const char *path, double &size);
+int dir_size(const char *path, double &size, bool is_recursive = true);
 int clean_out_dir(const char *path);
+inline bool is_path_absolute(const std::string &path) { return path[0] == '/'; }
+
+/* A unit is one process, so nothing competes for a lock. */
+struct FILE_LOCK {
+    bool locked;
+    FILE_LOCK() : locked(false) {}
+    int lock(const char *path) { return locked = true, boinc_touch_file(path); }
+    int unlock(const char *path) { return locked = false, boinc_delete_file(path); }
+};
 
 /* Listings leave out `.` and `..`. */
 typedef DIR *DIRREF;

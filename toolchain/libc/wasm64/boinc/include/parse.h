@@ -48,9 +48,11 @@ bool parse_bool(const char *text, const char *name, bool &value);
 void parse_attr(const char *text, const char *name, char *value, int size);
 int copy_element_contents(FILE *in, const char *end_tag, std::string &text);
 int copy_element_contents(FILE *in, const char *end_tag, char *text, size_t size);
+int dup_element_contents(FILE *in, const char *end_tag, char **text);
 int copy_stream(FILE *in, FILE *out);
 void xml_escape(const char *text, char *into, int size);
 void xml_unescape(std::string &text);
 void xml_unescape(char *text);
 bool boinc_is_finite(double value);
+#define boinc_strtoull strtoull
 #endif

@@ -31,6 +31,7 @@ int diagnostics_thread_init() { return 0; }
 int diagnostics_finish() { return is_initialized = false, 0; }
 int boinc_finish_diag() { return diagnostics_finish(); }
 int boinc_install_signal_handlers() { return 0; }
+void diagnostics_set_max_file_sizes(double, double) {}
 
 void boinc_trace(const char *format, ...) {
     for (FILE *stream : {stderr, stdout}) {

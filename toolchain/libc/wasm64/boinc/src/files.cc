@@ -7,17 +7,18 @@
 #include "app_ipc.h"
 #include "util.h"
 
+extern "C" {
+#include "folder_names.h"
+}
+
 // An input is in the working folder under its logical name, unless it is a link in BOINC's format.
 int boinc_resolve_filename_s(const char *logical, std::string &physical) {
     if (logical == nullptr) return ERR_NULL;
-    std::string name = logical, start;
+    manyhands_claim_for_file(logical);
+    std::string start;
     read_file_string(logical, start, MAXPATHLEN);
     start = start.substr(0, start.find('\n'));
-    if (!parse_str(start.c_str(), "<soft_link>", physical)) physical = name;
-    // The usual names `in` and `out` are those of the sandbox's own folders.
-    for (const char *folder : {"in", "out", "tmp", "home", "dev"}) {
-        if (name == folder) physical = (is_file(("/in/" + name).c_str()) ? "/in/" : "/out/") + name;
-    }
+    if (!parse_str(start.c_str(), "<soft_link>", physical)) physical = logical;
     return 0;
 }
 int boinc_resolve_filename(const char *logical, char *physical, int size) {
@@ -26,12 +27,14 @@ int boinc_resolve_filename(const char *logical, char *physical, int size) {
     return strlcpy(physical, path.c_str(), size), 0;
 }
 
-static mode_t type_of(const char *path) {
+static mode_t type_of(const char *path, decltype(stat) *inspect = lstat) {
     struct stat status;
-    return lstat(path, &status) == 0 ? status.st_mode & S_IFMT : 0;
+    return inspect(path, &status) == 0 ? status.st_mode & S_IFMT : 0;
 }
 int is_file(const char *path) { return type_of(path) == S_IFREG; }
 int is_dir(const char *path) { return type_of(path) == S_IFDIR; }
+int is_file_follow_symlinks(const char *path) { return type_of(path, stat) == S_IFREG; }
+int is_dir_follow_symlinks(const char *path) { return type_of(path, stat) == S_IFDIR; }
 int is_symlink(const char *path) { return type_of(path) == S_IFLNK; }
 int boinc_file_or_symlink_exists(const char *path) { return type_of(path) != 0; }
 int boinc_file_exists(const char *path) { return access(path, F_OK) == 0; }
@@ -47,6 +50,12 @@ int boinc_truncate(const char *path, double size) {
     return truncate(path, size) ? ERR_TRUNCATE : 0;
 }
 int boinc_mkdir(const char *path) { return is_dir(path) || !mkdir(path, 0771) ? 0 : ERR_MKDIR; }
+int boinc_make_dirs(const char *base, const char *file) {
+    for (const char *end = file; (end = strchr(end, '/')); end++) {
+        if (int error = boinc_mkdir((base + ("/" + std::string(file, end))).c_str())) return error;
+    }
+    return 0;
+}
 int boinc_rmdir(const char *path) { return rmdir(path) ? ERR_RMDIR : 0; }
 int boinc_delete_file(const char *path) { return type_of(path) && unlink(path) ? ERR_UNLINK : 0; }
 int boinc_touch_file(const char *path) {
@@ -105,6 +114,20 @@ int dir_scan(char *into, DIRREF folder, int size) {
 bool is_dir_empty(const char *path) {
     std::string name;
     return !DirScanner(path).scan(name);
+}
+
+int dir_size(const char *path, double &total, bool is_recursive) {
+    if (!is_dir(path)) return ERR_OPENDIR;
+    total = 0;
+    DirScanner scanner(path);
+    for (std::string name; scanner.scan(name);) {
+        std::string entry = path + ("/" + name);
+        double size = 0;
+        if (is_file(entry.c_str())) file_size(entry.c_str(), size);
+        else if (is_recursive) dir_size(entry.c_str(), size, true);
+        total += size;
+    }
+    return 0;
 }
 
 int clean_out_dir(const char *path) {

@@ -92,6 +92,11 @@ int copy_element_contents(FILE *file, const char *end_tag, char *into, size_t si
     MIOFILE in = stream_of(file);
     return copy_element_contents(in, end_tag, into, size);
 }
+int dup_element_contents(FILE *file, const char *end_tag, char **copy) {
+    std::string text;
+    if (int error = copy_element_contents(file, end_tag, text)) return error;
+    return (*copy = strdup(text.c_str())) ? 0 : ERR_MALLOC;
+}
 
 int copy_stream(FILE *in, FILE *out) {
     char block[BUFSIZ];

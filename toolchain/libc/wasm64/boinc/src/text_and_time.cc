@@ -33,6 +33,21 @@ std::vector<string> split(string text, char separator) {
     return parts;
 }
 
+void strcpy_overlap(char *to, const char *from) { memmove(to, from, strlen(from) + 1); }
+
+int string_substitute(const char *text, char *into, int size, const char *old, const char *with) {
+    string result;
+    for (const char *found; *old != 0 && (found = strstr(text, old)); text = found + strlen(old)) {
+        result.append(text, found).append(with);
+    }
+    return strlcpy(into, (result + text).c_str(), size) < size_t(size) ? 0 : ERR_BUFFER_OVERFLOW;
+}
+
+int path_to_filename(string path, string &name) {
+    if (path.empty() || path.ends_with('/')) return path.empty() ? -1 : -2;
+    return name = path.substr(path.rfind('/') + 1), 0;
+}
+
 // A word that starts with a quotation mark ends at the next one of that kind.
 int parse_command_line(char *line, char **words) {
     int count = 0;
@@ -55,6 +70,16 @@ char *time_to_string(double seconds) {
     time_t time = seconds;
     strftime(text, sizeof text, "%d-%b-%Y %H:%M:%S", gmtime(&time));
     return text;
+}
+
+// The Box-Muller transform gives two numbers at a time.
+double rand_normal() {
+    static double radius, angle;
+    static bool is_first;
+    if (!(is_first = !is_first)) return radius * sin(angle);
+    radius = sqrt(-2 * log(drand()));
+    angle = 2 * M_PI * drand();
+    return radius * cos(angle);
 }
 
 double dtime() {

@@ -1,8 +1,9 @@
-// The calls that need a server, a screen or a GPU.
+// The calls that need a server, another process, a screen or a GPU.
 #include "boinc_api.h"
 #include "boinc_opencl.h"
 #include "graphics2.h"
 #include "ours.h"
+#include "util.h"
 
 void boinc_register_timer_callback(FUNC_PTR) {
     STUB("boinc_register_timer_callback: the function is never called");
@@ -32,6 +33,14 @@ int boinc_temporary_exit(int, const char *reason, bool) {
     STUB("boinc_temporary_exit: fails the unit, since a second attempt would do the same");
     return boinc_finish_message(EXIT_INIT_FAILURE, reason, false);
 }
+
+int run_program(const char *, const char *, int, char *const[], double, int &) {
+    STUB("run_program: fails, as a unit is one process");
+    return ERR_FORK;
+}
+int kill_program(int) { return ERR_NOT_FOUND; }
+int get_exit_status(int) { return ERR_NOT_FOUND; }
+bool process_exists(int) { return false; }
 
 void *boinc_graphics_make_shmem(const char *, int size) {
     STUB("boinc_graphics_make_shmem: no graphics are shown");

@@ -1,0 +1,22 @@
+cmake_minimum_required(VERSION 3.18)
+project(libraries C CXX)
+
+find_package(BZip2 REQUIRED)
+find_package(LibLZMA REQUIRED)
+find_package(PkgConfig REQUIRED)
+pkg_check_modules(MPFR REQUIRED IMPORTED_TARGET mpfr)
+find_package(Eigen3 3.3 REQUIRED NO_MODULE)
+set(parts filesystem iostreams program_options regex serialization thread)
+find_package(Boost REQUIRED COMPONENTS ${parts})
+list(TRANSFORM parts PREPEND Boost::)
+
+function(program name source)
+  add_executable(${name} ${source})
+  target_link_libraries(${name} ${ARGN})
+endfunction()
+
+program(bzip2 bzip2.c BZip2::BZip2)
+program(xz xz.c LibLZMA::LibLZMA)
+program(mpfr mpfr.c PkgConfig::MPFR)
+program(eigen eigen.cc Eigen3::Eigen)
+program(boost boost.cc ${parts})

@@ -1,0 +1,33 @@
+//! Lends a program this machine's headers of Linux, so that code which never runs compiles.
+//!
+//! Feature tests do not get them, so that a build prefers its portable code.
+
+use std::ffi::OsString;
+use std::path::Path;
+
+use manyhands_toolchain::diagnostics::Findings;
+use manyhands_toolchain::dialect::is_feature_test;
+use manyhands_toolchain::staging::create_once;
+
+use super::compiler::cache;
+use super::download::shell;
+
+const FOLDERS: [&str; 3] = ["linux/", "asm/", "asm-generic/"];
+
+/// Links only these folders, because the machine's other headers do not match our libraries.
+const LINK: &str = r#"for it in /usr/include/linux /usr/include/asm-generic /usr/include/asm \
+    "/usr/include/$(uname -m)-linux-gnu/asm"; do
+    [ ! -d "$it" ] || [ -e "${it##*/}" ] || ln -s "$it" .
+done
+test -d linux"#;
+
+/// The options that add the headers, if the build lacks one of them.
+pub(super) fn for_missing_header(findings: &Findings, args: &[OsString]) -> Option<Vec<OsString>> {
+    let (_, header) = findings.missing_header.as_ref()?;
+    if !FOLDERS.iter().any(|it| header.starts_with(it)) || is_feature_test(args) {
+        return None;
+    }
+    let fill = |staging: &Path| shell(LINK, &[], staging).map(|()| staging.to_owned());
+    let folder = create_once(cache().ok()?.join("kernel-headers"), |_, it| it.to_string(), fill);
+    Some(vec!["-idirafter".into(), folder.ok()?.into()])
+}

@@ -1,0 +1,3 @@
+/* The old name of these headers. */
+#include <sys/ioctl.h>
+#include <termios.h>
