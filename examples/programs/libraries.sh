@@ -1,11 +1,11 @@
 #!/bin/sh
 # Tests the recipes of `manyhands cc --install`: each program in libraries/ must print the same
-# when it is built natively and for the grid. Building all four libraries takes some minutes.
+# when it is built natively and for the grid. Building all libraries takes about ten minutes.
 #
 #   examples/programs/libraries.sh [LIBRARY...]
 #
-# MANYHANDS names the program `manyhands`. The native builds need pkg-config and, on Debian and
-# Ubuntu, zlib1g-dev libgmp-dev libgsl-dev libfftw3-dev.
+# MANYHANDS names the program `manyhands`. The native builds need CMake, pkg-config and the
+# system's development packages of the libraries, which `.ci/full` lists.
 set -eu
 
 here=$(CDPATH='' cd -- "$(dirname -- "$0")" && pwd)
@@ -13,19 +13,15 @@ manyhands=${MANYHANDS:-manyhands}
 work=$(mktemp -d)
 trap 'rm -r "$work"' EXIT
 
-[ $# -gt 0 ] || set -- zlib gmp gsl fftw
+[ $# -gt 0 ] || set -- zlib bzip2 xz gmp mpfr gsl fftw eigen boost
 "$manyhands" cc --install "$@"
+build='cmake -S "$1" -B "$2" -DCMAKE_BUILD_TYPE=Release -DLIBRARIES="$3" && cmake --build "$2"'
+list=$(echo "$@" | tr ' ' ';')
+sh -c "$build" sh "$here/libraries" "$work/native" "$list" >/dev/null
+"$manyhands" cc --run sh -c "$build" sh "$here/libraries" "$work/grid" "$list" >/dev/null
 for library; do
-    case $library in
-        gmp) packages='gmpxx' ;;
-        fftw) packages='fftw3 fftw3f' ;;
-        *) packages=$library ;;
-    esac
-    build="g++ -O2 \"\$1\" -o \"\$2\" \$(pkg-config --cflags --libs $packages)"
-    sh -c "$build" sh "$here/libraries/$library.cc" "$work/native"
-    "$manyhands" cc --run sh -c "$build" sh "$here/libraries/$library.cc" "$work/grid"
-    "$work/native" >"$work/expected"
-    "$manyhands" cc-run "$work/grid" >"$work/actual"
-    diff "$work/expected" "$work/actual"
-    echo "$library: $(wc -l <"$work/actual") lines equal to native"
+    printf 'name = "%s"\nmodule = "grid/%s-test"\n' "$library" "$library" >"$work/job.toml"
+    "$manyhands" check "$work/job.toml" --native "$work/native/$library-test" >"$work/log" 2>&1 ||
+        { cat "$work/log" && exit 1; }
+    echo "$library: equal to native"
 done

@@ -184,8 +184,9 @@ static MORE_LIBRARIES: [Library; 5] = [
                 sha256: "404df4b4072fc7f2d4483d4fc2d61ff6f554dd80c9a812652684d5952e881c91",
             },
             Source {
-                url: "https://archives.boost.io/release/1.83.0/source/boost_1_83_0.tar.bz2",
-                sha256: "6478edfe2f3305127cffe8caf73ea0176c53769f4bf1585be237eb30798c3b8e",
+                url: "https://github.com/boostorg/boost/releases/download/boost-1.83.0/\
+                      boost-1.83.0.tar.xz",
+                sha256: "c5a0688e1f0c05f354bbd0b32244d36085d9ffc9f932e8a18983a9908096f614",
             },
         ],
         recipe: include_str!("library/boost.sh"),

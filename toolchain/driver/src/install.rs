@@ -188,8 +188,12 @@ fn build(
     shell.env("MAKEFLAGS", env::var("MAKEFLAGS").unwrap_or_else(|_| format!("-j{cores}")));
     let status = shell.stdin(Stdio::null()).stdout(log.try_clone()?).stderr(log).status()?;
     if !status.success() {
-        return Err(Failure::failed(format!("the build of {} failed", library.name))
-            .hint(format!("the build requires make, tar and xz; see {}", log_path.display())));
+        return Err(Failure::failed(format!("the build of {} failed", library.name)).hint(
+            format!(
+                "see {}; builds need make, tar and xz, and Boost's needs CMake",
+                log_path.display()
+            ),
+        ));
     }
     let staged = root.join(prefix.strip_prefix("/").unwrap_or(&prefix));
     // Remove the programs, which are WebAssembly modules. Keep scripts such as `gsl-config`.
