@@ -242,7 +242,8 @@ fn remedy(message: &str) -> Option<String> {
          `free`, and each other allocation function that it uses"
     } else if message.starts_with("duplicate symbol") {
         "if old C code defines a global variable in several files, compile each file in a \
-         separate command, with `-fcommon`"
+         separate command, with `-fcommon`. Shared libraries are linked statically, so if two of \
+         them define the name, rename it in one with `-DNAME=OTHER`"
     } else if ["undeclared identifier '__m128", "unknown type name '__m128"]
         .iter()
         .any(|it| message.contains(it))

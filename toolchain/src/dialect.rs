@@ -62,7 +62,7 @@ pub fn is_feature_test(args: &[OsString]) -> bool {
 pub fn caveats(args: &[OsString]) -> Vec<String> {
     let caveat = |option: &str| {
         let reason = match option {
-            "-march=x86-64" | "-march=x86-64-v2" => return None,
+            _ if instruction_sets::is_before_fma(option) => return None,
             _ if matches_any("-m32 -mfpmath=387* -mfpmath=both", option) => "x87 excess precision",
             _ if matches_any("-march=* -mfma* -mavx512*", option) => "fused multiply-add",
             _ if matches_any("-Ofast -ffast-math -funsafe-math-optimizations", option) => {

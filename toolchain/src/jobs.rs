@@ -95,6 +95,18 @@ impl Job {
         let back = [command, &["-x".into(), "ir".into(), ir.into()]].concat();
         Some([Self(front), Self(back)])
     }
+
+    /// The job that writes an object file instead of bitcode for link-time optimisation.
+    #[must_use]
+    pub fn without_lto(mut self) -> Self {
+        let count = self.0.len();
+        self.0.retain(|it| !it.as_encoded_bytes().starts_with(b"-flto"));
+        let had_lto = self.0.len() < count;
+        for action in self.0.iter_mut().filter(|it| had_lto && *it == "-emit-llvm-bc") {
+            *action = "-emit-obj".into();
+        }
+        self
+    }
 }
 
 #[cfg(test)]

@@ -1,6 +1,7 @@
 //! `manyhands check`: runs units of a job on this machine as the grid would, and compares them with
 //! the scientist's native build.
 
+mod boinc;
 mod checkpoint;
 mod compare;
 mod findings;
@@ -212,6 +213,15 @@ impl Check {
         })
     }
 
+    fn rules(&self) -> Rules {
+        Rules {
+            tolerance: self.tolerance,
+            ignore: self.ignore.clone(),
+            mask: self.mask.clone(),
+            skip: self.skip.clone(),
+        }
+    }
+
     /// Runs the first unit twice and any others once, each followed by its native run.
     async fn check(
         &self,
@@ -240,6 +250,7 @@ impl Check {
         let mut findings = Findings::default();
         findings.add(first, &diagnostics, unit.limits.memory_bytes);
         let mut run = runs.report.first.clone();
+        findings.add_cpu_time(first, run.usage.cpu_ms, unit.limits.cpu_ms);
         if let Outcome::Success(outputs) = &run.outcome
             && let Some(reason) = guest::unreturnable(&job.manifest, outputs)
         {
@@ -249,12 +260,7 @@ impl Check {
         if let Some(folder) = &folder {
             save_outputs(folder, &sample::outputs(&run), &run.log, terminal)?;
         }
-        let rules = Rules {
-            tolerance: self.tolerance,
-            ignore: self.ignore.clone(),
-            mask: self.mask.clone(),
-            skip: self.skip.clone(),
-        };
+        let rules = self.rules();
         let heap_warning = |unit: Unit, run: RunReport| {
             let (job, rules) = (Arc::clone(job), rules.clone());
             blocking(&compiled, move |it| heap::dependence(&job, it, unit, &run, &rules))
@@ -266,6 +272,7 @@ impl Check {
         let mut sampler = Sampler {
             job: &job.manifest,
             program,
+            uses_boinc: job.module.uses_boinc(),
             rules: rules.clone(),
             save_folder: folder,
             terminal,
@@ -294,6 +301,7 @@ impl Check {
 struct Sampler<'a> {
     job: &'a Manifest,
     program: &'a NativeProgram,
+    uses_boinc: bool,
     rules: Rules,
     save_folder: Option<PathBuf>,
     terminal: Terminal,
@@ -311,7 +319,7 @@ impl Sampler<'_> {
             self.terminal.note(&format!("running unit {index} natively"));
         }
         let started = Instant::now();
-        let native = self.program.run(unit, self.job).await?;
+        let native = self.program.run(unit, self.job, self.uses_boinc).await?;
         if let Some(folder) = &self.save_folder {
             let folder = folder.join(format!("unit-{index}"));
             let outputs = sample::job_outputs(run, self.job);
@@ -321,7 +329,7 @@ impl Sampler<'_> {
         let mut row = SampleRow::new(index, self.job, run, &native, &self.rules);
         if row.agreement == Agreement::Different && row.both_succeeded() {
             tokio::time::sleep_until((started + RERUN_GAP).into()).await;
-            let second = self.program.run(unit, self.job).await?;
+            let second = self.program.run(unit, self.job, self.uses_boinc).await?;
             row.add_rerun([&native, &second], self.job, &self.rules);
         }
         let agreement = row.agreement;

@@ -34,6 +34,22 @@ pub struct Module {
     pub report: Report,
 }
 
+impl Module {
+    /// Whether the program is linked with our BOINC library.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn uses_boinc(&self) -> bool {
+        memchr::memmem::find(&self.bytes, sandbox_profile::BOINC_MARKER).is_some()
+    }
+
+    /// Whether the program's files may be named like the sandbox's folders.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn allows_folder_names(&self) -> bool {
+        memchr::memmem::find(&self.bytes, sandbox_profile::FOLDER_NAMES_MARKER).is_some()
+    }
+}
+
 /// A validated module.
 #[derive(Clone, Debug)]
 pub(super) struct Program {

@@ -28,7 +28,10 @@ const FOLDERS: [&str; 4] = ["/in/", "/out/", "/in\0", "/out\0"];
 const CC_MARKER: &[u8] = b"null pointer: the program wrote through one";
 
 /// A custom section of our BOINC library, whose programs report progress but need a working folder.
-const BOINC_MARKER: &[u8] = b"manyhands.boinc";
+pub(super) const BOINC_MARKER: &[u8] = b"manyhands.boinc";
+
+/// A function of our 64-bit C library, with which files may be named like the sandbox's folders.
+pub(super) const FOLDER_NAMES_MARKER: &[u8] = b"manyhands_avoid_folder";
 
 pub(super) fn needs_newer_profile(draft: &Draft, module: &[u8], report: &Report) -> bool {
     let imports =
@@ -48,10 +51,10 @@ pub(super) fn needs_newer_profile(draft: &Draft, module: &[u8], report: &Report)
         !draft.inputs.is_empty() || !draft.outputs.is_empty() || has(b"/tmp") || has(CC_MARKER);
     let mentions_folder =
         |text: &String| FOLDERS.iter().any(|folder| format!("{text}\0").contains(folder));
-    // `./in` and `./out` may be files.
+    let may_be_file = |at: usize| module[..at].ends_with(b".") && has(FOLDER_NAMES_MARKER);
     let is_named = |folder: &&str| {
         let mut places = memchr::memmem::find_iter(module, folder);
-        places.any(|at| folder.ends_with('/') || !module[..at].ends_with(b"."))
+        places.any(|at| folder.ends_with('/') || !may_be_file(at))
     };
     let uses_folders = FOLDERS.iter().any(is_named) || draft.args.iter().any(mentions_folder);
     let opens_files = imports(&["wasi_snapshot_preview1.path_open"]);

@@ -55,6 +55,24 @@ pub(crate) fn imported_application_survives_a_restart() -> Result<(), String> {
     Ok(())
 }
 
+pub(crate) fn native_application_is_not_standalone() -> Result<(), String> {
+    let folder = with_native_library()?;
+    folder.write(
+        "a.cc",
+        r#"#include "boinc_api.h"
+        int main() {
+            APP_INIT_DATA data;
+            boinc_init(), boinc_get_init_data(data);
+            printf("%d %s %g\n", boinc_is_standalone(), data.wu_name, data.ncpus);
+            boinc_finish(0);
+        }"#,
+    );
+    folder.write("job.toml", "name = 'j'\nmodule = 'a.out'\nenv.BOINC_WU_NAME = 'a<b'");
+    folder.run("g++", &format!("a.cc {NATIVE} -o native"));
+    folder.expect("$M c++ a.cc -lboinc_api; $M check job.toml --native native", 0, "0 a<b 1");
+    Ok(())
+}
+
 pub(crate) fn c_application_shows_stubs_and_its_last_words() -> Result<(), String> {
     let folder = Folder::new()?;
     folder.write(

@@ -108,6 +108,14 @@ pub(crate) fn files_may_be_named_like_folders() -> Result<(), String> {
     Ok(())
 }
 
+pub(crate) fn cpu_limit_is_checked() -> Result<(), String> {
+    let folder = Folder::new()?;
+    folder.write("a.c", "int main(void) { for (volatile int i = 0; i < 100000000; i++); }");
+    folder.write("job.toml", "name = 'j'\nmodule = 'a.out'\nlimits.cpu = '1 ms'");
+    folder.expect("$M cc a.c; $M check job.toml", 0, "would fail, as `limits.cpu` is only 1 ms");
+    Ok(())
+}
+
 pub(crate) fn time_budget_ends_after_the_same_work() -> Result<(), String> {
     let folder = Folder::new()?;
     folder.write(
@@ -122,12 +130,13 @@ pub(crate) fn time_budget_ends_after_the_same_work() -> Result<(), String> {
                 for (unsigned long i = 0; i < batch; i++) state = state * state + i;
             }
             struct timespec due, now;
+            clock_t used = clock();
             clock_gettime(CLOCK_MONOTONIC, &due), due.tv_sec += 5;
             clock_nanosleep(CLOCK_MONOTONIC, TIMER_ABSTIME, &due, NULL);
             clock_gettime(CLOCK_MONOTONIC, &now);
             long late_ms = (now.tv_sec - due.tv_sec) * 1000 + (now.tv_nsec - due.tv_nsec) / 1000000;
             printf("%lu %lu\n", rounds, state);
-            return late_ms < 0 || late_ms > 10;
+            return late_ms < 0 || late_ms > 10 || clock() - used > CLOCKS_PER_SEC / 100;
         }"#,
     );
     folder.manyhands("cc a.c");

@@ -50,7 +50,7 @@ pub(crate) fn intrinsics_compile_in_every_dialect() -> Result<(), String> {
         #endif
         int main(void) {
             __m256 a = _mm256_set1_ps(3);
-            return (a + _mm256_fmadd_ps(a, a, a))[5];
+            return _MM_PERM_BADC == 0x4e ? (a + _mm256_fmadd_ps(a, a, a))[5] : 0;
         }\n",
     );
     for options in ["-std=c89", "-O0", "-m32", "-xc++ -std=c++98", "-xc++ -std=c++23"] {
@@ -111,6 +111,26 @@ pub(crate) fn assembly_with_one_vector_instruction_works() -> Result<(), String>
     for language in ["c", "c++"] {
         let script = format!("$M cc -mavx -x{language} a.c; $M cc-run a.out");
         folder.expect(&script, 0, "1 2 16,4 0 4,7 0 32,-2 0 8,");
+    }
+    Ok(())
+}
+
+pub(crate) fn files_are_embedded_by_assembly() -> Result<(), String> {
+    let folder = Folder::new()?;
+    folder.write(
+        "a.c",
+        r#"#include <stdio.h>
+        __asm__(".section .rodata\n.global start\n.type start, @object\n.balign 64\n"
+                "start:\n.incbin \"net\"\nend: .byte 0\n\t.balign 4\n"
+                ".global size\nsize:\n.int end - start\n.previous");
+        extern const char start[];
+        extern const int size;
+        int main(void) { printf("%s %d %ld.", start, size, (long)start % 64); }"#,
+    );
+    folder.expect("mkdir b; printf weights >b/net", 0, "");
+    for options in ["-O0", "-O2"] {
+        let script = format!("(cd b; $M cc {options} -c ../a.c); $M cc b/a.o; $M cc-run a.out");
+        folder.expect(&script, 0, "weights 7 0.");
     }
     Ok(())
 }

@@ -36,7 +36,8 @@ int main() {
         packed.push(file);
         boost::archive::text_oarchive(packed, boost::archive::no_header) << numbers;
     }
-    fs::ifstream file("a/b/numbers");
+    fs::copy_file("a/b/numbers", "copy");
+    fs::ifstream file("copy");
     io::filtering_istream unpacked(io::gzip_decompressor() | io::bzip2_decompressor());
     unpacked.push(file);
     std::string line;

@@ -229,7 +229,7 @@ pub fn compiler(bytes: &[u8]) {
     for job in jobs::Listing::parse(bytes).into_iter().flat_map(|it| it.jobs) {
         drop(job.split("a.ll".as_ref()));
     }
-    drop(ir::edit(bytes, true));
+    drop(manyhands_passes::embedded_files::adapt(&ir::edit(bytes, true)));
     drop(diagnostics::Rewrite::LiteralSuffixes.apply(bytes));
     drop(diagnostics::Rewrite::InlineAssembly.apply(bytes));
     // The input is both the diagnostics and the source that they correct.

@@ -8,6 +8,7 @@ use std::process::{Command, ExitCode, ExitStatus, Stdio};
 use std::{env, fs};
 
 use manyhands_console::failure::Failure;
+use manyhands_passes::embedded_files;
 use manyhands_passes::varargs::ARRAY_VA_LIST;
 use manyhands_toolchain::abi::CLANG_SUBCOMMAND;
 use manyhands_toolchain::ir;
@@ -78,7 +79,12 @@ fn run_job(job: &Job, ir: &Path, is_analysed: bool) -> io::Result<ExitStatus> {
     if !output.status.success() {
         return Ok(output.status);
     }
-    fs::write(ir, ir::edit(&output.stdout, is_analysed))?;
+    let edited = ir::edit(&output.stdout, is_analysed);
+    let (edited, back) = match embedded_files::adapt(&edited) {
+        Some(adapted) => (adapted, back.without_lto()),
+        None => (edited, back),
+    };
+    fs::write(ir, edited)?;
     command(&back).status()
 }
 

@@ -17,11 +17,17 @@ void manyhands_check_zone(void) {
     if (zone[strspn(zone, "+-0:")] != '\0') STUB("localtime, mktime: TZ is ignored; times are UTC");
 }
 
+long long manyhands_idle_ns;
+
+long long manyhands_clock_ns(void) {
+    __wasi_timestamp_t now;
+    return __wasi_clock_time_get(__WASI_CLOCKID_MONOTONIC, 1, &now) == 0 ? now : 0;
+}
+
 /* All sandbox clocks return the calendar time, so CPU time is measured from the first call. */
 long long manyhands_cpu_time_ns(void) {
-    static __wasi_timestamp_t start;
+    static long long start;
     static bool is_started;
-    __wasi_timestamp_t now = 0;
-    if (!is_started) is_started = __wasi_clock_time_get(__WASI_CLOCKID_MONOTONIC, 1, &start) == 0;
-    return __wasi_clock_time_get(__WASI_CLOCKID_MONOTONIC, 1, &now) == 0 ? now - start : 0;
+    if (!is_started) is_started = true, start = manyhands_clock_ns() - manyhands_idle_ns;
+    return manyhands_clock_ns() - manyhands_idle_ns - start;
 }

@@ -9,6 +9,7 @@ pub mod argument_order;
 mod call_graph;
 pub mod casts;
 pub mod clock;
+pub mod embedded_files;
 pub mod interpreter;
 pub mod lines;
 mod llvm;

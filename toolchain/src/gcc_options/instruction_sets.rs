@@ -62,6 +62,13 @@ pub(crate) fn is_hidden(option: &str) -> bool {
     option.strip_prefix("-m").is_some_and(|it| matches_any(SLOW, it) || matches_any(MISSING, it))
 }
 
+/// Whether `option` names a processor that has no fused multiply-add.
+pub(crate) fn is_before_fma(option: &str) -> bool {
+    option.starts_with("-march=")
+        && !option.contains("bdver")
+        && selected(option).is_some_and(|sets| !sets.contains("avx2"))
+}
+
 /// A warning if `option` makes a program choose intrinsics that are slow here.
 pub(crate) fn caveat(option: &str) -> Option<String> {
     matches_any("-mbmi2 -mfma", option).then(|| {
@@ -120,6 +127,13 @@ pub(crate) fn builtins() -> [String; 3] {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn only_old_processors_lack_fma() {
+        let lacks = |name| is_before_fma(&format!("-march={name}"));
+        assert_eq!(["x86-64", "x86-64-v2", "core2", "sandybridge"].map(lacks), [true; 4]);
+        assert_eq!(["native", "haswell", "x86-64-v3", "bdver2"].map(lacks), [false; 4]);
+    }
 
     #[test]
     fn options_select_sets_and_those_that_they_imply() {

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use manyhands_console::failure::Failure;
 use manyhands_console::terminal::{Style, Terminal, plain};
 use manyhands_core::base::size::Size;
+use manyhands_core::base::time::Span;
 use manyhands_worker::sandbox::Diagnostics;
 use serde::Serialize;
 
@@ -26,7 +27,7 @@ pub(super) struct Findings {
 
 #[derive(Debug, Serialize)]
 struct Finding {
-    /// `stub`, `sanitizer`, `memory`, `heap` or `file`.
+    /// `stub`, `sanitizer`, `memory`, `heap`, `file` or `time`.
     kind: &'static str,
     text: String,
     /// The first unit that had it.
@@ -61,6 +62,15 @@ impl Findings {
             }
         }
         self.findings_truncated |= diagnostics.is_truncated;
+    }
+
+    /// Adds a warning if `unit` took longer than the job allows.
+    pub(super) fn add_cpu_time(&mut self, unit: u32, used_ms: u64, limit_ms: u64) {
+        if used_ms > limit_ms {
+            let limit = Span(limit_ms);
+            let text = format!("on the grid the unit would fail, as `limits.cpu` is only {limit}");
+            self.findings.push(Finding { kind: "time", text, unit });
+        }
     }
 
     /// Adds the warning that the results of `unit` depend on the heap.

@@ -38,13 +38,9 @@ pub(super) fn files_hint(log: &str, files: &[String]) -> Option<String> {
     })
 }
 
-/// A hint if one of `outputs` has the name of a folder of the sandbox. Only a `module` with our
-/// 64-bit C library can write such a file.
-pub(super) fn collision_hint(outputs: &[String], module: &[u8]) -> Option<String> {
+/// A hint if one of `outputs` has the name of a folder of the sandbox.
+pub(super) fn collision_hint(outputs: &[String]) -> Option<String> {
     let name = outputs.iter().find(|name| is_folder_name(name))?;
-    if memchr::memmem::find(module, b"manyhands_avoid_folder").is_some() {
-        return None;
-    }
     Some(format!(
         "`outputs` lists `{name}`, but the program's working folder already has a subfolder of \
          that name; give the output another name"

@@ -18,6 +18,7 @@ use manyhands_worker::sandbox::{Limits, Unit, environment};
 use tokio::io::AsyncReadExt as _;
 use tokio::process::{Child, ChildStderr, Command};
 
+use super::boinc;
 use super::scratch::{Outputs, Scratch};
 
 /// The only variables that the program inherits. They list folders that it may need to start.
@@ -80,11 +81,19 @@ impl NativeProgram {
     }
 
     /// Runs `unit` in a new scratch folder. Dropping the future kills the program.
-    pub(super) async fn run(&self, unit: &Unit, job: &Manifest) -> Result<NativeRun, Failure> {
+    pub(super) async fn run(
+        &self,
+        unit: &Unit,
+        job: &Manifest,
+        uses_boinc: bool,
+    ) -> Result<NativeRun, Failure> {
         let scratch_error = |error: io::Error| {
             Failure::failed(format!("cannot use the scratch folder: {}", advice::file(&error)))
         };
         let scratch = Scratch::new(unit, &job.draft().outputs).map_err(scratch_error)?;
+        for (name, bytes) in uses_boinc.then(|| boinc::client_files(unit)).into_iter().flatten() {
+            scratch.add_input(name, &bytes).map_err(scratch_error)?;
+        }
         let mut command = self.command(unit, job, &scratch).map_err(scratch_error)?;
         let (cpu_before, started) = (children_cpu(), Instant::now());
         let mut process = Process::spawn(&mut command).map_err(|error| {

@@ -214,7 +214,8 @@ pub(super) fn row(
         findings,
         native: None,
         trap_hint: hints::trap_hint(run),
-        collision_hint: hints::collision_hint(&draft.outputs, module),
+        collision_hint: hints::collision_hint(&draft.outputs)
+            .filter(|_| !job_file.module.allows_folder_names()),
     }
 }
 

@@ -20,7 +20,8 @@ const UNREPEATABLE_HINT: &str = "the native program's output varies between runs
     times or dates, seed from the clock, or have racing threads. Exclude such text with `--ignore \
     TEXT`, `--mask TEXT` or `--skip NAME`, or give the program a fixed seed and one thread";
 const SANITIZE_HINT: &str = "build with `manyhands cc --sanitize` to find bad pointers and, with \
-    -m32, overflows of `long`. If the differences are harmless, allow them with \
+    -m32, overflows of `long`. Math functions may differ in the last bit, which a random search or \
+    a chaotic system amplifies. If the differences are harmless, allow them with \
     `--ignore`, `--mask`, `--skip` or `--tolerance`";
 const ORDER_HINT: &str = "the order in which arguments are evaluated may cause the difference: in \
     the calls listed above, compute the arguments in separate statements, last one first";

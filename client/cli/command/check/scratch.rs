@@ -82,6 +82,11 @@ impl Scratch {
         &self.working_folder
     }
 
+    /// Writes a file into the working folder. It is no output unless the program changes it.
+    pub(super) fn add_input(&self, name: &str, bytes: &[u8]) -> io::Result<()> {
+        write_input(&self.working_folder.join(name), bytes)
+    }
+
     pub(super) fn stdin(&self) -> io::Result<File> {
         File::open(self.folder.path().join("stdin"))
     }

@@ -23,6 +23,9 @@ const STACK_MIB: f64 = 16.0;
 /// The speed of a slow host, at which a bound on operations becomes one on CPU time.
 const OPERATIONS_PER_S: f64 = 1e9;
 
+/// Many applications stop after some CPU time, or adapt to it.
+const CLOCK: &str = "clock = \"work\"  # slightly faster without, if no result depends on time\n";
+
 /// The elements that the job file expresses, or that describe what the grid does anyway.
 const MAPPED: &str = "\
     command_line min_quorum max_total_results delay_bound rsc_memory_bound rsc_disk_bound \
@@ -56,7 +59,7 @@ impl Job {
         inputs: &[Input],
     ) -> Result<Self, Failure> {
         let name = module.file_stem().unwrap_or_default().to_string_lossy();
-        let text = format!("name = {}\nmodule = {}\n", Value::from(&*name), path(module));
+        let text = format!("name = {}\nmodule = {}\n{CLOCK}", Value::from(&*name), path(module));
         let mut job = Self { text, notes: unmapped(&[input, output]), units: 1 };
         job.add_limits(&input.settings, output)?;
         let words = words(input.settings.get("command_line").map_or("", String::as_str));
@@ -128,9 +131,9 @@ impl Job {
                 };
                 _ = write!(
                     self.text,
-                    "{program}env.BOINC_WU_NAME = \"{{unit}}\"\n{shared}\n\
-                     [[input]]\npath = {name}\naxis = \"unit\"\n\n\
-                     [[axis]]\nname = \"unit\"\nfiles = {patterns}\n"
+                    "{program}env.BOINC_WU_NAME = \"{{workunit}}\"\n{shared}\n\
+                     [[input]]\npath = {name}\naxis = \"workunit\"\n\n\
+                     [[axis]]\nname = \"workunit\"\nfiles = {patterns}\n"
                 );
             }
             // Axes would give every combination of the files, so each unit becomes a stage.

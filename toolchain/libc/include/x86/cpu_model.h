@@ -28,5 +28,5 @@ static __inline__ unsigned manyhands_cpuid(unsigned leaf, unsigned subleaf, int 
 #define MANYHANDS_XCR0 7ULL
 
 /* A time stamp counter of 1 GHz, on the program's clock. */
-__extension__ long long manyhands_rdtsc(void) __asm__("manyhands_cpu_time_ns");
+__extension__ long long manyhands_rdtsc(void) __asm__("manyhands_clock_ns");
 #endif

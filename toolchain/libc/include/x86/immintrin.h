@@ -15,6 +15,14 @@ typedef __m256 __m256_u __attribute__((__aligned__(1)));
 typedef __m256i __m256i_u __attribute__((__aligned__(1)));
 typedef __m256d __m256d_u __attribute__((__aligned__(1)));
 
+/* _MM_PERM_AAAA to _MM_PERM_DDDD. They belong to AVX-512, but also serve `_mm_shuffle_epi32`. */
+#define X86_PERM1(start) start##A, start##B, start##C, start##D
+#define X86_PERM2(s) X86_PERM1(s##A), X86_PERM1(s##B), X86_PERM1(s##C), X86_PERM1(s##D)
+#define X86_PERM3(s) X86_PERM2(s##A), X86_PERM2(s##B), X86_PERM2(s##C), X86_PERM2(s##D)
+typedef enum {
+    X86_PERM3(_MM_PERM_A), X86_PERM3(_MM_PERM_B), X86_PERM3(_MM_PERM_C), X86_PERM3(_MM_PERM_D)
+} _MM_PERM_ENUM;
+
 #define _xgetbv(index) ((void)(index), MANYHANDS_XCR0)
 
 #define X86_HALF(type, vector, index) _mm256_extractf128_##type(vector, index)

@@ -25,11 +25,7 @@ void manyhands_alarm_fire(void) __attribute__((__weak__));
 
 int manyhands_thread_number(void) { return threads.current->number; }
 
-int64_t manyhands_now(void) {
-    __wasi_timestamp_t now = 0;
-    (void)!__wasi_clock_time_get(__WASI_CLOCKID_MONOTONIC, 1, &now);
-    return clock_seen = (int64_t)now;
-}
+int64_t manyhands_now(void) { return clock_seen = manyhands_clock_ns(); }
 
 int64_t manyhands_nanoseconds(const struct timespec *time) {
     if (time == NULL || time->tv_sec >= NEVER / SECOND) return NEVER;
@@ -37,6 +33,8 @@ int64_t manyhands_nanoseconds(const struct timespec *time) {
 }
 
 static void advance_clock(int64_t to) {
+    if (manyhands_now() >= to) return;
+    manyhands_idle_ns += to - clock_seen;
     __wasi_subscription_t timer = {.u.tag = __WASI_EVENTTYPE_CLOCK};
     timer.u.u.clock.id = __WASI_CLOCKID_MONOTONIC;
     timer.u.u.clock.timeout = (__wasi_timestamp_t)to;
@@ -44,7 +42,7 @@ static void advance_clock(int64_t to) {
     __wasi_event_t event;
     __wasi_size_t count;
     (void)!__wasi_poll_oneoff(&timer, &event, 1, &count);
-    if (clock_seen < to) clock_seen = to;
+    clock_seen = to;
 }
 
 void manyhands_enqueue(struct thread *thread) {

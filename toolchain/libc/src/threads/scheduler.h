@@ -14,12 +14,12 @@
 #include <stdint.h>
 #include <time.h>
 
+#include "../clocks.h"
 #include "../ours.h"
 #include "fiber.h"
 
 #define NEVER INT64_MAX
 #define MILLISECOND 1000000LL
-#define SECOND 1000000000LL
 
 /* The condition that a thread waits for. */
 struct wait {

@@ -112,7 +112,10 @@ long manyhands_sys_fstat(int fd, void *status) {
 }
 
 long manyhands_sys_fstatat(int at, const char *path, void *status, int flags) {
-    if ((flags & AT_EMPTY_PATH) && path != NULL && *path == '\0') path = ".";
+    if ((flags & AT_EMPTY_PATH) && path != NULL && *path == '\0') {
+        if (at != AT_FDCWD) return manyhands_sys_fstat(at, status);
+        path = ".";
+    }
     RESOLVE(at, path);
     return negated(__wasilibc_nocwd_fstatat(at, path, status, flags));
 }

@@ -87,15 +87,16 @@ fn facts(ir: &str) -> String {
     facts
 }
 
-/// Whether a symbol belongs to the C++ library, whose internal writes are rarely observable.
+/// Whether a symbol belongs to the C++ library or Boost, whose own writes are rarely observable.
 fn is_standard_library(symbol: &str) -> bool {
     let name = symbol.strip_prefix("@_Z").map(|it| it.trim_start_matches(['N', 'K', 'Z']));
-    name.is_some_and(|it| it.starts_with('S') || it.starts_with("9__gnu_cxx"))
+    name.is_some_and(|it| ["S", "9__gnu_cxx", "5boost"].iter().any(|prefix| it.starts_with(prefix)))
 }
 
-/// Whether a function of the C++ library draws a random number.
+/// Whether a function of those libraries draws a random number, or binds a generator to do so.
 fn draws_number(symbol: &str) -> bool {
-    ["_distribution", "_engine"].iter().any(|it| symbol.contains(it)) && symbol.contains("cl")
+    let is_random = ["_distribution", "_engine"].iter().any(|it| symbol.contains(it));
+    is_random && symbol.contains("cl") || symbol.contains("17variate_generator")
 }
 
 /// Whether C++17 defines the order of the operands: for `<<`, `>>`, `[]` and `=`.
@@ -254,6 +255,17 @@ impl<'a> Analysis<'a> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn binding_a_generator_of_boost_counts_as_drawing() {
+        let ir = "define void @normal(ptr %generator) {
+  %bound = alloca ptr
+  call void @_ZN5boost6random17variate_generatorI1E1DEC2Ev(ptr %bound, ptr %generator)
+  call void @_ZN5boost6system10error_code5clearEv(ptr %generator)
+}
+";
+        assert_eq!(facts(ir), "f normal operator(,0)\nf operator 0 1\n");
+    }
 
     #[test]
     fn facts_name_parameters_static_variables_and_the_calls_in_arguments() {

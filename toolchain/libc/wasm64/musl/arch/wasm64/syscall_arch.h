@@ -87,6 +87,10 @@ SYSCALL_INLINE __syscall_cp(long n, long a, long b, long c, long d, long e, long
     case SYS_sched_get_priority_min: return a == 1 || a == 2;
     case SYS_sched_get_priority_max: return a == 1 || a == 2 ? 99 : 0;
 
+    /* As on older kernels. Their callers have a fallback. */
+    case SYS_statx:
+    case SYS_copy_file_range: return -ENOSYS;
+
     /* musl itself needs no locks, no blocking of signals and no fallbacks for old kernels here.
      * Only a program's own `syscall` has a number that is not constant. */
     case SYS_futex:
