@@ -1,8 +1,10 @@
 //! Translates simple inline assembly into C.
 
 mod cpu_query;
+mod operand;
 mod vector;
 
+use self::operand::Operand;
 use super::brackets::{closing, split};
 
 /// The header that the translation needs.
@@ -69,29 +71,6 @@ fn without_comments(text: &str) -> String {
     let code: String = first.chain(pieces.filter_map(|it| Some(it.split_once("*/")?.1))).collect();
     let lines = code.lines().filter_map(|line| line.split("//").next());
     lines.map(|line| line.trim_end().trim_end_matches('\\')).collect::<Vec<_>>().join(" ")
-}
-
-#[derive(Clone, Copy)]
-struct Operand<'a> {
-    /// The symbolic name with its brackets, or nothing.
-    name: &'a str,
-    constraint: &'a str,
-    /// In parentheses.
-    expression: &'a str,
-}
-
-impl<'a> Operand<'a> {
-    fn parse(text: &'a str) -> Option<Self> {
-        let (name, rest) = text.split_once('"')?;
-        let (constraint, expression) = rest.split_once('"')?;
-        Some(Self { name: name.trim(), constraint, expression: expression.trim() })
-    }
-}
-
-/// The index of the operand that an instruction calls `1` or `[name]`.
-fn position(operands: &[Operand<'_>], name: &str) -> Option<usize> {
-    let named = || operands.iter().position(|it| it.name == name && !name.is_empty());
-    name.parse().ok().or_else(named)
 }
 
 #[cfg(test)]

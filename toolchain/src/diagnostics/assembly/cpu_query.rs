@@ -3,7 +3,7 @@
 
 use std::fmt::Write as _;
 
-use super::{Operand, position};
+use super::operand::{Operand, position};
 
 /// The constraints of the registers. Their values are kept in an array, in this order, followed by
 /// those of the operands that may be in any register.

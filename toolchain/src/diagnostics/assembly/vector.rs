@@ -1,7 +1,7 @@
 //! Statements with one arithmetic instruction on vectors, or with none. Libraries such as Eigen
 //! use them instead of intrinsics, to keep a compiler from changing the operation.
 
-use super::{Operand, position};
+use super::operand::{Operand, position};
 
 /// The results for the operands `A` and `B` and the destination `D`. A comparison gives a `MASK`.
 const OPERATIONS: [(&str, &str); 7] = [
