@@ -238,12 +238,12 @@ fn from_app_error(error: AppError) -> v1::AppError {
         AppErrorKind::Limit(limit) => Kind::Limit(limit.name().to_owned()),
         AppErrorKind::Step(value) => Kind::StepValue(value),
     };
-    let frame = |Frame { function, offset }| v1::Frame { function, offset };
+    let frame = |Frame { function, offset }| [function, offset];
     v1::AppError {
         kind: Some(kind),
         message: error.message.into_bytes().into(),
         memory_limit_bytes: error.memory_limit_bytes,
-        stack: error.stack.into_iter().map(frame).collect(),
+        stack: error.stack.into_iter().flat_map(frame).collect(),
     }
 }
 
@@ -305,10 +305,10 @@ fn to_app_error(error: v1::AppError) -> Result<AppError, WireError> {
         }
         Kind::StepValue(value) => AppErrorKind::Step(value),
     };
-    let frame = |v1::Frame { function, offset }| Frame { function, offset };
+    let frame = |&[function, offset]: &[u32; 2]| Frame { function, offset };
     Ok(AppError {
         kind,
-        stack: error.stack.into_iter().take(FRAMES_MAX).map(frame).collect(),
+        stack: error.stack.as_chunks().0.iter().take(FRAMES_MAX).map(frame).collect(),
         message: String::from_utf8_lossy(&error.message).into_owned(),
         memory_limit_bytes: error.memory_limit_bytes,
     })
