@@ -45,7 +45,7 @@ fn outcome() -> impl Strategy<Value = v1::ended::Outcome> {
                 kind,
                 message,
                 memory_limit_bytes,
-                stack: vec![v1::Frame { function: 7, offset: 900 }]
+                stack: vec![7, 900]
             })
         ),
         (name(), ".{0,9}")
