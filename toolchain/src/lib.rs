@@ -6,6 +6,7 @@
 //! - [`tools`] finds clang and a C library for WASI;
 //! - [`sysroot`] combines that library with our additions (`toolchain/libc`) for `-m32`, and
 //!   `sysroot64` has the sources of the default, 64-bit libraries;
+//! - `boinc` replaces BOINC's headers and libraries with ours;
 //! - `shared_library` links a build's own shared libraries statically;
 //! - `jobs` splits clang's work, so that `ir` can edit the LLVM IR of 64-bit code;
 //! - [`environment`] configures Autoconf, CMake and Meson to use this compiler;
@@ -14,6 +15,8 @@
 #[doc(hidden)]
 pub mod abi;
 pub mod arguments;
+#[doc(hidden)]
+pub mod boinc;
 pub mod common_symbols;
 pub mod diagnostics;
 pub mod dialect;

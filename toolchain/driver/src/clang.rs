@@ -11,6 +11,7 @@ use manyhands_console::failure::Failure;
 use manyhands_console::terminal::Terminal;
 use manyhands_toolchain::abi::Abi;
 use manyhands_toolchain::arguments::output;
+use manyhands_toolchain::boinc;
 use manyhands_toolchain::diagnostics::{FIX_IT, Findings};
 use manyhands_toolchain::dialect::{self, is_feature_test};
 
@@ -18,7 +19,7 @@ use super::compiler::{Compiler, for_linker};
 use super::corrections::Corrections;
 use super::journal::{self, Entry};
 use super::overrides::{self, Intercepted, Trace};
-use super::{boinc, build, kernel_headers, libcxx, simde};
+use super::{build, kernel_headers, libcxx, simde};
 
 /// Buffer limit for diagnostics. Beyond it, they are printed immediately.
 const BUFFER_BYTES_MAX: usize = 16 << 20;
@@ -50,16 +51,10 @@ pub(super) fn run(compiler: &Compiler, arguments: &[OsString]) -> Result<ExitCod
     };
     let mut run = attempt(arguments)?;
     let (mut corrections, mut corrected) = (Corrections::new()?, arguments.to_vec());
-    let sysroot = compiler.target().sysroot;
     for _ in 0..CORRECTED_RUNS_MAX {
-        let lacked_simde = simde::is_missing(&run.findings);
-        if lacked_simde {
-            simde::install(sysroot)?;
-        }
-        let headers = boinc::for_missing_header(&run.findings, sysroot)
-            .or_else(|| kernel_headers::for_missing_header(&run.findings, arguments));
+        let headers = supply_header(&run.findings, compiler.target().sysroot, arguments)?;
         let has_new_headers = headers.is_some_and(|it| corrections.add_options(it));
-        if !can_repeat || !(corrections.add(&run.findings)? || has_new_headers || lacked_simde) {
+        if !can_repeat || !(corrections.add(&run.findings)? || has_new_headers) {
             break;
         }
         corrected = [&corrections.write()?, arguments].concat();
@@ -100,6 +95,20 @@ pub(super) fn run(compiler: &Compiler, arguments: &[OsString]) -> Result<ExitCod
     // Otherwise make would consider the output of the failed command up to date.
     remove_output(arguments);
     Ok(ExitCode::FAILURE)
+}
+
+/// Makes a missing header available if we can, and returns the options that clang needs for it.
+fn supply_header(
+    findings: &Findings,
+    sysroot: &Path,
+    arguments: &[OsString],
+) -> Result<Option<Vec<OsString>>, Failure> {
+    let Some((file, header)) = &findings.missing_header else { return Ok(None) };
+    if header.starts_with(simde::NAME) {
+        return simde::install(sysroot).map(|()| Some(Vec::new()));
+    }
+    let options = boinc::for_missing_header(file, header, sysroot);
+    Ok(options.or_else(|| kernel_headers::for_missing_header(header, arguments)))
 }
 
 /// Warns about options whose effect on a native program's results cannot be reproduced: once at the

@@ -1,11 +1,10 @@
-//! Lends a program this machine's headers of Linux, so that code which never runs compiles.
+//! Gives a program this machine's Linux kernel headers, so that code which never runs compiles.
 //!
 //! Feature tests do not get them, so that a build prefers its portable code.
 
 use std::ffi::OsString;
 use std::path::Path;
 
-use manyhands_toolchain::diagnostics::Findings;
 use manyhands_toolchain::dialect::is_feature_test;
 use manyhands_toolchain::staging::create_once;
 
@@ -21,9 +20,8 @@ const LINK: &str = r#"for it in /usr/include/linux /usr/include/asm-generic /usr
 done
 test -d linux"#;
 
-/// The options that add the headers, if the build lacks one of them.
-pub(super) fn for_missing_header(findings: &Findings, args: &[OsString]) -> Option<Vec<OsString>> {
-    let (_, header) = findings.missing_header.as_ref()?;
+/// The options that add the headers, if `header` is one of them.
+pub(super) fn for_missing_header(header: &str, args: &[OsString]) -> Option<Vec<OsString>> {
     if !FOLDERS.iter().any(|it| header.starts_with(it)) || is_feature_test(args) {
         return None;
     }

@@ -2,7 +2,6 @@
 //!
 //! Build systems call these like any compiler, so `clap` does not parse their arguments.
 
-mod boinc;
 mod build;
 mod clang;
 mod compiler;
@@ -35,7 +34,7 @@ use manyhands_toolchain::arguments::{Language, NO_LTO, Plan, module, plan};
 use manyhands_toolchain::fortran::{self, blocks};
 use manyhands_toolchain::shared_library::{self, Link};
 use manyhands_toolchain::tools::SearchPaths;
-use manyhands_toolchain::{dialect, response_file, sanitizer};
+use manyhands_toolchain::{boinc, dialect, response_file, sanitizer};
 
 use self::compiler::Compiler;
 use self::output::Output;

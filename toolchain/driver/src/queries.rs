@@ -3,9 +3,9 @@
 use std::ffi::OsString;
 use std::path::PathBuf;
 
+use manyhands_toolchain::boinc;
 use manyhands_toolchain::library::Store;
 
-use super::boinc;
 use super::compiler::{Compiler, cache};
 
 /// GCC's runtime libraries. Their functions are in our C library, as those of `libm.a` are.

@@ -3,19 +3,15 @@
 use std::path::Path;
 
 use manyhands_console::failure::Failure;
-use manyhands_toolchain::diagnostics::Findings;
 use manyhands_toolchain::staging::create_once;
 use manyhands_toolchain::sysroot64;
 
 use super::compiler::cache;
 use super::download::{cannot_write, shell};
 
-const NAME: &str = "manyhands-simde";
+/// The folder of the headers, as `#include` names it.
+pub(super) const NAME: &str = "manyhands-simde";
 const PARENT: &str = "include/x86";
-
-pub(super) fn is_missing(findings: &Findings) -> bool {
-    findings.missing_header.as_ref().is_some_and(|(_, header)| header.starts_with(NAME))
-}
 
 /// Copies it from the 64-bit sysroot if that is installed, and otherwise downloads it.
 pub(super) fn install(sysroot: &Path) -> Result<(), Failure> {

@@ -64,7 +64,13 @@ pub(super) fn is_dropped(option: &str) -> bool {
 
 /// The name of a library in a host folder, such as `z` for `/usr/lib/libz.a`.
 pub(crate) fn host_library(path: &str) -> Option<&str> {
-    let (folder, file) = path.rsplit_once('/')?;
-    let stem = file.strip_suffix(".a").or_else(|| file.strip_suffix(".so"))?;
-    stem.strip_prefix("lib").filter(|_| matches_any(HOST_FOLDERS, folder))
+    let (folder, _) = path.rsplit_once('/')?;
+    library_name(path).filter(|_| matches_any(HOST_FOLDERS, folder))
+}
+
+/// The name of the library that a linker's input is, such as `z` for `-lz` or `lib/libz.a`.
+pub(crate) fn library_name(input: &str) -> Option<&str> {
+    let file = input.trim_start_matches("-l:").rsplit('/').next()?;
+    let stem = file.strip_suffix(".a").or_else(|| file.strip_suffix(".so"));
+    stem.and_then(|it| it.strip_prefix("lib")).or_else(|| input.strip_prefix("-l"))
 }
