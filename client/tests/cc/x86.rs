@@ -47,9 +47,14 @@ pub(crate) fn intrinsics_compile_in_every_dialect() -> Result<(), String> {
         int y1, I;
         #ifdef __cplusplus
         void overloaded(__m128) {} void overloaded(__m128i) {} void overloaded(__m128d) {}
+        struct Row { operator float *(); };
+        template <int, int> __m128 mixed();
+        inline void store(Row row) { _mm_storeu_ps(row, mixed<1, 2>()); }
+        #else
+        void store(void *row) { _mm_storeu_ps(row, _mm_i32gather_ps(row, _mm_set1_epi32(0), 4)); }
         #endif
         int main(void) {
-            __m256 a = _mm256_set1_ps(3);
+            __m256 b = _mm256_set1_ps(3), a = _mm256_blend_ps(_mm256_blend_ps(b, -b, 1), -b, 2);
             return _MM_PERM_BADC == 0x4e ? (a + _mm256_fmadd_ps(a, a, a))[5] : 0;
         }\n",
     );

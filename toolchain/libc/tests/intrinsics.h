@@ -15,6 +15,9 @@ enum { ROUNDS = 400, BYTES = 32 };
 static uint64_t state, sum;
 static _Alignas(BYTES) unsigned char value[BYTES], buffer[8 * BYTES];
 
+/* A macro must evaluate each of its arguments once. */
+static int count_evaluation(void) { return sum++, 1; }
+
 HELPER uint64_t next(void) {
     state = state * 6364136223846793005u + 1442695040888963407u;
     return state ^ state >> 29;

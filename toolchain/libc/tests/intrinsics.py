@@ -73,11 +73,14 @@ def test(result: str, name: str, types: list[str]) -> str:
     lines, arguments = [], []
     for index, ctype in enumerate(types[:-1] if has_immediate else types):
         is_index = "gather" in name and index > 0 and "*" in types[index - 1]
+        ctype = ctype.replace("const", "") if "*" in ctype else ctype
         lines.append(f"{ctype} a{index} = {operand(name, ctype, is_index)};")
-        arguments.append(f"a{index}")
+        arguments.append(f"count_evaluation() ? a{index} : a{index}")
     values = next(values for pattern, values in IMMEDIATES if re.search(pattern, name))
-    for last in [[str(value)] for value in values] if has_immediate else [[]]:
-        call = f"{name}({', '.join(arguments + last)})"
+    # Without an immediate it must be a function. The conditions test a macro's parentheses.
+    callee = name if has_immediate else f"({name})"
+    for last in [[f"1 ? {value} : 0"] for value in values] if has_immediate else [[]]:
+        call = f"{callee}({', '.join(arguments + last)})"
         lines.append(f"{call};" if result == "void" else f"KEEP({result}, {call}, {kind(result)});")
     return f"static void test{name}(void) {{\n    " + "\n    ".join(lines) + "\n}"
 

@@ -20,7 +20,7 @@ typedef __m128d __m128d_u __attribute__((__aligned__(1)));
 #undef _mm_stream_si64
 X86 void _mm_stream_si64(long long *to, long long a) { *to = a; }
 
-X86_RIGHT_SHIFTS(mm, __m128i)
+X86_SHIFTS(mm, __m128i)
 X86_NEGATIONS(__m128d, d)
 
 /* These return the second operand if either is NaN or both are zero. */

@@ -70,7 +70,7 @@ X86 int x86_mm256_testnzc_si256(__m256i a, __m256i b) {
 
 #include <manyhands-simde/x86/avx2.h>
 
-X86_RIGHT_SHIFTS(mm256, __m256i)
+X86_SHIFTS(mm256, __m256i)
 
 #undef _mm256_dp_ps
 #undef _mm256_extract_epi8

@@ -31,6 +31,11 @@
 #define X86 static __inline__ __attribute__((__always_inline__, __nodebug__, __unused__))
 #define X86_VECTOR(name, type, bytes) typedef type name __attribute__((__vector_size__(bytes)))
 
+/* These call a macro that evaluates its operands more than once. */
+#define X86_UNARY(macro, a, n) __extension__({ __auto_type x86_a = (a); macro(x86_a, (n)); })
+#define X86_BINARY(macro, a, b, n)                                                                 \
+    __extension__({ __auto_type x86_a = (a); __auto_type x86_b = (b); macro(x86_a, x86_b, (n)); })
+
 /* Defines a shift by the low 64 bits of `count`. Beyond the width, `rest` is shifted instead. */
 #define X86_SHIFT(name, vector, count_type, lane, operator, rest)                                  \
     X86 vector x86_##name(vector a, count_type count) {                                            \
@@ -52,10 +57,16 @@ X86_MMX_SHIFT(srl, si64, unsigned long long, >>, a ^ a)
 X86_MMX_SHIFT(sra, pi16, short, >>, a)
 X86_MMX_SHIFT(sra, pi32, int, >>, a)
 
-#define X86_RIGHT_SHIFTS(prefix, vector)                                                           \
-    X86_SHIFT(prefix##_srl_epi16, vector, __m128i, unsigned short, >>, a ^ a)                      \
-    X86_SHIFT(prefix##_srl_epi32, vector, __m128i, unsigned, >>, a ^ a)                            \
-    X86_SHIFT(prefix##_srl_epi64, vector, __m128i, unsigned long long, >>, a ^ a)                  \
-    X86_SHIFT(prefix##_sra_epi16, vector, __m128i, short, >>, a)                                   \
-    X86_SHIFT(prefix##_sra_epi32, vector, __m128i, int, >>, a)
+#define X86_SSE_SHIFT(name, suffix, vector, ...)                                                   \
+    X86_SHIFT(name##_##suffix, vector, __m128i, __VA_ARGS__)                                       \
+    X86_SHIFT(name##i_##suffix, vector, int, __VA_ARGS__)
+#define X86_SHIFTS(prefix, vector)                                                                 \
+    X86_SSE_SHIFT(prefix##_sll, epi16, vector, unsigned short, <<, a ^ a)                          \
+    X86_SSE_SHIFT(prefix##_sll, epi32, vector, unsigned, <<, a ^ a)                                \
+    X86_SSE_SHIFT(prefix##_sll, epi64, vector, unsigned long long, <<, a ^ a)                      \
+    X86_SSE_SHIFT(prefix##_srl, epi16, vector, unsigned short, >>, a ^ a)                          \
+    X86_SSE_SHIFT(prefix##_srl, epi32, vector, unsigned, >>, a ^ a)                                \
+    X86_SSE_SHIFT(prefix##_srl, epi64, vector, unsigned long long, >>, a ^ a)                      \
+    X86_SSE_SHIFT(prefix##_sra, epi16, vector, short, >>, a)                                       \
+    X86_SSE_SHIFT(prefix##_sra, epi32, vector, int, >>, a)
 #endif
