@@ -21,7 +21,7 @@ sh -c "$build" sh "$here/libraries" "$work/native" "$list" >/dev/null
 "$manyhands" cc --run sh -c "$build" sh "$here/libraries" "$work/grid" "$list" >/dev/null
 for library; do
     printf 'name = "%s"\nmodule = "grid/%s-test"\n' "$library" "$library" >"$work/job.toml"
-    "$manyhands" check "$work/job.toml" --native "$work/native/$library-test" >"$work/log" 2>&1 ||
-        { cat "$work/log" && exit 1; }
+    timeout 600 "$manyhands" check "$work/job.toml" --native "$work/native/$library-test" \
+        >"$work/log" 2>&1 || { cat "$work/log" && echo "$library: failed" && exit 1; }
     echo "$library: equal to native"
 done

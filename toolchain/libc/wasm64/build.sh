@@ -93,6 +93,8 @@ port_musl() {
     sed -i 's/^\(#define BUFSIZ\) .*/\1 8192/' include/stdio.h
     sed -i "s/\(\.lbf = \)'.n'/\1EOF/" src/stdio/stdout.c
     sed -i -E 's/^(#define (PRI|SCN).FAST(16|32) +)"/\1__PRI64 "/' include/inttypes.h
+    # glibc lacks this clock. FFTW's planner would wait for it to advance.
+    sed -i '/CLOCK_SGI_CYCLE/d' include/time.h
     # Programs assign to the standard streams, and use the size of `FILE`.
     sed -i 's/FILE \*const std/FILE *std/' include/stdio.h src/stdio/std{in,out,err}.c
     sed -i '/^#\(define\|undef\) std/d' src/include/stdio.h

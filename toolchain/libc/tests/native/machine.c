@@ -21,6 +21,9 @@ static void clocks(void) {
         SHOW(clock_gettime(clock, &now) + clock_getres(clock, &now));
     }
     FAILS(clock_gettime(99, &now), EINVAL);
+#ifdef CLOCK_SGI_CYCLE
+    puts("FFTW would use a clock that does not work");
+#endif
     SHOW(CLOCKS_PER_SEC);
     SHOW(sysconf(_SC_CLK_TCK));
     struct tms ticks;
