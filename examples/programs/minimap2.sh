@@ -6,7 +6,7 @@ libraries=zlib
 build() { make sse2only=1 CFLAGS="$CFLAGS"; }
 # Simulated reads of 5,000 bases, with sequencing errors, from part of a human chromosome.
 input() {
-    cp "$work"/hmmer/native/tutorial/dna_target.fa genome.fa
+    cp "$work"/hmmer/grid/tutorial/dna_target.fa genome.fa
     awk '
         function below(limit) { state = 16807 * state % 2147483647; return state % limit }
         !/^>/ { genome = genome $0 }

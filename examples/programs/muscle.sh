@@ -7,7 +7,7 @@ build() {
     export CPPFLAGS="$CPPFLAGS -D__x86_64__"
     make -C src CXXFLAGS="$CXXFLAGS -fopenmp"
 }
-input() { cp "$work"/hmmer/native/tutorial/globins45.fa .; }
+input() { cp "$work"/hmmer/grid/tutorial/globins45.fa .; }
 job='
 args = ["-align", "globins45.fa", "-output", "aligned.fa", "-threads", "1"]
 outputs = ["aligned.fa"]'

@@ -14,7 +14,7 @@ all_programs() { (cd "$recipes" && grep -l '^binary=' -- *.sh | sed 's/\.sh$//')
 
 load() {
     name=$1 about='' binary='' native='' packages='' libraries='' needs='' patched='' job=''
-    differs='' limit='' reported='' compare=()
+    differs='' limit='' reported='' flags=-O2 compare=()
     verify() { :; }
     . "$recipes/$name.sh"
 }
@@ -36,11 +36,12 @@ compile() {
         [ -z "$libraries" ] || "$manyhands" cc --install $libraries || return
         set -- "$manyhands" cc --run "$@"
     fi
-    CFLAGS=-O2 CXXFLAGS=-O2 CPPFLAGS=-I$prefix/include LDFLAGS=-L$prefix/lib \
+    CFLAGS=$flags CXXFLAGS=$flags CPPFLAGS=-I$prefix/include LDFLAGS=-L$prefix/lib \
         CMAKE_PREFIX_PATH=$prefix PKG_CONFIG_PATH=$prefix/lib/pkgconfig "$@"
 }
 
-# build_once NAME native|grid: builds in WORK/NAME, after the libraries that it needs.
+# build_once NAME MACHINE: builds in WORK/NAME/MACHINE, after the libraries that it needs. Every
+# machine but `grid` uses the system's compiler.
 build_once() (
     machine=$2
     load "$1" || return

@@ -127,6 +127,15 @@ pub fn count_work_for_clock(wasm: &[u8]) -> Result<Option<Vec<u8>>, Refusal> {
     Ok(Some(meter::add_counter(converted.as_deref().unwrap_or(wasm), &info, Some(clock))?.bytes))
 }
 
+/// Removes the metering from a prepared module, so that a benchmark can measure its cost.
+///
+/// # Errors
+/// A [`Refusal`] if `prepared` is malformed.
+#[doc(hidden)]
+pub fn without_metering(prepared: &[u8]) -> Result<Vec<u8>, Refusal> {
+    Ok(meter::strip(prepared, &ModuleInfo::read(prepared)?)?.unwrap_or_else(|| prepared.to_vec()))
+}
+
 fn prepare_inner(wasm: &[u8]) -> Result<Prepared, Refusal> {
     if wasm.len() > MODULE_BYTES_MAX {
         return Err(Refusal::TooLarge { bytes: wasm.len(), bytes_max: MODULE_BYTES_MAX });

@@ -2,6 +2,8 @@
 
 mod browser;
 mod segment;
+mod serve;
+mod unit_args;
 
 use std::fs;
 use std::io::{self, BufWriter, Write as _};
@@ -48,6 +50,8 @@ enum Cli {
     },
     /// Run a resumable program from one checkpoint to the next
     Segment(segment::Segment),
+    /// Compile and run a program on request, for the speed benchmark
+    Serve(serve::Serve),
     /// Compare lists of results with the first list, and fail if any case differs
     Compare {
         /// The result lists, each with a name for its machine
@@ -130,6 +134,7 @@ fn run(cli: Cli) -> Result<ExitCode, Failure> {
             }
         }
         Cli::Segment(segment) => segment.run()?,
+        Cli::Serve(serve) => serve.run()?,
         Cli::Compare { lists, show, host_errors_max } => {
             return compare(&lists, show, host_errors_max);
         }
