@@ -6,8 +6,6 @@ needs=libdivsufsort
 build() {
     autoreconf -fi
     ./configure --disable-threads
-    # esl_cpu.c detects CPU features in inline assembly; _MSC_VER selects its C version instead.
-    [ "$machine" != grid ] || make -C easel esl_cpu.o CFLAGS="$CFLAGS -D_MSC_VER=1900"
     make -C easel libeasel.a && make -C src hmmsearch
 }
 input() {

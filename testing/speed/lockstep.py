@@ -14,7 +14,7 @@ import time
 from collections.abc import Iterable
 
 # Long enough to make refilling the caches after a switch negligible.
-SLICE_S = 0.04
+SLICE_S = 0.02
 RUN_S_MAX = 1_800
 
 PERF_EVENT_OPEN = {"x86_64": 298, "aarch64": 241}
