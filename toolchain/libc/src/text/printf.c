@@ -1,8 +1,9 @@
 /* The printf family with glibc's extensions and its handling of undefined cases.
  *
  * musl prints nothing of a call that has one unknown conversion, and its sprintf clears the
- * destination before reading the arguments, which breaks `sprintf(s, "%s...", s)`. Floating-point
- * numbers, wide characters and numbered arguments are still formatted by musl. */
+ * destination before reading the arguments, which breaks `sprintf(s, "%s...", s)`. Unusual
+ * floating-point numbers, wide characters and numbered arguments are still formatted by musl. */
+#include <math.h>
 #include <stdarg.h>
 #include <stdint.h>
 #include <stdio.h>
@@ -10,6 +11,7 @@
 #include <wchar.h>
 
 #include "../ours.h"
+#include "decimal.h"
 #include "directive.h"
 
 int __real_vfprintf(FILE *, const char *, va_list);
@@ -109,12 +111,15 @@ static int has_64_bits(const struct directive *d) {
     return d->length == LONG_LONG || (d->length == LONG && sizeof(long) == 8);
 }
 
+static const char *sign_of(const struct directive *d, int is_negative) {
+    return is_negative ? "-" : d->flags & PLUS ? "+" : d->flags & SPACE ? " " : "";
+}
+
 static void put_signed(struct output *out, const struct directive *d, va_list *arguments) {
     long long value = has_64_bits(d) ? va_arg(*arguments, long long) : va_arg(*arguments, int);
     if (d->length == CHAR) value = (signed char)value;
     if (d->length == SHORT) value = (short)value;
-    const char *sign = value < 0 ? "-" : d->flags & PLUS ? "+" : d->flags & SPACE ? " " : "";
-    put_integer(out, d, sign, value < 0 ? -(unsigned long long)value : value);
+    put_integer(out, d, sign_of(d, value < 0), value < 0 ? -(unsigned long long)value : value);
 }
 
 static void put_unsigned(struct output *out, const struct directive *d, va_list *arguments) {
@@ -159,6 +164,19 @@ static void delegate(struct output *out, const struct directive *d, int modifier
     va_end(arguments);
 }
 
+static void put_double(struct output *out, const struct directive *d, double value) {
+    char buffer[DECIMAL_SIZE], *end = buffer + sizeof buffer;
+    char *text = manyhands_format_decimal(end, value, d->conversion, d->precision);
+    if (text == NULL || d->flags & ALTERNATE) {
+        delegate(out, d, '\0', d->width, d->precision, value);
+        return;
+    }
+    const char *sign = sign_of(d, signbit(value));
+    int size = (int)(end - text), missing = d->width - size - (*sign != '\0');
+    int has_zeros = (d->flags & (ZERO | LEFT)) == ZERO && missing > 0;
+    put_field(out, d, sign, has_zeros ? missing : 0, text, size);
+}
+
 static void put_wide_character(struct output *out, const struct directive *d, wint_t character) {
     char bytes[MB_LEN_MAX];
     size_t size = wcrtomb(bytes, (wchar_t)character, &(mbstate_t){0});
@@ -191,7 +209,7 @@ static void convert(struct output *out, const struct directive *d, va_list *argu
         if (d->length == LONG_LONG) {
             delegate(out, d, 'L', d->width, d->precision, va_arg(*arguments, long double));
         } else {
-            delegate(out, d, '\0', d->width, d->precision, va_arg(*arguments, double));
+            put_double(out, d, va_arg(*arguments, double));
         }
         break;
     case 'c': case 'C':

@@ -50,20 +50,81 @@ static void *perturbed_realloc(void *old, size_t size) {
     return block;
 }
 
-void *__real_malloc(size_t size) {
+/* Like glibc's "tcache", this keeps a few freed blocks of each small size for fast reuse. To the
+ * allocator, they are still in use. */
+enum { CLASSES = 66, CACHED_MAX = 7 };
+struct cached {
+    struct cached *next;
+    const void *owner; /* Its class, which makes a second `free` cheap to notice. */
+};
+static struct size_class {
+    struct cached *first;
+    size_t count;
+} classes[CLASSES];
+
+static void *pop(struct size_class *class) {
+    struct cached *block = class->first;
+    class->first = block->next, class->count--;
+    block->owner = NULL;
+    return block;
+}
+
+static bool push(struct cached *block) {
+    mchunkptr chunk = mem2chunk(block);
+    if (!is_aligned(block) || !ok_address(gm, chunk) || !cinuse(chunk)) return false;
+    if (chunksize(chunk) >= CLASSES * MALLOC_ALIGNMENT || manyhands_perturbs_heap) return false;
+    struct size_class *class = &classes[chunksize(chunk) / MALLOC_ALIGNMENT];
+    for (struct cached *it = class->first; block->owner == class && it != NULL; it = it->next) {
+        if (it == block) ABORT;
+    }
+    if (class->count == CACHED_MAX) return false;
+    *block = (struct cached){class->first, class};
+    class->first = block, class->count++;
+    return true;
+}
+
+/* Cached blocks may separate large free ones, so a large request releases them first. */
+static void before_request(size_t size) {
     check_top();
+    for (int i = 0; size >= WASM_PAGE && i < CLASSES; i++) {
+        while (classes[i].count > 0) dlfree(pop(&classes[i]));
+    }
+}
+
+__attribute__((noinline)) static void *uncached_malloc(size_t size) {
+    before_request(size);
     return manyhands_perturbs_heap ? perturbed_realloc(NULL, size) : dlmalloc(size);
 }
-void *__real_calloc(size_t count, size_t size) { return check_top(), dlcalloc(count, size); }
+
+void *__real_malloc(size_t size) {
+    size_t index = size < WASM_PAGE ? request2size(size) / MALLOC_ALIGNMENT : CLASSES;
+    bool is_cached = index < CLASSES && classes[index].count > 0;
+    return is_cached ? pop(&classes[index]) : uncached_malloc(size);
+}
+
+/* New pages are zero already. As on Linux, they take no time or RAM until the program uses them. */
+void *__real_calloc(size_t count, size_t size) {
+    if (__builtin_mul_overflow(count, size, &size)) return refuse_pointer(ENOMEM);
+    before_request(size);
+    char *fresh = __real_sbrk(0), *block = dlmalloc(size);
+    if (block == NULL || block >= fresh) return block;
+    size_t used = fresh - block;
+    return memset(block, 0, size < used ? size : used);
+}
+
 void *__real_realloc(void *old, size_t size) {
-    check_top();
+    before_request(size);
     return manyhands_perturbs_heap ? perturbed_realloc(old, size) : dlrealloc(old, size);
 }
 
-OURS void free(void *memory) { dlfree(memory); }
-OURS void *aligned_alloc(size_t alignment, size_t size) { return dlmemalign(alignment, size); }
+OURS void free(void *memory) {
+    if (memory != NULL && !push(memory)) dlfree(memory);
+}
+OURS void *aligned_alloc(size_t alignment, size_t size) {
+    return before_request(size), dlmemalign(alignment, size);
+}
 OURS int posix_memalign(void **into, size_t alignment, size_t size) {
-    return dlposix_memalign(into, alignment, size);
+    return before_request(size), dlposix_memalign(into, alignment, size);
 }
 OURS size_t malloc_usable_size(void *memory) { return dlmalloc_usable_size(memory); }
 
