@@ -82,7 +82,7 @@ const OPTIONS_32: [&str; 4] = [
 ];
 
 /// Header folders that override those of clang and of the C++ library.
-pub(super) const OVERRIDE_HEADERS: [&str; 2] = ["include/x86", "include/cxx"];
+pub(super) const OVERRIDE_HEADERS: [&str; 3] = ["include/x86", "include/cxx", "include/openmp"];
 
 /// The sysroot's response file with a `--wrap` option for each function that we intercept.
 #[doc(hidden)]
@@ -101,11 +101,10 @@ const LIBRARIES_32: [&str; 6] = [
 /// Options for link-time optimisation.
 const LTO_OPTIONS: [&str; 5] = [
     "-flto",
-    // Runtime unrolling needs registers, which are scarce in the sandbox. Calls also cost more
-    // there.
+    // Runtime unrolling needs registers, which are scarce in the sandbox.
     "-mllvm",
     "-unroll-runtime=false",
-    "-Wl,-mllvm,-unroll-runtime=false,-mllvm,-inline-threshold=750,--lto-O3",
+    "-Wl,-mllvm,-unroll-runtime=false,--lto-O3",
     // With LTO the linker generates the code, and clang does not pass it the exception options.
     "-Wl,-mllvm,-wasm-enable-eh,-mllvm,-wasm-enable-sjlj,-mllvm,-wasm-use-legacy-eh=false,\
      -mllvm,-exception-model=wasm",

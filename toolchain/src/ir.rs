@@ -1,13 +1,14 @@
 //! The passes that edit the LLVM IR of 64-bit code, before clang optimises it.
 
-use manyhands_passes::{adapters, allocations, argument_order, casts, varargs};
+use manyhands_passes::{adapters, allocations, argument_order, casts, int128, varargs};
 
 use super::common_symbols;
 
-const PASSES: [fn(&str) -> String; 5] = [
+const PASSES: [fn(&str) -> String; 6] = [
     varargs::widen,
     adapters::redirect,
     casts::as_on_x86,
+    int128::expand,
     allocations::keep,
     common_symbols::as_weak,
 ];

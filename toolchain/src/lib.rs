@@ -35,6 +35,8 @@ pub mod response_file;
 pub mod sanitizer;
 #[doc(hidden)]
 pub mod shared_library;
+#[doc(hidden)]
+pub mod short_functions;
 mod stack;
 pub mod staging;
 pub mod sysroot;

@@ -5,7 +5,7 @@ pub use manyhands_passes::unsupported::{UnsupportedCall as Want, unsupported_cal
 pub use manyhands_passes::{clock, interpreter, resumable, serial, stack};
 pub use manyhands_wasm::weight::FUNCTION_ENTRY_WORK as CALLED;
 
-pub use crate::nan::branches::fixups_to_branches as with_branches;
+pub use crate::tuning::fixups_to_branches as with_branches;
 
 /// The former name of [`Location`](crate::Location).
 pub type Place = manyhands_wasm::refusal::Location;

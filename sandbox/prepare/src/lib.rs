@@ -19,6 +19,7 @@ pub mod embedding;
 mod meter;
 mod nan;
 mod sections;
+mod tuning;
 
 pub use manyhands_wasm::abi;
 #[doc(hidden)]
@@ -35,7 +36,9 @@ use wasmparser::ExternalKind;
 #[doc(hidden)]
 pub use crate::compat::*;
 use crate::meter::Metered;
-pub use crate::nan::branches::fixups_to_branches;
+pub use crate::tuning::fixups_to_branches;
+#[doc(hidden)]
+pub use crate::tuning::tune;
 
 /// The supported sandbox profiles, in ascending order. Each job records one of them.
 ///

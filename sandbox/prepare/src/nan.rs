@@ -6,11 +6,10 @@
 //! positive canonical NaN. `nan/NAN.md` has the proof.
 //!
 //! For each function, `walk` builds a dataflow `graph`, `solve` finds the values that need a
-//! fix-up, and `emit` inserts them. `branches` is an optimisation that runs after preparation.
+//! fix-up, and `emit` inserts them.
 
-pub(crate) mod branches;
 mod emit;
-mod fixup;
+pub(crate) mod fixup;
 mod graph;
 mod locals;
 mod operator;

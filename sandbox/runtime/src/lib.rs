@@ -45,7 +45,8 @@ pub use self::native::{
 #[doc(hidden)]
 #[cfg(not(target_family = "wasm"))]
 pub use self::native::{
-    BenchmarkSandbox as Yardstick, WarmImage as Warm, describe_stack, warm_image_id as identify,
+    BenchmarkSandbox as Yardstick, WarmImage as Warm, describe_stack, profile,
+    warm_image_id as identify,
 };
 pub use self::outcome::{Content, Halted, Outcome, Output, RunReport, Usage};
 pub use self::unit::{

@@ -6,7 +6,7 @@ use std::path::PathBuf;
 
 use clap::{Args, ValueEnum};
 use manyhands_passes::resumable;
-use manyhands_prepare::{fixups_to_branches, prepare, without_metering};
+use manyhands_prepare::{prepare, tune, without_metering};
 use manyhands_sandbox::{BenchmarkSandbox, Control, Sandbox, run};
 use manyhands_twin::CaseResult;
 
@@ -51,9 +51,10 @@ impl Serve {
 
         let prepared = prepare(&module)?;
         let program = match self.form {
-            Form::Plain => BenchmarkSandbox::plain()?.load(&fixups_to_branches(&module)?)?,
-            Form::Canonical => BenchmarkSandbox::plain()?
-                .load(&fixups_to_branches(&without_metering(&prepared.bytes)?)?)?,
+            Form::Plain => BenchmarkSandbox::plain()?.load(&tune(&module)?)?,
+            Form::Canonical => {
+                BenchmarkSandbox::plain()?.load(&tune(&without_metering(&prepared.bytes)?)?)?
+            }
             Form::Metered | Form::Resumable => {
                 Sandbox::new(None)?.load(&prepared.digest, || Ok(prepared.bytes))?
             }

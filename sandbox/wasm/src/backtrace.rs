@@ -1,6 +1,7 @@
 //! Names the functions and source lines on the stack of a program that trapped.
 
 use std::collections::BTreeMap;
+use std::time::Duration;
 
 use crate::lines::Table;
 use crate::names;
@@ -14,8 +15,11 @@ const STARTUP: [&str; 2] = ["_start", "_start.command_export"];
 /// The names that compilers give to `main`. Its callers are left out.
 const MAIN: [&str; 4] = ["main", "__original_main", "__main_argc_argv", "__main_void"];
 
+/// A profile: the CPU time that preceded the samples of each stack, innermost frame first.
+pub type Samples = BTreeMap<Vec<Frame>, Duration>;
+
 /// An active call.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Frame {
     /// The function's index.
     pub function: u32,

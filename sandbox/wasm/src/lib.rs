@@ -12,6 +12,8 @@ pub mod interface;
 pub mod legacy;
 pub mod lines;
 pub mod names;
+pub mod operator;
 pub mod refusal;
 pub mod splice;
 pub mod weight;
+pub mod wide;

@@ -47,6 +47,12 @@ pub fn mismatched_callee(function: &str) -> Option<&str> {
         .or_else(|| function.split_once(".adapter.").map(|(callee, _)| callee))
 }
 
+/// Whether `name` equals `pattern`, in which a final `*` matches any text.
+#[must_use]
+pub fn matches(pattern: &str, name: &str) -> bool {
+    pattern.strip_suffix('*').map_or(name == pattern, |prefix| name.starts_with(prefix))
+}
+
 fn payloads(wasm: &[u8]) -> impl Iterator<Item = Payload<'_>> {
     Parser::new(0).parse_all(wasm).map_while(Result::ok)
 }

@@ -51,6 +51,12 @@ pub fn module(bytes: &[u8]) {
     drop(manyhands_prepare::embedding::Layout::decode(bytes));
     if let Ok(once) = manyhands_prepare::prepare(bytes) {
         drop(manyhands_prepare::embedding::embed(&once, 1 << 30));
+        assert!(manyhands_prepare::tune(&once.bytes).is_ok());
+        drop(manyhands_passes::optimise::optimise(bytes));
+        // A marker in the input comes first, and takes precedence.
+        let mut marked = bytes.to_vec();
+        manyhands_passes::resumable::mark_for_sparse_polls(&mut marked, &[]);
+        drop(manyhands_passes::resumable::transform(&marked, 100));
         let again = manyhands_prepare::prepare(&once.bytes).map(|again| again.bytes);
         assert_eq!(again, Ok(once.bytes));
     }

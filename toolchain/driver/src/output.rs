@@ -9,11 +9,12 @@ use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
 
 use manyhands_console::failure::Failure;
-use manyhands_passes::{adapters, argument_order, memory32, resumable, serial};
+use manyhands_passes::{adapters, argument_order, memory32, optimise, resumable, serial};
 use manyhands_prepare::Refusal;
 use manyhands_toolchain::arguments::{Plan, module};
 use manyhands_toolchain::diagnostics::mismatch_warning;
 use manyhands_toolchain::dialect::is_feature_test;
+use manyhands_toolchain::short_functions;
 use tempfile::{NamedTempFile, TempDir};
 
 use super::download::cannot_write;
@@ -68,7 +69,7 @@ impl<'a> Output<'a> {
         if is_module {
             let refused = |refusal| Failure::failed(format!("{}: {refusal}", self.path.display()));
             bytes = lowered(bytes, plan.program.is_some(), is_feature_test).map_err(refused)?;
-            resumable::mark_as_default(&mut bytes);
+            resumable::mark_for_sparse_polls(&mut bytes, short_functions::NAMES);
             if plan.is_trial {
                 bytes = trial::runnable(&bytes)?;
             }
@@ -110,8 +111,8 @@ fn is_regular(path: &Path) -> bool {
     path.as_os_str() != "-" && (path.is_file() || !path.exists())
 }
 
-/// The 32-bit, single-threaded form of a linked module, validated. A valid module that workers
-/// would refuse gets only a warning, because a later tool may change it.
+/// The 32-bit, single-threaded form of a linked module, validated and optimised. A valid module
+/// that workers would refuse gets only a warning, because a later tool may change it.
 fn lowered(linked: Vec<u8>, has_libc: bool, is_feature_test: bool) -> Result<Vec<u8>, Refusal> {
     let module = debug_info::to_line_table(&linked)?.unwrap_or(linked);
     let module = argument_order::resolve(&module)?.unwrap_or(module);
@@ -131,6 +132,7 @@ fn lowered(linked: Vec<u8>, has_libc: bool, is_feature_test: bool) -> Result<Vec
         Err(refusal) if has_libc && !is_feature_test => {
             clang::show(&format!("warning: workers will refuse this program: {refusal}"));
         }
+        Ok(()) if has_libc && !is_feature_test => return optimise::optimise(&module),
         Ok(()) | Err(_) => {}
     }
     Ok(module)

@@ -129,7 +129,7 @@ port_musl() {
     mkdir -p "$include"/{wasi,$triple}
     cp -R "$here"/../include/* "$here"/include/* "$include/$triple"
     cp ../glibc/misc/sys/queue.h "$include/sys"
-    rm -rf "${include:?}"/{cxx,x86} && mv "$include/$triple"/{cxx,x86} "$include"
+    rm -rf "${include:?}"/{cxx,openmp,x86} && mv "$include/$triple"/{cxx,openmp,x86} "$include"
     # The sandbox's interface, without its 32-bit layout and with Linux's error numbers.
     sed -E -e '/^#ifndef __wasm32__/,/^#endif/c #include <errno.h>' -e '/^_Static_assert/d' \
         -e 's/^(#define __WASI_ERRNO_([A-Z0-9]+)) .*/\1 E\2/' \
@@ -150,7 +150,7 @@ compile_layer() {
     sed -nE 's/^#define __NR_([a-z0-9_]+)\s+([0-9]+)$/[\2] = "\1",/p' \
         ../musl/arch/wasm64/bits/syscall.h.in >system_call_names.inc
     compile "$with_passes -std=c11 -D_GNU_SOURCE -fno-strict-aliasing -mexception-handling \
-        $exceptions -D__SSE2__ -isystem $include/x86 -I." ./*.c ./*/*.c
+        $exceptions -D__SSE2__ -isystem $include/x86 -isystem $include/openmp -I." ./*.c ./*/*.c
     mkdir -p "$lib"
     mv crt/crt1.c.o "$lib/crt1.o"
     mv crt/crt1-reactor.c.o "$lib/crt1-reactor.o"
@@ -191,7 +191,7 @@ compile_builtins() {
     cd compiler-rt/compiler-rt/lib/builtins
     rm -f ./*xf*.c ./*[lv]xc3.c ./*bf*.c apple_versioning.c atomic*.c clear_cache.c crt*.c \
         emutls.c enable_execute_stack.c eprintf.c gcc_personality_v0.c os_version_check.c \
-        trampoline_setup.c
+        multi3.c trampoline_setup.c
     # The code that clang generates expects an int from the comparisons.
     sed -i 's/^typedef long CMP_RESULT/typedef int CMP_RESULT/' fp_compare_impl.inc
     # Complex division comes from libgcc, because compiler-rt's rounds differently.

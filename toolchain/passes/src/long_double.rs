@@ -78,7 +78,7 @@ pub fn long_double_call(wasm: &[u8]) -> Option<LongDoubleCall> {
     None
 }
 
-fn is_long_double(name: &str) -> bool {
+pub(crate) fn is_long_double(name: &str) -> bool {
     let name = name.strip_prefix("__wrap_").unwrap_or(name);
     let is_math = |stem: &str| {
         MATH.split(' ').any(|math| math == stem || stem.strip_prefix('c') == Some(math))

@@ -30,6 +30,11 @@ pub(crate) trait Pass {
         true
     }
 
+    /// Replaces the instructions of a function.
+    fn rewrite<'a>(&self, code: Vec<Operator<'a>>) -> Vec<Operator<'a>> {
+        code
+    }
+
     /// Inserts instructions before `operator`, whose indices are still the old ones.
     fn before(&mut self, _operator: &Operator<'_>, _site: Site, _code: &mut InstructionSink<'_>) {}
 }
@@ -287,8 +292,8 @@ impl<P: Pass> Reencode for Encoder<'_, P> {
         let params = self.info.function_type(self.function).map_or(0, |ty| ty.params().len());
         let (mut function, scratch) = function_with_scratch(&body, params, P::SCRATCH)?;
         let site = Site { function: self.function, scratch };
-        for operator in body.get_operators_reader()? {
-            let operator = operator?;
+        let operators = body.get_operators_reader()?.into_iter().collect::<Result<_, _>>()?;
+        for operator in self.pass.rewrite(operators) {
             self.pass.before(&operator, site, &mut function.instructions());
             function.instruction(&self.instruction(operator)?);
         }

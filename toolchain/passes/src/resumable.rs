@@ -5,6 +5,7 @@
 //! suspends at the same points, whether or not a checkpoint is taken, so a checkpoint changes
 //! neither the outputs nor the work count. `suspend/SUSPEND.md` describes the design.
 
+mod marker;
 mod runtime;
 
 use manyhands_wasm::features::{self, Exceptions};
@@ -12,30 +13,15 @@ use manyhands_wasm::info::ModuleInfo;
 use manyhands_wasm::interface::{self, Kind};
 use manyhands_wasm::refusal::Refusal;
 use manyhands_wasm::{abi, checkpointable, legacy, splice};
-use wasm_encoder::{CustomSection, ExportKind, MemorySection, MemoryType, Section as _};
-use wasmparser::{ExternalKind, Parser, Payload};
+use wasm_encoder::{ExportKind, MemorySection, MemoryType};
+use wasmparser::{ExternalKind, Payload};
 
+pub use self::marker::{is_default, mark_as_default, mark_for_sparse_polls};
 use self::runtime::StepRuntime;
 use crate::suspend::{self, CallGraph};
 
 /// The estimated work of one step, about 20 ms.
 pub const STEP_WORK: u32 = 1 << 26;
-
-/// The custom section that marks a module as resumable by default. A job file can override this.
-const DEFAULT_SECTION: &str = "manyhands.checkpoint";
-
-/// Makes checkpoints the default for the jobs of a module.
-pub fn mark_as_default(wasm: &mut Vec<u8>) {
-    CustomSection { name: DEFAULT_SECTION.into(), data: [].as_slice().into() }.append_to(wasm);
-}
-
-/// Whether [`mark_as_default`] has marked `wasm`.
-#[must_use]
-pub fn is_default(wasm: &[u8]) -> bool {
-    let is_marker =
-        |payload| matches!(payload, Ok(Payload::CustomSection(s)) if s.name() == DEFAULT_SECTION);
-    Parser::new(0).parse_all(wasm).any(is_marker)
-}
 
 /// Returns an equivalent step program that ends each step after about `step_work` instructions. If
 /// `wasm` is already a step program, its steps are split further.
@@ -70,7 +56,10 @@ fn rewrite(wasm: &[u8], kind: Kind, step_work: u32) -> Result<Vec<u8>, Refusal> 
     let entry = info.export(entry, ExternalKind::Func).ok_or(Refusal::NoEntry)?;
     let memory = info.memories.first().ok_or(Refusal::NoMemory)?;
     let runtime = StepRuntime::new(&info, memory, step_work);
-    let calls = CallGraph::unbounded(&info)?;
+    let calls = match marker::short_functions(wasm) {
+        Some(short) => CallGraph::sparse(&info, &short)?,
+        None => CallGraph::dense(&info)?,
+    };
     let mut module = suspend::rewrite(wasm, &info, &calls, &runtime)?;
     let spare_pages = runtime.add_to(&mut module, entry, kind);
 
@@ -87,7 +76,7 @@ fn rewrite(wasm: &[u8], kind: Kind, step_work: u32) -> Result<Vec<u8>, Refusal> 
         page_size_log2: None,
     });
     module.finish(&[&exports, &memories], |payload| match payload {
-        Payload::CustomSection(section) => section.name() == DEFAULT_SECTION,
+        Payload::CustomSection(section) => section.name() == marker::SECTION,
         other => matches!(other, Payload::StartSection { .. }),
     })
 }

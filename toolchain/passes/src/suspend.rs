@@ -13,7 +13,9 @@ mod ir;
 mod liveness;
 mod lower;
 mod runtime;
+mod scans;
 mod types;
+mod unpolled;
 
 use manyhands_wasm::features::FEATURES;
 use manyhands_wasm::info::{ModuleInfo, to_u32};

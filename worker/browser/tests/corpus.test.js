@@ -9,7 +9,7 @@ import { BROWSERS, runCases } from "./browsers.js";
 
 const folder = mkdtempSync(`${tmpdir()}/manyhands-cases-`);
 
-// Each seed generates two modules, one of which uses exceptions.
+// Each seed generates three modules: a plain one, one with exceptions, and one of tuned idioms.
 before(() => execFileSync(process.env.TWIN, ["browser", "--seeds", "0..700", "--to", folder]));
 after(() => rmSync(folder, { recursive: true }));
 
@@ -21,10 +21,11 @@ for (const browser of BROWSERS) {
     const wrong = results.filter((r) => !r.isEqual && !mayAbstain(r));
     const countEqual = (kind) => results.filter((r) => r.isEqual && r.name.startsWith(kind)).length;
     const abstained = results.filter(mayAbstain);
-    const generated = countEqual("") - countEqual("floats/") - countEqual("programs/");
+    const generated = countEqual("smith/") + countEqual("throwing/");
     t.diagnostic(`equal: ${countEqual("floats/")} float cases, ${generated} generated modules`);
     t.diagnostic(`${abstained.length} traps were host errors`);
     assert.deepEqual(wrong.slice(0, 10), [], `${wrong.length} differ`);
+    assert.equal(countEqual("idioms/"), 700);
     assert.ok(generated >= 1000 && countEqual("floats/") > 3000 && countEqual("programs/") > 15);
   });
 }

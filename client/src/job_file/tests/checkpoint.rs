@@ -49,3 +49,19 @@ fn long_cpu_limit_without_the_key_gets_a_hint() {
         assert_eq!(hints(rest), "", "{rest}");
     }
 }
+
+/// The digests are those that a build of commit 0910225 prints.
+#[test]
+fn module_of_an_earlier_compiler_keeps_its_manifest() {
+    for (guest, digest) in [
+        ("graphs", "9b7e24cc0b468b98d5a4c1b7a3600c93dfd7f3610a294a92b90a2bf88e456aad"),
+        ("throws-older", "8cbc20334265873b6d8a105008070a41dfde39cd14985d67151aef25cd321a3a"),
+        ("tour-rust", "dd15405a43429cc0cb09bf8fba66801ea9776344501f4bfed455b131539af471"),
+    ] {
+        let path = format!("{}/../sandbox/guests/{guest}.wasm", env!("CARGO_MANIFEST_DIR"));
+        let mut module = std::fs::read(path).unwrap();
+        resumable::mark_as_default(&mut module);
+        let job = Folder::new().file("a.wasm", &module).job("").unwrap();
+        assert_eq!(job.digest.to_string(), digest, "{guest}");
+    }
+}

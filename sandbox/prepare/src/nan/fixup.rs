@@ -13,7 +13,7 @@
 //! Vectors use `f64x2.eq` and `v128.bitselect` instead. Scalars use `f64.ge` rather than `f64.eq`,
 //! because it needs one branch on x86-64 where equality needs two.
 
-use wasm_encoder::{Encode, Ieee32, Ieee64, Instruction};
+use wasm_encoder::{BlockType, Encode, Ieee32, Ieee64, Instruction, InstructionSink};
 use wasmparser::{BinaryReaderError, OperatorsReader, ValType};
 
 use super::taint::{Lane, Signs};
@@ -57,7 +57,7 @@ impl Fixup {
     }
 
     /// The constant that replaces NaN lanes.
-    pub(super) fn constant(self) -> Instruction<'static> {
+    fn constant(self) -> Instruction<'static> {
         let nan = |i: u8| {
             let sign = if self.signs >> i & 1 == 1 { self.lane.sign() } else { 0 };
             self.lane.nan() | sign
@@ -96,6 +96,20 @@ pub(super) fn skip(
         operators.read()?;
     }
     Ok(Some(fixup))
+}
+
+/// If `rest`, which follows a `local.tee` of `scratch`, completes a scalar fix-up, writes an
+/// equivalent one that branches. Returns the number of instructions that it replaces.
+pub(crate) fn to_branch(rest: &[u8], scratch: u32, out: &mut Vec<u8>) -> Option<usize> {
+    let scalars = [(ValType::F64, Instruction::F64Ge), (ValType::F32, Instruction::F32Ge)];
+    let (fixup, is_number) =
+        scalars.into_iter().find_map(|(ty, test)| Some((recognise(rest, scratch, ty)?, test)))?;
+    InstructionSink::new(out).local_tee(scratch).local_get(scratch);
+    is_number.encode(out);
+    InstructionSink::new(out).if_(BlockType::Empty).else_();
+    fixup.constant().encode(out);
+    InstructionSink::new(out).local_set(scratch).end().local_get(scratch);
+    Some(1 + TAIL_INSTRUCTIONS)
 }
 
 fn recognise(bytes: &[u8], scratch: u32, ty: ValType) -> Option<Fixup> {

@@ -1,5 +1,7 @@
 //! Sandboxes with other engine settings, used only to benchmark the cost of determinism.
 
+use std::sync::Arc;
+
 use wasmtime::Module;
 
 use super::engine::{self, Sandbox, SandboxError};
@@ -42,7 +44,10 @@ impl BenchmarkSandbox {
     /// If the module does not compile, or has an unknown import.
     pub fn load(&self, wasm: &[u8]) -> Result<Program, HostError> {
         let module = Module::new(&self.sandbox.engine, wasm).map_err(module_error)?;
-        let program = self.sandbox.link(blake3::hash(wasm).into(), &module)?;
-        Ok(Program { uses_fuel: self.uses_fuel, ..program })
+        let mut program = self.sandbox.link(blake3::hash(wasm).into(), &module)?;
+        if self.uses_fuel {
+            program.set_up_store = Some(Arc::new(|store| store.set_fuel(u64::MAX)));
+        }
+        Ok(program)
     }
 }

@@ -8,7 +8,7 @@ use super::program::Program;
 use super::run::{run, run_with_diagnostics};
 use crate::checkpoint::Checkpointed;
 use crate::diagnostics::Diagnostics;
-use crate::failure::AppError;
+use crate::failure::{AppError, AppErrorKind, Limit};
 use crate::outcome::{Halted, Outcome, RunReport};
 use crate::unit::Unit;
 
@@ -48,6 +48,12 @@ pub fn check_with_interruption(
     folder: &Path,
 ) -> (CheckReport, Diagnostics, Option<Checkpointed>) {
     let (first, diagnostics) = run_with_diagnostics(program, unit.clone());
+    if let Outcome::AppError(error) = &first.outcome
+        && error.kind == AppErrorKind::Limit(Limit::CpuTime)
+    {
+        // A second run might never end.
+        return (compare_runs(first.clone(), &first), diagnostics, None);
+    }
     let run_once = |halt, resume| {
         let control = Control { halt, resume, wants_state_hash: true, ..Control::default() };
         run(program, unit.clone(), control)

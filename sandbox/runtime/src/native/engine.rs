@@ -93,9 +93,11 @@ pub(super) fn config() -> Config {
     config.wasm_simd(true).wasm_bulk_memory(true).wasm_multi_value(true);
     config.wasm_relaxed_simd(false).relaxed_simd_deterministic(true);
     config.wasm_tail_call(false).wasm_multi_memory(false).wasm_memory64(false);
-    config.wasm_extended_const(false).wasm_wide_arithmetic(false);
+    config.wasm_extended_const(false);
     config.wasm_custom_page_sizes(false).shared_memory(false);
     config.wasm_function_references(false).wasm_gc(false);
+    // Tier 2 in wasmtime. Preparation refuses these instructions, so only `tune` can add them.
+    config.wasm_wide_arithmetic(true);
     // Tier 3 in wasmtime, and so outside its security policy.
     config.wasm_branch_hinting(false);
     enable_exceptions(&mut config);

@@ -34,8 +34,8 @@ impl<'a> GuestInstance<'a> {
         let data = StoreData { host, memory: None, events };
         let mut store = Store::new(program.instance_pre.module().engine(), data);
         store.limiter(|data| data);
-        if program.uses_fuel
-            && let Err(error) = store.set_fuel(u64::MAX)
+        if let Some(set_up) = &program.set_up_store
+            && let Err(error) = set_up(&mut store)
         {
             return Err((store, classify_error(&error)));
         }
@@ -50,6 +50,8 @@ impl<'a> GuestInstance<'a> {
         let Some(memory) = instance.get_memory(&mut store, "memory") else {
             return Err((store, module_error("the program does not export `memory`").into()));
         };
+        #[cfg(target_os = "linux")]
+        super::huge_pages::request(memory, &store);
         store.data_mut().memory = Some(memory);
         Ok(Self { program, store, instance, memory })
     }

@@ -1,12 +1,12 @@
 //! Compiles and links a prepared module into a [`Program`], which a slot reuses across units.
 
+use std::sync::Arc;
 use std::{fmt, io};
 
-use manyhands_prepare::{Kind, abi, fixups_to_branches, prepare};
+use manyhands_prepare::{Kind, abi, prepare, tune};
 use rayon::{ThreadBuilder, ThreadPoolBuilder};
-use wasmtime::{InstancePre, Module};
+use wasmtime::{InstancePre, Module, Store};
 
-use super::backtrace::BRANCHES_ON_NAN;
 use super::engine::Sandbox;
 use super::store::StoreData;
 use crate::failure::{HostError, HostErrorKind};
@@ -22,9 +22,11 @@ pub struct Program {
     pub(super) globals: Vec<String>,
     /// The initial size of linear memory.
     pub(super) memory_bytes_min: u64,
-    /// Whether the engine consumes fuel, which only benchmarks enable.
-    pub(super) uses_fuel: bool,
+    /// Only benchmarks and the profiler have engine settings that need this.
+    pub(super) set_up_store: Option<Arc<SetUpStore>>,
 }
+
+type SetUpStore = dyn Fn(&mut Store<StoreData>) -> wasmtime::Result<()> + Send + Sync;
 
 impl fmt::Debug for Program {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -80,8 +82,8 @@ impl Sandbox {
                  resubmit the job",
             ));
         }
-        if BRANCHES_ON_NAN && !self.engine.is_pulley() {
-            bytes = fixups_to_branches(&bytes).map_err(module_error)?;
+        if !self.engine.is_pulley() {
+            bytes = tune(&bytes).map_err(module_error)?;
         }
         // Under OS-level isolation, only a process that has run no guest may write to the cache.
         let Some(cache) = self.cache.as_ref().filter(|cache| cache.is_writable()) else {
@@ -121,7 +123,7 @@ impl Sandbox {
             has_warm_up: is_step && module.get_export(abi::ENTRY_WARM).is_some(),
             globals: names.filter(|name| name.starts_with(abi::RESERVED_PREFIX)).collect(),
             memory_bytes_min: memory.map_or(0, |memory| memory.minimum() * abi::PAGE_BYTES),
-            uses_fuel: false,
+            set_up_store: None,
         })
     }
 }

@@ -14,7 +14,7 @@ use super::instance::{GuestInstance, classify_error};
 use super::program::Program;
 use crate::checkpoint::{CheckpointError, Checkpointed, Identity, file};
 use crate::diagnostics::Diagnostics;
-use crate::failure::{AppErrorKind, HostError, HostErrorKind};
+use crate::failure::{AppErrorKind, HostError, HostErrorKind, Limit};
 use crate::host::HostState;
 use crate::outcome::{Halted, Outcome, RunReport, Usage};
 use crate::termination::Termination;
@@ -22,6 +22,10 @@ use crate::unit::Unit;
 
 /// The stack size that [`run_here`] needs: the guest's stack, and the same again for host calls.
 pub const GUEST_THREAD_STACK_BYTES: usize = 2 * WASM_STACK_BYTES;
+
+/// A run with diagnostics has no worker that ends it at its CPU limit. It stops at the first step
+/// that ends this much later.
+const CPU_GRACE: Duration = Duration::from_secs(5);
 
 /// Runs `unit` on a new thread.
 #[must_use]
@@ -180,7 +184,16 @@ impl Runner<'_> {
 
     fn run_steps(&mut self) -> Result<Exit, Termination> {
         let step = self.guest.export::<i32>(abi::ENTRY_STEP)?;
+        let (host, started_at) = (&self.guest.store.data().host, Instant::now());
+        let cpu_max = host
+            .diagnostics
+            .as_ref()
+            .map(|_| Duration::from_millis(host.limits.cpu_ms) + CPU_GRACE);
         loop {
+            // The wall clock is much cheaper to read. Such a run has a thread of its own.
+            if cpu_max.is_some_and(|max| started_at.elapsed() > max && cpu_time() > max) {
+                return Err(Termination::AppError(AppErrorKind::Limit(Limit::CpuTime)));
+            }
             if let Some(halt) = self.control.halt.take_if(|halt| halt.step <= self.step) {
                 return Ok(Exit::Halted(self.halt(&halt)?));
             }
@@ -237,13 +250,13 @@ fn disk_error(error: CheckpointError) -> HostError {
 
 /// The CPU time of this thread.
 #[cfg(unix)]
-fn cpu_time() -> Duration {
+pub(super) fn cpu_time() -> Duration {
     let clock = nix::time::ClockId::CLOCK_THREAD_CPUTIME_ID;
     clock.now().map(Duration::from).unwrap_or_default()
 }
 
 #[cfg(windows)]
-fn cpu_time() -> Duration {
+pub(super) fn cpu_time() -> Duration {
     cpu_time::ThreadTime::try_now().map(|time| time.as_duration()).unwrap_or_default()
 }
 

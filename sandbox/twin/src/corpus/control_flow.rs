@@ -3,6 +3,7 @@
 //! Operands stay live on the stack and in locals across these constructs, and all feed a checksum.
 //! A random generator in the guest decides the branches, and a budget ends the repetition.
 
+use super::choices::Choices;
 use crate::case::Case;
 
 const TYPES: [&str; 5] = ["i32", "i64", "f32", "f64", "v128"];
@@ -41,8 +42,7 @@ const PRELUDE: &str = r#"
 /// Generates the guest for `seed`. It prints its entire memory.
 #[must_use]
 pub fn control_flow(seed: u64) -> Case {
-    let mut hasher = blake3::Hasher::new_derive_key("manyhands twin control flow v1");
-    let choices = hasher.update(&seed.to_le_bytes()).finalize_xof();
+    let choices = Choices::new("manyhands twin control flow v1", seed);
     let mut generator = Generator { choices, labels: Vec::new() };
     let functions: String = (0..FUNCTIONS).map(|index| generator.function(index)).collect();
     let wasm = wat::parse_str(format!("(module {PRELUDE} {functions})")).unwrap_or_default();
@@ -73,24 +73,18 @@ fn from_bits(ty: &str) -> &'static str {
 }
 
 struct Generator {
-    choices: blake3::OutputReader,
+    choices: Choices,
     /// The operand type of each enclosing label. Label `$lN` has index `N`.
     labels: Vec<&'static str>,
 }
 
 impl Generator {
-    fn below(&mut self, bound: usize) -> usize {
-        let mut byte = [0];
-        self.choices.fill(&mut byte);
-        usize::from(byte[0]) % bound
-    }
-
     fn ty(&mut self) -> &'static str {
-        TYPES[self.below(TYPES.len())]
+        self.choices.pick(&TYPES)
     }
 
     fn local(&mut self, ty: &str) -> String {
-        format!("${ty}_{}", self.below(2))
+        format!("${ty}_{}", self.choices.below(2))
     }
 
     fn function(&mut self, index: usize) -> String {
@@ -106,12 +100,12 @@ impl Generator {
     /// Code that pushes a value of `ty`.
     fn value(&mut self, ty: &'static str, depth: usize) -> String {
         let Some(depth) = depth.checked_sub(1) else {
-            return match self.below(4) {
-                0 => format!("i64.const {} {}", self.below(200), from_bits(ty)),
+            return match self.choices.below(4) {
+                0 => format!("i64.const {} {}", self.choices.below(200), from_bits(ty)),
                 _ => format!("local.get {}", self.local(ty)),
             };
         };
-        match self.below(10) {
+        match self.choices.below(10) {
             0 | 1 => {
                 let add = if ty == "v128" { "f64x2" } else { ty };
                 format!("{} {} {add}.add", self.value(ty, depth), self.value(ty, depth))
@@ -127,12 +121,12 @@ impl Generator {
     /// Code that pushes an `i64`, usually from a call.
     fn call(&mut self, depth: usize) -> String {
         let arguments = TYPES.map(|ty| {
-            let depth = if self.below(5) == 0 { depth } else { 0 };
+            let depth = if self.choices.below(5) == 0 { depth } else { 0 };
             self.nested(None, |this| this.value(ty, depth))
         });
-        let call = match self.below(3) {
+        let call = match self.choices.below(3) {
             0 => "call $random i32.const 3 i32.and call_indirect (type $callee)".to_owned(),
-            _ => format!("call $f{}", self.below(FUNCTIONS)),
+            _ => format!("call $f{}", self.choices.below(FUNCTIONS)),
         };
         format!(
             "call $chance if (result i64) {} {call} i64.reinterpret_f64 i64.xor
@@ -158,13 +152,13 @@ impl Generator {
         let (label, param) = (format!("$l{}", self.labels.len()), self.value(ty, depth));
         let head = format!("{label} (param {ty}) (result {ty})");
         let arm = |this: &mut Self| {
-            this.nested(Some(ty), |this| match this.below(3) {
+            this.nested(Some(ty), |this| match this.choices.below(3) {
                 0 => this.statement(depth),
                 _ => format!("{} call $mix {}", to_bits(ty), this.value(ty, depth)),
             })
         };
         let body = arm(self);
-        let construct = match self.below(7) {
+        let construct = match self.choices.below(7) {
             0 => format!("block {head} {body} end"),
             1 => format!("call $chance if {head} {body} end"),
             2 => format!("call $chance if {head} {body} else {} end", arm(self)),
@@ -189,8 +183,8 @@ impl Generator {
     /// Code that leaves the stack as it was.
     fn statement(&mut self, depth: usize) -> String {
         let ty = self.ty();
-        let label = self.below(self.labels.len().max(1));
-        match (self.below(9), self.labels.get(label).copied()) {
+        let label = self.choices.below(self.labels.len().max(1));
+        match (self.choices.below(9), self.labels.get(label).copied()) {
             (0, Some(ty)) => format!("{} call $chance br_if $l{label} drop", self.value(ty, depth)),
             (1, Some(ty)) => format!(
                 "block $stay (result {ty}) {} call $chance br_table $stay $l{label} end drop",

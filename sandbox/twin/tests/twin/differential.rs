@@ -37,6 +37,15 @@ fn float_instructions_agree() {
     assert_eq!(table.count("floats", Status::Success) + traps, cases.len(), "{table}");
 }
 
+/// Only native code is tuned.
+#[test]
+fn tuned_idioms_agree() {
+    let seeds = campaign_size(100, 2_000);
+    let table = compare(|| corpus::named("idioms/", 0..seeds));
+    assert_equal(&table);
+    assert_eq!(table.count("idioms", Status::Success) as u64, seeds, "{table}");
+}
+
 fn check_generated_guests(seeds: usize) {
     let table = compare(|| (0..seeds as u64).map(corpus::smith));
     assert_equal(&table);

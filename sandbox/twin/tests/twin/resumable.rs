@@ -3,6 +3,7 @@
 use std::sync::LazyLock;
 use std::thread;
 
+use manyhands_passes::optimise::optimise;
 use manyhands_passes::resumable;
 use manyhands_prepare::{Refusal, prepare};
 use manyhands_sandbox::{
@@ -63,6 +64,47 @@ fn generated_control_flow_keeps_its_result() {
     assert_eq!(count_suspended(seeds, |seed| corpus::control_flow(10_000 + seed)) as u64, seeds);
 }
 
+fn with_sparse_polls(mut case: Case, short_functions: &[&str]) -> Case {
+    resumable::mark_for_sparse_polls(&mut case.wasm, short_functions);
+    case
+}
+
+#[test]
+fn generated_control_flow_keeps_its_result_with_sparse_polls() {
+    let seeds = campaign_size(100, 2_000);
+    let guest = |seed| with_sparse_polls(corpus::control_flow(seed), &["f3"]);
+    assert!(count_suspended(seeds, guest) as u64 > seeds * 3 / 4);
+}
+
+#[test]
+fn generated_scans_keep_their_result() {
+    let seeds = campaign_size(100, 2_000);
+    assert!(count_suspended(seeds, corpus::idioms) as u64 > seeds * 9 / 10);
+}
+
+/// These bytes enter job digests. Once they are released, a change needs a new version.
+#[test]
+fn sparse_polls_keep_their_bytes() {
+    let mut hasher = blake3::Hasher::new();
+    for guest in ["graphs", "throws", "tour-rust"] {
+        let path = format!("{}/../guests/{guest}.wasm", env!("CARGO_MANIFEST_DIR"));
+        let case =
+            with_sparse_polls(Case::new(guest.into(), std::fs::read(path).unwrap()), &["malloc"]);
+        hasher.update(&resumable::transform(&case.wasm, resumable::STEP_WORK).unwrap());
+    }
+    assert_eq!(&hasher.finalize().to_hex()[..16], "5a2b82243fa00629");
+}
+
+#[test]
+fn optimised_idioms_keep_their_result() {
+    for case in (0..campaign_size(100, 2_000)).map(corpus::idioms) {
+        let result = |wasm: &[u8]| {
+            CaseResult::from_report(&run(&load(wasm), case.unit.clone(), Control::default()))
+        };
+        assert_eq!(result(&optimise(&case.wasm).unwrap()), result(&case.wasm), "{}", case.name);
+    }
+}
+
 #[test]
 #[ignore = "takes several minutes"]
 fn ten_thousand_generated_modules() {
@@ -84,6 +126,13 @@ fn wasm_smith_commands_keep_their_result() {
 fn real_programs_keep_their_result() {
     let steps = corpus::programs().into_iter().map(|case| compare(&case, 20_000).unwrap());
     assert!(steps.filter(|steps| *steps > 2).count() > 3);
+}
+
+#[test]
+fn real_programs_keep_their_result_with_sparse_polls() {
+    let cases = corpus::programs().into_iter().step_by(campaign_size(3, 1));
+    let cases = cases.map(|case| with_sparse_polls(case, &["malloc"]));
+    assert!(cases.filter(|case| compare(case, 20_000).unwrap() > 2).count() > 2);
 }
 
 fn command(declarations: &str) -> Case {
@@ -127,6 +176,55 @@ fn bulk_memory_counts_by_its_length() {
                 (i32.ne (local.tee 0 (i32.add (local.get 0) (i32.const 1))) (i32.const 50)))))"#,
     );
     assert_eq!(compare(&case, 5_000), Ok(50));
+}
+
+/// Repeats a call of `$work` 50 times, and returns the number of steps with sparse polls.
+fn sparse_steps(declarations: &str, step_work: u32) -> u64 {
+    let case = command(&format!(
+        r#"{declarations} (func (export "_start") (local i32) (loop (call $work (i32.const 8000))
+            (br_if 0
+                (i32.ne (local.tee 0 (i32.add (local.get 0) (i32.const 1))) (i32.const 50)))))"#
+    ));
+    compare(&with_sparse_polls(case, &["short*"]), step_work).unwrap()
+}
+
+const COUNT_DOWN: &str = "(local.tee 0 (i32.sub (local.get 0) (i32.const 8)))";
+
+#[test]
+fn scan_is_charged_at_every_exit_and_never_suspended() {
+    for exit in [
+        format!("(br_if 0 {COUNT_DOWN})"),
+        format!("(br_if 1 (i32.eqz {COUNT_DOWN})) (br 0)"),
+        format!("(br_if 0 {COUNT_DOWN}) (return)"),
+    ] {
+        let work = format!(
+            "(func $work (param i32) (block (loop (drop (i64.load (local.get 0))) {exit})))"
+        );
+        assert_eq!(sparse_steps(&work, 1_000), 50, "{exit}");
+        assert!((2..6).contains(&sparse_steps(&work, 50_000)), "{exit}");
+    }
+}
+
+#[test]
+fn other_loops_and_recursion_have_sparse_polls() {
+    for code in [
+        format!("(loop (br_if 0 {COUNT_DOWN}))"),
+        format!("(if {COUNT_DOWN} (then (call $work (local.get 0))))"),
+        format!("(if {COUNT_DOWN} (then (call_indirect (param i32) (local.get 0) (i32.const 0))))"),
+    ] {
+        let work = format!("(table funcref (elem $work)) (func $work (param i32) {code})");
+        assert!(sparse_steps(&work, 1_000) > 200, "{code}");
+    }
+}
+
+#[test]
+fn step_ends_only_after_a_short_function() {
+    let work = format!(
+        "(func $work (param i32) (call $shortest (local.get 0)))
+        (func $shortest (param i32) (call $long (local.get 0)))
+        (func $long (param i32) (loop (br_if 0 {COUNT_DOWN})))"
+    );
+    assert_eq!(sparse_steps(&work, 1_000), 50);
 }
 
 #[test]

@@ -3,11 +3,10 @@
 //! The types of an instruction's operands come from the validator, so every instruction with a
 //! memory immediate is handled alike.
 
-use std::convert::Infallible;
-
 use manyhands_wasm::info::{ModuleInfo, to_u32};
-use wasm_encoder::reencode::{Error, Reencode, utils};
-use wasm_encoder::{BlockType, Encode as _, Function, InstructionSink, MemArg, ValType};
+use manyhands_wasm::operator::memarg;
+use wasm_encoder::reencode::{Error, Reencode as _, RoundtripReencoder};
+use wasm_encoder::{BlockType, Encode as _, Function, InstructionSink, ValType};
 use wasmparser::{
     FuncToValidate, FuncValidator, FuncValidatorAllocations, FunctionBody, Operator,
     ValidatorResources,
@@ -91,17 +90,17 @@ pub(super) fn lower(
         code: Vec::new(),
     };
     for operator in body.get_operators_reader()?.into_iter_with_offsets() {
-        let (operator, offset) = operator?;
-        let mut immediate = Immediate(None);
-        let instruction = immediate.instruction(operator.clone())?;
+        let (mut operator, offset) = operator?;
         let mut narrowings = operands(&operator, context).to_vec();
-        if immediate.0.is_some() {
+        let mut is_out_of_bounds = false;
+        if let Some(memarg) = memarg(&mut operator) {
+            // No 32-bit memory reaches a larger offset.
+            is_out_of_bounds = memarg.offset > u32::MAX.into();
+            memarg.offset = memarg.offset.min(u32::MAX.into());
             let (count, _) = operator.operator_arity(&validator.visitor(offset)).unwrap_or((1, 0));
             narrowings = vec![Keep; count as usize];
             narrowings[0] = Address;
         }
-        // No 32-bit memory reaches such an offset.
-        let is_out_of_bounds = immediate.0.is_some_and(|offset| offset > u32::MAX.into());
         if is_out_of_bounds {
             output.sink().i32_const(-1).i32_load(unaligned(u32::MAX.into()));
         }
@@ -113,7 +112,7 @@ pub(super) fn lower(
         // The linker leaves `__tls_base` immutable, and `serial` corrects that later.
         let sets_address = narrowings == [Wrap];
         validator.op(offset, if sets_address { &Operator::Drop } else { &operator })?;
-        instruction.encode(&mut output.code);
+        RoundtripReencoder.instruction(operator.clone())?.encode(&mut output.code);
         widen_result(&operator, context, &mut output.sink());
     }
     let mut locals = Vec::new();
@@ -138,19 +137,6 @@ fn operand_types(
     // Only the reference to a specific function has a type that cannot be converted.
     let convert = |ty: wasmparser::ValType| ty.try_into().unwrap_or(ValType::FUNCREF);
     (0..count).rev().map(|depth| validator.get_operand_type(depth)?.map(convert)).collect()
-}
-
-/// Converts an instruction, and records the offset of its memory immediate.
-struct Immediate(Option<u64>);
-
-impl Reencode for Immediate {
-    type Error = Infallible;
-
-    fn mem_arg(&mut self, immediate: wasmparser::MemArg) -> Result<MemArg, Error> {
-        self.0 = Some(immediate.offset);
-        let offset = immediate.offset.min(u32::MAX.into());
-        Ok(MemArg { offset, ..utils::mem_arg(self, immediate)? })
-    }
 }
 
 struct Output {

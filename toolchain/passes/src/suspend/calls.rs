@@ -1,12 +1,16 @@
 //! Finds the functions and calls that may suspend.
 
-use std::collections::BTreeMap;
+mod sparse;
+
+use std::collections::{BTreeMap, BTreeSet};
 
 use manyhands_wasm::info::{ModuleInfo, to_u32};
 use manyhands_wasm::weight::work_of;
 use wasmparser::{BinaryReaderError, Operator};
 
-/// The maximum work of a function that gets no poll (fuel check).
+use super::scans::Scan;
+
+/// The maximum work of a function that gets no poll (fuel check) at its entry.
 const BOUNDED_WORK_MAX: u64 = 20_000;
 
 /// The assumed work of a host call.
@@ -28,22 +32,27 @@ struct GraphNode {
     callers: Vec<usize>,
     /// The number of outgoing calls whose callee is not yet known to be bounded.
     unresolved_calls: usize,
-    has_loop: bool,
+    has_polled_loop: bool,
+    /// The loops that need no poll, by the index of their instruction.
+    scans: BTreeMap<usize, Scan>,
+    polls_at_entry: bool,
+    /// The work that callers are charged, unless the function polls at its entry.
     work: u64,
     suspends: bool,
 }
 
 impl CallGraph {
-    /// The graph for checkpoints: a function may suspend unless its work has a small static bound.
-    pub(crate) fn unbounded(info: &ModuleInfo<'_>) -> Result<Self, BinaryReaderError> {
+    /// The graph for checkpoints with dense polls: in every loop, and at the entry of every
+    /// function whose work has no small static bound.
+    pub(crate) fn dense(info: &ModuleInfo<'_>) -> Result<Self, BinaryReaderError> {
         let mut graph = Self::read(info)?;
         let nodes = &mut graph.nodes;
         nodes.iter_mut().for_each(|node| node.suspends = true);
         let mut worklist: Vec<usize> =
             (0..nodes.len()).filter(|i| nodes[*i].unresolved_calls == 0).collect();
         while let Some(index) = worklist.pop() {
-            let GraphNode { has_loop, work, .. } = nodes[index];
-            if has_loop || work > BOUNDED_WORK_MAX {
+            let GraphNode { has_polled_loop, work, .. } = nodes[index];
+            if has_polled_loop || work > BOUNDED_WORK_MAX {
                 continue;
             }
             nodes[index].suspends = false;
@@ -54,6 +63,7 @@ impl CallGraph {
                 worklist.extend((node.unresolved_calls == 0).then_some(caller));
             }
         }
+        nodes.iter_mut().for_each(|node| node.polls_at_entry = node.suspends);
         Ok(graph)
     }
 
@@ -65,15 +75,19 @@ impl CallGraph {
         boundary: u32,
     ) -> Result<Self, BinaryReaderError> {
         let mut graph = Self::read(info)?;
-        let mut pending = vec![target as usize];
+        graph.mark_callers(vec![target as usize], &[boundary].into());
+        Ok(graph)
+    }
+
+    /// Lets the `pending` nodes and their callers suspend, up to the functions in `boundaries`.
+    fn mark_callers(&mut self, mut pending: Vec<usize>, boundaries: &BTreeSet<u32>) {
         while let Some(index) = pending.pop() {
-            let node = &mut graph.nodes[index];
-            if !node.suspends && index != boundary as usize {
+            let node = &mut self.nodes[index];
+            if !node.suspends && !boundaries.contains(&to_u32(index)) {
                 node.suspends = true;
                 pending.extend(&node.callers);
             }
         }
-        Ok(graph)
     }
 
     fn read(info: &ModuleInfo<'_>) -> Result<Self, BinaryReaderError> {
@@ -92,7 +106,7 @@ impl CallGraph {
             for operator in body.get_operators_reader()? {
                 let (operator, node) = (operator?, &mut graph.nodes[function as usize]);
                 node.work += work_of(&operator);
-                node.has_loop |= matches!(operator, Operator::Loop { .. });
+                node.has_polled_loop |= matches!(operator, Operator::Loop { .. });
                 if let Some(callee) = graph.callee(&operator) {
                     graph.connect(function as usize, callee);
                 }
@@ -114,6 +128,10 @@ impl CallGraph {
         (self.functions + self.canonical[ty as usize]) as usize
     }
 
+    fn is_type(&self, node: usize) -> bool {
+        node >= self.functions as usize
+    }
+
     fn callee(&self, operator: &Operator<'_>) -> Option<usize> {
         match *operator {
             Operator::Call { function_index } => Some(function_index as usize),
@@ -124,11 +142,19 @@ impl CallGraph {
 
     /// Whether any function calls `function` directly.
     pub(crate) fn is_called(&self, function: u32) -> bool {
-        self.nodes[function as usize].callers.iter().any(|node| *node < self.functions as usize)
+        self.nodes[function as usize].callers.iter().any(|node| !self.is_type(*node))
     }
 
     pub(super) fn function_suspends(&self, function: u32) -> bool {
         self.nodes[function as usize].suspends
+    }
+
+    pub(super) fn polls_at_entry(&self, function: u32) -> bool {
+        self.nodes[function as usize].polls_at_entry
+    }
+
+    pub(super) fn scans(&self, function: u32) -> &BTreeMap<usize, Scan> {
+        &self.nodes[function as usize].scans
     }
 
     /// Whether `operator` is a call that may suspend.
@@ -136,9 +162,9 @@ impl CallGraph {
         self.callee(operator).is_some_and(|callee| self.nodes[callee].suspends)
     }
 
-    /// The work of `operator`, including the work of a callee that has no polls.
+    /// The work of `operator`, including the work of a callee without a poll at its entry.
     pub(super) fn work(&self, operator: &Operator<'_>) -> u64 {
         let callee = self.callee(operator).map(|callee| &self.nodes[callee]);
-        work_of(operator) + callee.filter(|node| !node.suspends).map_or(0, |node| node.work)
+        work_of(operator) + callee.filter(|node| !node.polls_at_entry).map_or(0, |node| node.work)
     }
 }

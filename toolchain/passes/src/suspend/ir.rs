@@ -7,7 +7,8 @@
 use std::collections::BTreeSet;
 use std::ops::Range;
 
-use wasm_encoder::{BlockType, Catch, ValType};
+use manyhands_wasm::info::to_u32;
+use wasm_encoder::{BlockType, Catch, InstructionSink, ValType};
 
 /// An index into [`Body::labels`].
 pub(super) type Label = u32;
@@ -111,6 +112,8 @@ pub(super) struct Body {
     pub(super) locals: Vec<ValType>,
     pub(super) params: usize,
     pub(super) results: Vec<ValType>,
+    /// An added `i32` local, which is never live at a site.
+    pub(super) scratch: u32,
     /// An added `i64` local, in which tight loops keep the fuel.
     pub(super) fuel_local: u32,
     pub(super) nodes: Vec<Node>,
@@ -119,6 +122,27 @@ pub(super) struct Body {
     /// Parents come before their children. Empty if the function never suspends.
     pub(super) regions: Vec<Region>,
     pub(super) sites: Vec<Site>,
+}
+
+impl Body {
+    pub(super) fn label(&mut self, construct: Construct, ty: BlockType) -> Label {
+        self.labels.push((construct, ty));
+        to_u32(self.labels.len() - 1)
+    }
+
+    /// Opens a construct that contains no site.
+    pub(super) fn open(&mut self, construct: Construct, ty: BlockType) -> Label {
+        let label = self.label(construct, ty);
+        self.nodes.push(Node::Begin(label));
+        label
+    }
+
+    /// Appends instructions that use no label and no local of the program.
+    pub(super) fn insert(&mut self, write: impl FnOnce(&mut InstructionSink<'_>)) {
+        let start = self.code.len();
+        write(&mut InstructionSink::new(&mut self.code));
+        self.nodes.push(Node::Code(start..self.code.len(), Flow::Continues));
+    }
 }
 
 /// The label that a handler branches to.

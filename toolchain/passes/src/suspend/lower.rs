@@ -22,7 +22,9 @@ use super::ir::{
     handler_label,
 };
 use super::runtime::Runtime;
+use super::scans::Scan;
 use super::types::Types;
+use super::unpolled::{OpenScan, uninterrupted_call};
 
 /// The inputs that all functions of a module share.
 pub(super) struct Context<'a> {
@@ -58,7 +60,7 @@ struct Lowering<'a> {
     frames: Vec<Frame>,
     slots: BTreeMap<(usize, ValType), u32>,
     region: usize,
-    scratch: u32,
+    scan: Option<OpenScan<'a>>,
 }
 
 pub(super) fn function(
@@ -76,36 +78,35 @@ pub(super) fn function(
         frames: vec![Frame { label: FUNCTION_LABEL, split: None }],
         slots: BTreeMap::new(),
         region: FUNCTION_REGION,
-        scratch: 0,
+        scan: None,
     };
-    Ok(lowering.run(body, ty, context.calls.function_suspends(index))?)
+    Ok(lowering.run(body, ty, index)?)
 }
 
 fn convert_types(types: &[wasmparser::ValType]) -> Result<Vec<ValType>, Error> {
     types.iter().map(|ty| RoundtripReencoder.val_type(*ty)).collect()
 }
 
-impl Lowering<'_> {
-    fn run(
-        mut self,
-        body: &FunctionBody<'_>,
-        ty: &FuncType,
-        suspends: bool,
-    ) -> Result<Body, Error> {
+impl<'a> Lowering<'a> {
+    fn run(mut self, body: &FunctionBody<'_>, ty: &FuncType, function: u32) -> Result<Body, Error> {
         self.declare(body, ty)?;
-        if suspends {
-            self.begin_function();
+        let (calls, scans) = (self.context.calls, self.context.calls.scans(function));
+        if calls.function_suspends(function) {
+            self.begin_function(calls.polls_at_entry(function));
         }
         let operators = body.get_operators_reader()?.into_iter_with_offsets();
         let operators = operators.collect::<Result<Vec<_>, _>>()?;
-        let has_site = self.constructs_with_sites(&operators);
+        let has_site = self.constructs_with_sites(&operators, scans);
         for (index, (operator, offset)) in operators.iter().enumerate() {
             let end = operators.get(index + 1).map_or_else(|| body.range().end, |next| next.1);
             // The validator's frames include those of dead code, which is dropped.
             let is_current = self.validator.control_stack_height() as usize == self.frames.len();
             let is_live = self.validator.get_control_frame(0).is_some_and(|f| !f.unreachable);
             if is_current && (is_live || matches!(operator, Operator::End | Operator::Else)) {
-                self.operator(operator, *offset..end, has_site[index])?;
+                match scans.get(&index).zip(self.context.runtime.globals().polls) {
+                    Some((scan, polls)) => self.begin_scan(scan, polls.fuel),
+                    None => self.operator(operator, *offset..end, has_site[index])?,
+                }
             }
             self.validator.op(*offset, operator)?;
         }
@@ -121,10 +122,10 @@ impl Lowering<'_> {
             self.validator.define_locals(body.range().start, count, ty)?;
             self.body.locals.extend(vec![RoundtripReencoder.val_type(ty)?; count as usize]);
         }
-        self.scratch = to_u32(self.body.locals.len());
-        self.body.fuel_local = self.scratch + 1;
+        self.body.scratch = to_u32(self.body.locals.len());
+        self.body.fuel_local = self.body.scratch + 1;
         self.body.locals.extend([ValType::I32, ValType::I64]);
-        self.label(Construct::Block, BlockType::Empty);
+        self.body.label(Construct::Block, BlockType::Empty);
         Ok(())
     }
 
@@ -132,27 +133,37 @@ impl Lowering<'_> {
         self.context.runtime.globals().polls.is_some()
     }
 
-    fn begin_function(&mut self) {
-        let work = self.has_polls().then_some(0);
+    fn can_suspend(&self) -> bool {
+        !self.body.regions.is_empty()
+    }
+
+    fn begin_function(&mut self, has_poll: bool) {
+        let work = has_poll.then_some(0);
         self.body.regions.push(Region { work, shares_fuel: true, ..Region::default() });
         self.body.nodes.push(Node::Enter(FUNCTION_REGION));
         self.body.regions[FUNCTION_REGION].site = work.map(|_| self.site(None));
     }
 
     /// For each operator, whether it opens a construct that contains a site.
-    fn constructs_with_sites(&self, operators: &[(Operator<'_>, usize)]) -> Vec<bool> {
+    fn constructs_with_sites(
+        &self,
+        operators: &[(Operator<'_>, usize)],
+        scans: &BTreeMap<usize, Scan>,
+    ) -> Vec<bool> {
         use Operator::{Block, End, If, Loop, TryTable};
         let (mut has_site, mut stack) = (vec![false; operators.len()], Vec::new());
         for (index, (operator, _)) in operators.iter().enumerate() {
             let is_site = match operator {
                 Block { .. } | Loop { .. } | If { .. } | TryTable { .. } => {
                     stack.push(index);
-                    matches!(operator, Loop { .. }) && self.has_polls()
+                    matches!(operator, Loop { .. })
+                        && self.has_polls()
+                        && !scans.contains_key(&index)
                 }
                 End => stack.pop().is_some_and(|start| has_site[start]),
                 other => self.context.calls.suspends(other),
             };
-            if let Some(innermost) = stack.last().filter(|_| is_site) {
+            if let Some(innermost) = stack.last().filter(|_| is_site && self.can_suspend()) {
                 has_site[*innermost] = true;
             }
         }
@@ -195,6 +206,10 @@ impl Lowering<'_> {
             Operator::LocalSet { local_index } => Node::Set(*local_index),
             Operator::LocalTee { local_index } => Node::Tee(*local_index),
             call if self.context.calls.suspends(call) => return self.call(call, range),
+            Operator::Return => {
+                self.scan.iter().for_each(|scan| scan.charge(&mut self.body));
+                self.plain(op, range)
+            }
             other => self.plain(other, range),
         };
         self.push(node);
@@ -217,7 +232,7 @@ impl Lowering<'_> {
         use Operator as O;
         let start = self.body.code.len();
         let mut code = InstructionSink::new(&mut self.body.code);
-        let is_replaced = self.context.runtime.replace(operator, self.scratch, &mut code);
+        let is_replaced = self.context.runtime.replace(operator, self.body.scratch, &mut code);
         if !is_replaced {
             self.body.code.extend(&self.context.wasm[range]);
         }
@@ -246,12 +261,8 @@ impl Lowering<'_> {
     }
 
     fn target(&self, depth: u32) -> Label {
-        self.frames[self.frames.len() - 1 - depth as usize].label
-    }
-
-    fn label(&mut self, construct: Construct, ty: BlockType) -> Label {
-        self.body.labels.push((construct, ty));
-        to_u32(self.body.labels.len() - 1)
+        let label = self.frames[self.frames.len() - 1 - depth as usize].label;
+        self.scan.as_ref().map_or(label, |scan| scan.redirect(label))
     }
 
     fn end_hoisted(&mut self, label: Label) {
@@ -262,7 +273,7 @@ impl Lowering<'_> {
     /// Adds a site here. The operand stack must be empty.
     fn site(&mut self, region: Option<usize>) -> usize {
         let (resume, site) =
-            (self.label(Construct::Block, BlockType::Empty), self.body.sites.len());
+            (self.body.label(Construct::Block, BlockType::Empty), self.body.sites.len());
         self.end_hoisted(resume);
         self.body.sites.push(Site { resume, region });
         self.body.regions[self.region].sites.push(site);
@@ -318,8 +329,7 @@ impl Lowering<'_> {
         };
         let ty = RoundtripReencoder.block_type(ty)?;
         if !has_site {
-            let label = self.label(construct, ty);
-            self.push(Node::Begin(label));
+            let label = self.body.open(construct, ty);
             self.frames.push(Frame { label, split: None });
             return Ok(());
         }
@@ -336,7 +346,7 @@ impl Lowering<'_> {
             label
         } else {
             let ty = self.types.block(&results);
-            self.label(Construct::Block, ty)
+            self.body.label(Construct::Block, ty)
         };
         let else_arm = condition.map(|local| (self.branch_unless(local), slots.clone()));
         self.reload(&slots);
@@ -349,7 +359,7 @@ impl Lowering<'_> {
         let (parent, index) = (self.region, self.body.regions.len());
         let work = (matches!(construct, Construct::Loop) && self.has_polls()).then_some(0);
         let site = Some(self.site(Some(index)));
-        let label = self.label(construct, ty);
+        let label = self.body.label(construct, ty);
         self.reload(slots);
         self.body.nodes.extend([Node::BeforeRegion(index), Node::Begin(label)]);
         self.body.regions.push(Region { parent, site, work, ..Region::default() });
@@ -357,12 +367,21 @@ impl Lowering<'_> {
         label
     }
 
+    fn begin_scan(&mut self, scan: &'a Scan, fuel: u32) {
+        let targets = scan.exits.iter().map(|depth| self.target(*depth)).collect();
+        let label = self.scan.insert(OpenScan::begin(&mut self.body, scan, targets, fuel)).label;
+        self.frames.push(Frame { label, split: None });
+        if let Some(region) = self.body.regions.get_mut(self.region) {
+            region.shares_fuel = true;
+        }
+    }
+
     /// Branches to a new label if the local `condition` is zero.
     fn branch_unless(&mut self, condition: u32) -> Label {
-        let (label, start) = (self.label(Construct::Block, BlockType::Empty), self.body.code.len());
-        InstructionSink::new(&mut self.body.code).i32_eqz();
-        let negation = Node::Code(start..self.body.code.len(), Flow::Continues);
-        self.body.nodes.extend([Node::Get(condition), negation, Node::BrIf(label)]);
+        let label = self.body.label(Construct::Block, BlockType::Empty);
+        self.push(Node::Get(condition));
+        self.body.insert(|code| _ = code.i32_eqz());
+        self.push(Node::BrIf(label));
         label
     }
 
@@ -386,6 +405,9 @@ impl Lowering<'_> {
             self.begin_else();
         }
         let Some(Frame { label, split }) = self.frames.pop() else { return };
+        if let Some(scan) = self.scan.take_if(|scan| scan.label == label) {
+            return scan.end(&mut self.body);
+        }
         let Some(Split { below, height, results, is_region, .. }) = split else {
             return self.body.nodes.extend((label != FUNCTION_LABEL).then_some(Node::End(label)));
         };
@@ -411,6 +433,15 @@ impl Lowering<'_> {
         let ty = &info.types[ty as usize];
         let (arity, results) =
             (ty.params().len() + usize::from(is_indirect), convert_types(ty.results())?);
+        if !self.can_suspend() {
+            let (bottom, types) = self.operands()?;
+            let below = types.len() - arity;
+            let operands = self.spill(bottom + below, &types[below..]).into_iter().map(Node::Get);
+            let call = operands.chain([self.plain(operator, range)]);
+            let globals = self.context.runtime.globals();
+            uninterrupted_call(&mut self.body, call, self.types.block(&results), globals);
+            return Ok(());
+        }
         // The last operands need no slots if they are locals or constants.
         let is_movable = |n: &&Node| matches!(n, Node::Get(_) | Node::Code(_, Flow::Constant));
         let movable = self.body.nodes.iter().rev().take(arity).take_while(is_movable).count();

@@ -1,6 +1,7 @@
 //! Builds the dataflow graph for instructions other than control flow, calls and locals.
 
-use wasmparser::{BlockType, ModuleArity, Operator, SubType};
+use manyhands_wasm::operator::NoModule;
+use wasmparser::Operator;
 
 use super::state::Walk;
 use crate::nan::graph::{BitOp, CLEAN, Need, Node, SignMap, Source};
@@ -113,38 +114,5 @@ impl Walk<'_> {
     fn pop_two(&mut self) -> (Node, Node) {
         let second = self.pop();
         (self.pop(), second)
-    }
-}
-
-/// An empty module context, sufficient for instructions whose arity is the same in every module.
-struct NoModule;
-
-impl ModuleArity for NoModule {
-    fn sub_type_at(&self, _: u32) -> Option<&SubType> {
-        None
-    }
-
-    fn tag_type_arity(&self, _: u32) -> Option<(u32, u32)> {
-        None
-    }
-
-    fn type_index_of_function(&self, _: u32) -> Option<u32> {
-        None
-    }
-
-    fn func_type_of_cont_type(&self, _: &wasmparser::ContType) -> Option<&wasmparser::FuncType> {
-        None
-    }
-
-    fn sub_type_of_ref_type(&self, _: &wasmparser::RefType) -> Option<&SubType> {
-        None
-    }
-
-    fn control_stack_height(&self) -> u32 {
-        0
-    }
-
-    fn label_block(&self, _: u32) -> Option<(BlockType, wasmparser::FrameKind)> {
-        None
     }
 }
