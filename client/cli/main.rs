@@ -3,6 +3,7 @@
 mod cli;
 mod command;
 mod context;
+mod cost;
 mod demo;
 mod failure;
 mod logging;

@@ -8,6 +8,7 @@ mod findings;
 mod format;
 mod heap;
 mod hints;
+mod hot_spots;
 mod native;
 mod report;
 mod sample;
@@ -37,6 +38,7 @@ use manyhands_worker::sandbox::{Outcome, RunReport, Unit};
 use self::checkpoint::CheckpointRow;
 use self::compare::{Agreement, Rules};
 use self::findings::{Findings, HEAP};
+use self::hot_spots::{Evidence, FLUSH_WARNING, HotSpotsRow};
 use self::native::NativeProgram;
 use self::report::CheckRow;
 use self::sample::{NativeRow, SampleRow};
@@ -44,6 +46,7 @@ use self::save::save_outputs;
 use self::workflow::{LocalWorkflow, blocking};
 use super::submit;
 use crate::context::Context;
+use crate::cost::{Cost, timings};
 use crate::parse::parse_value;
 
 /// Maximum value of `--samples`.
@@ -98,6 +101,9 @@ pub(crate) struct Check {
     /// Do not compare this output (a file name or `stdout`); can be repeated
     #[arg(long, value_name = "NAME", requires = "native")]
     skip: Vec<String>,
+    /// Profile the unit, list its hottest functions, and name known causes of slow code
+    #[arg(long)]
+    hot_spots: bool,
     /// Save the program's outputs and log in this folder
     #[arg(long, value_name = "FOLDER")]
     keep: Option<PathBuf>,
@@ -139,8 +145,9 @@ impl Check {
                 terminal.line("")?;
             }
             let future = self.check(target, &mut local, native.as_ref(), terminal);
-            let row =
+            let mut row =
                 if native.is_some() { run_until_signal(future).await? } else { future.await? };
+            self.add_speed(&mut row, &jobs[stage], &mut local).await?;
             if !self.json {
                 show::show(terminal, &row)?;
             }
@@ -166,6 +173,30 @@ impl Check {
             _ => {}
         }
         verdict
+    }
+
+    /// Adds the job's cost, and the hot spots if they were asked for.
+    async fn add_speed(
+        &self,
+        row: &mut CheckRow,
+        job: &Arc<JobFile>,
+        local: &mut LocalWorkflow,
+    ) -> Result<(), Failure> {
+        if let Some(time) = row.unit_time() {
+            timings::put(&job.manifest, time);
+            row.cost = Some(Cost::new(&job.manifest.draft().policy, row.units, Some(time)));
+        }
+        if self.hot_spots {
+            let unit = local.load(job, row.unit).await?;
+            let evidence = Evidence {
+                asks_to_flush: row.findings.mentions(FLUSH_WARNING),
+                slowdown: row.native.as_ref().and_then(|native| native.slowdown),
+            };
+            let measure =
+                move |job: &JobFile| HotSpotsRow::measure(&job.module.bytes, unit, evidence);
+            row.hot_spots = Some(blocking(job, measure).await?.map_err(Failure::failed)?);
+        }
+        Ok(())
     }
 
     /// Returns the indices of the stages to check.

@@ -219,6 +219,7 @@ fn print_submitted(context: &Context, submitted: &Submitted) -> Result<(), Failu
     if let Some(plan) = &submitted.plan {
         context.terminal.line(plan)?;
     }
+    submitted.print_cost(context.terminal, "");
     let (blobs, bytes) =
         (counted(submitted.uploaded_blobs, "blob"), Size(submitted.uploaded_bytes));
     context.terminal.note(&format!("uploaded {blobs}, {bytes}"));

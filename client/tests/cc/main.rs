@@ -11,6 +11,7 @@ mod output;
 mod overrides;
 mod running;
 mod sources;
+mod speed;
 mod tutorial;
 mod x86;
 
@@ -55,6 +56,10 @@ fn main() -> ExitCode {
         running::files_may_be_named_like_folders,
         running::cpu_limit_is_checked,
         running::time_budget_ends_after_the_same_work,
+        speed::hot_spots_name_long_double_and_its_user,
+        speed::hot_spots_find_code_without_loops,
+        speed::hot_spots_show_lost_vector_code,
+        speed::workers_recognise_wide_products,
         x86::intrinsics_equal_the_hardware,
         x86::intrinsics_compile_in_every_dialect,
         x86::all_feature_tests_agree,

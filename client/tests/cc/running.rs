@@ -113,6 +113,8 @@ pub(crate) fn cpu_limit_is_checked() -> Result<(), String> {
     folder.write("a.c", "int main(void) { for (volatile int i = 0; i < 100000000; i++); }");
     folder.write("job.toml", "name = 'j'\nmodule = 'a.out'\nlimits.cpu = '1 ms'");
     folder.expect("$M cc a.c; $M check job.toml", 0, "would fail, as `limits.cpu` is only 1 ms");
+    folder.write("a.c", "int main(void) { for (volatile int i = 0;; i++); }");
+    folder.expect("$M cc a.c; $M check job.toml", 1, "limits.cpu");
     Ok(())
 }
 

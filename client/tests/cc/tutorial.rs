@@ -32,6 +32,9 @@ pub(crate) fn tutorial_ends_with_verified_results() -> Result<(), String> {
     let output = lines.collect::<Vec<_>>().join("\n");
     assert!(shell.wait().unwrap().success(), "{output}");
     assert_eq!(output.matches(" takes ").count(), 10, "{output}");
+    // `submit` shows the cost that `check` has measured.
+    let cost = output.lines().find(|line| line.starts_with("cost: about "));
+    assert!(cost.is_some_and(|it| it.ends_with("(from 3 checked units)")), "{output}");
     // The longest sequence that starts below a million (OEIS A006877 and A006878).
     assert!(output.contains("837799 takes 524 steps"), "{output}");
     Ok(())

@@ -86,6 +86,10 @@ impl Findings {
         self.findings.iter().any(|finding| finding.kind == kind)
     }
 
+    pub(super) fn mentions(&self, text: &str) -> bool {
+        self.findings.iter().any(|finding| finding.text.contains(text))
+    }
+
     /// Points to a finding that could explain a difference from the native program.
     pub(super) fn cause_hint(&self) -> Option<&'static str> {
         let hints = [

@@ -14,8 +14,11 @@ use serde::Serialize;
 use super::checkpoint::CheckpointRow;
 use super::findings::Findings;
 use super::hints;
-use super::sample::NativeRow;
+use super::hot_spots::HotSpotsRow;
+use super::sample::{NativeRow, SampleRow};
 use super::scratch::output_name;
+use crate::cost::Cost;
+use crate::cost::timings::UnitTime;
 
 /// Limits on the standard output that is shown. `--keep` saves all of it.
 const PRINTED_LINES_MAX: usize = 10;
@@ -66,10 +69,28 @@ pub(super) struct CheckRow {
     #[serde(flatten)]
     pub(super) findings: Findings,
     pub(super) native: Option<NativeRow>,
+    pub(super) hot_spots: Option<HotSpotsRow>,
+    /// `None` if the unit failed.
+    pub(super) cost: Option<Cost>,
     #[serde(skip)]
     trap_hint: Option<&'static str>,
     #[serde(skip)]
     collision_hint: Option<String>,
+}
+
+impl CheckRow {
+    /// The time of the units that ran. `None` if one of them failed.
+    pub(super) fn unit_time(&self) -> Option<UnitTime> {
+        let Some(NativeRow { samples, .. }) = &self.native else {
+            let time = UnitTime { units: 1, sandbox_ms: self.cpu_ms, native_ms: None };
+            return self.message.is_none().then_some(time);
+        };
+        samples.iter().all(SampleRow::both_succeeded).then(|| UnitTime {
+            units: samples.len(),
+            sandbox_ms: samples.iter().map(|it| it.sandbox.cpu_ms).sum(),
+            native_ms: Some(samples.iter().map(|it| it.native.cpu_ms).sum()),
+        })
+    }
 }
 
 /// A call that computes with `long double`.
@@ -164,12 +185,7 @@ pub(super) fn row(
         }
     };
     let printed = stdout_excerpt(outputs);
-    let outputs = outputs.iter().map(|output| OutputRow {
-        name: output_name(&output.name).to_owned(),
-        size_bytes: output.size_bytes,
-        blake3: hex(&output.digest),
-    });
-    let outputs: Vec<OutputRow> = outputs.collect();
+    let outputs: Vec<OutputRow> = outputs.iter().map(output_row).collect();
     let is_written = |pattern: &String| {
         outputs.iter().any(|output| job_file.manifest.pattern_matches(pattern, &output.name))
     };
@@ -213,9 +229,19 @@ pub(super) fn row(
         log: log.clone(),
         findings,
         native: None,
+        hot_spots: None,
+        cost: None,
         trap_hint: hints::trap_hint(run),
         collision_hint: hints::collision_hint(&draft.outputs)
             .filter(|_| !job_file.module.allows_folder_names()),
+    }
+}
+
+fn output_row(output: &Output) -> OutputRow {
+    OutputRow {
+        name: output_name(&output.name).to_owned(),
+        size_bytes: output.size_bytes,
+        blake3: hex(&output.digest),
     }
 }
 

@@ -17,6 +17,13 @@ pub(super) fn show(terminal: Terminal, row: &CheckRow) -> Result<(), Failure> {
     if let Some(native) = &row.native {
         show_native::show(terminal, native)?;
     }
+    if let Some(hot_spots) = &row.hot_spots {
+        hot_spots.show(terminal)?;
+    }
+    if let Some(cost) = &row.cost {
+        cost.summary().map_or(Ok(()), |text| field(terminal, "job total", &text))?;
+        cost.saving().map_or(Ok(()), |text| field(terminal, "", &text))?;
+    }
     row.findings.show(terminal, row.unit)?;
     if verdict(row).is_err() {
         return Ok(());
@@ -83,10 +90,6 @@ fn show_run(terminal: Terminal, row: &CheckRow) -> Result<(), Failure> {
     }
     for (number, call) in row.stack.iter().enumerate() {
         field(if number == 0 { "stack" } else { "" }, call)?;
-    }
-    if row.units > 1 {
-        let cpu = Span(row.cpu_ms.saturating_mul(row.units.into()));
-        field("job total", &format!("about {cpu} of CPU time for one replica of every unit"))?;
     }
     Ok(())
 }

@@ -4,12 +4,13 @@ use manyhands::job_file::JobFile;
 use manyhands::session::Session;
 use manyhands::submission;
 use manyhands_console::failure::Failure;
-use manyhands_console::terminal::plain;
+use manyhands_console::terminal::{Terminal, plain};
 use manyhands_core::job::policy::Policy;
 use manyhands_core::trust::{Confidence, Plan};
 use manyhands_proto::identity::Identity;
 use serde::Serialize;
 
+use crate::cost::{Cost, timings};
 use crate::failure;
 
 /// A submitted job.
@@ -27,6 +28,7 @@ pub(crate) struct Submitted {
     pub(crate) confidence: Option<String>,
     /// A description of the audits that the confidence requires.
     pub(crate) plan: Option<String>,
+    cost: Cost,
     /// Hexadecimal BLAKE3 of the manifest.
     pub(crate) manifest: String,
     pub(crate) uploaded_blobs: usize,
@@ -38,6 +40,14 @@ pub(crate) struct Submitted {
 }
 
 impl Submitted {
+    /// Prints the expected cost, with `indent` before each line.
+    pub(super) fn print_cost(&self, terminal: Terminal, indent: &str) {
+        let summary = self.cost.summary();
+        let summary = summary.as_deref().unwrap_or("unknown; `manyhands check` measures it");
+        terminal.note(&format!("{indent}cost: {summary}"));
+        self.cost.saving().inspect(|saving| terminal.note(&format!("{indent}hint: {saving}")));
+    }
+
     /// Describes the job's quorum or confidence.
     pub(crate) fn verification(&self) -> String {
         match (&self.confidence, self.quorum) {
@@ -59,6 +69,7 @@ pub(crate) async fn submit(
     let (draft, digest) = (job_file.manifest.draft(), job_file.digest);
     let (name, units) = (draft.name.clone(), job_file.manifest.units_total());
     let (confidence, quorum) = (draft.policy.confidence, draft.policy.quorum);
+    let cost = Cost::new(&draft.policy, units, timings::get(&job_file.manifest));
     let (reply, uploaded) = submission::submit_reusing(session, identity, job_file, source)
         .await
         .map_err(failure::submit)?;
@@ -70,6 +81,7 @@ pub(crate) async fn submit(
         quorum: confidence.is_none().then_some(quorum),
         confidence: confidence.map(|it| it.to_string()),
         plan: confidence.map(|it| plan(&it, units)),
+        cost,
         manifest: digest.to_string(),
         uploaded_blobs: uploaded.blobs,
         uploaded_bytes: uploaded.size_bytes,

@@ -117,6 +117,9 @@ pub(super) fn print(context: &Context, workflow: &SubmittedWorkflow) -> Result<(
             let (id, units, verification) = (job.job, units(job.units), job.verification());
             terminal.line(&format!("  {label}job {id}, {units}, {verification}{history}"))?;
         }
+        if !job.existed {
+            job.print_cost(terminal, if stages.len() > 1 { "    " } else { "" });
+        }
         if !kept.is_empty() {
             terminal.note(&format!(
                 "job {} will not discard the output {}: an earlier submission did not list it in \
