@@ -144,10 +144,12 @@ impl Check {
             if !self.json && !rows.is_empty() {
                 terminal.line("")?;
             }
-            let future = self.check(target, &mut local, native.as_ref(), terminal);
-            let mut row =
+            let future = async {
+                let mut row = self.check(target, &mut local, native.as_ref(), terminal).await?;
+                self.add_speed(&mut row, &jobs[stage], &mut local).await.map(|()| row)
+            };
+            let row =
                 if native.is_some() { run_until_signal(future).await? } else { future.await? };
-            self.add_speed(&mut row, &jobs[stage], &mut local).await?;
             if !self.json {
                 show::show(terminal, &row)?;
             }
