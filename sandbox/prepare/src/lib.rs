@@ -16,6 +16,7 @@
 
 mod compat;
 pub mod embedding;
+mod local_types;
 mod meter;
 mod nan;
 mod sections;

@@ -5,30 +5,23 @@
 //! therefore has no digest, and never leaves the host. Browsers and wasmtime's interpreter run the
 //! prepared module itself, and `sandbox/twin` compares the two forms.
 
-mod barriers;
+mod barrier;
+mod editor;
+mod induction;
+mod peephole;
+mod scheduling;
+mod stack_arguments;
 
-use manyhands_wasm::features::FUNCTION_BYTES_MAX;
 use manyhands_wasm::info::ModuleInfo;
 use manyhands_wasm::refusal::Refusal;
-use manyhands_wasm::{splice, wide};
-use wasm_encoder::reencode::{Reencode as _, RoundtripReencoder};
-use wasm_encoder::{BlockType, CodeSection, Encode as _, InstructionSink};
-use wasmparser::{BinaryReaderError, FunctionBody, MemArg, Operator, ValType};
+use manyhands_wasm::splice;
+use wasm_encoder::CodeSection;
+use wasmparser::Operator;
 
-use self::barriers::Barrier;
-use crate::nan::fixup;
+use self::editor::{Editor, edit};
+use self::peephole::Options;
 
-/// The maximum number of added branches per function, because compile time grows superlinearly
-/// with the number of blocks.
-const BRANCHES_MAX: usize = 1_000;
-
-/// The optional replacements.
-#[derive(Clone, Copy)]
-struct Options {
-    /// On x86-64, selecting between two floats is slower than a predictable branch.
-    branches_on_nan: bool,
-    has_wide_arithmetic: bool,
-}
+const IS_X86: bool = cfg!(target_arch = "x86_64");
 
 /// Returns the fastest form of `prepared` for this machine. The engine must support the
 /// wide-arithmetic proposal.
@@ -36,8 +29,10 @@ struct Options {
 /// # Errors
 /// A [`Refusal`] if `prepared` is malformed.
 pub fn tune(prepared: &[u8]) -> Result<Vec<u8>, Refusal> {
-    let branches_on_nan = cfg!(target_arch = "x86_64");
-    rewrite(prepared, Options { branches_on_nan, has_wide_arithmetic: true })
+    let options = Options { branches_on_nan: IS_X86, has_wide_arithmetic: true };
+    let wasm = edit_functions(prepared, |code, editor| peephole::rewrite(code, editor, options))?;
+    let wasm = edit_functions(&wasm, scheduling::add_barriers)?;
+    Ok(if IS_X86 { stack_arguments::widen(&wasm)?.unwrap_or(wasm) } else { wasm })
 }
 
 /// Returns a module with the same results and work count as `prepared` that runs faster on x86-64.
@@ -45,172 +40,26 @@ pub fn tune(prepared: &[u8]) -> Result<Vec<u8>, Refusal> {
 /// # Errors
 /// A [`Refusal`] if `prepared` is malformed.
 pub fn fixups_to_branches(prepared: &[u8]) -> Result<Vec<u8>, Refusal> {
-    rewrite(prepared, Options { branches_on_nan: true, has_wide_arithmetic: false })
+    let options = Options { branches_on_nan: true, has_wide_arithmetic: false };
+    edit_functions(prepared, |code, editor| peephole::rewrite(code, editor, options))
 }
 
-fn rewrite(wasm: &[u8], options: Options) -> Result<Vec<u8>, Refusal> {
-    let mut code = CodeSection::new();
-    for body in &ModuleInfo::read(wasm)?.code {
-        let rewriter = Rewriter { options, labels: Vec::new(), branches: 0, out: Vec::new() };
-        let bytes = rewriter.function(&wasm[..body.range().end], body)?;
-        code.raw(if bytes.len() > FUNCTION_BYTES_MAX { body.as_bytes() } else { &bytes });
+/// A function that would exceed the engine's limits stays as it is.
+fn edit_functions(
+    wasm: &[u8],
+    pass: impl Fn(&[Operator<'_>], &mut Editor<'_>),
+) -> Result<Vec<u8>, Refusal> {
+    let (info, mut code) = (ModuleInfo::read(wasm)?, CodeSection::new());
+    for function @ (_, body) in info.defined_functions() {
+        code.raw(edit(wasm, &info, function, &pass)?.as_deref().unwrap_or(body.as_bytes()));
     }
     splice::replace(wasm, &[&code])
 }
 
-struct Label {
-    is_in_loop: bool,
-    has_operands: bool,
-}
-
-/// Each replacing method writes the new code, and returns how many instructions it has replaced.
-struct Rewriter {
-    options: Options,
-    /// The enclosing constructs, without the function itself.
-    labels: Vec<Label>,
-    branches: usize,
-    out: Vec<u8>,
-}
-
-impl Rewriter {
-    /// `wasm` ends where the function ends.
-    fn function(
-        mut self,
-        wasm: &[u8],
-        body: &FunctionBody<'_>,
-    ) -> Result<Vec<u8>, BinaryReaderError> {
-        let operators = body.get_operators_reader()?.into_iter_with_offsets();
-        let (operators, mut offsets): (Vec<_>, Vec<_>) = operators.collect::<Result<_, _>>()?;
-        offsets.push(wasm.len());
-        self.out.extend_from_slice(&wasm[body.range().start..offsets[0]]);
-        let (barriers, mut index) = (barriers::find(&operators), 0);
-        while let code @ [first, ..] = &operators[index..] {
-            let replaced = match first {
-                Operator::LocalGet { .. } => self.wide_arithmetic(code),
-                Operator::V128Load32Splat { memarg } => self.load_splat(*memarg, ValType::F32),
-                Operator::V128Load64Splat { memarg } => self.load_splat(*memarg, ValType::F64),
-                _ if !self.is_in_loop() || self.branches >= BRANCHES_MAX => None,
-                Operator::LocalSet { local_index } | Operator::LocalTee { local_index }
-                    if barriers.contains_key(&index) =>
-                {
-                    Some(self.increment(first, *local_index, &barriers[&index]))
-                }
-                Operator::LocalTee { local_index } => {
-                    self.nan_fixup(&wasm[offsets[index + 1]..], *local_index)
-                }
-                Operator::I32Eqz if tests_floats(&operators[..index]) => {
-                    self.negated_branch(&code[1..], wasm, &offsets[index + 1..])
-                }
-                _ => None,
-            };
-            if replaced.is_none() {
-                self.track_labels(first);
-                self.out.extend_from_slice(&wasm[offsets[index]..offsets[index + 1]]);
-            }
-            index += replaced.unwrap_or(1);
-        }
-        Ok(self.out)
-    }
-
-    fn is_in_loop(&self) -> bool {
-        self.labels.last().is_some_and(|label| label.is_in_loop)
-    }
-
-    fn track_labels(&mut self, operator: &Operator<'_>) {
-        let (ty, is_in_loop) = match operator {
-            Operator::Loop { blockty } => (*blockty, true),
-            Operator::Block { blockty } | Operator::If { blockty } => (*blockty, self.is_in_loop()),
-            Operator::TryTable { try_table } => (try_table.ty, self.is_in_loop()),
-            Operator::End => {
-                self.labels.pop();
-                return;
-            }
-            _ => return,
-        };
-        self.labels.push(Label { is_in_loop, has_operands: ty != wasmparser::BlockType::Empty });
-    }
-
-    fn wide_arithmetic(&mut self, code: &[Operator<'_>]) -> Option<usize> {
-        let mut expansions = wide::EXPANSIONS.iter().filter(|_| self.options.has_wide_arithmetic);
-        let (expansion, (length, locals)) =
-            expansions.find_map(|it| Some((it, it.recognise(code)?)))?;
-        for local in locals {
-            InstructionSink::new(&mut self.out).local_get(local);
-        }
-        expansion.instruction.encode(&mut self.out);
-        Some(length)
-    }
-
-    /// Loads the lane as a float, which keeps its bits. Cranelift would move it through an integer
-    /// register.
-    fn load_splat(&mut self, memarg: MemArg, lane: ValType) -> Option<usize> {
-        let memarg = RoundtripReencoder.mem_arg(memarg).ok()?;
-        let mut code = InstructionSink::new(&mut self.out);
-        match lane {
-            ValType::F32 => code.f32_load(memarg).f32x4_splat(),
-            _ => code.f64_load(memarg).f64x2_splat(),
-        };
-        Some(1)
-    }
-
-    fn increment(&mut self, assignment: &Operator<'_>, local: u32, barrier: &Barrier) -> usize {
-        InstructionSink::new(&mut self.out).local_set(local);
-        barrier.write(&mut self.out);
-        if matches!(assignment, Operator::LocalTee { .. }) {
-            InstructionSink::new(&mut self.out).local_get(local);
-        }
-        self.branches += 1;
-        1
-    }
-
-    /// `rest` follows a `local.tee` of `scratch`.
-    fn nan_fixup(&mut self, rest: &[u8], scratch: u32) -> Option<usize> {
-        let is_enabled = self.options.branches_on_nan;
-        let length = is_enabled.then(|| fixup::to_branch(rest, scratch, &mut self.out))??;
-        self.branches += 1;
-        Some(length)
-    }
-
-    /// Replaces `i32.eqz` and a `br_if` at the start of `rest` by a branch in an `else`. Cranelift
-    /// would compute the negated comparison in a register.
-    fn negated_branch(
-        &mut self,
-        rest: &[Operator<'_>],
-        wasm: &[u8],
-        offsets: &[usize],
-    ) -> Option<usize> {
-        use Operator::{BrIf, I64Add, I64Const, LocalGet, LocalSet, Nop};
-        // Line markers and a charge of the work counter may come first. They keep the stack as is.
-        let markers = rest.iter().take_while(|it| matches!(it, Nop)).count();
-        let (skipped, depth) = match rest[markers..] {
-            [BrIf { relative_depth }, ..] => (markers, relative_depth),
-            [
-                LocalGet { .. },
-                I64Const { .. },
-                I64Add,
-                LocalSet { .. },
-                BrIf { relative_depth },
-                ..,
-            ] => (markers + 4, relative_depth),
-            _ => return None,
-        };
-        self.labels.iter().nth_back(depth as usize).filter(|label| !label.has_operands)?;
-        self.out.extend_from_slice(&wasm[offsets[0]..offsets[skipped]]);
-        InstructionSink::new(&mut self.out).if_(BlockType::Empty).else_().br(depth + 1).end();
-        self.branches += 1;
-        Some(skipped + 2)
-    }
-}
-
-/// Whether `code` ends with an ordered comparison of floats.
-fn tests_floats(code: &[Operator<'_>]) -> bool {
-    use Operator::{F32Ge, F32Gt, F32Le, F32Lt, F64Ge, F64Gt, F64Le, F64Lt, Nop};
-    let last = code.iter().rfind(|it| !matches!(it, Nop));
-    matches!(last, Some(F32Lt | F32Le | F32Gt | F32Ge | F64Lt | F64Le | F64Gt | F64Ge))
-}
-
 #[cfg(test)]
 mod tests {
+    use manyhands_wasm::wide;
+
     use super::*;
     use crate::prepare;
 
@@ -257,6 +106,44 @@ mod tests {
             count(&tune(&prepared(&format!("({construct} {body})"))).unwrap(), &barrier)
         };
         assert_eq!(["loop", "block"].map(barriers), [1, 0]);
+    }
+
+    #[test]
+    fn only_long_expressions_get_barriers() {
+        let barriers = |terms| {
+            let sum = "i32.const 0 f64.load f64.add ".repeat(terms);
+            let code = format!("i32.const 0 local.get 4 {sum} f64.store ").repeat(2);
+            let barrier = Operator::If { blockty: wasmparser::BlockType::Empty };
+            count(&tune(&prepared(&code)).unwrap(), &barrier)
+        };
+        assert_eq!([12, 14, 5_000].map(barriers), [0, 12, editor::BRANCHES_MAX]);
+    }
+
+    /// A module that calls `$f`, which has one `i32` argument on the stack.
+    fn widened(locals: &str, declarations: &str) -> Option<Vec<u8>> {
+        let text = format!(
+            "(module (func (call $f (f64.const 0) {} (i64.const 0)))
+                (func $f (param f64 i32 i32 i32 i32 i32 i64) (local {locals})) {declarations})",
+            "(i32.const 0)".repeat(5)
+        );
+        stack_arguments::widen(&wat::parse_str(text).unwrap()).unwrap()
+    }
+
+    #[test]
+    fn referenced_functions_keep_their_type() {
+        let extensions = |text| count(&widened("", text).unwrap(), &Operator::I64ExtendI32U);
+        assert_eq!(extensions(""), 1);
+        for reference in
+            ["(export \"f\" (func $f))", "(elem declare func $f)", "(global funcref (ref.func $f))"]
+        {
+            assert_eq!(extensions(reference), 0, "{reference}");
+        }
+    }
+
+    #[test]
+    fn arguments_are_not_widened_past_the_limit_on_locals() {
+        let fits = |locals| widened(&"i32 ".repeat(locals), "").is_some();
+        assert_eq!([49_992, 49_993].map(fits), [true, false]);
     }
 
     #[test]

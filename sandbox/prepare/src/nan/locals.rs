@@ -6,6 +6,7 @@ use manyhands_wasm::info::to_u32;
 use wasmparser::{FunctionBody, Operator, OperatorsReader, Result, ValType};
 
 use super::fixup;
+use crate::local_types::LocalTypes;
 
 /// The maximum product of tracked locals and control flow merges in one function; real functions
 /// have a few thousand. Above it, no local is tracked and values are canonicalised before
@@ -15,8 +16,7 @@ const MERGES_MAX: u64 = 1 << 20;
 /// The locals of one function.
 #[derive(Debug)]
 pub(super) struct Locals {
-    /// The exclusive end index and the type of each run of locals with the same type.
-    runs: Vec<(u32, ValType)>,
+    types: LocalTypes,
     params: u32,
     /// Maps each tracked local to its slot: its position among the tracked locals.
     tracked: BTreeMap<u32, usize>,
@@ -25,27 +25,20 @@ pub(super) struct Locals {
 impl Locals {
     /// Reads the locals of `body`, a function of `wasm` with the parameters `params`.
     pub(super) fn read(wasm: &[u8], params: &[ValType], body: &FunctionBody<'_>) -> Result<Self> {
-        let mut runs = Vec::new();
-        let mut count = 0;
-        let groups = body.get_locals_reader()?.into_iter().collect::<Result<Vec<_>>>()?;
-        for (n, ty) in params.iter().map(|ty| (1, *ty)).chain(groups) {
-            count += n;
-            runs.push((count, ty));
-        }
+        let types = LocalTypes::read(params, body)?;
         let params = to_u32(params.len());
-        let mut locals = Self { runs, params, tracked: BTreeMap::new() };
+        let mut locals = Self { types, params, tracked: BTreeMap::new() };
         locals.select_tracked(&wasm[..body.range().end], body.get_operators_reader()?)?;
         Ok(locals)
     }
 
     /// The number of locals, including parameters.
     pub(super) fn count(&self) -> u32 {
-        self.runs.last().map_or(0, |(end, _)| *end)
+        self.types.count()
     }
 
     pub(super) fn ty(&self, local: u32) -> Option<ValType> {
-        let run = self.runs.partition_point(|(end, _)| *end <= local);
-        self.runs.get(run).map(|(_, ty)| *ty)
+        self.types.get(local)
     }
 
     /// The slot of `local`, or `None` if it is not tracked.

@@ -109,6 +109,8 @@ pub(super) fn config() -> Config {
     // about a third of the time from the worker's request to the guest's first instruction
     // (benchmark `kernels`), so an instance pool could save only part of that.
     config.memory_init_cow(true);
+    // Eager tables speed up indirect calls, but each entry then takes about 50 µs to compile.
+    config.table_lazy_init(true);
     config.wasm_backtrace_max_frames(NonZero::new(backtrace::FRAMES_MAX));
     config
 }
@@ -126,10 +128,11 @@ fn enable_exceptions(config: &mut Config) {
 }
 
 /// Hashes everything other than the module that affects compiled code: the engine version, its
-/// settings, the CPU and the sandbox profile.
+/// settings, the CPU, the sandbox profile, and our release, which decides how a module is tuned.
 fn fingerprint(engine: &Engine) -> [u8; 32] {
     let mut hasher = Blake3(blake3::Hasher::new_derive_key("manyhands engine fingerprint v1"));
     hasher.write(&PROFILE.to_le_bytes());
+    hasher.write(env!("CARGO_PKG_VERSION").as_bytes());
     engine.precompile_compatibility_hash().hash(&mut hasher);
     hasher.0.finalize().into()
 }

@@ -1,5 +1,6 @@
 //! Generates commands from the idioms that our optimisations replace: 128-bit arithmetic, 64-bit
-//! addresses, short copies, splats, negated float comparisons, and scans with several exits.
+//! addresses, short copies, splats, negated float comparisons, long sums, arguments on the stack,
+//! and scans with several exits.
 
 use manyhands_passes::resumable;
 use manyhands_wasm::wide;
@@ -16,6 +17,10 @@ const PRELUDE: &str = r#"
   (import "wasi_snapshot_preview1" "fd_write" (func $write (param i32 i32 i32 i32) (result i32)))
   (memory (export "memory") 1)
   (global $sum (mut i64) (i64.const 1))
+  (func $many (param i64 i64 i64 i32 i32 f64 i32 i64) (result i64)
+    (local.set 4 (i32.sub (local.tee 6 (i32.rotl (local.get 6) (local.get 3))) (local.get 4)))
+    (i64.sub (i64.extend_i32_s (i32.mul (local.get 4) (local.get 6)))
+      (i64.rotl (i64.reinterpret_f64 (local.get 5)) (local.get 7))))
   (func (export "_start") (local $at i32)
     (loop
       (global.set $sum (i64.rotl (i64.mul (global.get $sum) (i64.const 0x9e3779b97f4a7c15))
@@ -62,7 +67,8 @@ impl Generator {
     fn function(&mut self, index: usize) -> String {
         self.function = index;
         let counters: String = (0..=DEPTH).map(|depth| format!("(local $i{depth} i64)")).collect();
-        format!("(func $f{index} (param i64 i64 i64) {counters} {})", self.block(DEPTH))
+        let sums = "(local $f32 f32) (local $f64 f64) (local $v128 v128)";
+        format!("(func $f{index} (param i64 i64 i64) {counters} {sums} {})", self.block(DEPTH))
     }
 
     /// A block with the label `$b<depth>`.
@@ -107,8 +113,22 @@ impl Generator {
         }
     }
 
+    fn long_sum(&mut self) -> String {
+        let shapes = [("f32", "f32"), ("f64", "f64"), ("v128", "f32x4"), ("v128", "i16x8")];
+        let (ty, shape) = self.choices.pick(&shapes);
+        let terms = [(); 15].map(|()| {
+            let sum = format!("{} {ty}.load {shape}.add", self.address(0));
+            match self.choices.below(4) {
+                0 => format!("{sum} local.tee ${ty}"),
+                1 => format!("{sum} local.get ${ty} {shape}.sub"),
+                _ => sum,
+            }
+        });
+        format!("{} local.get ${ty} {} {ty}.store", self.address(1), terms.join(" "))
+    }
+
     fn statement(&mut self, depth: usize) -> String {
-        match self.choices.below(11) {
+        match self.choices.below(13) {
             0 | 1 => {
                 let locals = [(); 4].map(|()| self.choices.below(3));
                 let code = self.choices.pick(&wide::EXPANSIONS).text(|it| locals[it].to_string());
@@ -142,6 +162,13 @@ impl Generator {
                 format!("{to} {from} v128.load{bits}_splat offset=5 v128.store")
             }
             9 => format!("{} {} i64.store", self.address(2), self.value(2)),
+            10 => self.long_sum(),
+            11 => {
+                let (int, float) = ("i32.wrap_i64", "f64.reinterpret_i64");
+                let conversions = ["", "", "", int, int, float, int, ""];
+                let arguments = conversions.map(|it| format!("{} {it}", self.value(1)));
+                format!("{} call $many {MIX}", arguments.join(" "))
+            }
             _ => format!("{} local.tee 2 {MIX}", self.value(4)),
         }
     }

@@ -2,34 +2,19 @@
 //!
 //! Cranelift rewrites the uses of `i + 1` in terms of `i`, in a loop's condition and after its
 //! exit. Both values are then live at the back edge, which costs a move for each variable and a
-//! second jump in each iteration. A barrier hides how the new value was computed. It is an
-//! assignment that never runs: Cranelift removes that, but keeps the block parameter.
+//! second jump in each iteration. A barrier hides how the new value was computed.
 
 use std::collections::BTreeMap;
 
 use manyhands_wasm::operator::fixed_arity;
-use wasm_encoder::{BlockType, InstructionSink};
+use wasm_encoder::ValType::{self, I32, I64};
 use wasmparser::Operator;
 
-/// The locals to hide, each with whether it is an `i64`.
-#[derive(Debug, Default)]
-pub(super) struct Barrier(BTreeMap<u32, bool>);
-
-impl Barrier {
-    /// Writes code that has no effect.
-    pub(super) fn write(&self, out: &mut Vec<u8>) {
-        let mut code = InstructionSink::new(out);
-        code.i32_const(0).if_(BlockType::Empty);
-        for (&local, &is_i64) in &self.0 {
-            if is_i64 { code.i64_const(0) } else { code.i32_const(0) }.local_set(local);
-        }
-        code.end();
-    }
-}
+use super::barrier::Barrier;
 
 /// Finds the increments in each basic block that ends with a conditional back edge. Returns their
 /// barriers, by the index of the assignment that each must follow.
-pub(super) fn find(code: &[Operator<'_>]) -> BTreeMap<usize, Barrier> {
+pub(super) fn barriers(code: &[Operator<'_>]) -> BTreeMap<usize, Barrier> {
     use Operator as O;
     let (mut barriers, mut increments) = (BTreeMap::new(), Vec::new());
     // For each open construct, whether it is a loop.
@@ -37,8 +22,8 @@ pub(super) fn find(code: &[Operator<'_>]) -> BTreeMap<usize, Barrier> {
     for (index, operator) in code.iter().enumerate() {
         match *operator {
             O::LocalSet { local_index } | O::LocalTee { local_index } => {
-                let is_i64 = increment_type(&code[..index], local_index);
-                increments.extend(is_i64.map(|is_i64| (index, local_index, is_i64)));
+                let ty = increment_type(&code[..index], local_index);
+                increments.extend(ty.map(|ty| (index, local_index, ty)));
             }
             O::BrIf { relative_depth }
                 if is_loop.iter().nth_back(relative_depth as usize) == Some(&true) =>
@@ -47,7 +32,7 @@ pub(super) fn find(code: &[Operator<'_>]) -> BTreeMap<usize, Barrier> {
                 for group in
                     increments.split_inclusive(|it| matches!(code[it.0], O::LocalTee { .. }))
                 {
-                    let locals = group.iter().map(|&(_, local, is_i64)| (local, is_i64));
+                    let locals = group.iter().map(|&(_, local, ty)| (local, ty));
                     barriers.extend(group.last().map(|last| (last.0, Barrier(locals.collect()))));
                 }
             }
@@ -63,13 +48,13 @@ pub(super) fn find(code: &[Operator<'_>]) -> BTreeMap<usize, Barrier> {
     barriers
 }
 
-/// If `code` ends by adding a constant to `local`, returns whether that is an `i64`.
-fn increment_type(code: &[Operator<'_>], local: u32) -> Option<bool> {
+/// If `code` ends by adding a constant to `local`, returns its type.
+fn increment_type(code: &[Operator<'_>], local: u32) -> Option<ValType> {
     use Operator::{I32Add, I32Const, I64Add, I64Const, LocalGet, Nop};
     let mut last = code.iter().rev().filter(|it| !matches!(it, Nop));
     match [last.next()?, last.next()?, last.next()?] {
-        [I32Add, I32Const { .. }, LocalGet { local_index }] if *local_index == local => Some(false),
-        [I64Add, I64Const { .. }, LocalGet { local_index }] if *local_index == local => Some(true),
+        [I32Add, I32Const { .. }, LocalGet { local_index }] if *local_index == local => Some(I32),
+        [I64Add, I64Const { .. }, LocalGet { local_index }] if *local_index == local => Some(I64),
         _ => None,
     }
 }
