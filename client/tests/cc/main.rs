@@ -56,7 +56,7 @@ fn main() -> ExitCode {
         running::files_may_be_named_like_folders,
         running::cpu_limit_is_checked,
         running::time_budget_ends_after_the_same_work,
-        speed::hot_spots_name_long_double_and_its_user,
+        speed::hot_spots_name_library_code_and_its_user,
         speed::hot_spots_find_code_without_loops,
         speed::hot_spots_show_lost_vector_code,
         speed::workers_recognise_wide_products,

@@ -114,7 +114,9 @@ pub(crate) fn cpu_limit_is_checked() -> Result<(), String> {
     folder.write("job.toml", "name = 'j'\nmodule = 'a.out'\nlimits.cpu = '1 ms'");
     folder.expect("$M cc a.c; $M check job.toml", 0, "would fail, as `limits.cpu` is only 1 ms");
     folder.write("a.c", "int main(void) { for (volatile int i = 0;; i++); }");
-    folder.expect("$M cc a.c; $M check job.toml", 1, "limits.cpu");
+    folder.expect("$M cc a.c; $M check job.toml >report", 1, "limit of CPU time");
+    folder.expect("cat report", 0, "limits.cpu");
+    folder.expect("cat report", 0, "instructions until it was stopped");
     Ok(())
 }
 

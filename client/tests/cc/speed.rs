@@ -11,14 +11,18 @@ fn check(folder: &Folder, source: &str, options: &str) -> Value {
     serde_json::from_str(&folder.manyhands(&format!("check job.toml --json {options}"))).unwrap()
 }
 
-pub(crate) fn hot_spots_name_long_double_and_its_user() -> Result<(), String> {
+pub(crate) fn hot_spots_name_library_code_and_its_user() -> Result<(), String> {
     let source = "volatile long double x = 1.1L, y;
+        char buffer[4096], *volatile start = buffer;
         __attribute__((noinline)) void divide(void) { y = 1 / x; }
-        int main(void) { for (int i = 0; i < 4000000; i++) divide(); }";
+        __attribute__((noinline)) void clear(void) { __builtin_memset(start, 0, 4096); }
+        int main(void) { for (int i = 0; i < 4000000; i++) divide(), clear(); }";
     let report = &check(&Folder::new()?, source, "--hot-spots")["hot_spots"];
-    let mut functions = report["functions"].as_array().unwrap().iter();
-    let division = functions.find(|it| it["name"] == "__divtf3").unwrap();
-    assert!(division["caller"] == "divide" && division["code"] == "long double", "{report}");
+    for expected in [["__divtf3", "divide", "long double"], ["memset", "clear", "copying"]] {
+        let mut functions = report["functions"].as_array().unwrap().iter();
+        let is_listed = functions.any(|it| [&it["name"], &it["caller"], &it["code"]] == expected);
+        assert!(is_listed, "{report}");
+    }
     assert!(report["causes"].to_string().contains("Use `double`"), "{report}");
     Ok(())
 }

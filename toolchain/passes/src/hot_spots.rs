@@ -30,9 +30,6 @@ const HELPERS: [&str; 8] = [
     "scalbn",
 ];
 
-/// The size that the functions of `optimise::bulk_memory` stay below, in all their forms.
-const BULK_FUNCTION_BYTES_MAX: usize = 512;
-
 /// The kind of code that a function has.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum CodeKind {
@@ -42,7 +39,7 @@ pub enum CodeKind {
     Vector,
     /// Most of its vector instructions only move single lanes to or from scalar code.
     ScalarisedVector,
-    /// A function without a name that copies or fills memory.
+    /// It copies or fills memory.
     BulkMemory,
     /// The emulation of `long double`.
     LongDouble,
@@ -133,7 +130,7 @@ pub fn rank(wasm: &[u8], sampled: &[u8], samples: &Samples) -> Result<Vec<HotSpo
     for (function, body) in ModuleInfo::read(wasm)?.defined_functions() {
         let Some(callers) = callers.get(&function) else { continue };
         let known = library_kind(name(&function));
-        let kind = known.map_or_else(|| code_kind(wasm, body, name(&function)), Ok)?;
+        let kind = known.map_or_else(|| code_kind(wasm, body), Ok)?;
         let caller = callers.iter().max_by_key(|(_, time)| **time).and_then(|it| *it.0);
         spots.push(HotSpot { function, time: callers.values().sum(), caller, kind });
     }
@@ -143,6 +140,7 @@ pub fn rank(wasm: &[u8], sampled: &[u8], samples: &Samples) -> Result<Vec<HotSpo
 
 fn library_kind(name: &str) -> Option<CodeKind> {
     let kinds = [
+        (CodeKind::BulkMemory, "memcpy memmove memset"),
         (CodeKind::LongDouble, "__extenddftf2 __trunctf* __fixtf* __floatditf __floatsitf"),
         (CodeKind::LongDouble, "__floatunditf __floatunsitf __fixunstf* __letf2 __getf2"),
         (CodeKind::FusedMultiplyAdd, "fma fmaf"),
@@ -155,11 +153,7 @@ fn library_kind(name: &str) -> Option<CodeKind> {
     listed.or_else(|| is_long_double(name).then_some(CodeKind::LongDouble))
 }
 
-fn code_kind(
-    wasm: &[u8],
-    body: &FunctionBody<'_>,
-    name: &str,
-) -> Result<CodeKind, BinaryReaderError> {
+fn code_kind(wasm: &[u8], body: &FunctionBody<'_>) -> Result<CodeKind, BinaryReaderError> {
     /// The opcodes of `extract_lane` and `replace_lane`, and those of `v128.const` and `splat`.
     const LANE_MOVES: std::ops::RangeInclusive<u8> = 0x15..=0x22;
     const CONSTRUCTORS: [u8; 7] = [0x0c, 0x0f, 0x10, 0x11, 0x12, 0x13, 0x14];
@@ -168,10 +162,6 @@ fn code_kind(
     let (mut lane_moves, mut operations) = (0, 0);
     for operator in body.get_operators_reader()?.into_iter_with_offsets() {
         let (operator, offset) = operator?;
-        let is_bulk = matches!(operator, Operator::MemoryCopy { .. } | Operator::MemoryFill { .. });
-        if is_bulk && name.is_empty() && body.range().len() < BULK_FUNCTION_BYTES_MAX {
-            return Ok(CodeKind::BulkMemory);
-        }
         let [VECTOR_PREFIX, opcode, ..] = wasm[offset..] else { continue };
         if LANE_MOVES.contains(&opcode) {
             lane_moves += 1;

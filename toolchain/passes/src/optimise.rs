@@ -21,6 +21,7 @@ pub fn optimise(wasm: &[u8]) -> Result<Vec<u8>, Refusal> {
     let edits = Edits {
         types: &[(&[I32; 3], &[])],
         appended: vec![(ty, bulk_memory::copy()), (ty, bulk_memory::fill())],
+        names: vec![(copy, "memcpy"), (copy + 1, "memset")],
         ..Edits::default()
     };
     reencode(wasm, &info, &mut Optimiser { copy, fill: copy + 1 }, edits)

@@ -11,9 +11,9 @@ use wasm_encoder::reencode::{Error, Reencode, utils};
 use wasm_encoder::{
     CodeSection, ConstExpr, DataSection, ElementSection, Elements, EntityType, ExportSection,
     Function, FunctionSection, GlobalSection, GlobalType, ImportSection, InstructionSink, MemArg,
-    MemorySection, MemoryType, Module, SectionId, TableType, TypeSection, ValType,
+    MemorySection, MemoryType, Module, NameSection, SectionId, TableType, TypeSection, ValType,
 };
-use wasmparser::{FunctionBody, Operator, Parser};
+use wasmparser::{FunctionBody, Name, Operator, Parser};
 
 /// A pass's changes to the existing imports and code. The defaults change nothing.
 pub(crate) trait Pass {
@@ -59,6 +59,8 @@ pub(crate) struct Edits {
     pub(crate) prepended: Vec<(u32, Function)>,
     /// Types and bodies of functions to append.
     pub(crate) appended: Vec<(u32, Function)>,
+    /// Indices and names of appended functions, if the module has function names.
+    pub(crate) names: Vec<(u32, &'static str)>,
     /// A global to append.
     pub(crate) global: Option<(GlobalType, ConstExpr)>,
     /// A new initial value for the first global.
@@ -133,6 +135,20 @@ impl<P: Pass> Reencode for Encoder<'_, P> {
             return Ok(());
         }
         utils::parse_custom_section(self, module, section)
+    }
+
+    fn parse_custom_name_subsection(
+        &mut self,
+        names: &mut NameSection,
+        section: Name<'_>,
+    ) -> Result<(), Error> {
+        let Name::Function(functions) = section else {
+            return utils::parse_custom_name_subsection(self, names, section);
+        };
+        let mut map = utils::name_map(functions, |index| self.function_index(index))?;
+        self.edits.names.iter().for_each(|(index, name)| map.append(*index, name));
+        names.functions(&map);
+        Ok(())
     }
 
     fn parse_type_section(

@@ -114,11 +114,7 @@ impl HotSpotsRow {
         // The C library renames the functions that it wraps.
         let name = |index| names::describe(module, index).trim_start_matches("__base_").to_owned();
         let functions = spots.iter().take(FUNCTIONS_MAX).map(|spot| FunctionRow {
-            name: if spot.kind == CodeKind::BulkMemory {
-                "memcpy or memset".into()
-            } else {
-                name(spot.function)
-            },
+            name: name(spot.function),
             share: spot.time.div_duration_f64(total),
             code: describe(spot.kind).0,
             caller: spot.caller.map(name),

@@ -133,6 +133,8 @@ fn work([first, second]: [u64; 2]) -> String {
             "{} instructions in both runs, worth {credit} credits per replica",
             thousands(first)
         )
+    } else if second == 0 {
+        format!("{} instructions until it was stopped", thousands(first))
     } else {
         let (first, second) = (thousands(first), thousands(second));
         format!("{first} instructions in the first run, but {second} in the second")

@@ -2,10 +2,8 @@
 
 use std::sync::Arc;
 
-use wasmtime::Module;
-
 use super::engine::{self, Sandbox, SandboxError};
-use super::program::{Program, module_error};
+use super::program::Program;
 use crate::failure::HostError;
 
 /// A sandbox that runs modules without preparing them, so results may differ between machines.
@@ -43,8 +41,7 @@ impl BenchmarkSandbox {
     /// # Errors
     /// If the module does not compile, or has an unknown import.
     pub fn load(&self, wasm: &[u8]) -> Result<Program, HostError> {
-        let module = Module::new(&self.sandbox.engine, wasm).map_err(module_error)?;
-        let mut program = self.sandbox.link(blake3::hash(wasm).into(), &module)?;
+        let mut program = self.sandbox.load_unchecked(wasm)?;
         if self.uses_fuel {
             program.set_up_store = Some(Arc::new(|store| store.set_fuel(u64::MAX)));
         }

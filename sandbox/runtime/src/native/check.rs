@@ -17,7 +17,7 @@ use crate::unit::Unit;
 pub struct CheckReport {
     /// The report of the first run.
     pub first: RunReport,
-    /// The work count of each run.
+    /// The work count of each run. There is no second run if the first exceeds its CPU limit.
     pub work: [u64; 2],
     /// Whether both runs had the same outcome, work count and final state.
     pub is_reproducible: bool,
@@ -52,7 +52,8 @@ pub fn check_with_interruption(
         && error.kind == AppErrorKind::Limit(Limit::CpuTime)
     {
         // A second run might never end.
-        return (compare_runs(first.clone(), &first), diagnostics, None);
+        let (work, step_mean) = ([first.usage.work, 0], step_mean(&first));
+        return (CheckReport { first, work, is_reproducible: false, step_mean }, diagnostics, None);
     }
     let run_once = |halt, resume| {
         let control = Control { halt, resume, wants_state_hash: true, ..Control::default() };
@@ -76,12 +77,15 @@ fn compare_runs(first: RunReport, second: &RunReport) -> CheckReport {
     let is_reproducible = outcomes_agree(&first.outcome, &second.outcome)
         && work[0] == work[1]
         && first.state_hash == second.state_hash;
+    CheckReport { step_mean: step_mean(&first), first, work, is_reproducible }
+}
+
+fn step_mean(run: &RunReport) -> Option<Duration> {
     #[expect(clippy::cast_precision_loss, reason = "only for display, and 2^53 steps are enough")]
-    let step_mean = match first.usage.steps {
+    match run.usage.steps {
         0 => None,
-        steps => Some(Duration::from_millis(first.usage.cpu_ms).div_f64(steps as f64)),
-    };
-    CheckReport { first, work, is_reproducible, step_mean }
+        steps => Some(Duration::from_millis(run.usage.cpu_ms).div_f64(steps as f64)),
+    }
 }
 
 /// Whether two outcomes would agree in a quorum.

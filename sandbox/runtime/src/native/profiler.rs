@@ -7,7 +7,7 @@ use std::thread;
 use std::time::Duration;
 
 use manyhands_prepare::backtrace::Samples;
-use wasmtime::{Module, Store, UpdateDeadline, WasmBacktrace};
+use wasmtime::{Store, UpdateDeadline, WasmBacktrace};
 
 use super::backtrace::frames_of;
 use super::engine::{self, Sandbox};
@@ -30,15 +30,13 @@ pub fn profile(wasm: &[u8], unit: Unit) -> Result<Samples, HostError> {
     let mut config = engine::config();
     config.epoch_interruption(true).wasm_backtrace_max_frames(NonZero::new(FRAMES_MAX));
     let sandbox = Sandbox::from_config(&config, None).map_err(module_error)?;
-    let module = Module::new(&sandbox.engine, wasm).map_err(module_error)?;
     let samples = Arc::new(Mutex::new(Samples::new()));
     let shared = Arc::clone(&samples);
     let set_up = move |store: &mut Store<StoreData>| {
         sample_into(Arc::clone(&shared), store);
         Ok(())
     };
-    let program = sandbox.link(blake3::hash(wasm).into(), &module)?;
-    let program = Program { set_up_store: Some(Arc::new(set_up)), ..program };
+    let program = Program { set_up_store: Some(Arc::new(set_up)), ..sandbox.load_unchecked(wasm)? };
     let (report, _) = thread::scope(|scope| {
         let (_running, ended) = mpsc::channel::<()>();
         scope.spawn(move || {

@@ -112,7 +112,13 @@ impl Sandbox {
             .map_err(|error| HostError::new(HostErrorKind::Slot, error))
     }
 
-    pub(super) fn link(&self, digest: [u8; 32], module: &Module) -> Result<Program, HostError> {
+    /// Compiles any module as it is, without the cache.
+    pub(super) fn load_unchecked(&self, wasm: &[u8]) -> Result<Program, HostError> {
+        let module = Module::new(&self.engine, wasm).map_err(module_error)?;
+        self.link(blake3::hash(wasm).into(), &module)
+    }
+
+    fn link(&self, digest: [u8; 32], module: &Module) -> Result<Program, HostError> {
         let is_step = module.get_export(abi::ENTRY_STEP).is_some();
         let names = module.exports().map(|export| export.name().to_owned());
         let memory = module.get_export("memory").and_then(|export| export.memory().cloned());
