@@ -11,15 +11,14 @@
 #
 # PREFIX selects guests by name, for example programs/, floats/f32. or smith/000000.
 #
-# Needs x86-64 Linux with rustup, and reports any other missing tools. It listens only on loopback,
-# and leaves files only in target/.
+# Needs x86-64 Linux with rustup, and reports any other missing tools. It listens only on loopback.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 
 target=aarch64-unknown-linux-gnu
-folder=target/second-isa
+folder=${CARGO_TARGET_DIR:-target}/second-isa
 lists=$folder/lists
-host_bin=target/debug
+host_bin=${CARGO_TARGET_DIR:-target}/debug
 cross_bin=$folder/$target/release
 emulated=(qemu-aarch64 -L /usr/aarch64-linux-gnu)
 
@@ -41,16 +40,16 @@ check_tools() {
     ((${#missing[@]} == 0)) || exit 2
 }
 
-# The aarch64 build is optimised, because emulation is slow.
+# build OPTION...: cargo's options select the aarch64 binary. It is optimised, as emulation is slow.
 build() {
+    check_tools
     log "building for x86-64"
-    cargo build --locked --workspace
+    cargo test --locked --workspace --no-run --test twin --test e2e
     log "building for aarch64"
     CARGO_TARGET_DIR=$folder \
         CARGO_TARGET_AARCH64_UNKNOWN_LINUX_GNU_LINKER=aarch64-linux-gnu-gcc \
         CC_aarch64_unknown_linux_gnu=aarch64-linux-gnu-gcc \
-        cargo build --locked --release --workspace --target "$target" \
-        --bin manyhands-twin --bin manyhands-slot
+        cargo build --locked --release --target "$target" "$@"
 }
 
 # write_results PREFIX [OPTION...]: writes one list of results per machine.
@@ -59,14 +58,14 @@ write_results() {
     shift
     mkdir -p "$lists"
     log "running the guests on x86-64"
-    $host_bin/manyhands-twin answer "$@" --only "$prefix" >"$lists/x86-64"
+    "$host_bin/manyhands-twin" answer "$@" --only "$prefix" >"$lists/x86-64"
     log "running the guests in wasmtime's interpreter"
-    $host_bin/manyhands-twin answer "$@" --only "$prefix" --on pulley >"$lists/pulley"
+    "$host_bin/manyhands-twin" answer "$@" --only "$prefix" --on pulley >"$lists/pulley"
     log "running the guests on emulated aarch64"
     # Use one process per batch: QEMU does not free unmapped code, and would grow by gigabytes.
     local batches batch
     mapfile -t batches < <(cut -f1 "$lists/x86-64" |
-        sed -E 's|^(floats/[^/]*/).*|\1|; s,^((smith|throwing)/.*)..$,\1,' | uniq)
+        sed -E 's|^(floats/[^/]*/).*|\1|; s,^((idioms|smith|throwing)/.*)..$,\1,' | uniq)
     if ((${#batches[@]} == 0)); then
         echo "no guest name starts with $prefix" >&2
         exit 2
@@ -80,7 +79,7 @@ write_results() {
 # Prints the table. Exits with 1 if any case differs.
 compare() {
     log "comparing the results"
-    $host_bin/manyhands-twin compare --show 3 \
+    "$host_bin/manyhands-twin" compare --show 3 \
         x86-64="$lists/x86-64" pulley="$lists/pulley" aarch64="$lists/aarch64"
 }
 
@@ -89,10 +88,10 @@ grid() {
     processes=()
     trap 'kill "${processes[@]}" 2>/dev/null || true; wait; rm -r "$dir"' EXIT
     export MANYHANDS_PROFILE=$dir/profile
-    manyhands() { $host_bin/manyhands "$@"; }
+    manyhands() { "$host_bin/manyhands" "$@"; }
     invite() { manyhands invite --data "$dir/coordinator" "$@"; }
     # Start the binary directly: killing a background function's subshell would not stop it.
-    start() { $host_bin/manyhands "${@:2}" >"$dir/$1.log" 2>&1 & processes+=($!); }
+    start() { "$host_bin/manyhands" "${@:2}" >"$dir/$1.log" 2>&1 & processes+=($!); }
 
     start coordinator coordinator --data "$dir/coordinator" --listen 127.0.0.1:0
     until grep -q '^manyhands://' "$dir/coordinator.log"; do
@@ -104,7 +103,7 @@ grid() {
     local worker=(worker --yes --slots 1 --always)
     start ada "${worker[@]}" --join "$(invite --volunteer ada)" --data "$dir/ada" --nickname ada
     start grace "${worker[@]}" --join "$(invite --volunteer grace)" --data "$dir/grace" \
-        --nickname grace --slot-command "${emulated[*]} $PWD/$cross_bin/manyhands-slot"
+        --nickname grace --slot-command "${emulated[*]} $(realpath "$cross_bin")/manyhands-slot"
 
     manyhands join "$(invite --role scientist)"
     manyhands submit examples/dedoppler/job.toml --watch
@@ -120,21 +119,18 @@ grid() {
 
 case ${1:-} in
 corpus)
-    check_tools
-    build
+    build -p manyhands-twin
     write_results "${3:-}" --seeds "${2:-0..300}"
     compare
     ;;
 unprepared)
-    check_tools
-    build
+    build -p manyhands-twin
     write_results "${2:-floats/}" --unprepared
     # Differences are expected here.
     compare || (($? == 1))
     ;;
 grid)
-    check_tools
-    build
+    build --workspace --bin manyhands-slot
     grid
     ;;
 *)
