@@ -19,3 +19,6 @@ $WASM_CC -O2 -DNDEBUG -Wall -Werror -mexec-model=reactor -o python.wasm \
     -lwasi-emulated-signal -lwasi-emulated-getpid -lwasi-emulated-process-clocks --no-wasm-opt \
     -Wl,--stack-first,-z,stack-size=$((16 << 20)),--strip-debug,--compress-relocations \
     -Wl,--fatal-warnings
+
+# A custom section that selects sparse polls: see toolchain/passes/src/resumable/marker.rs.
+printf '\x00\x16\x14%s%s' manyhands.checkpoint 2 >>python.wasm
