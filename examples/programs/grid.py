@@ -1,8 +1,9 @@
-"""A local grid as a context manager: one coordinator, two volunteers and one scientist."""
+"""A local grid as a context manager: one coordinator, some volunteers and one scientist."""
 
 import json
 import subprocess
 import time
+from collections.abc import Sequence
 from pathlib import Path
 from typing import Any, Self
 
@@ -14,9 +15,10 @@ STOP_S_MAX = 30
 class Grid:
     """Keeps its files and logs in `folder`, and uses only loopback."""
 
-    def __init__(self, manyhands: Path, folder: Path) -> None:
+    def __init__(self, manyhands: Path, folder: Path, names: Sequence[str] = VOLUNTEERS) -> None:
         self.manyhands = manyhands
         self.folder = folder
+        self.volunteers = names
         self.processes: list[subprocess.Popen[bytes]] = []
 
     def __enter__(self) -> Self:
@@ -26,10 +28,10 @@ class Grid:
             args = ["coordinator", "--data", data, "--listen", "127.0.0.1:0"]
             self.start("coordinator", args, "manyhands://")
             self.run("join", self.run("invite", "--data", data, "--role", "scientist").strip())
-            for name in VOLUNTEERS:
+            for name in self.volunteers:
                 invite = self.run("invite", "--data", data, "--role", "worker", "--volunteer", name)
-                config = str(self.write_settings(name, invite.strip()))
-                self.start(name, ["worker", "--yes", "--config", config], "connected")
+                self.write_settings(name, invite.strip())
+                self.start_worker(name)
         except BaseException:
             self.stop()
             raise
@@ -38,7 +40,7 @@ class Grid:
     def __exit__(self, *exception: object) -> None:
         self.stop()
 
-    def write_settings(self, name: str, invite: str) -> Path:
+    def write_settings(self, name: str, invite: str) -> None:
         """Writes the settings of a worker that always computes, without peer discovery."""
         settings = {"invite": invite, "data_dir": str(self.folder / name), "nickname": name}
         settings |= {"slot_memory": "1 GiB", "priority": "inherited"}
@@ -48,7 +50,10 @@ class Grid:
         lines += ["[peers]", 'mode = "off"', 'listen = "127.0.0.1:0"']
         path = self.folder / f"{name}.toml"
         path.write_text("\n".join(lines) + "\n", encoding="utf-8")
-        return path
+
+    def start_worker(self, name: str) -> None:
+        config = str(self.folder / f"{name}.toml")
+        self.start(name, ["worker", "--yes", "--config", config], "connected")
 
     def start(self, name: str, arguments: list[str], ready: str) -> None:
         """Starts a process, and waits until it prints a line that begins with `ready`."""
@@ -66,13 +71,16 @@ class Grid:
     def stop(self) -> None:
         """Stops the workers first, so that they can disconnect cleanly."""
         while self.processes:
-            process = self.processes.pop()
-            process.terminate()
-            try:
-                process.wait(STOP_S_MAX)
-            except subprocess.TimeoutExpired:
-                process.kill()
-                process.wait()
+            self.stop_last()
+
+    def stop_last(self) -> None:
+        process = self.processes.pop()
+        process.terminate()
+        try:
+            process.wait(STOP_S_MAX)
+        except subprocess.TimeoutExpired:
+            process.kill()
+            process.wait()
 
     def run(self, *arguments: str, timeout_s: float = 60) -> str:
         """Runs a command as the scientist and returns its standard output."""

@@ -1,7 +1,6 @@
 """Measures the CPU cost of programs in the sandbox over that of their native builds."""
 
 import argparse
-import os
 import sys
 from contextlib import ExitStack
 from pathlib import Path
@@ -100,7 +99,7 @@ def main() -> None:
     sets = {line.split()[0]: line.split()[1] for line in lines if not line.startswith("#")}
     if unknown := set(args.programs) - {*sets, *sets.values()}:
         sys.exit(f"not in programs.txt: {', '.join(sorted(unknown))}")
-    os.sched_setaffinity(0, [max(os.sched_getaffinity(0))])
+    lockstep.use_one_core()
     print("Ratios of", "CPU time" if lockstep.open_counter(0) is None else "cycles")
     rows: dict[str, Row] = {}
     for name in (it for it in sets if {it, sets[it]} & set(args.programs or sets)):

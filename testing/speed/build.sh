@@ -33,8 +33,8 @@ while read -r program _ _ flags; do echo "flags='$flags'" >>"$recipes/$program.s
 options='-flto -fuse-ld=lld -fwrapv -fno-strict-aliasing -fno-strict-return -ffp-contract=off'
 options+=' -ftrivial-auto-var-init=zero -ftrivial-auto-var-init-max-size=8 -Wno-everything'
 mkdir "$recipes/clang"
-for tool in {gcc,cc}":clang-22 $options" {g++,c++}":clang++-22 $options" ar:llvm-ar-22 \
-    ranlib:llvm-ranlib-22 nm:llvm-nm-22; do
+for tool in {gcc,cc}":clang-22 $options" {g++,c++}":clang++-22 $options" {,llvm-}ar:llvm-ar-22 \
+    {,llvm-}ranlib:llvm-ranlib-22 nm:llvm-nm-22; do
     printf '#!/bin/sh\nexec %s "$@"\n' "${tool#*:}" |
         install /dev/stdin "$recipes/clang/${tool%%:*}"
 done

@@ -22,6 +22,11 @@ PERF_EVENT_OPEN = {"x86_64": 298, "aarch64": 241}
 CYCLES = (0, 0)
 
 
+def use_one_core() -> None:
+    """Pins this process and its future children."""
+    os.sched_setaffinity(0, [max(os.sched_getaffinity(0))])
+
+
 def open_counter(pid: int) -> int | None:
     """Counts the cycles of a process and its future threads, if the machine allows that."""
     size, inherit = 64, 2
