@@ -40,7 +40,7 @@ class Grid:
     def __exit__(self, *exception: object) -> None:
         self.stop()
 
-    def write_settings(self, name: str, invite: str) -> None:
+    def write_settings(self, name: str, invite: str) -> Path:
         """Writes the settings of a worker that always computes, without peer discovery."""
         settings = {"invite": invite, "data_dir": str(self.folder / name), "nickname": name}
         settings |= {"slot_memory": "1 GiB", "priority": "inherited"}
@@ -50,6 +50,7 @@ class Grid:
         lines += ["[peers]", 'mode = "off"', 'listen = "127.0.0.1:0"']
         path = self.folder / f"{name}.toml"
         path.write_text("\n".join(lines) + "\n", encoding="utf-8")
+        return path
 
     def start_worker(self, name: str) -> None:
         config = str(self.folder / f"{name}.toml")

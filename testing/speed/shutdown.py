@@ -1,6 +1,6 @@
 """Measures the work that a clean shutdown of a worker loses.
 
-    PYTHONPATH=examples/programs python3 shutdown.py MANYHANDS WORK PROGRAM...
+    PYTHONPATH=examples/programs python3 testing/speed/shutdown.py MANYHANDS WORK PROGRAM...
 
 Each program runs once on a worker that stays on, and once on one that is stopped after every few
 seconds of computing, before a periodic checkpoint is due. The figures are:
