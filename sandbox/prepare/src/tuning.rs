@@ -131,12 +131,12 @@ mod tests {
 
     #[test]
     fn referenced_functions_keep_their_type() {
-        let extensions = |text| count(&widened("", text).unwrap(), &Operator::I64ExtendI32U);
-        assert_eq!(extensions(""), 1);
+        let extensions = |text| widened("", text).map(|it| count(&it, &Operator::I64ExtendI32U));
+        assert_eq!(extensions(""), Some(1));
         for reference in
             ["(export \"f\" (func $f))", "(elem declare func $f)", "(global funcref (ref.func $f))"]
         {
-            assert_eq!(extensions(reference), 0, "{reference}");
+            assert_eq!(extensions(reference), None, "{reference}");
         }
     }
 

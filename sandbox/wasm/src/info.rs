@@ -1,7 +1,6 @@
 //! Parses a module's sections into a [`ModuleInfo`].
 
-use std::ops::Range;
-
+use wasm_encoder::Encode as _;
 use wasmparser::{
     BinaryReaderError, CompositeInnerType, ConstExpr, Data, DataSectionReader, Element,
     ElementItems, ElementSectionReader, ExportSectionReader, ExternalKind, FuncType, FunctionBody,
@@ -195,25 +194,35 @@ impl<'a> ModuleInfo<'a> {
 
 /// The declarations of a function's locals.
 #[derive(Debug)]
-pub struct LocalDecls {
+pub struct LocalDecls<'a> {
     /// The number of locals, including parameters.
     pub count: u32,
     /// The number of `(count, type)` groups.
-    pub groups: u32,
-    /// The byte range of the groups in the module.
-    pub range: Range<usize>,
+    groups: u32,
+    encoded_groups: &'a [u8],
 }
 
-impl LocalDecls {
+impl<'a> LocalDecls<'a> {
     /// Reads the declarations of a function with `params` parameters.
-    pub fn read(body: &FunctionBody<'_>, params: usize) -> Result<Self, BinaryReaderError> {
-        let mut reader = body.get_locals_reader()?;
-        let (start, groups) = (reader.original_position(), reader.get_count());
+    pub fn read(body: &FunctionBody<'a>, params: usize) -> Result<Self, BinaryReaderError> {
+        let (mut reader, base) = (body.get_locals_reader()?, body.range().start);
+        let (start, groups) = (reader.original_position() - base, reader.get_count());
         let mut count = to_u32(params);
         for _ in 0..groups {
             count = count.saturating_add(reader.read()?.0);
         }
-        Ok(Self { count, groups, range: start..reader.original_position() })
+        let encoded_groups = &body.as_bytes()[start..reader.original_position() - base];
+        Ok(Self { count, groups, encoded_groups })
+    }
+
+    /// Writes the declarations, followed by the `added` groups.
+    pub fn write(&self, added: &[(u32, wasm_encoder::ValType)], out: &mut Vec<u8>) {
+        (self.groups + to_u32(added.len())).encode(out);
+        out.extend_from_slice(self.encoded_groups);
+        for (count, ty) in added {
+            count.encode(out);
+            ty.encode(out);
+        }
     }
 }
 

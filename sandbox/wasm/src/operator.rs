@@ -1,5 +1,6 @@
-//! Properties of an instruction that do not depend on its module.
+//! Helpers for single instructions that do not depend on their module.
 
+use wasm_encoder::{InstructionSink, ValType};
 use wasmparser::{BlockType, MemArg, ModuleArity, Operator, SubType};
 
 /// How many values `operator` pops and pushes. `None` for calls and control instructions.
@@ -11,6 +12,18 @@ pub fn fixed_arity(operator: &Operator<'_>) -> Option<(usize, usize)> {
         Unreachable | ThrowRef | Rethrow { .. } => None,
         _ => operator.operator_arity(&NoModule).map(|it| (it.0 as usize, it.1 as usize)),
     }
+}
+
+/// Writes the instruction that pushes the default value of a type.
+pub fn push_zero(code: &mut InstructionSink<'_>, ty: ValType) {
+    match ty {
+        ValType::I32 => code.i32_const(0),
+        ValType::I64 => code.i64_const(0),
+        ValType::F32 => code.f32_const(0.0.into()),
+        ValType::F64 => code.f64_const(0.0.into()),
+        ValType::V128 => code.v128_const(0),
+        ValType::Ref(ty) => code.ref_null(ty.heap_type),
+    };
 }
 
 /// The immediate of a load or store. Such an instruction's first operand is its address.

@@ -8,7 +8,7 @@ use manyhands_wasm::features::LOCALS_MAX;
 use manyhands_wasm::info::LocalDecls;
 use manyhands_wasm::refusal::Refusal;
 use manyhands_wasm::weight::{FUNCTION_ENTRY_WORK, work_of};
-use wasm_encoder::{BlockType, Encode, InstructionSink, ValType};
+use wasm_encoder::{BlockType, InstructionSink, ValType};
 use wasmparser::{FuncType, FunctionBody, Operator, OperatorsReader};
 
 use crate::meter::control::ControlStack;
@@ -73,7 +73,7 @@ pub(super) fn function(
         pending: FUNCTION_ENTRY_WORK,
         out: Vec::with_capacity(body.range().len() * 2),
     };
-    emitter.write_prologue(&context.wasm[locals.range], locals.groups);
+    emitter.write_prologue(&locals);
     while !operators.eof() {
         let (operator, start) = operators.read_with_offset()?;
         let raw = &context.wasm[start..operators.original_position()];
@@ -113,17 +113,11 @@ struct Emitter<'a> {
 }
 
 impl Emitter<'_> {
-    fn write_prologue(&mut self, locals: &[u8], groups: u32) {
-        let added = if self.wrapper.is_some() { ADDED_LOCALS } else { 0 };
-        (groups + added).encode(&mut self.out);
-        self.out.extend_from_slice(locals);
-        if let Some(block) = self.wrapper {
-            for ty in [ValType::I64, ValType::I32, ValType::I64] {
-                1_u32.encode(&mut self.out);
-                ty.encode(&mut self.out);
-            }
-            InstructionSink::new(&mut self.out).block(block);
-        }
+    fn write_prologue(&mut self, locals: &LocalDecls<'_>) {
+        let Some(block) = self.wrapper else { return locals.write(&[], &mut self.out) };
+        let added: [_; ADDED_LOCALS as usize] = [ValType::I64, ValType::I32, ValType::I64];
+        locals.write(&added.map(|ty| (1, ty)), &mut self.out);
+        InstructionSink::new(&mut self.out).block(block);
     }
 
     /// Whether `operator` is a host call, or a call that is followed by `unreachable`.

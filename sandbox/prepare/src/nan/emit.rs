@@ -1,7 +1,6 @@
 //! Emits a function with *fix-ups* inserted: instruction sequences that canonicalise NaNs.
 
-use manyhands_wasm::info::to_u32;
-use wasm_encoder::Encode;
+use manyhands_wasm::info::{LocalDecls, to_u32};
 use wasmparser::{BinaryReaderError, FunctionBody, ValType};
 
 use super::fixup::Fixup;
@@ -44,16 +43,10 @@ pub(super) fn emit(
     scratch: &Scratch,
     insertions: &[Insertion],
 ) -> Result<Vec<u8>, BinaryReaderError> {
-    let groups = body.get_locals_reader()?;
-    let code_start = body.get_operators_reader()?.original_position();
+    let added: Vec<_> = scratch.types.iter().map(|ty| (1, encoder_type(*ty))).collect();
     let mut bytes = Vec::with_capacity(body.range().len() + 32 * insertions.len());
-    (groups.get_count() + scratch.count()).encode(&mut bytes);
-    bytes.extend_from_slice(&wasm[groups.original_position()..code_start]);
-    for ty in &scratch.types {
-        1u32.encode(&mut bytes);
-        encoder_type(*ty).encode(&mut bytes);
-    }
-    let mut copied = code_start;
+    LocalDecls::read(body, 0)?.write(&added, &mut bytes);
+    let mut copied = body.get_operators_reader()?.original_position();
     for (offset, fixup) in insertions {
         bytes.extend_from_slice(&wasm[copied..*offset]);
         fixup.write(scratch.local(fixup.value_type()), &mut bytes);

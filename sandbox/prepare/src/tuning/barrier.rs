@@ -5,6 +5,7 @@
 
 use std::collections::BTreeMap;
 
+use manyhands_wasm::operator::push_zero;
 use wasm_encoder::{BlockType, InstructionSink, ValType};
 
 /// The locals, with their types.
@@ -16,15 +17,8 @@ impl Barrier {
     pub(super) fn write(&self, code: &mut InstructionSink<'_>) {
         code.i32_const(0).if_(BlockType::Empty);
         for (&local, ty) in &self.0 {
-            match ty {
-                ValType::I32 => code.i32_const(0),
-                ValType::I64 => code.i64_const(0),
-                ValType::F32 => code.f32_const(0.0.into()),
-                ValType::F64 => code.f64_const(0.0.into()),
-                ValType::V128 => code.v128_const(0),
-                ValType::Ref(_) => continue,
-            }
-            .local_set(local);
+            push_zero(code, *ty);
+            code.local_set(local);
         }
         code.end();
     }

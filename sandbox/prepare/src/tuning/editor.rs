@@ -4,13 +4,13 @@ use std::ops::Range;
 
 use manyhands_wasm::features::{FUNCTION_BYTES_MAX, LOCALS_MAX};
 use manyhands_wasm::info::{LocalDecls, ModuleInfo, to_u32};
-use wasm_encoder::{Encode as _, InstructionSink, ValType};
+use wasm_encoder::{InstructionSink, ValType};
 use wasmparser::{FunctionBody, Operator, Result};
 
 use crate::local_types::LocalTypes;
 
 /// The maximum number of branches that a pass adds to a function, because compile time grows
-/// superlinearly with the number of blocks.
+/// superlinearly with the number of blocks. With a shared limit, one pass could starve the next.
 pub(super) const BRANCHES_MAX: usize = 1_000;
 
 /// Writes the new body of a function, from new code and copies of the old instructions.
@@ -20,7 +20,7 @@ pub(super) struct Editor<'a> {
     /// The start of each old instruction, and the end of the last.
     offsets: Vec<usize>,
     locals: LocalTypes,
-    added_locals: Vec<ValType>,
+    added_locals: Vec<(u32, ValType)>,
     pub(super) out: Vec<u8>,
 }
 
@@ -41,12 +41,7 @@ pub(super) fn edit(
 
     let (old, added) = (LocalDecls::read(body, params.len())?, to_u32(editor.added_locals.len()));
     let mut bytes = Vec::new();
-    (old.groups + added).encode(&mut bytes);
-    bytes.extend_from_slice(&wasm[old.range]);
-    for ty in &editor.added_locals {
-        1_u32.encode(&mut bytes);
-        ty.encode(&mut bytes);
-    }
+    old.write(&editor.added_locals, &mut bytes);
     bytes.append(&mut editor.out);
     let fits = bytes.len() <= FUNCTION_BYTES_MAX && old.count.saturating_add(added) <= LOCALS_MAX;
     Ok(fits.then_some(bytes))
@@ -74,7 +69,7 @@ impl<'a> Editor<'a> {
 
     pub(super) fn add_local(&mut self, ty: ValType) -> u32 {
         let local = self.locals.count().saturating_add(to_u32(self.added_locals.len()));
-        self.added_locals.push(ty);
+        self.added_locals.push((1, ty));
         local
     }
 }

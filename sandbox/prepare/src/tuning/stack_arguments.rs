@@ -32,7 +32,7 @@ struct Signature {
     replacement: u32,
 }
 
-/// Returns `None` if the result would exceed the engine's limits.
+/// Returns `None` if nothing changes, or if the result would exceed the engine's limits.
 pub(super) fn widen(wasm: &[u8]) -> Result<Option<Vec<u8>>, Refusal> {
     let info = ModuleInfo::read(wasm)?;
     let (types, signatures) = add_types(&info)?;
@@ -41,13 +41,16 @@ pub(super) fn widen(wasm: &[u8]) -> Result<Option<Vec<u8>>, Refusal> {
     let changed: BTreeMap<u32, &Signature> = direct
         .filter_map(|it| Some((it, signatures.get(info.functions.get(it as usize)?)?)))
         .collect();
+    if changed.is_empty() || types.len() as usize > TYPES_MAX {
+        return Ok(None);
+    }
     let (mut functions, mut code) = (FunctionSection::new(), CodeSection::new());
     for function @ (index, _) in info.defined_functions() {
         let own = changed.get(&index).copied();
         functions.function(own.map_or(info.functions[index as usize], |it| it.replacement));
         match edit(wasm, &info, function, |old, editor| rewrite(old, own, &changed, editor))? {
-            Some(body) if types.len() as usize <= TYPES_MAX => code.raw(&body),
-            _ => return Ok(None),
+            Some(body) => code.raw(&body),
+            None => return Ok(None),
         };
     }
     splice::replace(wasm, &[&types, &functions, &code]).map(Some)

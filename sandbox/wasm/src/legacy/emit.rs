@@ -1,6 +1,6 @@
 //! Emits a function with its legacy exception instructions converted to `try_table`.
 
-use wasm_encoder::{BlockType, Catch, Encode, InstructionSink, ValType};
+use wasm_encoder::{BlockType, Catch, InstructionSink, ValType};
 use wasmparser::{BlockType as ParsedBlockType, FunctionBody, Operator};
 
 use super::plan::{Plan, Try, TryIndex};
@@ -28,13 +28,9 @@ pub(super) fn function(
         let raw = &wasm[offset..operators.original_position()];
         emitter.write(&operator, raw, &Location::inside(index, offset))?;
     }
-    let mut out = Vec::with_capacity(locals.range.len() + emitter.code.len() + 8);
-    (locals.groups + u32::from(emitter.exn_locals_max > 0)).encode(&mut out);
-    out.extend_from_slice(&wasm[locals.range]);
-    if emitter.exn_locals_max > 0 {
-        emitter.exn_locals_max.encode(&mut out);
-        ValType::EXNREF.encode(&mut out);
-    }
+    let added = (emitter.exn_locals_max > 0).then_some((emitter.exn_locals_max, ValType::EXNREF));
+    let mut out = Vec::new();
+    locals.write(added.as_slice(), &mut out);
     out.extend_from_slice(&emitter.code);
     Ok(out)
 }

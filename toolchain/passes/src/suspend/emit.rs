@@ -4,6 +4,7 @@
 //! locals of the enclosing region and branches to the next tail; the outermost tail returns.
 
 use manyhands_wasm::info::to_u32;
+use manyhands_wasm::operator::push_zero;
 use wasm_encoder::{BlockType, Function, InstructionSink, ValType};
 
 use super::frame::{Frame, Save};
@@ -49,7 +50,7 @@ pub(super) fn function(body: &Body, frame: &Frame, runtime: &dyn Runtime) -> Vec
         (1..body.regions.len()).rev().for_each(|region| emitter.region_tail(region));
         emitter.end();
         emitter.code().i32_const(frame.bytes.cast_signed()).call(runtime.push_frame());
-        body.results.iter().for_each(|ty| emitter.zero(*ty));
+        body.results.iter().for_each(|ty| push_zero(&mut emitter.code(), *ty));
     }
     emitter.code().end();
     emitter.bytes
@@ -211,7 +212,7 @@ impl Emitter<'_> {
             self.load(*local, *offset);
         }
         for local in &record.cleared {
-            self.zero(body.locals[*local as usize]);
+            push_zero(&mut self.code(), body.locals[*local as usize]);
             self.code().local_set(*local);
         }
         self.code().global_get(cursor).i32_load(header).i32_const(!INNERMOST).i32_and();
@@ -296,17 +297,5 @@ impl Emitter<'_> {
             ValType::V128 | ValType::Ref(_) => code.v128_load(memarg),
         };
         code.local_set(local);
-    }
-
-    fn zero(&mut self, ty: ValType) {
-        let mut code = self.code();
-        match ty {
-            ValType::I32 => code.i32_const(0),
-            ValType::I64 => code.i64_const(0),
-            ValType::F32 => code.f32_const(0.0.into()),
-            ValType::F64 => code.f64_const(0.0.into()),
-            ValType::V128 => code.v128_const(0),
-            ValType::Ref(ty) => code.ref_null(ty.heap_type),
-        };
     }
 }
