@@ -11,10 +11,14 @@ build() {
     make -C src/program exonerate
 }
 input() {
-    cat "$1"/test/data/protein/*.fasta >proteins.fa
+    cp "$1"/test/data/protein/*.fasta .
     cat "$1"/test/data/cdna/*.fasta >dna.fa
 }
-job='args = ["--model", "protein2genome", "--score", "40", "proteins.fa", "dna.fa"]'
-compare=(--ignore 'Command line:' --ignore Hostname:)
-limit='the order of its results differs, as between native runs'
-reported='a second native run also differs'
+# If one scan looks for several sequences, the order of the results varies between native runs.
+job='args = ["--model", "protein2genome", "--score", "40", "--forcescan", "target",
+    "{query}.protein.fasta", "dna.fa"]
+
+[[axis]]
+name = "query"
+values = ["calm.human", "htrt.human", "p53.human", "tube.drome"]'
+compare=(--samples 4 --ignore 'Command line:' --ignore Hostname:)
