@@ -48,12 +48,15 @@ class Grid:
         lines = [f"{key} = {json.dumps(value)}" for key, value in settings.items()]
         lines += ["slots = 1", "always = true", "lan = false"]
         lines += ["[peers]", 'mode = "off"', 'listen = "127.0.0.1:0"']
-        path = self.folder / f"{name}.toml"
+        path = self._settings_path(name)
         path.write_text("\n".join(lines) + "\n", encoding="utf-8")
         return path
 
+    def _settings_path(self, name: str) -> Path:
+        return self.folder / f"{name}.toml"
+
     def start_worker(self, name: str) -> None:
-        config = str(self.folder / f"{name}.toml")
+        config = str(self._settings_path(name))
         self.start(name, ["worker", "--yes", "--config", config], "connected")
 
     def start(self, name: str, arguments: list[str], ready: str) -> None:
