@@ -296,7 +296,7 @@ impl Check {
         let rules = self.rules();
         let heap_warning = |unit: Unit, run: RunReport| {
             let (job, rules) = (Arc::clone(job), rules.clone());
-            blocking(&compiled, move |it| heap::dependence(&job, it, unit, &run, &rules))
+            blocking(&compiled, move |it| heap::dependence(&job, it, &unit, &run, &rules))
         };
         let Some(program) = native else {
             findings.add_heap(first, heap_warning(unit, run).await?);

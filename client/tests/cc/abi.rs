@@ -186,6 +186,11 @@ pub(crate) fn check_warns_if_results_depend_on_the_heap() -> Result<(), String> 
             case 'c': return printf("%ld", block[0]) < 0;
             case 'u': return printf("%ld", block[99]) < 0;
             case 'f': return block[99] != 0;
+            case 's':
+                ((volatile long *)block)[99] = 1;
+                free(block);
+                block = malloc(800);
+                return printf("%d", block[99] != 0) < 0;
             case 'o':
                 for (int i = 0; i < 20; i++) {
                     char *volatile old = malloc(100), *volatile next = malloc(100);
@@ -200,6 +205,7 @@ pub(crate) fn check_warns_if_results_depend_on_the_heap() -> Result<(), String> 
         ("correct", "✓ two runs gave identical results"),
         ("uninitialised", "`stdout` changes if new heap blocks"),
         ("failure", "the program fails if new heap blocks"),
+        ("stale", "`stdout` changes if new heap blocks"),
         ("order", "`stdout` changes if new heap blocks"),
     ] {
         folder.write("job.toml", &format!("{JOB}args = [{case:?}]"));

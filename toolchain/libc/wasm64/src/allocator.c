@@ -1,5 +1,6 @@
 /* The heap: Doug Lea's allocator, from which glibc's descends. `allocation.c` calls it. */
 #include <errno.h>
+#include <stdbool.h>
 #include <stdint.h>
 
 #include "environment.h"
@@ -35,18 +36,19 @@ static void check_top(void) {
 }
 
 /* To see whether results depend on the heap, `manyhands check` repeats a run with garbage in new
- * blocks. They also get padding, which changes their order. */
-bool manyhands_perturbs_heap;
+ * blocks, and with zeros. They also get padding, which changes their order. */
+enum heap_fill manyhands_heap_fill;
 
 static void *perturbed_realloc(void *old, size_t size) {
-    enum { GARBAGE = 0x5a, GARBAGE_BYTES_MAX = 64 << 20 };
+    enum { GARBAGE = 0x5a, FILLED_BYTES_MAX = 64 << 20 };
     static uint32_t state;
     state = state * 1664525 + 1013904223;
     size_t kept = dlmalloc_usable_size(old), padding = (state >> 30) * MALLOC_ALIGNMENT;
     char *block = dlrealloc(old, size > UINT32_MAX ? size : size + padding);
     size_t end = dlmalloc_usable_size(block);
-    if (end > GARBAGE_BYTES_MAX) end = GARBAGE_BYTES_MAX;
-    if (end > kept) memset(block + kept, GARBAGE, end - kept);
+    if (end > FILLED_BYTES_MAX) end = FILLED_BYTES_MAX;
+    int fill = manyhands_heap_fill == FILL_GARBAGE ? GARBAGE : 0;
+    if (end > kept) memset(block + kept, fill, end - kept);
     return block;
 }
 
@@ -72,7 +74,7 @@ static void *pop(struct size_class *class) {
 static bool push(struct cached *block) {
     mchunkptr chunk = mem2chunk(block);
     if (!is_aligned(block) || !ok_address(gm, chunk) || !cinuse(chunk)) return false;
-    if (chunksize(chunk) >= CLASSES * MALLOC_ALIGNMENT || manyhands_perturbs_heap) return false;
+    if (chunksize(chunk) >= CLASSES * MALLOC_ALIGNMENT || manyhands_heap_fill) return false;
     struct size_class *class = &classes[chunksize(chunk) / MALLOC_ALIGNMENT];
     for (struct cached *it = class->first; block->owner == class && it != NULL; it = it->next) {
         if (it == block) ABORT;
@@ -93,7 +95,7 @@ static void before_request(size_t size) {
 
 __attribute__((noinline)) static void *uncached_malloc(size_t size) {
     before_request(size);
-    return manyhands_perturbs_heap ? perturbed_realloc(NULL, size) : dlmalloc(size);
+    return manyhands_heap_fill ? perturbed_realloc(NULL, size) : dlmalloc(size);
 }
 
 void *__real_malloc(size_t size) {
@@ -114,7 +116,7 @@ void *__real_calloc(size_t count, size_t size) {
 
 void *__real_realloc(void *old, size_t size) {
     before_request(size);
-    return manyhands_perturbs_heap ? perturbed_realloc(old, size) : dlrealloc(old, size);
+    return manyhands_heap_fill ? perturbed_realloc(old, size) : dlrealloc(old, size);
 }
 
 OURS void free(void *memory) {

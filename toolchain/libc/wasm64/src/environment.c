@@ -30,7 +30,8 @@ void manyhands_read_environment(void) {
     size_t count;
     __environ = read_strings(__wasi_environ_sizes_get, __wasi_environ_get, &count);
     for (char **entry = __environ; *entry != NULL; entry++) {
-        manyhands_perturbs_heap |= strcmp(*entry, "MANYHANDS_PERTURB_HEAP=1") == 0;
+        if (strcmp(*entry, "MANYHANDS_PERTURB_HEAP=1") == 0) manyhands_heap_fill = FILL_GARBAGE;
+        if (strcmp(*entry, "MANYHANDS_PERTURB_HEAP=2") == 0) manyhands_heap_fill = FILL_ZEROS;
     }
     char **values = read_strings(__wasi_args_sizes_get, __wasi_args_get, &count);
     manyhands_arguments = (struct arguments){count, values};

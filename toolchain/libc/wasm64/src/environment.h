@@ -2,15 +2,13 @@
 #ifndef ENVIRONMENT_H
 #define ENVIRONMENT_H
 
-#include <stdbool.h>
-
 extern struct arguments {
     int count;
     char **values;
 } manyhands_arguments;
 
 /* See `allocator.c`. */
-extern bool manyhands_perturbs_heap;
+extern enum heap_fill { FILL_NONE, FILL_GARBAGE, FILL_ZEROS } manyhands_heap_fill;
 
 /* Sets these variables, `environ` and the program's name. */
 void manyhands_read_environment(void);
