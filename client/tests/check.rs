@@ -177,6 +177,13 @@ fn samples_are_the_first_middle_and_last_unit() {
 }
 
 #[test]
+fn spacing_and_spelling_of_numbers_do_not_matter() {
+    let project = Project::printing("", " 3 .5 1D0\n", "echo '     3  0.500000000   1.0000   '");
+    let expected = ["within the tolerance", "1 line differs in how numbers are printed"];
+    project.expect(&format!("{NATIVE} --tolerance 0"), 0, &expected);
+}
+
+#[test]
 fn rounding_passes_unless_the_tolerance_is_zero() {
     let project = Project::printing("", "e = 2.718281828\n", "echo e = 2.718281830");
     project.expect(NATIVE, 0, &["within the tolerance", "largest relative difference 7.4e-10"]);

@@ -34,7 +34,7 @@ pub(crate) fn imported_application_survives_a_restart() -> Result<(), String> {
         $M import boinc percolation_in percolation_out inputs --module percolation";
     let copy = format!("cp -R '{}'/. .\n{script}", example("boinc").display());
     folder.expect(&copy, 0, "<target_nresults> is not mapped");
-    folder.expect("$M check job.toml --native native", 0, "");
+    folder.expect("$M check job.toml --native native", 0, "the native results are identical");
     let native = "for it in inputs/*; do cp $it in && ./native && cat out; done";
     let (_, expected) = folder.shell(native);
 

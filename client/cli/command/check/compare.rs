@@ -219,23 +219,24 @@ fn escaped(bytes: &[u8]) -> String {
 fn compare_line(a: &[u8], b: &[u8], tolerance: f64) -> Result<f64, [usize; 2]> {
     let (mut end_a, mut end_b) = (0, 0);
     let mut largest = 0.0_f64;
-    let mut previous_differs = false;
+    let mut follows_number = false;
     while end_a < a.len() || end_b < b.len() {
         let (x, y) = (Token::at(a, end_a), Token::at(b, end_b));
-        let differs = x.text != y.text;
-        if differs {
+        if x.text != y.text {
             let (Some(p), Some(q)) = (x.number(), y.number()) else {
                 let same = common_prefix(x.text, y.text);
                 return Err([x.start + same, y.start + same]);
             };
             largest = largest.max(p.difference_within(&q, tolerance).ok_or([x.start, y.start])?);
         }
-        // A number of another width shifts the padding on either side of it.
-        if x.padding != y.padding && !differs && !previous_differs {
+        // Compilers pad numbers differently. A tab may separate an empty column, so it counts.
+        let tabs = |token: &Token<'_>| memchr::memchr_iter(b'\t', token.padding).count();
+        let is_beside_number = x.is_number || follows_number;
+        if x.padding != y.padding && !(is_beside_number && tabs(&x) == tabs(&y)) {
             let same = common_prefix(x.padding, y.padding);
             return Err([end_a + same, end_b + same]);
         }
-        previous_differs = differs;
+        follows_number = x.is_number;
         (end_a, end_b) = (x.start + x.text.len(), y.start + y.text.len());
     }
     Ok(largest)

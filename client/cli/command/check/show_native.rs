@@ -106,6 +106,10 @@ fn file(file: &FileRow) -> Vec<String> {
     };
     let Comparison { lines_different, lines_within_tolerance, .. } = file.comparison;
     match &file.comparison.first_difference {
+        None if file.comparison.relative_difference_max == 0.0 => vec![format!(
+            "{name}: {} in how numbers are printed",
+            differ(lines_within_tolerance, "line")
+        )],
         None => vec![format!(
             "{name}: {}, largest relative difference {:.1e}",
             differ(lines_within_tolerance, "line"),

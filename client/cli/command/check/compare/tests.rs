@@ -70,6 +70,8 @@ fn counts_names_and_coarse_numbers_must_be_equal() {
             ("0.0", "1e-4000"),
             ("nan", "1.0"),
             ("inf", "-inf"),
+            ("inf", "1.7976e308"),
+            ("inf", "0"),
             ("nanometre", "-nanometre"),
             ("NM_001234.1234", "NM_001234.1235"),
             ("v1.2345", "v1.2346"),
@@ -84,9 +86,39 @@ fn counts_names_and_coarse_numbers_must_be_equal() {
 }
 
 #[test]
-fn padding_may_differ_only_beside_a_number_that_differs() {
+fn padding_may_differ_only_beside_a_number() {
     assert_all(WithinTolerance, &[("x  9.9999 y", "x 10.0000 y"), ("|0.5     |", "|0.500001|")]);
-    assert_all(Different, &[("a b", "a  b"), ("a b 1.2345", "a  b 1.2346"), ("1.5 ", "1.5")]);
+    assert_all(Different, &[("a b", "a  b"), ("a b 1.2345", "a  b 1.2346"), ("a ", "a")]);
+    assert_all(WithinTolerance, &[("1.5 ", "1.5"), (" n=           3   1.5    \n", " n= 3 1.5\n")]);
+    assert_all(Different, &[("1\t\t2", "1\t2"), ("1 2", "12"), ("1 .5", "1.5"), ("- 1", "-1")]);
+}
+
+#[test]
+fn spellings_of_one_value_agree_without_a_tolerance() {
+    let values = [
+        ".5 0.5 +0.50000000 5.E-1 0.5D+00 50d-2",
+        "-.5 -0.5000",
+        "1 1. 1D0 1.0000000000000000 0.1E+001",
+        "1.0000000000000000001",
+        "0.25-100 2.5E-101",
+        "0.25+100 2.5e99",
+        "0 .0 0.000E+00",
+        "Infinity +Inf inf",
+        "-Infinity -inf",
+    ];
+    let spellings = values.iter().flat_map(|value| value.split(' ').map(move |it| (value, it)));
+    for (value, a) in spellings.clone() {
+        for (other, b) in spellings.clone() {
+            let agreement = compare(a.as_bytes(), b.as_bytes(), &rules(0.0, &[])).agreement;
+            assert_eq!(agreement != Different, value == other, "{a} and {b}");
+        }
+    }
+}
+
+#[test]
+fn adjacent_number_is_not_an_exponent() {
+    assert_all(WithinTolerance, &[("1.5-123.456", "1.5 -123.457"), ("1.5-1234", "1.5 -1234")]);
+    assert_all(Different, &[("0.000-100", "0.000-101"), ("1.500-100", "1.500-101")]);
 }
 
 #[test]

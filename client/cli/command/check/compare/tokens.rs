@@ -5,6 +5,9 @@ const NUMBER_BYTES_MAX: usize = 64;
 /// With fewer significant digits, a different last digit does not count as a rounding error.
 const SIGNIFICANT_DIGITS_MIN: usize = 4;
 
+const EXPONENT_LETTERS: [char; 4] = ['e', 'E', 'd', 'D'];
+const NON_FINITE: [&[u8]; 3] = [b"nan", b"inf", b"infinity"];
+
 /// A number, a word or one other byte. It is empty at the end of the line.
 pub(super) struct Token<'a> {
     /// The blanks before it.
@@ -12,7 +15,7 @@ pub(super) struct Token<'a> {
     /// Its offset in the line.
     pub(super) start: usize,
     pub(super) text: &'a [u8],
-    is_number: bool,
+    pub(super) is_number: bool,
 }
 
 impl<'a> Token<'a> {
@@ -35,14 +38,16 @@ impl<'a> Token<'a> {
             return None;
         }
         let text = str::from_utf8(self.text).ok()?;
-        let (mantissa, exponent) = text.split_once(['e', 'E', 'd', 'D']).unwrap_or((text, "0"));
+        let at_sign = || text.rfind(['+', '-']).filter(|&at| at > 0).map(|at| text.split_at(at));
+        let (mantissa, exponent) =
+            text.split_once(EXPONENT_LETTERS).or_else(at_sign).unwrap_or((text, "0"));
         let digits = mantissa.bytes().filter(u8::is_ascii_digit);
         let decimals = mantissa.split_once('.').map_or(0, |(_, decimals)| decimals.len());
         Some(Number {
             mantissa: mantissa.parse().ok()?,
             exponent: exponent.parse::<i16>().ok()?.into(),
             decimals: i32::try_from(decimals).ok()?,
-            significant_digits: digits.skip_while(|&digit| digit == b'0').count(),
+            significant_digits: digits.skip_while(|&digit| digit == b'0').collect(),
             is_integer: text.bytes().all(|byte| matches!(byte, b'0'..=b'9' | b'+' | b'-')),
         })
     }
@@ -61,8 +66,9 @@ fn number_length(text: &[u8]) -> Option<usize> {
     let sign = |at: usize| usize::from(matches!(text.get(at), Some(b'+' | b'-')));
     let digits = |at: usize| span_len(&text[at..], |byte| byte.is_ascii_digit());
     let start = sign(0);
-    if text.get(start..start + 3).is_some_and(|word| word.eq_ignore_ascii_case(b"nan")) {
-        return text.get(start + 3).is_none_or(|&next| !is_word(next)).then_some(start + 3);
+    let word = &text[start..start + span_len(&text[start..], is_word)];
+    if NON_FINITE.iter().any(|name| word.eq_ignore_ascii_case(name)) {
+        return Some(start + word.len());
     }
     let mut end = start + digits(start);
     let has_point = text.get(end) == Some(&b'.');
@@ -72,15 +78,24 @@ fn number_length(text: &[u8]) -> Option<usize> {
     if end == start + usize::from(has_point) {
         return None;
     }
-    if matches!(text.get(end), Some(b'e' | b'E' | b'd' | b'D')) {
+    if text.get(end).is_some_and(|&next| EXPONENT_LETTERS.contains(&next.into())) {
         let exponent = end + 1 + sign(end + 1);
         if digits(exponent) > 0 {
             end = exponent + digits(exponent);
         }
+    } else if has_point && text[..end].iter().any(|digit| matches!(digit, b'1'..=b'9')) {
+        end += bare_exponent_length(&text[end..]);
     }
     // A unit may follow, as in `1.5ms`. More digits make it a hash, a version or a name.
     let after = &text[end + span_len(&text[end..], |byte| byte.is_ascii_alphabetic())..];
     (!matches!(after, [b'0'..=b'9' | b'_', ..] | [b'.', b'0'..=b'9', ..])).then_some(end)
+}
+
+/// Fortran omits the letter before an exponent of three digits, as in `0.25-100`.
+fn bare_exponent_length(text: &[u8]) -> usize {
+    let [b'+' | b'-', b'1'..=b'9', b'0'..=b'9', b'0'..=b'9', rest @ ..] = text else { return 0 };
+    let continues = rest.first().is_some_and(|&next| is_word(next) || next == b'.');
+    if continues { 0 } else { text.len() - rest.len() }
 }
 
 /// A printed number. The exponent is separate, as a `long double` can exceed the range of `f64`.
@@ -89,11 +104,20 @@ pub(super) struct Number {
     exponent: i32,
     /// Digits after the point.
     decimals: i32,
-    significant_digits: usize,
+    significant_digits: Vec<u8>,
     is_integer: bool,
 }
 
 impl Number {
+    /// The sign, digits and power of ten, which are the same for all spellings of a non-zero value.
+    fn normalised(&self) -> (bool, &[u8], i32) {
+        let (mut digits, mut power) = (&self.significant_digits[..], self.exponent - self.decimals);
+        while let [rest @ .., b'0'] = digits {
+            (digits, power) = (rest, power + 1);
+        }
+        (self.mantissa.is_sign_negative(), digits, power)
+    }
+
     /// The relative difference of two differently printed numbers, if rounding explains it.
     pub(super) fn difference_within(&self, other: &Self, tolerance: f64) -> Option<f64> {
         if self.mantissa.is_nan() || other.mantissa.is_nan() {
@@ -102,11 +126,19 @@ impl Number {
         if self.mantissa == 0.0 && other.mantissa == 0.0 {
             return Some(0.0);
         }
-        if self.is_integer && other.is_integer || tolerance == 0.0 {
+        if self.is_integer && other.is_integer {
+            return None;
+        }
+        if self.mantissa != 0.0 && other.mantissa != 0.0 && self.normalised() == other.normalised()
+        {
+            return Some(0.0);
+        }
+        if tolerance == 0.0 {
             return None;
         }
         // `%g` drops trailing zeros, so the number with more decimals shows the precision.
-        let precision = |it: &Self| (it.decimals - it.exponent, it.decimals, it.significant_digits);
+        let precision =
+            |it: &Self| (it.decimals - it.exponent, it.decimals, it.significant_digits.len());
         let (fine, coarse) =
             if precision(self) >= precision(other) { (self, other) } else { (other, self) };
         let scaled = coarse.mantissa * 10_f64.powi(coarse.exponent - fine.exponent);
@@ -114,7 +146,7 @@ impl Number {
         let relative = distance / fine.mantissa.abs().max(scaled.abs());
         // The distance is a multiple of the last digit's value; 1.5 allows for float error.
         let is_last_digit = fine.decimals > 0
-            && fine.significant_digits >= SIGNIFICANT_DIGITS_MIN
+            && fine.significant_digits.len() >= SIGNIFICANT_DIGITS_MIN
             && distance < 1.5 * 10_f64.powi(-fine.decimals);
         (relative <= tolerance || is_last_digit).then_some(relative)
     }
