@@ -38,9 +38,10 @@ impl<'a> Token<'a> {
             return None;
         }
         let text = str::from_utf8(self.text).ok()?;
-        let at_sign = || text.rfind(['+', '-']).filter(|&at| at > 0).map(|at| text.split_at(at));
+        let split_at_sign =
+            || text.rfind(['+', '-']).filter(|&at| at > 0).map(|at| text.split_at(at));
         let (mantissa, exponent) =
-            text.split_once(EXPONENT_LETTERS).or_else(at_sign).unwrap_or((text, "0"));
+            text.split_once(EXPONENT_LETTERS).or_else(split_at_sign).unwrap_or((text, "0"));
         let digits = mantissa.bytes().filter(u8::is_ascii_digit);
         let decimals = mantissa.split_once('.').map_or(0, |(_, decimals)| decimals.len());
         Some(Number {
