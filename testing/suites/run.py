@@ -25,6 +25,7 @@ RESULTS = {
     (False, False): "failed",
     (True, True): "passed unexpectedly",
 }
+SURPRISES = {RESULTS[False, False], RESULTS[True, True]}
 
 
 @dataclass
@@ -51,7 +52,8 @@ class Toolchain:
 
     def passes(self, test: Test) -> bool:
         """Runs a test in an empty folder, and keeps its log if it fails."""
-        build = [*self.compile_with, *test.command, str(self.folder / "support.a"), "-o", "test"]
+        arguments = test.command if self.compile_with else test.reference or test.command
+        build = [*self.compile_with, *arguments, str(self.folder / "support.a"), "-o", "test"]
         log = self.folder / f"{test.name}.log"
         log.parent.mkdir(parents=True, exist_ok=True)
         with tempfile.TemporaryDirectory() as scratch, log.open("wb", buffering=0) as output:
@@ -88,20 +90,25 @@ def run_suite(suite: Suite, toolchain: Toolchain, patterns: list[str]) -> bool:
     if unknown:
         sys.exit(f"expected/{suite.name}.txt names unknown tests: {' '.join(sorted(unknown))}")
 
-    def judge(test: Test) -> tuple[bool, bool]:
-        outcome = test.name in expected, toolchain.passes(test)
-        if outcome[0] == outcome[1]:
-            sys.stdout.write(f"{suite.name}: {test.name} {RESULTS[outcome]}\n")
+    def judge(test: Test) -> str:
+        has_passed = toolchain.passes(test)
+        if not has_passed and test.reference:
+            reference = Test(f"{test.name}.native", test.reference)
+            if not Toolchain([], [], toolchain.folder).passes(reference):
+                return "failed natively too"
+        result = RESULTS[test.name in expected, has_passed]
+        if result in SURPRISES:
+            sys.stdout.write(f"{suite.name}: {test.name} {result}\n")
             sys.stdout.flush()
-        return outcome
+        return result
 
     with ThreadPoolExecutor(os.cpu_count()) as pool:
         toolchain.build_support(suite, pool)
         chosen = [test for test in tests if any(fnmatch(test.name, it) for it in patterns)]
         counts = Counter(pool.map(judge, chosen))
-    summary = ", ".join(f"{count} {RESULTS[outcome]}" for outcome, count in counts.most_common())
+    summary = ", ".join(f"{count} {result}" for result, count in counts.most_common())
     print(f"{suite.name}: {summary or 'no tests'}; the logs are in {toolchain.folder}")
-    return bool(counts) and all(is_listed != has_passed for is_listed, has_passed in counts)
+    return bool(counts) and SURPRISES.isdisjoint(counts)
 
 
 def main() -> int:

@@ -15,8 +15,10 @@ class Test:
     """A program that exits with 0 if it passes."""
 
     name: str
-    # `cc` or `c++`, followed by its arguments.
+    # `cc`, `c++` or `fc`, followed by its arguments.
     command: list[str]
+    # A native compiler with its arguments. If the test fails with that too, it does not count.
+    reference: list[str] | None = None
 
 
 class Suite:
@@ -100,6 +102,34 @@ class Gcc(Suite):
                     options = ["-O2", "-w", *dejagnu_options(source)]
                     name = f"{Path(folder).name}/{path.stem}"
                     yield Test(name, [*compiler, *options, str(path), "-lm"])
+
+
+class Gfortran(Suite):
+    """gfortran's execution tests, as far as native flang passes them."""
+
+    name = "gfortran"
+    FOLDERS = {"gfortran.fortran-torture/execute": "run", "gfortran.dg": "compile",
+               "gfortran.dg/ieee": "compile"}
+    # Tests that must fail, that have several files, or that need coarrays.
+    UNSUPPORTED = re.compile(r"dg-(shouldfail|additional-(sources|files)|compile-aux)|fcoarray")
+    # The options that flang spells as gfortran does. Most others tune GCC's optimiser.
+    SHARED = re.compile(r"-cpp|-D.*|-f(backslash|convert=.*|default-\w+-8|no-automatic|openmp|wrapv"
+                        r"|(fixed|free)-form|fixed-line-length.*|no-realloc-lhs|d-lines.*)")
+    OWN = re.compile(r"-f(cray-pointer|init-.*|record-marker.*|max-subrecord.*|recursive)")
+
+    def unpack(self, folder: Path) -> None:
+        unpack_gcc(folder, ["*/gcc/testsuite/gfortran.*"])
+
+    def tests(self) -> Iterator[Test]:
+        for folder, default in self.FOLDERS.items():
+            for path in sorted((self.root / "gcc/testsuite" / folder).glob("*.[fF]*")):
+                source = read(path)
+                if is_run(source, default) and not self.UNSUPPORTED.search(source):
+                    options = dejagnu_options(source)
+                    shared = ["-O2", "-w", *filter(self.SHARED.fullmatch, options), str(path)]
+                    own = filter(self.OWN.fullmatch, options)
+                    name = f"{Path(folder).name.removeprefix('gfortran.')}/{path.name}"
+                    yield Test(name, ["fc", *own, *shared], ["flang-22", *shared])
 
 
 class Libstdcxx(Suite):
@@ -191,4 +221,4 @@ class Glibc(Suite):
                     yield Test(name, [*self.compiler(), *arguments])
 
 
-SUITES = {suite.name: suite for suite in (Gcc, Glibc, Libstdcxx)}
+SUITES = {suite.name: suite for suite in (Gcc, Gfortran, Glibc, Libstdcxx)}

@@ -9,7 +9,7 @@ pub const M32_VARIABLE: &str = "MANYHANDS_CC_M32";
 pub const CLANG_SUBCOMMAND: &str = "cc-clang";
 
 /// Clang's target for [`Abi::Lp64`].
-pub(crate) const TRIPLE_64: &str = "wasm64-wasip1";
+pub const TRIPLE_64: &str = "wasm64-wasip1";
 
 /// The sizes of C's types, and the libraries that go with them.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]

@@ -159,6 +159,9 @@ pub fn plan(language: Language, args: &[OsString], target: Target<'_>) -> Result
         Abi::Lp64 => {
             // Our `libc.a` includes compiler-rt, which clang would look for among its own files.
             arguments.push("-nodefaultlibs".into());
+            // Builds also link Fortran objects with the C compiler.
+            arguments.push("-lmanyhands-fortran".into());
+            arguments.push(format!("-Wl,--export-if-defined={}", memory32::CALLED_POINTER).into());
             arguments.extend((language == Language::Cxx).then(|| "-lstdc++".into()));
             arguments.push("-lc".into());
             let checked = || format!("-Wl,--export={}", memory32::BAD_ADDRESS).into();

@@ -46,7 +46,7 @@ const CLANG_WITH_CXX17: u32 = 16;
 /// An option whose effect cannot be reproduced.
 #[derive(Debug, Clone, PartialEq, Eq, Error)]
 #[error("the compiler option `{0}` is not supported on the grid; remove it")]
-pub struct Unsupported(String);
+pub struct Unsupported(pub(super) String);
 
 /// Whether the arguments are those of a feature test by Autoconf, CMake or Meson.
 #[must_use]

@@ -56,7 +56,7 @@ impl Environment {
             let wrapper = match *name {
                 "CC" => "gcc",
                 "CXX" => "g++",
-                "F77" | "FC" => "f77",
+                "F77" | "F90" | "FC" => "gfortran",
                 "AR" => "ar",
                 "RANLIB" => "ranlib",
                 "STRIP" => "strip",
@@ -100,8 +100,9 @@ impl Environment {
         vec![
             ("CC", format!("{program} cc")),
             ("CXX", format!("{program} c++")),
-            ("F77", format!("{program} f77")),
-            ("FC", format!("{program} f77")),
+            ("F77", format!("{program} fc")),
+            ("F90", format!("{program} fc")),
+            ("FC", format!("{program} fc")),
             // Some builds compile tools that they run themselves.
             ("CC_FOR_BUILD", wrapper(HOST_CC)),
             ("CXX_FOR_BUILD", wrapper(HOST_CXX)),
@@ -148,6 +149,7 @@ impl Environment {
              set(CMAKE_SYSTEM_PROCESSOR {processor})\n\
              set(CMAKE_C_COMPILER \"${{CMAKE_CURRENT_LIST_DIR}}/bin/cc\")\n\
              set(CMAKE_CXX_COMPILER \"${{CMAKE_CURRENT_LIST_DIR}}/bin/c++\")\n\
+             set(CMAKE_Fortran_COMPILER \"${{CMAKE_CURRENT_LIST_DIR}}/bin/gfortran\")\n\
              set(CMAKE_CROSSCOMPILING_EMULATOR \"{program}\" cc-run)\n\
              set(CMAKE_AR \"{archiver}\" CACHE FILEPATH \"\")\n\
              set(CMAKE_RANLIB \"${{CMAKE_CURRENT_LIST_DIR}}/bin/ranlib\" CACHE FILEPATH \"\")\n\
@@ -171,6 +173,7 @@ impl Environment {
              [binaries]\n\
              c = ['{program}', 'cc']\n\
              cpp = ['{program}', 'c++']\n\
+             fortran = ['{program}', 'fc']\n\
              ar = '{archiver}'\n\
              pkgconfig = 'pkg-config'\n\
              pkg-config = 'pkg-config'\n\

@@ -1,7 +1,7 @@
 //! Compiles Fortran 77 by translating each source to C with `f2c`.
 //!
-//! Flang has no WebAssembly target. `library` builds f2c's runtime library, and `blocks` resolves
-//! the sizes of `COMMON` blocks.
+//! This is for `-m32`, and for machines without flang. `library` builds f2c's runtime library, and
+//! `blocks` resolves the sizes of `COMMON` blocks.
 
 pub mod blocks;
 mod error;

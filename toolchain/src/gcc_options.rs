@@ -7,8 +7,7 @@ mod linker;
 
 use std::ffi::OsString;
 
-use ignored::is_dropped;
-pub(super) use ignored::{host_library, library_name, matches_any};
+pub(super) use ignored::{host_library, is_dropped, library_name, matches_any};
 use linker::filter_linker_options;
 pub(super) use linker::{FOR_LINKER, joined};
 

@@ -10,7 +10,8 @@
 //! - `shared_library` links a build's own shared libraries statically;
 //! - `jobs` splits clang's work, so that `ir` can edit the LLVM IR of 64-bit code;
 //! - [`environment`] configures Autoconf, CMake and Meson to use this compiler;
-//! - [`fortran`] turns Fortran 77 into C.
+//! - `gfortran` makes flang stand in for gfortran; without flang, [`fortran`] turns Fortran 77
+//!   into C.
 
 #[doc(hidden)]
 pub mod abi;
@@ -24,6 +25,8 @@ pub mod environment;
 mod exceptions;
 pub mod fortran;
 mod gcc_options;
+#[doc(hidden)]
+pub mod gfortran;
 mod invocation;
 #[doc(hidden)]
 pub mod ir;

@@ -109,7 +109,7 @@ pub static LIBRARIES: [Library; 4] = [
     },
 ];
 
-static MORE_LIBRARIES: [Library; 5] = [
+static MORE_LIBRARIES: [Library; 7] = [
     Library {
         name: "bzip2",
         version: "1.0.8",
@@ -192,6 +192,39 @@ static MORE_LIBRARIES: [Library; 5] = [
         recipe: include_str!("library/boost.sh"),
         provides: "boost/* -lboost_*",
     },
+    // It precedes OpenBLAS in the search path, so that `-lopenblas` includes it.
+    Library {
+        name: "lapack",
+        version: "3.12.1",
+        sources: [
+            Source {
+                url: "apt-source:trixie/lapack",
+                sha256: "2ca6407a001a474d4d4d35f3a61550156050c48016d949f0da0529c0aa052422",
+            },
+            Source {
+                url: "https://github.com/Reference-LAPACK/lapack/archive/refs/tags/v3.12.1.tar.gz",
+                sha256: "2ca6407a001a474d4d4d35f3a61550156050c48016d949f0da0529c0aa052422",
+            },
+        ],
+        recipe: include_str!("library/lapack.sh"),
+        provides: "lapacke.h -llapack -llapacke",
+    },
+    Library {
+        name: "openblas",
+        version: "0.3.34",
+        sources: [
+            Source {
+                url: "apt-source:forky/openblas",
+                sha256: "031220660e58d0afd3344a379e47ba68c6e082cb9c8a104755e8cf0af7d0da7d",
+            },
+            Source {
+                url: "https://github.com/OpenMathLib/OpenBLAS/archive/v0.3.34.tar.gz",
+                sha256: "cd7e129868320cc2d033afa920e31202dfe0b8066a5b66661900ccc0f197dfed",
+            },
+        ],
+        recipe: include_str!("library/openblas.sh"),
+        provides: "cblas.h openblas/* -lblas -lcblas -lopenblas",
+    },
 ];
 
 impl Library {
@@ -200,6 +233,7 @@ impl Library {
     pub fn dependencies(&self) -> impl Iterator<Item = &'static Self> {
         let names: &[&str] = match self.name {
             "mpfr" => &["gmp"],
+            "lapack" => &["openblas"],
             "boost" => &["zlib", "bzip2"],
             _ => &[],
         };

@@ -1,4 +1,4 @@
-//! The 64-bit sysroot: musl with our Linux layer, compiler-rt and libstdc++.
+//! The 64-bit sysroot: musl with our Linux layer, compiler-rt, libstdc++ and the Fortran runtime.
 //!
 //! `toolchain/libc/wasm64/build.sh` builds it, and releases ship it as an archive. Unlike the
 //! 32-bit sysroot, it does not depend on the machine.
@@ -17,7 +17,7 @@ const SCRIPT: &str = "toolchain/libc/wasm64/build.sh";
 const PINS: &str = include_str!("../../deploy/sources/pins.txt");
 
 /// The names in [`PINS`] that the script fetches.
-const SOURCES: [&str; 6] = ["musl", "glibc", "wasi-libc-source", "compiler-rt", "gcc", "simde"];
+const SOURCES: [&str; 6] = ["musl", "glibc", "wasi-libc-source", "llvm", "gcc", "simde"];
 
 /// Increment this when a change to the compiler invalidates compiled 64-bit code.
 pub(super) const CALLING_CONVENTION: u32 = 2;

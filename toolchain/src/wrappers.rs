@@ -38,7 +38,8 @@ pub(super) fn scripts(program: &Path, tools: &Tools, host: &SearchPaths) -> Vec<
     let mut commands = vec![
         ("cc gcc clang", exec(program, "cc")),
         ("c++ g++ clang++", exec(program, "c++")),
-        ("f77 g77 gfortran", exec(program, "f77")),
+        ("f77 g77", exec(program, "f77")),
+        ("gfortran f90 f95", exec(program, "fc")),
         ("c89", exec(program, "cc -std=c89")),
         ("c99", exec(program, "cc -std=c99")),
         ("ar gcc-ar", exec(&tools.archiver, "")),

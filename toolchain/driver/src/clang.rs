@@ -19,7 +19,7 @@ use super::compiler::{Compiler, for_linker};
 use super::corrections::Corrections;
 use super::journal::{self, Entry};
 use super::overrides::{self, Intercepted, Trace};
-use super::{build, kernel_headers, libcxx, simde};
+use super::{blas, build, kernel_headers, libcxx, simde};
 
 /// Buffer limit for diagnostics. Beyond it, they are printed immediately.
 const BUFFER_BYTES_MAX: usize = 16 << 20;
@@ -53,6 +53,10 @@ pub(super) fn run(compiler: &Compiler, arguments: &[OsString]) -> Result<ExitCod
     let (mut corrections, mut corrected) = (Corrections::new()?, arguments.to_vec());
     for _ in 0..CORRECTED_RUNS_MAX {
         let headers = supply_header(&run.findings, compiler.target().sysroot, arguments)?;
+        let headers = match headers {
+            None => blas::supply(compiler, arguments, &String::from_utf8_lossy(&run.diagnostics))?,
+            supplied => supplied,
+        };
         let has_new_headers = headers.is_some_and(|it| corrections.add_options(it));
         if !can_repeat || !(corrections.add(&run.findings)? || has_new_headers) {
             break;
@@ -131,8 +135,13 @@ pub(super) fn warn_about_options(compiler: &Compiler, args: &[OsString], is_link
                 .to_owned(),
         );
     }
-    for text in caveats.into_iter().map(|it| format!("warning: {it}")) {
-        if !Entry::Warning(text.clone()).record() && is_link {
+    warn_once(caveats, is_link);
+}
+
+/// Records warnings for the end of a build. Outside of one, it shows them if `is_shown`.
+pub(super) fn warn_once(warnings: impl IntoIterator<Item = String>, is_shown: bool) {
+    for text in warnings.into_iter().map(|it| format!("warning: {it}")) {
+        if !Entry::Warning(text.clone()).record() && is_shown {
             show(&text);
         }
     }
@@ -149,6 +158,12 @@ pub(super) fn warn(text: &str) {
     Entry::Warning(text).record();
 }
 
+/// Shows an error or a hint, and records it for the summary of a failed build.
+pub(super) fn remedy(text: String) {
+    show(&text);
+    Entry::Remedy(text).record();
+}
+
 impl Run {
     /// Shows the findings and records them. Feature tests fail and misdeclare functions on purpose.
     fn advise(&self, is_feature_test: bool) {
@@ -156,10 +171,7 @@ impl Run {
         let has_succeeded = self.status.success() && errors.is_empty();
         warnings.iter().filter(|_| !is_feature_test).for_each(|it| warn(it));
         let hints = remedies.iter().filter(|_| !has_succeeded).map(|it| format!("hint: {it}"));
-        for text in errors.iter().map(|it| format!("error: {it}")).chain(hints) {
-            show(&text);
-            Entry::Remedy(text).record();
-        }
+        errors.iter().map(|it| format!("error: {it}")).chain(hints).for_each(remedy);
         Entry::Compiled(has_succeeded || is_feature_test).record();
     }
 

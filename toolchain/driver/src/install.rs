@@ -20,7 +20,8 @@ use super::{libcxx, sysroot};
 
 /// The caller's build variables, which must not affect a library that all builds share.
 const CLEARED: &str = "\
-    CPPFLAGS LDFLAGS LIBS CPP CXXCPP ABI MAKELEVEL MFLAGS MANYHANDS_CC_SANITIZE MANYHANDS_CC_TRIAL";
+    CPPFLAGS FFLAGS LDFLAGS LIBS CPP CXXCPP ABI MAKELEVEL MFLAGS MANYHANDS_CC_SANITIZE \
+    MANYHANDS_CC_TRIAL";
 
 /// Machine code rather than bitcode, so that a program's link does not recompile the library.
 const FLAGS: &str = "-O2 -fno-lto";
@@ -190,7 +191,7 @@ fn build(
     if !status.success() {
         return Err(Failure::failed(format!("the build of {} failed", library.name)).hint(
             format!(
-                "see {}; builds need make, tar and xz, and Boost's needs CMake",
+                "see {}; builds need make, tar, xz and cc. Boost needs CMake, and LAPACK flang-22",
                 log_path.display()
             ),
         ));

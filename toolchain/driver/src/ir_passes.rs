@@ -15,6 +15,7 @@ use manyhands_toolchain::ir;
 use manyhands_toolchain::jobs::{Job, Listing};
 
 use super::build::exit_code;
+use super::common_blocks;
 
 /// Set while the sysroot is built. Its functions' internal effects, as in `malloc`, do not matter.
 const SYSROOT_VARIABLE: &str = "MANYHANDS_CC_BUILDS_SYSROOT";
@@ -29,8 +30,9 @@ pub(super) fn run(command_line: &[OsString]) -> Result<ExitCode, Failure> {
     let arguments: &Vec<OsString> = &arguments.iter().cloned().chain(ours).collect();
     let scratch = tempfile::tempdir()?;
     let ir = scratch.path().join("edited.ll");
+    let is_ours = |job: &Job| job.split(&ir).is_some() || common_blocks::is_link(job);
     let Some(listing) = list_jobs(clang, arguments, scratch.path())?
-        .filter(|listing| listing.jobs.iter().any(|job| job.split(&ir).is_some()))
+        .filter(|listing| listing.jobs.iter().any(is_ours))
     else {
         return Ok(exit_code(Command::new(clang).args(arguments).status()?));
     };
@@ -41,12 +43,15 @@ pub(super) fn run(command_line: &[OsString]) -> Result<ExitCode, Failure> {
     }
     let is_verbose = arguments.iter().any(|it| it == "-v" || it == "--verbose");
     let is_analysed = env::var_os(SYSROOT_VARIABLE).is_none();
-    for job in &listing.jobs {
+    for mut job in listing.jobs {
         if is_verbose {
             // CMake reads the implicit libraries from the linker's command.
             writeln!(io::stderr(), " {}", job.0.join(" ".as_ref()).display())?;
         }
-        let status = run_job(job, &ir, is_analysed)?;
+        if common_blocks::is_link(&job) {
+            job.0.extend(common_blocks::define(&job, clang, scratch.path())?.map(Into::into));
+        }
+        let status = run_job(&job, &ir, is_analysed)?;
         if !status.success() {
             return Ok(exit_code(status));
         }

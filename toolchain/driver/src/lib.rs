@@ -1,13 +1,16 @@
-//! `manyhands cc`, `c++` and `f77`: compile programs for the grid.
+//! `manyhands cc`, `c++`, `fc` and `f77`: compile programs for the grid.
 //!
 //! Build systems call these like any compiler, so `clap` does not parse their arguments.
 
+mod blas;
 mod build;
 mod clang;
+mod common_blocks;
 mod compiler;
 mod corrections;
 mod debug_info;
 mod download;
+mod fortran;
 mod install;
 mod ir_passes;
 mod journal;
@@ -21,38 +24,37 @@ mod simde;
 mod sysroot;
 mod trial;
 
+use std::env;
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 use std::process::{Command, ExitCode};
-use std::{env, fs, io};
 
 use clap::Args;
 use manyhands_console::failure::Failure;
 use manyhands_console::terminal::Terminal;
 use manyhands_toolchain::abi::{Abi, CLANG_SUBCOMMAND};
-use manyhands_toolchain::arguments::{Language, NO_LTO, Plan, module, plan};
-use manyhands_toolchain::fortran::{self, blocks};
+use manyhands_toolchain::arguments::{Language, Plan, module, plan};
 use manyhands_toolchain::shared_library::{self, Link};
-use manyhands_toolchain::tools::SearchPaths;
 use manyhands_toolchain::{boinc, dialect, response_file, sanitizer};
 
 use self::compiler::Compiler;
+pub use self::fortran::Dialect;
 use self::output::Output;
 use self::setup::HELP;
 
-/// Compile a C program for the grid (use `c++` for C++ and `f77` for Fortran 77)
+/// Compile a C program for the grid (use `c++` for C++ and `fc` for Fortran)
 #[derive(Debug, Args)]
 #[command(
-    visible_aliases = ["c++", "f77"],
+    visible_aliases = ["c++", "fc", "f77"],
     after_help = "Example: manyhands cc -o program.wasm program.c -lm\n\
         For a build: manyhands cc --run make"
 )]
 pub struct Cc {
-    /// Run a build command, such as `make`, with this compiler instead of gcc and g++
+    /// Run a build command, such as `make`, with this compiler instead of gcc, g++ and gfortran
     #[arg(long, value_name = "COMMAND", num_args = 1..)]
     run: Vec<OsString>,
     /// Build and install libraries for all later builds: zlib, bzip2, xz, gmp, mpfr, gsl, fftw,
-    /// eigen, boost, sysroot, libc++
+    /// eigen, boost, openblas, lapack, sysroot, libc++
     #[arg(long, value_name = "LIBRARY", num_args = 1..)]
     install: Vec<String>,
     /// With --install: use this archive instead of downloading it
@@ -75,7 +77,7 @@ pub enum Call {
     /// Compile C or C++.
     Compile(Language, Vec<OsString>),
     /// Compile Fortran.
-    Fortran(Vec<OsString>),
+    Fortran(Dialect, Vec<OsString>),
     /// Set up or run a build.
     Setup(setup::Setup),
     /// Print the help, which works without clang.
@@ -100,17 +102,17 @@ impl Call {
             None => rest.split_first().and_then(|(name, rest)| Some((name.to_str()?, rest)))?,
         };
         let args = arguments.to_vec();
-        if matches!(name, "cc" | "c++" | "f77")
-            && let Some(setup) = setup::Setup::parse(arguments)
-        {
+        let is_compiler = matches!(name, "cc" | "c++" | "fc" | "f77");
+        if is_compiler && let Some(setup) = setup::Setup::parse(arguments) {
             return Some(Self::Setup(setup));
         }
         match name {
             // Handle `--help` here; all other options go to clang.
-            "cc" | "c++" | "f77" if arguments.iter().any(|it| it == HELP) => Some(Self::Help),
+            _ if is_compiler && arguments.iter().any(|it| it == HELP) => Some(Self::Help),
             "cc" => Some(Self::Compile(Language::C, args)),
             "c++" => Some(Self::Compile(Language::Cxx, args)),
-            "f77" => Some(Self::Fortran(args)),
+            "fc" => Some(Self::Fortran(Dialect::Gfortran, args)),
+            "f77" => Some(Self::Fortran(Dialect::F77, args)),
             trial::RUN => Some(Self::Try(args)),
             _ => None,
         }
@@ -120,8 +122,10 @@ impl Call {
     pub fn run(self, cli: fn() -> clap::Command) -> Result<ExitCode, Failure> {
         match self {
             Self::Compile(language, arguments) => compile(language, &arguments),
-            Self::Fortran(arguments) => {
-                with_shared_libraries(Language::C, &arguments, compile_fortran)
+            Self::Fortran(dialect, arguments) => {
+                with_shared_libraries(Language::C, &arguments, |args| {
+                    fortran::compile(dialect, args)
+                })
             }
             Self::Setup(setup) => setup.run(),
             Self::Help => {
@@ -137,7 +141,9 @@ impl Call {
 fn compile(language: Language, args: &[OsString]) -> Result<ExitCode, Failure> {
     let sanitize = env::var_os(sanitizer::VARIABLE).filter(|it| it == "1");
     let args = &[args, sanitize.map(|_| sanitizer::OPTION.into()).as_slice()].concat();
-    with_shared_libraries(language, args, |args| compile_c(language, args))
+    with_shared_libraries(language, args, |args| {
+        compile_with(&Compiler::find(args)?, language, args)
+    })
 }
 
 /// Calls `compile` with arguments that neither link nor use a shared library.
@@ -167,16 +173,19 @@ fn with_shared_libraries(
     Ok(ExitCode::SUCCESS)
 }
 
-fn compile_c(language: Language, args: &[OsString]) -> Result<ExitCode, Failure> {
-    let compiler = Compiler::find(args)?;
-    if let Some(answer) = queries::answer(&compiler, args) {
+fn compile_with(
+    compiler: &Compiler,
+    language: Language,
+    args: &[OsString],
+) -> Result<ExitCode, Failure> {
+    if let Some(answer) = queries::answer(compiler, args) {
         return Terminal::detect().line(&answer).map(|()| ExitCode::SUCCESS);
     }
     let args = &match compiler.abi() {
         Abi::Lp64 => boinc::substitute(args, compiler.target().sysroot),
         Abi::Ilp32 => args.to_vec(),
     };
-    clang::warn_about_options(&compiler, args, module(args).is_some());
+    clang::warn_about_options(compiler, args, module(args).is_some());
     let uses_fcommon = args.iter().rfind(|it| *it == "-fcommon" || *it == "-fno-common");
     let uses_fcommon = uses_fcommon.is_some_and(|it| it == "-fcommon");
     let args = &dialect::as_gcc_for(compiler.abi(), language, compiler.tools.version, args)
@@ -193,36 +202,7 @@ fn compile_c(language: Language, args: &[OsString]) -> Result<ExitCode, Failure>
     }
     let output = Output::new(args)?;
     arguments.extend(output.iter().flat_map(Output::options));
-    finish(output, &plan, clang::run(&compiler, &arguments)?)
-}
-
-fn compile_fortran(args: &[OsString]) -> Result<ExitCode, Failure> {
-    let (compiler, scratch) = (Compiler::find(args)?, tempfile::tempdir()?);
-    let (paths, toolchain) = (SearchPaths::detect(), (&compiler.tools, compiler.target()));
-    let mut args =
-        fortran::in_c(args, &paths, toolchain, scratch.path()).map_err(Failure::failed)?;
-    // No LTO: the files disagree on the types of shared symbols, such as common blocks.
-    args.push(NO_LTO.into());
-    let plan = plan(Language::C, &args, compiler.target()).map_err(Failure::failed)?;
-    let (mut arguments, output) = (compiler.arguments(&plan)?, Output::new(&args)?);
-    arguments.extend(output.iter().flat_map(Output::options));
-    let mut code = clang::run(&compiler, &arguments)?;
-    if let Some(output) =
-        output.as_ref().filter(|_| plan.program.is_some() && code == ExitCode::SUCCESS)
-        && let Some(largest_blocks) = blocks::widest(&with_objects(output, &args)?)
-    {
-        let blocks_source = scratch.path().join("blocks.c");
-        fs::write(&blocks_source, largest_blocks)?;
-        code = clang::run(&compiler, &[vec![blocks_source.into()], arguments].concat())?;
-    }
-    finish(output, &plan, code)
-}
-
-/// The linked program and its object files, since it lacks the notes of a partially linked one.
-fn with_objects(output: &Output<'_>, args: &[OsString]) -> io::Result<Vec<u8>> {
-    let objects = args.iter().filter(|it| Path::new(it).extension() == Some("o".as_ref()));
-    let objects = objects.flat_map(fs::read).flatten();
-    Ok(fs::read(output.staged())?.into_iter().chain(objects).collect())
+    finish(output, &plan, clang::run(compiler, &arguments)?)
 }
 
 fn finish(output: Option<Output<'_>>, plan: &Plan, code: ExitCode) -> Result<ExitCode, Failure> {

@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Builds the 64-bit sysroot from pinned sources: musl with our Linux layer, compiler-rt, libstdc++,
-# SIMDe and our BOINC library. `manyhands cc` embeds this, and runs it if it finds no release file.
+# the Fortran runtime, SIMDe and our BOINC library. `manyhands cc` embeds this, and runs it if it
+# finds no release file.
 #
 #   build.sh SYSROOT WORK
 #
@@ -73,11 +74,12 @@ unpack_c_sources() {
 }
 
 unpack_large_sources() {
-    unpack compiler-rt '*/compiler-rt/lib/builtins/*' '*/compiler-rt/LICENSE.TXT'
+    unpack llvm --no-wildcards-match-slash '*/compiler-rt/lib/builtins' '*/flang-rt' \
+        '*/flang/include'
     unpack gcc --no-wildcards-match-slash '*/libstdc++-v3' '*/libgcc/*.[ch]' \
         '*/gcc/BASE-VER' '*/gcc/DATESTAMP' '*/config' '*/config-ml.in' '*/config.*' '*/include' \
         '*/*install*' '*/ltmain.sh' '*/libtool-ldflags' '*/missing' '*/libiberty/cp-demangle.*' \
-        '*/COPYING*'
+        '*/COPYING*' '*/libgfortran' '*/gcc/fortran/libgfortran.h'
 }
 
 # The port has the types and constants of x86-64, except for the floating-point ones.
@@ -188,7 +190,7 @@ compile_musl() {
 }
 
 compile_builtins() {
-    cd compiler-rt/compiler-rt/lib/builtins
+    cd llvm/compiler-rt/lib/builtins
     rm -f ./*xf*.c ./*[lv]xc3.c ./*bf*.c apple_versioning.c atomic*.c clear_cache.c crt*.c \
         emutls.c enable_execute_stack.c eprintf.c gcc_personality_v0.c os_version_check.c \
         multi3.c trampoline_setup.c
@@ -203,14 +205,19 @@ compile_builtins() {
     compile "$clang -fno-builtin -I. -I$work/layer" ./*.c
 }
 
-# All of C is in one archive. Linking all of it at once shows that no symbol is missing or doubled.
-archive_libc() {
-    cp musl/lib/libc.a "$lib"
-    "$AR" qs "$lib/libc.a" layer/{,*/}*.o compiler-rt/compiler-rt/lib/builtins/*.o
-    for name in crypt dl m pthread resolv rt util; do "$AR" rcs "$lib/lib$name.a"; done
+# Linking whole archives shows that no symbol is missing, doubled or called with the wrong types.
+link_everything() {
     echo 'int main(int count, char **values, char **environment) { return 0; }' |
         $clang -x c - -nodefaultlibs --no-wasm-opt -o everything.wasm \
-            -Wl,--whole-archive,-lc,--no-gc-sections,--fatal-warnings
+            -Wl,--whole-archive,--no-gc-sections,--fatal-warnings "$@" -lc
+}
+
+# All of C is in one archive.
+archive_libc() {
+    cp musl/lib/libc.a "$lib"
+    "$AR" qs "$lib/libc.a" layer/{,*/}*.o llvm/compiler-rt/lib/builtins/*.o
+    for name in crypt dl m pthread resolv rt util; do "$AR" rcs "$lib/lib$name.a"; done
+    link_everything
 }
 
 configure_libstdcxx() {
@@ -259,6 +266,60 @@ compile_libstdcxx() {
     "$AR" qs "$lib/libstdc++.a" ./*.o
 }
 
+# Threads never switch within an I/O statement, so libgfortran needs no locks.
+gfortran_options="-std=gnu11 -D_GNU_SOURCE -I$here/fortran/config -I$work/gcc/libgcc \
+    -I$work/gcc/libgfortran -I$work/gcc/libgfortran/io"
+flang_options="-std=c++20 -stdlib=libstdc++ -fno-exceptions -fno-rtti -DNDEBUG \
+    -DFLANG_LITTLE_ENDIAN -I$here/fortran/config -I$work/llvm/flang/include \
+    -I$work/llvm/flang-rt/include"
+
+# libgfortran does I/O, random numbers and GNU's extensions.
+compile_libgfortran() {
+    cd gcc/libgfortran
+    cp ../libgcc/gthr-single.h gthr-default.h
+    cp config/fpu-generic.h fpu-target.h
+    echo '#include <stdint.h>' >gstdint.h
+    : >c99_protos.h
+    # Each thread still has a random number generator of its own.
+    sed -i 's/^  static prng_state rand_state;/_Thread_local &/' intrinsics/random.c
+    compile "$with_passes $gfortran_options" io/*.c \
+        runtime/{compile_options,environ,error,fpu,main,memory,pause,stop,string}.c \
+        intrinsics/{access,args,chmod,ctime,date_and_time,dtime,env,etime,fnum,gerror,getlog}.c \
+        intrinsics/{link,rand,random,size,stat,string_intrinsics,symlnk,system,umask}.c
+}
+
+# Flang's runtime does the rest: allocation, derived types and the intrinsic functions.
+compile_flang_runtime() {
+    cd llvm
+    # Our `long double` stands for REAL(10), and flang has no REAL(16).
+    sed -i 's/LDBL_MANT_DIG == 64/1/; s/LDBL_MANT_DIG == 113/0/' flang/include/flang/Common/float*.h
+    # The work queue would link flang's own I/O.
+    sed -i -E 's/^( +io::descr::\w+Ticket<io::Direction::\w+>)(,|>)$/NullTicket\2/' \
+        flang-rt/include/flang-rt/runtime/work-queue.h
+    cp flang/include/flang/ISO_Fortran_binding.h "$include"
+    cd flang-rt/lib/runtime
+    rm -f {buffer,connection,descriptor-io,edit-*,extensions,file,format,io*,main,namelist}.cpp \
+        {*unit*,random,stop,complex-powi,findloc}.cpp
+    # These take minutes to compile, and flang always generates their loops itself.
+    rm -f {dot-product,matmul*}.cpp
+    # The same goes for the usual cases of the reductions.
+    local rare=({extrema,product,reduce,reduction,sum}.cpp)
+    compile "$with_passes $flang_options -Oz" "${rare[@]}"
+    # shellcheck disable=SC2035,SC2046
+    compile "$with_passes $flang_options" $(printf '%s\n' *.cpp "${rare[@]}" | sort | uniq -u)
+}
+
+archive_fortran() {
+    rm -rf fortran && cp -R "$here/fortran" . && cd fortran
+    compile "$with_passes $gfortran_options -I../layer -isystem $include/openmp" ./*.c
+    compile "$with_passes -flto -fcx-fortran-rules" arithmetic.c
+    compile "$with_passes $flang_options" ./*.cc
+    rm -f "$lib/libmanyhands-fortran.a"
+    "$AR" qcs "$lib/libmanyhands-fortran.a" ./*.o ../gcc/libgfortran/*/*.o \
+        ../llvm/flang-rt/lib/runtime/*.o
+    link_everything -lmanyhands-fortran
+}
+
 install_simde() { "$here/simde.sh" "$include/x86/manyhands-simde"; }
 
 # Builds look for the library in the folders of BOINC's source tree, or in an installation's.
@@ -290,7 +351,7 @@ copy_licences() {
     cp musl/COPYRIGHT "$into/musl.txt"
     sed '/\*\//q' glibc/misc/sys/queue.h >"$into/sys-queue.txt"
     cp wasi-libc-source/LICENSE-MIT "$into/wasi-libc.txt"
-    cp compiler-rt/compiler-rt/LICENSE.TXT "$into/compiler-rt.txt"
+    cp llvm/flang-rt/LICENSE.TXT "$into/llvm.txt"
     cp "$include/x86/manyhands-simde/COPYING" "$into/simde.txt"
     cat gcc/COPYING.RUNTIME gcc/COPYING3 >"$into/gcc.txt"
     # The GPL asks for directions to the source, and for the script that builds it.
@@ -298,18 +359,21 @@ copy_licences() {
     cp "$here/build.sh" "$into"
 }
 
-step unpack_c_sources "[1/5] downloading the sources, about 280 MB"
+step unpack_c_sources "[1/6] downloading the sources, about 330 MB"
 step unpack_large_sources &
 unpacking=$!
 trap wait EXIT
-step port_musl "[2/5] compiling the C library"
+step port_musl "[2/6] compiling the C library"
 step compile_layer
 step compile_musl
 wait "$unpacking"
-step compile_builtins "[3/5] compiling compiler-rt"
+step compile_builtins "[3/6] compiling compiler-rt"
 step archive_libc
-step configure_libstdcxx "[4/5] configuring the C++ library"
-step compile_libstdcxx "[5/5] compiling the C++ library"
+step configure_libstdcxx "[4/6] configuring the C++ library"
+step compile_libstdcxx "[5/6] compiling the C++ library"
+step compile_libgfortran "[6/6] compiling the Fortran runtime"
+step compile_flang_runtime
+step archive_fortran
 step compile_boinc
 step install_simde
 copy_licences

@@ -1,4 +1,4 @@
-//! Makes C calls without a prototype work as on x86-64, where arguments need not match exactly.
+//! Makes calls without a prototype work as on x86-64, where arguments need not match exactly.
 //!
 //! A WebAssembly call traps unless it has the callee's types, so even `f(0)` for a `long` or a
 //! pointer would. The compiler therefore sends each such call through a placeholder ([`redirect`]).
@@ -19,7 +19,7 @@ use wasmparser::{BinaryReaderError, FuncType, FunctionBody, Operator, ValType};
 
 pub use self::indirect::link_indirect;
 use self::placeholders::MARKER;
-pub use self::placeholders::redirect;
+pub use self::placeholders::{redirect, redirect_fortran};
 use crate::call_graph::function_table;
 use crate::reencode::unaligned;
 use crate::varargs;

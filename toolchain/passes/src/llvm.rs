@@ -1,5 +1,11 @@
 //! Splits lines of textual LLVM IR.
 
+pub(crate) mod layout;
+
+/// The first lines of a module for wasm64.
+pub(crate) const TARGET: &str = "target triple = \"wasm64-unknown-wasip1\"\ntarget datalayout = \
+    \"e-m:e-p:64:64-p10:8:8-p20:8:8-i64:64-i128:128-n32:64-S128-ni:1:10:20\"\n";
+
 const fn is_name(byte: u8) -> bool {
     byte.is_ascii_alphanumeric() || matches!(byte, b'_' | b'.' | b'$')
 }
@@ -62,9 +68,53 @@ impl<'a> Signature<'a> {
             Some(Self { head, name, items, tail })
         })
     }
+
+    /// The result's type. For a variadic call, it is the list of parameters.
+    pub(crate) fn result(&self) -> &'a str {
+        let head = self.head.trim_end();
+        &head[head.len() - type_length(head.bytes().rev())..]
+    }
 }
 
-/// The type of an argument or parameter, if that is a single word.
+/// The type at the start of an argument, a parameter or a constant.
 pub(crate) fn type_of(item: &str) -> &str {
-    item.split(' ').next().unwrap_or(item)
+    &item[..type_length(item.bytes())]
+}
+
+/// The number of bytes before the first space outside of brackets.
+fn type_length(bytes: impl Iterator<Item = u8>) -> usize {
+    let mut depth = 0;
+    let is_inside = |byte: &u8| {
+        depth += i32::from(b"([{<".contains(byte)) - i32::from(b")]}>".contains(byte));
+        depth != 0 || *byte != b' '
+    };
+    bytes.take_while(is_inside).count()
+}
+
+/// Whether a symbol, with its sigil, is named like an external procedure or a `COMMON` block.
+pub(crate) fn is_fortran_name(symbol: &str) -> bool {
+    symbol.ends_with('_') && !symbol.starts_with("@_")
+}
+
+/// Replaces each name after `sigil` for which `new_name` returns another, except in strings.
+pub(crate) fn rename(text: &str, sigil: char, new_name: impl Fn(&str) -> Option<String>) -> String {
+    let (mut output, mut rest) = (String::with_capacity(text.len()), text);
+    while let Some(start) = rest.find([sigil, '"']) {
+        let (before, after) = rest.split_at(start + 1);
+        output.push_str(before);
+        let name_length = |text: &str| text.bytes().take_while(|it| is_name(*it)).count();
+        if before.ends_with('"') {
+            let (string, after) = after.split_at(after.find('"').map_or(0, |end| end + 1));
+            output.push_str(string);
+            rest = after;
+            continue;
+        }
+        // LLVM quotes a name with a `$`, although it need not.
+        let quoted = after.strip_prefix('"').and_then(|it| it.split_once('"'));
+        let quoted = quoted.filter(|(name, _)| name_length(name) == name.len());
+        let (name, after) = quoted.unwrap_or_else(|| after.split_at(name_length(after)));
+        output.push_str(new_name(name).as_deref().unwrap_or(name));
+        rest = after;
+    }
+    output + rest
 }

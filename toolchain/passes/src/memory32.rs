@@ -28,6 +28,9 @@ use crate::lines::is_dwarf;
 /// The export of the sanitizer's handler, which takes the address and does not return.
 pub const BAD_ADDRESS: &str = "manyhands_bad_address";
 
+/// The export of a variable in which each indirect call stores its whole function pointer.
+pub const CALLED_POINTER: &str = "manyhands_called_pointer";
+
 pub(crate) const PAGES_MAX: u64 = (1 << 32) / PAGE_BYTES;
 
 /// Returns the lowered module, or `None` if `wasm` defines no 64-bit memory.
@@ -56,6 +59,7 @@ pub fn lower(wasm: &[u8]) -> Result<Option<Vec<u8>>, Refusal> {
         info: &info,
         address_globals: address_globals(&info),
         bad_address: info.export(BAD_ADDRESS, ExternalKind::Func),
+        called_pointer: exported_address(&info, CALLED_POINTER),
     };
     let mut lowering = Lowering { context, validators: validators(wasm)?.into_iter(), global: 0 };
     let mut module = Module::new();
@@ -63,6 +67,14 @@ pub fn lower(wasm: &[u8]) -> Result<Option<Vec<u8>>, Refusal> {
         Ok(()) => Ok(Some(module.finish())),
         Err(Error::ParseError(error)) => Err(error.into()),
         Err(error) => Err(error.into()),
+    }
+}
+
+fn exported_address(info: &ModuleInfo<'_>, name: &str) -> Option<u64> {
+    let global = info.defined_globals().nth(info.export(name, ExternalKind::Global)? as usize)?;
+    match global.ok()?.init_expr.get_operators_reader().read().ok()? {
+        Operator::I64Const { value } => Some(value.cast_unsigned()),
+        _ => None,
     }
 }
 
@@ -136,7 +148,8 @@ impl Reencode for Lowering<'_> {
         exports: &mut ExportSection,
         export: wasmparser::Export<'_>,
     ) -> Result<(), Error> {
-        if export.name == BAD_ADDRESS { Ok(()) } else { utils::parse_export(self, exports, export) }
+        let is_ours = matches!(export.name, BAD_ADDRESS | CALLED_POINTER);
+        if is_ours { Ok(()) } else { utils::parse_export(self, exports, export) }
     }
 
     fn parse_element(

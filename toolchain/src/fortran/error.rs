@@ -21,7 +21,7 @@ pub enum FortranError {
     )]
     NoLibrary,
     /// A source file is in Fortran 90 or later.
-    #[error("{}: only Fortran 77 can be compiled for the grid", .0.display())]
+    #[error("{}: only Fortran 77 can be compiled without flang", .0.display())]
     Modern(PathBuf),
     /// The translator rejected the source, and has printed its errors.
     #[error("{}: invalid Fortran 77; see the errors above", .0.display())]

@@ -51,7 +51,7 @@ pub(crate) fn matches_any(patterns: &str, text: &str) -> bool {
     })
 }
 
-pub(super) fn is_dropped(option: &str) -> bool {
+pub(crate) fn is_dropped(option: &str) -> bool {
     let switch = option.strip_prefix("-fno-").or_else(|| option.strip_prefix("-f"));
     let folder = ["-I", "-L", "-isystem"].iter().find_map(|name| option.strip_prefix(name));
     matches_any(DROPPED, option)

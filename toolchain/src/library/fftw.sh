@@ -2,7 +2,7 @@
 for precision in --disable-float --enable-float; do
     mkdir "build$precision"
     cd "build$precision"
-    ../configure $AUTOCONF_OPTIONS $precision --enable-threads --disable-fortran --disable-doc
+    ../configure $AUTOCONF_OPTIONS $precision --enable-threads --disable-doc
     make
     make install
     cd ..

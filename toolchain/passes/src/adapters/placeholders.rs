@@ -1,10 +1,14 @@
-//! Adds the placeholders to the LLVM IR of a C file.
+//! Adds the placeholders to the LLVM IR of a C or Fortran file.
+//!
+//! A placeholder is a weak symbol, named after its callee and the call's types. A procedure with a
+//! Fortran name also gets an alias of that form. So a call that matches it is direct after all, and
+//! can be inlined.
 
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 
-use crate::llvm::{Signature, type_of};
+use crate::llvm::{Signature, is_fortran_name, type_of};
 
 /// The first constant in a placeholder. Its own address follows, then the callee's, then that of
 /// the callee's [`COMPOUND`] symbol. The linker sets the address of an absent symbol to 0.
@@ -18,8 +22,7 @@ const SCALARS: [&str; 8] = ["void", "i8", "i16", "i32", "i64", "ptr", "float", "
 
 /// The result's type, followed by the parameters' types.
 fn types<'a>(signature: &Signature<'a>) -> Vec<&'a str> {
-    let result = signature.head.split_whitespace().next_back().unwrap_or_default();
-    [result].into_iter().chain(signature.items.iter().map(|it| type_of(it))).collect()
+    [signature.result()].into_iter().chain(signature.items.iter().map(|it| type_of(it))).collect()
 }
 
 fn is_scalar(signature: &Signature<'_>) -> bool {
@@ -28,42 +31,69 @@ fn is_scalar(signature: &Signature<'_>) -> bool {
         && !signature.items.iter().any(is_in_memory)
 }
 
-/// Redirects the direct calls in `ir` that may not match their callee.
+fn placeholder_name(signature: &Signature<'_>) -> String {
+    format!("{}.adapter.{}", signature.name, types(signature).join("."))
+}
+
+/// Redirects the direct calls in the `ir` of C or C++ that may not match their callee.
 #[must_use]
 pub fn redirect(ir: &str) -> String {
-    let (mut declared, mut symbols) = (BTreeMap::new(), BTreeMap::new());
+    redirect_with(ir, |function| is_fortran_name(function.name))
+}
+
+/// Like [`redirect`], for Fortran. Interfaces with `BIND(C)` are written by hand, and may be
+/// inexact too.
+#[must_use]
+pub fn redirect_fortran(ir: &str) -> String {
+    redirect_with(ir, |function| {
+        let is_runtime =
+            ["@_", "@manyhands_", "@omp_"].iter().any(|it| function.name.starts_with(it));
+        // The optimiser knows these, and the math functions.
+        let is_builtin = matches!(function.name, "@malloc" | "@realloc" | "@free")
+            || types(function).iter().all(|it| matches!(*it, "float" | "double"));
+        is_fortran_name(function.name) || !(is_runtime || is_builtin)
+    })
+}
+
+/// `is_unchecked` tells whether other files may disagree with a function's declaration.
+fn redirect_with(ir: &str, is_unchecked: fn(&Signature<'_>) -> bool) -> String {
+    let (mut declared, mut symbols, mut aliases) = (BTreeMap::new(), BTreeMap::new(), Vec::new());
     for line in ir.lines().filter(|it| it.starts_with("declare ") || it.starts_with("define ")) {
         // C++ always has prototypes.
         let Some(function) = Signature::find(line).filter(|it| !it.name.starts_with("@_Z")) else {
             continue;
         };
-        let is_defined = line.starts_with("define ") && !line.contains(" available_externally ");
+        let has = |words: &[&str]| words.iter().any(|it| function.head.contains(it));
+        let is_defined = has(&["define "]) && !has(&[" available_externally "]);
+        let is_shared = is_unchecked(&function)
+            && !has(&[" internal ", " private ", "weak", " linkonce", " available_externally "]);
         if is_defined && !is_scalar(&function) {
-            let linkage = if line.starts_with("define internal ") { "internal" } else { "weak" };
+            let linkage = if has(&[" internal "]) { "internal" } else { "weak" };
             symbols.insert(function.name, format!("{linkage} constant i8 0"));
+        } else if is_defined && is_shared && !function.items.contains(&"...") {
+            aliases.push(alias(&function));
         }
-        declared.insert(function.name, types(&function));
+        declared.insert(function.name, (types(&function), is_shared && !is_defined));
     }
     // A static callee needs a placeholder that no other file shares.
     let mut file = DefaultHasher::new();
     ir.hash(&mut file);
     let (mut output, mut placeholders) = (String::with_capacity(ir.len()), BTreeMap::new());
     for line in ir.split_inclusive('\n') {
-        let call = Some(line).filter(|it| it.starts_with("  ") && it.contains(" call "));
-        let call = call.and_then(Signature::find).filter(|call| {
-            let is_plain = !call.head.contains('"') && !call.name.starts_with("@llvm.");
+        let redirected = scalar_call(line).and_then(|call| match declared.get(call.name)? {
+            (_, true) => Some((placeholder_name(&call), call)),
+            (known, false) if *known == types(&call) => None,
             // Without a prototype, the declaration has just `...`.
-            let may_differ = declared.get(call.name).is_some_and(|it| *it != types(call));
-            is_plain && may_differ && is_scalar(call)
+            _ => Some((format!("{}.{:x}", placeholder_name(&call), file.finish()), call)),
         });
-        let Some(call) = call else {
+        let Some((name, call)) = redirected else {
             output.push_str(line);
             continue;
         };
-        let name = format!("{}.adapter.{}.{:x}", call.name, types(&call).join("."), file.finish());
         _ = write!(output, "{}{name}({}{}", call.head, call.items.join(", "), call.tail);
         placeholders.insert(name, call);
     }
+    output.extend(aliases);
     for (name, call) in &placeholders {
         symbols.entry(call.name).or_insert_with(|| "extern_weak constant i8".into());
         output.push_str(&placeholder(name, call));
@@ -72,6 +102,19 @@ pub fn redirect(ir: &str) -> String {
         _ = writeln!(output, "{name}{COMPOUND} = {definition}");
     }
     output
+}
+
+fn scalar_call(line: &str) -> Option<Signature<'_>> {
+    let is_call = line.starts_with("  ") && (line.contains(" call ") || line.contains(" invoke "));
+    let call = Some(line).filter(|_| is_call).and_then(Signature::find)?;
+    let is_plain = !call.head.contains('"') && !call.name.starts_with("@llvm.");
+    (is_plain && is_scalar(&call)).then_some(call)
+}
+
+/// Overrides the placeholders of the calls that match `function`.
+fn alias(function: &Signature<'_>) -> String {
+    let (types, name) = (types(function), placeholder_name(function));
+    format!("{name} = alias {} ({}), ptr {}\n", types[0], types[1..].join(", "), function.name)
 }
 
 /// A function that traps. The optimiser must not learn that, or change its parameters, so it is
@@ -116,5 +159,14 @@ mod tests {
             "call void %pointer(i32 0)",
         ];
         assert_eq!(others.map(is_redirected), [false; 4]);
+    }
+
+    #[test]
+    fn fortran_procedure_overrides_the_placeholder_of_a_matching_call() {
+        let caller = redirect("declare void @f_(ptr)\n  call void @f_(ptr %x)\n");
+        assert!(caller.contains("define weak void @f_.adapter.void.ptr(ptr"), "{caller}");
+        let has_alias = |header| redirect(header).contains("@f_.adapter.void.ptr = alias");
+        assert!(has_alias("define void @f_(ptr %x) {\n"));
+        assert!(!has_alias("define weak void @f_(ptr %x) {\n"));
     }
 }

@@ -21,6 +21,8 @@ pub(super) struct Context<'a> {
     pub(super) address_globals: Vec<u32>,
     /// The function to call instead of wrapping an address.
     pub(super) bad_address: Option<u32>,
+    /// The address of [`super::CALLED_POINTER`].
+    pub(super) called_pointer: Option<u64>,
 }
 
 /// How an `i64` operand becomes an `i32`.
@@ -34,9 +36,11 @@ enum Narrowing {
     Address,
     /// Too large a value becomes `u32::MAX`, so that the instruction still fails.
     Saturate,
+    /// Like an address, but the module may ask for a copy of all its bits.
+    Callee,
 }
 
-use Narrowing::{Address, Keep, Saturate, Wrap};
+use Narrowing::{Address, Callee, Keep, Saturate, Wrap};
 
 /// The narrowing of the operands of an instruction without a memory immediate, deepest first.
 fn operands(operator: &Operator<'_>, context: &Context<'_>) -> &'static [Narrowing] {
@@ -44,7 +48,7 @@ fn operands(operator: &Operator<'_>, context: &Context<'_>) -> &'static [Narrowi
         Operator::GlobalSet { global_index } if context.address_globals.contains(global_index) => {
             &[Wrap]
         }
-        Operator::CallIndirect { .. } | Operator::ReturnCallIndirect { .. } => &[Address],
+        Operator::CallIndirect { .. } | Operator::ReturnCallIndirect { .. } => &[Callee],
         Operator::MemoryGrow { .. } | Operator::TableGet { .. } | Operator::TableGrow { .. } => {
             &[Saturate]
         }
@@ -85,6 +89,7 @@ pub(super) fn lower(
     validator.read_locals(&mut body.get_binary_reader())?;
     let mut output = Output {
         bad_address: context.bad_address,
+        called_pointer: context.called_pointer,
         first_scratch: validator.len_locals(),
         scratch: Vec::new(),
         code: Vec::new(),
@@ -141,6 +146,7 @@ fn operand_types(
 
 struct Output {
     bad_address: Option<u32>,
+    called_pointer: Option<u64>,
     first_scratch: u32,
     /// The added locals, each with the position of the operand that it holds.
     scratch: Vec<(usize, ValType)>,
@@ -183,6 +189,12 @@ impl Output {
         match (narrowing, self.bad_address) {
             (Keep, _) => return,
             (Wrap, _) | (Address, None) => {}
+            (Callee, _) => {
+                let Some(copy) = self.called_pointer else { return self.narrow_top(Address) };
+                let pointer = self.local(0, ValType::I64);
+                let mut code = self.sink();
+                code.local_tee(pointer).i32_const(0).local_get(pointer).i64_store(unaligned(copy));
+            }
             (Address, Some(handler)) => {
                 let address = self.local(0, ValType::I64);
                 let mut code = self.sink();

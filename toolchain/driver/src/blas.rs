@@ -1,0 +1,69 @@
+//! Installs BLAS and LAPACK when a build first needs them, since builds take them for granted.
+
+use std::env;
+use std::ffi::OsString;
+use std::process::{Command, Stdio};
+
+use manyhands_console::failure::Failure;
+use manyhands_toolchain::abi::Abi;
+use manyhands_toolchain::library::{self, Library, Store};
+
+use super::clang;
+use super::compiler::{Compiler, cache};
+use super::journal;
+
+const NAMES: [&str; 2] = ["openblas", "lapack"];
+
+/// Installs the library whose absence clang's `diagnostics` show. Returns the options that find it.
+pub(super) fn supply(
+    compiler: &Compiler,
+    arguments: &[OsString],
+    diagnostics: &str,
+) -> Result<Option<Vec<OsString>>, Failure> {
+    let store = Store::of(&compiler.tools, &cache()?);
+    let has_openblas = arguments.iter().any(|it| it == "-lopenblas");
+    let missing = diagnostics.lines().filter_map(|line| needed(line, has_openblas));
+    let mut names: Vec<_> =
+        missing.filter(|it| !store.prefix(it).is_dir()).map(|it| it.name).collect();
+    names.dedup();
+    if names.is_empty() || compiler.abi() != Abi::Lp64 {
+        return Ok(None);
+    }
+    clang::show(&format!("installing {} (first use only, some minutes)", names.join(" and ")));
+    let mut install = Command::new(env::current_exe()?);
+    #[cfg(unix)]
+    std::os::unix::process::CommandExt::arg0(&mut install, "manyhands");
+    // The caller's `make` passes its variables on in `MAKEFLAGS`.
+    install.args(["cc", "--install"]).args(names).env_remove("MAKEFLAGS");
+    let status = install.env_remove(journal::VARIABLE).stdin(Stdio::null()).status()?;
+    Ok(status.success().then(|| store.search_options()))
+}
+
+/// `-lopenblas` includes LAPACK, which is built only if the program calls it.
+fn needed(diagnostic: &str, has_openblas: bool) -> Option<&'static Library> {
+    let (_, message) = diagnostic.split_once("error: ")?;
+    if let Some((_, symbol)) = message.split_once("undefined symbol: ") {
+        let is_routine = symbol.starts_with(['c', 'd', 'i', 's', 'z']) && symbol.ends_with('_');
+        return library::all().find(|it| it.name == "lapack" && has_openblas && is_routine);
+    }
+    let header = || message.split('\'').nth(1).filter(|_| message.contains("file not found"));
+    let file = message.split_once("unable to find library ").map(|it| it.1).or_else(header)?;
+    Library::providing(file).filter(|it| NAMES.contains(&it.name))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_linear_algebra_is_installed_on_demand() {
+        let name = |text: &str, has_openblas| {
+            needed(&format!("tool: error: {text}"), has_openblas).map(|it| it.name)
+        };
+        assert_eq!(name("'cblas.h' file not found", false), Some("openblas"));
+        assert_eq!(name("unable to find library -llapack", false), Some("lapack"));
+        assert_eq!(name("unable to find library -lgsl", false), None);
+        let routine = "a.o: undefined symbol: dgesv_";
+        assert_eq!([true, false].map(|it| name(routine, it)), [Some("lapack"), None]);
+    }
+}

@@ -1,0 +1,91 @@
+//! Turns the LLVM IR that flang generates for x86-64 into IR for wasm64 that behaves like
+//! gfortran's code.
+//!
+//! Flang has no WebAssembly target. It is run without its optimiser and without its lowering of
+//! calls, so the IR is portable, apart from what the passes here replace.
+
+mod abi;
+mod assignments;
+mod barriers;
+mod closures;
+mod extended;
+mod locals;
+mod module;
+mod names;
+mod powers;
+
+use std::collections::BTreeMap;
+
+use self::module::Module;
+use crate::llvm::layout::Types;
+use crate::llvm::{Signature, TARGET};
+
+/// Link-time optimisation takes the instruction sets from each function's attributes.
+const FEATURES: &str = r#""target-features"="+atomics,+exception-handling,+simd128""#;
+
+/// The effects of gfortran's options that flang cannot provide.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct Options {
+    /// Whether the native build is optimised. The code is optimised in any case.
+    pub is_optimised: bool,
+    /// How local variables without `SAVE` start.
+    pub locals: Locals,
+    /// Whether an external name that contains an underscore ends with two.
+    pub has_second_underscore: bool,
+    /// The arguments of libgfortran's `set_NAME` functions, which the main program calls.
+    pub settings: BTreeMap<&'static str, u32>,
+}
+
+/// How local variables without `SAVE` start.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub enum Locals {
+    /// With their values from the last call, if the code may rely on that.
+    #[default]
+    Retained,
+    /// Undefined, because calls may overlap.
+    Automatic,
+    /// As zero.
+    Zeroed,
+}
+
+/// Returns the IR for wasm64.
+#[must_use]
+pub fn lower(ir: &str, options: &Options) -> String {
+    let ir = extended::as_binary128(&names::as_gfortran(ir, options.has_second_underscore));
+    let (mut module, types) = (Module::parse(&ir), Types::read(&ir));
+    names::hide_folders(&mut module);
+    for function in &mut module.functions {
+        powers::as_gcc(function, options.is_optimised);
+        barriers::remove_redundant(function);
+        module.globals.extend(locals::initialise(function, &types, options));
+    }
+    closures::replace_trampolines(&mut module);
+    apply_settings(&mut module, &options.settings);
+    abi::lower(&mut module, &types);
+    for function in &mut module.functions {
+        if let Some(Signature { tail, .. }) = Signature::find(&function.header) {
+            let after_parameters = function.header.len() - tail.len() + 1;
+            function.header.insert_str(after_parameters, &format!(" {FEATURES}"));
+        }
+        if !options.is_optimised {
+            function.allow_aliasing();
+        }
+    }
+    format!("{TARGET}{module}")
+}
+
+/// Whether `ir` computes with 16-bit floats, where gfortran would use 32 bits.
+#[must_use]
+pub fn has_half_precision(ir: &str) -> bool {
+    let mut words =
+        ir.lines().filter(|it| it.starts_with("  ")).flat_map(|it| it.split([' ', ',']));
+    words.any(|it| it == "half" || it == "bfloat")
+}
+
+fn apply_settings(module: &mut Module, settings: &BTreeMap<&str, u32>) {
+    let Some(main) = module.functions.iter_mut().find(|it| it.name() == "@main") else { return };
+    for (name, value) in settings {
+        module.globals.push(format!("declare void @_gfortran_set_{name}(i32)"));
+        main.prepend([format!("call void @_gfortran_set_{name}(i32 {value})")]);
+    }
+}

@@ -1,0 +1,103 @@
+//! Gives symbols the names that gfortran and our runtime use.
+
+use std::collections::BTreeMap;
+
+use super::module::Module;
+use crate::llvm::rename;
+
+/// The functions that `toolchain/libc/wasm64/fortran` replaces. Ours start with `manyhands_`.
+const REPLACED: [(&str, &str); 25] = [
+    ("__divsc3", "divide_4"),
+    ("__divdc3", "divide_8"),
+    ("__divxc3", "divide_10"),
+    ("_FortranAcpowi", "power_4_i32"),
+    ("_FortranAcpowk", "power_4_i64"),
+    ("_FortranAzpowi", "power_8_i32"),
+    ("_FortranAzpowk", "power_8_i64"),
+    ("_FortranAcqpowi", "power_10_i32"),
+    ("_FortranAcqpowk", "power_10_i64"),
+    ("_FortranAModReal4", "mod_4"),
+    ("_FortranAModReal8", "mod_8"),
+    ("_FortranAModReal10", "mod_10"),
+    ("_FortranAModuloReal4", "modulo_4"),
+    ("_FortranAModuloReal8", "modulo_8"),
+    ("_FortranAModuloReal10", "modulo_10"),
+    ("llvm.round.f32", "round_4"),
+    ("llvm.round.f64", "round_8"),
+    ("llvm.lround.i32.f32", "round_4_i32"),
+    ("llvm.lround.i64.f32", "round_4_i64"),
+    ("llvm.lround.i32.f64", "round_8_i32"),
+    ("llvm.lround.i64.f64", "round_8_i64"),
+    ("_FortranALroundF128", "round_10_i32"),
+    ("_FortranALlroundF128", "round_10_i64"),
+    ("llvm.set.rounding", "set_rounding"),
+    ("fetestexcept", "save_exceptions"),
+];
+
+pub(super) fn as_gfortran(ir: &str, has_second_underscore: bool) -> String {
+    rename(ir, '@', |name| {
+        if let Some((_, ours)) = REPLACED.iter().find(|it| it.0 == name) {
+            return Some(format!("manyhands_{ours}"));
+        }
+        let stem = name.strip_suffix('_').filter(|it| is_identifier(it) && !it.starts_with("omp_"));
+        if has_second_underscore && stem.is_some_and(|it| it.contains('_')) {
+            return Some(format!("{name}_"));
+        }
+        if name == "_QQmain" { Some("MAIN__".to_owned()) } else { module_entity(name) }
+    })
+}
+
+/// Whether `name` is a Fortran name. Flang's mangling separates those with capitals.
+fn is_identifier(name: &str) -> bool {
+    name.starts_with(|it: char| it.is_ascii_lowercase())
+        && !name.contains(|it: char| it.is_ascii_uppercase() || it == '.')
+}
+
+/// gfortran's name for a procedure or a variable of a module. C code may refer to it.
+fn module_entity(name: &str) -> Option<String> {
+    let (module, entity) = name.strip_prefix("_QM")?.split_once(['P', 'E'])?;
+    (is_identifier(module) && is_identifier(entity)).then(|| format!("__{module}_MOD_{entity}"))
+}
+
+/// Shortens the paths in runtime errors to file names, because volunteers get the program. Stack
+/// traces get the procedures' own names.
+pub(super) fn hide_folders(module: &mut Module) {
+    let file = |line: &String| {
+        let (name, folder) = (field(line, "!DIFile(filename: ")?, field(line, "directory: ")?);
+        Some((format!("{folder}/{name}\\00"), name.to_owned()))
+    };
+    let names: BTreeMap<String, String> = module.globals.iter().filter_map(file).collect();
+    for line in &mut module.globals {
+        if let Some(name) = field(line, " x i8] c").and_then(|path| names.get(path))
+            && let Some((symbol, _)) = line.split_once(" = ").filter(|it| it.0.starts_with("@_QQ"))
+        {
+            // An escape has three characters.
+            let bytes = name.len() + 1 - 2 * name.matches('\\').count();
+            *line = format!("{symbol} = private constant [{bytes} x i8] c\"{name}\\00\"");
+        } else if let Some(name) = field(line, "linkageName: ").filter(|_| line.starts_with('!')) {
+            *line = line.replace(&format!("linkageName: \"{name}\", "), "");
+        }
+    }
+}
+
+/// The quoted text after `prefix`.
+fn field<'a>(line: &'a str, prefix: &str) -> Option<&'a str> {
+    Some(line.split_once(prefix)?.1.strip_prefix('"')?.split_once('"')?.0)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_entities_of_a_module_itself_are_renamed() {
+        let renamed = as_gfortran("@_QMaPb @_QMaEb @_QMaFbEc @_QMaECb c\"@_QMaPb\"", false);
+        assert_eq!(renamed, "@__a_MOD_b @__a_MOD_b @_QMaFbEc @_QMaECb c\"@_QMaPb\"");
+    }
+
+    #[test]
+    fn second_underscore_is_for_names_that_contain_one() {
+        let renamed = as_gfortran("@a_ @a_b_ @a_b @__BLNK__ @omp_get_wtime_", true);
+        assert_eq!(renamed, "@a_ @a_b__ @a_b @__BLNK__ @omp_get_wtime_");
+    }
+}

@@ -1,0 +1,207 @@
+//! Makes flang accept gfortran's command line and source code.
+//!
+//! Flang compiles each source to LLVM IR. After [`super::ir::edit_fortran`], the C compiler takes
+//! that IR as its input, with the remaining arguments.
+
+pub mod corrections;
+pub mod dependencies;
+mod intrinsics;
+mod options;
+pub mod statements;
+
+use std::ffi::OsString;
+use std::path::{Path, PathBuf};
+
+use manyhands_passes::fortran::Options;
+
+use super::dialect::Unsupported;
+use super::gcc_options::{joined, matches_any};
+use super::invocation::WITH_VALUE;
+use super::tools::{SearchPaths, Tools};
+
+/// The sysroot has the runtime of this version, and no other can use it.
+pub const FLANG_VERSION: u32 = 22;
+
+/// The version of the sysroot's libgfortran, which builds see as the compiler's.
+const GNU_VERSION: &str = "14.2.0";
+
+/// Flang's front end optimises array expressions, and then emits portable IR. As with gfortran,
+/// automatic arrays are on the heap.
+const FRONT_END: &str = "\
+    -fc1 -triple x86_64-unknown-linux-gnu -O2 -debug-info-kind=line-tables-only \
+    -mmlir -disable-target-rewrite -mmlir -fdynamic-heap-array -mllvm -opt-bisect-limit=0 \
+    -mllvm -opt-bisect-verbose=false -fxor-operator -falternative-parameter-statement";
+
+const MACROS: &str = "\
+    -U__flang__ -U__flang_major__ -D__GFORTRAN__=1 -D_LANGUAGE_FORTRAN=1 -D__GNUC__=14 \
+    -D__GNUC_MINOR__=2 -D__GNUC_PATCHLEVEL__=0 -D__VERSION__=\"14.2.0\" -D__LP64__=1 -D_LP64=1 \
+    -D__SIZEOF_POINTER__=8 -D__SIZEOF_LONG__=8 -D__GFC_REAL_10__=1 -D__GFC_INT_16__=1 \
+    -D__ORDER_LITTLE_ENDIAN__=1234 -D__ORDER_BIG_ENDIAN__=4321 -D__BYTE_ORDER__=1234";
+
+/// The options that give `manyhands f77` the conventions of f2c and g77.
+pub const F77_OPTIONS: [&str; 2] = ["-fno-automatic", "-fsecond-underscore"];
+
+/// A Fortran file on the command line.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Source {
+    /// The file, or `-`.
+    pub path: PathBuf,
+    /// Its index in [`Request::rest`].
+    pub position: usize,
+    form: Form,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+struct Form {
+    is_fixed: bool,
+    has_macros: bool,
+}
+
+/// A parsed command line of gfortran.
+#[derive(Debug, Default)]
+pub struct Request {
+    /// The files for flang.
+    pub sources: Vec<Source>,
+    /// The arguments for the C compiler.
+    pub rest: Vec<OsString>,
+    /// The options for our passes.
+    pub lowering: Options,
+    /// Warnings about options that have less effect than with gfortran.
+    pub caveats: Vec<String>,
+    /// The value of `-J`.
+    pub module_folder: PathBuf,
+    flang: Vec<OsString>,
+    /// All options, joined with their values.
+    options: Vec<String>,
+}
+
+impl Form {
+    /// The form that a value of `-x` selects, or else the file's extension.
+    fn of(path: &Path, language: Option<&str>) -> Option<Self> {
+        let (kind, has_macros) = match language {
+            Some(name) => (name.trim_end_matches("-cpp-input").into(), name.ends_with("-input")),
+            None => {
+                let extension = path.extension()?.to_str()?;
+                (extension.to_ascii_lowercase(), extension.starts_with('F') || extension == "fpp")
+            }
+        };
+        let is_fixed = matches_any("f for ftn fpp f77", &kind);
+        // `-x f95` leaves the form to the extension.
+        let by_extension =
+            language.and_then(|_| Self::of(path, None)).is_some_and(|it| it.is_fixed);
+        (is_fixed || matches_any("f90 f95 f03 f08 f18", &kind))
+            .then_some(Self { is_fixed: is_fixed || by_extension, has_macros })
+    }
+}
+
+impl Request {
+    /// Sorts the arguments.
+    ///
+    /// # Errors
+    /// If an option changes what the program computes, and we cannot honour it.
+    pub fn parse(args: &[OsString]) -> Result<Self, Unsupported> {
+        let (mut request, mut language) = (Self::default(), None);
+        let mut rest = joined(args).into_iter();
+        while let Some(mut argument) = rest.next() {
+            if matches_any("-D -U -J -x -MF -MT -MQ", &argument.to_string_lossy()) {
+                argument.push(rest.next().unwrap_or_default());
+            } else if argument == "-fintrinsic-modules-path" {
+                argument = ["-I".into(), rest.next().unwrap_or_default()].into_iter().collect();
+            }
+            let text = argument.to_string_lossy().into_owned();
+            if let Some(name) = text.strip_prefix("-x") {
+                language = Some(name.to_owned()).filter(|it| it != "none");
+                request.rest.push(if name.starts_with('f') { "-xnone".into() } else { argument });
+            } else if WITH_VALUE.contains(&text.as_str()) {
+                request.rest.extend([argument].into_iter().chain(rest.next()));
+            } else if text.starts_with('-') && text != "-" {
+                request.add_option(&text, argument)?;
+                request.options.push(text);
+            } else {
+                let (path, position) = (PathBuf::from(&argument), request.rest.len());
+                let form = Form::of(&path, language.as_deref());
+                request.sources.extend(form.map(|form| Source { path, position, form }));
+                request.rest.push(argument);
+            }
+        }
+        request.add_combined_options();
+        Ok(request)
+    }
+
+    /// The last option that matches one of the space-separated `patterns`.
+    fn last(&self, patterns: &str) -> Option<&str> {
+        self.options.iter().map(String::as_str).rfind(|it| matches_any(patterns, it))
+    }
+
+    /// Whether an option matches one of the space-separated `patterns`.
+    #[must_use]
+    pub fn has(&self, patterns: &str) -> bool {
+        self.last(patterns).is_some()
+    }
+
+    /// The setting of a pair of opposite options.
+    fn switch(&self, on: &str, off: &str) -> Option<bool> {
+        self.last(&format!("{on} {off}")).map(|it| matches_any(on, it))
+    }
+
+    /// Whether gfortran would know its own intrinsic procedures.
+    #[must_use]
+    pub fn has_gnu_intrinsics(&self) -> bool {
+        self.has("-fall-intrinsics") || self.switch("-std=f*", "-std=*") != Some(true)
+    }
+
+    /// Flang's options for `source`, without an action. With `is_corrected`, they are for the
+    /// output of [`corrections`].
+    #[must_use]
+    pub fn flang_options(&self, source: &Source, is_corrected: bool) -> Vec<OsString> {
+        let Form { is_fixed, has_macros } = source.form;
+        let is_fixed = self.switch("-ffixed-form", "-ffree-form").unwrap_or(is_fixed);
+        let has_macros = self.switch("-cpp", "-nocpp").unwrap_or(has_macros);
+        let form = if is_fixed { "-ffixed-form" } else { "-ffree-form" };
+        let preprocessing = match (is_corrected, self.has("-fpreprocessed")) {
+            (true, _) => "-nocpp -ffixed-line-length=none",
+            // Flang's own output has this length.
+            (false, true) => "-nocpp -ffixed-line-length=72",
+            (false, false) if has_macros => "-cpp",
+            (false, false) => "-nocpp",
+        };
+        let words = |text: &'static str| text.split_whitespace().map(OsString::from);
+        let first = [FRONT_END, MACROS].into_iter().flat_map(words).chain(self.flang.clone());
+        first.chain([form, preprocessing, "-x f95"].into_iter().flat_map(words)).collect()
+    }
+
+    /// The answer to a question about the compiler's version. Builds choose their options by it.
+    #[must_use]
+    pub fn version(&self) -> Option<String> {
+        if self.has("-dumpversion -dumpfullversion") {
+            return Some(GNU_VERSION.to_owned());
+        }
+        self.has("--version").then(|| {
+            format!(
+                "GNU Fortran (emulated by manyhands fc) {GNU_VERSION}\n\
+                 This is LLVM's front end with the Free Software Foundation's I/O library."
+            )
+        })
+    }
+}
+
+/// Finds the flang that matches our runtime.
+#[must_use]
+pub fn find_flang(paths: &SearchPaths, tools: &Tools) -> Option<PathBuf> {
+    let name = format!("flang-{FLANG_VERSION}");
+    let bundled = Some(tools.prefix.join("bin").join(&name)).filter(|it| it.is_file());
+    bundled.or_else(|| paths.program(name))
+}
+
+/// The file that gfortran writes for submodules, given one of flang's module files. Builds expect
+/// it, though flang does not read it.
+#[must_use]
+pub fn submodule_file(name: &str, text: &str) -> Option<String> {
+    let stem = name.strip_suffix(".mod")?;
+    let mut declarations = text.lines().filter(|it| !it.starts_with('!')).skip(1);
+    let has_separate_procedures = declarations.any(|line| line.split(' ').any(|it| it == "module"));
+    (has_separate_procedures || stem.contains('-')).then(|| stem.replace('-', "@") + ".smod")
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,27 @@
+# shellcheck shell=sh
+cp make.inc.example make.inc
+make -s lapacklib BUILD_DEPRECATED=yes FFLAGS="$CFLAGS -frecursive" \
+    FFLAGS_NOOPT='-O0 -frecursive' TIMER=INT_CPU_TIME
+into=$DESTDIR$PREFIX
+mkdir -p "$into/include" "$into/lib/pkgconfig"
+
+# The C interface has thousands of small files, which compile much faster together.
+cd LAPACKE || exit
+cp include/lapacke_mangling_with_flags.h.in include/lapacke_mangling.h
+cp include/*.h "$into/include"
+# These need XBLAS, or the generator of test matrices.
+rm src/*rfsx[._]* src/*svxx[._]* src/*latms* src/*lagge* src/*laghe* src/*lagsy*
+for group in c d il s z n; do cat src/lapacke_"$group"*.c >"lapacke_$group.c"; done
+cat utils/*.c >lapacke_utils.c
+gcc -Os -fno-lto -w -Iinclude -c lapacke_*.c
+cd ..
+
+# Like the shared libraries of a distribution, each name also brings what it depends on.
+ar qLs liblapack.a LAPACKE/*.o "$(gcc -print-file-name=libblas.a)"
+cp liblapack.a "$into/lib"
+ln -s liblapack.a "$into/lib/liblapacke.a"
+ln -s liblapack.a "$into/lib/libopenblas.a"
+for name in lapack lapacke openblas; do
+    printf 'Name: %s\nDescription: LAPACK with OpenBLAS\nVersion: 3.12.1\nLibs: -L%s -l%s\n' \
+        "$name" "$PREFIX/lib" "$name" >"$into/lib/pkgconfig/$name.pc"
+done
