@@ -63,9 +63,9 @@ unpack_libf2c() {
 }
 
 install_tools() {
-    local packages=(chromium cmake curl f2c firefox-esr flake8 haproxy libboinc-app-dev make meson
-        mypy nginx-light ninja-build openssl pebble pgbouncer postgresql shellcheck systemd
-        wasi-libc xz-utils {clang,lld,llvm}-22 lib{clang-rt,c++,c++abi}-22-dev-wasm32)
+    local packages=(chromium cmake curl f2c firefox-esr flake8 gfortran haproxy libboinc-app-dev
+        make meson mypy nginx-light ninja-build openssl pebble pgbouncer postgresql shellcheck
+        systemd wasi-libc xz-utils {clang,flang,lld,llvm}-22 lib{clang-rt,c++,c++abi}-22-dev-wasm32)
     command -v npm >/dev/null || packages+=(nodejs npm)
     apt_install "${packages[@]}"
     conda_environment servers "${conda_packages[@]}" >/dev/null

@@ -1,6 +1,6 @@
 #!/bin/sh
 # Tests the recipes of `manyhands cc --install`: each program in libraries/ must print the same
-# when it is built natively and for the grid. Building all libraries takes about ten minutes.
+# when it is built natively and for the grid. Building all libraries takes about 25 minutes.
 #
 #   examples/programs/libraries.sh [LIBRARY...]
 #
@@ -13,7 +13,7 @@ manyhands=${MANYHANDS:-manyhands}
 work=$(mktemp -d)
 trap 'rm -r "$work"' EXIT
 
-[ $# -gt 0 ] || set -- zlib bzip2 xz gmp mpfr gsl fftw eigen boost
+[ $# -gt 0 ] || set -- zlib bzip2 xz gmp mpfr gsl fftw eigen boost lapack
 "$manyhands" cc --install "$@"
 build='cmake -S "$1" -B "$2" -DCMAKE_BUILD_TYPE=Release -DLIBRARIES="$3" && cmake --build "$2"'
 list=$(echo "$@" | tr ' ' ';')

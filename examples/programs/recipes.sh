@@ -36,8 +36,8 @@ compile() {
         [ -z "$libraries" ] || "$manyhands" cc --install $libraries || return
         set -- "$manyhands" cc --run "$@"
     fi
-    CFLAGS=$flags CXXFLAGS=$flags CPPFLAGS=-I$prefix/include LDFLAGS=-L$prefix/lib \
-        CMAKE_PREFIX_PATH=$prefix PKG_CONFIG_PATH=$prefix/lib/pkgconfig "$@"
+    CFLAGS=$flags CXXFLAGS=$flags FFLAGS=$flags CPPFLAGS=-I$prefix/include \
+        LDFLAGS=-L$prefix/lib CMAKE_PREFIX_PATH=$prefix PKG_CONFIG_PATH=$prefix/lib/pkgconfig "$@"
 }
 
 # build_once NAME MACHINE: builds in WORK/NAME/MACHINE, after the libraries that it needs. Every

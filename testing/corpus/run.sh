@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Builds Debian's source packages for the grid, and compares each program with Debian's own build.
+# Builds Debian's source packages for the grid, and compares each program with a native build.
 # Prints a table, and fails if a result is not the expected one. README.md has the details.
 #
 #   testing/corpus/run.sh [NAME...]
@@ -15,6 +15,7 @@ export MAKEFLAGS=${MAKEFLAGS:--j$(nproc)}
 . "$here/../../examples/programs/recipes.sh"
 
 compare_with_native() (
+    [ -n "$native" ] || { native=$work/$name/native/$binary && build_once "$name" native; } || return
     write_job && cd "$work/$name" && rm -rf runs || return
     "$manyhands" check job.toml --native "$native" --keep runs "${compare[@]}" >check.log 2>&1 &&
         (cd runs/unit-0 && verify) >>check.log 2>&1

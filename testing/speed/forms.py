@@ -40,7 +40,8 @@ def spawn(cleanup: ExitStack, command: list[str], **options: Any) -> Popen[bytes
 class Native:
     """A native build. Each run is a new process, in a copy of the input folder."""
 
-    def __init__(self, cleanup: ExitStack, folder: Path, build: str) -> None:
+    def __init__(self, cleanup: ExitStack, folder: Path, build: str, **env: str) -> None:
+        self.env = {"OMP_NUM_THREADS": "1", **env}
         self.cleanup, self.folder, self.job = cleanup, folder, read_job(folder)
         self.binary = folder / build / Path(self.job["module"]).relative_to("grid")
 
@@ -51,7 +52,7 @@ class Native:
         command = [str(self.binary), *self.job.get("args", [])]
         with stdin.open("rb") as source, (scratch / "stdout").open("wb") as sink:
             self.process = spawn(self.cleanup, command, cwd=scratch, stdin=source, stdout=sink,
-                                 stderr=DEVNULL, env={"OMP_NUM_THREADS": "1"})
+                                 stderr=DEVNULL, env=self.env)
         exited = os.pidfd_open(self.process.pid)
         self.cleanup.callback(os.close, exited)
         task = Task(self.process.pid, exited, weight)

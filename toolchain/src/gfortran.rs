@@ -26,17 +26,20 @@ pub const FLANG_VERSION: u32 = 22;
 const GNU_VERSION: &str = "14.2.0";
 
 /// Flang's front end optimises array expressions, and then emits portable IR. As with gfortran,
-/// automatic arrays are on the heap.
+/// automatic arrays are on the heap, and `ALLOCATE` reports errors.
 const FRONT_END: &str = "\
     -fc1 -triple x86_64-unknown-linux-gnu -O2 -debug-info-kind=line-tables-only \
-    -mmlir -disable-target-rewrite -mmlir -fdynamic-heap-array -mllvm -opt-bisect-limit=0 \
-    -mllvm -opt-bisect-verbose=false -fxor-operator -falternative-parameter-statement";
+    -mmlir -disable-target-rewrite -mmlir -fdynamic-heap-array -mmlir -use-alloc-runtime \
+    -mllvm -opt-bisect-limit=0 -mllvm -opt-bisect-verbose=false -fxor-operator \
+    -falternative-parameter-statement";
 
 const MACROS: &str = "\
     -U__flang__ -U__flang_major__ -D__GFORTRAN__=1 -D_LANGUAGE_FORTRAN=1 -D__GNUC__=14 \
     -D__GNUC_MINOR__=2 -D__GNUC_PATCHLEVEL__=0 -D__VERSION__=\"14.2.0\" -D__LP64__=1 -D_LP64=1 \
     -D__SIZEOF_POINTER__=8 -D__SIZEOF_LONG__=8 -D__GFC_REAL_10__=1 -D__GFC_INT_16__=1 \
     -D__ORDER_LITTLE_ENDIAN__=1234 -D__ORDER_BIG_ENDIAN__=4321 -D__BYTE_ORDER__=1234";
+
+const BOUNDS_CHECKS: &str = "all bounds no-all no-bounds";
 
 /// The options that give `manyhands f77` the conventions of f2c and g77.
 pub const F77_OPTIONS: [&str; 2] = ["-fno-automatic", "-fsecond-underscore"];
@@ -148,6 +151,15 @@ impl Request {
     #[must_use]
     pub fn has_gnu_intrinsics(&self) -> bool {
         self.has("-fall-intrinsics") || self.switch("-std=f*", "-std=*") != Some(true)
+    }
+
+    /// Whether the program must check its subscripts.
+    #[must_use]
+    pub fn checks_bounds(&self) -> bool {
+        let lists = self.options.iter().filter_map(|it| it.strip_prefix("-fcheck="));
+        let last = lists.flat_map(|it| it.split(',')).rfind(|it| matches_any(BOUNDS_CHECKS, it));
+        let by_name = self.switch("-fbounds-check", "-fno-bounds-check");
+        last.is_some_and(|it| !it.starts_with("no-")) || by_name == Some(true)
     }
 
     /// Flang's options for `source`, without an action. With `is_corrected`, they are for the

@@ -7,6 +7,7 @@ mod abi;
 mod alone;
 mod boinc;
 mod builds;
+mod fortran;
 mod output;
 mod overrides;
 mod running;
@@ -20,7 +21,8 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, ExitCode, Output};
 
 use manyhands::cc::tools::{SearchPaths, Tools};
-use manyhands_test_support::trial::needs_sysroot;
+use manyhands_test_support::trial::{self, Test, needs_sysroot};
+use manyhands_test_support::trials;
 
 use crate::builds::{
     build_tools_get_inputs_and_keep_outputs, code_that_assumes_a_64_bit_long_is_fixed_or_reported,
@@ -30,77 +32,78 @@ use crate::builds::{
 };
 
 fn main() -> ExitCode {
-    manyhands_test_support::run_trials!(
-        abi::mixed_objects_are_refused_with_advice,
-        abi::m32_applies_to_a_whole_build,
-        abi::options_of_earlier_builds_keep_working,
-        abi::linux_is_a_macro_unless_the_standard_is_strict,
-        abi::va_list_works_in_every_standard,
-        abi::address_of_a_va_list_parameter_works_or_is_refused,
-        abi::step_program_needs_no_change,
-        abi::whole_cxx_library_is_there,
-        abi::check_names_calls_that_depend_on_argument_order,
-        abi::check_warns_if_results_depend_on_the_heap,
-        abi::sysroot_is_installed_from_its_release_file,
-        alone::every_library_function_works_alone,
-        alone::every_library_function_works_alone_with_m32,
-        boinc::library_gives_the_results_of_the_original,
-        boinc::imported_application_survives_a_restart,
-        boinc::native_application_is_not_standalone,
-        boinc::c_application_shows_stubs_and_its_last_words,
-        boinc::import_finds_the_inputs_of_each_unit,
-        running::trap_names_functions_and_lines,
-        running::line_table_does_not_change_the_work_count,
-        running::mismatched_call_is_explained,
-        running::silent_failure_names_its_files,
-        running::files_may_be_named_like_folders,
-        running::cpu_limit_is_checked,
-        running::time_budget_ends_after_the_same_work,
-        speed::hot_spots_name_library_code_and_its_user,
-        speed::hot_spots_find_code_without_loops,
-        speed::hot_spots_show_lost_vector_code,
-        speed::workers_recognise_wide_products,
-        x86::intrinsics_equal_the_hardware,
-        x86::intrinsics_compile_in_every_dialect,
-        x86::all_feature_tests_agree,
-        x86::assembly_with_one_vector_instruction_works,
-        x86::files_are_embedded_by_assembly,
-        x86::code_for_the_kernel_compiles,
-        x86::constants_outside_of_an_enumeration_compile,
-        x86::queries_name_files_that_exist,
-        output::invalid_module_is_reported_and_not_written,
-        output::killed_link_keeps_the_previous_program,
-        output::dependency_file_names_the_program,
-        overrides::own_definition_is_called_directly,
-        overrides::own_wrapper_replaces_ours_with_a_warning,
-        sources::libcxx_is_needed_only_by_programs_that_use_it,
-        sources::geng_example_lists_every_graph_once,
-        tutorial::tutorial_ends_with_verified_results,
-        c_program_uses_threads_and_files,
-        check_compares_a_c_program_with_its_native_build,
-        cxx_program_uses_the_standard_library,
-        fortran_program_shares_common_blocks,
-        threaded_program_resumes_from_a_checkpoint,
-        static_library_and_partial_link_work,
-        makefile_that_names_gcc_builds,
-        installed_wasm_opt_is_not_run,
-        build_tools_get_inputs_and_keep_outputs,
-        legacy_code_that_gcc_accepts_compiles,
-        builds::code_that_clang_rejects_is_corrected_or_explained,
-        builds::calls_without_a_prototype_are_adapted_across_files,
-        builds::meson_probes_find_the_platform,
-        builds::own_shared_libraries_are_linked_statically,
-        builds::shared_libraries_keep_archives_and_constructor_order,
-        builds::cmake_project_with_own_compiler_and_shared_library_builds,
-        code_that_assumes_a_64_bit_long_is_fixed_or_reported,
-        stale_native_objects_are_reported,
-        tentative_definitions_are_merged,
-        zlib_is_found_once_installed,
-        listed_exit_codes_count_as_success,
-        vector_instructions_match_x86,
-        configure_test_programs_run_locally,
-    )
+    trial::all(&[TESTS, fortran::TESTS].concat())
 }
+
+const TESTS: &[(&str, Test)] = trials!(
+    abi::mixed_objects_are_refused_with_advice,
+    abi::m32_applies_to_a_whole_build,
+    abi::options_of_earlier_builds_keep_working,
+    abi::linux_is_a_macro_unless_the_standard_is_strict,
+    abi::va_list_works_in_every_standard,
+    abi::address_of_a_va_list_parameter_works_or_is_refused,
+    abi::step_program_needs_no_change,
+    abi::whole_cxx_library_is_there,
+    abi::check_names_calls_that_depend_on_argument_order,
+    abi::check_warns_if_results_depend_on_the_heap,
+    abi::sysroot_is_installed_from_its_release_file,
+    alone::every_library_function_works_alone,
+    alone::every_library_function_works_alone_with_m32,
+    boinc::library_gives_the_results_of_the_original,
+    boinc::imported_application_survives_a_restart,
+    boinc::native_application_is_not_standalone,
+    boinc::c_application_shows_stubs_and_its_last_words,
+    boinc::import_finds_the_inputs_of_each_unit,
+    running::trap_names_functions_and_lines,
+    running::line_table_does_not_change_the_work_count,
+    running::mismatched_call_is_explained,
+    running::silent_failure_names_its_files,
+    running::files_may_be_named_like_folders,
+    running::cpu_limit_is_checked,
+    running::time_budget_ends_after_the_same_work,
+    speed::hot_spots_name_library_code_and_its_user,
+    speed::hot_spots_find_code_without_loops,
+    speed::hot_spots_show_lost_vector_code,
+    speed::workers_recognise_wide_products,
+    x86::intrinsics_equal_the_hardware,
+    x86::intrinsics_compile_in_every_dialect,
+    x86::all_feature_tests_agree,
+    x86::assembly_with_one_vector_instruction_works,
+    x86::files_are_embedded_by_assembly,
+    x86::code_for_the_kernel_compiles,
+    x86::constants_outside_of_an_enumeration_compile,
+    x86::queries_name_files_that_exist,
+    output::invalid_module_is_reported_and_not_written,
+    output::killed_link_keeps_the_previous_program,
+    output::dependency_file_names_the_program,
+    overrides::own_definition_is_called_directly,
+    overrides::own_wrapper_replaces_ours_with_a_warning,
+    sources::libcxx_is_needed_only_by_programs_that_use_it,
+    sources::geng_example_lists_every_graph_once,
+    tutorial::tutorial_ends_with_verified_results,
+    c_program_uses_threads_and_files,
+    check_compares_a_c_program_with_its_native_build,
+    cxx_program_uses_the_standard_library,
+    threaded_program_resumes_from_a_checkpoint,
+    static_library_and_partial_link_work,
+    makefile_that_names_gcc_builds,
+    installed_wasm_opt_is_not_run,
+    build_tools_get_inputs_and_keep_outputs,
+    legacy_code_that_gcc_accepts_compiles,
+    builds::code_that_clang_rejects_is_corrected_or_explained,
+    builds::calls_without_a_prototype_are_adapted_across_files,
+    builds::meson_probes_find_the_platform,
+    builds::own_shared_libraries_are_linked_statically,
+    builds::shared_libraries_keep_archives_and_constructor_order,
+    builds::cmake_project_with_own_compiler_and_shared_library_builds,
+    code_that_assumes_a_64_bit_long_is_fixed_or_reported,
+    stale_native_objects_are_reported,
+    tentative_definitions_are_merged,
+    zlib_is_found_once_installed,
+    listed_exit_codes_count_as_success,
+    vector_instructions_match_x86,
+    configure_test_programs_run_locally,
+);
 
 /// A temporary working folder for one test.
 struct Folder(tempfile::TempDir);
@@ -273,62 +276,6 @@ fn threaded_program_resumes_from_a_checkpoint() -> Result<(), String> {
     assert!(resumed["checkpoint"]["step"].as_u64() > Some(1), "{resumed}");
     assert!(plain["checkpoint"].is_null() && resumed["reproducible"] == true, "{plain}");
     assert_eq!(resumed["outputs"], plain["outputs"]);
-    Ok(())
-}
-
-/// `main.f` declares a shorter COMMON block than `fill.F`, which writes the whole block.
-fn fortran_program_shares_common_blocks() -> Result<(), String> {
-    let folder = Folder::new()?;
-    SearchPaths::detect().libf2c.ok_or("LIBF2C does not name the source of f2c's library")?;
-    folder.write("sizes.inc", "      parameter (n = 5000)\r\n");
-    folder.write(
-        "main.f",
-        "
-      program main
-      character*8 word, line*20
-      integer*8 big
-      common /work/ k(1)
-      common /given/ x
-      common /next/ m
-      m = 7
-      call fill
-      call getarg(1, word)
-      line = word(1:4) // '!'
-      big = 3000000
-      open (9, file='/tmp/kept')
-      write (9, *) big * big
-      rewind 9
-      read (9, *) big
-      write (*, '(a5, 2i3, f6.3, i15)') line, k(1), m, sqrt(x), big
-      end
-",
-    );
-    folder.write(
-        "fill.F",
-        "
-      subroutine fill
-      include 'sizes.inc'
-      common /work/ k(n)
-      do i = 1, n
-        k(i) = VALUE
-      end do
-      end
-      block data
-      common /given/ x
-      data x /2.0/
-      end
-",
-    );
-    folder.manyhands("f77 -std=legacy -D VALUE=42 -c fill.F");
-    folder.manyhands("f77 -Wl,--fatal-warnings main.f fill.o -o program");
-    folder.manyhands("f77 -shared fill.o -o libfill.so");
-    folder.manyhands("f77 main.f -L. -lfill -o shared");
-    folder.manyhands("cc -r fill.o -o partial.o");
-    folder.manyhands("f77 main.f partial.o -o partial");
-    for program in ["program", "shared", "partial"] {
-        let printed = folder.manyhands(&format!("cc-run {program} last"));
-        assert_eq!(printed, "last! 42  7 1.414  9000000000000\n");
-    }
     Ok(())
 }
 

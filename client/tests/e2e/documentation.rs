@@ -36,7 +36,7 @@ const SKIPPED: [(&str, &str); 31] = [
     ("cargo test --workspace", "it would run this test"),
     ("manyhands cc -o program.wasm program.c -lm", "it needs clang; the test `cc` compiles"),
     ("manyhands c++ -o program.wasm *.cc", "it needs clang; the test `cc` compiles"),
-    ("manyhands f77 -o program.wasm *.f", "it needs clang; the test `cc` compiles"),
+    ("manyhands fc -O2 -o program.wasm *.f90 -llapack -lblas", "the test `cc` compiles Fortran"),
     ("manyhands cc --run ./configure", "it needs clang; the test `cc` runs a build"),
     ("manyhands cc --run make", "it needs clang; the test `cc` runs a build"),
     ("manyhands cc --sanitize --run make", "it needs clang; the test `cc` runs a build"),

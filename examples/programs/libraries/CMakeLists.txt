@@ -6,6 +6,7 @@ find_package(PkgConfig REQUIRED)
 set(packages_gmp gmpxx)
 set(packages_gsl gsl)
 set(packages_fftw fftw3 fftw3f)
+set(packages_lapack lapacke blas)
 set(packages_mpfr mpfr)
 set(packages_zlib zlib)
 

@@ -245,4 +245,18 @@ pub fn compiler(bytes: &[u8]) {
     let frames = [manyhands_prepare::backtrace::Frame { function: 0, offset: 40 }];
     drop(manyhands_prepare::backtrace::describe(&frames, bytes, || Some(bytes.to_vec())));
     drop(shared_library::parse(bytes));
+    fortran(&String::from_utf8_lossy(bytes));
+}
+
+/// The text is flang's IR, its diagnostics, its preprocessed source and an object file.
+fn fortran(text: &str) {
+    use manyhands_passes::{common_blocks, fortran};
+    use manyhands_toolchain::gfortran::{Request, corrections, statements};
+
+    let words: Vec<_> = text.split_whitespace().map(Into::into).collect();
+    let options = Request::parse(&words).unwrap_or_default().lowering;
+    let mut blocks = common_blocks::Blocks::default();
+    blocks.scan(manyhands_toolchain::ir::edit_fortran(text, &options).as_bytes());
+    drop((blocks.definitions(), fortran::bounds::check(text)));
+    corrections::Corrections::find(text, text, true).apply(&mut statements::parse(text));
 }

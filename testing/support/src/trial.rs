@@ -10,7 +10,13 @@ pub type Test = fn() -> Result<(), String>;
 /// Runs the listed test functions under their own names.
 #[macro_export]
 macro_rules! run_trials {
-    ($($test:path),+ $(,)?) => { $crate::trial::all(&[$((stringify!($test), $test)),+]) };
+    ($($test:path),+ $(,)?) => { $crate::trial::all($crate::trials!($($test),+)) };
+}
+
+/// Pairs each test function with its name.
+#[macro_export]
+macro_rules! trials {
+    ($($test:path),+ $(,)?) => { &[$((stringify!($test), $test)),+] };
 }
 
 /// Runs the tests with the same options and output as `cargo test`.

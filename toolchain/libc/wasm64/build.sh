@@ -312,7 +312,7 @@ compile_flang_runtime() {
 archive_fortran() {
     rm -rf fortran && cp -R "$here/fortran" . && cd fortran
     compile "$with_passes $gfortran_options -I../layer -isystem $include/openmp" ./*.c
-    compile "$with_passes -flto -fcx-fortran-rules" arithmetic.c
+    compile "$with_passes -flto -fcx-fortran-rules" arithmetic.c bounds.c
     compile "$with_passes $flang_options" ./*.cc
     rm -f "$lib/libmanyhands-fortran.a"
     "$AR" qcs "$lib/libmanyhands-fortran.a" ./*.o ../gcc/libgfortran/*/*.o \

@@ -7,12 +7,14 @@
 mod abi;
 mod assignments;
 mod barriers;
+pub mod bounds;
 mod closures;
 mod extended;
 mod locals;
 mod module;
 mod names;
 mod powers;
+mod temporaries;
 
 use std::collections::BTreeMap;
 
@@ -59,6 +61,7 @@ pub fn lower(ir: &str, options: &Options) -> String {
         barriers::remove_redundant(function);
         module.globals.extend(locals::initialise(function, &types, options));
     }
+    temporaries::use_stack(&mut module);
     closures::replace_trampolines(&mut module);
     apply_settings(&mut module, &options.settings);
     abi::lower(&mut module, &types);

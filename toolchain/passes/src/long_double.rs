@@ -20,7 +20,7 @@ const MATH: &str = "acos acosh asin asinh atan atan2 atanh cabs carg cbrt ceil c
     tgamma trunc";
 
 /// Name fragments of the library functions that print and parse all floats as `long double`.
-const CONVERSIONS: [&str; 12] = [
+const CONVERSIONS: [&str; 14] = [
     "printf",
     "scanf",
     "fmt_fp",
@@ -30,6 +30,8 @@ const CONVERSIONS: [&str; 12] = [
     "strtold",
     "wcsto",
     "nexttoward",
+    "get_float_string",
+    "get_precision",
     "::__num_get",
     "::num_get<",
     "::num_put<",
@@ -90,6 +92,8 @@ fn is_library(name: &str) -> bool {
     let is_entry = [abi::ENTRY_STEP, abi::ENTRY_WARM].iter().any(|entry| name.starts_with(entry));
     is_long_double(name)
         || name.starts_with("manyhands_") && !is_entry
+        // Fortran's runtime has a case for each kind.
+        || name.starts_with("_gfortran") || name.starts_with("_FortranA") && !name.ends_with("10")
         || CONVERSIONS.iter().any(|part| name.contains(part))
 }
 

@@ -22,22 +22,22 @@ const REFUSED: &str = "\
 /// The values of `-finit-*` that we can provide.
 const ZEROING: &str = "-finit-local-zero -finit-real=zero -finit-integer=0 -finit-logical=false";
 
-/// Options that are ignored with a warning, and what a program then lacks.
+/// Options that get a warning, with its text.
 const REPORTED: [(&str, &str); 5] = [
-    ("-fcheck=* -fbounds-check", "array bounds and pointers are not checked"),
-    ("-ffpe-trap=*", "floating-point exceptions never stop the program"),
+    ("-fcheck=*", "checks nothing but array bounds"),
+    ("-ffpe-trap=*", "is ignored, so floating-point exceptions never stop the program"),
     (
         "-finit-real=* -finit-integer=* -finit-logical=* -finit-character=*",
-        "variables do not start with that value",
+        "is ignored, so variables do not start with that value",
     ),
-    ("-fdec -fdec-format-defaults -fdec-blank-*", "DEC's extensions of formats are errors"),
-    ("-ftrapv", "integer overflow is not detected"),
+    ("-fdec -fdec-format-defaults -fdec-blank-*", "does not enable DEC's extensions of formats"),
+    ("-ftrapv", "is ignored, so integer overflow is not detected"),
 ];
 
 /// Options that need no translation, or that are read elsewhere.
 const CONSUMED: &str = "\
     -W* -w -std=* -pedantic* -cpp -nocpp -M* -traditional* -undef -C -ffpe-trap= -fcheck=no-* \
-    -ffpe-trap=none";
+    -fcheck=bounds -ffpe-trap=none";
 
 /// The same for switches, without `-f` or `-fno-`.
 const CONSUMED_SWITCHES: &str = "\
@@ -70,7 +70,7 @@ impl Request {
         } else if (is(CONSUMED) || is(ZEROING)) && !is("-Wl,*") {
             return Ok(());
         } else if let Some((_, loss)) = REPORTED.iter().find(|it| is(it.0)) {
-            self.caveats.push(format!("`{text}` is ignored, so {loss}"));
+            self.caveats.push(format!("`{text}` {loss}"));
         } else if !switch.is_some_and(|it| matches_any(CONSUMED_SWITCHES, it)) {
             self.rest.push(option);
         }

@@ -1,18 +1,23 @@
-# shellcheck shell=sh
+# shellcheck shell=sh disable=SC2086
 cp make.inc.example make.inc
-make -s lapacklib BUILD_DEPRECATED=yes FFLAGS="$CFLAGS -frecursive" \
-    FFLAGS_NOOPT='-O0 -frecursive' TIMER=INT_CPU_TIME
+set -- -s BUILD_DEPRECATED=yes FFLAGS="$CFLAGS -frecursive" TIMER=INT_CPU_TIME
+cd SRC || exit
+make "$@" la_constants.o la_xisnan.o
+# Most files take less time than the compiler's start, so they are compiled in batches.
+make "$@" -n | sed -n 's/.* -O2 .* \([a-z0-9_]*\.f\)$/\1/p' |
+    xargs -n 40 -P "$(getconf _NPROCESSORS_ONLN)" gfortran $CFLAGS -frecursive -c
+make "$@"
 into=$DESTDIR$PREFIX
 mkdir -p "$into/include" "$into/lib/pkgconfig"
 
 # The C interface has thousands of small files, which compile much faster together.
-cd LAPACKE || exit
+cd ../LAPACKE || exit
 cp include/lapacke_mangling_with_flags.h.in include/lapacke_mangling.h
 cp include/*.h "$into/include"
 # These need XBLAS, or the generator of test matrices.
 rm src/*rfsx[._]* src/*svxx[._]* src/*latms* src/*lagge* src/*laghe* src/*lagsy*
-for group in c d il s z n; do cat src/lapacke_"$group"*.c >"lapacke_$group.c"; done
-cat utils/*.c >lapacke_utils.c
+for group in c d il s z n; do awk 1 src/lapacke_"$group"*.c >"lapacke_$group.c"; done
+awk 1 utils/*.c >lapacke_utils.c
 gcc -Os -fno-lto -w -Iinclude -c lapacke_*.c
 cd ..
 

@@ -62,6 +62,7 @@ fn show_run(terminal: Terminal, row: &CheckRow) -> Result<(), Failure> {
             "",
             "emulated: about 75 times slower than on x86, with 113 bits of precision, not 64",
         )?;
+        field("", "in Fortran, that type is REAL(10)")?;
     }
     show_argument_order(terminal, &row.argument_order)?;
     let PreparedRow { profile, size_bytes, blake3, .. } = &row.prepared;

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Output, Stdio};
 
 use manyhands_console::failure::Failure;
-use manyhands_passes::fortran::has_half_precision;
+use manyhands_passes::fortran::{bounds, has_half_precision};
 use manyhands_toolchain::dialect::is_feature_test;
 use manyhands_toolchain::gfortran::corrections::{self, Corrections};
 use manyhands_toolchain::gfortran::statements::{self, PREPROCESS, Statement, decode, encode};
@@ -71,12 +71,7 @@ impl Flang<'_> {
     }
 
     fn run_with_corrections(&self, source: &Source, scratch: &Path) -> io::Result<Output> {
-        let run = |corrected| {
-            self.command(source, corrected)
-                .args(["-emit-llvm", "-module-dir"])
-                .arg(scratch)
-                .output()
-        };
+        let run = |corrected| self.emit_ir(source, corrected, scratch);
         let copy = scratch.join(source.path.file_name().unwrap_or_default());
         let (mut output, mut statements) = (run(None)?, Vec::new());
         for attempt in 0..CORRECTED_RUNS_MAX {
@@ -98,6 +93,27 @@ impl Flang<'_> {
             output = run(Some(&copy))?;
         }
         Ok(output)
+    }
+
+    fn emit_ir(&self, source: &Source, copy: Option<&Path>, scratch: &Path) -> io::Result<Output> {
+        let run = |input, action: &[&str]| {
+            self.command(source, input).arg("-module-dir").arg(scratch).args(action).output()
+        };
+        let path = scratch.join("checked.mlir");
+        if self.request.checks_bounds() {
+            let first = run(copy, &bounds::EMIT_HLFIR)?;
+            if !first.status.success() {
+                return Ok(first);
+            }
+            if let Some(checked) = bounds::check(&String::from_utf8_lossy(&first.stdout)) {
+                fs::write(&path, checked)?;
+                let second = run(Some(&path), &["-emit-llvm", "-xmlir"])?;
+                return Ok(Output { stderr: [first.stderr, second.stderr].concat(), ..second });
+            }
+            let file = source.path.display();
+            clang::warn(&format!("{file}: array bounds are not checked in a file with REAL(10)"));
+        }
+        run(copy, &["-emit-llvm"])
     }
 
     /// Shows the diagnostics, and returns standard output if flang has succeeded.

@@ -37,28 +37,35 @@ enum Assigned {
     Always,
 }
 
+struct Branch {
+    line: usize,
+    state: Vec<Assigned>,
+}
+
 /// Classifies the `variables`, which are the names of allocations in `function`.
 pub(super) fn analyse(function: &Function, variables: &[&str]) -> Vec<Use> {
     let mut pointers: HashMap<&str, usize> = variables.iter().copied().zip(0..).collect();
     let mut uses = vec![Use::Assigned; variables.len()];
     let mut state = vec![Assigned::Never; variables.len()];
-    // The states at the blocks ahead, and the first lines of those behind.
-    let (mut ahead, mut behind) = (HashMap::<&str, Vec<Assigned>>::new(), HashMap::new());
-    let (mut last_writes, mut loop_start) = (vec![0; variables.len()], usize::MAX);
+    // The branches to the blocks ahead, and the first lines of the blocks behind.
+    let (mut ahead, mut behind) = (HashMap::<&str, Vec<Branch>>::new(), HashMap::new());
+    let mut last_writes = vec![0; variables.len()];
     for (at, line) in function.body.iter().enumerate() {
         if let Some(name) = label(line) {
             behind.insert(name, at);
             let unknown = if at == 0 { Assigned::Never } else { Assigned::Sometimes };
-            state = ahead.remove(name).unwrap_or_else(|| vec![unknown; variables.len()]);
-            let in_loop = state.iter_mut().zip(&last_writes).filter(|it| *it.1 > loop_start);
-            in_loop.for_each(|(assigned, _)| *assigned = Assigned::Always);
-            loop_start = usize::MAX;
+            let states = ahead.remove(name).into_iter().flatten().map(|it| it.state);
+            state = states.reduce(merge).unwrap_or_else(|| vec![unknown; variables.len()]);
         }
-        for target in line.split("label %").skip(1).filter_map(|it| it.split([',', ' ']).next()) {
-            match behind.get(target) {
-                Some(start) => loop_start = *start,
-                None => merge(ahead.entry(target).or_insert_with(|| state.clone()), &state),
-            }
+        // A loop's last branch may also leave it, so forward branches come first.
+        let targets = line.split("label %").skip(1).filter_map(|it| it.split([',', ' ']).next());
+        for target in targets.clone().filter(|it| !behind.contains_key(it)) {
+            ahead.entry(target).or_default().push(Branch { line: at, state: state.clone() });
+        }
+        for start in targets.filter_map(|it| behind.get(it)) {
+            let exits = ahead.values_mut().flatten().filter(|it| it.line > *start);
+            let states = exits.flat_map(|it| it.state.iter_mut().zip(&last_writes));
+            states.filter(|it| it.1 > start).for_each(|it| *it.0 = Assigned::Always);
         }
         for (variable, access) in accesses(line, &mut pointers) {
             let this_use = match (state[variable], access) {
@@ -76,9 +83,8 @@ pub(super) fn analyse(function: &Function, variables: &[&str]) -> Vec<Use> {
     uses
 }
 
-fn merge(state: &mut [Assigned], other: &[Assigned]) {
-    let differing = state.iter_mut().zip(other).filter(|(one, other)| *one != *other);
-    differing.for_each(|(assigned, _)| *assigned = Assigned::Sometimes);
+fn merge(one: Vec<Assigned>, other: Vec<Assigned>) -> Vec<Assigned> {
+    one.into_iter().zip(other).map(|(a, b)| if a == b { a } else { Assigned::Sometimes }).collect()
 }
 
 /// The variables that an instruction accesses. `pointers` collects the addresses within them.

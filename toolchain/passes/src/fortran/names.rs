@@ -6,7 +6,7 @@ use super::module::Module;
 use crate::llvm::rename;
 
 /// The functions that `toolchain/libc/wasm64/fortran` replaces. Ours start with `manyhands_`.
-const REPLACED: [(&str, &str); 25] = [
+const REPLACED: [(&str, &str); 27] = [
     ("__divsc3", "divide_4"),
     ("__divdc3", "divide_8"),
     ("__divxc3", "divide_10"),
@@ -30,6 +30,8 @@ const REPLACED: [(&str, &str); 25] = [
     ("llvm.lround.i64.f64", "round_8_i64"),
     ("_FortranALroundF128", "round_10_i32"),
     ("_FortranALlroundF128", "round_10_i64"),
+    ("_FortranACopyInAssign", "copy_in"),
+    ("_FortranACopyOutAssign", "copy_out"),
     ("llvm.set.rounding", "set_rounding"),
     ("fetestexcept", "save_exceptions"),
 ];

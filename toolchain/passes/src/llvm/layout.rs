@@ -1,13 +1,17 @@
 //! The sizes of LLVM types on wasm64.
 
+use std::cell::RefCell;
 use std::collections::HashMap;
 
 use super::list;
 
 /// The named types of a module.
-pub(crate) struct Types<'a>(HashMap<&'a str, &'a str>);
+pub(crate) struct Types<'a> {
+    named: HashMap<&'a str, &'a str>,
+    layouts: RefCell<HashMap<String, Layout>>,
+}
 
-#[derive(Debug, PartialEq, Eq)]
+#[derive(Clone, Copy)]
 pub(crate) struct Layout {
     pub(crate) bytes: u64,
     pub(crate) align: u64,
@@ -23,11 +27,12 @@ struct Aggregate<'a> {
 impl<'a> Types<'a> {
     pub(crate) fn read(ir: &'a str) -> Self {
         let lines = ir.lines().filter(|it| it.starts_with('%'));
-        Self(lines.filter_map(|it| it.split_once(" = type ")).collect())
+        let named = lines.filter_map(|it| it.split_once(" = type ")).collect();
+        Self { named, layouts: RefCell::default() }
     }
 
     fn aggregate(&self, ty: &'a str) -> Option<Aggregate<'a>> {
-        let ty = self.0.get(ty).unwrap_or(&ty);
+        let ty = self.named.get(ty).unwrap_or(&ty);
         let inside = |start, end| ty.strip_prefix(start)?.strip_suffix(end);
         if let Some(fields) = inside("{", "}").or_else(|| inside("<{", "}>")) {
             let is_packed = ty.starts_with('<');
@@ -38,6 +43,17 @@ impl<'a> Types<'a> {
     }
 
     pub(crate) fn layout(&self, ty: &'a str) -> Layout {
+        if let Some(known) = self.layouts.borrow().get(ty) {
+            return *known;
+        }
+        // This ends the recursion for an invalid type that contains itself.
+        self.layouts.borrow_mut().insert(ty.to_owned(), Layout { bytes: 0, align: 1 });
+        let layout = self.compute_layout(ty);
+        self.layouts.borrow_mut().insert(ty.to_owned(), layout);
+        layout
+    }
+
+    fn compute_layout(&self, ty: &'a str) -> Layout {
         let Some(Aggregate { fields, count, is_packed }) = self.aggregate(ty) else {
             let bits = ty.trim_start_matches(['i', 'f', 'p']).parse::<u64>();
             let bytes = bits.map_or(if ty == "float" { 4 } else { 8 }, |it| it.div_ceil(8));
@@ -57,7 +73,7 @@ impl<'a> Types<'a> {
     pub(crate) fn single_scalar(&self, ty: &'a str) -> Option<&'a str> {
         let Some(Aggregate { fields, count, .. }) = self.aggregate(ty) else { return Some(ty) };
         match (fields.as_slice(), count) {
-            ([field], 1) => self.single_scalar(field),
+            ([field], 1) if self.layout(ty).bytes > 0 => self.single_scalar(field),
             _ => None,
         }
     }
