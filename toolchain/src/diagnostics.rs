@@ -6,6 +6,8 @@ mod brackets;
 mod fix;
 mod ilp32;
 mod literal_suffix;
+#[doc(hidden)]
+pub mod signatures;
 
 use std::collections::BTreeSet;
 

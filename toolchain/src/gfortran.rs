@@ -6,6 +6,7 @@
 pub mod corrections;
 pub mod dependencies;
 mod intrinsics;
+pub mod lines;
 mod options;
 pub mod statements;
 
@@ -14,6 +15,7 @@ use std::path::{Path, PathBuf};
 
 use manyhands_passes::fortran::Options;
 
+use self::lines::Layout;
 use super::dialect::Unsupported;
 use super::gcc_options::{joined, matches_any};
 use super::invocation::WITH_VALUE;
@@ -31,12 +33,14 @@ const FRONT_END: &str = "\
     -fc1 -triple x86_64-unknown-linux-gnu -O2 -debug-info-kind=line-tables-only \
     -mmlir -disable-target-rewrite -mmlir -fdynamic-heap-array -mmlir -use-alloc-runtime \
     -mllvm -opt-bisect-limit=0 -mllvm -opt-bisect-verbose=false -fxor-operator \
-    -falternative-parameter-statement";
+    -falternative-parameter-statement -nocpp";
 
-const MACROS: &str = "\
-    -U__flang__ -U__flang_major__ -D__GFORTRAN__=1 -D_LANGUAGE_FORTRAN=1 -D__GNUC__=14 \
-    -D__GNUC_MINOR__=2 -D__GNUC_PATCHLEVEL__=0 -D__VERSION__=\"14.2.0\" -D__LP64__=1 -D_LP64=1 \
-    -D__SIZEOF_POINTER__=8 -D__SIZEOF_LONG__=8 -D__GFC_REAL_10__=1 -D__GFC_INT_16__=1 \
+/// The mode and the macros of gfortran's preprocessor.
+const PREPROCESSOR: &str = "\
+    -E -traditional-cpp -undef -nostdinc -w -x c -D__GFORTRAN__ -D_LANGUAGE_FORTRAN -D__GNUC__=14 \
+    -D__GNUC_MINOR__=2 -D__GNUC_PATCHLEVEL__=0 -D__VERSION__=\"14.2.0\" -D__LP64__ -D_LP64 \
+    -D__SIZEOF_POINTER__=8 -D__SIZEOF_SIZE_T__=8 -D__SIZEOF_LONG__=8 -D__SIZEOF_INT__=4 \
+    -D__GFC_INT_1__ -D__GFC_INT_2__ -D__GFC_INT_8__ -D__GFC_INT_16__ -D__GFC_REAL_10__ \
     -D__ORDER_LITTLE_ENDIAN__=1234 -D__ORDER_BIG_ENDIAN__=4321 -D__BYTE_ORDER__=1234";
 
 const BOUNDS_CHECKS: &str = "all bounds no-all no-bounds";
@@ -73,6 +77,8 @@ pub struct Request {
     pub caveats: Vec<String>,
     /// The value of `-J`.
     pub module_folder: PathBuf,
+    /// The values of `-I`.
+    folders: Vec<PathBuf>,
     flang: Vec<OsString>,
     /// All options, joined with their values.
     options: Vec<String>,
@@ -162,24 +168,54 @@ impl Request {
         last.is_some_and(|it| !it.starts_with("no-")) || by_name == Some(true)
     }
 
-    /// Flang's options for `source`, without an action. With `is_corrected`, they are for the
-    /// output of [`corrections`].
+    /// Appends to the search path for included files and modules.
+    pub fn search(&mut self, folders: impl IntoIterator<Item = PathBuf>) {
+        self.folders.extend(folders);
+    }
+
+    /// The search path for `source`.
+    fn folders(&self, source: &Source) -> impl Iterator<Item = PathBuf> {
+        [source.path.with_file_name("."), ".".into()].into_iter().chain(self.folders.clone())
+    }
+
+    /// The arguments of the C preprocessor, if `source` needs it.
     #[must_use]
-    pub fn flang_options(&self, source: &Source, is_corrected: bool) -> Vec<OsString> {
-        let Form { is_fixed, has_macros } = source.form;
-        let is_fixed = self.switch("-ffixed-form", "-ffree-form").unwrap_or(is_fixed);
-        let has_macros = self.switch("-cpp", "-nocpp").unwrap_or(has_macros);
-        let form = if is_fixed { "-ffixed-form" } else { "-ffree-form" };
-        let preprocessing = match (is_corrected, self.has("-fpreprocessed")) {
-            (true, _) => "-nocpp -ffixed-line-length=none",
-            // Flang's own output has this length.
-            (false, true) => "-nocpp -ffixed-line-length=72",
-            (false, false) if has_macros => "-cpp",
-            (false, false) => "-nocpp",
+    pub fn preprocessor_options(&self, source: &Source) -> Option<Vec<OsString>> {
+        let has_macros = self.switch("-cpp", "-nocpp").unwrap_or(source.form.has_macros);
+        let given = self.options.iter().filter(|it| matches_any("-D* -U* -P -dM", it));
+        let openmp = self.has_openmp().then_some("-D_OPENMP=201511");
+        let words = PREPROCESSOR.split_whitespace().chain(openmp).chain(given.map(String::as_str));
+        let folders = self.folders.iter().flat_map(|it| ["-I".into(), it.into()]);
+        let options = words.map(OsString::from).chain(folders).chain([source.path.clone().into()]);
+        (has_macros && !self.has("-fpreprocessed")).then(|| options.collect())
+    }
+
+    fn has_openmp(&self) -> bool {
+        self.switch("-fopenmp", "-fno-openmp") == Some(true)
+    }
+
+    /// The form of `source`.
+    #[must_use]
+    pub fn layout(&self, source: &Source) -> Layout {
+        if !self.switch("-ffixed-form", "-ffree-form").unwrap_or(source.form.is_fixed) {
+            return Layout::Free;
+        }
+        let length = self.last("-ffixed-line-length*").and_then(|it| it.rsplit(['-', '=']).next());
+        Layout::Fixed(length.unwrap_or("72").parse().ok().filter(|it| *it > 0))
+    }
+
+    /// Flang's options for `source`, without an action and a file.
+    #[must_use]
+    pub fn flang_options(&self, source: &Source) -> Vec<OsString> {
+        let form = match self.layout(source) {
+            Layout::Free => "-ffree-form".to_owned(),
+            Layout::Fixed(length) => {
+                format!("-ffixed-form -ffixed-line-length={}", length.unwrap_or(0))
+            }
         };
-        let words = |text: &'static str| text.split_whitespace().map(OsString::from);
-        let first = [FRONT_END, MACROS].into_iter().flat_map(words).chain(self.flang.clone());
-        first.chain([form, preprocessing, "-x f95"].into_iter().flat_map(words)).collect()
+        let words = [FRONT_END, &form].into_iter().flat_map(str::split_whitespace);
+        let folders = self.folders(source).flat_map(|it| ["-I".into(), it.into()]);
+        words.map(OsString::from).chain(self.flang.clone()).chain(folders).collect()
     }
 
     /// The answer to a question about the compiler's version. Builds choose their options by it.
@@ -202,7 +238,16 @@ impl Request {
 pub fn find_flang(paths: &SearchPaths, tools: &Tools) -> Option<PathBuf> {
     let name = format!("flang-{FLANG_VERSION}");
     let bundled = Some(tools.prefix.join("bin").join(&name)).filter(|it| it.is_file());
-    bundled.or_else(|| paths.program(name))
+    bundled.or_else(|| paths.program(name))?.canonicalize().ok()
+}
+
+/// Finds GNU's C preprocessor, which gfortran uses. Clang's does not expand macros within strings.
+#[must_use]
+pub fn find_preprocessor(paths: &SearchPaths, tools: &Tools) -> PathBuf {
+    paths
+        .program("cpp")
+        .filter(|_| cfg!(target_os = "linux"))
+        .unwrap_or_else(|| tools.clang.clone())
 }
 
 /// The file that gfortran writes for submodules, given one of flang's module files. Builds expect

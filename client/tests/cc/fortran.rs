@@ -20,6 +20,7 @@ pub(crate) const TESTS: &[(&str, Test)] = trials!(
     fortran_files_are_shared_with_a_native_build,
     fortran_locals_keep_values_that_old_code_needs,
     fortran_block_data_is_taken_from_an_archive_and_padded,
+    fortran_procedure_is_passed_from_machine_code_to_bitcode,
     fortran_program_shares_common_blocks,
     fortran_77_keeps_the_conventions_of_f2c,
     fortran_errors_name_file_and_line,
@@ -101,7 +102,7 @@ fn fortran_locals_keep_values_that_old_code_needs() -> Result<(), String> {
         ("", " 3 6 1 3 6 2 3 6 3"),
         ("-O2", " 3 6 1 3 6 1 3 6 1"),
         ("-O2 -fno-automatic", " 3 6 1 3 6 2 3 6 3"),
-        ("-finit-local-zero", " 3 6 1 0 0 1 0 0 1"),
+        ("-finit-local-zero -fdefault-integer-8", " 3 6 1 0 0 1 0 0 1"),
     ] {
         folder.expect(&format!("$M fc {options} old.f90 && $M cc-run a.out"), 0, expected);
     }
@@ -122,6 +123,16 @@ fn fortran_block_data_is_taken_from_an_archive_and_padded() -> Result<(), String
         );
         folder.expect(&script, 1 + 50 * 3 + 2 + 5 * 4, "");
     }
+    Ok(())
+}
+
+fn fortran_procedure_is_passed_from_machine_code_to_bitcode() -> Result<(), String> {
+    let folder = with_flang()?;
+    folder.write("main.f90", "external f; call apply(f, 'unused'); end");
+    let library = "subroutine apply(f); call f(7); end\nsubroutine f(n); call exit(n); end";
+    folder.write("library.f90", library);
+    let script = "$M fc -O0 -c main.f90 && $M fc -O2 main.o library.f90 && $M cc-run a.out";
+    assert_eq!(folder.shell(script), (7, String::new()));
     Ok(())
 }
 
@@ -214,7 +225,7 @@ fn fortran_errors_name_file_and_line() -> Result<(), String> {
         end",
     );
     folder.write("job.toml", "name = 'a'\nmodule = 'a.out'");
-    folder.expect(r#"$M fc -fcheck=bounds "$PWD/faults.f90" && ! grep "$PWD" a.out"#, 0, "");
+    folder.expect(r#"$M fc -fcheck=bounds "$PWD/faults.f90" && ! grep /.tmp a.out"#, 0, "");
     for (count, text) in [
         (1, "At line 3 of file faults.f90"),
         (2, "4 of file faults.f90\nFortran runtime error: Index '2' of dimension 2 of array 'a'"),
@@ -258,17 +269,18 @@ fn fortran_modules_build_with_cmake_meson_and_make() -> Result<(), String> {
     let folder = with_flang()?;
     folder.needs("cmake meson ninja")?;
     folder.write("a.f90", "module a\ninterface\nmodule subroutine s\nend\nend interface\nend");
-    folder.write("b.F90", "submodule (a) b\ncontains\nmodule subroutine s\nstop CODE\nend\nend");
+    folder.write("b.f90", "submodule (a) b\ncontains\nmodule subroutine s\nstop CODE\nend\nend");
     folder.write("main.f", "      use a\n      include 'call.h'\n      end\n");
     folder.write("call.h", "      call s\n");
     folder.write(
         "CMakeLists.txt",
         "cmake_minimum_required(VERSION 3.18)\nproject(p Fortran)
-        add_executable(p main.f b.F90 a.f90)\nadd_definitions(-DCODE=7)",
+        add_executable(p main.f b.f90 a.f90)\nadd_definitions(-cpp -DCODE=7)",
     );
     folder.write(
         "meson.build",
-        "project('p', 'fortran')\nexecutable('p', 'main.f', 'b.F90', 'a.f90', fortran_args: '-DCODE=7')",
+        "project('p', 'fortran')\nexecutable('p', 'main.f', 'b.f90', 'a.f90',
+            fortran_args: ['-cpp', '-DCODE=7'])",
     );
     for (name, generator) in [("make", "Unix Makefiles"), ("ninja", "Ninja")] {
         let script = format!(

@@ -5,5 +5,5 @@ build() {
     FFLAGS="$FFLAGS -std=legacy" F77=gfortran ./configure
     make -C src/lib libxafs.a && make -C src/feff6
 }
-input() { cp "$1/examples/diffkk/feff.inp" .; }
+input() { cp "$1/src/feff6/TEST/feff.inp" .; }
 job='outputs = ["chi.dat", "paths.dat", "feff0*.dat"]'

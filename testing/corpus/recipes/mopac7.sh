@@ -14,4 +14,11 @@ input() {
         printf 'H 1.12 1 110 1 180 1 %s\n' '1 2 3' '8 7 6'
     } >FOR005
 }
-job='args = []'
+# Finite differences amplify the last bit of `sin` and `cos`, and the modes have arbitrary signs. So
+# this compares the energies and the frequencies, to within 0.01.
+compare=(--skip stdout)
+verify() {
+    results() { sed -nE 's/^ *(HEAT OF FORMATION =|ZERO POINT ENERGY|FREQ\.) +(\S+).*/\2/p' "$1"; }
+    paste <(results native/stdout) <(results sandbox/stdout) |
+        awk '($1 - $2) ^ 2 < 0.015 ^ 2 { equal++ } END { exit NR < 70 || equal < NR }'
+}

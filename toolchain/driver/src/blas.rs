@@ -5,7 +5,6 @@ use std::ffi::OsString;
 use std::process::{Command, Stdio};
 
 use manyhands_console::failure::Failure;
-use manyhands_toolchain::abi::Abi;
 use manyhands_toolchain::library::{self, Library, Store};
 
 use super::clang;
@@ -26,7 +25,7 @@ pub(super) fn supply(
     let mut names: Vec<_> =
         missing.filter(|it| !store.prefix(it).is_dir()).map(|it| it.name).collect();
     names.dedup();
-    if names.is_empty() || compiler.abi() != Abi::Lp64 {
+    if names.is_empty() {
         return Ok(None);
     }
     clang::show(&format!("installing {} (first use only, some minutes)", names.join(" and ")));

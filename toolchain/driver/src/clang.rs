@@ -52,13 +52,7 @@ pub(super) fn run(compiler: &Compiler, arguments: &[OsString]) -> Result<ExitCod
     let mut run = attempt(arguments)?;
     let (mut corrections, mut corrected) = (Corrections::new()?, arguments.to_vec());
     for _ in 0..CORRECTED_RUNS_MAX {
-        let headers = supply_header(&run.findings, compiler.target().sysroot, arguments)?;
-        let headers = match headers {
-            None => blas::supply(compiler, arguments, &String::from_utf8_lossy(&run.diagnostics))?,
-            supplied => supplied,
-        };
-        let has_new_headers = headers.is_some_and(|it| corrections.add_options(it));
-        if !can_repeat || !(corrections.add(&run.findings)? || has_new_headers) {
+        if !run.correct(compiler, arguments, &mut corrections)? || !can_repeat {
             break;
         }
         corrected = [&corrections.write()?, arguments].concat();
@@ -165,6 +159,23 @@ pub(super) fn remedy(text: String) {
 }
 
 impl Run {
+    /// Adds what this run lacked to `corrections`. Returns whether anything is new.
+    fn correct(
+        &self,
+        compiler: &Compiler,
+        arguments: &[OsString],
+        corrections: &mut Corrections,
+    ) -> Result<bool, Failure> {
+        let diagnostics = String::from_utf8_lossy(&self.diagnostics);
+        let mut options = supply_header(&self.findings, compiler.target().sysroot, arguments)?;
+        let mut is_new = corrections.add(&self.findings)?;
+        if options.is_none() && compiler.abi() == Abi::Lp64 {
+            options = blas::supply(compiler, arguments, &diagnostics)?;
+            is_new |= corrections.add_signatures(&diagnostics)?;
+        }
+        Ok(options.is_some_and(|it| corrections.add_options(it)) || is_new)
+    }
+
     /// Shows the findings and records them. Feature tests fail and misdeclare functions on purpose.
     fn advise(&self, is_feature_test: bool) {
         let Findings { errors, warnings, remedies, .. } = &self.findings;

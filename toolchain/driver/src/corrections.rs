@@ -10,6 +10,7 @@ use std::process::Command;
 
 use manyhands_toolchain::common_symbols;
 use manyhands_toolchain::diagnostics::Findings;
+use manyhands_toolchain::diagnostics::signatures::true_signatures;
 use tempfile::TempDir;
 
 /// An adapter for a `main` with three parameters, since the startup code passes only two. It is
@@ -65,6 +66,16 @@ impl Corrections {
             is_changed |= self.add_options(vec![adapter.into()]);
         }
         Ok(is_changed)
+    }
+
+    /// Declares the functions that the linker's `diagnostics` name. Returns whether that is new.
+    pub(super) fn add_signatures(&mut self, diagnostics: &str) -> io::Result<bool> {
+        let Some(assembly) = true_signatures(diagnostics) else { return Ok(false) };
+        let path = self.scratch.path().join("signatures.s");
+        if !path.exists() {
+            fs::write(&path, assembly)?;
+        }
+        Ok(self.add_options(vec![path.into()]))
     }
 
     /// Returns whether they are new.

@@ -7,14 +7,15 @@ use std::ffi::OsString;
 use std::fs;
 use std::io::{self, Write as _};
 use std::path::Path;
-use std::process::ExitCode;
+use std::process::{Command, ExitCode, Stdio};
 
 use manyhands_console::failure::Failure;
 use manyhands_console::terminal::Terminal;
 use manyhands_toolchain::abi::Abi;
 use manyhands_toolchain::arguments::{Language, output};
 use manyhands_toolchain::dialect::is_feature_test;
-use manyhands_toolchain::gfortran::{self, F77_OPTIONS, Request, dependencies};
+use manyhands_toolchain::gfortran::statements::decode;
+use manyhands_toolchain::gfortran::{self, F77_OPTIONS, Request, Source, dependencies};
 use manyhands_toolchain::ir;
 use manyhands_toolchain::library::Store;
 use manyhands_toolchain::tools::SearchPaths;
@@ -22,6 +23,7 @@ use manyhands_toolchain::tools::SearchPaths;
 use self::flang::Flang;
 use super::compiler::{Compiler, cache};
 use super::download::cannot_write;
+use super::journal::Entry;
 use super::{clang, compile_with};
 
 /// Selects f2c, although flang is installed.
@@ -50,7 +52,7 @@ pub(super) fn compile(dialect: Dialect, args: &[OsString]) -> Result<ExitCode, F
         let defaults = F77_OPTIONS.into_iter().chain(is_automatic.then_some("-fautomatic"));
         args.splice(..0, defaults.map(OsString::from));
     }
-    let request = Request::parse(&args).map_err(Failure::failed)?;
+    let mut request = Request::parse(&args).map_err(Failure::failed)?;
     if let Some(version) = request.version() {
         return version
             .lines()
@@ -60,35 +62,59 @@ pub(super) fn compile(dialect: Dialect, args: &[OsString]) -> Result<ExitCode, F
     if !request.sources.is_empty() && !is_feature_test(&args) {
         clang::warn_once(request.caveats.clone(), true);
     }
-    let installed = Store::of(&compiler.tools, &cache()?).prefixes().collect();
-    let (flang, scratch) = (Flang { program, request: &request, installed }, tempfile::tempdir()?);
-    let mut rest = request.rest.clone();
+    let store = Store::of(&compiler.tools, &cache()?);
+    request.search(store.prefixes().map(|it| it.join("include")).filter(|it| it.is_dir()));
+    let (scratch, mut rest) = (tempfile::tempdir()?, request.rest.clone());
     for source in &request.sources {
-        let folder = scratch.path().join(source.position.to_string());
-        fs::create_dir(&folder)?;
-        let result = if request.has("-E") {
-            flang.preprocess(source)?
-        } else {
-            flang.compile(source, &folder)?
-        };
-        let Some(result) = result else { return Ok(ExitCode::FAILURE) };
-        if let Some(path) = dependencies::file(&request, source) {
-            let rule = dependencies::rule(&request, source, &flang.statements(source)?);
-            write(&path, rule.as_bytes())?;
-        }
-        if request.has("-E") {
-            write(&output(&rest).unwrap_or_else(|| "-".into()), &result)?;
-            continue;
-        }
+        let scratch = scratch.path().join(source.position.to_string());
         // The object gets its default name from this file.
-        let path = folder.join(source.path.file_name().unwrap_or_default()).with_extension("ll");
-        fs::write(&path, ir::edit_fortran(&String::from_utf8_lossy(&result), &request.lowering))?;
+        let path = scratch.join(source.path.file_name().unwrap_or_default()).with_extension("ll");
+        let flang = Flang { program: &program, request: &request, source, scratch };
+        if !translate(&flang, &compiler, &path)? {
+            Entry::Compiled(is_feature_test(&args)).record();
+            return Ok(ExitCode::FAILURE);
+        }
         rest[source.position] = path.into();
     }
     if !request.sources.is_empty() && request.has("-E -M -MM -fsyntax-only") {
         return Ok(ExitCode::SUCCESS);
     }
     compile_with(&compiler, Language::C, &rest)
+}
+
+/// Writes one source's IR to `path`, or the output of `-E`. Returns false after a tool has shown an
+/// error.
+fn translate(flang: &Flang<'_>, compiler: &Compiler, path: &Path) -> Result<bool, Failure> {
+    let Flang { request, source, .. } = flang;
+    let Some(bytes) = read(request, source, compiler)? else { return Ok(false) };
+    if request.has("-E") && !request.has("-M -MM") {
+        return write(&output(&request.rest).unwrap_or_else(|| "-".into()), &bytes).map(|()| true);
+    }
+    let text = decode(&bytes);
+    let Some(ir) = flang.compile(&text)? else { return Ok(false) };
+    if let Some(file) = dependencies::file(request, source) {
+        write(&file, dependencies::rule(request, source, &text, &flang.statements()?).as_bytes())?;
+    }
+    write(path, ir::edit_fortran(&ir, &request.lowering).as_bytes()).map(|()| true)
+}
+
+/// Reads a source, through the preprocessor if it needs that. `None` if the preprocessor fails.
+fn read(
+    request: &Request,
+    source: &Source,
+    compiler: &Compiler,
+) -> Result<Option<Vec<u8>>, Failure> {
+    let Some(options) = request.preprocessor_options(source) else {
+        let path =
+            if source.path.as_os_str() == "-" { "/dev/stdin".as_ref() } else { &*source.path };
+        let unreadable =
+            |error| Failure::failed(format!("cannot read {}: {error}", path.display()));
+        return fs::read(path).map(Some).map_err(unreadable);
+    };
+    let mut command =
+        Command::new(gfortran::find_preprocessor(&SearchPaths::detect(), &compiler.tools));
+    let output = command.args(options).stdin(Stdio::inherit()).stderr(Stdio::inherit()).output()?;
+    Ok(output.status.success().then_some(output.stdout))
 }
 
 fn write(path: &Path, bytes: &[u8]) -> Result<(), Failure> {

@@ -10,6 +10,7 @@ mod barriers;
 pub mod bounds;
 mod closures;
 mod extended;
+mod guards;
 mod locals;
 mod module;
 mod names;
@@ -18,12 +19,14 @@ mod temporaries;
 
 use std::collections::BTreeMap;
 
-use self::module::Module;
+use self::module::{Function, Module};
 use crate::llvm::layout::Types;
 use crate::llvm::{Signature, TARGET};
 
-/// Link-time optimisation takes the instruction sets from each function's attributes.
-const FEATURES: &str = r#""target-features"="+atomics,+exception-handling,+simd128""#;
+/// Link-time optimisation takes the instruction sets from each function's attributes. In
+/// `PRESENT(X) .AND. X > 0`, flang reads through a null pointer where gfortran does not.
+const ATTRIBUTES: &str =
+    r#"null_pointer_is_valid "target-features"="+atomics,+exception-handling,+simd128""#;
 
 /// The effects of gfortran's options that flang cannot provide.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -56,19 +59,21 @@ pub fn lower(ir: &str, options: &Options) -> String {
     let ir = extended::as_binary128(&names::as_gfortran(ir, options.has_second_underscore));
     let (mut module, types) = (Module::parse(&ir), Types::read(&ir));
     names::hide_folders(&mut module);
+    names::name_procedures(&mut module);
     for function in &mut module.functions {
         powers::as_gcc(function, options.is_optimised);
+        guards::protect_divisions(function);
         barriers::remove_redundant(function);
         module.globals.extend(locals::initialise(function, &types, options));
     }
-    temporaries::use_stack(&mut module);
+    temporaries::use_stack(&mut module, options.locals);
     closures::replace_trampolines(&mut module);
-    apply_settings(&mut module, &options.settings);
+    replace_main(&mut module, &options.settings);
     abi::lower(&mut module, &types);
     for function in &mut module.functions {
         if let Some(Signature { tail, .. }) = Signature::find(&function.header) {
             let after_parameters = function.header.len() - tail.len() + 1;
-            function.header.insert_str(after_parameters, &format!(" {FEATURES}"));
+            function.header.insert_str(after_parameters, &format!(" {ATTRIBUTES}"));
         }
         if !options.is_optimised {
             function.allow_aliasing();
@@ -85,10 +90,21 @@ pub fn has_half_precision(ir: &str) -> bool {
     words.any(|it| it == "half" || it == "bfloat")
 }
 
-fn apply_settings(module: &mut Module, settings: &BTreeMap<&str, u32>) {
-    let Some(main) = module.functions.iter_mut().find(|it| it.name() == "@main") else { return };
+/// Flang's `main` has the wrong types under `-fdefault-integer-8`, and lacks our `settings`.
+fn replace_main(module: &mut Module, settings: &BTreeMap<&str, u32>) {
+    if !module.functions.iter().any(|it| it.name() == "@MAIN__") {
+        return;
+    }
+    let parameters = "i32 %count, ptr %arguments, ptr %environment";
+    let mut body =
+        vec!["entry:".to_owned(), format!("call void @manyhands_fortran_start({parameters})")];
+    module.globals.push("declare void @manyhands_fortran_start(i32, ptr, ptr)".to_owned());
     for (name, value) in settings {
         module.globals.push(format!("declare void @_gfortran_set_{name}(i32)"));
-        main.prepend([format!("call void @_gfortran_set_{name}(i32 {value})")]);
+        body.push(format!("call void @_gfortran_set_{name}(i32 {value})"));
     }
+    // Inlined into a function without a line table, the program would lose its own.
+    body.extend(["call void @MAIN__() noinline".to_owned(), "ret i32 0".to_owned()]);
+    module.functions.retain(|it| it.name() != "@main");
+    module.functions.push(Function { header: format!("define i32 @main({parameters}) {{"), body });
 }

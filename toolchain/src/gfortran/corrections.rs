@@ -10,6 +10,9 @@ use super::statements::{Statement, code, outermost};
 /// An integer 0 that flang does not fold.
 const OPAQUE_ZERO: &str = "+(loc(#)-loc(#))";
 
+/// Parts of the errors that flang gives for an intrinsic function that it does not know.
+const NOT_INTRINSIC: [&str; 2] = ["No explicit type declared for '", "' referenced in pure"];
+
 /// Errors of flang, and what to do about them.
 const HINTS: [(&str, &str); 5] = [
     ("(KIND=16) is not an enabled type", QUADRUPLE),
@@ -30,6 +33,8 @@ enum Fault {
     Subscript(usize),
     /// A subscript is real.
     NotInteger,
+    /// A Hollerith constant is assigned to a number.
+    Hollerith,
     /// An `INTRINSIC` statement names one of GNU's procedures.
     UnknownIntrinsic,
 }
@@ -59,8 +64,12 @@ impl Corrections {
         findings.sort_by_key(|it| std::cmp::Reverse(it.span.end));
         findings.dedup();
         let undeclared = |line: &&str| {
-            let (place, name) = line.split_once(": error: No explicit type declared for ")?;
-            let name = Some(name.trim_matches('\'')).filter(|it| intrinsics::is_known(it))?;
+            let (place, message) = line.split_once(": error: ")?;
+            let is_about_name = NOT_INTRINSIC.iter().any(|it| message.contains(it));
+            let name = message
+                .split('\'')
+                .nth(1)
+                .filter(|it| is_about_name && intrinsics::is_known(it))?;
             Some(Reference { name: name.into(), line: place.rsplit(':').nth(1)?.parse().ok()? })
         };
         let references = lines.iter().filter_map(undeclared).chain(intrinsics::calls(ir));
@@ -91,7 +100,7 @@ impl Corrections {
                 }
             }
         }
-        self.references.iter().for_each(|it| intrinsics::supply(statements, it));
+        intrinsics::supply(statements, &self.references);
     }
 }
 
@@ -105,6 +114,8 @@ impl Finding {
             )
         } else if message.starts_with("Must have INTEGER type, but is REAL") {
             Fault::NotInteger
+        } else if message.contains("ASSIGNMENT(=)") && message.ends_with("and CHARACTER(KIND=1)") {
+            Fault::Hollerith
         } else {
             message
                 .ends_with("not a known intrinsic procedure")
@@ -124,6 +135,14 @@ impl Finding {
         let part = text.get(start..end)?;
         match self.fault {
             Fault::NotInteger => text.replace_range(start..end, &format!("int({part})")),
+            Fault::Hollerith => {
+                let (variable, constant) = text[start..].split_once('=')?;
+                let (count, letters) = constant.split_once(['h', 'H'])?;
+                let letters = letters.get(..count.trim().parse().ok()?).unwrap_or(letters);
+                // The text is padded to the variable's size.
+                let padded = format!("'{}{:32}'", letters.replace('\'', "''"), "");
+                text.replace_range(start.., &format!("{variable}=transfer({padded},{variable})"));
+            }
             Fault::Subscript(dimension) => {
                 let (array, _) = part.split_once('(')?;
                 let list = start + array.len() + 1;

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
+use super::lines::marked_file;
 use super::statements::{Statement, encode};
 use super::{Request, Source};
 use crate::arguments::output;
@@ -25,15 +26,13 @@ fn object(request: &Request, source: &Source) -> PathBuf {
 }
 
 /// The rule by which the object and the modules depend on the included files and the used modules.
+/// `text` is the source after the C preprocessor.
 #[must_use]
-pub fn rule(request: &Request, source: &Source, statements: &[Statement]) -> String {
-    let mut folders = vec![Path::new(""), source.path.parent().unwrap_or(&source.path)];
-    folders.extend(
-        request.flang.iter().filter_map(|it| it.to_str()?.strip_prefix("-I")).map(Path::new),
-    );
-    let (mut modules, mut inputs) = (BTreeSet::new(), BTreeSet::new());
+pub fn rule(request: &Request, source: &Source, text: &str, statements: &[Statement]) -> String {
+    let files = text.lines().filter_map(marked_file).chain(statements.iter().map(|it| &*it.file));
+    let files = files.map(|it| escaped(Path::new(&*String::from_utf8_lossy(&encode(it)))));
+    let (mut modules, mut inputs): (_, BTreeSet<_>) = (BTreeSet::new(), files.collect());
     for statement in statements {
-        inputs.insert(escaped(String::from_utf8_lossy(&encode(&statement.file)).as_ref().as_ref()));
         let words = statement.words();
         match words.iter().map(String::as_str).collect::<Vec<_>>()[..] {
             _ if statement.is_assignment() && !statement.text.contains("=>") => {}
@@ -41,7 +40,7 @@ pub fn rule(request: &Request, source: &Source, statements: &[Statement]) -> Str
                 modules.insert(escaped(&request.module_folder.join(format!("{name}.mod"))));
             }
             ["use", "non_intrinsic", name, ..] | ["use" | "submodule", name, ..] => {
-                let mut paths = folders.iter().map(|it| it.join(format!("{name}.mod")));
+                let mut paths = request.folders(source).map(|it| it.join(format!("{name}.mod")));
                 inputs.extend(paths.find(|it| it.is_file()).as_deref().map(escaped));
             }
             _ => {}

@@ -94,22 +94,32 @@ pub(super) fn calls(ir: &str) -> Vec<Reference> {
     ir.lines().filter_map(reference).collect()
 }
 
-/// Edits the procedure that contains `reference`, unless the file has its own such function.
-pub(super) fn supply(statements: &mut [Statement], Reference { name, line }: &Reference) {
-    let mentions = |it: &Statement| it.text.to_ascii_lowercase().contains(name);
-    let is_own = |words: Vec<String>| {
-        let is_listed = words.iter().any(|it| matches_any("external procedure", it));
-        let defines = |it: &[String]| matches_any("function entry", &it[0]) && it[1] == *name;
-        is_listed && words.contains(name) || words.windows(2).any(defines)
-    };
-    if statements.iter().filter(|it| mentions(it)).map(Statement::words).any(is_own) {
-        return;
+/// Whether `EXTERNAL` or an interface tells gfortran that `name` is the program's own function.
+fn is_external(statements: &[Statement], name: &str) -> bool {
+    let mut interfaces = 0;
+    statements.iter().filter(|it| !it.is_assignment()).map(Statement::words).any(|words| {
+        let is = |patterns| i32::from(matches_any(patterns, &words.concat()));
+        interfaces += is("interface* abstractinterface") - is("endinterface*");
+        let keywords = if interfaces > 0 { "function" } else { "external procedure" };
+        words.iter().any(|it| it == name) && words.iter().any(|it| matches_any(keywords, it))
+    })
+}
+
+/// Edits the procedures that contain the `references`.
+pub(super) fn supply(statements: &mut [Statement], references: &[Reference]) {
+    let mut externals = BTreeMap::new();
+    for Reference { name, line } in references {
+        if !*externals.entry(name).or_insert_with(|| is_external(statements, name)) {
+            supply_at(statements, name, *line);
+        }
     }
+}
+
+fn supply_at(statements: &mut [Statement], name: &str, line: u32) {
     let contains_line = |index: &usize| {
         let (this, next) = (&statements[*index], statements.get(index + 1));
-        this.line <= *line
-            && next.is_none_or(|next| next.file != this.file || next.line > *line)
-            && last_call(&this.text, name).is_some()
+        let reaches = next.is_none_or(|next| next.file != this.file || next.line > line);
+        (this.line == line || this.line < line && reaches) && last_call(&this.text, name).is_some()
     };
     let Some(at) = (0..statements.len()).find(contains_line) else { return };
     let (before, rest) = statements.split_at_mut(at);
@@ -137,7 +147,7 @@ fn last_call(text: &str, name: &str) -> Option<(usize, usize, usize)> {
         let arguments = code[start + name.len()..].trim_start().strip_prefix('(')?;
         let open = code.len() - arguments.len();
         let is_operand = !before.ends_with(is_name)
-            && !before.trim_end().ends_with(['%', ';'])
+            && !before.trim_end().ends_with('%')
             && !before.trim().is_empty();
         Some((start, open, open + outermost(arguments, ',').pop()?)).filter(|_| is_operand)
     })

@@ -10,9 +10,12 @@ use crate::gcc_options::{is_dropped, matches_any};
 
 /// Options that flang takes as they are.
 const SAME: &str = "\
-    -P -fbackslash -fno-backslash -fd-lines-as-code -fd-lines-as-comments -fdefault-double-8 \
+    -fbackslash -fno-backslash -fd-lines-as-code -fd-lines-as-comments -fdefault-double-8 \
     -fdefault-integer-8 -fdefault-real-8 -fimplicit-none -fno-implicit-none -frealloc-lhs \
     -fno-realloc-lhs -funderscoring -fno-underscoring -fwrapv";
+
+/// Options that extend the search path.
+const FOLDERS: [&str; 3] = ["-I", "-isystem", "-fintrinsic-modules-path="];
 
 /// Options that change results, and that flang lacks.
 const REFUSED: &str = "\
@@ -47,7 +50,7 @@ const CONSUMED_SWITCHES: &str = "\
     init-derived inline-arg-packing inline-matmul-limit=* max-array-constructor=* \
     max-identifier-length=* max-stack-var-size=* openacc openmp-simd pad-source preprocessed \
     protect-parens range-check recursive repack-arrays second-underscore sign-zero stack-arrays \
-    tail-call-workaround* working-directory";
+    tail-call-workaround* working-directory argument-* cray-pointer fixed-line-length*";
 
 /// The values of `-fconvert`, in the order of libgfortran's numbers.
 const BYTE_ORDERS: [&str; 4] = ["native", "swap", "big-endian", "little-endian"];
@@ -62,11 +65,11 @@ impl Request {
             self.lowering.settings.insert(name, value.ok_or_else(|| Unsupported(text.to_owned()))?);
         } else if let Some(folder) = text.strip_prefix("-J") {
             self.module_folder = folder.into();
-        } else if let Some(translated) = for_flang(text) {
-            self.flang.push(translated.into());
-        } else if is("-I* -D* -U*") && !is_dropped(text) {
-            self.flang.push(option.clone());
-            self.rest.push(option);
+        } else if let Some(folder) = FOLDERS.iter().find_map(|it| text.strip_prefix(it)) {
+            self.folders.extend((!is_dropped(text)).then(|| folder.into()));
+            self.rest.push(format!("-I{folder}").into());
+        } else if is(SAME) {
+            self.flang.push(option);
         } else if (is(CONSUMED) || is(ZEROING)) && !is("-Wl,*") {
             return Ok(());
         } else if let Some((_, loss)) = REPORTED.iter().find(|it| is(it.0)) {
@@ -79,19 +82,20 @@ impl Request {
 
     /// Handles the options that override or modify each other.
     pub(super) fn add_combined_options(&mut self) {
-        let has_openmp = self.switch("-fopenmp", "-fno-openmp") == Some(true);
+        let has_openmp = self.has_openmp();
         let is_automatic = has_openmp || self.has("-frecursive");
         let is_static = self.switch("-fno-automatic -fmax-stack-var-size=0", "-fautomatic");
         let widens_double = self.has("-fdefault-real-8") && !self.has("-fdefault-double-8");
         let flang = [
             (has_openmp, "-fopenmp -fopenmp-version=51"),
             (is_static == Some(true), "-fno-automatic"),
+            (self.has("-fcray-pointer"), "-funsafe-cray-pointers"),
             (widens_double, "-fdefault-double-8"),
             (self.has("-w") || !self.has("-Wall"), "-w"),
         ];
         let chosen = flang.into_iter().filter(|it| it.0).flat_map(|it| it.1.split(' '));
         self.flang.extend(chosen.map(OsString::from));
-        self.flang.push(format!("-I{}", self.module_folder.join(".").display()).into());
+        self.folders.push(self.module_folder.join("."));
         if widens_double {
             let caveat = "with `-fdefault-real-8`, DOUBLE PRECISION has 8 bytes instead of 16; add \
                           -fdefault-double-8 to get the same natively";
@@ -109,18 +113,6 @@ impl Request {
         self.rest.extend(self.has("-dM").then(|| format!("-fgnuc-version={GNU_VERSION}").into()));
         self.rest.push("-Qunused-arguments".into());
     }
-}
-
-/// Flang's spelling of an option that only it needs.
-fn for_flang(option: &str) -> Option<String> {
-    let renamed = [
-        ("-ffixed-line-length-", "-ffixed-line-length="),
-        ("-fcray-pointer", "-funsafe-cray-pointers"),
-        ("-fintrinsic-modules-path=", "-I"),
-        ("-isystem", "-I"),
-    ];
-    let rename = |(old, new): &(&str, &str)| Some(format!("{new}{}", option.strip_prefix(old)?));
-    renamed.iter().find_map(rename).or_else(|| matches_any(SAME, option).then(|| option.to_owned()))
 }
 
 /// The setting of libgfortran that `option` changes, and its value if that is valid.

@@ -5,7 +5,7 @@ use std::fmt::Write as _;
 /// Makes flang print that output.
 pub const PREPROCESS: [&str; 2] = ["-E", "-fpreprocess-include-lines"];
 
-/// A line of source code, joined with its continuation lines.
+/// A statement, on one line.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Statement {
     pub(super) file: String,
@@ -45,7 +45,7 @@ pub fn parse(preprocessed: &str) -> Vec<Statement> {
         }
         line = line.saturating_add(1);
     }
-    statements
+    statements.iter().flat_map(Statement::split_at_semicolons).collect()
 }
 
 /// Source code whose diagnostics and line table refer to the original files.
@@ -91,6 +91,18 @@ pub(super) fn outermost(code: &str, wanted: char) -> Vec<usize> {
 }
 
 impl Statement {
+    fn split_at_semicolons(&self) -> Vec<Self> {
+        let (code, mut start, mut parts) = (code(&self.text), 0, Vec::new());
+        let semicolons =
+            outermost(&code, ';').into_iter().filter(|at| code[*at..].starts_with(';'));
+        for end in semicolons.chain([code.len()]) {
+            let margin = if start == 0 { "" } else { "      " };
+            parts.push(Self { text: [margin, &self.text[start..end]].concat(), ..self.clone() });
+            start = end + 1;
+        }
+        parts
+    }
+
     /// The keywords, names and numbers in lower case, without the label.
     pub(super) fn words(&self) -> Vec<String> {
         let code = code(self.text.trim_start_matches(|it: char| it == ' ' || it.is_ascii_digit()));

@@ -7,11 +7,6 @@ fn parse(line: &str) -> Result<Request, Unsupported> {
     Request::parse(&line.split(' ').map(OsString::from).collect::<Vec<_>>())
 }
 
-fn flang_options(line: &str) -> String {
-    let request = parse(line).unwrap();
-    request.flang_options(&request.sources[0], false).join(" ".as_ref()).into_string().unwrap()
-}
-
 /// The statements of `source` after the corrections for `diagnostics`.
 fn corrected(source: &str, diagnostics: &str) -> Vec<String> {
     let mut statements = statements::parse(source);
@@ -21,14 +16,17 @@ fn corrected(source: &str, diagnostics: &str) -> Vec<String> {
 
 #[test]
 fn extension_selects_form_and_preprocessor_unless_an_option_does() {
-    for (line, expected) in [
-        ("a.f", "-ffixed-form -nocpp"),
-        ("a.F90", "-ffree-form -cpp"),
-        ("a.for -cpp -ffree-form", "-ffree-form -cpp"),
-        ("-x f95-cpp-input a.txt", "-ffree-form -cpp"),
-        ("-x f95-cpp-input a.f", "-ffixed-form -cpp"),
+    for (line, layout, is_preprocessed) in [
+        ("a.f", Layout::Fixed(Some(72)), false),
+        ("a.F90", Layout::Free, true),
+        ("a.for -cpp -ffree-form", Layout::Free, true),
+        ("-x f95-cpp-input a.txt", Layout::Free, true),
+        ("-x f95-cpp-input a.f -ffixed-line-length-none", Layout::Fixed(None), true),
     ] {
-        assert!(flang_options(line).contains(expected), "{line}");
+        let request = parse(line).unwrap();
+        let source = &request.sources[0];
+        assert_eq!(request.layout(source), layout, "{line}");
+        assert_eq!(request.preprocessor_options(source).is_some(), is_preprocessed, "{line}");
     }
     assert_eq!(parse("a.c b.o -o c.f").unwrap().sources, []);
 }

@@ -1,19 +1,17 @@
-//! Runs flang's front end.
+//! Runs flang's front end on one source.
 
 use std::fs;
 use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
-use std::process::{Command, Output, Stdio};
+use std::process::{Command, Output};
 
 use manyhands_console::failure::Failure;
 use manyhands_passes::fortran::{bounds, has_half_precision};
-use manyhands_toolchain::dialect::is_feature_test;
 use manyhands_toolchain::gfortran::corrections::{self, Corrections};
 use manyhands_toolchain::gfortran::statements::{self, PREPROCESS, Statement, decode, encode};
-use manyhands_toolchain::gfortran::{Request, Source, submodule_file};
+use manyhands_toolchain::gfortran::{Request, Source, lines, submodule_file};
 
 use crate::download::cannot_write;
-use crate::journal::Entry;
 use crate::{clang, output};
 
 /// A correction may reveal further faults.
@@ -22,117 +20,110 @@ const CORRECTED_RUNS_MAX: usize = 6;
 /// No option disables this warning. A missing feature is an error anyway.
 const NOISE: &[u8] = b"warning: OpenMP support for version";
 
+/// The files that flang reads.
+const NORMALISED: &str = "normalised.f";
+const CORRECTED: &str = "corrected.f";
+const CHECKED: &str = "checked.mlir";
+
 pub(super) struct Flang<'a> {
-    pub(super) program: PathBuf,
+    pub(super) program: &'a Path,
     pub(super) request: &'a Request,
-    /// The prefixes of the installed libraries.
-    pub(super) installed: Vec<PathBuf>,
+    pub(super) source: &'a Source,
+    pub(super) scratch: PathBuf,
 }
 
 impl Flang<'_> {
-    /// A command that reads `source`, or its `corrected` copy, and writes to standard output.
-    fn command(&self, source: &Source, corrected: Option<&Path>) -> Command {
-        let mut command = Command::new(&self.program);
-        command.args(self.request.flang_options(source, corrected.is_some()));
-        let own = source.path.with_file_name(".");
-        for folder in self.installed.iter().map(|it| it.join("include")).chain([own]) {
-            command.arg("-I").arg(folder);
-        }
-        command.arg(corrected.unwrap_or(&source.path)).args(["-o", "-"]).stdin(Stdio::inherit());
-        command
-    }
-
-    /// The output of `-E`. Returns `None` after it has shown an error.
-    pub(super) fn preprocess(&self, source: &Source) -> io::Result<Option<Vec<u8>>> {
-        self.report(self.command(source, None).arg("-E").output()?)
-    }
-
-    pub(super) fn statements(&self, source: &Source) -> io::Result<Vec<Statement>> {
-        let output = self.command(source, None).args(PREPROCESS).output()?;
-        Ok(statements::parse(&decode(&output.stdout)))
-    }
-
-    /// Writes the module files, and returns the IR. Returns `None` after it has shown an error.
-    pub(super) fn compile(
-        &self,
-        source: &Source,
-        scratch: &Path,
-    ) -> Result<Option<Vec<u8>>, Failure> {
-        let Some(ir) = self.report(self.run_with_corrections(source, scratch)?)? else {
+    /// Compiles the source's preprocessed `text`. Writes the module files, and returns the IR.
+    /// Returns `None` after it has shown an error.
+    pub(super) fn compile(&self, text: &str) -> Result<Option<String>, Failure> {
+        let name = decode(self.source.path.as_os_str().as_encoded_bytes());
+        let text = lines::normalise(text, self.request.layout(self.source));
+        fs::create_dir(&self.scratch)?;
+        fs::write(self.scratch.join(NORMALISED), encode(&format!("#line 1 \"{name}\"\n{text}")))?;
+        let Output { status, stdout, stderr } = self.run_with_corrections()?;
+        let mut lines = stderr.split_inclusive(|it| *it == b'\n').filter(|it| !self.is_noise(it));
+        lines.try_for_each(|line| io::stderr().write_all(line))?;
+        if !status.success() {
+            corrections::hint(&decode(&stderr)).inspect(|it| clang::remedy(format!("hint: {it}")));
             return Ok(None);
-        };
-        if has_half_precision(&String::from_utf8_lossy(&ir)) {
+        }
+        // The output must not depend on a temporary path.
+        let ir = String::from_utf8_lossy(&stdout)
+            .replace(&format!("filename: \"{}", self.scratch.display()), "filename: \".");
+        if has_half_precision(&ir) {
             let problem = "a REAL would have 16 bits, but has 32 with gfortran";
-            return Err(Failure::failed(format!("{}: {problem}", source.path.display()))
+            return Err(Failure::failed(format!("{}: {problem}", self.source.path.display()))
                 .hint("ask SELECTED_REAL_KIND for at least 4 digits"));
         }
-        self.publish_modules(scratch)?;
+        self.publish_modules()?;
         Ok(Some(ir))
     }
 
-    fn run_with_corrections(&self, source: &Source, scratch: &Path) -> io::Result<Output> {
-        let run = |corrected| self.emit_ir(source, corrected, scratch);
-        let copy = scratch.join(source.path.file_name().unwrap_or_default());
-        let (mut output, mut statements) = (run(None)?, Vec::new());
+    /// The summary of the errors names our copy.
+    fn is_noise(&self, line: &[u8]) -> bool {
+        let names = |file| {
+            line.trim_ascii().ends_with(self.scratch.join(file).as_os_str().as_encoded_bytes())
+        };
+        line.starts_with(NOISE) || [NORMALISED, CORRECTED].into_iter().any(names)
+    }
+
+    /// The statements of the compiled source, with those of its included files.
+    pub(super) fn statements(&self) -> io::Result<Vec<Statement>> {
+        Ok(statements::parse(&decode(&self.run(NORMALISED, &PREPROCESS)?.stdout)))
+    }
+
+    fn run(&self, file: &str, action: &[&str]) -> io::Result<Output> {
+        let mut command = Command::new(self.program);
+        command.args(self.request.flang_options(self.source));
+        // For `omp_lib.h`. Flang recognises the folder of its own modules by this spelling.
+        command.arg("-I").arg(self.program.with_file_name("../include/flang"));
+        command.args((file == CORRECTED).then_some("-ffixed-line-length=none"));
+        command.arg("-module-dir").arg(&self.scratch).args(action);
+        command.arg(self.scratch.join(file)).args(["-o", "-"]).output()
+    }
+
+    fn run_with_corrections(&self) -> io::Result<Output> {
+        let (mut output, mut statements) = (self.emit_ir(NORMALISED)?, Vec::new());
         for attempt in 0..CORRECTED_RUNS_MAX {
             let (errors, ir) = (decode(&output.stderr), String::from_utf8_lossy(&output.stdout));
             let corrections = Corrections::find(&errors, &ir, self.request.has_gnu_intrinsics());
-            // Standard input cannot be read twice.
-            if corrections.is_empty() || !source.path.is_file() {
+            if corrections.is_empty() {
                 break;
             }
             if attempt == 0 {
-                statements = self.statements(source)?;
+                statements = self.statements()?;
             }
             let before = statements.clone();
             corrections.apply(&mut statements);
             if statements == before && !(attempt == 0 && corrections.has_errors()) {
                 break;
             }
-            fs::write(&copy, encode(&statements::print(&statements)))?;
-            output = run(Some(&copy))?;
+            fs::write(self.scratch.join(CORRECTED), encode(&statements::print(&statements)))?;
+            output = self.emit_ir(CORRECTED)?;
         }
         Ok(output)
     }
 
-    fn emit_ir(&self, source: &Source, copy: Option<&Path>, scratch: &Path) -> io::Result<Output> {
-        let run = |input, action: &[&str]| {
-            self.command(source, input).arg("-module-dir").arg(scratch).args(action).output()
-        };
-        let path = scratch.join("checked.mlir");
+    fn emit_ir(&self, file: &str) -> io::Result<Output> {
         if self.request.checks_bounds() {
-            let first = run(copy, &bounds::EMIT_HLFIR)?;
+            let first = self.run(file, &bounds::EMIT_HLFIR)?;
             if !first.status.success() {
                 return Ok(first);
             }
             if let Some(checked) = bounds::check(&String::from_utf8_lossy(&first.stdout)) {
-                fs::write(&path, checked)?;
-                let second = run(Some(&path), &["-emit-llvm", "-xmlir"])?;
+                fs::write(self.scratch.join(CHECKED), checked)?;
+                let second = self.run(CHECKED, &["-emit-llvm"])?;
                 return Ok(Output { stderr: [first.stderr, second.stderr].concat(), ..second });
             }
-            let file = source.path.display();
-            clang::warn(&format!("{file}: array bounds are not checked in a file with REAL(10)"));
+            let path = self.source.path.display();
+            clang::warn(&format!("{path}: array bounds are not checked in a file with REAL(10)"));
         }
-        run(copy, &["-emit-llvm"])
-    }
-
-    /// Shows the diagnostics, and returns standard output if flang has succeeded.
-    fn report(&self, Output { status, stdout, stderr }: Output) -> io::Result<Option<Vec<u8>>> {
-        let mut lines =
-            stderr.split_inclusive(|it| *it == b'\n').filter(|it| !it.starts_with(NOISE));
-        lines.try_for_each(|line| io::stderr().write_all(line))?;
-        if !status.success() {
-            if let Some(hint) = corrections::hint(&decode(&stderr)) {
-                clang::remedy(format!("hint: {hint}"));
-            }
-            Entry::Compiled(is_feature_test(&self.request.rest)).record();
-        }
-        Ok(status.success().then_some(stdout))
+        self.run(file, &["-emit-llvm"])
     }
 
     /// Moves the module files to their folder. An unchanged one keeps its time, as with gfortran.
-    fn publish_modules(&self, scratch: &Path) -> Result<(), Failure> {
-        for entry in fs::read_dir(scratch)? {
+    fn publish_modules(&self) -> Result<(), Failure> {
+        for entry in fs::read_dir(&self.scratch)? {
             let (name, staged) =
                 entry.map(|it| (it.file_name().display().to_string(), it.path()))?;
             if staged.extension() != Some("mod".as_ref()) {

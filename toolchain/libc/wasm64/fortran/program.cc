@@ -14,13 +14,10 @@ void _gfortran_pause_numeric(int64_t code);
 void _gfortran_pause_string(const char *text, size_t length);
 void _gfortrani_flush_all_units();
 
-void FLANG(ProgramStart)(int count, const char **values, const char **environment, void *) {
+void manyhands_fortran_start(int count, const char **values, const char **environment) {
     executionEnvironment.Configure(count, values, environment, nullptr);
     _gfortran_set_args(count, values);
 }
-
-// libgfortran closes its units in a destructor.
-void FLANG(ProgramEndStatement)() {}
 
 void FLANG(StopStatement)(int code, bool is_error, bool is_quiet) {
     if (is_error) _gfortran_error_stop_numeric(code, is_quiet);

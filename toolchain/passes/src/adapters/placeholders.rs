@@ -31,6 +31,10 @@ fn is_scalar(signature: &Signature<'_>) -> bool {
         && !signature.items.iter().any(is_in_memory)
 }
 
+fn is_fortran_procedure(function: &Signature<'_>) -> bool {
+    is_fortran_name(function.name) || function.name.contains("_MOD_")
+}
+
 fn placeholder_name(signature: &Signature<'_>) -> String {
     format!("{}.adapter.{}", signature.name, types(signature).join("."))
 }
@@ -38,7 +42,7 @@ fn placeholder_name(signature: &Signature<'_>) -> String {
 /// Redirects the direct calls in the `ir` of C or C++ that may not match their callee.
 #[must_use]
 pub fn redirect(ir: &str) -> String {
-    redirect_with(ir, |function| is_fortran_name(function.name))
+    redirect_with(ir, is_fortran_procedure)
 }
 
 /// Like [`redirect`], for Fortran. Interfaces with `BIND(C)` are written by hand, and may be
@@ -51,7 +55,7 @@ pub fn redirect_fortran(ir: &str) -> String {
         // The optimiser knows these, and the math functions.
         let is_builtin = matches!(function.name, "@malloc" | "@realloc" | "@free")
             || types(function).iter().all(|it| matches!(*it, "float" | "double"));
-        is_fortran_name(function.name) || !(is_runtime || is_builtin)
+        is_fortran_procedure(function) || !(is_runtime || is_builtin)
     })
 }
 

@@ -5,6 +5,9 @@ use std::collections::BTreeMap;
 use super::module::Module;
 use crate::llvm::rename;
 
+/// The main program's name with flang, and with gfortran.
+const MAIN: (&str, &str) = ("_QQmain", "MAIN__");
+
 /// The functions that `toolchain/libc/wasm64/fortran` replaces. Ours start with `manyhands_`.
 const REPLACED: [(&str, &str); 27] = [
     ("__divsc3", "divide_4"),
@@ -45,7 +48,7 @@ pub(super) fn as_gfortran(ir: &str, has_second_underscore: bool) -> String {
         if has_second_underscore && stem.is_some_and(|it| it.contains('_')) {
             return Some(format!("{name}_"));
         }
-        if name == "_QQmain" { Some("MAIN__".to_owned()) } else { module_entity(name) }
+        if name == MAIN.0 { Some(MAIN.1.to_owned()) } else { module_entity(name) }
     })
 }
 
@@ -61,8 +64,7 @@ fn module_entity(name: &str) -> Option<String> {
     (is_identifier(module) && is_identifier(entity)).then(|| format!("__{module}_MOD_{entity}"))
 }
 
-/// Shortens the paths in runtime errors to file names, because volunteers get the program. Stack
-/// traces get the procedures' own names.
+/// Shortens the paths in runtime errors to file names, because volunteers get the program.
 pub(super) fn hide_folders(module: &mut Module) {
     let file = |line: &String| {
         let (name, folder) = (field(line, "!DIFile(filename: ")?, field(line, "directory: ")?);
@@ -76,8 +78,17 @@ pub(super) fn hide_folders(module: &mut Module) {
             // An escape has three characters.
             let bytes = name.len() + 1 - 2 * name.matches('\\').count();
             *line = format!("{symbol} = private constant [{bytes} x i8] c\"{name}\\00\"");
-        } else if let Some(name) = field(line, "linkageName: ").filter(|_| line.starts_with('!')) {
-            *line = line.replace(&format!("linkageName: \"{name}\", "), "");
+        }
+    }
+}
+
+/// Gives stack traces the procedures' own names. A bare line table has only those of inlined ones.
+pub(super) fn name_procedures(module: &mut Module) {
+    for line in module.globals.iter_mut().filter(|it| it.starts_with('!')) {
+        if let Some(name) = field(line, "linkageName: ") {
+            *line = line.replace(&format!("linkageName: \"{name}\", "), "").replace(MAIN.0, MAIN.1);
+        } else if line.contains("!DICompileUnit(") {
+            *line = line.replace("LineTablesOnly", "FullDebug");
         }
     }
 }

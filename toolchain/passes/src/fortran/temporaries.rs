@@ -3,6 +3,7 @@
 
 use std::collections::BTreeSet;
 
+use super::Locals;
 use super::module::{Function, Module, call, definition};
 
 /// The size of the buffer for an array whose size is not constant, and the limit for the others.
@@ -31,7 +32,16 @@ heap:
   ret void
 }";
 
-pub(super) fn use_stack(module: &mut Module) {
+/// Also clears the arrays if `locals` asks for that.
+pub(super) fn use_stack(module: &mut Module, locals: Locals) {
+    for function in module.functions.iter_mut().filter(|_| locals == Locals::Zeroed) {
+        function.replace(|_, line| {
+            let (block, bytes) = (definition(line).0, argument(line, "@malloc")?);
+            let zero =
+                format!("call void @llvm.memset.p0.i64(ptr {block}, i8 0, i64 {bytes}, i1 false)");
+            Some(vec![line.to_owned(), zero])
+        });
+    }
     if module.functions.iter_mut().map(replace_allocations).sum::<usize>() > 0 {
         module.functions.extend(Module::parse(HELPERS).functions);
     }

@@ -27,6 +27,16 @@ C     Code that breaks the standard's rules, and GNU's extensions.
       PRINT *, ACCESS('missing', 'r'), DGAMMA(DBLE(X + 3)),
      &  COMPLEX(X, 1D0 / 3)
       CALL STRICT
+      I = 3HA'B
+      PRINT '(A4, "|")', I
+      CALL GUARDS(K(1) - 11)
+      CONTAINS
+      SUBROUTINE GUARDS(N, L)
+      OPTIONAL L
+      IF (PRESENT(L) .AND. L .GT. 0) PRINT *, 'not reached'
+      IF (N .GT. 0 .AND. MOD(M, N) .EQ. 0) PRINT *, 'not reached'
+      PRINT *, MERGE(M / N, -1, N .NE. 0)
+      END SUBROUTINE
       END
 
       SUBROUTINE STRICT

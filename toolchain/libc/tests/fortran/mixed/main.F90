@@ -64,7 +64,8 @@ program mixed
   direction = -counter
   call qsort(values, 4_c_size_t, 4_c_size_t, c_funloc(compare))
 #if defined(__GFORTRAN__) && !defined(__flang__)
-  print *, counter, head, values
+#define NAMED(x) "x", x
+  print *, NAMED(counter), he/**/ad, values
 #endif
 contains
   integer(c_int) function compare(a, b) bind(c)

@@ -1,7 +1,7 @@
 ! A team of three threads.
 program openmp
-  use omp_lib
   implicit none
+  include 'omp_lib.h'
   integer, save :: own = 100
   !$omp threadprivate(own)
   integer :: i, total, visits, owners(6), copies(0:2), histogram(2)
