@@ -15,7 +15,8 @@ export MAKEFLAGS=${MAKEFLAGS:--j$(nproc)}
 . "$here/../../examples/programs/recipes.sh"
 
 compare_with_native() (
-    [ -n "$native" ] || { native=$work/$name/native/$binary && build_once "$name" native; } || return
+    [ -n "$native" ] || build_once "$name" native || return
+    : "${native:=$work/$name/native/$binary}"
     write_job && cd "$work/$name" && rm -rf runs || return
     "$manyhands" check job.toml --native "$native" --keep runs "${compare[@]}" >check.log 2>&1 &&
         (cd runs/unit-0 && verify) >>check.log 2>&1

@@ -84,7 +84,8 @@ def parse_arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("twin", type=Path, help="a release build of manyhands-twin")
     parser.add_argument("work", type=Path, help="the folder of build.sh")
-    parser.add_argument("programs", nargs="*", help="names or sets of programs.txt; default: all")
+    parser.add_argument("programs", nargs="*", default=["tuned", "held-out"],
+                        help="names or sets of programs.txt; default: those in C and C++")
     parser.add_argument("--rounds", type=int, default=3)
     parser.add_argument("--skip", nargs="+", default=[], help="forms to leave out",
                         choices=[*NATIVE_FORMS[1:], *SANDBOX_FORMS[:-1]])
@@ -102,7 +103,7 @@ def main() -> None:
     lockstep.use_one_core()
     print("Ratios of", "CPU time" if lockstep.open_counter(0) is None else "cycles")
     rows: dict[str, Row] = {}
-    for name in (it for it in sets if {it, sets[it]} & set(args.programs or sets)):
+    for name in (it for it in sets if {it, sets[it]} & set(args.programs)):
         try:
             rows[name] = measure(name, args)
         except (RunError, OSError) as error:

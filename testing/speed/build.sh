@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Builds the programs of the speed benchmark: with GCC, with clang, and for the grid.
 #
-#   testing/speed/build.sh WORK [NAME...]
+#   testing/speed/build.sh WORK [NAME or SET...]
 #
 # MANYHANDS names the `manyhands` binary, and BUILDS selects some of `native clang grid`.
 # shellcheck disable=SC2034,SC2046
@@ -39,9 +39,10 @@ for tool in {gcc,cc}":clang-22 $options" {g++,c++}":clang++-22 $options" {,llvm-
         install /dev/stdin "$recipes/clang/${tool%%:*}"
 done
 
-[ $# -gt 0 ] || set -- $(programs | cut -d ' ' -f 1)
+[ $# -gt 0 ] || set -- tuned held-out
 status=0
-for program; do
+for program in $(for word; do programs | awk -v it="$word" '$2 == it { print $1 }' | grep . ||
+    echo "$word"; done); do
     for build in ${BUILDS:-native clang grid}; do
         case $build in
         native) build_once "$program" native ;;

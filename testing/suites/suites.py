@@ -115,7 +115,7 @@ class Gfortran(Suite):
     # The options that flang spells as gfortran does. Most others tune GCC's optimiser.
     SHARED = re.compile(r"-cpp|-D.*|-f(backslash|convert=.*|default-\w+-8|no-automatic|openmp|wrapv"
                         r"|(fixed|free)-form|fixed-line-length.*|no-realloc-lhs|d-lines.*)")
-    OWN = re.compile(r"-f(cray-pointer|init-.*|record-marker.*|max-subrecord.*|recursive)")
+    OWN = re.compile(r"-std=legacy|-f(cray-pointer|init-.*|record-.*|max-subrecord.*|recursive)")
 
     def unpack(self, folder: Path) -> None:
         unpack_gcc(folder, ["*/gcc/testsuite/gfortran.*"])

@@ -5,9 +5,9 @@ mod assembly;
 mod brackets;
 mod fix;
 mod ilp32;
-mod literal_suffix;
 #[doc(hidden)]
-pub mod signatures;
+pub mod linker;
+mod literal_suffix;
 
 use std::collections::BTreeSet;
 

@@ -43,10 +43,13 @@ const PREPROCESSOR: &str = "\
     -D__GFC_INT_1__ -D__GFC_INT_2__ -D__GFC_INT_8__ -D__GFC_INT_16__ -D__GFC_REAL_10__ \
     -D__ORDER_LITTLE_ENDIAN__=1234 -D__ORDER_BIG_ENDIAN__=4321 -D__BYTE_ORDER__=1234";
 
+/// The only file that the compiler itself provides for `INCLUDE`.
+pub const OPENMP_HEADER: &str = "omp_lib.h";
+
 const BOUNDS_CHECKS: &str = "all bounds no-all no-bounds";
 
 /// The options that give `manyhands f77` the conventions of f2c and g77.
-pub const F77_OPTIONS: [&str; 2] = ["-fno-automatic", "-fsecond-underscore"];
+pub const F77_OPTIONS: [&str; 3] = ["-std=legacy", "-fno-automatic", "-fsecond-underscore"];
 
 /// A Fortran file on the command line.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -35,6 +35,9 @@ done
 /// Name and text of each wrapper. `program` is this executable.
 pub(super) fn scripts(program: &Path, tools: &Tools, host: &SearchPaths) -> Vec<(String, String)> {
     let exec = |path: &Path, first: &str| format!("exec {} {first} \"$@\"", quoted(path.display()));
+    let path = env::join_paths(&host.path).unwrap_or_default();
+    let on_host = |tool: &str| format!("PATH={}\nexec {tool} \"$@\"", quoted(path.display()));
+    let fortran_cpp = format!("case \" $* \" in {FORTRAN_CPP}) {} ;; esac", on_host("cpp"));
     let mut commands = vec![
         ("cc gcc clang", exec(program, "cc")),
         ("c++ g++ clang++", exec(program, "c++")),
@@ -50,7 +53,7 @@ pub(super) fn scripts(program: &Path, tools: &Tools, host: &SearchPaths) -> Vec<
         ),
         ("strip", STRIP.to_owned()),
         // `cpp` reads standard input if it has no file, and treats every file as C.
-        ("cpp", format!("{}\n{}", CPP_INPUT, exec(program, "cc -E -x c $stdin"))),
+        ("cpp", format!("{fortran_cpp}\n{CPP_INPUT}\n{}", exec(program, "cc -E -x c $stdin"))),
     ];
     for (names, tool) in [("nm gcc-nm", "nm"), ("size", "size"), ("objdump", "objdump")] {
         commands.extend(tools.binary_tool(tool).map(|path| (names, exec(&path, ""))));
@@ -60,8 +63,6 @@ pub(super) fn scripts(program: &Path, tools: &Tools, host: &SearchPaths) -> Vec<
         let names = names.split(' ').flat_map(aliases);
         scripts.extend(names.map(|name| (name, command.clone())));
     }
-    let path = env::join_paths(&host.path).unwrap_or_default();
-    let on_host = |tool: &str| format!("PATH={}\nexec {tool} \"$@\"", quoted(path.display()));
     scripts.extend([(HOST_CC.to_owned(), on_host("cc")), (HOST_CXX.to_owned(), on_host("c++"))]);
     // Makefiles call `ld` for these two kinds of link. Otherwise it is libtool that probes it.
     let (ours, probed) = (exec(program, "cc"), on_host("ld"));
@@ -95,6 +96,9 @@ pub(super) fn write_script(path: &Path, text: &str) -> io::Result<()> {
     fs::set_permissions(path, std::os::unix::fs::PermissionsExt::from_mode(0o755))?;
     Ok(())
 }
+
+/// The arguments with which builds preprocess Fortran. That needs GNU's traditional mode.
+const FORTRAN_CPP: &str = "*' -traditional '* | *.[Ff]' '* | *.[Ff]9[05]' '* | *.fpp' '*";
 
 const CPP_INPUT: &str = r#"stdin=-
 for it; do if [ "$it" = - ] || [ -f "$it" ]; then stdin=; fi; done"#;

@@ -21,6 +21,7 @@ pub(crate) const TESTS: &[(&str, Test)] = trials!(
     fortran_locals_keep_values_that_old_code_needs,
     fortran_block_data_is_taken_from_an_archive_and_padded,
     fortran_procedure_is_passed_from_machine_code_to_bitcode,
+    fortran_object_overrides_an_earlier_archive,
     fortran_program_shares_common_blocks,
     fortran_77_keeps_the_conventions_of_f2c,
     fortran_errors_name_file_and_line,
@@ -133,6 +134,17 @@ fn fortran_procedure_is_passed_from_machine_code_to_bitcode() -> Result<(), Stri
     folder.write("library.f90", library);
     let script = "$M fc -O0 -c main.f90 && $M fc -O2 main.o library.f90 && $M cc-run a.out";
     assert_eq!(folder.shell(script), (7, String::new()));
+    Ok(())
+}
+
+fn fortran_object_overrides_an_earlier_archive() -> Result<(), String> {
+    let folder = with_flang()?;
+    folder.write("main.f90", "call s; end");
+    folder.write("old.f90", "subroutine s; stop 1; end");
+    folder.write("new.f90", "subroutine s; stop 7; end");
+    let script = "gfortran -c *.f90 && ar rcs old.a old.o && gfortran old.a main.o new.o";
+    folder.expect(&format!("{script} && rm old.a && ./a.out"), 7, "");
+    folder.expect(&format!("$M cc --run sh -c '{script}' && $M cc-run a.out"), 7, "");
     Ok(())
 }
 
@@ -292,6 +304,9 @@ fn fortran_modules_build_with_cmake_meson_and_make() -> Result<(), String> {
     let meson = r#"meson setup --cross-file "$($M cc --print-env | sed -n '$s/.*file //p')" meson
         ninja -C meson && $M cc-run meson/p"#;
     folder.expect(meson, 7, "STOP 7");
+    let by_gcc = "cpp -P -traditional -DCODE=8 b.f90 >c.f90 && : >empty.c
+        gcc -J. -ffree-form -c empty.c && gcc a.f90 c.f90 main.f -lgfortran && rm *mod";
+    folder.expect(&format!("$M cc --run sh -ec '{by_gcc}' && $M cc-run a.out"), 8, "");
     let rules = "mkdir m && $M fc -cpp -M -Jm a.f90 main.f";
     folder.expect(rules, 0, "a.o m/a.mod : a.f90\nmain.o : main.f call.h m/a.mod\n");
     Ok(())

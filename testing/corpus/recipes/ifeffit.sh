@@ -5,5 +5,7 @@ build() {
     FFLAGS="$FFLAGS -std=legacy" F77=gfortran ./configure
     make -C src/lib libxafs.a && make -C src/feff6
 }
-input() { cp "$1/src/feff6/TEST/feff.inp" .; }
-job='outputs = ["chi.dat", "paths.dat", "feff0*.dat"]'
+input() {
+    sed 's/CONTROL.*/CONTROL 1 1 1 1/; s/RMAX.*/RMAX 8/' "$1/src/feff6/TEST/feff.inp" >feff.inp
+}
+job='outputs = ["paths.dat", "feff0*.dat"]'

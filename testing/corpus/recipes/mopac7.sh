@@ -14,9 +14,10 @@ input() {
         printf 'H 1.12 1 110 1 180 1 %s\n' '1 2 3' '8 7 6'
     } >FOR005
 }
+job='outputs = ["FOR011"]'
 # Finite differences amplify the last bit of `sin` and `cos`, and the modes have arbitrary signs. So
 # this compares the energies and the frequencies, to within 0.01.
-compare=(--skip stdout)
+compare=(--skip stdout --mask TIME)
 verify() {
     results() { sed -nE 's/^ *(HEAT OF FORMATION =|ZERO POINT ENERGY|FREQ\.) +(\S+).*/\2/p' "$1"; }
     paste <(results native/stdout) <(results sandbox/stdout) |

@@ -8,4 +8,5 @@ outputs = ["NGC6803.dat_*"]
 
 [[input]]
 path = "share/neat"
-files = ["grid/Atomic-data/*.*", "grid/config/*", "grid/*/Ilines_levs", "grid/*/complete_line_list"]'
+files = ["grid/Atomic-data/*.*", "grid/config/*", "grid/*/Ilines_levs", "grid/*/complete_line*"]'
+compare=(--ignore ': starting code' --ignore ': doing abundance')

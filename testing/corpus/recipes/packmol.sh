@@ -4,8 +4,8 @@ packages='cmake gfortran' binary=build/packmol
 build() { cmake -B build -DCMAKE_BUILD_TYPE=None && make -C build; }
 input() {
     cp "$1/testing/structure_files/water.pdb" .
-    sed 's|./structure_files/||; s/number 1000/number 2100/' "$1/testing/input_files/water_box.inp" \
-        >box.inp
+    sed 's|./structure_files/||; s/number 1000/number 2100/' \
+        "$1/testing/input_files/water_box.inp" >box.inp
 }
 job='stdin = { file = "input/box.inp" }
 outputs = ["output.pdb"]'

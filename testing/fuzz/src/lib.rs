@@ -251,6 +251,7 @@ pub fn compiler(bytes: &[u8]) {
 /// The text is flang's IR, its diagnostics, its preprocessed source and an object file.
 fn fortran(text: &str) {
     use manyhands_passes::{common_blocks, fortran};
+    use manyhands_toolchain::diagnostics::linker;
     use manyhands_toolchain::gfortran::{Request, corrections, lines, statements};
 
     let words: Vec<_> = text.split_whitespace().map(Into::into).collect();
@@ -258,6 +259,7 @@ fn fortran(text: &str) {
     let mut blocks = common_blocks::Blocks::default();
     blocks.scan(manyhands_toolchain::ir::edit_fortran(text, &options).as_bytes());
     drop((blocks.definitions(), fortran::bounds::check(text)));
+    drop((linker::true_signatures(text), linker::preempted_objects(text).count()));
     drop([None, Some(9)].map(|length| lines::normalise(text, lines::Layout::Fixed(length))));
     corrections::Corrections::find(text, text, true).apply(&mut statements::parse(text));
 }

@@ -5,9 +5,9 @@ use std::ffi::OsString;
 use std::process::{Command, Stdio};
 
 use manyhands_console::failure::Failure;
+use manyhands_console::terminal::Terminal;
 use manyhands_toolchain::library::{self, Library, Store};
 
-use super::clang;
 use super::compiler::{Compiler, cache};
 use super::journal;
 
@@ -28,7 +28,9 @@ pub(super) fn supply(
     if names.is_empty() {
         return Ok(None);
     }
-    clang::show(&format!("installing {} (first use only, some minutes)", names.join(" and ")));
+    let list = names.join(" and ");
+    Terminal::detect()
+        .note(&format!("manyhands cc: installing {list} (first use only, some minutes)"));
     let mut install = Command::new(env::current_exe()?);
     #[cfg(unix)]
     std::os::unix::process::CommandExt::arg0(&mut install, "manyhands");

@@ -55,7 +55,7 @@ pub(super) fn run(compiler: &Compiler, arguments: &[OsString]) -> Result<ExitCod
         if !run.correct(compiler, arguments, &mut corrections)? || !can_repeat {
             break;
         }
-        corrected = [&corrections.write()?, arguments].concat();
+        corrected = corrections.apply(arguments)?;
         run = attempt(&corrected)?;
     }
     if libcxx::is_needed(compiler, arguments, &String::from_utf8_lossy(&run.diagnostics)) {
@@ -173,6 +173,7 @@ impl Run {
             options = blas::supply(compiler, arguments, &diagnostics)?;
             is_new |= corrections.add_signatures(&diagnostics)?;
         }
+        is_new |= corrections.add_link_order(&diagnostics, arguments);
         Ok(options.is_some_and(|it| corrections.add_options(it)) || is_new)
     }
 

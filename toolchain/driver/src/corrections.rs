@@ -1,7 +1,7 @@
 //! Corrected copies of the sources, and further options, with which clang accepts what GCC does.
 
-use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsString;
 use std::fs;
 use std::io::{self, Write as _};
@@ -10,7 +10,7 @@ use std::process::Command;
 
 use manyhands_toolchain::common_symbols;
 use manyhands_toolchain::diagnostics::Findings;
-use manyhands_toolchain::diagnostics::signatures::true_signatures;
+use manyhands_toolchain::diagnostics::linker::{preempted_objects, true_signatures};
 use tempfile::TempDir;
 
 /// An adapter for a `main` with three parameters, since the startup code passes only two. It is
@@ -29,11 +29,18 @@ pub(super) struct Corrections {
     sources: BTreeMap<String, Vec<u8>>,
     /// Groups of options.
     options: Vec<Vec<OsString>>,
+    /// The objects that must precede the archives.
+    early_objects: BTreeSet<OsString>,
 }
 
 impl Corrections {
     pub(super) fn new() -> io::Result<Self> {
-        Ok(Self { scratch: tempfile::tempdir()?, sources: BTreeMap::new(), options: Vec::new() })
+        Ok(Self {
+            scratch: tempfile::tempdir()?,
+            sources: BTreeMap::new(),
+            options: Vec::new(),
+            early_objects: BTreeSet::new(),
+        })
     }
 
     /// Adds the corrections for a run with the earlier ones. Returns whether any is new.
@@ -78,6 +85,14 @@ impl Corrections {
         Ok(self.add_options(vec![path.into()]))
     }
 
+    /// Moves objects before the archives that define their symbols. Returns whether that is new.
+    pub(super) fn add_link_order(&mut self, diagnostics: &str, arguments: &[OsString]) -> bool {
+        let known = self.early_objects.len();
+        let objects = preempted_objects(diagnostics).map(OsString::from);
+        self.early_objects.extend(objects.filter(|it| arguments.contains(it)));
+        self.early_objects.len() > known
+    }
+
     /// Returns whether they are new.
     pub(super) fn add_options(&mut self, options: Vec<OsString>) -> bool {
         let is_new = !self.options.contains(&options);
@@ -99,8 +114,8 @@ impl Corrections {
         *source != before
     }
 
-    /// Writes the copies, and returns the options that must precede the build's.
-    pub(super) fn write(&self) -> io::Result<Vec<OsString>> {
+    /// Writes the copies, and returns the corrected `arguments`.
+    pub(super) fn apply(&self, arguments: &[OsString]) -> io::Result<Vec<OsString>> {
         let mut options: Vec<OsString> = Vec::new();
         for (number, (file, source)) in self.sources.iter().enumerate() {
             let copy = self.scratch.path().join(number.to_string());
@@ -108,7 +123,9 @@ impl Corrections {
             let mapping = format!("{file};{}", copy.display());
             options.extend(["-Xclang", "-remap-file", "-Xclang", &mapping].map(OsString::from));
         }
-        Ok([options, self.options.concat()].concat())
+        let (early, rest) =
+            arguments.iter().cloned().partition(|it| self.early_objects.contains(it));
+        Ok([options, self.options.concat(), early, rest].concat())
     }
 }
 

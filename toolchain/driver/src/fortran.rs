@@ -21,10 +21,11 @@ use manyhands_toolchain::library::Store;
 use manyhands_toolchain::tools::SearchPaths;
 
 use self::flang::Flang;
+use super::clang;
 use super::compiler::{Compiler, cache};
 use super::download::cannot_write;
+use super::invocation::compile_with;
 use super::journal::Entry;
-use super::{clang, compile_with};
 
 /// Selects f2c, although flang is installed.
 const F2C_OPTION: &str = "--f2c";

@@ -12,6 +12,7 @@ mod debug_info;
 mod download;
 mod fortran;
 mod install;
+mod invocation;
 mod ir_passes;
 mod journal;
 mod kernel_headers;
@@ -27,19 +28,19 @@ mod trial;
 use std::env;
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
-use std::process::{Command, ExitCode};
+use std::process::ExitCode;
 
 use clap::Args;
 use manyhands_console::failure::Failure;
-use manyhands_console::terminal::Terminal;
-use manyhands_toolchain::abi::{Abi, CLANG_SUBCOMMAND};
-use manyhands_toolchain::arguments::{Language, Plan, module, plan};
+use manyhands_toolchain::abi::CLANG_SUBCOMMAND;
+use manyhands_toolchain::arguments::{Language, module};
+use manyhands_toolchain::gfortran::Request;
 use manyhands_toolchain::shared_library::{self, Link};
-use manyhands_toolchain::{boinc, dialect, response_file, sanitizer};
+use manyhands_toolchain::{response_file, sanitizer};
 
 use self::compiler::Compiler;
 pub use self::fortran::Dialect;
-use self::output::Output;
+use self::invocation::compile_with;
 use self::setup::HELP;
 
 /// Compile a C program for the grid (use `c++` for C++ and `fc` for Fortran)
@@ -142,6 +143,10 @@ fn compile(language: Language, args: &[OsString]) -> Result<ExitCode, Failure> {
     let sanitize = env::var_os(sanitizer::VARIABLE).filter(|it| it == "1");
     let args = &[args, sanitize.map(|_| sanitizer::OPTION.into()).as_slice()].concat();
     with_shared_libraries(language, args, |args| {
+        // gcc compiles Fortran too.
+        if language == Language::C && Request::parse(args).is_ok_and(|it| !it.sources.is_empty()) {
+            return fortran::compile(Dialect::Gfortran, args);
+        }
         compile_with(&Compiler::find(args)?, language, args)
     })
 }
@@ -171,45 +176,6 @@ fn with_shared_libraries(
     output::replace(&link.output, &link.bundle()?, &env::current_exe()?)
         .map_err(|error| download::cannot_write(&link.output, error))?;
     Ok(ExitCode::SUCCESS)
-}
-
-fn compile_with(
-    compiler: &Compiler,
-    language: Language,
-    args: &[OsString],
-) -> Result<ExitCode, Failure> {
-    if let Some(answer) = queries::answer(compiler, args) {
-        return Terminal::detect().line(&answer).map(|()| ExitCode::SUCCESS);
-    }
-    let args = &match compiler.abi() {
-        Abi::Lp64 => boinc::substitute(args, compiler.target().sysroot),
-        Abi::Ilp32 => args.to_vec(),
-    };
-    clang::warn_about_options(compiler, args, module(args).is_some());
-    let uses_fcommon = args.iter().rfind(|it| *it == "-fcommon" || *it == "-fno-common");
-    let uses_fcommon = uses_fcommon.is_some_and(|it| it == "-fcommon");
-    let args = &dialect::as_gcc_for(compiler.abi(), language, compiler.tools.version, args)
-        .map_err(Failure::failed)?;
-    let plan = plan(language, args, compiler.target()).map_err(Failure::failed)?;
-    let mut arguments = compiler.arguments(&plan)?;
-    if uses_fcommon && language == Language::C {
-        arguments.extend(match compiler.abi() {
-            Abi::Lp64 => vec!["-fcommon".into()],
-            Abi::Ilp32 => {
-                corrections::weak_globals(Command::new(&compiler.tools.clang), &arguments)?
-            }
-        });
-    }
-    let output = Output::new(args)?;
-    arguments.extend(output.iter().flat_map(Output::options));
-    finish(output, &plan, clang::run(compiler, &arguments)?)
-}
-
-fn finish(output: Option<Output<'_>>, plan: &Plan, code: ExitCode) -> Result<ExitCode, Failure> {
-    if let Some(output) = output.filter(|_| code == ExitCode::SUCCESS) {
-        output.finish(plan)?;
-    }
-    Ok(code)
 }
 
 #[cfg(test)]

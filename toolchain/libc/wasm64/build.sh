@@ -109,6 +109,13 @@ port_musl() {
     sed -i -e "s/^\tif (\*s == ',')$/& min = MAX(min, 0),/; s/!ere && \((unsigned)\*s-'1'\)/\1/" \
         -e "s/{'[tnrfaedD]', \"[^\"]*\"},//g; /^\t\tcase 'x':/,/^\t\t\tbreak;/d" src/regex/regcomp.c
 
+    # WebAssembly has instructions for these, which `hypot` and others would compute in software.
+    mkdir -p src/math/wasm64
+    for name in ceil fabs floor rint sqrt trunc; do
+        echo "double $name(double x) { return __builtin_$name(x); }" >src/math/wasm64/$name.c
+        echo "float ${name}f(float x) { return __builtin_${name}f(x); }" >src/math/wasm64/${name}f.c
+    done
+
     # Leave out what needs a kernel's threads, an ELF loader or another allocator.
     mkdir -p kept
     mv src/thread/{clone,default_attr,pthread_attr_{get,setsched*},pthread_barrierattr_*}.c kept

@@ -14,12 +14,14 @@ mod guards;
 mod locals;
 mod module;
 mod names;
+mod options;
 mod powers;
 mod temporaries;
 
 use std::collections::BTreeMap;
 
 use self::module::{Function, Module};
+pub use self::options::{Locals, Options};
 use crate::llvm::layout::Types;
 use crate::llvm::{Signature, TARGET};
 
@@ -27,31 +29,6 @@ use crate::llvm::{Signature, TARGET};
 /// `PRESENT(X) .AND. X > 0`, flang reads through a null pointer where gfortran does not.
 const ATTRIBUTES: &str =
     r#"null_pointer_is_valid "target-features"="+atomics,+exception-handling,+simd128""#;
-
-/// The effects of gfortran's options that flang cannot provide.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct Options {
-    /// Whether the native build is optimised. The code is optimised in any case.
-    pub is_optimised: bool,
-    /// How local variables without `SAVE` start.
-    pub locals: Locals,
-    /// Whether an external name that contains an underscore ends with two.
-    pub has_second_underscore: bool,
-    /// The arguments of libgfortran's `set_NAME` functions, which the main program calls.
-    pub settings: BTreeMap<&'static str, u32>,
-}
-
-/// How local variables without `SAVE` start.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub enum Locals {
-    /// With their values from the last call, if the code may rely on that.
-    #[default]
-    Retained,
-    /// Undefined, because calls may overlap.
-    Automatic,
-    /// As zero.
-    Zeroed,
-}
 
 /// Returns the IR for wasm64.
 #[must_use]

@@ -113,7 +113,7 @@ pub(crate) fn rename(text: &str, sigil: char, new_name: impl Fn(&str) -> Option<
         let quoted = after.strip_prefix('"').and_then(|it| it.split_once('"'));
         let quoted = quoted.filter(|(name, _)| name_length(name) == name.len());
         let (name, after) = quoted.unwrap_or_else(|| after.split_at(name_length(after)));
-        output.push_str(new_name(name).as_deref().unwrap_or(name));
+        output.push_str(new_name(name).filter(|_| !name.is_empty()).as_deref().unwrap_or(name));
         rest = after;
     }
     output + rest

@@ -14,6 +14,14 @@ const DROPPED: &str = "\
     -latomic -lgomp -lomp -ffinite-math-only -fmax-errors=* \
     -lgcc -lgcc_s -lgcc_eh -lgcov -lssp -lstdc++fs -lstdc++exp -lquadmath -lgfortran -lmvec -lnsl";
 
+/// Usual options of gfortran, which gcc ignores for C.
+const FORTRAN: &str = "\
+    -J* -std=legacy -std=f* -fallow-argument-mismatch -fallow-invalid-boz -fbacktrace -fcheck=* \
+    -fconvert=* -fcray-pointer -fdefault-double-8 -fdefault-integer-8 -fdefault-real-8 \
+    -ffixed-form -ffixed-line-length* -ffpe-* -ffree-form -ffree-line-length* -fimplicit-none \
+    -finit-local-zero -fno-automatic -fno-backtrace -fno-range-check -fno-second-underscore \
+    -frecursive";
+
 /// GCC's optimiser and diagnostic switches, without `-f` or `-fno-`.
 const GCC_SWITCHES: &str = "\
     aggressive-loop-optimizations align-* allow-store-data-races analyzer* auto-inc-dec branch-* \
@@ -55,6 +63,7 @@ pub(crate) fn is_dropped(option: &str) -> bool {
     let switch = option.strip_prefix("-fno-").or_else(|| option.strip_prefix("-f"));
     let folder = ["-I", "-L", "-isystem"].iter().find_map(|name| option.strip_prefix(name));
     matches_any(DROPPED, option)
+        || matches_any(FORTRAN, option)
         || option.starts_with("--param=")
         || option.strip_prefix("-flto=").is_some_and(|mode| !matches_any("thin full", mode))
         || switch

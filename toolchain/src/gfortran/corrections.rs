@@ -33,6 +33,9 @@ enum Fault {
     Subscript(usize),
     /// A subscript is real.
     NotInteger,
+    /// An atomic update has a form such as `X = X + A - B`. It needs no directive, because threads
+    /// never switch within a statement.
+    Atomic,
     /// A Hollerith constant is assigned to a number.
     Hollerith,
     /// An `INTRINSIC` statement names one of GNU's procedures.
@@ -90,8 +93,13 @@ impl Corrections {
 
     /// Edits the `statements`.
     pub fn apply(&self, statements: &mut [Statement]) {
-        for Statement { text, .. } in statements.iter_mut() {
+        let mut precedes_atomic = false;
+        for Statement { text, .. } in statements.iter_mut().rev() {
+            if precedes_atomic && code(text).contains("$omp") {
+                text.clear();
+            }
             let findings: Vec<_> = self.findings.iter().filter(|it| it.text == *text).collect();
+            precedes_atomic = findings.iter().any(|it| it.fault == Fault::Atomic);
             let mut unchanged = text.len();
             for finding in findings {
                 // The next run finds the faults within an edited part.
@@ -116,6 +124,8 @@ impl Finding {
             Fault::NotInteger
         } else if message.contains("ASSIGNMENT(=)") && message.ends_with("and CHARACTER(KIND=1)") {
             Fault::Hollerith
+        } else if message.starts_with("The atomic variable ") {
+            Fault::Atomic
         } else {
             message
                 .ends_with("not a known intrinsic procedure")
@@ -135,6 +145,7 @@ impl Finding {
         let part = text.get(start..end)?;
         match self.fault {
             Fault::NotInteger => text.replace_range(start..end, &format!("int({part})")),
+            Fault::Atomic => return None,
             Fault::Hollerith => {
                 let (variable, constant) = text[start..].split_once('=')?;
                 let (count, letters) = constant.split_once(['h', 'H'])?;

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use super::lines::marked_file;
 use super::statements::{Statement, encode};
-use super::{Request, Source};
+use super::{OPENMP_HEADER, Request, Source};
 use crate::arguments::output;
 
 /// The file for the rule of `source`, or `-` for standard output. `None` if no option asks for one.
@@ -47,7 +47,7 @@ pub fn rule(request: &Request, source: &Source, text: &str, statements: &[Statem
         }
     }
     let own = escaped(&source.path);
-    inputs.retain(|it| *it != own && !modules.contains(it));
+    inputs.retain(|it| *it != own && !modules.contains(it) && !it.ends_with(OPENMP_HEADER));
     let target = request.last("-MT* -MQ*").map(|it| it["-MT".len()..].to_owned());
     let target = target.unwrap_or_else(|| escaped(&object(request, source)));
     let words = [target].into_iter().chain(modules).chain([":".into(), own]).chain(inputs.clone());

@@ -58,9 +58,13 @@ pub fn normalise(source: &str, layout: Layout) -> String {
     lines.join("\n") + "\n"
 }
 
-/// Replaces a comment that only one of the compilers takes for a directive.
+/// Replaces a directive that flang would read differently.
 fn directive(comment: &str) -> Option<String> {
     let text = comment.to_ascii_lowercase();
+    // Flang would confuse the critical section `solve_` with the symbol of the procedure `solve`.
+    if text.starts_with("$omp") && text.contains("critical") && text.contains("_)") {
+        return Some(format!("!{}", text.replace("_)", "_0)")));
+    }
     let unchecked = text.strip_prefix("gcc$").filter(|it| it.contains("no_arg_check"));
     let names = unchecked.and_then(|it| it.split_once("::")).map(|it| it.1);
     names

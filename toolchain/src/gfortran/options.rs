@@ -101,6 +101,8 @@ impl Request {
                           -fdefault-double-8 to get the same natively";
             self.caveats.push(caveat.to_owned());
         }
+        let is_legacy = self.last("-std=*") == Some("-std=legacy");
+        self.lowering.settings.extend(is_legacy.then_some(("warn_std", 0)));
         self.lowering.is_optimised = self.last("-O*").is_some_and(|it| it != "-O0");
         self.lowering.has_second_underscore =
             self.switch("-fsecond-underscore", "-fno-second-underscore") == Some(true);

@@ -1,3 +1,5 @@
+//! Tests of the options and the corrections.
+
 use manyhands_passes::fortran::Locals;
 
 use super::corrections::Corrections;

@@ -12,9 +12,10 @@ use manyhands_toolchain::fortran::{self, FortranError, blocks};
 use manyhands_toolchain::gfortran::FLANG_VERSION;
 use manyhands_toolchain::tools::SearchPaths;
 
+use crate::clang;
 use crate::compiler::Compiler;
+use crate::invocation::finish;
 use crate::output::Output;
-use crate::{clang, finish};
 
 pub(super) fn compile(compiler: &Compiler, args: &[OsString]) -> Result<ExitCode, Failure> {
     let scratch = tempfile::tempdir()?;

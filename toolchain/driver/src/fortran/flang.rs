@@ -9,7 +9,7 @@ use manyhands_console::failure::Failure;
 use manyhands_passes::fortran::{bounds, has_half_precision};
 use manyhands_toolchain::gfortran::corrections::{self, Corrections};
 use manyhands_toolchain::gfortran::statements::{self, PREPROCESS, Statement, decode, encode};
-use manyhands_toolchain::gfortran::{Request, Source, lines, submodule_file};
+use manyhands_toolchain::gfortran::{OPENMP_HEADER, Request, Source, lines, submodule_file};
 
 use crate::download::cannot_write;
 use crate::{clang, output};
@@ -24,6 +24,7 @@ const NOISE: &[u8] = b"warning: OpenMP support for version";
 const NORMALISED: &str = "normalised.f";
 const CORRECTED: &str = "corrected.f";
 const CHECKED: &str = "checked.mlir";
+const HEADERS: &str = "include";
 
 pub(super) struct Flang<'a> {
     pub(super) program: &'a Path,
@@ -38,7 +39,11 @@ impl Flang<'_> {
     pub(super) fn compile(&self, text: &str) -> Result<Option<String>, Failure> {
         let name = decode(self.source.path.as_os_str().as_encoded_bytes());
         let text = lines::normalise(text, self.request.layout(self.source));
-        fs::create_dir(&self.scratch)?;
+        fs::create_dir_all(self.scratch.join(HEADERS))?;
+        // Its own folder cannot be in the search path: flang would load the intrinsic modules
+        // twice. If the header is missing, flang reports that where a program includes it.
+        let header = self.program.with_file_name("../include/flang").join(OPENMP_HEADER);
+        drop(fs::copy(header, self.scratch.join(HEADERS).join(OPENMP_HEADER)));
         fs::write(self.scratch.join(NORMALISED), encode(&format!("#line 1 \"{name}\"\n{text}")))?;
         let Output { status, stdout, stderr } = self.run_with_corrections()?;
         let mut lines = stderr.split_inclusive(|it| *it == b'\n').filter(|it| !self.is_noise(it));
@@ -75,8 +80,7 @@ impl Flang<'_> {
     fn run(&self, file: &str, action: &[&str]) -> io::Result<Output> {
         let mut command = Command::new(self.program);
         command.args(self.request.flang_options(self.source));
-        // For `omp_lib.h`. Flang recognises the folder of its own modules by this spelling.
-        command.arg("-I").arg(self.program.with_file_name("../include/flang"));
+        command.arg("-I").arg(self.scratch.join(HEADERS));
         command.args((file == CORRECTED).then_some("-ffixed-line-length=none"));
         command.arg("-module-dir").arg(&self.scratch).args(action);
         command.arg(self.scratch.join(file)).args(["-o", "-"]).output()

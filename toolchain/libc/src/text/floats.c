@@ -38,6 +38,17 @@ static struct product to_binary(uint64_t digits, int power) {
     return (struct product){mantissa, scalbn(1, exponent + dropped)};
 }
 
+/* The same for a power up to twice as large, in two steps. Returns false if the first step's error
+ * may affect the rounding. The ties of a float or a double are multiples of TIE_SPACING. */
+static bool to_binary_in_steps(uint64_t digits, int power, struct product *result) {
+    enum { TIE_SPACING = 256, ERROR_MAX = 4 };
+    int first = power < 0 ? -POWER_MAX : POWER_MAX;
+    struct product part = to_binary(digits, first);
+    *result = to_binary(part.mantissa, power - first);
+    result->factor *= part.factor;
+    return ((uint64_t)result->mantissa + ERROR_MAX) % TIE_SPACING > 2 * ERROR_MAX;
+}
+
 /* Parses the exponent, if there is one. */
 static int parse_exponent(const char **text) {
     if (**text != 'e' && **text != 'E') return 0;
@@ -67,8 +78,13 @@ static bool parse_decimal(const char *text, char **end, struct product *result) 
     }
     if (!has_digit || *text == 'x' || *text == 'X') return false;
     int exponent = parse_exponent(&text);
-    if (exponent < -POWER_MAX - power || exponent > POWER_MAX - power) return false;
-    *result = to_binary(digits, power + exponent);
+    if (exponent < -2 * POWER_MAX - power || exponent > 2 * POWER_MAX - power) return false;
+    power += exponent;
+    if (-POWER_MAX <= power && power <= POWER_MAX) {
+        *result = to_binary(digits, power);
+    } else if (!to_binary_in_steps(digits, power, result)) {
+        return false;
+    }
     if (is_negative) result->factor = -result->factor;
     if (end != NULL) *end = (char *)text;
     return true;
@@ -97,7 +113,9 @@ static bool parse_decimal(const char *text, char **end, struct product *result) 
 
 OURS float __wrap_strtof(const char *text, char **end) {
     struct product number;
-    if (!parse_decimal(text, end, &number)) {
+    bool is_usual = parse_decimal(text, end, &number);
+    /* A subnormal result would be rounded twice. */
+    if (!is_usual || (number.mantissa != 0 && fabs(number.mantissa * number.factor) <= FLT_MIN)) {
         return WITH_UNDERFLOW(__real_strtof, text, end, FLT_MIN);
     }
     float result = (float)((float)number.mantissa * number.factor);

@@ -55,5 +55,8 @@ int main(void) {
         uint64_t tie = (next() | 1ULL << 63) >> (round % 2 ? 10 : 39) | 1;
         sprintf(text, "%llue-3", tie * 125ULL + below(3) - 1);
         parse(text);
+        // The same to 19 digits, with a large exponent.
+        sprintf(text, "%.18Le", ldexpl(tie, 2 * exponent + 60));
+        parse(text);
     }
 }

@@ -65,7 +65,8 @@ void each_match(const Descriptor &array, const Descriptor &value, const Descript
 
 void allocate_zeros(Descriptor &result, int kind, int rank, const SubscriptValue *extents,
                     const Terminator &terminator) {
-    result.Establish(TypeCategory::Integer, kind, nullptr, rank, extents, CFI_attribute_allocatable);
+    result.Establish(TypeCategory::Integer, kind, nullptr, rank, extents,
+                     CFI_attribute_allocatable);
     for (int i = 0; i < rank; i++) result.GetDimension(i).SetBounds(1, extents[i]);
     if (result.Allocate(nullptr) != 0) terminator.Crash("FINDLOC: no memory is left");
     memset(result.OffsetElement(), 0, result.Elements() * kind);

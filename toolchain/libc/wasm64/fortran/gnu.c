@@ -63,6 +63,9 @@ void manyhands_random_seed(const struct variable *put, const struct variable *ge
     call(NULL, put != NULL ? &seed : NULL, get != NULL ? &seed : NULL);
 }
 
+/* A setting like libgfortran's own. With `-std=legacy` it is 0, which allows formats such as F4. */
+void _gfortran_set_warn_std(int standards) { compile_options.warn_std = standards; }
+
 /* libgfortran calls this after an error, but only the sandbox can walk the stack. */
 void show_backtrace(bool in_signal_handler) {}
 

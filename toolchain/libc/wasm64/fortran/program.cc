@@ -1,8 +1,10 @@
-// The start and the end of a program, with gfortran's messages and exit codes.
+// The start, the environment and the end of a program, with gfortran's messages and exit codes.
 #include <cstdlib>
+#include <cstring>
 
 #include "descriptors.h"
 #include "flang-rt/runtime/environment.h"
+#include "flang/Runtime/command.h"
 
 extern "C" {
 void _gfortran_set_args(int count, const char **values);
@@ -17,6 +19,12 @@ void _gfortrani_flush_all_units();
 void manyhands_fortran_start(int count, const char **values, const char **environment) {
     executionEnvironment.Configure(count, values, environment, nullptr);
     _gfortran_set_args(count, values);
+}
+
+// Flang's GETCWD does not pad its result.
+int manyhands_get_cwd(const Descriptor &path, const char *file, int line) {
+    memset(path.OffsetElement(), ' ', path.ElementBytes());
+    return FLANG(GetCwd)(path, file, line);
 }
 
 void FLANG(StopStatement)(int code, bool is_error, bool is_quiet) {

@@ -50,7 +50,8 @@ void FLANG_IO(EnableHandlers)(struct statement *self, bool iostat, bool err, boo
 }
 
 void FLANG_IO(GetIoMsg)(struct statement *self, char *message, size_t length) {
-    if (finish(self) && self->status == 0) return;
+    /* A program's own I/O procedure may set the message without an error. */
+    if (finish(self) && self->status == 0 && *self->common.iomsg == ' ') return;
     fstrcpy(message, length, self->common.iomsg, self->common.iomsg_len);
 }
 

@@ -8,7 +8,7 @@
 
 use super::assignments::{self, Use};
 use super::module::{Function, definition, label};
-use super::{Locals, Options};
+use super::options::{Locals, Options};
 use crate::llvm::layout::Types;
 use crate::llvm::list;
 

@@ -9,7 +9,7 @@ use crate::llvm::rename;
 const MAIN: (&str, &str) = ("_QQmain", "MAIN__");
 
 /// The functions that `toolchain/libc/wasm64/fortran` replaces. Ours start with `manyhands_`.
-const REPLACED: [(&str, &str); 27] = [
+const REPLACED: [(&str, &str); 28] = [
     ("__divsc3", "divide_4"),
     ("__divdc3", "divide_8"),
     ("__divxc3", "divide_10"),
@@ -35,6 +35,7 @@ const REPLACED: [(&str, &str); 27] = [
     ("_FortranALlroundF128", "round_10_i64"),
     ("_FortranACopyInAssign", "copy_in"),
     ("_FortranACopyOutAssign", "copy_out"),
+    ("_FortranAGetCwd", "get_cwd"),
     ("llvm.set.rounding", "set_rounding"),
     ("fetestexcept", "save_exceptions"),
 ];

@@ -3,8 +3,8 @@
 
 use std::collections::BTreeSet;
 
-use super::Locals;
 use super::module::{Function, Module, call, definition};
+use super::options::Locals;
 
 /// The size of the buffer for an array whose size is not constant, and the limit for the others.
 const BUFFER_BYTES: u64 = 128;

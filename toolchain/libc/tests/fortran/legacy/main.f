@@ -3,7 +3,7 @@ C     Code that breaks the standard's rules, and GNU's extensions.
       COMMON A(1)
       COMMON /GIVEN/ K(300)
       COMMON /NEXT/ M
-      CHARACTER*8 WORD, TWICE
+      CHARACTER*8 WORD, TWICE, PATH*999
       REAL T(2)
       COMPLEX ROTATE
       EXTERNAL TWICE
@@ -26,6 +26,11 @@ C     Code that breaks the standard's rules, and GNU's extensions.
       PRINT *, WORD, RAND(), RAN(0), IRAND(0), ETIME(T) .GE. 0
       PRINT *, ACCESS('missing', 'r'), DGAMMA(DBLE(X + 3)),
      &  COMPLEX(X, 1D0 / 3)
+      WORD = '(F2)'
+      PATH = REPEAT('1', 999)
+      READ (PATH, WORD) Y
+      CALL GETCWD(PATH)
+      PRINT *, Y, PATH(999:)
       CALL STRICT
       I = 3HA'B
       PRINT '(A4, "|")', I

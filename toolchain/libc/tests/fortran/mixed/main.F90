@@ -51,6 +51,7 @@ subroutine initial(letter)
 end subroutine
 
 program mixed
+  use iso_c_binding
   use shared
   implicit none
   complex(8), external :: conjugate

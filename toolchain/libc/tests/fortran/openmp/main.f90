@@ -19,10 +19,12 @@ program openmp
   copies(omp_get_thread_num()) = own
   !$omp atomic
   visits = visits + 1
+  !$omp atomic
+  total = total + own - 1
   !$omp barrier
-  !$omp critical
+  !$omp critical (without_module_)
   total = total + visits
-  !$omp end critical
+  !$omp end critical (without_module_)
   !$omp end parallel
   histogram = 0
   !$omp parallel do reduction(+: histogram) schedule(dynamic)

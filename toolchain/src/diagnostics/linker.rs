@@ -1,10 +1,18 @@
-//! Resolves false signature mismatches in a link of both machine code and bitcode.
-//!
-//! An object may take a function's address under other types, as for Fortran's `EXTERNAL`. If
-//! bitcode mentions the function too, the linker holds it to the first types that it has seen, and
-//! the address becomes that of a trap.
+//! Reads the complaints of lld about links that GNU's linker accepts.
 
-/// Assembly code that declares such functions with their real types. It must be linked first.
+/// The objects whose symbols lld has already taken from an archive. Unlike GNU's linker, it
+/// searches an archive again for the references of later objects.
+pub fn preempted_objects(diagnostics: &str) -> impl Iterator<Item = &str> {
+    let files = || diagnostics.lines().map(|it| it.strip_prefix(">>> defined in "));
+    let pairs = files().zip(files().skip(1)).filter_map(|(first, second)| first.zip(second));
+    pairs.filter(|(first, _)| first.ends_with(')')).map(|(_, second)| second)
+}
+
+/// Assembly code that resolves false signature mismatches. It must be linked first.
+///
+/// An object may take a function's address under other types, as for Fortran's `EXTERNAL`. If
+/// bitcode mentions the function too, lld holds it to the first types that it has seen, and the
+/// address becomes that of a trap.
 #[must_use]
 pub fn true_signatures(diagnostics: &str) -> Option<String> {
     // The warning describes the reference, and then the definition.
