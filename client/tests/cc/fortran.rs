@@ -280,9 +280,9 @@ fn fortran_limits_are_reported() -> Result<(), String> {
 fn fortran_modules_build_with_cmake_meson_and_make() -> Result<(), String> {
     let folder = with_flang()?;
     folder.needs("cmake meson ninja")?;
-    folder.write("a.f90", "module a\ninterface\nmodule subroutine s\nend\nend interface\nend");
-    folder.write("b.f90", "submodule (a) b\ncontains\nmodule subroutine s\nstop CODE\nend\nend");
-    folder.write("main.f", "      use a\n      include 'call.h'\n      end\n");
+    folder.write("a.f90", "module top\ninterface\nmodule subroutine s\nend\nend interface\nend");
+    folder.write("b.f90", "submodule (top) b\ncontains\nmodule subroutine s\nstop CODE\nend\nend");
+    folder.write("main.f", "      use top\n      include 'call.h'\n      end\n");
     folder.write("call.h", "      call s\n");
     folder.write(
         "CMakeLists.txt",
@@ -308,7 +308,7 @@ fn fortran_modules_build_with_cmake_meson_and_make() -> Result<(), String> {
         gcc -J. -ffree-form -c empty.c && gcc a.f90 c.f90 main.f -lgfortran && rm *mod";
     folder.expect(&format!("$M cc --run sh -ec '{by_gcc}' && $M cc-run a.out"), 8, "");
     let rules = "mkdir m && $M fc -cpp -M -Jm a.f90 main.f";
-    folder.expect(rules, 0, "a.o m/a.mod : a.f90\nmain.o : main.f call.h m/a.mod\n");
+    folder.expect(rules, 0, "a.o m/top.mod : a.f90\nmain.o : main.f call.h m/top.mod\n");
     Ok(())
 }
 
