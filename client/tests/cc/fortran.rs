@@ -25,6 +25,7 @@ pub(crate) const TESTS: &[(&str, Test)] = trials!(
     fortran_program_shares_common_blocks,
     fortran_77_keeps_the_conventions_of_f2c,
     fortran_errors_name_file_and_line,
+    fortran_source_is_never_its_own_output,
     fortran_limits_are_reported,
     fortran_modules_build_with_cmake_meson_and_make,
     fortran_example_survives_a_restart,
@@ -248,6 +249,16 @@ fn fortran_errors_name_file_and_line() -> Result<(), String> {
         folder.expect(&format!("! $M cc-run a.out $(seq {count})"), 0, text);
     }
     folder.expect("! $M check job.toml", 0, "faults.f90:8");
+    Ok(())
+}
+
+fn fortran_source_is_never_its_own_output() -> Result<(), String> {
+    let folder = with_flang()?;
+    folder.write("a.F90", "end");
+    for action in ["", "-c", "-E"] {
+        folder.expect(&format!("$M fc {action} a.F90 -o ./a.F90"), 1, "would overwrite the source");
+    }
+    assert_eq!(folder.shell("cat a.F90"), (0, "end".to_owned()));
     Ok(())
 }
 

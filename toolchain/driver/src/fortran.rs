@@ -60,6 +60,7 @@ pub(super) fn compile(dialect: Dialect, args: &[OsString]) -> Result<ExitCode, F
             .try_for_each(|it| Terminal::detect().line(it))
             .map(|()| ExitCode::SUCCESS);
     }
+    protect_sources(&request)?;
     if !request.sources.is_empty() && !is_feature_test(&args) {
         clang::warn_once(request.caveats.clone(), true);
     }
@@ -81,6 +82,17 @@ pub(super) fn compile(dialect: Dialect, args: &[OsString]) -> Result<ExitCode, F
         return Ok(ExitCode::SUCCESS);
     }
     compile_with(&compiler, Language::C, &rest)
+}
+
+/// Refuses an output file that is one of the sources, as gfortran does.
+fn protect_sources(request: &Request) -> Result<(), Failure> {
+    let target = output(&request.rest).and_then(|it| it.canonicalize().ok());
+    let mut sources = request.sources.iter().map(|it| &it.path).filter(|it| it.is_file());
+    let Some(path) = sources.find(|it| target.is_some() && it.canonicalize().ok() == target) else {
+        return Ok(());
+    };
+    Err(Failure::failed(format!("the output would overwrite the source {}", path.display()))
+        .hint("name another file after -o"))
 }
 
 /// Writes one source's IR to `path`, or the output of `-E`. Returns false after a tool has shown an
