@@ -179,7 +179,7 @@ fn prepare_unmetered(wasm: &[u8]) -> Result<Prepared, Refusal> {
 
 /// Applies the rewriting passes to a module that has passed all checks.
 fn rewrite(wasm: &[u8], info: &ModuleInfo<'_>, kind: Kind) -> Result<Prepared, Refusal> {
-    let nan::Canonical { bytes, fixups } = nan::canonicalise(wasm, info)?;
+    let nan::Canonical { bytes, fixups, .. } = nan::canonicalise(wasm, info)?;
     let rewritten = sections::normalise(&bytes, info, kind)?;
     let Metered { bytes, loops, loops_settled } = meter::instrument(&rewritten, info)?;
     if bytes.len() > MODULE_BYTES_MAX {

@@ -36,10 +36,29 @@ pub(crate) struct Canonical {
     pub(crate) bytes: Vec<u8>,
     /// The number of fix-ups, including those that the input already had.
     pub(crate) fixups: u32,
+    /// Whether the last round has added any.
+    is_changed: bool,
 }
 
-/// Inserts the fix-ups that the valid module `wasm` needs. The pass is idempotent.
-pub(crate) fn canonicalise(wasm: &[u8], info: &ModuleInfo<'_>) -> Result<Canonical, Refusal> {
+/// Bounds the time that a crafted module can take. Real programs need at most three rounds.
+const ROUNDS_MAX: usize = 8;
+
+/// Inserts the fix-ups that the valid module `wasm` needs, until a round adds none.
+pub(crate) fn canonicalise(wasm: &[u8], input: &ModuleInfo<'_>) -> Result<Canonical, Refusal> {
+    let mut output = round(wasm, input)?;
+    for _ in 1..ROUNDS_MAX {
+        if !output.is_changed {
+            break;
+        }
+        let mut info = ModuleInfo::read(&output.bytes)?;
+        // Errors must refer to offsets in the input.
+        info.body_offsets.clone_from(&input.body_offsets);
+        output = round(&output.bytes, &info)?;
+    }
+    Ok(output)
+}
+
+fn round(wasm: &[u8], info: &ModuleInfo<'_>) -> Result<Canonical, Refusal> {
     let mut code = CodeSection::new();
     let mut fixups = 0u32;
     let mut is_changed = false;
@@ -50,7 +69,7 @@ pub(crate) fn canonicalise(wasm: &[u8], info: &ModuleInfo<'_>) -> Result<Canonic
         code.raw(output.body.as_deref().unwrap_or_else(|| body.as_bytes()));
     }
     let bytes = if is_changed { splice::replace(wasm, &[&code])? } else { wasm.to_vec() };
-    Ok(Canonical { bytes, fixups })
+    Ok(Canonical { bytes, fixups, is_changed })
 }
 
 struct CanonicalFunction {

@@ -48,8 +48,10 @@ pub fn lower(ir: &str, options: &Options) -> String {
     replace_main(&mut module, &options.settings);
     abi::lower(&mut module, &types);
     for function in &mut module.functions {
-        if let Some(Signature { tail, .. }) = Signature::find(&function.header) {
-            let after_parameters = function.header.len() - tail.len() + 1;
+        if let Some(Signature { tail, .. }) = Signature::find(&function.header)
+            && let Some(rest) = tail.strip_prefix(')')
+        {
+            let after_parameters = function.header.len() - rest.len();
             function.header.insert_str(after_parameters, &format!(" {ATTRIBUTES}"));
         }
         if !options.is_optimised {

@@ -27,6 +27,13 @@ fn scalar_fixups(body: &str) -> u32 {
 }
 
 #[test]
+fn fixup_that_causes_another_is_prepared_idempotently() {
+    let function = "(param v128) (global.set $v (i8x16.shuffle 0 1 2 3 4 5 6 7 0 1 2 3 4 5 6 7
+        (f64x2.sqrt (local.get 0)) (f32x4.sqrt (local.get 0))))";
+    assert_eq!(fixups(function), 2);
+}
+
+#[test]
 fn observable_scalar_gets_one_fixup() {
     for body in [
         "(f64.store (i32.const 0) SUM)",
