@@ -25,7 +25,7 @@ pub struct Source {
 pub struct Library {
     /// The name that `--install` takes.
     pub name: &'static str,
-    /// The pinned version.
+    /// The pinned version. A suffix such as `-1` counts the recipe's changes that need a rebuild.
     pub version: &'static str,
     /// Debian's archive, which comes from the system's mirror and may lack non-free documentation;
     /// then upstream's, which needs no apt and remains available when Debian updates the package.
@@ -195,7 +195,7 @@ static MORE_LIBRARIES: [Library; 7] = [
     // It precedes OpenBLAS in the search path, so that `-lopenblas` includes it.
     Library {
         name: "lapack",
-        version: "3.12.1",
+        version: "3.12.1-1",
         sources: [
             Source {
                 url: "apt-source:trixie/lapack",
@@ -211,7 +211,7 @@ static MORE_LIBRARIES: [Library; 7] = [
     },
     Library {
         name: "openblas",
-        version: "0.3.34",
+        version: "0.3.34-1",
         sources: [
             Source {
                 url: "apt-source:forky/openblas",
