@@ -222,14 +222,25 @@ fn is_about_assembly(origin: &str, message: &str) -> bool {
     is_in_assembly || message.ends_with(" in asm")
 }
 
+/// Whether `symbol` is a Fortran name that f2c and gfortran spell differently.
+fn may_be_f2c_name(symbol: &str) -> bool {
+    symbol.ends_with('_') && !symbol.starts_with('_') && symbol.trim_end_matches('_').contains('_')
+}
+
 fn missing_header(message: &str) -> Option<&str> {
     message.strip_suffix("' file not found")?.strip_prefix('\'')
 }
 
+/// The library whose header or archive an error `message` says is missing.
+#[doc(hidden)]
+#[must_use]
+pub fn missing_library(message: &str) -> Option<&'static Library> {
+    let archive = message.strip_prefix("unable to find library ");
+    Library::providing(missing_header(message).or(archive)?)
+}
+
 fn remedy(message: &str) -> Option<String> {
-    let header = missing_header(message);
-    let missing = header.or_else(|| message.strip_prefix("unable to find library "));
-    if let Some(Library { name, .. }) = missing.and_then(Library::providing) {
+    if let Some(Library { name, .. }) = missing_library(message) {
         return Some(format!("this build needs {name}: run `manyhands cc --install {name}`"));
     }
     let text = if message.contains("unknown file type") || message.contains("neither Wasm object") {
@@ -258,6 +269,9 @@ fn remedy(message: &str) -> Option<String> {
     {
         "a file was compiled with BOINC's own headers, which do not match our library. Remove \
          their copies from the application's folder"
+    } else if message.split_once("undefined symbol: ").is_some_and(|it| may_be_f2c_name(it.1)) {
+        "if C code ends Fortran names in two underscores, as f2c and g77 do, compile the Fortran \
+         with `-fsecond-underscore`, or with `f77`"
     } else if message.contains("setjmp within a catch clause") {
         "`setjmp` cannot be compiled inside of a `catch` block: move it into a function of its own"
     } else if message.contains("archive has no index") {
@@ -269,7 +283,10 @@ fn remedy(message: &str) -> Option<String> {
     Some(text.to_owned())
 }
 
-fn without_colour(line: &str) -> String {
+/// Removes a terminal's colour codes.
+#[doc(hidden)]
+#[must_use]
+pub fn without_colour(line: &str) -> String {
     let mut parts = line.split("\x1b[");
     let first = parts.next().unwrap_or_default();
     let rest = parts.map(|part| part.split_once('m').map_or(part, |(_, text)| text));

@@ -7,7 +7,7 @@ mod linker;
 
 use std::ffi::OsString;
 
-pub(super) use ignored::{host_library, is_dropped, library_name, matches_any};
+pub(super) use ignored::{FORTRAN_SWITCHES, host_library, is_dropped, library_name, matches_any};
 use linker::filter_linker_options;
 pub(super) use linker::{FOR_LINKER, joined};
 

@@ -5,6 +5,7 @@
 
 pub mod corrections;
 pub mod dependencies;
+pub mod includes;
 mod intrinsics;
 pub mod lines;
 mod options;
@@ -45,6 +46,9 @@ const PREPROCESSOR: &str = "\
 
 /// The only file that the compiler itself provides for `INCLUDE`.
 pub const OPENMP_HEADER: &str = "omp_lib.h";
+
+/// GNU's procedures that flang calls as external ones, and that fill an array.
+const WITH_INTEGER_ARRAYS: &str = "fstat gmtime idate itime lstat ltime stat";
 
 const BOUNDS_CHECKS: &str = "all bounds no-all no-bounds";
 
@@ -156,6 +160,12 @@ impl Request {
         self.last(&format!("{on} {off}")).map(|it| matches_any(on, it))
     }
 
+    /// Whether the sources are compiled, and not only preprocessed or checked.
+    #[must_use]
+    pub fn has_code(&self) -> bool {
+        !self.has("-E -M -MM -fsyntax-only")
+    }
+
     /// Whether gfortran would know its own intrinsic procedures.
     #[must_use]
     pub fn has_gnu_intrinsics(&self) -> bool {
@@ -171,6 +181,14 @@ impl Request {
         last.is_some_and(|it| !it.starts_with("no-")) || by_name == Some(true)
     }
 
+    /// A warning if the code in `ir` expects wider integers than GNU's procedures give here.
+    #[must_use]
+    pub fn integer_caveat(&self, ir: &str) -> Option<String> {
+        let mut names = WITH_INTEGER_ARRAYS.split(' ').filter(|_| self.has("-fdefault-integer-8"));
+        let name = names.find(|it| ir.contains(&format!(" @{it}_(")))?;
+        Some(format!("GNU's `{name}` needs INTEGER(4) arguments, even with -fdefault-integer-8"))
+    }
+
     /// Appends to the search path for included files and modules.
     pub fn search(&mut self, folders: impl IntoIterator<Item = PathBuf>) {
         self.folders.extend(folders);
@@ -179,6 +197,11 @@ impl Request {
     /// The search path for `source`.
     fn folders(&self, source: &Source) -> impl Iterator<Item = PathBuf> {
         [source.path.with_file_name("."), ".".into()].into_iter().chain(self.folders.clone())
+    }
+
+    /// Finds a file or a module that `source` refers to.
+    fn find(&self, source: &Source, name: &str) -> Option<PathBuf> {
+        self.folders(source).map(|it| it.join(name)).find(|it| it.is_file())
     }
 
     /// The arguments of the C preprocessor, if `source` needs it.
@@ -234,6 +257,15 @@ impl Request {
             )
         })
     }
+}
+
+/// Whether gcc would compile Fortran for these arguments.
+#[must_use]
+pub fn has_sources(args: &[OsString]) -> bool {
+    let mut args = args.to_vec();
+    // A refused switch must not hide the sources.
+    args.retain(|it| !it.as_encoded_bytes().starts_with(b"-f"));
+    Request::parse(&args).is_ok_and(|it| !it.sources.is_empty())
 }
 
 /// Finds the flang that matches our runtime.

@@ -6,6 +6,7 @@ use std::process::{Command, Stdio};
 
 use manyhands_console::failure::Failure;
 use manyhands_console::terminal::Terminal;
+use manyhands_toolchain::diagnostics::{missing_library, without_colour};
 use manyhands_toolchain::library::{self, Library, Store};
 
 use super::compiler::{Compiler, cache};
@@ -13,12 +14,12 @@ use super::journal;
 
 const NAMES: [&str; 2] = ["openblas", "lapack"];
 
-/// Installs the library whose absence clang's `diagnostics` show. Returns the options that find it.
-pub(super) fn supply(
+/// Installs the library whose absence clang's `diagnostics` show.
+pub(super) fn install(
     compiler: &Compiler,
     arguments: &[OsString],
     diagnostics: &str,
-) -> Result<Option<Vec<OsString>>, Failure> {
+) -> Result<(), Failure> {
     let store = Store::of(&compiler.tools, &cache()?);
     let has_openblas = arguments.iter().any(|it| it == "-lopenblas");
     let missing = diagnostics.lines().filter_map(|line| needed(line, has_openblas));
@@ -26,7 +27,7 @@ pub(super) fn supply(
         missing.filter(|it| !store.prefix(it).is_dir()).map(|it| it.name).collect();
     names.dedup();
     if names.is_empty() {
-        return Ok(None);
+        return Ok(());
     }
     let list = names.join(" and ");
     Terminal::detect()
@@ -36,20 +37,20 @@ pub(super) fn supply(
     std::os::unix::process::CommandExt::arg0(&mut install, "manyhands");
     // The caller's `make` passes its variables on in `MAKEFLAGS`.
     install.args(["cc", "--install"]).args(names).env_remove("MAKEFLAGS");
-    let status = install.env_remove(journal::VARIABLE).stdin(Stdio::null()).status()?;
-    Ok(status.success().then(|| store.search_options()))
+    // A failed installation shows its own error, and clang's follows.
+    install.env_remove(journal::VARIABLE).stdin(Stdio::null()).status()?;
+    Ok(())
 }
 
 /// `-lopenblas` includes LAPACK, which is built only if the program calls it.
 fn needed(diagnostic: &str, has_openblas: bool) -> Option<&'static Library> {
+    let diagnostic = without_colour(diagnostic);
     let (_, message) = diagnostic.split_once("error: ")?;
     if let Some((_, symbol)) = message.split_once("undefined symbol: ") {
         let is_routine = symbol.starts_with(['c', 'd', 'i', 's', 'z']) && symbol.ends_with('_');
         return library::all().find(|it| it.name == "lapack" && has_openblas && is_routine);
     }
-    let header = || message.split('\'').nth(1).filter(|_| message.contains("file not found"));
-    let file = message.split_once("unable to find library ").map(|it| it.1).or_else(header)?;
-    Library::providing(file).filter(|it| NAMES.contains(&it.name))
+    missing_library(message).filter(|it| NAMES.contains(&it.name))
 }
 
 #[cfg(test)]

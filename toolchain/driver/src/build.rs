@@ -35,6 +35,7 @@ pub(super) fn run(command: &[OsString], variables: Vec<Variable>) -> Result<Exit
         build.args(arguments).envs(variables).env(journal::VARIABLE, journal.path()).status();
     let status = status
         .map_err(|error| Failure::failed(format!("cannot run {}: {error}", program.display())))?;
+    drop(trial::code_cache(journal.path()).map(fs::remove_dir_all));
     let entries = journal::read(journal.as_file())?;
     for entry in &entries {
         if let Entry::Linked(program) = entry {

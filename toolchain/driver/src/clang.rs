@@ -49,8 +49,9 @@ pub(super) fn run(compiler: &Compiler, arguments: &[OsString]) -> Result<ExitCod
         Some(intercepted) => Run::traced(compiler, arguments, intercepted),
         None => Run::execute(compiler.tools.clang_command()?, arguments, compiler.abi()),
     };
-    let mut run = attempt(arguments)?;
-    let (mut corrections, mut corrected) = (Corrections::new()?, arguments.to_vec());
+    let mut corrections = Corrections::new(compiler.library_options()?)?;
+    let mut corrected = corrections.apply(arguments)?;
+    let mut run = attempt(&corrected)?;
     for _ in 0..CORRECTED_RUNS_MAX {
         if !run.correct(compiler, arguments, &mut corrections)? || !can_repeat {
             break;
@@ -167,10 +168,13 @@ impl Run {
         corrections: &mut Corrections,
     ) -> Result<bool, Failure> {
         let diagnostics = String::from_utf8_lossy(&self.diagnostics);
-        let mut options = supply_header(&self.findings, compiler.target().sysroot, arguments)?;
+        let options = supply_header(&self.findings, compiler.target().sysroot, arguments)?;
         let mut is_new = corrections.add(&self.findings)?;
         if options.is_none() && compiler.abi() == Abi::Lp64 {
-            options = blas::supply(compiler, arguments, &diagnostics)?;
+            blas::install(compiler, arguments, &diagnostics)?;
+            // A parallel job may have installed the library instead.
+            is_new |=
+                !self.status.success() && corrections.set_libraries(compiler.library_options()?);
             is_new |= corrections.add_signatures(&diagnostics)?;
         }
         is_new |= corrections.add_link_order(&diagnostics, arguments);

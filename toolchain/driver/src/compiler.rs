@@ -68,12 +68,11 @@ impl Compiler {
         Target { triple: tools.triple, sysroot, exceptions: *exceptions, is_trial }
     }
 
-    /// The plan's arguments, plus options for the installed libraries.
+    /// The plan's arguments, plus options for our cached files.
     pub(super) fn arguments(&self, plan: &Plan) -> Result<Vec<OsString>, Failure> {
         let cache = cache()?;
         let mut arguments = plan.arguments.clone();
         arguments.push("--start-no-unused-arguments".into());
-        arguments.extend(Store::of(&self.tools, &cache).search_options());
         let libcxx = sysroot::libcxx_archive(self.target());
         if plan.program.is_some() && libcxx.is_file() {
             arguments.extend(for_linker(&libcxx));
@@ -81,6 +80,14 @@ impl Compiler {
         arguments.push(wrappers::without_wasm_opt(&self.tools, &cache).map_err(Failure::failed)?);
         arguments.push("--end-no-unused-arguments".into());
         Ok(arguments)
+    }
+
+    /// The options that find the installed libraries. They belong after the build's own.
+    pub(super) fn library_options(&self) -> Result<Vec<OsString>, Failure> {
+        let mut options = vec!["--start-no-unused-arguments".into()];
+        options.extend(Store::of(&self.tools, &cache()?).search_options());
+        options.push("--end-no-unused-arguments".into());
+        Ok(options)
     }
 }
 

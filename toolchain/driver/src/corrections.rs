@@ -31,15 +31,18 @@ pub(super) struct Corrections {
     options: Vec<Vec<OsString>>,
     /// The objects that must precede the archives.
     early_objects: BTreeSet<OsString>,
+    /// The search path of the installed libraries.
+    libraries: Vec<OsString>,
 }
 
 impl Corrections {
-    pub(super) fn new() -> io::Result<Self> {
+    pub(super) fn new(libraries: Vec<OsString>) -> io::Result<Self> {
         Ok(Self {
             scratch: tempfile::tempdir()?,
             sources: BTreeMap::new(),
             options: Vec::new(),
             early_objects: BTreeSet::new(),
+            libraries,
         })
     }
 
@@ -93,6 +96,11 @@ impl Corrections {
         self.early_objects.len() > known
     }
 
+    /// Returns whether the search path has changed.
+    pub(super) fn set_libraries(&mut self, libraries: Vec<OsString>) -> bool {
+        std::mem::replace(&mut self.libraries, libraries) != self.libraries
+    }
+
     /// Returns whether they are new.
     pub(super) fn add_options(&mut self, options: Vec<OsString>) -> bool {
         let is_new = !self.options.contains(&options);
@@ -125,7 +133,7 @@ impl Corrections {
         }
         let (early, rest) =
             arguments.iter().cloned().partition(|it| self.early_objects.contains(it));
-        Ok([options, self.options.concat(), early, rest].concat())
+        Ok([options, self.options.concat(), early, rest, self.libraries.clone()].concat())
     }
 }
 

@@ -15,7 +15,7 @@ use manyhands_toolchain::abi::Abi;
 use manyhands_toolchain::arguments::{Language, output};
 use manyhands_toolchain::dialect::is_feature_test;
 use manyhands_toolchain::gfortran::statements::decode;
-use manyhands_toolchain::gfortran::{self, F77_OPTIONS, Request, Source, dependencies};
+use manyhands_toolchain::gfortran::{self, F77_OPTIONS, Request, Source, dependencies, includes};
 use manyhands_toolchain::ir;
 use manyhands_toolchain::library::Store;
 use manyhands_toolchain::tools::SearchPaths;
@@ -60,7 +60,6 @@ pub(super) fn compile(dialect: Dialect, args: &[OsString]) -> Result<ExitCode, F
             .try_for_each(|it| Terminal::detect().line(it))
             .map(|()| ExitCode::SUCCESS);
     }
-    protect_sources(&request)?;
     if !request.sources.is_empty() && !is_feature_test(&args) {
         clang::warn_once(request.caveats.clone(), true);
     }
@@ -78,21 +77,10 @@ pub(super) fn compile(dialect: Dialect, args: &[OsString]) -> Result<ExitCode, F
         }
         rest[source.position] = path.into();
     }
-    if !request.sources.is_empty() && request.has("-E -M -MM -fsyntax-only") {
+    if !request.sources.is_empty() && !request.has_code() {
         return Ok(ExitCode::SUCCESS);
     }
     compile_with(&compiler, Language::C, &rest)
-}
-
-/// Refuses an output file that is one of the sources, as gfortran does.
-fn protect_sources(request: &Request) -> Result<(), Failure> {
-    let target = output(&request.rest).and_then(|it| it.canonicalize().ok());
-    let mut sources = request.sources.iter().map(|it| &it.path).filter(|it| it.is_file());
-    let Some(path) = sources.find(|it| target.is_some() && it.canonicalize().ok() == target) else {
-        return Ok(());
-    };
-    Err(Failure::failed(format!("the output would overwrite the source {}", path.display()))
-        .hint("name another file after -o"))
 }
 
 /// Writes one source's IR to `path`, or the output of `-E`. Returns false after a tool has shown an
@@ -103,11 +91,15 @@ fn translate(flang: &Flang<'_>, compiler: &Compiler, path: &Path) -> Result<bool
     if request.has("-E") && !request.has("-M -MM") {
         return write(&output(&request.rest).unwrap_or_else(|| "-".into()), &bytes).map(|()| true);
     }
-    let text = decode(&bytes);
+    let text = includes::expand(request, source, &decode(&bytes));
     let Some(ir) = flang.compile(&text)? else { return Ok(false) };
     if let Some(file) = dependencies::file(request, source) {
         write(&file, dependencies::rule(request, source, &text, &flang.statements()?).as_bytes())?;
     }
+    if !request.has_code() {
+        return Ok(true);
+    }
+    clang::warn_once(request.integer_caveat(&ir), true);
     write(path, ir::edit_fortran(&ir, &request.lowering).as_bytes()).map(|()| true)
 }
 

@@ -36,6 +36,7 @@ pub(super) fn compile_with(
         arguments.extend(match compiler.abi() {
             Abi::Lp64 => vec!["-fcommon".into()],
             Abi::Ilp32 => {
+                let arguments = [arguments.clone(), compiler.library_options()?].concat();
                 corrections::weak_globals(Command::new(&compiler.tools.clang), &arguments)?
             }
         });

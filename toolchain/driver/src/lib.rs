@@ -34,9 +34,8 @@ use clap::Args;
 use manyhands_console::failure::Failure;
 use manyhands_toolchain::abi::CLANG_SUBCOMMAND;
 use manyhands_toolchain::arguments::{Language, module};
-use manyhands_toolchain::gfortran::Request;
 use manyhands_toolchain::shared_library::{self, Link};
-use manyhands_toolchain::{response_file, sanitizer};
+use manyhands_toolchain::{gfortran, response_file, sanitizer};
 
 use self::compiler::Compiler;
 pub use self::fortran::Dialect;
@@ -144,7 +143,7 @@ fn compile(language: Language, args: &[OsString]) -> Result<ExitCode, Failure> {
     let args = &[args, sanitize.map(|_| sanitizer::OPTION.into()).as_slice()].concat();
     with_shared_libraries(language, args, |args| {
         // gcc compiles Fortran too.
-        if language == Language::C && Request::parse(args).is_ok_and(|it| !it.sources.is_empty()) {
+        if language == Language::C && gfortran::has_sources(args) {
             return fortran::compile(Dialect::Gfortran, args);
         }
         compile_with(&Compiler::find(args)?, language, args)
@@ -158,6 +157,7 @@ fn with_shared_libraries(
     compile: impl Fn(&[OsString]) -> Result<ExitCode, Failure>,
 ) -> Result<ExitCode, Failure> {
     let args = &response_file::expanded(args);
+    output::protect_sources(args)?;
     if module(args).is_some() {
         let scratch = tempfile::tempdir()?;
         return compile(&shared_library::resolve(args, scratch.path())?);

@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 use std::ffi::OsString;
 use std::io::{self, Read as _, Write as _};
-use std::path::{Component, Path};
+use std::path::{Component, Path, PathBuf};
 use std::process::ExitCode;
 use std::{env, fs};
 
@@ -15,6 +15,9 @@ use manyhands_sandbox::{
     AppErrorKind, Content, Control, FILES_MAX, GuestEnvironment, Input, LOG_BYTES_MAX, Limits,
     Outcome, Output, Sandbox, Unit, run,
 };
+
+use super::compiler::{TRIAL, cache};
+use super::journal;
 
 /// The subcommand that runs a program produced by [`runnable`].
 pub(super) const RUN: &str = "cc-run";
@@ -65,6 +68,12 @@ fn without_interpreter(script: &[u8]) -> &[u8] {
     }
 }
 
+/// The folder for the machine code of the programs that the build with this `journal` runs. It is
+/// not a temporary folder, which another user might create.
+pub(super) fn code_cache(journal: &Path) -> Option<PathBuf> {
+    Some(cache().ok()?.join("programs").join(journal.file_name()?))
+}
+
 /// Runs a program with its arguments, and returns its exit code.
 pub(super) fn run_trial(arguments: &[OsString]) -> Result<ExitCode, Failure> {
     let Some(path) = arguments.first() else {
@@ -73,7 +82,10 @@ pub(super) fn run_trial(arguments: &[OsString]) -> Result<ExitCode, Failure> {
     let script = fs::read(path)?;
     let module = without_interpreter(&script);
     let prepared = prepare(module).map_err(Failure::failed)?;
-    let sandbox = Sandbox::new(None).map_err(Failure::failed)?;
+    let journal = env::var_os(journal::VARIABLE).filter(|_| env::var_os(TRIAL).is_some());
+    let cache = journal.and_then(|it| code_cache(it.as_ref()));
+    let sandbox = Sandbox::new(cache.as_deref()).or_else(|_| Sandbox::new(None));
+    let sandbox = sandbox.map_err(Failure::failed)?;
     let program = sandbox.load(&prepared.digest, || Ok(prepared.bytes));
     let program = program.map_err(Failure::failed)?;
     let mut unit = unit(arguments, module)?;

@@ -14,13 +14,16 @@ const DROPPED: &str = "\
     -latomic -lgomp -lomp -ffinite-math-only -fmax-errors=* \
     -lgcc -lgcc_s -lgcc_eh -lgcov -lssp -lstdc++fs -lstdc++exp -lquadmath -lgfortran -lmvec -lnsl";
 
-/// Usual options of gfortran, which gcc ignores for C.
-const FORTRAN: &str = "\
-    -J* -std=legacy -std=f* -fallow-argument-mismatch -fallow-invalid-boz -fbacktrace -fcheck=* \
-    -fconvert=* -fcray-pointer -fdefault-double-8 -fdefault-integer-8 -fdefault-real-8 \
-    -ffixed-form -ffixed-line-length* -ffpe-* -ffree-form -ffree-line-length* -fimplicit-none \
-    -finit-local-zero -fno-automatic -fno-backtrace -fno-range-check -fno-second-underscore \
-    -frecursive";
+/// gfortran's own switches, without `-f` or `-fno-`. `gcc` ignores them for C.
+pub(crate) const FORTRAN_SWITCHES: &str = "\
+    aggressive-function-elimination all-intrinsics allow-argument-mismatch allow-invalid-boz \
+    allow-leading-underscore argument-* automatic backslash backtrace blas-matmul-limit=* \
+    bounds-check check=* check-array-temporaries coarray=* convert=* cray-pointer dec dec-* \
+    default-double-8 default-integer-8 default-real-8 dollar-ok external-blas f2c fixed-form \
+    fixed-line-length* fpe-* free-form free-line-length* frontend-* implicit-none init-* \
+    inline-arg-packing inline-matmul-limit=* max-array-constructor=* max-identifier-length=* \
+    max-stack-var-size=* pad-source range-check recursive repack-arrays second-underscore \
+    sign-zero stack-arrays tail-call-workaround* underscoring";
 
 /// GCC's optimiser and diagnostic switches, without `-f` or `-fno-`.
 const GCC_SWITCHES: &str = "\
@@ -63,7 +66,8 @@ pub(crate) fn is_dropped(option: &str) -> bool {
     let switch = option.strip_prefix("-fno-").or_else(|| option.strip_prefix("-f"));
     let folder = ["-I", "-L", "-isystem"].iter().find_map(|name| option.strip_prefix(name));
     matches_any(DROPPED, option)
-        || matches_any(FORTRAN, option)
+        || matches_any("-J* -std=legacy -std=f*", option)
+        || switch.is_some_and(|it| matches_any(FORTRAN_SWITCHES, it))
         || option.starts_with("--param=")
         || option.strip_prefix("-flto=").is_some_and(|mode| !matches_any("thin full", mode))
         || switch

@@ -5,13 +5,18 @@
 use std::ops::Range;
 
 use super::intrinsics::{self, Reference};
-use super::statements::{Statement, code, outermost};
+use super::statements::{Statement, code, is_name, outermost};
 
 /// An integer 0 that flang does not fold.
 const OPAQUE_ZERO: &str = "+(loc(#)-loc(#))";
 
 /// Parts of the errors that flang gives for an intrinsic function that it does not know.
 const NOT_INTRINSIC: [&str; 2] = ["No explicit type declared for '", "' referenced in pure"];
+
+const NOT_INTEGER: [&str; 2] = [
+    "Must have INTEGER type, but is REAL",
+    "Actual argument for 'status=' has bad type or kind 'INTEGER",
+];
 
 /// Errors of flang, and what to do about them.
 const HINTS: [(&str, &str); 5] = [
@@ -31,7 +36,7 @@ const COARRAYS: &str = "coarrays are not supported on the grid; build the serial
 enum Fault {
     /// A constant subscript of this dimension is out of bounds, as after `COMMON A(1)`.
     Subscript(usize),
-    /// A subscript is real.
+    /// A subscript is real, or the argument of `EXIT` is not a default integer.
     NotInteger,
     /// An atomic update has a form such as `X = X + A - B`. It needs no directive, because threads
     /// never switch within a statement.
@@ -66,16 +71,8 @@ impl Corrections {
         // Later edits in a line must not move the earlier ones.
         findings.sort_by_key(|it| std::cmp::Reverse(it.span.end));
         findings.dedup();
-        let undeclared = |line: &&str| {
-            let (place, message) = line.split_once(": error: ")?;
-            let is_about_name = NOT_INTRINSIC.iter().any(|it| message.contains(it));
-            let name = message
-                .split('\'')
-                .nth(1)
-                .filter(|it| is_about_name && intrinsics::is_known(it))?;
-            Some(Reference { name: name.into(), line: place.rsplit(':').nth(1)?.parse().ok()? })
-        };
-        let references = lines.iter().filter_map(undeclared).chain(intrinsics::calls(ir));
+        let references = lines.windows(2).filter_map(unknown_functions).flatten();
+        let references = references.chain(intrinsics::calls(ir));
         Self { findings, references: references.filter(|_| has_gnu_intrinsics).collect() }
     }
 
@@ -112,6 +109,19 @@ impl Corrections {
     }
 }
 
+/// GNU's functions that may have caused an error, given its message and its line of source code.
+fn unknown_functions(lines: &[&str]) -> Option<Vec<Reference>> {
+    let (place, message) = lines[0].split_once(": error: ")?;
+    let line = place.rsplit(':').nth(1)?.parse().ok()?;
+    let is_about_name = NOT_INTRINSIC.iter().any(|it| message.contains(it));
+    let text = match message {
+        "Must be a constant value" => code(lines[1]),
+        _ => message.split('\'').nth(1).filter(|_| is_about_name)?.to_owned(),
+    };
+    let names = text.split(|it| !is_name(it)).filter(|it| intrinsics::is_known(it));
+    Some(names.map(|name| Reference { name: name.into(), line }).collect())
+}
+
 impl Finding {
     /// Parses a message, its line of source code, and the carets below that.
     fn parse(lines: &[&str]) -> Option<Self> {
@@ -120,7 +130,7 @@ impl Finding {
             Fault::Subscript(
                 message.split_once("for dimension ")?.1.split(' ').next()?.parse().ok()?,
             )
-        } else if message.starts_with("Must have INTEGER type, but is REAL") {
+        } else if NOT_INTEGER.iter().any(|it| message.starts_with(it)) {
             Fault::NotInteger
         } else if message.contains("ASSIGNMENT(=)") && message.ends_with("and CHARACTER(KIND=1)") {
             Fault::Hollerith

@@ -26,7 +26,7 @@ fn object(request: &Request, source: &Source) -> PathBuf {
 }
 
 /// The rule by which the object and the modules depend on the included files and the used modules.
-/// `text` is the source after the C preprocessor.
+/// `text` is the expanded source, with its line markers.
 #[must_use]
 pub fn rule(request: &Request, source: &Source, text: &str, statements: &[Statement]) -> String {
     let files = text.lines().filter_map(marked_file).chain(statements.iter().map(|it| &*it.file));
@@ -40,8 +40,7 @@ pub fn rule(request: &Request, source: &Source, text: &str, statements: &[Statem
                 modules.insert(escaped(&request.module_folder.join(format!("{name}.mod"))));
             }
             ["use", "non_intrinsic", name, ..] | ["use" | "submodule", name, ..] => {
-                let mut paths = request.folders(source).map(|it| it.join(format!("{name}.mod")));
-                inputs.extend(paths.find(|it| it.is_file()).as_deref().map(escaped));
+                inputs.extend(request.find(source, &format!("{name}.mod")).as_deref().map(escaped));
             }
             _ => {}
         }

@@ -6,7 +6,7 @@ use manyhands_passes::fortran::Locals;
 
 use super::{GNU_VERSION, Request};
 use crate::dialect::Unsupported;
-use crate::gcc_options::{is_dropped, matches_any};
+use crate::gcc_options::{FORTRAN_SWITCHES, is_dropped, matches_any};
 
 /// Options that flang takes as they are.
 const SAME: &str = "\
@@ -42,15 +42,9 @@ const CONSUMED: &str = "\
     -W* -w -std=* -pedantic* -cpp -nocpp -M* -traditional* -undef -C -ffpe-trap= -fcheck=no-* \
     -fcheck=bounds -ffpe-trap=none";
 
-/// The same for switches, without `-f` or `-fno-`.
-const CONSUMED_SWITCHES: &str = "\
-    aggressive-function-elimination align-commons all-intrinsics allow-* automatic backtrace \
-    blas-matmul-limit=* bounds-check check-array-temporaries coarray=* cx-* dec* dollar-ok dump-* \
-    external-blas f2c fixed-form fpe-summary=* free-form free-line-length-* frontend-* \
-    init-derived inline-arg-packing inline-matmul-limit=* max-array-constructor=* \
-    max-identifier-length=* max-stack-var-size=* openacc openmp-simd pad-source preprocessed \
-    protect-parens range-check recursive repack-arrays second-underscore sign-zero stack-arrays \
-    tail-call-workaround* working-directory argument-* cray-pointer fixed-line-length*";
+/// The same for switches that gcc has too, without `-f` or `-fno-`.
+const CONSUMED_SWITCHES: &str =
+    "cx-* dump-* openacc openmp-simd preprocessed protect-parens working-directory";
 
 /// The values of `-fconvert`, in the order of libgfortran's numbers.
 const BYTE_ORDERS: [&str; 4] = ["native", "swap", "big-endian", "little-endian"];
@@ -59,6 +53,8 @@ impl Request {
     pub(super) fn add_option(&mut self, text: &str, option: OsString) -> Result<(), Unsupported> {
         let is = |patterns| matches_any(patterns, text);
         let switch = text.strip_prefix("-fno-").or_else(|| text.strip_prefix("-f"));
+        let is_consumed =
+            |it| matches_any(CONSUMED_SWITCHES, it) || matches_any(FORTRAN_SWITCHES, it);
         if is(REFUSED) {
             return Err(Unsupported(text.to_owned()));
         } else if let Some((name, value)) = setting(text) {
@@ -74,7 +70,7 @@ impl Request {
             return Ok(());
         } else if let Some((_, loss)) = REPORTED.iter().find(|it| is(it.0)) {
             self.caveats.push(format!("`{text}` {loss}"));
-        } else if !switch.is_some_and(|it| matches_any(CONSUMED_SWITCHES, it)) {
+        } else if !switch.is_some_and(is_consumed) {
             self.rest.push(option);
         }
         Ok(())

@@ -55,7 +55,7 @@ fn options_that_change_meaning_are_honoured_or_reported() {
 
 #[test]
 fn gnu_function_is_replaced_only_in_its_procedure_and_outside_of_strings() {
-    let error = "a.f:1:3: error: No explicit type declared for 'dgamma'";
+    let error = "a.f:1:3: error: No explicit type declared for 'dgamma'\n  x=DGAMMA(dgamma(y))";
     let source = "x=DGAMMA(dgamma(y))\nprint *,'dgamma(',a%dgamma(1)\nend\nx=dgamma(1)";
     let expected = ["x=gamma(gamma(y))", "print *,'dgamma(',a%dgamma(1)", "end", "x=dgamma(1)"];
     assert_eq!(corrected(source, error), expected);

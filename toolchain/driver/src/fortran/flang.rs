@@ -9,7 +9,7 @@ use manyhands_console::failure::Failure;
 use manyhands_passes::fortran::{bounds, has_half_precision};
 use manyhands_toolchain::gfortran::corrections::{self, Corrections};
 use manyhands_toolchain::gfortran::statements::{self, PREPROCESS, Statement, decode, encode};
-use manyhands_toolchain::gfortran::{OPENMP_HEADER, Request, Source, lines, submodule_file};
+use manyhands_toolchain::gfortran::{OPENMP_HEADER, Request, Source, submodule_file};
 
 use crate::download::cannot_write;
 use crate::{clang, output};
@@ -34,17 +34,15 @@ pub(super) struct Flang<'a> {
 }
 
 impl Flang<'_> {
-    /// Compiles the source's preprocessed `text`. Writes the module files, and returns the IR.
+    /// Compiles the source's expanded `text`. Writes the module files, and returns the IR.
     /// Returns `None` after it has shown an error.
     pub(super) fn compile(&self, text: &str) -> Result<Option<String>, Failure> {
-        let name = decode(self.source.path.as_os_str().as_encoded_bytes());
-        let text = lines::normalise(text, self.request.layout(self.source));
         fs::create_dir_all(self.scratch.join(HEADERS))?;
         // Its own folder cannot be in the search path: flang would load the intrinsic modules
         // twice. If the header is missing, flang reports that where a program includes it.
         let header = self.program.with_file_name("../include/flang").join(OPENMP_HEADER);
         drop(fs::copy(header, self.scratch.join(HEADERS).join(OPENMP_HEADER)));
-        fs::write(self.scratch.join(NORMALISED), encode(&format!("#line 1 \"{name}\"\n{text}")))?;
+        fs::write(self.scratch.join(NORMALISED), encode(text))?;
         let Output { status, stdout, stderr } = self.run_with_corrections()?;
         let mut lines = stderr.split_inclusive(|it| *it == b'\n').filter(|it| !self.is_noise(it));
         lines.try_for_each(|line| io::stderr().write_all(line))?;
