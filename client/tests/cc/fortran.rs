@@ -25,7 +25,9 @@ pub(crate) const TESTS: &[(&str, Test)] = trials!(
     fortran_program_shares_common_blocks,
     fortran_77_keeps_the_conventions_of_f2c,
     fortran_errors_name_file_and_line,
-    fortran_source_is_never_its_own_output,
+    fortran_gnu_intrinsics_work_in_constants_and_with_other_kinds,
+    fortran_included_file_is_read_like_the_source,
+    source_is_never_its_own_output,
     fortran_limits_are_reported,
     fortran_modules_build_with_cmake_meson_and_make,
     fortran_example_survives_a_restart,
@@ -215,6 +217,7 @@ fn fortran_77_keeps_the_conventions_of_f2c() -> Result<(), String> {
     folder.write("main.f", &format!("      {}\n", source.replace('|', "\n      ")));
     folder.write("c.c", "void exit(int); int in_c__(int *n, char *s, int k) { exit(*n * k); }");
     folder.expect("$M f77 -O2 main.f c.c && $M cc-run a.out", 6, "");
+    folder.expect("$M fc main.f c.c", 1, "-fsecond-underscore");
     folder.expect(
         "$M f77 --f2c main.f c.c && $M cc-run a.out",
         6,
@@ -252,13 +255,37 @@ fn fortran_errors_name_file_and_line() -> Result<(), String> {
     Ok(())
 }
 
-fn fortran_source_is_never_its_own_output() -> Result<(), String> {
+fn fortran_gnu_intrinsics_work_in_constants_and_with_other_kinds() -> Result<(), String> {
     let folder = with_flang()?;
-    folder.write("a.F90", "end");
-    for action in ["", "-c", "-E"] {
-        folder.expect(&format!("$M fc {action} a.F90 -o ./a.F90"), 1, "would overwrite the source");
+    folder.write("a.f90", "parameter (x = DGAMMA(4d0))\ncall exit(nint(x, 8))\nend");
+    folder.expect("$M fc a.f90 && $M cc-run a.out", 6, "");
+    Ok(())
+}
+
+fn fortran_included_file_is_read_like_the_source() -> Result<(), String> {
+    let folder = with_flang()?;
+    folder.write("main.f", "      INCLUDE 'outer.h'\n      end\n");
+    folder.write("outer.h", "\u{feff}\tinclude \"inner.h\"\r\n");
+    folder.write("inner.h", &format!("\x0c\n\t{:66}1\n\tprint *, n\n\tread *, n\n", "n =\t7"));
+    for command in ["gfortran main.f && ./a.out", "$M fc main.f && $M cc-run a.out"] {
+        folder.expect(command, 2, " 7\n");
+        folder.expect(command, 2, "At line 4 of file inner.h");
     }
-    assert_eq!(folder.shell("cat a.F90"), (0, "end".to_owned()));
+    Ok(())
+}
+
+fn source_is_never_its_own_output() -> Result<(), String> {
+    let folder = with_flang()?;
+    for (compiler, file) in [("fc", "a.F90"), ("f77 --f2c", "a.f"), ("cc", "a.c"), ("c++", "a.cc")]
+    {
+        folder.write(file, "\n");
+        for action in ["", "-c", "-E", "-shared"] {
+            let command = format!("$M {compiler} {action} {file} -o ./{file}");
+            folder.expect(&command, 1, "would overwrite the source");
+        }
+        assert_eq!(folder.shell(&format!("cat {file}")), (0, "\n".to_owned()));
+    }
+    folder.expect("$M cc -E a.cc -o a.c", 0, "");
     Ok(())
 }
 
@@ -272,17 +299,21 @@ fn fortran_limits_are_reported() -> Result<(), String> {
         ("x = 1", "-freal-4-real-8", 1, "`-freal-4-real-8` is not supported"),
         ("x = 1", "-ffpe-trap=zero", 0, "`-ffpe-trap=zero` is ignored"),
         ("print *, 0.1_10", "-fbounds-check", 0, "bounds are not checked"),
+        ("integer k(3); call idate(k)", "-fdefault-integer-8", 0, "needs INTEGER(4)"),
+        ("include 'a.f90'", "", 1, "possibly circular"),
         ("x = 1", "-m32", 1, "use neither -m32"),
     ] {
         folder.write("a.f90", &format!("{source}\nend"));
         folder.expect(&format!("$M fc -c {options} a.f90"), code, text);
     }
-    let source = "use ieee_exceptions; logical l; real(10) x; call random_number(x)
+    folder.expect("$M cc -c -ff2c a.f90", 1, "`-ff2c` is not supported");
+    let source = "use ieee_arithmetic; logical l; real(10) x; call random_number(x)
+        call ieee_set_underflow_mode(.false.)
         call ieee_get_flag(ieee_overflow, l); call system('ls'); print *, l, x / 3; end";
     folder.write("a.f90", source);
     folder.write("job.toml", "name = 'a'\nmodule = 'a.out'");
     let (_, output) = folder.shell("$M fc a.f90 && $M check job.toml");
-    for text in ["never sets floating-point exception flags", "REAL(10)", "system"] {
+    for text in ["never sets floating-point exception flags", "not flushed", "REAL(10)", "system"] {
         assert!(output.contains(text), "{text}: {output}");
     }
     Ok(())

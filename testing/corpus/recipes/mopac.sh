@@ -17,4 +17,7 @@ input() {
     }' >wax.mop
 }
 job='args = ["wax.mop"]
-outputs = ["wax.out"]'
+outputs = ["wax.out"]
+memory = "1 GiB"'
+# The dates have colons.
+compare=(--ignore : --ignore TIME)

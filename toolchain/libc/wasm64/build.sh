@@ -289,6 +289,7 @@ compile_libgfortran() {
     : >c99_protos.h
     # Each thread still has a random number generator of its own.
     sed -i 's/^  static prng_state rand_state;/_Thread_local &/' intrinsics/random.c
+    sed -i 's/gfc_strtold (/manyhands_read_real_10 (/' io/read.c
     compile "$with_passes $gfortran_options" io/*.c \
         runtime/{compile_options,environ,error,fpu,main,memory,pause,stop,string}.c \
         intrinsics/{access,args,chmod,ctime,date_and_time,dtime,env,etime,fnum,gerror,getlog}.c \
@@ -307,6 +308,7 @@ compile_flang_runtime() {
     cd flang-rt/lib/runtime
     rm -f {buffer,connection,descriptor-io,edit-*,extensions,file,format,io*,main,namelist}.cpp \
         {*unit*,random,stop,complex-powi,findloc}.cpp
+    sed -i '/^[a-z]* RTNAME(.etUnderflowMode)/,/^}/d' exceptions.cpp
     # These take minutes to compile, and flang always generates their loops itself.
     rm -f {dot-product,matmul*}.cpp
     # The same goes for the usual cases of the reductions.

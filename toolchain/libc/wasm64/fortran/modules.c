@@ -1,6 +1,8 @@
 /* What flang's code needs for the intrinsic modules. */
 #include <fenv.h>
 
+#include "bridge.h"
+#include "ours.h"
 #include "x87.h"
 
 /* The named arrays of ISO_FORTRAN_ENV. */
@@ -21,6 +23,11 @@ long double manyhands_from_x87(__uint128_t bits) {
 void manyhands_set_rounding(int mode) {
     static const int modes[] = {FE_TOWARDZERO, FE_TONEAREST, FE_UPWARD, FE_DOWNWARD};
     fesetround(modes[mode & 3]);
+}
+
+bool FLANG(GetUnderflowMode)(void) { return true; }
+void FLANG(SetUnderflowMode)(bool is_gradual) {
+    if (!is_gradual) STUB("IEEE_SET_UNDERFLOW_MODE: subnormal numbers are not flushed to zero");
 }
 
 /* Each procedure that uses an IEEE module saves the flags. Unlike `fetestexcept`, this does not

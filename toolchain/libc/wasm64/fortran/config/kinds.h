@@ -40,3 +40,4 @@ REAL_KIND(10, long double);
 #define GFC_REAL_10_DIGITS 64
 #define GFC_REAL_10_LITERAL(number) number##l
 #define GFC_REAL_10_RADIX 2
+long double manyhands_read_real_10(const char *text, char **end);
