@@ -2,6 +2,10 @@
 cp make.inc.example make.inc
 set -- -s BUILD_DEPRECATED=yes FFLAGS="$CFLAGS -frecursive" TIMER=INT_CPU_TIME
 cd SRC || exit
+# Unlike their real versions, these never set the largest norm, and may then find rank 0.
+for file in cgeqp3rk.f zgeqp3rk.f; do
+    sed 's/^ *KP1 = .*/&; MAXC2NRM = RWORK( KP1 )/' $file >edited && mv edited $file
+done
 make "$@" la_constants.o la_xisnan.o
 # Most files take less time than the compiler's start, so they are compiled in batches.
 make "$@" -n | sed -n 's/.* -O2 .* \([a-z0-9_]*\.f\)$/\1/p' |

@@ -19,6 +19,8 @@ done
 for name in nrm2 znrm2; do
     edit "kernel/riscv64/$name.c" 's/ssq += ( \([a-z]*\)/ssq += \1 == scale ? 1 : ( \1/'
 done
+# The name that a program's own XERBLA gets must not end in a NUL.
+for file in interface/*.c; do edit "$file" 's/sizeof *(ERROR_NAME)/& - 1/'; done
 # The Makefiles take their defaults from such variables.
 unset ARCH DEBUG DYNAMIC_ARCH INTERFACE64 LIBNAMESUFFIX SYMBOLSUFFIX USE_OPENMP
 set -- -s TARGET=WASM128_GENERIC CROSS=1 BINARY=64 NOFORTRAN=1 NO_LAPACK=1 NO_SHARED=1 \
