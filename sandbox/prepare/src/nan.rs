@@ -23,7 +23,7 @@ use manyhands_wasm::info::{ModuleInfo, to_u32};
 use manyhands_wasm::refusal::Refusal;
 use manyhands_wasm::splice;
 use wasm_encoder::CodeSection;
-use wasmparser::FunctionBody;
+use wasmparser::{BinaryReader, FunctionBody};
 
 use self::emit::Scratch;
 use self::fixup::Fixup;
@@ -36,29 +36,13 @@ pub(crate) struct Canonical {
     pub(crate) bytes: Vec<u8>,
     /// The number of fix-ups, including those that the input already had.
     pub(crate) fixups: u32,
-    /// Whether the last round has added any.
-    is_changed: bool,
 }
 
-/// Bounds the time that a crafted module can take. Real programs need at most three rounds.
+/// Bounds the time that a crafted function can take.
 const ROUNDS_MAX: usize = 8;
 
-/// Inserts the fix-ups that the valid module `wasm` needs, until a round adds none.
-pub(crate) fn canonicalise(wasm: &[u8], input: &ModuleInfo<'_>) -> Result<Canonical, Refusal> {
-    let mut output = round(wasm, input)?;
-    for _ in 1..ROUNDS_MAX {
-        if !output.is_changed {
-            break;
-        }
-        let mut info = ModuleInfo::read(&output.bytes)?;
-        // Errors must refer to offsets in the input.
-        info.body_offsets.clone_from(&input.body_offsets);
-        output = round(&output.bytes, &info)?;
-    }
-    Ok(output)
-}
-
-fn round(wasm: &[u8], info: &ModuleInfo<'_>) -> Result<Canonical, Refusal> {
+/// Inserts the fix-ups that the valid module `wasm` needs.
+pub(crate) fn canonicalise(wasm: &[u8], info: &ModuleInfo<'_>) -> Result<Canonical, Refusal> {
     let mut code = CodeSection::new();
     let mut fixups = 0u32;
     let mut is_changed = false;
@@ -69,7 +53,7 @@ fn round(wasm: &[u8], info: &ModuleInfo<'_>) -> Result<Canonical, Refusal> {
         code.raw(output.body.as_deref().unwrap_or_else(|| body.as_bytes()));
     }
     let bytes = if is_changed { splice::replace(wasm, &[&code])? } else { wasm.to_vec() };
-    Ok(Canonical { bytes, fixups, is_changed })
+    Ok(Canonical { bytes, fixups })
 }
 
 struct CanonicalFunction {
@@ -78,7 +62,28 @@ struct CanonicalFunction {
     fixups: u32,
 }
 
+/// Repeats the analysis until a round adds no fix-up.
 fn canonicalise_function(
+    wasm: &[u8],
+    info: &ModuleInfo<'_>,
+    function: u32,
+    body: &FunctionBody<'_>,
+) -> Result<CanonicalFunction, Refusal> {
+    let mut output = round(wasm, info, function, body)?;
+    for _ in 1..ROUNDS_MAX {
+        let Some(bytes) = &output.body else { break };
+        let next = round(bytes, info, function, &FunctionBody::new(BinaryReader::new(bytes, 0)))?;
+        output.fixups = next.fixups;
+        if next.body.is_none() {
+            break;
+        }
+        output.body = next.body;
+    }
+    Ok(output)
+}
+
+/// The offsets of `body` refer to `wasm`.
+fn round(
     wasm: &[u8],
     info: &ModuleInfo<'_>,
     function: u32,
