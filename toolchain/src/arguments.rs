@@ -207,6 +207,11 @@ pub fn output(args: &[OsString]) -> Option<PathBuf> {
     separate.or_else(|| Invocation::parse(&texts(args)).output.map(PathBuf::from))
 }
 
+/// The input files, whatever their language.
+pub fn inputs(args: &[OsString]) -> impl Iterator<Item = &Path> {
+    Invocation::parse(&texts(args)).inputs.into_iter().map(|it| Path::new(&args[it]))
+}
+
 /// Converts the arguments to strings. One that is not UTF-8 can only be a file name.
 pub(super) fn texts(args: &[OsString]) -> Vec<&str> {
     args.iter().map(|it| it.to_str().unwrap_or("file")).collect()

@@ -290,7 +290,8 @@ pub fn find_preprocessor(paths: &SearchPaths, tools: &Tools) -> PathBuf {
 #[must_use]
 pub fn submodule_file(name: &str, text: &str) -> Option<String> {
     let stem = name.strip_suffix(".mod")?;
-    let mut declarations = text.lines().filter(|it| !it.starts_with('!')).skip(1);
+    // A byte order mark and comments precede the MODULE statement.
+    let mut declarations = text.lines().skip_while(|it| !it.starts_with("module ")).skip(1);
     let has_separate_procedures = declarations.any(|line| line.split(' ').any(|it| it == "module"));
     (has_separate_procedures || stem.contains('-')).then(|| stem.replace('-', "@") + ".smod")
 }

@@ -44,9 +44,11 @@ pub(super) enum Product {
 }
 
 /// The properties of one compiler invocation.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
+#[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub(super) struct Invocation<'a> {
     pub(super) product: Product,
+    /// The positions of the input files and libraries among the arguments.
+    pub(super) inputs: Vec<usize>,
     /// The value of `-o`.
     pub(super) output: Option<&'a str>,
     /// Whether an `-O` option is present.
@@ -63,7 +65,7 @@ const AUTOCONF_TEST: &str = "conftest";
 impl<'a> Invocation<'a> {
     pub(super) fn parse(arguments: &[&'a str]) -> Self {
         let mut invocation = Self::default();
-        let (mut linked, mut has_input) = (Product::Program, false);
+        let mut linked = Product::Program;
         let mut rest = arguments.iter();
         while let Some(argument) = rest.next() {
             match *argument {
@@ -79,14 +81,15 @@ impl<'a> Invocation<'a> {
                 }
                 it if it.starts_with("-O") => invocation.has_opt_level = true,
                 it if !it.starts_with('-') || it == "-" || it.starts_with("-l") => {
-                    has_input = true;
+                    invocation.inputs.push(arguments.len() - rest.len() - 1);
                     invocation.is_trial |=
                         Path::new(it).file_stem() == Some(AUTOCONF_TEST.as_ref());
                 }
                 _ => {}
             }
         }
-        if has_input && !arguments.iter().any(|it| BEFORE_LINKING.contains(it)) {
+        if !invocation.inputs.is_empty() && !arguments.iter().any(|it| BEFORE_LINKING.contains(it))
+        {
             invocation.product = linked;
         }
         invocation
@@ -109,6 +112,7 @@ mod tests {
         assert!(!links("-v"));
         // The value of `-o` is not an input.
         assert!(!links("-v -o a.c"));
+        assert_eq!(parse("a.c -o b -x c c.txt -MT d -lm").inputs, [0, 5, 8]);
         assert!(parse("-O0 a.c").has_opt_level);
         assert!(!parse("-o a a.c").has_opt_level);
         assert_eq!(parse("-shared -o a.so a.o").product, Product::Shared);

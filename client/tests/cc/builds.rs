@@ -223,6 +223,14 @@ pub(crate) fn build_tools_get_inputs_and_keep_outputs() -> Result<(), String> {
     let build = "$M cc --run sh -c 'gcc tool.c -o tool && ./tool named <redirected'";
     folder.expect(&format!("{build} || exit 9"), 9, "MANYHANDS_CC_TRIAL=1");
     folder.expect(&format!("MANYHANDS_CC_TRIAL=1 {build} || head -c 4 tool"), 0, "b\0asm");
+    // The tool's machine code is cached until the build ends.
+    folder.share_sysroot();
+    let script = "export XDG_CACHE_HOME=$PWD/cache MANYHANDS_CC_TRIAL=1
+        echo 0 >settings
+        $M cc --run sh -ec 'gcc tool.c -o tool; ./tool named <redirected
+            find cache/manyhands/cc/programs -type f | grep -q .'
+        ls -A cache/manyhands/cc/programs";
+    assert_eq!(folder.shell(script), (0, "b".to_owned()));
     Ok(())
 }
 

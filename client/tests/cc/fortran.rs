@@ -271,13 +271,23 @@ fn fortran_included_file_is_read_like_the_source() -> Result<(), String> {
         folder.expect(command, 2, " 7\n");
         folder.expect(command, 2, "At line 4 of file inner.h");
     }
+    for file in ["threads.F", "threads.F90"] {
+        folder.write(file, "#include <omp_lib.h>\n      stop 3 + omp_get_num_threads()\n      end");
+        folder.expect(&format!("$M fc -fopenmp {file} && $M cc-run a.out"), 4, "STOP 4");
+    }
     Ok(())
 }
 
 fn source_is_never_its_own_output() -> Result<(), String> {
     let folder = with_flang()?;
-    for (compiler, file) in [("fc", "a.F90"), ("f77 --f2c", "a.f"), ("cc", "a.c"), ("c++", "a.cc")]
-    {
+    for (compiler, file) in [
+        ("fc", "a.F90"),
+        ("f77 --f2c", "a.f"),
+        ("cc", "a.c"),
+        ("c++", "a.cc"),
+        ("fc -x f95", "a.txt"),
+        ("cc -x c", "a"),
+    ] {
         folder.write(file, "\n");
         for action in ["", "-c", "-E", "-shared"] {
             let command = format!("$M {compiler} {action} {file} -o ./{file}");
@@ -285,7 +295,8 @@ fn source_is_never_its_own_output() -> Result<(), String> {
         }
         assert_eq!(folder.shell(&format!("cat {file}")), (0, "\n".to_owned()));
     }
-    folder.expect("$M cc -E a.cc -o a.c", 0, "");
+    folder.expect("$M cc -E a.cc -o a.c && $M cc -c -x c /dev/null -o /dev/null", 0, "");
+    folder.expect("$M cc -c a.c && $M cc -r a.o -o a.o", 0, "");
     Ok(())
 }
 
@@ -334,7 +345,7 @@ fn fortran_modules_build_with_cmake_meson_and_make() -> Result<(), String> {
     folder.write(
         "meson.build",
         "project('p', 'fortran')\nexecutable('p', 'main.f', 'b.f90', 'a.f90',
-            fortran_args: ['-cpp', '-DCODE=7'])",
+            fortran_args: ['-cpp', '-DCODE=7'], dependencies: dependency('openmp'))",
     );
     for (name, generator) in [("make", "Unix Makefiles"), ("ninja", "Ninja")] {
         let script = format!(
@@ -349,6 +360,9 @@ fn fortran_modules_build_with_cmake_meson_and_make() -> Result<(), String> {
     let by_gcc = "cpp -P -traditional -DCODE=8 b.f90 >c.f90 && : >empty.c
         gcc -J. -ffree-form -c empty.c && gcc a.f90 c.f90 main.f -lgfortran && rm *mod";
     folder.expect(&format!("$M cc --run sh -ec '{by_gcc}' && $M cc-run a.out"), 8, "");
+    // Autoconf expects one file from a module without submodules.
+    folder.write("plain.f90", "module single\nend");
+    assert_eq!(folder.shell("$M fc -c plain.f90 && ls single.*"), (0, "single.mod\n".to_owned()));
     let rules = "mkdir m && $M fc -cpp -M -Jm a.f90 main.f";
     folder.expect(rules, 0, "a.o m/top.mod : a.f90\nmain.o : main.f call.h m/top.mod\n");
     Ok(())

@@ -252,7 +252,7 @@ pub fn compiler(bytes: &[u8]) {
 fn fortran(text: &str) {
     use manyhands_passes::{common_blocks, fortran};
     use manyhands_toolchain::diagnostics::linker;
-    use manyhands_toolchain::gfortran::{Request, corrections, lines, statements};
+    use manyhands_toolchain::gfortran::{Request, corrections, includes, lines, statements};
 
     let words: Vec<_> = text.split_whitespace().map(Into::into).collect();
     let options = Request::parse(&words).unwrap_or_default().lowering;
@@ -261,5 +261,10 @@ fn fortran(text: &str) {
     drop((blocks.definitions(), fortran::bounds::check(text)));
     drop((linker::true_signatures(text), linker::preempted_objects(text).count()));
     drop([None, Some(9)].map(|length| lines::normalise(text, lines::Layout::Fixed(length))));
+    let request = Request::parse(&["a.f".into(), "a.f90".into()]).unwrap_or_default();
+    for source in &request.sources {
+        // Without slashes, the text can only include files of the working folder.
+        drop(includes::expand(&request, source, &text.replace('/', "")));
+    }
     corrections::Corrections::find(text, text, true).apply(&mut statements::parse(text));
 }

@@ -85,7 +85,8 @@ impl Corrections {
         if !path.exists() {
             fs::write(&path, assembly)?;
         }
-        Ok(self.add_options(vec![path.into()]))
+        // The assembler would call the user's preprocessor options unused.
+        Ok(self.add_options(vec![path.into(), "-Qunused-arguments".into()]))
     }
 
     /// Moves objects before the archives that define their symbols. Returns whether that is new.

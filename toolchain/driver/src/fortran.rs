@@ -15,7 +15,7 @@ use manyhands_toolchain::abi::Abi;
 use manyhands_toolchain::arguments::{Language, output};
 use manyhands_toolchain::dialect::is_feature_test;
 use manyhands_toolchain::gfortran::statements::decode;
-use manyhands_toolchain::gfortran::{self, F77_OPTIONS, Request, Source, dependencies, includes};
+use manyhands_toolchain::gfortran::{self, F77_OPTIONS, Request, dependencies, includes};
 use manyhands_toolchain::ir;
 use manyhands_toolchain::library::Store;
 use manyhands_toolchain::tools::SearchPaths;
@@ -87,7 +87,7 @@ pub(super) fn compile(dialect: Dialect, args: &[OsString]) -> Result<ExitCode, F
 /// error.
 fn translate(flang: &Flang<'_>, compiler: &Compiler, path: &Path) -> Result<bool, Failure> {
     let Flang { request, source, .. } = flang;
-    let Some(bytes) = read(request, source, compiler)? else { return Ok(false) };
+    let Some(bytes) = read(flang, compiler)? else { return Ok(false) };
     if request.has("-E") && !request.has("-M -MM") {
         return write(&output(&request.rest).unwrap_or_else(|| "-".into()), &bytes).map(|()| true);
     }
@@ -104,11 +104,8 @@ fn translate(flang: &Flang<'_>, compiler: &Compiler, path: &Path) -> Result<bool
 }
 
 /// Reads a source, through the preprocessor if it needs that. `None` if the preprocessor fails.
-fn read(
-    request: &Request,
-    source: &Source,
-    compiler: &Compiler,
-) -> Result<Option<Vec<u8>>, Failure> {
+fn read(flang: &Flang<'_>, compiler: &Compiler) -> Result<Option<Vec<u8>>, Failure> {
+    let Flang { request, source, .. } = flang;
     let Some(options) = request.preprocessor_options(source) else {
         let path =
             if source.path.as_os_str() == "-" { "/dev/stdin".as_ref() } else { &*source.path };
@@ -118,7 +115,8 @@ fn read(
     };
     let mut command =
         Command::new(gfortran::find_preprocessor(&SearchPaths::detect(), &compiler.tools));
-    let output = command.args(options).stdin(Stdio::inherit()).stderr(Stdio::inherit()).output()?;
+    command.args(options).arg("-I").arg(flang.include_folder());
+    let output = command.stdin(Stdio::inherit()).stderr(Stdio::inherit()).output()?;
     Ok(output.status.success().then_some(output.stdout))
 }
 

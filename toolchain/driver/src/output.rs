@@ -11,7 +11,7 @@ use std::path::{Path, PathBuf};
 use manyhands_console::failure::Failure;
 use manyhands_passes::{adapters, argument_order, memory32, optimise, resumable, serial};
 use manyhands_prepare::Refusal;
-use manyhands_toolchain::arguments::{Plan, module, output};
+use manyhands_toolchain::arguments::{Plan, inputs, module, output};
 use manyhands_toolchain::diagnostics::mismatch_warning;
 use manyhands_toolchain::dialect::is_feature_test;
 use manyhands_toolchain::short_functions;
@@ -19,9 +19,6 @@ use tempfile::{NamedTempFile, TempDir};
 
 use super::download::cannot_write;
 use super::{clang, debug_info, journal, trial};
-
-/// The extensions of source files, in lower case.
-const SOURCES: &str = "c c++ cc cpp cxx f f03 f08 f18 f77 f90 f95 for fpp ftn h hh hpp s";
 
 /// The output file of a link.
 pub(super) struct Output<'a> {
@@ -99,14 +96,9 @@ impl<'a> Output<'a> {
 /// Refuses an output file that is one of the sources, as gcc does.
 pub(super) fn protect_sources(args: &[OsString]) -> Result<(), Failure> {
     let Some(target) = output(args).and_then(|it| it.canonicalize().ok()) else { return Ok(()) };
-    let names_output =
-        |option: &OsString| ["-o", "--output", "-MQ", "-MT"].iter().any(|it| option == it);
-    let others = args.windows(2).filter(|pair| !names_output(&pair[0])).map(|pair| &pair[1]);
-    for path in args.first().into_iter().chain(others).map(Path::new) {
-        let extension = path.extension().unwrap_or_default();
-        if SOURCES.split(' ').any(|it| extension.eq_ignore_ascii_case(it))
-            && path.canonicalize().is_ok_and(|it| it == target)
-        {
+    // A partial link may update an object.
+    for path in inputs(args).filter(|it| it.extension().is_none_or(|it| it != "o")) {
+        if path.is_file() && path.canonicalize().is_ok_and(|it| it == target) {
             let problem = format!("the output would overwrite the source {}", path.display());
             return Err(Failure::failed(problem).hint("name another file after -o"));
         }

@@ -45,8 +45,8 @@ impl Expansion<'_> {
     /// `None` leaves the line to flang, which reports a missing or recursive file.
     fn include(&mut self, name: &str, parent: &Path) -> Option<()> {
         let name = String::from_utf8(encode(name)).ok()?;
-        let path =
-            self.request.find(self.source, &name).unwrap_or_else(|| parent.with_file_name(name));
+        let sibling = || Some(parent.with_file_name(&name)).filter(|it| it.is_file());
+        let path = self.request.find(self.source, &name).or_else(sibling)?;
         let text = decode(&fs::read(&path).ok()?);
         self.open.push(path.canonicalize().ok().filter(|it| !self.open.contains(it))?);
         self.append(path.strip_prefix(".").unwrap_or(&path), &text);

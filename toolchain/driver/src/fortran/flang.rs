@@ -40,7 +40,7 @@ impl Flang<'_> {
         fs::create_dir_all(self.scratch.join(HEADERS))?;
         // Its own folder cannot be in the search path: flang would load the intrinsic modules
         // twice. If the header is missing, flang reports that where a program includes it.
-        let header = self.program.with_file_name("../include/flang").join(OPENMP_HEADER);
+        let header = self.include_folder().join(OPENMP_HEADER);
         drop(fs::copy(header, self.scratch.join(HEADERS).join(OPENMP_HEADER)));
         fs::write(self.scratch.join(NORMALISED), encode(text))?;
         let Output { status, stdout, stderr } = self.run_with_corrections()?;
@@ -60,6 +60,11 @@ impl Flang<'_> {
         }
         self.publish_modules()?;
         Ok(Some(ir))
+    }
+
+    /// The folder with flang's intrinsic modules and its OpenMP header.
+    pub(super) fn include_folder(&self) -> PathBuf {
+        self.program.with_file_name("../include/flang")
     }
 
     /// The summary of the errors names our copy.

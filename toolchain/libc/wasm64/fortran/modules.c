@@ -1,5 +1,6 @@
 /* What flang's code needs for the intrinsic modules. */
 #include <fenv.h>
+#include <stdlib.h>
 
 #include "bridge.h"
 #include "ours.h"
@@ -17,6 +18,11 @@ __uint128_t manyhands_to_x87(long double number) {
 
 long double manyhands_from_x87(__uint128_t bits) {
     return __builtin_bit_cast(long double, from_x87(bits));
+}
+
+/* Rounds as on x86-64, so that a number equals the same constant in the program. */
+long double manyhands_read_real_10(const char *text, char **end) {
+    return manyhands_from_x87(manyhands_to_x87(strtold(text, end)));
 }
 
 /* Takes a value of FLT_ROUNDS. */

@@ -57,12 +57,6 @@ bool manyhands_io_is_formatted(const struct statement *self) {
     return self->common.flags & (IOPARM_DT_LIST_FORMAT | IOPARM_DT_HAS_FORMAT);
 }
 
-/* Rounds as on x86-64, so that a number equals the same constant in the program. */
-long double manyhands_read_real_10(const char *text, char **end) {
-    __uint128_t bits = __builtin_bit_cast(__uint128_t, strtold(text, end));
-    return __builtin_bit_cast(long double, from_x87(to_x87(bits)));
-}
-
 /* Unformatted files hold REAL(10) in the format of x86-64. */
 static void transfer_x87(struct statement *self, __uint128_t *numbers, size_t count) {
     for (size_t i = 0; i < count && is_ok(self); i++) {
