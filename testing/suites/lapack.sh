@@ -1,22 +1,43 @@
 #!/usr/bin/env bash
 # Runs the reference LAPACK's own test programs in the sandbox, with the libraries that
 # `manyhands cc --install lapack` builds. Fails unless its summary equals that of a native build.
+# The cases in expected/lapack.txt exceed their thresholds with OpenBLAS's rounding. They must have
+# exactly those ratios, and pass in the sandbox with the reference BLAS.
 #
 #   testing/suites/lapack.sh MANYHANDS WORK
 set -euo pipefail
 
 manyhands=$(realpath "$1")
-archive=$("$(dirname "$0")/../../deploy/sources/fetch.sh" lapack)
+here=$(cd "$(dirname "$0")" && pwd)
+archive=$("$here/../../deploy/sources/fetch.sh" lapack)
 mkdir -p "$2" && cd "$2"
 
+build() { make -s -j"$(nproc)" FFLAGS='-O2 -fno-lto' FFLAGS_NOOPT=-O0 "$@"; }
+
 # Builds and runs the tests, with more arguments for `make`.
-make_tests() {
-    set -- make -s -j"$(nproc)" FFLAGS='-O2 -fno-lto' FFLAGS_NOOPT=-O0 "$@"
-    [[ $* == *BLASLIB=* ]] || "$@" blaslib lapacklib || return
-    for folder in TESTING/{MATGEN,LIN,EIG,.}; do "$@" -C "$folder" || return; done
-    "$@" -C BLAS/TESTING run
+# shellcheck disable=SC2120
+run_tests() {
+    for folder in TESTING/{MATGEN,LIN,EIG,.}; do build "$@" -C "$folder" || return; done
+    # The programs of an earlier `cc --run` are no longer executable.
+    build -C BLAS/TESTING cleanexe && build "$@" -C BLAS/TESTING run
 }
-export -f make_tests
+
+run_natively() {
+    # As in the library's recipe. The number of tests depends on this uninitialised variable.
+    grep -q 'MAXC2NRM = RWORK' SRC/cgeqp3rk.f ||
+        sed -i 's/^ *KP1 = .*/&; MAXC2NRM = RWORK( KP1 )/' SRC/[cz]geqp3rk.f
+    build blaslib lapacklib && run_tests
+}
+
+# Repeats the listed cases' programs, with the reference BLAS in front of the given library.
+repeat_listed() {
+    set -- LAPACKLIB="$PWD/librefblas.a $1"
+    build -C BLAS/SRC single && build "$1" -C TESTING/LIN xlintstrfs &&
+        build "$1" -C TESTING/EIG xeigtsts && build -C TESTING sse2.out ssep.out stest_rfp.out
+}
+export -f build run_tests repeat_listed
+
+in_sandbox() { MANYHANDS_CC_TRIAL=1 "$manyhands" cc --run bash -c '"$@"' bash "$@"; }
 
 # summarise FOLDER COMMAND...: runs the command in a copy of the source, and prints the results.
 summarise() (
@@ -30,8 +51,12 @@ summarise() (
 
 "$manyhands" cc --install lapack
 library=$("$manyhands" cc -print-file-name=liblapack.a)
-summarise native make_tests >native.txt
-MANYHANDS_CC_TRIAL=1 summarise sandbox "$manyhands" cc --run \
-    bash -c 'make_tests {BLAS,LAPACK}LIB="$0"' "$library" | tee sandbox.txt
-diff native.txt sandbox.txt
-echo "lapack: the native results are the same"
+summarise native run_natively >native.txt
+summarise sandbox in_sandbox run_tests {BLAS,LAPACK}LIB="$library"
+(cd sandbox/TESTING && grep -iE 'fail|illegal|info *=|result .* is' -- *.out) |
+    diff -b "$here/expected/lapack.txt" -
+# The reference BLAS itself fails some cases of cblat1 and zblat1.
+if grep -E 'FAIL|SUSPECT' --exclude='[cz]blat1.out' sandbox/BLAS/TESTING/*.out; then exit 1; fi
+cp -aT sandbox repeated
+summarise repeated in_sandbox repeat_listed "$library" | diff native.txt -
+echo "lapack: the native results are the same, except for the listed cases"
