@@ -207,9 +207,10 @@ pub fn output(args: &[OsString]) -> Option<PathBuf> {
     separate.or_else(|| Invocation::parse(&texts(args)).output.map(PathBuf::from))
 }
 
-/// The input files, whatever their language.
+/// The input files, whatever their language, and the headers that options include.
 pub fn inputs(args: &[OsString]) -> impl Iterator<Item = &Path> {
-    Invocation::parse(&texts(args)).inputs.into_iter().map(|it| Path::new(&args[it]))
+    let Invocation { inputs, headers, .. } = Invocation::parse(&texts(args));
+    inputs.into_iter().chain(headers).map(|it| Path::new(&args[it]))
 }
 
 /// Converts the arguments to strings. One that is not UTF-8 can only be a file name.

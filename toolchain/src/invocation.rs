@@ -49,6 +49,8 @@ pub(super) struct Invocation<'a> {
     pub(super) product: Product,
     /// The positions of the input files and libraries among the arguments.
     pub(super) inputs: Vec<usize>,
+    /// The positions of the headers that `-include` and `-imacros` name.
+    pub(super) headers: Vec<usize>,
     /// The value of `-o`.
     pub(super) output: Option<&'a str>,
     /// Whether an `-O` option is present.
@@ -66,22 +68,25 @@ impl<'a> Invocation<'a> {
     pub(super) fn parse(arguments: &[&'a str]) -> Self {
         let mut invocation = Self::default();
         let mut linked = Product::Program;
-        let mut rest = arguments.iter();
-        while let Some(argument) = rest.next() {
-            match *argument {
+        let mut rest = arguments.iter().copied().enumerate();
+        while let Some((position, argument)) = rest.next() {
+            match argument {
                 "-nostdlib" | "-nodefaultlibs" | "-r" => invocation.is_bare = true,
                 "-shared" | "--shared" => linked = Product::Shared,
-                "-o" | "--output" => invocation.output = rest.next().copied(),
+                "-o" | "--output" => invocation.output = rest.next().map(|(_, it)| it),
                 it if it.starts_with("--output=") => {
                     invocation.output = it.strip_prefix("--output=")
                 }
                 it if it.starts_with("-o") => invocation.output = it.strip_prefix("-o"),
+                "-include" | "-imacros" => {
+                    invocation.headers.extend(rest.next().map(|(position, _)| position));
+                }
                 it if WITH_VALUE.contains(&it) => {
                     rest.next();
                 }
                 it if it.starts_with("-O") => invocation.has_opt_level = true,
                 it if !it.starts_with('-') || it == "-" || it.starts_with("-l") => {
-                    invocation.inputs.push(arguments.len() - rest.len() - 1);
+                    invocation.inputs.push(position);
                     invocation.is_trial |=
                         Path::new(it).file_stem() == Some(AUTOCONF_TEST.as_ref());
                 }

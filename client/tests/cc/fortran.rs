@@ -287,6 +287,9 @@ fn source_is_never_its_own_output() -> Result<(), String> {
         ("c++", "a.cc"),
         ("fc -x f95", "a.txt"),
         ("cc -x c", "a"),
+        ("cc a.c -include", "a.h"),
+        ("cc a.c -imacros", "a.h"),
+        ("cc", "b.o"),
     ] {
         folder.write(file, "\n");
         for action in ["", "-c", "-E", "-shared"] {
