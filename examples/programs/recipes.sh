@@ -10,7 +10,7 @@
 fetch_script=$(cd "$(dirname "${BASH_SOURCE[0]}")/../../deploy/sources" && pwd)/fetch.sh
 fetch() { "$fetch_script" "$1" "$pins"; }
 
-all_programs() { (cd "$recipes" && grep -l '^binary=' -- *.sh | sed 's/\.sh$//'); }
+all_programs() { (cd "$recipes" && grep -lE '(^| )binary=[[:alnum:]]' -- *.sh | sed 's/\.sh$//'); }
 
 load() {
     name=$1 about='' binary='' native='' packages='' libraries='' needs='' patched='' job=''
