@@ -23,17 +23,17 @@ run_tests() {
 }
 
 run_natively() {
-    # As in the library's recipe. The number of tests depends on this uninitialised variable.
+    # Applies the recipe's correction: the number of tests depends on that uninitialised variable.
     grep -q 'MAXC2NRM = RWORK' SRC/cgeqp3rk.f ||
-        sed -i 's/^ *KP1 = .*/&; MAXC2NRM = RWORK( KP1 )/' SRC/[cz]geqp3rk.f
+        sed -n '/geqp3rk/,/^done/p' "$here/../../toolchain/src/library/lapack.sh" | (cd SRC && sh)
     build blaslib lapacklib && run_tests
 }
 
-# Repeats the listed cases' programs, with the reference BLAS in front of the given library.
+# repeat_listed LIBRARY OUTPUT...: repeats tests, with the reference BLAS in front of the library.
 repeat_listed() {
-    set -- LAPACKLIB="$PWD/librefblas.a $1"
-    build -C BLAS/SRC single && build "$1" -C TESTING/LIN xlintstrfs &&
-        build "$1" -C TESTING/EIG xeigtsts && build -C TESTING sse2.out ssep.out stest_rfp.out
+    local libraries=LAPACKLIB="$PWD/librefblas.a $1"
+    build -C BLAS/SRC single && build "$libraries" -C TESTING/LIN xlintstrfs &&
+        build "$libraries" -C TESTING/EIG xeigtsts && build -C TESTING "${@:2}"
 }
 export -f build run_tests repeat_listed
 
@@ -58,5 +58,6 @@ summarise sandbox in_sandbox run_tests {BLAS,LAPACK}LIB="$library"
 # The reference BLAS itself fails some cases of cblat1 and zblat1.
 if grep -E 'FAIL|SUSPECT' --exclude='[cz]blat1.out' sandbox/BLAS/TESTING/*.out; then exit 1; fi
 cp -aT sandbox repeated
-summarise repeated in_sandbox repeat_listed "$library" | diff native.txt -
+mapfile -t listed < <(cut -d: -f1 "$here/expected/lapack.txt" | uniq)
+summarise repeated in_sandbox repeat_listed "$library" "${listed[@]}" | diff native.txt -
 echo "lapack: the native results are the same, except for the listed cases"
