@@ -36,7 +36,7 @@ compile() {
         [ -z "$libraries" ] || "$manyhands" cc --install $libraries || return
         set -- "$manyhands" cc --run "$@"
     fi
-    CFLAGS=$flags CXXFLAGS=$flags FFLAGS=$flags CPPFLAGS=-I$prefix/include \
+    CFLAGS=$flags CXXFLAGS=$flags FFLAGS=$flags CPPFLAGS=-I$prefix/include LD_RUN_PATH=$prefix/lib \
         LDFLAGS=-L$prefix/lib CMAKE_PREFIX_PATH=$prefix PKG_CONFIG_PATH=$prefix/lib/pkgconfig "$@"
 }
 

@@ -9,4 +9,8 @@ outputs = ["NGC6803.dat_*"]
 [[input]]
 path = "share/neat"
 files = ["grid/Atomic-data/*.*", "grid/config/*", "grid/*/Ilines_levs", "grid/*/complete_line*"]'
-compare=(--ignore ': starting code' --ignore ': doing abundance')
+# Any line may start with the time, if that has changed.
+compare=(--skip stdout)
+verify() {
+    sed -Ei 's/^ [0-9:]{8} :/ /' {native,sandbox}/stdout && diff -b {native,sandbox}/stdout
+}
