@@ -299,7 +299,9 @@ fn source_is_never_its_own_output() -> Result<(), String> {
         assert_eq!(folder.shell(&format!("cat {file}")), (0, "\n".to_owned()));
     }
     folder.expect("$M cc -E a.cc -o a.c && $M cc -c -x c /dev/null -o /dev/null", 0, "");
-    folder.expect("$M cc -c a.c && $M cc -r a.o -o a.o", 0, "");
+    for partial in ["-r", "-nostdlib -Wl,-r", "-nostdlib -Xlinker --relocatable"] {
+        folder.expect(&format!("$M cc -c a.c && $M cc {partial} a.o -o a.o"), 0, "");
+    }
     Ok(())
 }
 

@@ -97,7 +97,8 @@ impl<'a> Output<'a> {
 pub(super) fn protect_sources(args: &[OsString]) -> Result<(), Failure> {
     let Some(target) = output(args).and_then(|it| it.canonicalize().ok()) else { return Ok(()) };
     // A partial link may update an object.
-    let is_partial = args.iter().any(|it| it == "-r");
+    let mut words = args.iter().filter_map(|it| it.to_str()).flat_map(|it| it.split(','));
+    let is_partial = words.any(|it| it == "-r" || it == "--relocatable");
     for path in inputs(args).filter(|it| !is_partial || it.extension().is_none_or(|it| it != "o")) {
         if path.is_file() && path.canonicalize().is_ok_and(|it| it == target) {
             let problem = format!("the output would overwrite the source {}", path.display());
