@@ -72,6 +72,16 @@ TEXTS = {
     ),
     "initializer": "the initializer wrote {subject!r}, but only files from calls are sent back",
     "removed": "{name} removed {subject!r} in the sandbox only; the local file still exists",
+    "memory": '{name} ran out of memory in the sandbox; raise the limit, as in memory="2 GiB"',
+    "threads": "{name} failed to start a thread, because the sandbox has none; use a plain loop",
+    "processes": (
+        "{name} failed to start a process, because the sandbox has none; "
+        "do that work in the function itself, or before the call"
+    ),
+    "network": (
+        "{name} failed to use the network, because the sandbox has none; "
+        "download the data first, and send it with inputs=[...]"
+    ),
 }
 
 
@@ -101,6 +111,26 @@ class Warner:
             if text not in self.emitted:
                 warnings.warn_explicit(text, GridWarning, *self.caller)
                 self.emitted.add(text)
+
+    def report(self, text: str) -> None:
+        """Warns of something that happened in a call. Only a specific filter can hide that."""
+        with self.lock:
+            if text not in self.emitted and is_ignored_by_accident(text):
+                warnings.showwarning(GridWarning(text), GridWarning, *self.caller)
+                self.emitted.add(text)
+        self.warn(text)
+
+
+def is_ignored_by_accident(text: str) -> bool:
+    """Whether a warning is ignored, but by no filter that names its category or message."""
+    filters: Any = warnings.filters
+    matching = [
+        (action, category is GridWarning or message is not None)
+        for action, message, category, module, _ in filters
+        if issubclass(GridWarning, category) and module is None
+        and (message is None or message.match(text))
+    ]
+    return matching[:1] == [("ignore", False)] and ("ignore", True) not in matching
 
 
 class Notices:

@@ -114,7 +114,7 @@ class Receiver:
                 call.settle(error=malformed_result(error))
                 return
         for text in (*warnings, *texts):
-            self.grid.warner.warn(text)
+            self.grid.warner.report(text)
         call.settle(outcome.pop("ok"))
 
     def exception(self, outcome: Outcome, notes: List[str], bundle: Optional[Bundle]) -> Exception:
@@ -124,7 +124,7 @@ class Receiver:
         if isinstance(error, NameError):
             notes.append(NAME_ERROR)
         if outcome.get("loading") and bundle is not None:
-            notes += version_notes(bundle)
+            notes += version_notes(bundle, outcome["error"].get("failed_import"))
         if notes:
             vars(error)["__notes__"] = [*getattr(error, "__notes__", ()), *notes]
             if sys.version_info < (3, 11) and error.__cause__ is not None:  # notes are not shown
@@ -151,10 +151,15 @@ def malformed_result(error: Exception) -> RemoteError:
     return RemoteError("", f"a host returned a malformed result, which was discarded: {error}")
 
 
-def version_notes(bundle: Bundle) -> List[str]:
-    """Notes on library versions that differ in the sandbox, to explain an unpickling error."""
+def version_notes(bundle: Bundle, failed_import: object) -> List[str]:
+    """Notes on library versions that differ in the sandbox, to explain an unpickling error.
+
+    If an import failed, only the library that it names can be the cause.
+    """
     notes = []
     for name, remote in bundle.choice.runtime.versions.items():
+        if isinstance(failed_import, str) and failed_import != name:
+            continue
         local = getattr(sys.modules.get(name), "__version__", remote)
         if name in bundle.choice.needs and local.split(".")[:2] != remote.split(".")[:2]:
             notes.append(

@@ -24,6 +24,7 @@ from .environment import Environment
 from .failures import describe
 from .files import Files, Notice
 from .imports import ImportHooks
+from .limits import Limits
 from .printed import Printed
 from .state import Group, State
 
@@ -57,6 +58,7 @@ class Guest:
                 self.load(file)
             except BaseException as error:  # also SystemExit: every call reports it
                 self.failure = {"error": describe(error), "loading": True}
+        self.limits = Limits()
 
     def load(self, file: Any) -> None:
         """Imports the libraries, then creates the definitions and their state."""
@@ -118,7 +120,7 @@ class Guest:
             outputs, notices = self.files.collect(keep=True)
             notices += [("initializer", name) for name in outputs]
             self.environment.save_baseline()
-            notices += self.environment.reset()
+            notices += self.environment.reset() + self.limits.reset()
         for name, generator in generators.module_level():
             changed = generators.get_state(generator) != before.get(name)
             if changed and not generators.is_unseeded(generator):
@@ -196,7 +198,7 @@ class Guest:
             outcome["error"] = describe(error)
         del definitions.CREATED[created:], objects.CACHED[cached:]
         files, notices = self.files.collect()
-        notices += self.environment.reset()
+        notices += self.environment.reset() + self.limits.reset()
         notices += [("generator", item.name) for item in self.generators if item.diverged()]
         numpy = None if self.header["uses_numpy"] else sys.modules.get("numpy")
         if numpy is not None and numpy.dtype(int).itemsize < 8:

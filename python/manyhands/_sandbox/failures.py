@@ -24,6 +24,9 @@ def describe(error: BaseException) -> Dict[str, Any]:
     except Exception:  # Python's suggestions for a misspelt name inspect frames, which can fail
         lines = ["Traceback (most recent call last):\n", *traceback.format_tb(trace)]
     description = as_data(error, "".join(lines))
+    cause = error if isinstance(error, ImportError) else error.__cause__
+    if isinstance(cause, ImportError):
+        description["failed_import"] = str(cause.name or "").partition(".")[0]
     cause = error if isinstance(error, ModuleNotFoundError) else error.__cause__
     if isinstance(cause, ModuleNotFoundError) and isinstance(cause.name, str):
         description["missing_module"] = cause.name.partition(".")[0]
