@@ -23,7 +23,6 @@ import pytest
 import lab
 import lab.orbit
 from lab.orbit import clipped, period
-from manyhands import CannotTravel
 from manyhands._source import choice
 from sandbox import outcomes, packed, results
 
@@ -336,8 +335,8 @@ def test_pure_python_packages_are_sent(tmp_path: Path, monkeypatch: pytest.Monke
     assert not packed(maybe_planets, modules=available)[0].choice.packages
     (site / "planets" / "fast.so").write_bytes(b"")
     choice.CACHE.clear()
-    with pytest.raises(CannotTravel, match="planets, a compiled package that the sandbox"):
-        packed(lambda x: planets.describe(), modules=available)
+    if sys.version_info >= (3, 10):
+        assert results(lambda x: planets.describe(), 1, modules=available) == actual
 
 
 def maybe_planets(x: int) -> Any:

@@ -18,7 +18,7 @@ import sys
 from typing import Any, Dict, Iterator, List, Optional, Tuple
 
 from .._values import CannotTravel, encode
-from . import definitions, futures, generators, objects, plotting, settings
+from . import definitions, futures, generators, objects, plotting, settings, stand_ins
 from .caches import Caches
 from .environment import Environment
 from .failures import describe
@@ -59,6 +59,7 @@ class Guest:
             except BaseException as error:  # also SystemExit: every call reports it
                 self.failure = {"error": describe(error), "loading": True}
         self.limits = Limits()
+        self.import_notices = stand_ins.take_notices()
 
     def load(self, file: Any) -> None:
         """Imports the libraries, then creates the definitions and their state."""
@@ -141,6 +142,7 @@ class Guest:
         if self.failure is not None:
             return [{**self.failure, **self.printed()} for _ in packets]
         outcomes = self.run(packets)
+        notices += self.import_notices
         notices += [("iterator", name) for name in self.state.iterators]
         if notices:
             outcomes[0]["notices"] = notices + outcomes[0].get("notices", [])
@@ -198,7 +200,7 @@ class Guest:
             outcome["error"] = describe(error)
         del definitions.CREATED[created:], objects.CACHED[cached:]
         files, notices = self.files.collect()
-        notices += self.environment.reset() + self.limits.reset()
+        notices += self.environment.reset() + self.limits.reset() + stand_ins.take_notices()
         notices += [("generator", item.name) for item in self.generators if item.diverged()]
         numpy = None if self.header["uses_numpy"] else sys.modules.get("numpy")
         if numpy is not None and numpy.dtype(int).itemsize < 8:

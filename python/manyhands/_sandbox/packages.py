@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import ast
 import importlib.abc
 import importlib.machinery
 import io
@@ -12,7 +13,12 @@ import zipfile
 from importlib import metadata
 from typing import Any, Dict, Iterator, Optional, Sequence
 
+from .._values import CannotTravel
+from . import stand_ins
+
 ROOT = "site-packages/"
+
+IMPORT_ERRORS = ("ImportError", "ModuleNotFoundError")
 
 
 class MemoryLoader(importlib.abc.SourceLoader):
@@ -20,6 +26,12 @@ class MemoryLoader(importlib.abc.SourceLoader):
 
     def __init__(self, files: Dict[str, bytes]) -> None:
         self.files = files
+        self.missing = {
+            name.removesuffix(stand_ins.SUFFIX).replace("/", "."): data.decode()
+            for name, data in files.items() if name.endswith(stand_ins.SUFFIX)
+        }
+        """The modules that could not be sent, each with the reason."""
+        self.incomplete = {name.partition(".")[0]: text for name, text in self.missing.items()}
 
     def file_of(self, name: str) -> Optional[str]:
         path = name.replace(".", "/")
@@ -30,6 +42,12 @@ class MemoryLoader(importlib.abc.SourceLoader):
         target: Optional[types.ModuleType] = None
     ) -> Optional[importlib.machinery.ModuleSpec]:
         file = self.file_of(fullname)
+        parent = sys.modules.get(fullname.rpartition(".")[0])
+        reason = getattr(parent, "__dict__", {}).get("__stand_in__")
+        if reason is None and file is None:
+            reason = self.missing.get(fullname)
+        if reason is not None and not self.is_import_optional():
+            return importlib.machinery.ModuleSpec(fullname, self, loader_state=reason)
         if file is None:
             return None
         package = file.endswith("/__init__.py")
@@ -39,6 +57,42 @@ class MemoryLoader(importlib.abc.SourceLoader):
         if package:
             spec.submodule_search_locations = [ROOT + file.rpartition("/")[0]]
         return spec
+
+    def exec_module(self, module: Any) -> None:
+        """Runs a module. If it cannot load without one that is missing, it becomes a stand-in."""
+        name, reason = module.__name__, module.__spec__.loader_state
+        if reason is None:
+            used = set(stand_ins.USED)
+            try:
+                return super().exec_module(module)
+            except CannotTravel as error:
+                reason = error.reason
+            except (MemoryError, RecursionError):
+                raise
+            except Exception as error:
+                reason = self.incomplete.get(name.partition(".")[0])
+                if reason is None:
+                    raise
+                if not isinstance(error, ImportError):
+                    reason += f" ({name} raised {error!r})"
+            for text in stand_ins.USED.keys() - used:
+                del stand_ins.USED[text]
+            if self.is_import_optional():
+                raise ImportError(reason, name=name)
+        stand_ins.replace(module, reason, self.is_import_optional)
+
+    def is_import_optional(self) -> bool:
+        """Whether the importing package has a fallback, which only an `ImportError` selects."""
+        frame: Any = sys._getframe(2)
+        while frame is not None:
+            file, is_module = frame.f_code.co_filename, frame.f_code.co_name == "<module>"
+            if file.startswith(ROOT):
+                if is_guarded(self.get_data(file), frame.f_lineno, is_module):
+                    return True
+                if not is_module:
+                    break
+            frame = frame.f_back
+        return False
 
     def get_filename(self, fullname: str) -> str:
         file = self.file_of(fullname)
@@ -65,6 +119,23 @@ class MemoryLoader(importlib.abc.SourceLoader):
             requested = (context.name or project).lower().replace("-", "_")
             if name.endswith(".dist-info/METADATA") and requested == project:
                 yield MemoryDistribution(data.decode())
+
+
+def is_guarded(source: bytes, line: int, is_module: bool) -> bool:
+    """Whether a line has a handler for import errors. Outside of functions, any handler is one."""
+    for node in ast.walk(ast.parse(source)):
+        if not isinstance(node, (ast.Try, ast.With)):
+            continue
+        if node.body[0].lineno <= line <= (node.body[-1].end_lineno or 0):
+            if isinstance(node, ast.With):  # as with `contextlib.suppress`
+                caught = [item.context_expr for item in node.items]
+            elif is_module and node.handlers:
+                return True
+            else:
+                caught = [handler.type for handler in node.handlers if handler.type]
+            if any(name in ast.dump(item) for item in caught for name in IMPORT_ERRORS):
+                return True
+    return False
 
 
 class MemoryDistribution(metadata.Distribution):

@@ -12,7 +12,7 @@ from .._files import Files
 from .._notices import INT32
 from .._runtime import Runtime, runtimes
 from .._values import CannotTravel
-from . import hazards, patches, seeds, settings, views
+from . import hazards, numba, patches, seeds, settings, views
 from .choice import Choice, choose, is_importable, top
 from .pickler import PROTOCOL, Pickler
 from .program import Program
@@ -126,6 +126,8 @@ def warnings_of(program: Program, name: str, choice: Choice) -> List[str]:
     runtime = choice.runtime
     texts = [text for text in program.hazards
              if not (runtime.is_first_party and text.endswith(hazards.HASH))]
+    if "numba" in choice.bundled_names and numba.WARNING not in texts:
+        texts.append(numba.WARNING)
     library = next((library for library in INT32_LIBRARIES if library in choice.needs), None)
     if library is not None and not runtime.is_first_party:
         texts.append(f"{name} uses {library}, so it runs on {runtime.name}, where {INT32}")

@@ -4,9 +4,10 @@ from __future__ import annotations
 
 import ast
 import importlib.util
+import itertools
 import pickle
 import sys
-from typing import Dict, FrozenSet, Iterable, NamedTuple, Sequence, Tuple, Union
+from typing import Dict, FrozenSet, Iterable, NamedTuple, Optional, Sequence, Tuple, Union
 
 from .._runtime import Runtime
 from .._sandbox.source import Source
@@ -30,25 +31,32 @@ class Choice(NamedTuple):
 
 PackageSet = Tuple[bytes, FrozenSet[str], FrozenSet[str]]
 
-CACHE: Dict[Tuple[Tuple[str, ...], FrozenSet[str]], Union[PackageSet, CannotTravel]] = {}
+Known = Optional[FrozenSet[str]]
+"""As `Packages.known`."""
+
+CACHE: Dict[Tuple[Tuple[str, ...], FrozenSet[str], Known], Union[PackageSet, CannotTravel]] = {}
 """Reading a package takes seconds, and installed packages do not change."""
 
 
 def choose(program: Program, runtimes: Sequence[Runtime]) -> Choice:
-    """The first runtime that supports all the program's imports, or else all required ones."""
+    """The first runtime that supports all the program's imports, or else all required ones.
+
+    Stand-ins for compiled modules are the last resort.
+    """
     required = {top(name): user for name, user in reversed(program.required.items())}
     optional = {top(name) for name in program.optional}
     optional |= {"tzdata"} if "zoneinfo" in required else set()
-    known = frozenset().union(*(runtime.modules for runtime in runtimes if optional))
+    known = frozenset().union(*(runtime.modules for runtime in runtimes))
     optional = {
         name for name in optional if is_importable(name) and (name in known or is_pure(name, known))
     }
     failure = CannotTravel("no Python runtime is available")
-    for needs in ({**dict.fromkeys(sorted(optional), ""), **required}, required):
+    everything = {**dict.fromkeys(sorted(optional), ""), **required}
+    for others, needs in itertools.product((None, known), (everything, required)):
         for runtime in runtimes:
             try:
                 check_syntax(program.sources, runtime.version)
-                packages, bundled_names, indirect = missing_packages(needs, runtime.modules)
+                packages, bundled_names, indirect = missing_packages(needs, runtime.modules, others)
                 return Choice(runtime, packages, bundled_names, frozenset(needs) | indirect)
             except CannotTravel as error:
                 failure = error
@@ -74,7 +82,8 @@ def is_pure(name: str, modules: FrozenSet[str]) -> bool:
     return True
 
 
-def missing_packages(needs: Dict[str, str], modules: FrozenSet[str]) -> PackageSet:
+def missing_packages(needs: Dict[str, str], modules: FrozenSet[str],
+                     known: Known = None) -> PackageSet:
     """The files and names of the packages that a runtime lacks, and the modules that they import.
     """
     missing = frozenset(needs) - modules
@@ -83,16 +92,17 @@ def missing_packages(needs: Dict[str, str], modules: FrozenSet[str]) -> PackageS
     if "tzdata" in missing and not is_importable("tzdata"):
         reason = "the sandbox's Python has no named time zones; convert times to UTC"
         raise CannotTravel(reason, needs["tzdata"])
-    return read_packages(tuple((name, needs[name]) for name in sorted(missing)), modules)
+    return read_packages(tuple((name, needs[name]) for name in sorted(missing)), modules, known)
 
 
-def read_packages(missing: Tuple[Tuple[str, str], ...], modules: FrozenSet[str]) -> PackageSet:
+def read_packages(missing: Tuple[Tuple[str, str], ...], modules: FrozenSet[str],
+                  known: Known) -> PackageSet:
     """Reads and caches packages. `missing` pairs each name with the function that imports it."""
-    key = tuple(name for name, _ in missing), modules
+    key = tuple(name for name, _ in missing), modules, known
     if key not in CACHE:
         if len(CACHE) >= CACHED_MAX:
             CACHE.clear()
-        packages = Packages(modules)
+        packages = Packages(modules, known)
         try:
             for name, _ in missing:
                 packages.add(name, name)

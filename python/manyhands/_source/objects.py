@@ -84,8 +84,6 @@ def reduce(value: Any) -> Any:
         return reduce_pandas(value)
     if kind.__module__.startswith("scipy.interpolate."):
         return reduce_spline(sys.modules["scipy.interpolate"], value)
-    if package == "numba" and hasattr(value, "py_func"):
-        return objects.same, (value.py_func,)  # the same results, only slower
     if package == "multiprocessing":
         raise CannotTravel(f"a {kind.__name__} is specific to this machine and cannot be sent")
     return reduce_descriptor(value)

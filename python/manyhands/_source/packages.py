@@ -1,16 +1,19 @@
-"""Collects the files of pure-Python packages that the sandbox lacks, and of their dependencies."""
+"""Collects the Python files of packages that the sandbox lacks, and of their dependencies."""
 
 from __future__ import annotations
 
+import contextlib
 import importlib.util
 import os
 import re
 import sys
 from importlib import metadata
-from typing import Collection, Dict, Iterable, List, Set, Tuple
+from typing import Collection, Dict, Iterable, List, Optional, Set, Tuple
 
+from .._sandbox import stand_ins
 from .._values import CannotTravel
 from .._values.records import is_library
+from . import numba
 
 PACKAGES_BYTES_MAX = 32 * 2**20
 COMPILED = (".so", ".pyd", ".dll", ".dylib")
@@ -21,10 +24,16 @@ IMPORT = re.compile(
 EXCLUDED = ("__pycache__", "tests", "test")
 
 
+class NeedsOtherRuntime(CannotTravel):
+    """A module cannot be sent, but another runtime has it."""
+
+
 class Packages:
     """The package files to send with a job."""
 
-    def __init__(self, modules: Collection[str]) -> None:
+    def __init__(self, modules: Collection[str], known: Optional[Collection[str]] = None) -> None:
+        self.known = known
+        """The modules of all runtimes. If given, others that cannot be sent become stand-ins."""
         self.modules = modules
         """The top-level names that the sandbox's Python has."""
         self.needs: Set[str] = set()
@@ -50,11 +59,15 @@ class Packages:
         spec = importlib.util.find_spec(top)
         if spec is None:
             raise CannotTravel(f"it needs the module {top}, which is not installed", user)
+        if top == "numba" and self.known is not None:
+            self.files["numba.py"] = numba.MODULE
+            return
         origin = spec.origin
         if origin is None and spec.submodule_search_locations:
             origin = os.path.join(list(spec.submodule_search_locations)[0], "__init__.py")
         if origin is None or not origin.endswith(".py"):
-            raise CannotTravel(self.compiled_reason(top), user)
+            self.add_stand_in(top, self.compiled_reason(top), user)
+            return
         if "site-packages" not in origin and "dist-packages" not in origin and is_library(top):
             raise CannotTravel(f"it needs the standard module {top}, which the sandbox lacks", user)
         folder = os.path.dirname(origin)
@@ -68,22 +81,48 @@ class Packages:
             known = name in self.seen or name in self.modules or name == "__main__"
             if known or importlib.util.find_spec(name) is None:
                 continue
-            try:
-                self.add(name, user)
-            except CannotTravel:
-                if needed:
-                    raise
+            if needed:
+                self.add_dependency(name, user)
+            else:
+                self.add_optional(name, user)
+
+    def add_dependency(self, top: str, user: str) -> None:
+        """Adds a package that another imports when it is loaded, or else a stand-in."""
+        try:
+            self.add(top, user)
+        except NeedsOtherRuntime:
+            raise
+        except CannotTravel as error:
+            self.add_stand_in(top, error.reason, user)
+            self.seen.add(top)
+
+    def add_optional(self, top: str, user: str) -> None:
+        """Adds a package if all of it can be sent."""
+        known, self.known = self.known, None
+        with contextlib.suppress(CannotTravel):
+            self.add(top, user)
+        self.known = known
+
+    def add_stand_in(self, path: str, reason: str, user: str) -> None:
+        """Adds a stand-in for the module at this path, or refuses it."""
+        if self.known is None:
+            raise CannotTravel(reason, user)
+        if path.partition("/")[0] in self.known:
+            raise NeedsOtherRuntime(reason, user)
+        self.files[path + stand_ins.SUFFIX] = reason.encode()
 
     def walk(self, folder: str, top: str, user: str) -> List[Tuple[str, str]]:
-        """All files of a package, in a fixed order."""
+        """The files of a package, in a fixed order. Adds stand-ins for the compiled ones."""
         paths = []
         for parent, folders, files in os.walk(folder):
             folders[:] = sorted(name for name in folders if name not in EXCLUDED)
             for file in sorted(files):
-                if file.endswith(COMPILED):
-                    raise CannotTravel(self.compiled_reason(top), user)
                 inside = os.path.relpath(os.path.join(parent, file), folder).replace(os.sep, "/")
-                paths.append((f"{top}/{inside}", os.path.join(parent, file)))
+                if file.endswith(COMPILED):
+                    module = f"{top}/{inside.removesuffix(file)}{file.partition('.')[0]}"
+                    self.add_stand_in(module, self.compiled_reason(top), user)
+                else:
+                    paths.append((f"{top}/{inside}", os.path.join(parent, file)))
         return paths
 
     def compiled_reason(self, top: str) -> str:
@@ -92,6 +131,8 @@ class Packages:
     def read(self, name: str, path: str, top: str, user: str) -> None:
         self.size += os.path.getsize(path)
         if self.size > PACKAGES_BYTES_MAX:
+            if any(it.startswith(f"{top}/") and it.endswith(stand_ins.SUFFIX) for it in self.files):
+                raise CannotTravel(self.compiled_reason(top), user)
             reason = f"it needs {top}, but packages are limited to {PACKAGES_BYTES_MAX >> 20} MiB"
             raise CannotTravel(f"{reason}; copy the parts that you use into your code", user)
         with open(path, "rb") as file:

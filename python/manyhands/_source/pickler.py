@@ -12,7 +12,7 @@ from .._sandbox import definitions, generators
 from .._sandbox.objects import is_array, reduce_view, root_of
 from .._values import CannotTravel
 from .._values.records import is_library
-from . import classes, functions, library, objects, refusals
+from . import classes, functions, library, numba, objects, refusals
 from .program import NO_GRID, Namespace, Program, Step
 from .scheduler import Scheduler, Stage
 
@@ -57,6 +57,8 @@ class Pickler(pickle.Pickler, Scheduler):
         if is_constructor(value):
             return NotImplemented
         self.latest = value
+        if str(kind.__module__).startswith("numba.") and library.locate(value) is None:
+            return numba.reduce(self.program, value)
         if kind is Namespace:
             return self.definition(value, functions.reduce_namespace)
         if isinstance(value, types.ModuleType):
