@@ -100,6 +100,24 @@ def test_only_a_specific_filter_hides_a_lost_output(connect, filters, count):
     assert sum("trajectory.txt" in str(item.message) for item in shown) == count
 
 
+def strict(function):
+    with warnings.catch_warnings():
+        warnings.simplefilter("error")
+        return function(800.0)
+
+
+def quiet(function):
+    warnings.simplefilter("ignore")
+    return function(800.0)
+
+
+def test_error_filter_is_reported_only_with_numpy():
+    exp = pytest.importorskip("numpy").exp
+    bundles = [packed(*call)[0] for call in [(strict, exp), (strict, abs), (quiet, exp)]]
+    counts = [" ".join(item.warnings).count("floating-point warnings") for item in bundles]
+    assert counts == [1, 0, 0]
+
+
 def test_version_is_not_blamed_for_the_import_of_another_package():
     numpy = pytest.importorskip("numpy")
     bundle, _ = packed(numpy.sqrt)

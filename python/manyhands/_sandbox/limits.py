@@ -15,6 +15,9 @@ MONITORING_TOOL = 4
 UNSUPPORTED = (OSError, AttributeError, ImportError, RuntimeError)
 """The exceptions that a missing feature of the system causes."""
 
+FREQUENT = frozenset((KeyError, IndexError, StopIteration, TypeError, ValueError, GeneratorExit))
+"""Exceptions of ordinary control flow. Looking them up is faster than `isinstance`."""
+
 FEATURES = {
     "subprocess": "processes",
     "multiprocessing": "processes",
@@ -49,6 +52,8 @@ class Limits:
 
     def on_raise(self, code: CodeType, _offset: int, error: BaseException) -> None:
         """The callback of `sys.monitoring`."""
+        if type(error) in FREQUENT:
+            return
         if isinstance(error, MemoryError):
             self.reached["memory"] = True
         elif isinstance(error, UNSUPPORTED) and not isinstance(error, RecursionError):

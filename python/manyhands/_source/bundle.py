@@ -129,6 +129,8 @@ def warnings_of(program: Program, name: str, choice: Choice) -> List[str]:
     if "numba" in choice.bundled_names and numba.WARNING not in texts:
         texts.append(numba.WARNING)
     library = next((library for library in INT32_LIBRARIES if library in choice.needs), None)
+    if library is None:
+        texts = [text for text in texts if not text.endswith(hazards.FLOAT_WARNINGS)]
     if library is not None and not runtime.is_first_party:
         texts.append(f"{name} uses {library}, so it runs on {runtime.name}, where {INT32}")
     if library is not None and settings.numpy_raises():

@@ -19,6 +19,10 @@ EMULATED_FLAGS = (
     "in the sandbox, NumPy detects floating-point errors only in element-wise operations and "
     "reductions on float32 and float64; checking for these errors slows those operations down"
 )
+FLOAT_WARNINGS = (
+    "NumPy's arrays give no floating-point warnings in the sandbox, so none becomes an error; "
+    "test the result with numpy.isfinite"
+)
 REFERENCED_ONLY = "the sandbox has only the globals, classes and modules that the function uses"
 HASH = "hashes are 32-bit in the sandbox's Python"
 
@@ -49,6 +53,9 @@ HAZARDS: Dict[str, str] = {
     "sklearn.model_selection.cross_validate": FIT_TIME,
     "numpy.errstate": FLAGS,
     "numpy.seterr": FLAGS,
+    "warnings.simplefilter": FLOAT_WARNINGS,
+    "warnings.filterwarnings": FLOAT_WARNINGS,
+    "warnings.catch_warnings": FLOAT_WARNINGS,
     "sys.maxsize": "it is 2**31 - 1 in the sandbox; use math.inf or 2**63 - 1",
     "builtins.hash": HASH,
     "os.cpu_count": "the sandbox has one core",
@@ -76,6 +83,11 @@ def applies(dotted: str, usage: Usage, user: str) -> bool:
     """Whether this use can make a difference."""
     if HAZARDS[dotted] is FLAGS:
         return "raise" in usage.texts or "call" in usage.texts
+    if HAZARDS[dotted] is FLOAT_WARNINGS:
+        names = {*usage.names, *usage.attributes}
+        if dotted.endswith("catch_warnings") and names & {"simplefilter", "filterwarnings"}:
+            return False  # one warning suffices
+        return "error" in usage.texts
     if dotted in ("builtins.eval", "builtins.exec"):
         return usage.catches  # otherwise a missing name raises
     if HAZARDS[dotted] is ZONE:
