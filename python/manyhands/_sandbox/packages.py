@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import ast
+import functools
 import importlib.abc
 import importlib.machinery
 import io
@@ -121,6 +122,7 @@ class MemoryLoader(importlib.abc.SourceLoader):
                 yield MemoryDistribution(data.decode())
 
 
+@functools.lru_cache(maxsize=None)
 def is_guarded(source: bytes, line: int, is_module: bool) -> bool:
     """Whether a line has a handler for import errors. Outside of functions, any handler is one."""
     for node in ast.walk(ast.parse(source)):

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import ast
+import functools
 import importlib.util
 import itertools
 import pickle
@@ -32,7 +33,7 @@ class Choice(NamedTuple):
 PackageSet = Tuple[bytes, FrozenSet[str], FrozenSet[str]]
 
 Known = Optional[FrozenSet[str]]
-"""As `Packages.known`."""
+"""The modules of all runtimes, if any other may become a stand-in; None forbids stand-ins."""
 
 CACHE: Dict[Tuple[Tuple[str, ...], FrozenSet[str], Known], Union[PackageSet, CannotTravel]] = {}
 """Reading a package takes seconds, and installed packages do not change."""
@@ -46,7 +47,7 @@ def choose(program: Program, runtimes: Sequence[Runtime]) -> Choice:
     required = {top(name): user for name, user in reversed(program.required.items())}
     optional = {top(name) for name in program.optional}
     optional |= {"tzdata"} if "zoneinfo" in required else set()
-    known = frozenset().union(*(runtime.modules for runtime in runtimes))
+    known = union(*(runtime.modules for runtime in runtimes))
     optional = {
         name for name in optional if is_importable(name) and (name in known or is_pure(name, known))
     }
@@ -61,6 +62,12 @@ def choose(program: Program, runtimes: Sequence[Runtime]) -> Choice:
             except CannotTravel as error:
                 failure = error
     raise failure
+
+
+@functools.lru_cache(maxsize=CACHED_MAX)
+def union(*modules: FrozenSet[str]) -> FrozenSet[str]:
+    """The modules of several runtimes. Cached, because every `submit` needs them."""
+    return frozenset().union(*modules)
 
 
 def top(module: str) -> str:

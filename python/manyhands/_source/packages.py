@@ -78,8 +78,8 @@ class Packages:
         for name, needed in sorted(self.imported(top).items()):
             if needed and name in self.modules:
                 self.needs.add(name)
-            known = name in self.seen or name in self.modules or name == "__main__"
-            if known or importlib.util.find_spec(name) is None:
+            is_present = name in self.seen or name in self.modules or name == "__main__"
+            if is_present or importlib.util.find_spec(name) is None:
                 continue
             if needed:
                 self.add_dependency(name, user)
