@@ -27,9 +27,9 @@ export RUSTC_WORKSPACE_WRAPPER=clippy-driver CLIPPY_ARGS=-Dwarnings__CLIPPY_HACK
 RUST_TEST_THREADS=$(($(nproc) + 1))
 export RUST_TEST_THREADS
 
-python_packages=(astropy attrs hypothesis ipykernel joblib kubernetes-validate matplotlib mpmath
-    mypy nbclient networkx numba numpy pandas pandas-stubs pytest scikit-learn scipy statsmodels
-    sympy tqdm uv)
+python_packages=(astropy attrs hypothesis ipykernel joblib kubernetes-validate lmfit matplotlib
+    mpmath mypy nbclient networkx numba numpy pandas pandas-stubs pytest scikit-learn scipy
+    statsmodels sympy tqdm uv xarray)
 venv=$(cache_entry python "$(python3 -VV)" "$(date +%Y-%m)" "${python_packages[@]}")
 conda_packages=(actionlint docker-compose seaweedfs)
 conda=$(cache_entry servers "${conda_packages[@]}")

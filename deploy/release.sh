@@ -155,9 +155,11 @@ release_windows() {
 # First, because this build checks its own requirements.
 if [ -z "$runtimes" ] && [ -z "$binary" ]; then
     runtimes=$work/runtimes
-    python/runtime/build.sh --out "$runtimes"
+    cargo build --release --locked -p manyhands
+    MANYHANDS=${CARGO_TARGET_DIR:-target}/release/manyhands \
+        python/runtime/build.sh --out "$runtimes"
 fi
-[ -z "$runtimes" ] || cp "$runtimes"/manyhands_runtime{,_numpy}-*.whl "$out"
+[ -z "$runtimes" ] || cp "$runtimes"/manyhands_runtime{-,_}*.whl "$out"
 
 for processor in "${processors[@]}"; do
     if [ "$processor" = windows ]; then

@@ -26,6 +26,7 @@ use crate::command::join::Join;
 use crate::command::ledger::Ledger;
 use crate::command::log::Log;
 use crate::command::project::Project;
+use crate::command::python::Python;
 use crate::command::receipt::ShowReceipt;
 use crate::command::retry::Retry;
 use crate::command::revoke::Revoke;
@@ -61,6 +62,7 @@ pub(crate) enum Command {
     Demo(Demo),
     Submit(Submit),
     Cc(Cc),
+    Python(Python),
     Import(Import),
     Check(Check),
     Jobs(Jobs),
@@ -104,8 +106,9 @@ const HELP_GROUPS: [(&str, &[&str]); 5] = [
     (
         "Run jobs",
         &[
-            "join", "cc", "import", "check", "submit", "jobs", "watch", "fetch", "hold", "release",
-            "adjust", "cancel", "retry", "delete", "why", "receipt", "verify", "ledger", "site",
+            "join", "cc", "python", "import", "check", "submit", "jobs", "watch", "fetch", "hold",
+            "release", "adjust", "cancel", "retry", "delete", "why", "receipt", "verify", "ledger",
+            "site",
         ],
     ),
     (

@@ -19,6 +19,7 @@ pub(crate) mod join;
 pub(crate) mod ledger;
 pub(crate) mod log;
 pub(crate) mod project;
+pub(crate) mod python;
 pub(crate) mod receipt;
 pub(crate) mod retry;
 pub(crate) mod revoke;

@@ -91,6 +91,7 @@ async fn dispatch(command: Command, context: &Context) -> Result<(), Failure> {
         Command::Ledger(it) => it.run(context).await,
         Command::Log(it) => it.run(context).await,
         Command::Project(it) => it.run(context),
+        Command::Python(it) => it.run(),
         Command::Receipt(it) => it.run(context).await,
         Command::Hold(it) => it.run(context).await,
         Command::Release(it) => it.run(context).await,

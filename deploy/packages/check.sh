@@ -16,7 +16,7 @@ int main(int argc, char **argv) { (void)argc; return execv(getenv("MANYHANDS_WRA
 C
 minisign -GW -p "$work/public" -s "$work/secret" >/dev/null
 mkdir "$work/runtimes"
-touch "$work"/runtimes/manyhands_runtime{,_numpy}-0-py3-none-any.whl
+touch "$work"/runtimes/manyhands_runtime{,_numpy,_science,_sdk}-0-py3-none-any.whl
 LEVEL=0 PACKING=1 deploy/release.sh --binary "$work/manyhands" --extension "$work/manyhands" \
     --runtimes "$work/runtimes" --out "$work/out" --key "$work/secret" "$(uname -m)" \
     > "$work/log" 2>&1 || { cat "$work/log"; exit 1; }
@@ -28,8 +28,8 @@ minisign -VQ -p "$work/public" -m SHA256SUMS >/dev/null
 "$work/manyhands" update --check --from "$PWD" --key "$(tail -n 1 "$work/public")" |
     grep -q 'is the newest version$'
 
-# The checksums cover both runtimes and the client's wheel, which pip accepts.
-[ "$(grep -c '\.whl$' SHA256SUMS)" = 3 ]
+# The checksums cover the runtimes and the client's wheel, which pip accepts.
+[ "$(grep -c '\.whl$' SHA256SUMS)" = 5 ]
 python3 -m pip install --quiet --no-index --no-compile --root-user-action ignore \
     --target "$work/site" ./manyhands-*.whl
 "$work/site/bin/manyhands" --version >/dev/null

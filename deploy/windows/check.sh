@@ -42,7 +42,7 @@ if [ -z "$linux" ]; then
 fi
 if [ -z "$runtimes" ]; then
     runtimes=$work/runtimes
-    python/runtime/build.sh --out "$runtimes"
+    MANYHANDS=$linux python/runtime/build.sh --out "$runtimes" plain
 fi
 if [ -z "$packages" ]; then
     packages=$out/packages

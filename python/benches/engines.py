@@ -1,10 +1,10 @@
 """Measures how much slower Python runs in the sandbox than natively.
 
-    MANYHANDS_RUNTIMES=FOLDER python python/benches/engines.py [--checkpoint] [KERNEL...]
+    MANYHANDS_RUNTIMES=FOLDER python python/benches/engines.py [--checkpoint] [KERNEL|GROUP...]
 
-Needs Linux, manyhands and numpy. The pure-Python kernels are compared with /usr/bin/python3, or
+Needs Linux, manyhands, pandas and scikit-learn. Pure Python is compared with /usr/bin/python3, or
 with the interpreter in NATIVE_PYTHON: a distribution's build is optimised, and pyenv's is not. The
-NumPy kernels are compared with the interpreter that runs this script. Measures CPU time, to limit
+other kernels are compared with the interpreter that runs this script. Measures CPU time, to limit
 noise from other programs. Prints each measurement as `figure NAME VALUE UNIT`.
 """
 
@@ -154,8 +154,78 @@ def equations(rounds: int) -> float:
     )
 
 
+def product(rounds: int) -> float:
+    """Products of 500 x 500 matrices."""
+    import numpy
+
+    matrix = numpy.random.default_rng(1).normal(size=(2, 500, 500))
+    return float(sum((matrix[0] @ matrix[1])[0, 0] for _ in range(rounds * 2)))
+
+
+def eigh(rounds: int) -> float:
+    """The eigenvectors of a symmetric 400 x 400 matrix."""
+    import numpy
+
+    matrix = numpy.random.default_rng(1).normal(size=(400, 400))
+    return float(sum(numpy.linalg.eigh(matrix + matrix.T)[0][0] for _ in range(rounds)))
+
+
+def solve_ivp(rounds: int) -> float:
+    """The Lorenz system."""
+    from scipy import integrate
+
+    def slope(_: float, at: Any) -> List[float]:
+        x, y, z = at
+        return [10 * (y - x), x * (28 - z) - y, x * y - 8 / 3 * z]
+
+    runs = (integrate.solve_ivp(slope, (0, 10), [1, 1, n], rtol=1e-8) for n in range(rounds))
+    return float(sum(run.y[0, -1] for run in runs))
+
+
+def minimize(rounds: int) -> float:
+    """Rosenbrock's function in ten dimensions, with BFGS."""
+    from scipy import optimize
+
+    return float(sum(optimize.minimize(optimize.rosen, [n / 99] * 10).fun for n in range(rounds)))
+
+
+def groupby(rounds: int) -> float:
+    """Statistics of 1,000 groups in a million rows."""
+    import numpy
+    import pandas
+
+    generator = numpy.random.default_rng(1)
+    keys = generator.integers(0, 1000, 10**6)
+    table = pandas.DataFrame({"key": keys, "x": generator.random(len(keys))})
+    return float(sum(table.groupby("key").x.agg(["mean", "std"]).size for _ in range(rounds)))
+
+
+def forest(rounds: int) -> float:
+    """A random forest on 5,000 samples with 20 features."""
+    from sklearn import datasets, ensemble
+
+    data = datasets.make_classification(5000, 20, random_state=1)
+    model = ensemble.RandomForestClassifier(1 + rounds * 2, random_state=1)
+    return float(model.fit(*data).score(*data))
+
+
+def logistic(rounds: int) -> float:
+    """Logistic regressions on 20,000 samples with 50 features."""
+    from sklearn import datasets, linear_model
+
+    data = datasets.make_classification(20_000, 50, random_state=1)
+    fits = (linear_model.LogisticRegression().fit(*data) for _ in range(rounds))
+    return float(sum(fit.intercept_[0] for fit in fits))
+
+
 PURE: List[Kernel] = [loops, texts, orbits, calls, objects, paths, sampling, primes]
 NUMPY: List[Kernel] = [arithmetic, transform, equations]
+GROUPS: Dict[str, List[Kernel]] = {
+    "pure_python": PURE,
+    "numpy": NUMPY,
+    "blas": [product, eigh],
+    "science": [solve_ivp, minimize, groupby, forest, logistic],
+}
 ROUNDS = 60
 """Enough for several seconds in the sandbox, since a job's overhead varies by tenths of a second.
 """
@@ -168,7 +238,9 @@ def timed(kernel: Kernel) -> float:
     kernel(1)
     started = time.process_time()
     kernel(ROUNDS)
-    return time.process_time() - started
+    middle = time.process_time()
+    kernel(0)  # as in the sandbox, preparing the data does not count
+    return 2 * middle - started - time.process_time()
 
 
 def native(kernel: Kernel) -> float:
@@ -176,7 +248,7 @@ def native(kernel: Kernel) -> float:
     optimised = os.environ.get("NATIVE_PYTHON", "/usr/bin/python3")
     code = f"import engines; print(engines.timed(engines.{kernel.__name__}))"
     command = [optimised if kernel in PURE else sys.executable, "-B", "-c", code]
-    one_core = {**os.environ, "OPENBLAS_NUM_THREADS": "1"}
+    one_core = {**os.environ, "OPENBLAS_NUM_THREADS": "1", "OMP_NUM_THREADS": "1"}
     return float(subprocess.check_output(command, cwd=Path(__file__).parent, env=one_core))
 
 
@@ -223,8 +295,8 @@ def main() -> None:
 
     names = set(sys.argv[1:]) - {"--checkpoint"}
     with Grid.local(slots=1, checkpoint="--checkpoint" in sys.argv, progress=False) as grid:
-        for group, kernels in ("pure_python", PURE), ("numpy", NUMPY):
-            selected = [each for each in kernels if each.__name__ in names or not names]
+        for group, kernels in GROUPS.items():
+            selected = [each for each in kernels if names & {each.__name__, group} or not names]
             ratios = [slowdown(grid, kernel) for kernel in selected]
             if selected == kernels:
                 print(f"figure {group}_over_native {statistics.geometric_mean(ratios):.3g} ratio")

@@ -10,10 +10,10 @@ from functools import lru_cache
 from pathlib import Path
 from typing import Any, Dict, List, Optional, Sequence, Tuple
 
+from ._added.use import files_of, program_of
 from ._arguments import Locations, file_of, future_inputs
 from ._calls import Call
 from ._parts import inlined, shared
-from ._runtime import files_of, program_of
 from ._sizes import Plan
 from ._source import Bundle
 

@@ -73,6 +73,7 @@ TEXTS = {
     "initializer": "the initializer wrote {subject!r}, but only files from calls are sent back",
     "removed": "{name} removed {subject!r} in the sandbox only; the local file still exists",
     "stand-in": "{name} used a module that could not be sent: {subject}",
+    "stub": "{name} made a call that the sandbox does not support: {subject}",
     "memory": '{name} ran out of memory in the sandbox; raise the limit, as in memory="2 GiB"',
     "threads": "{name} failed to start a thread, because the sandbox has none; use a plain loop",
     "processes": (

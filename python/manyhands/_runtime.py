@@ -18,7 +18,7 @@ import threading
 import warnings
 from dataclasses import dataclass, field
 from pathlib import Path
-from typing import Dict, FrozenSet, Iterator, List, Mapping, Optional, Tuple
+from typing import Any, Dict, FrozenSet, Iterator, List, Mapping, Optional, Tuple
 
 from . import _third_party, _wheels
 
@@ -26,6 +26,7 @@ FOLDER_VARIABLE = "MANYHANDS_RUNTIMES"
 MANIFEST = "runtime.json"
 MANIFEST_FORMAT = 1
 PLAIN_PACKAGE, NUMPY_PACKAGE = "manyhands_runtime", "manyhands_runtime_numpy"
+SCIENCE_PACKAGE = "manyhands_runtime_science"
 
 
 @dataclass(frozen=True)
@@ -58,6 +59,12 @@ class Runtime:
     """Explains a long wait for the first result."""
     source: Optional[Path] = None
     """For a first-party runtime: its wheel, or the folder in which it is installed."""
+    bits: int = 32
+    """The size of C's `long` and of pointers."""
+    extensions: FrozenSet[str] = field(default=frozenset(), repr=False)
+    """The extension modules of its packages that are linked in."""
+    added: Tuple[Path, ...] = ()
+    """The folders of the packages with which `_added.use` has extended it."""
 
     @property
     def name(self) -> str:
@@ -118,8 +125,8 @@ FETCH_LOCK = threading.RLock()
 
 def runtimes() -> Tuple[Runtime, ...]:
     """The runtimes in order of preference."""
-    candidates = (find_first_party(package) for package in (PLAIN_PACKAGE, NUMPY_PACKAGE))
-    return (*(runtime for runtime in candidates if runtime is not None), *THIRD_PARTY)
+    packages = (PLAIN_PACKAGE, NUMPY_PACKAGE, SCIENCE_PACKAGE)
+    return (*(runtime for name in packages for runtime in find_first_party(name)), *THIRD_PARTY)
 
 
 def program_of(runtime: Runtime) -> Path:
@@ -166,14 +173,14 @@ def runtimes_folder() -> Path:
     return cache_folder() / "runtimes"
 
 
-def find_first_party(package: str) -> Optional[Runtime]:
-    """Finds a first-party runtime in MANYHANDS_RUNTIMES or among the installed packages."""
+def find_first_party(package: str) -> Tuple[Runtime, ...]:
+    """Finds the runtimes of a wheel in MANYHANDS_RUNTIMES or among the installed packages."""
     for source, manifest in first_party_sources(package):
         version = stamp(manifest)
-        runtime = None if version is None else load(package, source, version)
-        if runtime is not None:
-            return runtime
-    return None
+        found = () if version is None else load(package, source, version)
+        if found:
+            return found
+    return ()
 
 
 def first_party_sources(package: str) -> Iterator[Tuple[str, str]]:
@@ -206,8 +213,8 @@ def local_wheels(package: str) -> List[Path]:
 
 
 @functools.lru_cache(maxsize=16)
-def load(package: str, location: str, _stamp: Stamp) -> Optional[Runtime]:
-    """Reads the manifest of a first-party runtime. Returns None if its format is unknown."""
+def load(package: str, location: str, _stamp: Stamp) -> Tuple[Runtime, ...]:
+    """Reads the runtimes of a first-party wheel, smallest first; none if its format is unknown."""
     source = Path(location)
 
     def pinned(entry: Mapping[str, str]) -> Pinned:
@@ -216,14 +223,9 @@ def load(package: str, location: str, _stamp: Stamp) -> Optional[Runtime]:
             raise ValueError(f"{entry['sha256']!r} is not a SHA-256 digest")
         return Pinned(f"{package}/{entry['member']}", entry["sha256"])
 
-    try:
-        with _wheels.open_member(source, f"{package}/{MANIFEST}") as file:
-            manifest = json.load(file)
-        if manifest["format"] != MANIFEST_FORMAT:
-            message = f"{package} in {source} is ignored: it needs another version of manyhands"
-            warnings.warn(message, RuntimeWarning)
-            return None
+    def described(manifest: Mapping[str, Any]) -> Runtime:
         major, minor = manifest["python"]
+        is_large = package == SCIENCE_PACKAGE
         return Runtime(
             package=package,
             release=_wheels.release(source, package),
@@ -233,9 +235,20 @@ def load(package: str, location: str, _stamp: Stamp) -> Optional[Runtime]:
             versions=dict(manifest.get("versions", {})),
             files=tuple((entry["path"], pinned(entry)) for entry in manifest["files"]),
             memory=manifest.get("memory"),
-            delay_notice=COMPILE_NOTICE.format("a minute"),
+            delay_notice=COMPILE_NOTICE.format("some minutes" if is_large else "a minute"),
             source=source,
+            bits=manifest.get("bits", 32),
+            extensions=frozenset(manifest.get("extensions", ())),
         )
+
+    try:
+        with _wheels.open_member(source, f"{package}/{MANIFEST}") as file:
+            manifest = json.load(file)
+        if manifest["format"] != MANIFEST_FORMAT:
+            message = f"{package} in {source} is ignored: it needs another version of manyhands"
+            warnings.warn(message, RuntimeWarning)
+            return ()
+        return tuple(map(described, (manifest, *manifest.get("further", ()))))
     except (OSError, LookupError, TypeError, ValueError, *_wheels.CORRUPT) as error:
         raise corrupt_error(package, source, f"{MANIFEST} is unreadable ({error})") from None
 
@@ -294,10 +307,9 @@ def fetch(runtime: Runtime, folder: Path) -> Path:
         if _wheels.release(source, runtime.package) == runtime.release:
             return source
     print(f"downloading the Python runtime {runtime.name} (first use only)", file=sys.stderr)
-    has_numpy = "numpy" in runtime.modules
-    faster, scope = (NUMPY_PACKAGE, " for NumPy") if has_numpy else (PLAIN_PACKAGE, "")
-    if find_first_party(faster) is None:
-        hint = f"a faster runtime{scope} is available as the wheel {faster} in the release files"
+    faster = SCIENCE_PACKAGE if "numpy" in runtime.modules else PLAIN_PACKAGE
+    if not find_first_party(faster):
+        hint = f"a faster runtime is available as the wheel {faster} in the release files"
         print(f'{hint}: see "Runtimes" in docs/python.md', file=sys.stderr)
     requirement = runtime.name.replace(" ", "==")
     try:

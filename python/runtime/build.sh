@@ -3,24 +3,26 @@
 set -euo pipefail
 
 usage() {
-    echo "usage: $0 --out FOLDER [--work FOLDER] [plain] [numpy]" >&2
+    echo "usage: $0 --out FOLDER [--work FOLDER] [plain] [numpy] [science | tests] [sdk]" >&2
     exit 2
 }
 
-out='' work='' runtimes=()
+out='' work='' wheels=()
 while [ $# -gt 0 ]; do
     case $1 in
     --out) out=${2:-} && shift 2 || usage ;;
     --work) work=${2:-} && shift 2 || usage ;;
-    plain | numpy) runtimes+=("$1") && shift ;;
+    plain | numpy | science | sdk | tests) wheels+=("$1") && shift ;;
     *) usage ;;
     esac
 done
 [ -n "$out" ] || usage
-[ ${#runtimes[@]} -gt 0 ] || runtimes=(plain numpy)
+[ ${#wheels[@]} -gt 0 ] || wheels=(plain numpy science sdk)
 
 HERE=$(cd "$(dirname "$0")" && pwd)
-bash "$HERE/steps/requirements.sh" "${runtimes[@]}"
+export MANYHANDS=${MANYHANDS:-manyhands}
+bash "$HERE/steps/requirements.sh"
+MANYHANDS=$(realpath "$(command -v "$MANYHANDS")")
 
 mkdir -p "$out" "${work:=$HERE/../../target/python-runtime}"
 OUT=$(cd "$out" && pwd)
@@ -32,8 +34,13 @@ if [[ $HERE$WORK == *[[:space:]]* ]]; then
 fi
 mkdir -p "$WORK/logs" "$WORK/stamps"
 
+contents() {
+    [ ! -e "$1" ] || find "$1" -type f -not -name '*.pyc' -print0 | LC_ALL=C sort -z | xargs -0r cat
+}
+
 # step NAME INPUT...: runs steps/NAME.sh unless it has succeeded with the same inputs. An input is
-# a file or folder here, or @NAME for an earlier step. NAME:ARGUMENT passes an argument.
+# a file or folder here, @NAME for an earlier step, %NAME for a pinned source with its patches, or
+# =TEXT. NAME:ARGUMENT passes an argument.
 step() {
     local name=$1 input stamp started=$SECONDS
     local script=steps/${name%%:*}.sh log=$WORK/logs/${name/:/-}.log
@@ -41,7 +48,9 @@ step() {
     stamp=$(cd "$HERE" && for input in "$script" steps/common.sh "$@"; do
         case $input in
         @*) cat "$WORK/stamps/${input#@}" ;;
-        *) find "$input" -type f -not -name '*.pyc' -print0 | sort -z | xargs -0r cat ;;
+        %*) grep "^${input#%} " ../../deploy/sources/pins.txt && contents "patches/${input#%}" ;;
+        =*) echo "$input" ;;
+        *) contents "$input" ;;
         esac
     done | sha256sum)
     [ "$stamp" != "$(cat "$WORK/stamps/$name" 2>/dev/null)" ] || return 0
@@ -67,21 +76,47 @@ together() {
     return "$status"
 }
 
-numpy=true
-if [[ " ${runtimes[*]} " == *" numpy "* ]]; then
-    numpy='step numpy @configure patches/numpy numpy_parts.py'
-fi
+tiers() { PYTHONPATH=$HERE/.. python3.13 -B "$HERE/tiers.py" "$1" "${wheels[@]/sdk/science}"; }
 
-pins=../../deploy/sources/pins.txt
-step sysroot "$pins"
-together 'step libraries @sysroot' "step host $pins patches/cpython"
-together 'step configure @libraries @host' 'step profile @host'
-together 'step cpython @configure @profile cpython.mk' "$numpy"
-for runtime in "${runtimes[@]}"; do
-    if [ "$runtime" = numpy ]; then
-        step link:numpy @cpython @numpy src
+"$MANYHANDS" cc --install sysroot zlib bzip2 xz lapack
+# Objects stay valid as long as the installed libraries do, whose folder names the compiler and the
+# calling convention. Links depend on the sysroot and on the passes too.
+lapack=$("$MANYHANDS" cc -print-file-name=liblapack.a)
+compiler="=${lapack##*/libraries-}"
+linker="=$(sha256sum <"$MANYHANDS")"
+builder=../manyhands/_build
+
+step tools tools.txt
+# All but the first two are needed only for their licences.
+for name in cpython tzdata bzip2 lapack openblas xz zlib; do
+    step "source:$name" "%$name"
+done
+step sqlite %sqlite "$compiler"
+together 'step configure @source:cpython @sqlite' 'step profile @source:cpython'
+step cpython @configure @profile cpython.mk src/ffi.h
+step interpreter @cpython src
+
+converted=()
+for name in $(tiers packages); do
+    if [ -f "$HERE/packages/$name" ]; then
+        inputs=("%$name" "packages/$name" @tools "$compiler" %cpython "$builder/cross.py")
+        if [[ $name =~ matplotlib|pillow ]]; then
+            step graphics %{freetype,harfbuzz,libjpeg-turbo,qhull,raqm,sheenbidi} "$compiler"
+            inputs+=(@graphics)
+        fi
+        step "source:$name" "${inputs[@]}"
+        wheel=compile:$name
+        step "$wheel" "@source:$name"
     else
-        step link:plain @cpython src
+        wheel=download:$name
+        step "$wheel" "%$name"
     fi
-    bash "$HERE/steps/wheel.sh" "$runtime"
+    step "convert:$name" "@$wheel" convert.py "$builder"/{link,package,symbols}.py
+    converted+=("@convert:$name")
+done
+for tier in $(tiers names); do
+    step "link:$tier" @interpreter "${converted[@]}" "$linker" tiers.py "$builder/link.py"
+done
+for wheel in "${wheels[@]}"; do
+    bash "$HERE/steps/wheel.sh" "$wheel"
 done

@@ -1,45 +1,28 @@
-"""Writes the wheel of one runtime from the products of the build steps."""
+"""Writes one wheel of the release from the products of the build steps."""
 
 import argparse
 import base64
 import hashlib
-import io
 import json
 import os
 import re
-import zipfile
 from pathlib import Path
+from typing import Any, Dict, List
 
 import library
-from library import HERE, Files
+from library import HERE
+from licences import licences
+from manyhands._build.package import LIBRARY, Files, archive, sha256
+from tiers import ALL, TIERS
 
-LICENCES = {
-    "manyhands/LICENSE-APACHE": f"{HERE}/../../LICENSE-APACHE",
-    "manyhands/LICENSE-MIT": f"{HERE}/../../LICENSE-MIT",
-    "cpython/LICENSE": "src/cpython/LICENSE",
-    "cpython/incorporated-software.rst": "src/cpython/Doc/license.rst",
-    "cpython/expat": "src/cpython/Modules/expat/COPYING",
-    "cpython/hacl": "src/cpython/Modules/_hacl/Hacl_Hash_SHA2.h",
-    "bzip2/LICENSE": "src/bzip2/LICENSE",
-    "sqlite/LICENSE.md": "src/sqlite/LICENSE.md",
-    "xz/COPYING": "src/xz/COPYING",
-    "xz/COPYING.0BSD": "src/xz/COPYING.0BSD",
-    "zlib/LICENSE": "src/zlib/LICENSE",
-    "wasi-libc/copyright": "sysroot/usr/share/doc/wasi-libc/copyright",
-    "llvm/copyright": "/usr/share/doc/libclang-rt-22-dev-wasm32/copyright",
+WHEELS = {
+    "plain": ("manyhands_runtime", "CPython"),
+    "numpy": ("manyhands_runtime_numpy", "CPython with NumPy"),
+    "science": ("manyhands_runtime_science", "SciPy, pandas, scikit-learn and related packages"),
+    "sdk": ("manyhands_runtime_sdk", "The headers and objects of CPython and its packages"),
+    "tests": ("manyhands_runtime_science", "The scientific packages with their tests"),
 }
-"""Relative paths are in the work folder. LLVM's licence covers compiler-rt and libc++."""
-
-
-def archive(files: Files) -> bytes:
-    """Returns a ZIP file that depends only on the names, order and contents of `files`."""
-    buffer = io.BytesIO()
-    with zipfile.ZipFile(buffer, "w") as output:
-        for name, data in files.items():
-            entry = zipfile.ZipInfo(name)
-            entry.external_attr = 0o100644 << 16
-            output.writestr(entry, data, zipfile.ZIP_DEFLATED, 9)
-    return buffer.getvalue()
+"""The distribution's name and its contents."""
 
 
 def version_in(pyproject: Path) -> str:
@@ -47,37 +30,44 @@ def version_in(pyproject: Path) -> str:
     return str(re.findall(r'^version = "(.+)"', pyproject.read_text("utf-8"), re.MULTILINE)[0])
 
 
-def payload(work: Path, runtime: str) -> Files:
-    """Returns the program, the library and their description."""
-    files = library.compiled(work, library.sources(work, runtime))
-    program = (work / f"{runtime}-program/python.wasm").read_bytes()
-    packed = archive(dict(sorted(files.items())))
-    versions = {}
-    if runtime == "numpy":
-        versions["numpy"] = version_in(work / "src/numpy/pyproject.toml")
-    description = {
-        "format": 1,
-        "python": [3, 13],
-        "module": {"member": "python.wasm", "sha256": hashlib.sha256(program).hexdigest()},
-        "files": [{
-            "path": library.GUEST_PATH,
-            "member": "library.zip",
-            "sha256": hashlib.sha256(packed).hexdigest(),
-        }],
-        "modules": library.importable(work, files),
-        "versions": versions,
-    }
-    text = json.dumps(description, indent=1) + "\n"
-    return {"python.wasm": program, "library.zip": packed, "runtime.json": text.encode()}
+def runtimes(work: Path, tiers: List[str]) -> Files:
+    """Returns the programs and archives of some tiers, and their description."""
+    files: Files = {}
+
+    def member(name: str, content: bytes) -> Dict[str, str]:
+        files[name] = content
+        return {"member": name, "sha256": sha256(content)}
+
+    standard = library.files(work)
+    shared = {"path": library.GUEST_PATH, **member("library.zip", archive(standard))}
+    descriptions: List[Dict[str, Any]] = []
+    for name in tiers:
+        packages = TIERS[name].folders(work)
+        versions = {module: it.version for it in packages.values() for module in it.modules}
+        archives = [
+            {"path": it.job_path, **member(f"{it.name}.zip", (folder / LIBRARY).read_bytes())}
+            for folder, it in packages.items()
+        ]
+        for it in packages.values() if TIERS[name].wheel == "tests" else ():
+            tests = member(f"{it.name}.tests", (work / f"wheels/{it.name}/tests.zip").read_bytes())
+            archives.append({"path": f"{it.job_path}.tests", **tests})
+        descriptions.append({
+            "python": [3, 13],
+            "bits": 64,
+            "module": member(f"{name}.wasm", (work / f"programs/{name}.wasm").read_bytes()),
+            "files": [shared, *archives],
+            "modules": sorted({*library.importable(work, standard), *versions}),
+            "extensions": sorted(TIERS[name].objects(work)),
+            "versions": versions,
+            "memory": "1 GiB" if TIERS[name].wheel == "science" else None,
+        })
+    manifest = {"format": 1, **descriptions[0], "further": descriptions[1:]}
+    return {**files, "runtime.json": json.dumps(manifest, indent=1).encode()}
 
 
-def licences(work: Path, runtime: str) -> Files:
-    """Returns the licences of everything in the runtime."""
-    files = {name: (work / path).read_bytes() for name, path in LICENCES.items()}
-    files.update(library.tree(next(work.glob("src/tzdata/*.dist-info/licenses")), "tzdata/"))
-    if runtime == "numpy":
-        files.update(library.tree(work / "numpy/licenses", "numpy/"))
-    return files
+def sdk(work: Path) -> Files:
+    """Returns what `manyhands python add` compiles and links with."""
+    return {name: data for name, data in library.tree(work / "sdk") if not name.endswith(LIBRARY)}
 
 
 def record(files: Files, record_name: str) -> bytes:
@@ -89,13 +79,14 @@ def record(files: Files, record_name: str) -> bytes:
     return "".join([*lines, f"{record_name},,\n"]).encode()
 
 
-def write_wheel(work: Path, runtime: str, out: Path) -> Path:
+def write_wheel(work: Path, kind: str, out: Path) -> Path:
     """Writes the wheel atomically and returns its path."""
-    package = "manyhands_runtime_numpy" if runtime == "numpy" else "manyhands_runtime"
+    package, contents = WHEELS[kind]
     version = version_in(HERE.parent / "pyproject.toml")
     info = f"{package}-{version}.dist-info"
-    notices = licences(work, runtime)
-    contents = "CPython with NumPy" if runtime == "numpy" else "CPython"
+    tiers = [name for name, tier in TIERS.items() if tier.wheel == kind]
+    included = {name for tier in tiers for name in TIERS[tier].packages} if tiers else set(ALL)
+    notices = licences(work, included)
     metadata = [
         "Metadata-Version: 2.4",
         f"Name: {package.replace('_', '-')}",
@@ -104,7 +95,8 @@ def write_wheel(work: Path, runtime: str, out: Path) -> Path:
         "Requires-Python: >=3.9",
         *(f"License-File: {name}" for name in notices),
     ]
-    files = {f"{package}/{name}": data for name, data in payload(work, runtime).items()}
+    payload = runtimes(work, tiers) if tiers else sdk(work)
+    files = {f"{package}/{name}": data for name, data in payload.items()}
     files.update((f"{info}/licenses/{name}", data) for name, data in notices.items())
     files[f"{info}/METADATA"] = "\n".join([*metadata, ""]).encode()
     files[f"{info}/WHEEL"] = (
@@ -120,8 +112,8 @@ def write_wheel(work: Path, runtime: str, out: Path) -> Path:
 
 if __name__ == "__main__":
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("runtime", choices=["plain", "numpy"])
+    parser.add_argument("wheel", choices=WHEELS)
     parser.add_argument("--work", type=Path, required=True)
     parser.add_argument("--out", type=Path, required=True)
     options = parser.parse_args()
-    print(write_wheel(options.work, options.runtime, options.out))
+    print(write_wheel(options.work, options.wheel, options.out))

@@ -38,12 +38,12 @@ def compare(script, grid, folder, **variables):
 @pytest.mark.parametrize("script", SCRIPTS)
 def test_script_matches_process_pool(private, script, tmp_path):
     has_numpy = any(runtime.is_first_party and "numpy" in runtime.modules for runtime in runtimes())
-    if script == "arrays" and not has_numpy:
+    if script in ("arrays", "floating_point") and not has_numpy:
         pytest.skip("the project's own NumPy runtime is not installed")
     compare(script, private, tmp_path)
 
 
-@pytest.mark.parametrize("script", ["classes", "functions", "files"])
+@pytest.mark.parametrize("script", ["classes", "functions", "files", "scientific"])
 def test_fallback_runtime_matches_process_pool(private, script, tmp_path):
     compare(script, private, tmp_path, MANYHANDS_RUNTIMES="")
 

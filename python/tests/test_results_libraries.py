@@ -71,8 +71,9 @@ def test_user_subclasses_keep_their_attributes() -> None:
 
 def test_a_quantity_does_not_lose_its_unit() -> None:
     units = pytest.importorskip("astropy.units")
-    with pytest.raises(CannotTravel, match=r"value\[0\]: a Quantity.*\.value"):
-        encode([1 * units.km])
+    assert round_trip(1 * units.km).unit is units.km
+    with pytest.raises(CannotTravel, match=r"value\[0\]: the unit pace .*\.to\("):
+        encode([1 * units.def_unit("pace", 0.8 * units.m)])
 
 
 def test_types_whose_size_overflows_are_refused() -> None:

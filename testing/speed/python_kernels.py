@@ -26,11 +26,12 @@ def write_job(wheel: Path, folder: Path) -> None:
     with zipfile.ZipFile(wheel) as archive:
         archive.extractall(folder)
     [description] = folder.glob("*/runtime.json")
-    for file in json.loads(description.read_bytes())["files"]:
+    runtime = json.loads(description.read_bytes())
+    for file in runtime["files"]:
         target = folder / "input" / file["path"]
         target.parent.mkdir(parents=True, exist_ok=True)
         description.with_name(file["member"]).rename(target)
-    description.with_name("python.wasm").rename(folder / "python.wasm")
+    description.with_name(runtime["module"]["member"]).rename(folder / "python.wasm")
     shutil.copy(KERNELS, folder / "input")
     (folder / "input/_guest.py").write_text(GUEST, encoding="utf-8")
     (folder / "job.toml").write_text('module = "python.wasm"', encoding="utf-8")

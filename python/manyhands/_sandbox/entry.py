@@ -59,7 +59,7 @@ class Guest:
             except BaseException as error:  # also SystemExit: every call reports it
                 self.failure = {"error": describe(error), "loading": True}
         self.limits = Limits()
-        self.import_notices = stand_ins.take_notices()
+        self.import_notices = stand_ins.take_notices() + self.limits.reset()
 
     def load(self, file: Any) -> None:
         """Imports the libraries, then creates the definitions and their state."""

@@ -9,6 +9,9 @@ from typing import Any, Dict, List, Optional, Tuple
 
 from .._values.records import is_library
 
+RUNTIME = sys.modules.get("_manyhands")
+"""The built-in module of our 64-bit runtimes."""
+
 MONITORING_TOOL = 4
 """An id of `sys.monitoring` that is not reserved for debuggers and profilers."""
 
@@ -33,6 +36,9 @@ PROCESS_FUNCTIONS = ("system", "fork", "popen", "exec", "spawn", "posix_spawn")
 PROBING = ("joblib", "matplotlib", "numpy", "tqdm")
 """Like the standard library, these try a feature, and have a fallback with the same results."""
 
+QUIET_STUBS = ("/proc/", "/sys/", "getaddrinfo", "gethostby", "socket")
+"""Unsupported calls of the C library: probes of the machine, and those that `FEATURES` covers."""
+
 
 class Limits:
     """Watches each exception in each frame that it passes through."""
@@ -47,7 +53,10 @@ class Limits:
         if sys.version_info >= (3, 12):
             event = sys.monitoring.events.RAISE
             sys.monitoring.use_tool_id(MONITORING_TOOL, "manyhands")
-            sys.monitoring.register_callback(MONITORING_TOOL, event, self.on_raise)
+            callback = self.on_raise
+            if RUNTIME is not None:
+                callback = RUNTIME.filter_exceptions(callback, (MemoryError, *UNSUPPORTED))
+            sys.monitoring.register_callback(MONITORING_TOOL, event, callback)
             sys.monitoring.set_events(MONITORING_TOOL, event)
 
     def on_raise(self, code: CodeType, _offset: int, error: BaseException) -> None:
@@ -80,6 +89,9 @@ class Limits:
         """Returns notices about the limits that were reached since the last reset."""
         notices = [(name, "") for name, is_reached in self.reached.items() if is_reached]
         self.reached, self.pending = dict.fromkeys(self.reached, False), None
+        if RUNTIME is not None:
+            stubs = iter(RUNTIME.pop_stub, None)
+            notices += [("stub", text) for text in stubs if not text.startswith(QUIET_STUBS)]
         return notices
 
 

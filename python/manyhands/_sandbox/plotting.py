@@ -15,12 +15,12 @@ ARCHIVES: List[Any] = []
 def before_import(module: Any) -> None:
     """Points Matplotlib at unpacked data, which it expects beside its `__file__`."""
     os.environ.setdefault("MPLBACKEND", "agg")
+    os.environ["MPLCONFIGDIR"] = f"{HOME}/config"
     archive = os.path.join(os.path.dirname(module.__file__), "mpl-data.zip")
     try:
         ARCHIVES.append(module.__loader__.get_data(archive))
     except OSError:
         return
-    os.environ["MPLCONFIGDIR"] = f"{HOME}/config"
     module.__file__ = f"{HOME}/__init__.py"
     unpack()
 

@@ -8,6 +8,8 @@ import sys
 from dataclasses import dataclass, field, replace
 from typing import Any, Callable, Dict, List, Optional, Sequence, Set, Tuple
 
+from .._added import store
+from .._added.use import offered_modules
 from .._files import Files
 from .._notices import INT32
 from .._runtime import Runtime, runtimes
@@ -49,7 +51,7 @@ class Bundle:
 
     def with_module(self, module: str) -> Optional["Bundle"]:
         """This bundle on a runtime that has `module`, which a call failed to import."""
-        others = [runtime for runtime in runtimes() if module in runtime.modules]
+        others = [it for it in runtimes() if module in offered_modules(it, store.listing())]
         if module in self.choice.runtime.modules or not others or not is_importable(module):
             return None
         program = Program()
@@ -137,6 +139,8 @@ def warnings_of(program: Program, name: str, choice: Choice) -> List[str]:
         texts.append(f"this program sets NumPy to raise on errors, but {hazards.FLAGS}")
     if "logging" in choice.needs and settings.logs_to_file():
         texts.append(f"log records of {name} are printed to standard error, not to your log file")
-    if runtime.is_first_party:
+    if runtime.bits == 64:
+        texts = [text for text in texts if not text.endswith(hazards.ONLY_32_BITS)]
+    elif runtime.is_first_party:
         texts = [text.replace(hazards.FLAGS, hazards.EMULATED_FLAGS) for text in texts]
     return [*texts, *patches.warnings_of(choice.needs)]

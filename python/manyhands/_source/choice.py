@@ -10,13 +10,18 @@ import pickle
 import sys
 from typing import Dict, FrozenSet, Iterable, NamedTuple, Optional, Sequence, Tuple, Union
 
+from .._added import store
+from .._added.use import extended, offered_modules
 from .._runtime import Runtime
 from .._sandbox.source import Source
 from .._values import CannotTravel
 from .packages import Packages
 from .program import Program
 
-CACHED_MAX = 32
+CACHED_MAX = 64
+
+OPTIONALLY_COMPILED = set("charset_normalizer fontTools markupsafe reportlab wrapt yaml".split())
+"""Some runtime has these, but they work without their compiled modules, so any runtime will do."""
 
 
 class Choice(NamedTuple):
@@ -42,25 +47,32 @@ CACHE: Dict[Tuple[Tuple[str, ...], FrozenSet[str], Known], Union[PackageSet, Can
 def choose(program: Program, runtimes: Sequence[Runtime]) -> Choice:
     """The first runtime that supports all the program's imports, or else all required ones.
 
-    Stand-ins for compiled modules are the last resort.
+    Stand-ins for compiled modules are used only if none of our runtimes has them.
     """
     required = {top(name): user for name, user in reversed(program.required.items())}
     optional = {top(name) for name in program.optional}
     optional |= {"tzdata"} if "zoneinfo" in required else set()
-    known = union(*(runtime.modules for runtime in runtimes))
+    added = store.listing()
+    offered = {runtime: offered_modules(runtime, added) for runtime in runtimes}
+    known = union(*offered.values())
     optional = {
         name for name in optional if is_importable(name) and (name in known or is_pure(name, known))
     }
     failure = CannotTravel("no Python runtime is available")
     everything = {**dict.fromkeys(sorted(optional), ""), **required}
-    for others, needs in itertools.product((None, known), (everything, required)):
-        for runtime in runtimes:
+    irreplaceable = without_optionally_compiled(known)
+    passes = itertools.product((everything, required), (True, False), (None, irreplaceable))
+    for needs, is_first_party, others in passes:
+        for runtime in (it for it in runtimes if it.is_first_party == is_first_party):
             try:
                 check_syntax(program.sources, runtime.version)
-                packages, bundled_names, indirect = missing_packages(needs, runtime.modules, others)
-                return Choice(runtime, packages, bundled_names, frozenset(needs) | indirect)
+                packages, bundled, indirect = missing_packages(needs, offered[runtime], others)
             except CannotTravel as error:
                 failure = error
+                continue
+            used = frozenset(needs) | indirect
+            runtime = extended(runtime, (used & offered[runtime]) - runtime.modules)
+            return Choice(runtime, packages, bundled, used)
     raise failure
 
 
@@ -68,6 +80,11 @@ def choose(program: Program, runtimes: Sequence[Runtime]) -> Choice:
 def union(*modules: FrozenSet[str]) -> FrozenSet[str]:
     """The modules of several runtimes. Cached, because every `submit` needs them."""
     return frozenset().union(*modules)
+
+
+@functools.lru_cache(maxsize=CACHED_MAX)
+def without_optionally_compiled(modules: FrozenSet[str]) -> FrozenSet[str]:
+    return modules - OPTIONALLY_COMPILED
 
 
 def top(module: str) -> str:

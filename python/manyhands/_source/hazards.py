@@ -25,6 +25,10 @@ FLOAT_WARNINGS = (
 )
 REFERENCED_ONLY = "the sandbox has only the globals, classes and modules that the function uses"
 HASH = "hashes are 32-bit in the sandbox's Python"
+MAXSIZE = "it is 2**31 - 1 in the sandbox; use math.inf or 2**63 - 1"
+
+ONLY_32_BITS = (FLAGS, FLOAT_WARNINGS, MAXSIZE)
+"""The differences that our 64-bit runtimes do not have."""
 
 CLOCKS = [
     *(
@@ -56,7 +60,7 @@ HAZARDS: Dict[str, str] = {
     "warnings.simplefilter": FLOAT_WARNINGS,
     "warnings.filterwarnings": FLOAT_WARNINGS,
     "warnings.catch_warnings": FLOAT_WARNINGS,
-    "sys.maxsize": "it is 2**31 - 1 in the sandbox; use math.inf or 2**63 - 1",
+    "sys.maxsize": MAXSIZE,
     "builtins.hash": HASH,
     "os.cpu_count": "the sandbox has one core",
     **dict.fromkeys(DISCOVERY, REFERENCED_ONLY),

@@ -143,7 +143,7 @@ def is_private(module: str, path: str) -> bool:
 def is_installed(name: str) -> bool:
     """Whether a possibly unloaded module is a library or missing, as opposed to user code."""
     top = name.partition(".")[0]
-    if top in sys.modules:
+    if top in sys.modules or is_library(top):
         return is_library(top)
     spec = importlib.util.find_spec(top)
     return spec is None or not spec.has_location or is_library_file(str(spec.origin))

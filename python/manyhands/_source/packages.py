@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+import functools
 import importlib.util
 import os
 import re
@@ -66,7 +67,7 @@ class Packages:
         if origin is None and spec.submodule_search_locations:
             origin = os.path.join(list(spec.submodule_search_locations)[0], "__init__.py")
         if origin is None or not origin.endswith(".py"):
-            self.add_stand_in(top, self.compiled_reason(top), user)
+            self.add_stand_in(top, compiled_reason(top), user)
             return
         if "site-packages" not in origin and "dist-packages" not in origin and is_library(top):
             raise CannotTravel(f"it needs the standard module {top}, which the sandbox lacks", user)
@@ -120,19 +121,16 @@ class Packages:
                 inside = os.path.relpath(os.path.join(parent, file), folder).replace(os.sep, "/")
                 if file.endswith(COMPILED):
                     module = f"{top}/{inside.removesuffix(file)}{file.partition('.')[0]}"
-                    self.add_stand_in(module, self.compiled_reason(top), user)
+                    self.add_stand_in(module, compiled_reason(top), user)
                 else:
                     paths.append((f"{top}/{inside}", os.path.join(parent, file)))
         return paths
-
-    def compiled_reason(self, top: str) -> str:
-        return f"it needs {top}, a compiled package that the sandbox lacks; use another package"
 
     def read(self, name: str, path: str, top: str, user: str) -> None:
         self.size += os.path.getsize(path)
         if self.size > PACKAGES_BYTES_MAX:
             if any(it.startswith(f"{top}/") and it.endswith(stand_ins.SUFFIX) for it in self.files):
-                raise CannotTravel(self.compiled_reason(top), user)
+                raise CannotTravel(compiled_reason(top), user)
             reason = f"it needs {top}, but packages are limited to {PACKAGES_BYTES_MAX >> 20} MiB"
             raise CannotTravel(f"{reason}; copy the parts that you use into your code", user)
         with open(path, "rb") as file:
@@ -168,6 +166,28 @@ class Packages:
         extras = undeclared(top, imports)
         return {name: needed for name, needed in imports.items()
                 if name not in extras or (needed and top in sys.modules)}
+
+
+@functools.lru_cache(maxsize=None)
+def compiled_reason(top: str) -> str:
+    """Why a compiled package cannot be sent, and the command that builds it."""
+    spec = importlib.util.find_spec(top)
+    if top in getattr(sys, "stdlib_module_names", ()) or spec is None:
+        return f"it needs the standard module {top}, which the sandbox lacks"
+    folders = [spec.origin or "", *(spec.submodule_search_locations or ())]
+    if any("-packages" in folder for folder in folders):
+        advice = f"`manyhands python add {distribution_of(top)}`"
+    else:
+        advice = "`manyhands python add PATH`, with its source file or project folder"
+    return f"it needs {top}, a compiled package that the sandbox lacks; build it with {advice}"
+
+
+def distribution_of(top: str) -> str:
+    """The name under which pip knows an installed module."""
+    for distribution in metadata.distributions():
+        if re.search(rf"(?m)^{re.escape(top)}[/.]", distribution.read_text("RECORD") or ""):
+            return str(distribution.metadata["Name"])
+    return top
 
 
 def undeclared(top: str, names: Iterable[str]) -> Set[str]:

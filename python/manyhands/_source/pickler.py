@@ -124,6 +124,9 @@ class Pickler(pickle.Pickler, Scheduler):
         kind = type(value)
         if generators.is_generator(value):
             self.generators.append(value)
+        if "cython_function" in kind.__name__:
+            location = library.locate(value)
+            return NotImplemented if location is None else self.library_reference(*location)
         if not is_library(kind.__module__):
             if (
                 callable(value)

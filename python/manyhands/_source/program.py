@@ -5,8 +5,10 @@ from __future__ import annotations
 import sys
 from typing import Any, Dict, List, NamedTuple, Tuple
 
+from .._added.use import own_modules
 from .._sandbox.source import Source
 from .._values import CannotTravel
+from .._values.records import BUILT_FOR_SANDBOX
 from . import text
 
 NO_GRID = "a function on the grid cannot use the grid itself; submit calls from the main program"
@@ -38,6 +40,7 @@ class Program:
     """Collects what the picklers encounter. Entries are only added, so earlier calls stay valid."""
 
     def __init__(self) -> None:
+        BUILT_FOR_SANDBOX.update(own_modules())
         self.definitions: List[Any] = []
         self.indexes: Dict[int, int] = {}
         self.namespaces: Dict[int, Namespace] = {}

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from . import arrays, exceptions, frames, generators, hooks, legacy, numerics, objects, precise
-from . import rare, remote, scalars, sequences, sparse, symbolic, times
+from . import rare, rebuilt, remote, scalars, sequences, sparse, symbolic, times
 from .decoder import Decoder
 from .encoder import Encoded, Encoder
 from .hashing import read_pairs
@@ -15,6 +15,8 @@ if TYPE_CHECKING:
 
     from .decoder import Reading
     from .encoder import Writer, Writing
+
+MODULES = (rare, times, arrays, frames, sparse, generators, numerics, symbolic, precise, rebuilt)
 
 
 def encode(value: object, *, name: str = "value",
@@ -65,7 +67,7 @@ def writer_for(kind: type) -> Writer:
     """The writer for the values of a type."""
     if kind in WRITERS:
         return WRITERS[kind]
-    for module in (rare, times, arrays, frames, sparse, generators, numerics, symbolic, precise):
+    for module in MODULES:
         writer: Optional[Writer] = module.writer_for(kind)
         if writer is not None:
             return writer
@@ -149,6 +151,7 @@ READERS: Dict[bytes, Callable[[Any], Any]] = {
     b"G": frames.read,
     b"H": frames.read_annotated,
     b"J": numerics.read,
+    b"L": rebuilt.read,
     b"V": symbolic.read,
     b"W": generators.read,
     b"Y": sparse.read,

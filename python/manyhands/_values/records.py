@@ -9,9 +9,12 @@ import types
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
-    from typing import Any, Dict, Iterable, Tuple
+    from typing import Any, Dict, Iterable, Set, Tuple
 
 RUNTIME_LIBRARIES = "/usr/local/lib/"
+
+BUILT_FOR_SANDBOX: Set[str] = set()
+"""The scientist's own packages that the sandbox has, so that they count as libraries."""
 
 
 class Record:
@@ -127,7 +130,8 @@ def set_fields(value: Any, fields: Dict[str, Any]) -> None:
 def is_library(name: str) -> bool:
     """Whether a module comes with Python or from an installed package."""
     module = sys.modules.get(name)
-    if name.partition(".")[0] == "manyhands":
+    top = name.partition(".")[0]
+    if top == "manyhands" or top in BUILT_FOR_SANDBOX:
         return True  # even if it is not installed
     if name == "__main__" or module is None:
         return False
@@ -138,8 +142,8 @@ def is_library(name: str) -> bool:
 
 
 def is_library_file(file: str) -> bool:
-    """Whether a file belongs to the standard library or an installed package."""
-    if "site-packages" in file or "dist-packages" in file:
+    """Whether a file belongs to the standard library or an installed package, or is compiled."""
+    if "site-packages" in file or "dist-packages" in file or file.endswith((".so", ".pyd")):
         return True
     if file.startswith(RUNTIME_LIBRARIES):
         rest = file[len(RUNTIME_LIBRARIES):]

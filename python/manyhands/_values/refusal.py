@@ -14,6 +14,21 @@ if TYPE_CHECKING:
 CYCLE = "it contains itself, which is not supported for its type; remove the cycle"
 STEPS_MAX = 12
 
+ADVICE = {
+    "astropy.coordinates.": "return a SkyCoord, or its components, such as .ra and .dec",
+    "astropy.io.fits.": "return its .data and .header.tostring(), or write a file for outputs=",
+    "astropy.modeling.": "return dict(zip(model.param_names, model.parameters))",
+    "astropy.units.": "return its .value and str() of its .unit",
+    "astropy.wcs.": "return its .to_header_string()",
+    "lmfit.": "return the fit's result, or its .params",
+    "matplotlib.": "call savefig() with a BytesIO and return that, or write a file for outputs=",
+    "sklearn.model_selection.": "return its .best_estimator_, .best_params_ or .cv_results_",
+    "sklearn.": "return its parameters, predictions or scores",
+    "statsmodels.": "return its .params, .bse, .pvalues, predictions or .summary().as_text()",
+    "xarray.": "return a DataArray or a Dataset",
+}
+"""What to return instead of a library's object that cannot be rebuilt safely, by class name."""
+
 
 class CannotTravel(TypeError):
     """A value or function cannot be sent to another machine. The message names the part."""
@@ -80,13 +95,9 @@ def reason_of(value: Any) -> str:
         return f"the module {value.__name__} cannot be sent as a value"
     if isinstance(value, type):
         return f"the class {value.__qualname__} cannot be sent as a value"
-    if kind.__module__.startswith("astropy.units"):
-        return f"a {kind.__name__} cannot be sent; use its .value and str() of its .unit"
-    if kind.__module__.startswith(("sklearn.", "statsmodels.")):
-        return (
-            f"an object of {name} cannot be sent, because loading models from other machines "
-            "is unsafe; return its parameters, predictions or scores"
-        )
+    for prefix, advice in ADVICE.items():
+        if name.startswith(prefix):
+            return f"an object of {name} cannot be sent; {advice}"
     is_view = name in ("builtins.dict_keys", "builtins.dict_values", "builtins.dict_items")
     if is_view or hasattr(kind, "__next__"):
         return f"a {kind.__name__} cannot be sent; convert it with list(...)"

@@ -3,21 +3,9 @@
 #include <Python.h>
 #include <stdlib.h>
 
+#include "runtime.h"
+
 #define EXPORT(name) __attribute__((export_name(name)))
-
-#ifdef WITH_NUMPY
-#define MODULE(name, init) PyObject *init(void);
-#include "numpy_modules.h"
-#undef MODULE
-#endif
-
-static struct _inittab linked_modules[] = {
-#ifdef WITH_NUMPY
-#define MODULE(name, init) {name, init},
-#include "numpy_modules.h"
-#endif
-    {NULL, NULL},
-};
 
 static PyObject *guest;
 
@@ -52,13 +40,14 @@ static void require(PyStatus status) {
     }
 }
 
-// `_initialize` runs constructors. This one has the default priority, so it follows those of libc.
-__attribute__((constructor)) static void start_python(void) {
+static void start_python(void) {
     PyPreConfig preconfig;
     PyPreConfig_InitIsolatedConfig(&preconfig);
     preconfig.utf8_mode = 1;
     require(Py_PreInitialize(&preconfig));
-    require(PyImport_ExtendInittab(linked_modules) == 0 ? PyStatus_Ok() : PyStatus_NoMemory());
+    if (PyImport_AppendInittab("_manyhands", runtime_module) != 0) {
+        require(PyStatus_NoMemory());
+    }
 
     PyConfig config;
     PyConfig_InitIsolatedConfig(&config);
@@ -70,10 +59,12 @@ __attribute__((constructor)) static void start_python(void) {
     require(PyConfig_SetString(&config, &config.home, L"/usr/local"));
     require(Py_InitializeFromConfig(&config));
     PyConfig_Clear(&config);
+    Py_DECREF(checked(PyImport_ImportModule("_site_packages")));
 }
 
 static void call_guest(const char *function) {
     if (guest == NULL) {
+        start_python();
         PyObject *path = PySys_GetObject("path");
         Py_DECREF(checked(PyObject_CallMethod(path, "insert", "is", 0, "/in")));
         guest = checked(PyImport_ImportModule("_guest"));

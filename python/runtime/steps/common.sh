@@ -1,23 +1,21 @@
 # shellcheck shell=bash disable=SC2034
-# Settings and functions of all steps. build.sh exports HERE, WORK and OUT.
+# Settings and functions of all steps. build.sh exports HERE, WORK, OUT and MANYHANDS.
 set -euo pipefail
 
-export LC_ALL=C TZ=UTC SOURCE_DATE_EPOCH=1749600000 PYTHONHASHSEED=0 PYTHONDONTWRITEBYTECODE=1
+export LC_ALL=C.UTF-8 TZ=UTC SOURCE_DATE_EPOCH=1749600000 PYTHONHASHSEED=0 PYTHONDONTWRITEBYTECODE=1
 unset CFLAGS CXXFLAGS CPPFLAGS LDFLAGS LIBS PYTHONPATH PYTHONHOME
 JOBS=${JOBS:-$(nproc)}
-SYSROOT=$WORK/sysroot/usr
+# The headers and objects from which runtimes are linked.
+SDK=$WORK/sdk
+# The C libraries that `manyhands cc --install` does not have.
 PREFIX=$WORK/libraries
-HOST_PYTHON=$WORK/host/python
-# The host Python is instrumented. Only its training run records a profile.
-export LLVM_PROFILE_FILE=/dev/null
-
-# The features are listed, because clang's default set grows beyond what workers accept.
-TARGET="--target=wasm32-wasip1 --sysroot=$SYSROOT -mcpu=mvp -mmutable-globals -msign-ext"
-TARGET+=" -mnontrapping-fptoint -mbulk-memory -msimd128 -ffile-prefix-map=$WORK/="
-WASM_CC="clang-22 $TARGET"
+export PATH=$WORK/tools/bin:$PATH PKG_CONFIG_PATH=$PREFIX/lib/pkgconfig
 
 # fetch NAME: prints the path of a pinned source.
 fetch() { "$HERE/../../deploy/sources/fetch.sh" "$1"; }
+
+# cross COMMAND...: runs a command whose compilers produce code for the sandbox.
+cross() { "$MANYHANDS" cc --run "$@"; }
 
 # fresh FOLDER: creates an empty folder and enters it.
 fresh() {
@@ -26,21 +24,16 @@ fresh() {
     cd "$1"
 }
 
-# unpack NAME: unpacks a tarball into $WORK/src/NAME, applies its patches and enters the folder.
+# unpack NAME: unpacks a source into $WORK/src/NAME, applies its patches and enters the folder.
 unpack() {
     local file patch
     file=$(fetch "$1")
     fresh "$WORK/src/$1"
-    tar -xf "$file" --strip-components=1 --no-same-owner
+    case $file in
+    *.whl) python3.13 -m zipfile -e "$file" . ;;
+    *) tar -xf "$file" --strip-components=1 --no-same-owner ;;
+    esac
     for patch in "$HERE/patches/$1"/*.patch; do
         [ ! -f "$patch" ] || patch -p1 --fuzz=0 <"$patch"
     done
-}
-
-# unpack_wheel NAME: unpacks a wheel into $WORK/src/NAME and enters the folder.
-unpack_wheel() {
-    local file
-    file=$(fetch "$1")
-    fresh "$WORK/src/$1"
-    python3 -m zipfile -e "$file" .
 }

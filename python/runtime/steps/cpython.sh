@@ -1,7 +1,7 @@
 #!/bin/bash
-# Cross-compiles CPython and its extension modules.
+# Cross-compiles CPython and the modules of its standard library.
 . "$HERE/steps/common.sh"
 
 cd "$WORK/cpython" || exit
 find . '(' -name '*.o' -o -name '*.a' ')' -delete
-make -j "$JOBS" -f Makefile -f "$HERE/cpython.mk" core.o librest.a
+cross make -j "$JOBS" -f Makefile -f "$HERE/cpython.mk" core.o librest.a

@@ -1,6 +1,5 @@
 #!/bin/bash
-# Packs the library and the wheel of one runtime: wheel.sh plain|numpy.
+# Writes one wheel of the release.
 . "$HERE/steps/common.sh"
 
-unpack_wheel tzdata
-python3 "$HERE/package.py" "$1" --work "$WORK" --out "$OUT"
+PYTHONPATH=$HERE/.. python "$HERE/package.py" "$1" --work "$WORK" --out "$OUT"

@@ -99,7 +99,7 @@ if __name__ == "__main__":
         *[partial(doubled, large)] * 2,
     )
     compare_all(heat, heat, warns=["changed"])
-    compare_all(overflow, warns=["overflow uses numpy.errstate"])
+    compare_all(overflow)
     mapped = np.memmap("table", float, "w+", shape=2)
     with warns_about(), grid() as remote:
         expect("a memory map can be read", remote.submit(np.sum, mapped).result(), np.float64(0))

@@ -56,6 +56,13 @@ def grid(**options):
     return Grid(profile=os.environ["PROFILE"], quorum=1, **options)
 
 
+def bits_of(module):
+    """The word size of the runtime that a call with this module gets."""
+    from manyhands._runtime import runtimes
+
+    return next(runtime.bits for runtime in runtimes() if module in runtime.modules)
+
+
 def expect(name, actual, expected, digits=9):
     """Records whether two values agree, ignoring the last digits of floats."""
     COMPARED.append(name)

@@ -10,7 +10,7 @@ import matplotlib.pyplot as plt
 import numpy as np
 import pandas as pd
 import statsmodels.formula.api as smf
-from harness import INT32, compare_all, expect, grid, warns_about
+from harness import INT32, bits_of, compare_all, expect, grid, warns_about
 from joblib import parallel_config
 from scipy import integrate, interpolate, optimize, sparse, stats
 from sklearn.base import BaseEstimator, TransformerMixin
@@ -122,15 +122,16 @@ if __name__ == "__main__":
     curves += [interpolate.PchipInterpolator(TABLE.x, TABLE.y)]
     curves += [interpolate.UnivariateSpline(TABLE.x, TABLE.y)]
     curves += [interpolate.RegularGridInterpolator([TABLE.x.to_numpy()], TABLE.y.to_numpy())]
+    narrow = [INT32] if bits_of("scipy") == 32 else []
     compare_all(
         *(solve, frozen, tables, formula, plot, plot, partial(score, MODEL)),
         Spring(2).extension,
         *(partial(evaluate, curve) for curve in curves),
         partial(product, sparse.csr_matrix(np.eye(2) * 3)),
-        warns=[INT32],
+        warns=narrow,
         digits=7,
     )
-    with warns_about(INT32, "repeated on this machine"), grid() as remote:
+    with warns_about(*narrow, "repeated on this machine"), grid() as remote:
         calls = remote.calls(
             lambda function: function(), [fit, regress, partial(copied, TABLE)], chunksize=3
         )

@@ -9,7 +9,7 @@ import time
 import warnings
 
 import mpmath
-from harness import compare_all, expect, grid, warns_about
+from harness import bits_of, compare_all, expect, grid, warns_about
 
 decimal.getcontext().prec = 60
 decimal.getcontext().rounding = decimal.ROUND_DOWN
@@ -74,7 +74,8 @@ if __name__ == "__main__":
         tolerated=["sets math.tau"],
     )
     compare_all(circle, warns=["sets math.tau"])
-    compare_all(timed, warns=["timed uses time.perf_counter", "timed uses sys.maxsize"])
+    narrow = ["timed uses sys.maxsize"] if bits_of("sys") == 32 else []
+    compare_all(timed, warns=["timed uses time.perf_counter", *narrow])
     with warns_about("environment variable TOKEN"), grid(env={"STEPS": "3"}) as remote:
         expect("a secret is not sent", remote.submit(token).result(), None)
         expect("an explicit value", remote.submit(steps).result(), (3, None))

@@ -13,6 +13,7 @@ static int at_exit(void) { return puts("at exit"); }
 static long twice(long number) { return 2 * number; }
 static double half(double x) { return x / 2; }
 static long compare(const int *one, const int *other) { return *one - *other; }
+void fortran_(const char *letter, int *code, size_t length) { *code = *letter; }
 
 int main(void) {
     void *starts[] = {thread_without_result, thread_without_parameter};
@@ -32,6 +33,8 @@ int main(void) {
     int numbers[] = {3, 1, 2};
     qsort(numbers, 3, sizeof *numbers, (void *)compare);
     SHOW(numbers[0] * 100 + numbers[1] * 10 + numbers[2]);
+    void (*volatile without_length)(const char *, int *) = (void *)fortran_;
+    without_length("N", numbers), SHOW(numbers[0]);
     int (*volatile print)(const char *, ...) = printf;
     void (*volatile say)(const char *, ...) = (void *)printf;
     print("%d %s\n", 1, "variadic"), say("%d %s\n", 2, "without a result");

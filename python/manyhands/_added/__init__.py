@@ -1,0 +1,1 @@
+"""The compiled packages that `manyhands python add` has built on this machine."""

@@ -1,0 +1,1 @@
+"""Builds compiled packages for the sandbox. `python add` and the release build share this code."""

@@ -1,0 +1,90 @@
+"""Turns extension modules into objects, and links runtimes from them."""
+
+from __future__ import annotations
+
+import json
+import subprocess
+import tempfile
+from pathlib import Path
+from typing import Iterator, List, Mapping
+
+from .._program import find_program
+from . import symbols
+
+SHARED_LIBRARY = b"!<manyhands shared library>\n"
+"""The format is that of toolchain/src/shared_library/bundle.rs."""
+
+COMMON = "blas bz2 c cblas gfortran lapack lzma m npymath npyrandom openblas stdc++ z".split()
+"""The libraries that a runtime links once for all its modules."""
+
+WRAPPED = "access dlopen dlsym fopen lstat manyhands_stub open opendir stat".split()
+
+THREAD_LOCALS = ("__wasm_lpad_context", "_ZSt11__once_call", "_ZSt15__once_callable")
+"""Variables of libstdc++. `wasm-ld -r` refuses them as undefined, so they get weak definitions."""
+
+STACK_BYTES = 16 << 20
+
+
+def init_symbol(module: str) -> str:
+    """The unique name of a module's entry point. Modules of different packages share theirs."""
+    return f"PyInit.{module}"
+
+
+def linker_inputs(sdk: Path, library: bytes, scratch: Path) -> Iterator[str]:
+    """The inputs of a shared library, without those that a runtime provides."""
+    if not library.startswith(SHARED_LIBRARY):
+        raise ValueError("it was not compiled from C, C++ or Fortran by this build")
+    header, _, files = library.partition(b"\n\n")
+    common, start = list((sdk / "lib").iterdir()), 0
+    for index, line in enumerate(header.decode().split("\n")[1:]):
+        is_whole, argument = line.startswith("+"), line[1:]
+        if argument.isdecimal():
+            size = int(argument)
+            content, start = files[start:start + size], start + size
+            # Builds take NumPy's static libraries from the native NumPy.
+            if content.startswith(b"!<arch>") and b"`\n\x7fELF" in content:
+                continue
+            if any(it.stat().st_size == size and it.read_bytes() == content for it in common):
+                continue
+            argument = str(scratch / f"{index}.o")
+            Path(argument).write_bytes(content)
+        if argument.removeprefix("-l") not in COMMON:
+            yield from ("-Wl,--whole-archive" if is_whole else "-Wl,--no-whole-archive", argument)
+
+
+def extension_object(sdk: Path, module: str, library: bytes) -> bytes:
+    """Links a module into one object, whose only global definition is its entry point."""
+    with tempfile.TemporaryDirectory() as folder:
+        linked, weak = Path(folder, "linked.o"), Path(folder, "weak.c")
+        definitions = (f"__attribute__((weak)) _Thread_local long {it}[4];" for it in THREAD_LOCALS)
+        weak.write_text("\n".join(definitions))
+        inputs = ["-fno-lto", str(weak), *linker_inputs(sdk, library, Path(folder))]
+        subprocess.run([find_program(), "cc", "-r", "-o", str(linked), *inputs], check=True)
+        name = module.removesuffix(".__init__").rpartition(".")[2]
+        public = {f"PyInit_{name}": init_symbol(module), **{it: it for it in THREAD_LOCALS}}
+        renamed = {old.encode(): new.encode() for old, new in public.items()}
+        return symbols.localised(linked.read_bytes(), renamed)
+
+
+def extension_table(modules: List[str]) -> str:
+    """The C source of `runtime_extensions`: see src/runtime.h."""
+    lines = [f"void *init{index}(void) __asm__({json.dumps(init_symbol(module))});"
+             for index, module in enumerate(modules)]
+    lines.append("const struct { const char *path; void *(*init)(void); } runtime_extensions[] = {")
+    lines += [f"{{{json.dumps(module.replace('.', '/') + '.so')}, init{index}}},"
+              for index, module in enumerate(modules)]
+    return "\n".join([*lines, "{0}};\n"])
+
+
+def link_program(sdk: Path, objects: Mapping[str, Path]) -> bytes:
+    """Links the interpreter with the object of each module, and returns the step program."""
+    modules = sorted(objects)
+    with tempfile.TemporaryDirectory() as folder:
+        table, program = Path(folder, "extensions.c"), Path(folder, "python.wasm")
+        table.write_text(extension_table(modules))
+        inputs = [sdk / "lib/python.o", table, *map(objects.get, modules)]
+        inputs += sorted(sdk.glob("lib/*.a"))
+        command = [find_program(), "cc", "-mexec-model=reactor", "-fno-lto", "-o", str(program)]
+        command += [f"-Wl,-z,stack-size={STACK_BYTES}", *(f"-Wl,--wrap={it}" for it in WRAPPED)]
+        subprocess.run([*command, *map(str, inputs), "-lstdc++"], check=True)
+        return program.read_bytes()

@@ -1,0 +1,118 @@
+"""The parts of `manyhands python add` that need no runtime. test_added.py tests the command."""
+
+import dataclasses
+import os
+import random
+import shutil
+import subprocess
+
+import pytest
+
+from manyhands import CannotTravel, _runtime
+from manyhands._added import projects, store
+from manyhands._build import link, symbols
+from manyhands._build.package import Package
+from manyhands._source.choice import choose
+from manyhands._source.program import Program
+
+MODULE = """
+#include <stdexcept>
+int number = %d;
+inline int &calls() { static int count; return count; }
+extern "C" int PyInit_same() {
+    try { throw std::range_error(""); } catch (std::exception &) { return number + ++calls(); }
+}
+"""
+MAIN = """
+#include <stdio.h>
+int one() __asm__("PyInit.one.same"), two() __asm__("PyInit.two.same");
+int main() { printf("%d", one() + two()); }
+"""
+
+
+@pytest.fixture(scope="module")
+def objects(tmp_path_factory):
+    if not (os.environ.get("MANYHANDS") and shutil.which("clang-22")):
+        pytest.skip("needs MANYHANDS and clang 22")
+    folder = tmp_path_factory.mktemp("objects")
+    (folder / "lib").mkdir()
+    for name, number in ("one", 100), ("two", 20):
+        (folder / "same.cc").write_text(MODULE % number)
+        manyhands(folder, "c++", "-shared", "-fno-lto", "same.cc", "-o", "same.so")
+        linked = link.extension_object(folder, f"{name}.same", (folder / "same.so").read_bytes())
+        (folder / f"{name}.o").write_bytes(linked)
+    return folder
+
+
+def manyhands(folder, *arguments):
+    return subprocess.check_output([os.environ["MANYHANDS"], *arguments], cwd=folder, text=True)
+
+
+def test_modules_with_equal_symbols_keep_their_own(objects):
+    (objects / "main.cc").write_text(MAIN)
+    manyhands(objects, "c++", "main.cc", "one.o", "two.o", "-o", "main")
+    assert manyhands(objects, "cc-run", "./main") == "122"
+
+
+def test_damaged_objects_give_value_errors(objects):
+    original, generator, failures = (objects / "one.o").read_bytes(), random.Random(1), 0
+    for _ in range(2000):
+        damaged = bytearray(original)
+        damaged[generator.randrange(len(damaged))] = generator.randrange(256)
+        try:
+            symbols.localised(bytes(damaged), {b"PyInit.one.same": b"renamed"})
+        except ValueError:
+            failures += 1
+    assert 0 < failures < 2000
+
+
+PLAIN = dataclasses.replace(_runtime.THIRD_PARTY[0], bits=64, source="wheel")
+WITH_NUMPY = dataclasses.replace(PLAIN, modules=PLAIN.modules | {"numpy"})
+
+
+@pytest.fixture
+def add(tmp_path, monkeypatch):
+    monkeypatch.setattr(_runtime, "cache_folder", lambda: tmp_path)
+
+    def insert(name, **fields):
+        staged = store.root() / ".staged"
+        staged.mkdir(parents=True)
+        store.insert(Package(name, "1", [name], {name: "digest"}, **fields), staged)
+
+    return insert
+
+
+def runtime_for(module):
+    program = Program()
+    program.require(module, "work")
+    return choose(program, (PLAIN, WITH_NUMPY, *_runtime.THIRD_PARTY)).runtime
+
+
+def test_call_gets_only_the_added_packages_that_it_needs(add):
+    add("first", origin="first", requires=["base"])
+    add("base", imports=["numpy"])
+    add("second", origin="second")
+    assert runtime_for("first").modules - PLAIN.modules == {"first", "base", "numpy"}
+    assert runtime_for("second").modules - PLAIN.modules == {"second"}
+    assert runtime_for("math") == PLAIN
+
+
+def test_outdated_build_is_refused(add, tmp_path):
+    source = tmp_path / "solver.pyx"
+    source.write_text("before")
+    add("solver", origin=str(source), sources={str(source): _runtime.digest(source)})
+    assert runtime_for("solver").added
+    source.write_text("after")
+    with pytest.raises(CannotTravel, match="solver.pyx has changed.*python add .*solver.pyx"):
+        runtime_for("solver")
+    add("pytest", origin="pytest")
+    with pytest.raises(CannotTravel, match="but 1 was built for the sandbox"):
+        runtime_for("pytest")
+
+
+def test_native_products_are_not_copied_into_a_build(tmp_path):
+    for name in "setup.py a/b.pyx a/b.so build/b.c env/pyvenv.cfg .tox/c.py".split():
+        (tmp_path / name).parent.mkdir(exist_ok=True)
+        (tmp_path / name).touch()
+    (tmp_path / "a/loop").symlink_to(tmp_path)
+    assert list(projects.project_files(tmp_path)) == [tmp_path / "setup.py", tmp_path / "a/b.pyx"]
