@@ -9,7 +9,7 @@ from manyhands._sandbox.bytecode import bytecode
 
 
 def convert(work: Path, name: str) -> None:
-    """Also writes the archive of the package's tests and sources, which no release contains."""
+    """Also writes the archive of the package's tests and other sources, which no release contains."""
     (wheel,) = work.glob(f"wheels/{name}/*.whl")
     files = package.installed_files(wheel)
     for path in filter(re.compile(r"__config__\.py$").search, files):
@@ -20,7 +20,7 @@ def convert(work: Path, name: str) -> None:
     folder = work / "sdk/packages" / name
     package.convert(work / "sdk", files, folder, bytecode).write(folder)
     tests = {path: data for path, data in files.items()
-             if path.endswith(".py") or package.TESTS.search(path)}
+             if not path.endswith((".a", ".so"))}
     wheel.with_name("tests.zip").write_bytes(package.archive(tests))
 
 

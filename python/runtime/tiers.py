@@ -60,9 +60,11 @@ TIERS = {
     "pandas": Tier("science", PANDAS),
     "scipy": Tier("science", SCIPY),
     "scikit-learn": Tier("science", SKLEARN),
+    "tables": Tier("science", SKLEARN + PANDAS),
     "all": Tier("science", ALL),
     # For testing/suites/python.
     "numpy-tests": Tier("tests", NUMPY, NOTHING),
+    "scipy-tests": Tier("tests", SCIPY, NOTHING),
     "all-tests": Tier("tests", SKLEARN + PANDAS + MATPLOTLIB, NOTHING),
 }
 

@@ -86,5 +86,5 @@ def link_program(sdk: Path, objects: Mapping[str, Path]) -> bytes:
         inputs += sorted(sdk.glob("lib/*.a"))
         command = [find_program(), "cc", "-mexec-model=reactor", "-fno-lto", "-o", str(program)]
         command += [f"-Wl,-z,stack-size={STACK_BYTES}", *(f"-Wl,--wrap={it}" for it in WRAPPED)]
-        subprocess.run([*command, *map(str, inputs), "-lstdc++"], check=True)
-        return program.read_bytes()
+        subprocess.run([*command, *map(str, inputs), "-lstdc++", "-Wl,--strip-debug"], check=True)
+        return symbols.with_short_names(program.read_bytes())

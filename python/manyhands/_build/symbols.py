@@ -1,6 +1,6 @@
-"""Hides the symbols of a WebAssembly object, as `RTLD_LOCAL` does for a shared library.
+"""Edits the symbols of WebAssembly objects and programs.
 
-The format is that of https://github.com/WebAssembly/tool-conventions/blob/main/Linking.md.
+The format of objects is https://github.com/WebAssembly/tool-conventions/blob/main/Linking.md.
 """
 
 from __future__ import annotations
@@ -17,6 +17,8 @@ LINKING = b"\7linking\2"
 COMMON_NOTE = b"manyhands.common."
 """Precedes the name of a Fortran COMMON block, which the final link defines and which so must stay
 global: see toolchain/passes/src/common_blocks.rs. It gets a prefix instead."""
+
+NAMES, FUNCTION_NAMES, NAME_MAX = b"\4name", 1, 64
 
 SEGMENTS, COMDATS, SYMBOLS = 5, 7, 8
 FUNCTION, DATA, SECTION = 0, 1, 3
@@ -58,7 +60,7 @@ def vector(content: bytes) -> bytes:
 
 
 def localised(wasm: bytes, public: Mapping[bytes, bytes]) -> bytes:
-    """Makes all functions and variables local, except that those in `public` get its new names."""
+    """Hides all functions and variables, as `RTLD_LOCAL` does. Those in `public` are renamed."""
     if not wasm.startswith(HEADER):
         raise ValueError("not a WebAssembly object")
     parts = [HEADER]
@@ -116,4 +118,21 @@ def edit_table(table: bytes, public: Mapping[bytes, bytes], prefix: bytes) -> by
         parts += map(number, location)
     if missing:
         raise ValueError(f"it does not define {min(missing).decode()}")
+    return b"".join(parts)
+
+
+def with_short_names(program: bytes) -> bytes:
+    """Truncates the names in backtraces. Those of templates would be a fifth of a runtime."""
+    parts = [HEADER]
+    for kind, content in Reader(program[len(HEADER):]).sections():
+        if kind == 0 and content.startswith(NAMES):
+            tables = dict(Reader(content[len(NAMES):]).sections())
+            reader = Reader(tables[FUNCTION_NAMES])
+            count = reader.number()
+            tables[FUNCTION_NAMES] = number(count) + b"".join(
+                number(reader.number()) + vector(reader.vector().decode()[:NAME_MAX].encode())
+                for _ in range(count)
+            )
+            content = NAMES + b"".join(bytes([key]) + vector(it) for key, it in tables.items())
+        parts += [bytes([kind]), vector(content)]
     return b"".join(parts)

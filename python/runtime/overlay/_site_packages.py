@@ -66,14 +66,10 @@ class BytecodeLoader(machinery.SourcelessFileLoader):
         return read(path)
 
 
-class ExtensionLoader(machinery.ExtensionFileLoader):
-    """Loads an extension module, if this runtime has it."""
-
-    linked = {f"{ROOT}/{path}" for path in _manyhands.extensions()}
-
-
 LOADERS: dict[str, type] = {
-    ".so": ExtensionLoader, ".pyc": BytecodeLoader, ".py": machinery.SourceFileLoader,
+    ".so": machinery.ExtensionFileLoader,
+    ".pyc": BytecodeLoader,
+    ".py": machinery.SourceFileLoader,
 }
 
 

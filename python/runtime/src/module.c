@@ -15,16 +15,6 @@ static PyObject *pop_stub(PyObject *module, PyObject *unused) {
     return Py_BuildValue("z", stub_count == 0 ? NULL : stubs[--stub_count]);
 }
 
-static PyObject *extensions(PyObject *module, PyObject *unused) {
-    PyObject *paths = PyList_New(0);
-    for (const Extension *it = runtime_extensions; paths != NULL && it->path != NULL; it++) {
-        PyObject *path = PyUnicode_FromString(it->path);
-        if (path == NULL || PyList_Append(paths, path) < 0) Py_CLEAR(paths);
-        Py_XDECREF(path);
-    }
-    return paths;
-}
-
 static PyObject *set_extractor(PyObject *module, PyObject *function) {
     Py_XSETREF(runtime_extract, Py_NewRef(function));
     Py_RETURN_NONE;
@@ -45,7 +35,6 @@ static PyObject *filter_exceptions(PyObject *module, PyObject *pair) {
 
 static PyMethodDef functions[] = {
     {"pop_stub", pop_stub, METH_NOARGS, "Describes an unsupported C call, or returns None."},
-    {"extensions", extensions, METH_NOARGS, "The paths of the extension modules."},
     {"set_extractor", set_extractor, METH_O, "Sets the function that extracts packages' files."},
     {"filter_exceptions", filter_exceptions, METH_VARARGS,
      "Wraps a callback, so that it runs only if its last argument has one of some classes."},

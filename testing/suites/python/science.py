@@ -29,7 +29,10 @@ TESTS_PER_FILE = {"numpy": None, "scipy": 30, "pandas": 30, "sklearn": 40}
 SAMPLE_SIZE, SAMPLE_MIN = 5300, 5000
 PASSED_MIN = 0.99
 
-EXEMPT = "needs processes, threads or the network"
+EXEMPT = ("needs processes, threads or the network",
+          "tests the instructions of the native processor")
+"""The causes that do not count. NumPy generates the second kind for each x86 extension."""
+
 CAUSES = Path(__file__).with_name("causes.txt")
 
 Results = Dict[str, Outcomes]
@@ -116,7 +119,7 @@ def report(name: str, tests: Dict[str, List[str]], results: Results) -> bool:
     for cause, count in counts.most_common():
         print(f"{name}: {count} {cause or 'unexplained'}")
     total = sum(map(len, tests.values()))
-    passed, eligible = total - sum(counts.values()), total - counts[EXEMPT]
+    passed, eligible = total - sum(counts.values()), total - sum(counts[it] for it in EXEMPT)
     print(f"figure {name}_tests {eligible} tests\nfigure {name}_passed {passed} tests", flush=True)
     return eligible >= SAMPLE_MIN and passed >= PASSED_MIN * eligible and not counts[""]
 
