@@ -63,9 +63,7 @@ TIERS = {
     "tables": Tier("science", SKLEARN + PANDAS),
     "all": Tier("science", ALL),
     # For testing/suites/python.
-    "numpy-tests": Tier("tests", NUMPY, NOTHING),
-    "scipy-tests": Tier("tests", SCIPY, NOTHING),
-    "all-tests": Tier("tests", SKLEARN + PANDAS + MATPLOTLIB, NOTHING),
+    "tests": Tier("tests", SKLEARN + PANDAS + MATPLOTLIB, NOTHING),
 }
 
 if __name__ == "__main__":

@@ -38,5 +38,5 @@ printf '%s\n' {Name,Description}': qhull_r' 'Version: 8.0.2' "Libs: -L$PREFIX/li
 
 unpack libjpeg-turbo
 cross cmake -B out -G Ninja -DCMAKE_BUILD_TYPE=MinSizeRel -DCMAKE_INSTALL_PREFIX="$PREFIX" \
-    -DCMAKE_INSTALL_LIBDIR=lib -D{ENABLE_SHARED,WITH_SIMD,WITH_TURBOJPEG}=OFF
+    -DCMAKE_INSTALL_LIBDIR="$PREFIX/lib" -D{ENABLE_SHARED,WITH_SIMD,WITH_TURBOJPEG}=OFF
 cross ninja -C out -j "$JOBS" install
