@@ -17,16 +17,21 @@ from manyhands._source.program import Program
 
 MODULE = """
 #include <stdexcept>
-int number = %d;
+extern int loaded;
+int number = %d * ++loaded;
 inline int &calls() { static int count; return count; }
-extern "C" int PyInit_same() {
+extern "C" long PyInit_same() {
     try { throw std::range_error(""); } catch (std::exception &) { return number + ++calls(); }
 }
 """
 MAIN = """
 #include <stdio.h>
-int one() __asm__("PyInit.one.same"), two() __asm__("PyInit.two.same");
-int main() { printf("%d", one() + two()); }
+extern struct Extension { const char *path; long (*load)(); } runtime_extensions[];
+int loaded;
+int main() {
+    const int order[] = {1, 0, 0};
+    for (int index : order) printf("%ld ", runtime_extensions[index].load());
+}
 """
 
 
@@ -48,10 +53,13 @@ def manyhands(folder, *arguments):
     return subprocess.check_output([os.environ["MANYHANDS"], *arguments], cwd=folder, text=True)
 
 
-def test_modules_with_equal_symbols_keep_their_own(objects):
+def test_modules_keep_their_symbols_and_are_constructed_when_loaded(objects):
     (objects / "main.cc").write_text(MAIN)
-    manyhands(objects, "c++", "main.cc", "one.o", "two.o", "-o", "main")
-    assert manyhands(objects, "cc-run", "./main") == "122"
+    table = link.extension_table({f"{it}.same": objects / f"{it}.o" for it in ("one", "two")})
+    (objects / "table.c").write_text(table)
+    manyhands(objects, "cc", "-c", "table.c")
+    manyhands(objects, "c++", "main.cc", "table.o", "one.o", "two.o", "-o", "main")
+    assert manyhands(objects, "cc-run", "./main") == "21 201 202 "
 
 
 def test_damaged_objects_give_value_errors(objects):

@@ -6,7 +6,7 @@ import json
 import subprocess
 import tempfile
 from pathlib import Path
-from typing import Iterator, List, Mapping
+from typing import Iterator, Mapping
 
 from .._program import find_program
 from . import symbols
@@ -23,6 +23,14 @@ THREAD_LOCALS = ("__wasm_lpad_context", "_ZSt11__once_call", "_ZSt15__once_calla
 """Variables of libstdc++. `wasm-ld -r` refuses them as undefined, so they get weak definitions."""
 
 STACK_BYTES = 16 << 20
+
+LOADER = """\
+void *init{index}(void) __asm__({init});
+static void *load{index}(void) {{
+    static int loads;
+    if (loads++ == 0) {{ {calls} }}
+    return init{index}();
+}}"""
 
 
 def init_symbol(module: str) -> str:
@@ -53,7 +61,7 @@ def linker_inputs(sdk: Path, library: bytes, scratch: Path) -> Iterator[str]:
 
 
 def extension_object(sdk: Path, module: str, library: bytes) -> bytes:
-    """Links a module into one object, whose only global definition is its entry point."""
+    """Links a module into one object, whose only global functions are its entry points."""
     with tempfile.TemporaryDirectory() as folder:
         linked, weak = Path(folder, "linked.o"), Path(folder, "weak.c")
         definitions = (f"__attribute__((weak)) _Thread_local long {it}[4];" for it in THREAD_LOCALS)
@@ -66,23 +74,26 @@ def extension_object(sdk: Path, module: str, library: bytes) -> bytes:
         return symbols.localised(linked.read_bytes(), renamed)
 
 
-def extension_table(modules: List[str]) -> str:
-    """The C source of `runtime_extensions`: see src/runtime.h."""
-    lines = [f"void *init{index}(void) __asm__({json.dumps(init_symbol(module))});"
-             for index, module in enumerate(modules)]
+def extension_table(objects: Mapping[str, Path]) -> str:
+    """The C source of `runtime_extensions`: see python/runtime/src/runtime.h."""
+    lines, entries = [], []
+    for index, (module, path) in enumerate(sorted(objects.items())):
+        calls = ""
+        for position, symbol in enumerate(symbols.constructors(path.read_bytes())):
+            lines.append(f'void construct{index}_{position}(void) __asm__("{symbol}");')
+            calls += f"construct{index}_{position}();"
+        lines.append(LOADER.format(index=index, init=json.dumps(init_symbol(module)), calls=calls))
+        entries.append(f"{{{json.dumps(module.replace('.', '/') + '.so')}, load{index}}},")
     lines.append("const struct { const char *path; void *(*init)(void); } runtime_extensions[] = {")
-    lines += [f"{{{json.dumps(module.replace('.', '/') + '.so')}, init{index}}},"
-              for index, module in enumerate(modules)]
-    return "\n".join([*lines, "{0}};\n"])
+    return "\n".join([*lines, *entries, "{0}};\n"])
 
 
 def link_program(sdk: Path, objects: Mapping[str, Path]) -> bytes:
     """Links the interpreter with the object of each module, and returns the step program."""
-    modules = sorted(objects)
     with tempfile.TemporaryDirectory() as folder:
         table, program = Path(folder, "extensions.c"), Path(folder, "python.wasm")
-        table.write_text(extension_table(modules))
-        inputs = [sdk / "lib/python.o", table, *map(objects.get, modules)]
+        table.write_text(extension_table(objects))
+        inputs = [sdk / "lib/python.o", table, *map(objects.get, sorted(objects))]
         inputs += sorted(sdk.glob("lib/*.a"))
         command = [find_program(), "cc", "-mexec-model=reactor", "-fno-lto", "-o", str(program)]
         command += [f"-Wl,-z,stack-size={STACK_BYTES}", *(f"-Wl,--wrap={it}" for it in WRAPPED)]

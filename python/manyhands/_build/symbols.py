@@ -8,7 +8,7 @@ from __future__ import annotations
 import hashlib
 import io
 import re
-from typing import Iterator, Mapping, Tuple
+from typing import Iterator, List, Mapping, Tuple
 
 HEADER = b"\0asm\1\0\0\0"
 LINKING = b"\7linking\2"
@@ -20,7 +20,9 @@ global: see toolchain/passes/src/common_blocks.rs. It gets a prefix instead."""
 
 NAMES, FUNCTION_NAMES, NAME_MAX = b"\4name", 1, 64
 
-SEGMENTS, COMDATS, SYMBOLS = 5, 7, 8
+CONSTRUCTOR = b"manyhands.constructor."
+
+SEGMENTS, CONSTRUCTORS, COMDATS, SYMBOLS = 5, 6, 7, 8
 FUNCTION, DATA, SECTION = 0, 1, 3
 WEAK, LOCAL, UNDEFINED, EXPLICIT_NAME = 0x01, 0x02, 0x10, 0x40
 
@@ -60,7 +62,10 @@ def vector(content: bytes) -> bytes:
 
 
 def localised(wasm: bytes, public: Mapping[bytes, bytes]) -> bytes:
-    """Hides all functions and variables, as `RTLD_LOCAL` does. Those in `public` are renamed."""
+    """Hides all functions and variables, as `RTLD_LOCAL` does. Those in `public` are renamed.
+
+    Static constructors may call Python, so they no longer run at start-up: see `constructors`.
+    """
     if not wasm.startswith(HEADER):
         raise ValueError("not a WebAssembly object")
     parts = [HEADER]
@@ -71,11 +76,23 @@ def localised(wasm: bytes, public: Mapping[bytes, bytes]) -> bytes:
     return b"".join(parts)
 
 
+def constructors(wasm: bytes) -> List[str]:
+    """The symbols of a localised object's static constructors, in the order of their calls."""
+    names = re.findall(re.escape(CONSTRUCTOR) + rb"\w+\.\d{6}", wasm)
+    return sorted(name.decode() for name in names)
+
+
 def edit_linking(section: bytes, public: Mapping[bytes, bytes]) -> Iterator[bytes]:
     prefix = b"m" + hashlib.sha256(b"".join(public.values())).hexdigest()[:16].encode()
-    for kind, content in Reader(section).sections():
+    subsections = dict(Reader(section).sections())
+    reader = Reader(subsections.pop(CONSTRUCTORS, number(0)))
+    # The linker has sorted these pairs of a priority and a symbol.
+    calls = [(reader.number(), reader.number()) for _ in range(reader.number())]
+    exported = {symbol: b"%s%s.%06d" % (CONSTRUCTOR, prefix, position)
+                for position, (_, symbol) in enumerate(calls)}
+    for kind, content in subsections.items():
         if kind == SYMBOLS:
-            content = edit_table(content, public, prefix)
+            content = edit_table(content, public, exported, prefix)
         elif kind == SEGMENTS:
             content = edit_segments(content, prefix)
         # The linker would discard all but one copy of a COMDAT, even with local symbols.
@@ -93,20 +110,23 @@ def edit_segments(table: bytes, prefix: bytes) -> bytes:
     return b"".join(parts)
 
 
-def edit_table(table: bytes, public: Mapping[bytes, bytes], prefix: bytes) -> bytes:
+def edit_table(table: bytes, public: Mapping[bytes, bytes], exported: Mapping[int, bytes],
+               prefix: bytes) -> bytes:
     """Edits the symbol table. Exception tags stay global, so that all code shares them."""
     reader = Reader(table)
     count = reader.number()
     parts, missing = [number(count)], set(public)
     blocks = set(re.findall(re.escape(COMMON_NOTE) + rb"([^.]+)\.", table))
-    for _ in range(count):
+    for symbol in range(count):
         kind, flags = reader.number(), reader.number()
         is_defined = not flags & UNDEFINED
         index = b"" if kind == DATA else number(reader.number())
         has_name = kind != SECTION and (kind == DATA or is_defined or flags & EXPLICIT_NAME)
         name = reader.vector() if has_name else b""
         location = [reader.number() for _ in range(3 if kind == DATA and is_defined else 0)]
-        if is_defined and name in public:
+        if symbol in exported:
+            name, flags = exported[symbol], flags & ~(WEAK | LOCAL)
+        elif is_defined and name in public:
             missing.discard(name)
             name = public[name]
         elif kind == DATA and name in blocks:

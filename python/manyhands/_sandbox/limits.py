@@ -36,7 +36,7 @@ PROCESS_FUNCTIONS = ("system", "fork", "popen", "exec", "spawn", "posix_spawn")
 PROBING = ("joblib", "matplotlib", "numpy", "tqdm")
 """Like the standard library, these try a feature, and have a fallback with the same results."""
 
-QUIET_STUBS = ("/proc/", "/sys/", "getaddrinfo", "gethostby", "socket")
+QUIET_STUBS = ("/proc/", "/sys/", "epoll_", "getaddrinfo", "gethostby", "socket")
 """Unsupported calls of the C library: probes of the machine, and those that `FEATURES` covers."""
 
 

@@ -54,6 +54,7 @@ def save(path: Path, file: str, outcomes: Outcomes) -> None:
 def run_and_save(name: str, file: str, log: Path) -> None:
     os.chdir(log.parent)
     save(log, file, one_file.run(sys.modules[name], file, limit=TESTS_PER_FILE[name]))
+    os._exit(0)  # a normal exit would wait for the pools that tests have left
 
 
 def passing_natively(name: str, log: Path) -> Dict[str, List[str]]:
@@ -78,6 +79,7 @@ def passing_natively(name: str, log: Path) -> Dict[str, List[str]]:
 
 def run_in_sandbox(grid: Grid, name: str, tests: Dict[str, List[str]], log: Path) -> None:
     """Runs each file in a unit of its own. If a unit fails, its tests are bisected."""
+    grid.submit(getattr, sys.modules[name], "__version__").result()  # else all would be bisected
     earlier = load(log)
     batches = [(file, [it for it in names if earlier[file].get(it) != PASSED])
                for file, names in tests.items()]
@@ -129,6 +131,7 @@ def main() -> None:
     parser.add_argument("work", type=Path)
     parser.add_argument("libraries", nargs="*", default=list(TESTS_PER_FILE))
     options = parser.parse_args()
+    os.environ["JOBLIB_MULTIPROCESSING"] = "0"  # what joblib falls back to in the sandbox
     work, verdicts = options.work.resolve(), []
     work.mkdir(parents=True, exist_ok=True)
     samples = {it: passing_natively(it, work / f"{it}.native") for it in options.libraries}
