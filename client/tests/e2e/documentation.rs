@@ -11,9 +11,15 @@ use crate::examples::mersenne;
 use crate::process::{Process, stderr, stdout};
 
 const NEEDS_SERVERS: &str = "it needs servers; `deploy/cluster/check.sh` runs it";
+const NEEDS_RUNTIMES: &str = "it needs our Python runtimes; `.ci/full python` runs it";
 
 /// Commands that are not run here, and why.
-const SKIPPED: [(&str, &str); 31] = [
+const SKIPPED: [(&str, &str); 36] = [
+    ("manyhands python add astropy biopython", NEEDS_RUNTIMES),
+    ("manyhands python add kernels.pyx", NEEDS_RUNTIMES),
+    ("manyhands python add ./my-project", NEEDS_RUNTIMES),
+    ("manyhands python list", NEEDS_RUNTIMES),
+    ("manyhands python remove astropy", NEEDS_RUNTIMES),
     ("manyhands coordinator backup /mnt/backup/grid --config grid.toml", NEEDS_SERVERS),
     (
         "manyhands coordinator restore /mnt/backup/grid --data new --database \
