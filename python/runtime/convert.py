@@ -9,7 +9,7 @@ from manyhands._sandbox.bytecode import bytecode
 
 
 def convert(work: Path, name: str) -> None:
-    """Also writes the archive of the package's tests and other sources, which no release contains."""
+    """Also writes an archive with the package's tests, which no release contains."""
     (wheel,) = work.glob(f"wheels/{name}/*.whl")
     files = package.installed_files(wheel)
     for path in filter(re.compile(r"__config__\.py$").search, files):
