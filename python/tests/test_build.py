@@ -124,3 +124,13 @@ def test_native_products_are_not_copied_into_a_build(tmp_path):
         (tmp_path / name).touch()
     (tmp_path / "a/loop").symlink_to(tmp_path)
     assert list(projects.project_files(tmp_path)) == [tmp_path / "setup.py", tmp_path / "a/b.pyx"]
+
+
+def test_large_file_is_watched_and_safe_from_the_build(tmp_path):
+    table = tmp_path / "project/table.h"
+    table.parent.mkdir()
+    table.with_name("setup.py").touch()
+    table.write_bytes(bytes(17 << 20))
+    assert table in projects.digests_of(projects.copy_project(table.parent, tmp_path / "copy"))
+    (tmp_path / "copy/table.h").write_text("regenerated")
+    assert table.stat().st_size == 17 << 20

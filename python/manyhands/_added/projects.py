@@ -14,9 +14,6 @@ HEADER_SUFFIXES = ".h .hh .hpp .inc .pxd .pxi .pyf".split()
 BUILD_FILES = ("CMakeLists.txt", "meson.build", "pyproject.toml", "setup.cfg", "setup.py")
 PRODUCT_SUFFIXES = ".a .mod .o .pyc .so".split()
 
-COPIED_BYTES_MAX = 16 << 20
-"""Larger files are data, and are linked instead."""
-
 PYPROJECT = """\
 [build-system]
 requires = ["cython", "numpy", "pybind11", "setuptools"]
@@ -53,10 +50,7 @@ def copy_project(root: Path, target: Path) -> List[Path]:
     for path in files:
         copy = target / path.relative_to(root)
         copy.parent.mkdir(parents=True, exist_ok=True)
-        if path.stat().st_size > COPIED_BYTES_MAX and not is_generated(path):
-            copy.symlink_to(path)
-        else:
-            shutil.copy2(path, copy)
+        shutil.copy2(path, copy)
     # A plain `setup.py` expects its tools to be installed, but pip builds in a new environment.
     with (target / "pyproject.toml").open("a+b") as settings:
         settings.seek(0)
@@ -86,8 +80,7 @@ def wrap_module(source: Path, target: Path) -> List[Path]:
 
 def digests_of(files: List[Path]) -> Dict[Path, str]:
     """Identifies the files' contents. Taken before a build, so that an edit during it is seen."""
-    small = (it for it in files if it.stat().st_size <= COPIED_BYTES_MAX and not is_generated(it))
-    return {path: digest(path) or "" for path in small}
+    return {path: digest(path) or "" for path in files if not is_generated(path)}
 
 
 def affects(path: Path, modules: List[str]) -> bool:
