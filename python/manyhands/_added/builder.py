@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+import functools
 import importlib.util
 import json
 import re
@@ -12,7 +13,7 @@ import tempfile
 from pathlib import Path
 from typing import List, Set
 
-from .. import Grid
+from .. import Grid, _wheels
 from .._build import cross, link, package
 from .._build.package import Files, Package, canonical
 from .._sandbox.bytecode import bytecode
@@ -51,7 +52,6 @@ class Builder:
         self.included = sdk.compiled_packages(self.sdk)
         self.started: Set[str] = set()
         self.log = store.root() / ".build.log"
-        self.grids: List[Grid] = []
         self.python = sys.executable
         if importlib.util.find_spec("pip") is None:  # as in the environments of uv
             subprocess.run([self.python, "-m", "venv", str(scratch / "venv")], check=True)
@@ -91,8 +91,8 @@ class Builder:
         if local is not None and not (origin and re.search("==|@", origin)):
             requirement = f"{name}=={local}"
         folder = self.new_folder()
-        download = [self.python, "-m", "pip", "download", "--no-deps", "--only-binary", ":all:"]
-        download += ["--platform", "any", "--python-version", "3.13", "--dest", str(folder)]
+        download = [self.python, "-m", "pip", "download", *_wheels.OPTIONS]
+        download += ["--platform", "any", "--dest", str(folder)]
         if subprocess.run([*download, requirement], capture_output=True).returncode != 0:
             self.compile(requirement, folder, ["--no-binary", name, requirement])
         built = self.convert(folder)
@@ -152,11 +152,13 @@ class Builder:
         store.insert(built, folder / "package")
         print(f"added {built.name} {built.version}", flush=True)
 
+    @functools.cached_property
+    def grid(self) -> Grid:
+        return self.resources.enter_context(Grid.local(slots=1, memory="1 GiB"))
+
     def bytecode(self, sources: Files) -> Files:
         """Compiles modules, in the sandbox unless this Python has its version."""
         if not sources or sys.version_info[:2] == PYTHON:
             return bytecode(sources)
-        if not self.grids:
-            self.grids.append(self.resources.enter_context(Grid.local(slots=1, memory="1 GiB")))
-        compiled: Files = self.grids[0].submit(bytecode, sources).result()
+        compiled: Files = self.grid.submit(bytecode, sources).result()
         return compiled

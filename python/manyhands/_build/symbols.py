@@ -8,7 +8,7 @@ from __future__ import annotations
 import hashlib
 import io
 import re
-from typing import Iterator, List, Mapping, Tuple
+from typing import Callable, Iterator, List, Mapping, Tuple
 
 HEADER = b"\0asm\1\0\0\0"
 LINKING = b"\7linking\2"
@@ -66,12 +66,17 @@ def localised(wasm: bytes, public: Mapping[bytes, bytes]) -> bytes:
 
     Static constructors may call Python, so they no longer run at start-up: see `constructors`.
     """
+    return edit_section(wasm, LINKING, lambda section: edit_linking(section, public))
+
+
+def edit_section(wasm: bytes, start: bytes, edit: Callable[[bytes], Iterator[bytes]]) -> bytes:
+    """Edits the rest of the custom section that begins with `start`."""
     if not wasm.startswith(HEADER):
         raise ValueError("not a WebAssembly object")
     parts = [HEADER]
     for kind, content in Reader(wasm[len(HEADER):]).sections():
-        if kind == 0 and content.startswith(LINKING):
-            content = LINKING + b"".join(edit_linking(content[len(LINKING):], public))
+        if kind == 0 and content.startswith(start):
+            content = start + b"".join(edit(content[len(start):]))
         parts += [bytes([kind]), vector(content)]
     return b"".join(parts)
 
@@ -143,16 +148,16 @@ def edit_table(table: bytes, public: Mapping[bytes, bytes], exported: Mapping[in
 
 def with_short_names(program: bytes) -> bytes:
     """Truncates the names in backtraces. Those of templates would be a fifth of a runtime."""
-    parts = [HEADER]
-    for kind, content in Reader(program[len(HEADER):]).sections():
-        if kind == 0 and content.startswith(NAMES):
-            tables = dict(Reader(content[len(NAMES):]).sections())
-            reader = Reader(tables[FUNCTION_NAMES])
+    return edit_section(program, NAMES, edit_names)
+
+
+def edit_names(section: bytes) -> Iterator[bytes]:
+    for kind, content in Reader(section).sections():
+        if kind == FUNCTION_NAMES:
+            reader = Reader(content)
             count = reader.number()
-            tables[FUNCTION_NAMES] = number(count) + b"".join(
+            content = number(count) + b"".join(
                 number(reader.number()) + vector(reader.vector().decode()[:NAME_MAX].encode())
                 for _ in range(count)
             )
-            content = NAMES + b"".join(bytes([key]) + vector(it) for key, it in tables.items())
-        parts += [bytes([kind]), vector(content)]
-    return b"".join(parts)
+        yield bytes([kind]) + vector(content)

@@ -51,7 +51,8 @@ class Bundle:
 
     def with_module(self, module: str) -> Optional["Bundle"]:
         """This bundle on a runtime that has `module`, which a call failed to import."""
-        others = [it for it in runtimes() if module in offered_modules(it, store.listing())]
+        added = store.listing()
+        others = [it for it in runtimes() if module in offered_modules(it, added)]
         if module in self.choice.runtime.modules or not others or not is_importable(module):
             return None
         program = Program()
