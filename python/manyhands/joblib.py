@@ -31,8 +31,8 @@ N_JOBS = 128
 """The number of workers reported to libraries, since the grid's size is unknown."""
 
 RERUN_WARNING = (
-    "some calls of a joblib loop return values that the grid cannot send back, such as fitted "
-    "models, so those calls are repeated on this machine"
+    "some calls of a joblib loop return values that the grid cannot send back, such as some "
+    "fitted models, so those calls are repeated on this machine"
 )
 
 AT_ONCE, REPEATED = N_JOBS, RERUN_WARNING  # their names in earlier releases
@@ -59,7 +59,9 @@ class Loop:
             return run_locally(function, arguments, kwargs)
         key = getattr(function, "__code__", type(function))
         with self.lock:
-            packer = Packer(self.programs.setdefault(key, Program()), function)
+            if key not in self.programs:
+                self.programs[key] = Program()
+            packer = Packer(self.programs[key], function)
             call = Call(packer.pack(arguments, kwargs))
             self.pending.setdefault(key, (packer.name, []))[1].append(call)
             self.calls.add(call)
