@@ -48,6 +48,8 @@ def fitted(name):
     model = new(name, **options)
     if hasattr(model, "n_estimators"):
         model.n_estimators = 3
+    if name.startswith("Hist"):
+        model.set_params(max_iter=3, min_samples_leaf=5)
     return model.fit(X, np.c_[Y, X[:, 0]] if name.startswith(("MultiOut", "CCA", "PLS")) else Y)
 
 
@@ -74,6 +76,11 @@ def test_returned_model_predicts_like_the_original(name):
     ("DecisionTreeClassifier", "del n_features_in_"),
     ("GradientBoostingClassifier", "init_ = fitted('DummyClassifier').fit(X, Y > 1)"),
     ("GradientBoostingRegressor", "estimators_[1, 0].n_features_in_ = 99"),
+    ("HistGradientBoostingClassifier", "_predictors[1][2]['left'][0] = 10**6"),
+    ("HistGradientBoostingClassifier", "_predictors[0][0]['right'][0] = 0"),
+    ("HistGradientBoostingRegressor", "_predictors[0][0]['feature_idx'][0] = -1"),
+    ("HistGradientBoostingRegressor", "_predictors[0][0]['is_categorical'][0] = 1"),
+    ("HistGradientBoostingRegressor", "_in_fit = True"),
     ("KMeans", "cluster_centers_ = cluster_centers_[:, :1]"),
     ("KNeighborsClassifier", "_y[0] = 99"),
     ("OneHotEncoder", "_n_features_outs[2] = 1"),

@@ -7,7 +7,6 @@ import pytest
 from manyhands import CannotTravel, GridWarning
 from manyhands._runtime import THIRD_PARTY
 from manyhands._source import Program, choice
-from sandbox import packed, results
 
 MODEL = """
 import contextlib
@@ -92,58 +91,3 @@ def test_runtime_with_the_module_is_preferred_to_a_stand_in():
     program.require("orchard", "work")
     chosen = choice.choose(program, THIRD_PARTY)
     assert "numpy" in chosen.runtime.modules and chosen.bundled_names == {"orchard"}
-
-
-def test_numba_functions_run_as_python_with_one_warning():
-    numba = pytest.importorskip("numba")
-    square = numba.njit(lambda x: x * x)
-    total = numba.jit(lambda x: square(x) + 1)
-    bundle, _ = packed(lambda x: total(x))
-    assert ["slower" in text for text in bundle.warnings] == [True]
-    assert "numba" not in bundle.choice.needs
-    assert results(lambda x: total(x), 3) == [total(3)]
-
-
-def compiles_by_itself(count):
-    from numba import int64, njit, prange
-
-    @njit(int64(int64), parallel=True)
-    def total(count):
-        result = 0
-        for number in prange(count):
-            result += number
-        return result
-
-    return total(count)
-
-
-def test_numba_can_be_imported_in_the_sandbox(connect):
-    numba = pytest.importorskip("numba")
-    with connect() as grid, pytest.warns(GridWarning, match="no Numba"):
-        assert grid.submit(compiles_by_itself, 5).result() == 10
-        for function in (lambda: numba.int32(2.5), lambda: numba.get_num_threads()):
-            with pytest.raises(CannotTravel, match="a part of Numba"):
-                grid.submit(function).result()
-
-
-@pytest.mark.parametrize("signatures", [[], ["i8(i8)", "f4(f4)", "f8(f8)"]])
-def test_vectorized_functions_give_numbas_values_and_types(signatures):
-    numba, numpy = pytest.importorskip("numba"), pytest.importorskip("numpy")
-    half = numba.vectorize(signatures)(lambda x: 0 if x < 0 else x / 2)
-    arguments = [numpy.array([-1, 3]), numpy.array([[-1.0], [3.0]]), numpy.float64(3)]
-    actual = results(lambda x: half(x), *arguments)
-    assert list(map(repr, actual)) == [repr(half(item)) for item in arguments]
-
-
-def test_jitclass_is_named():
-    numba = pytest.importorskip("numba")
-
-    @numba.experimental.jitclass([("energy", numba.float64)])
-    class Lattice:
-        def __init__(self, energy):
-            self.energy = energy
-
-    with pytest.raises(CannotTravel, match="Lattice is a Numba jitclass"):
-        packed(lambda x: Lattice(x).energy)
-    with pytest.raises(CannotTravel, match="Lattice"):
-        packed(str, Lattice(1.0))

@@ -1,31 +1,75 @@
-"""Numba's decorators, as plain Python. Its other names are stand-ins."""
+"""Numba's decorators, types and containers, as plain Python. Its other names are stand-ins."""
 
 from __future__ import annotations
 
-import functools
 import sys
 import types
-from typing import Any, Callable, Sequence
+from typing import Any, Callable, Iterable, NamedTuple, Tuple
 
 from . import stand_ins
 from .objects import same
+from .ufuncs import Generalized, Loop, Vectorized
 
-REASON = "it needs a part of Numba that the sandbox lacks; only jit, njit and prange work there"
+REASON = "it needs a part of Numba other than its decorators, types and typed containers"
 
-TYPES = """boolean complex64 complex128 double f4 f8 float32 float64 i4 i8 int8 int16 int32 int64
-intp uint8 uint16 uint32 uint64 void""".split()
+DTYPES = """b1 c16 c8 complex128 complex64 double f4 f8 float32 float64 i1 i2 i4 i8 int16 int32
+int64 int8 intc u1 u2 u4 u8 uint16 uint32 uint64 uint8""".split()
+"""The types that have the same name in NumPy."""
+
+OTHER_TYPES = {"bool_": "?", "boolean": "?", "int_": "i8", "intp": "i8", "uintp": "u8"}
+OPAQUE_TYPES = "none string unicode_type void".split()
+COMPOUND_TYPES = "Array DictType ListType Optional Tuple UniTuple".split()
 
 
-class Type:
-    """A type in a signature, such as `float64(int64[:])`. It cannot convert a value."""
+class Type(NamedTuple):
+    """A type, such as `float64[:]`. `dtype` is empty unless it is a number or an array."""
 
-    def __getitem__(self, layout: object) -> Type:
-        return self
+    dtype: str = ""
+    is_array: bool = False
 
-    def __call__(self, *parameters: object) -> Type:
-        if not all(isinstance(parameter, Type) for parameter in parameters):
+    def __call__(self, *arguments: Any) -> Any:
+        """A signature, or a converted value."""
+        if all(isinstance(argument, (Type, stand_ins.StandIn)) for argument in arguments):
+            return Signature(self, arguments)
+        if self.is_array or not self.dtype:
             stand_ins.refuse(REASON)
-        return self
+        import numpy
+
+        return numpy.asarray(*arguments).astype(self.dtype)[()]
+
+    def __getitem__(self, layout: object) -> Type:  # type: ignore[override]
+        return self._replace(is_array=True)
+
+
+class Signature(NamedTuple):
+    result: Type
+    parameters: Tuple[Type, ...]
+
+
+TYPES = {
+    **{name: Type(name) for name in DTYPES},
+    **{name: Type(dtype) for name, dtype in OTHER_TYPES.items()},
+    **dict.fromkeys(OPAQUE_TYPES, Type()),
+    **dict.fromkeys(COMPOUND_TYPES, lambda *arguments, **options: Type()),
+}
+
+
+class List(list):  # type: ignore[type-arg]
+    """`numba.typed.List`. It makes plain lists, which can be returned."""
+
+    def __new__(cls, items: Iterable[Any] = (), **options: object) -> Any:
+        return list(items)
+
+    empty_list = staticmethod(lambda *arguments, **options: [])
+
+
+class Dict(dict):  # type: ignore[type-arg]
+    """`numba.typed.Dict`."""
+
+    def __new__(cls, items: Any = (), **options: object) -> Any:
+        return dict(items)
+
+    empty = staticmethod(lambda *arguments, **options: {})
 
 
 def jit(function: object = None, *arguments: object, **options: object) -> Any:
@@ -33,30 +77,46 @@ def jit(function: object = None, *arguments: object, **options: object) -> Any:
     return function if isinstance(function, types.FunctionType) else same
 
 
+def loops_of(signatures: Any, has_result: bool) -> Iterable[Loop]:
+    """The operands of each signature, in any of Numba's spellings."""
+    for signature in [signatures] if isinstance(signatures, (str, Signature)) else signatures or ():
+        if isinstance(signature, str):
+            signature = eval(signature, dict(TYPES))
+        if isinstance(signature, Type):
+            signature = (signature,)
+        if isinstance(signature, Signature):
+            signature = (*signature.parameters, *[signature.result] * has_result)
+        yield [(dtype, is_array) for dtype, is_array in signature]
+
+
+def vectorize(signatures: Any = (), **options: object) -> Any:
+    if isinstance(signatures, types.FunctionType):
+        return Vectorized(signatures, [])
+    return lambda function: Vectorized(function, list(loops_of(signatures, True)))
+
+
+def guvectorize(*arguments: Any, **options: object) -> Callable[[Any], Generalized]:
+    signatures, layout = ((), *arguments)[-2:]
+    return lambda function: Generalized(function, list(loops_of(signatures, False)), layout)
+
+
+def add_module(name: str, **members: object) -> Any:
+    """Fills a module of the package. Its missing members are stand-ins."""
+    module = sys.modules.setdefault(name, types.ModuleType(name))
+    stand_ins.replace(module, REASON, lambda: False)
+    vars(module).update(members)
+    return module
+
+
 def install() -> None:
     """Fills the module `numba`, which a job has in place of the package."""
-    module = sys.modules["numba"]
-    stand_ins.replace(module, REASON, lambda: False)
-    vars(module).update(dict.fromkeys(TYPES, Type()), jit=jit, njit=jit, prange=range)
-
-
-def vectorized(function: Callable[..., Any], loops: Sequence[str]) -> Callable[..., Any]:
-    """What `numba.vectorize` returns. `loops` are its declared signatures, such as `dd->d`."""
-    return functools.partial(call_vectorized, function, loops)
-
-
-def call_vectorized(function: Callable[..., Any], loops: Sequence[str], *arguments: Any) -> Any:
-    """Applies a function to each element, with the first loop that fits the arguments."""
-    import numpy
-
-    if not loops:
-        results = numpy.vectorize(function, otypes="O")(*arguments)
-        return numpy.array(numpy.asarray(results).tolist())[()]
-    arrays = [numpy.asarray(argument) for argument in arguments]
-    for loop in loops:
-        inputs, _, output = loop.partition("->")
-        pairs = list(zip(arrays, inputs))
-        if all(numpy.can_cast(array.dtype, code) for array, code in pairs):
-            converted = (array.astype(code) for array, code in pairs)
-            return numpy.vectorize(function, otypes=output)(*converted)[()]
-    raise TypeError(f"no signature of {function.__name__} fits its arguments")
+    submodules = {
+        "core": add_module("numba.core", types=add_module("numba.core.types", **TYPES)),
+        "extending": add_module("numba.extending", register_jitable=jit,
+                                overload=lambda *arguments, **options: same),
+        "typed": add_module("numba.typed", Dict=Dict, List=List),
+        "types": add_module("numba.types", **TYPES),
+    }
+    add_module("numba", **TYPES, **submodules, jit=jit, njit=jit, prange=range, vectorize=vectorize,
+               guvectorize=guvectorize, get_num_threads=lambda: 1, get_thread_id=lambda: 0,
+               set_num_threads=lambda count: None)

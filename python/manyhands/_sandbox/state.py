@@ -20,13 +20,14 @@ from typing import Any, Dict, Iterable, List, Set, Tuple
 from .definitions import LIBRARY_OBJECTS, assign
 from .generators import is_generator
 from .objects import is_array, reduce_count, reduce_view
+from .stand_ins import StandIn
 
 SMALL_BYTES = 2**14
 """Values up to this size are checked after every call. Larger ones are checked twice per unit."""
 
 ATOMS = (type(None), bool, int, float, complex, str, bytes, range)
 DESCRIPTORS = (property, classmethod, staticmethod, types.MemberDescriptorType)
-DEFINITIONS = (type, types.FunctionType, types.ModuleType, enum.Enum, *DESCRIPTORS)
+DEFINITIONS = (type, types.FunctionType, types.ModuleType, enum.Enum, StandIn, *DESCRIPTORS)
 ABSENT = object()
 
 CACHES = ("__networkx_cache__", "_has_canonical_format", "_has_sorted_indices")

@@ -174,6 +174,6 @@ class Discard:
 
 
 def is_constructor(value: Any) -> bool:
-    """Whether the value is one of this package's functions for the sandbox."""
-    prefixes = ("manyhands._sandbox.", "manyhands._values.")
-    return isinstance(value, types.FunctionType) and str(value.__module__).startswith(prefixes)
+    """Whether the value is one of this package's functions or classes for the sandbox."""
+    module = str(value.__module__) if isinstance(value, (types.FunctionType, type)) else ""
+    return module.startswith(("manyhands._sandbox.", "manyhands._values."))

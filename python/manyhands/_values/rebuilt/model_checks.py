@@ -55,6 +55,12 @@ def check_boosting(model: Any) -> None:
     expect(is_constant, "it has a custom init")
 
 
+def check_histogram_boosting(model: Any) -> None:
+    expect(model._preprocessor is None, "it has categorical features")
+    expect(type(model.loss) is str, "it has a custom loss")
+    expect("_in_fit" not in vars(model), "its fit is incomplete")
+
+
 def check_clusters(model: Any) -> None:
     expect_shape(model.cluster_centers_, max(model.n_clusters, 1), model.n_features_in_)
 
@@ -80,6 +86,7 @@ def check_encoder(model: Any) -> None:
 
 CHECKS = {
     "BaseGradientBoosting": check_boosting,
+    "BaseHistGradientBoosting": check_histogram_boosting,
     "BaseLibSVM": check_svm,
     "KMeans": check_clusters,
     "NeighborsBase": check_neighbours,
@@ -123,6 +130,33 @@ def build_tree(features: int, classes: Any, columns: Dict[str, Any], values: Any
     return tree
 
 
+def build_predictor(features: int, nodes: Any) -> Any:
+    """Like `build_tree`, for histogram boosting."""
+    from sklearn.ensemble._hist_gradient_boosting import common, predictor
+
+    expect_shape(nodes, len(nodes))
+    expect(nodes.dtype == common.PREDICTOR_RECORD_DTYPE, "its trees are from another version")
+    (parents,) = numpy.nonzero(nodes["is_leaf"] == 0)
+    splits = nodes[parents]
+    children = numpy.stack([splits["left"], splits["right"]])
+    is_tree = sorted([0, *children.flat]) == list(range(len(nodes))) and (children > parents).all()
+    is_valid = (splits["feature_idx"] >= 0) & (splits["feature_idx"] < features)
+    expect(is_tree and is_valid.all() and not splits["is_categorical"].any(), INCONSISTENT)
+    no_categories = numpy.zeros((0, 8), common.X_BITSET_INNER_DTYPE)
+    return predictor.TreePredictor(nodes, no_categories, no_categories)
+
+
+def complete_histogram_boosting(model: Any) -> None:
+    """Predictions need no bins, only a mapper that has no categories."""
+    from sklearn.ensemble._hist_gradient_boosting.binning import _BinMapper
+
+    features = model.n_features_in_
+    expect(features <= FEATURES_MAX, "it has too many features")
+    model._predictors = [[build_predictor(features, it) for it in row] for row in model._predictors]
+    model._loss, model._bin_mapper = model._get_loss(sample_weight=None), _BinMapper()
+    vars(model._bin_mapper).update(is_categorical_=numpy.zeros(features, bool), bin_thresholds_=())
+
+
 def refitted(model: Any) -> Any:
     """A nearest-neighbour model is its training data. Fitting it again rebuilds its index."""
     targets: Any = vars(model).get("_y")
@@ -143,6 +177,8 @@ def completed(model: Any) -> Any:
         return refitted(model)
     if name == "BaseDecisionTree":
         model.tree_ = build_tree(model.n_features_in_, *model.tree_)
+    elif name == "BaseHistGradientBoosting":
+        complete_histogram_boosting(model)
     elif name == "KMeans":
         model._n_threads = 1
     elif name == "_GeneralizedLinearRegressor":

@@ -28,8 +28,9 @@ CLASSES = {
     "dummy": "DummyClassifier DummyRegressor",
     "ensemble": """AdaBoostClassifier AdaBoostRegressor BaggingClassifier BaggingRegressor
         ExtraTreesClassifier ExtraTreesRegressor GradientBoostingClassifier
-        GradientBoostingRegressor IsolationForest RandomForestClassifier RandomForestRegressor
-        VotingClassifier VotingRegressor""",
+        GradientBoostingRegressor HistGradientBoostingClassifier HistGradientBoostingRegressor
+        IsolationForest RandomForestClassifier RandomForestRegressor VotingClassifier
+        VotingRegressor""",
     "feature_selection": "VarianceThreshold",
     "gaussian_process": "GaussianProcessRegressor",
     "gaussian_process.kernels": """ConstantKernel DotProduct ExpSineSquared Exponentiation Matern
@@ -55,7 +56,7 @@ CLASSES = {
 }
 MODULES = {name: f"sklearn.{module}" for module, names in CLASSES.items() for name in names.split()}
 
-DERIVED = ("_base_loss", "_loss", "_tree")
+DERIVED = ("_base_loss", "_bin_mapper", "_loss", "_scorer", "_tree")
 """Compiled objects, which the receiver creates from the other attributes."""
 
 UNSAFE = ("func", "inverse_func", "memory", "metric_params", "warm_start")
@@ -78,6 +79,8 @@ def split(value: Any, warn: Callable[[str], None]) -> Tuple[Any, ...]:
         state = value.tree_.__getstate__()
         columns = {key: state["nodes"][key] for key in state["nodes"].dtype.names}
         fields["tree_"] = value.tree_.n_classes, columns, state["values"]
+    if "_predictors" in fields:
+        fields["_predictors"] = [[it.nodes for it in trees] for trees in value._predictors]
     return name, fields, sklearn.__version__
 
 
