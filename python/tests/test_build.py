@@ -134,3 +134,21 @@ def test_large_file_is_watched_and_safe_from_the_build(tmp_path):
     assert table in projects.digests_of(projects.copy_project(table.parent, tmp_path / "copy"))
     (tmp_path / "copy/table.h").write_text("regenerated")
     assert table.stat().st_size == 17 << 20
+
+
+def test_files_that_a_module_refers_to_are_watched(tmp_path):
+    texts = {
+        "lab/fast.pyx": '# distutils: sources = c/a.c, c/b.c\ninclude "c/loops.pxi"',
+        "lab/c/loops.pxi": "from scipy.linalg cimport cython_blas",
+        "lab/c/a.c": '#include <math.h>\n # include "../../shared/table.def"',
+        "lab/c/b.c": "",
+        "shared/table.def": '#include "table.def"',
+        "lab/c/unused.h": "",
+    }
+    for name, text in texts.items():
+        (tmp_path / name).parent.mkdir(parents=True, exist_ok=True)
+        (tmp_path / name).write_text(text)
+    files = projects.wrap_module(tmp_path / "lab/fast.pyx", tmp_path / "copy")
+    assert set(files) == {tmp_path / name for name in texts if "unused" not in name}
+    assert (tmp_path / "copy/c/b.c").exists()
+    assert "scipy" in (tmp_path / "copy/pyproject.toml").read_text()

@@ -25,6 +25,9 @@ LOG_LINES = 30
 
 REQUIREMENT = re.compile(r"\s*([A-Za-z0-9][\w.-]*)\s*(\[[^\]]*\])?\s*([<>=!~(@].*)?")
 
+C_APIS = {"numpy": re.compile(rb"_ARRAY_API"), "scipy": re.compile(rb"\0scipy\.\w+\.cython_")}
+"""Finds the packages that an object imports, whether or not its metadata says so."""
+
 # pip has the only parser of environment markers that is certain to be installed.
 APPLICABLE = """\
 import json, sys
@@ -65,17 +68,19 @@ class Builder:
             return self.add_requirement(argument, argument)
         path, copy = path.resolve(), folder / "project"
         if path.is_dir():
-            root, files = path, projects.copy_project(path, copy)
+            files = projects.copy_project(path, copy)
         elif path.suffix.lower() in projects.MODULE_SUFFIXES:
-            root, files = path.parent, projects.wrap_module(path, copy)
+            files = projects.wrap_module(path, copy)
         else:
-            root, files, copy = path, [], path
+            files, copy = [], path
         digests = projects.digests_of(files)
         self.compile(argument, folder, [str(copy)])
         built = self.convert(folder)
         built.origin = str(path)
-        built.sources = {str(file): digest for file, digest in digests.items()
-                         if projects.affects(file.relative_to(root), built.modules)}
+        built.sources = {
+            str(file): digest for file, digest in digests.items()
+            if not path.is_dir() or projects.affects(file.relative_to(path), built.modules)
+        }
         self.insert(built, folder)
 
     def add_requirement(self, requirement: str, origin: str = "") -> None:
@@ -132,9 +137,9 @@ class Builder:
         # Packages choose other algorithms if the optional SciPy is missing.
         if local_version("scipy") and any(re.match(r"(?i)scipy(?![\w-])", it) for it in declared):
             needed.append("scipy")
-        if any(b"_ARRAY_API" in path.read_bytes() for path in objects.values()):
-            needed.append("numpy")
-        for requirement in needed:
+        for content in map(Path.read_bytes, objects.values()):
+            needed += [name for name, marker in C_APIS.items() if marker.search(content)]
+        for requirement in dict.fromkeys(needed):
             name = name_of(requirement)
             if name in self.included:
                 built.imports += self.included[name].modules

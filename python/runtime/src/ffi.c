@@ -4,6 +4,7 @@
 
 #include "ffi.h"
 
+#include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -49,6 +50,16 @@ static const struct {
     ffi_cif cif;
 } callers[] = {SIGNATURES(ENTRY2, ENTRY3)};
 
+void __wrap_manyhands_stub(const char *text);
+
+// The error that ctypes raises does not say that the sandbox is the cause.
+static ffi_status unsupported(void) {
+    static bool is_reported;
+    if (!is_reported) __wrap_manyhands_stub("a callback or foreign function of ctypes");
+    is_reported = true;
+    return FFI_BAD_TYPEDEF;
+}
+
 static char letter(const ffi_type *type) {
     if (type->type == FFI_TYPE_DOUBLE) return 'd';
     if (type->type < FFI_TYPE_SINT8) return '?';
@@ -58,7 +69,7 @@ static char letter(const ffi_type *type) {
 ffi_status ffi_prep_cif(ffi_cif *cif, ffi_abi abi, unsigned count, ffi_type *result,
                         ffi_type **parameters) {
     char signature[sizeof callers->signature] = {letter(result)};
-    if (count > sizeof signature - 2) return FFI_BAD_TYPEDEF;
+    if (count > sizeof signature - 2) return unsupported();
     for (unsigned index = 0; index < count; index++) {
         signature[1 + index] = letter(parameters[index]);
     }
@@ -68,7 +79,7 @@ ffi_status ffi_prep_cif(ffi_cif *cif, ffi_abi abi, unsigned count, ffi_type *res
             return FFI_OK;
         }
     }
-    return FFI_BAD_TYPEDEF;
+    return unsupported();
 }
 
 void ffi_call(ffi_cif *cif, void (*function)(void), void *result, void **arguments) {
@@ -85,5 +96,5 @@ void ffi_closure_free(void *closure) {
 
 ffi_status ffi_prep_closure(ffi_closure *closure, ffi_cif *cif,
                             void (*handler)(ffi_cif *, void *, void **, void *), void *context) {
-    return FFI_BAD_ABI;
+    return unsupported();
 }
