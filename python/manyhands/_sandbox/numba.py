@@ -96,7 +96,7 @@ def vectorize(signatures: Any = (), **options: object) -> Any:
 
 
 def guvectorize(*arguments: Any, **options: object) -> Callable[[Any], Generalized]:
-    signatures, layout = ((), *arguments)[-2:]
+    signatures, layout = arguments[0] if len(arguments) > 1 else (), arguments[-1]
     return lambda function: Generalized(function, list(loops_of(signatures, False)), layout)
 
 
