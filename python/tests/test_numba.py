@@ -105,6 +105,7 @@ def test_typed_containers_and_conversions_work(connect):
         assert grid.submit(count, words).result() == dict(count(words))
         assert grid.submit(lambda: numba.njit(vector(vector))(lambda x: x)(1)).result() == 1
     assert repr(replacement.TYPES["int32"](2.5)) == repr(numba.int32(2.5))
+    assert eval("Array(f8, 1, 'C') == f8[:]", dict(replacement.TYPES))
 
 
 def test_other_parts_are_named_only_when_they_are_used():

@@ -81,6 +81,8 @@ def test_returned_model_predicts_like_the_original(name):
     ("HistGradientBoostingRegressor", "_predictors[0][0]['feature_idx'][0] = -1"),
     ("HistGradientBoostingRegressor", "_predictors[0][0]['is_categorical'][0] = 1"),
     ("HistGradientBoostingRegressor", "_in_fit = True"),
+    ("HistGradientBoostingRegressor", "_predictors *= 2"),
+    ("HistGradientBoostingRegressor", "_predictors[0] *= 2"),
     ("KMeans", "cluster_centers_ = cluster_centers_[:, :1]"),
     ("KNeighborsClassifier", "_y[0] = 99"),
     ("OneHotEncoder", "_n_features_outs[2] = 1"),

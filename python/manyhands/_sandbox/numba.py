@@ -10,7 +10,7 @@ from . import stand_ins
 from .objects import same
 from .ufuncs import Generalized, Loop, Vectorized
 
-REASON = "it needs a part of Numba other than its decorators, types and typed containers"
+REASON = "it needs a part of Numba other than jit, njit, vectorize, guvectorize, types and typed"
 
 DTYPES = """b1 c16 c8 complex128 complex64 double f4 f8 float32 float64 i1 i2 i4 i8 int16 int32
 int64 int8 intc u1 u2 u4 u8 uint16 uint32 uint64 uint8""".split()
@@ -18,7 +18,7 @@ int64 int8 intc u1 u2 u4 u8 uint16 uint32 uint64 uint8""".split()
 
 OTHER_TYPES = {"bool_": "?", "boolean": "?", "int_": "i8", "intp": "i8", "uintp": "u8"}
 OPAQUE_TYPES = "none string unicode_type void".split()
-COMPOUND_TYPES = "Array DictType ListType Optional Tuple UniTuple".split()
+COMPOUND_TYPES = "DictType ListType Optional Tuple UniTuple".split()
 
 
 class Type(NamedTuple):
@@ -51,6 +51,7 @@ TYPES = {
     **{name: Type(dtype) for name, dtype in OTHER_TYPES.items()},
     **dict.fromkeys(OPAQUE_TYPES, Type()),
     **dict.fromkeys(COMPOUND_TYPES, lambda *arguments, **options: Type()),
+    "Array": lambda dtype, *arguments, **options: dtype[:],
 }
 
 

@@ -152,7 +152,11 @@ def complete_histogram_boosting(model: Any) -> None:
 
     features = model.n_features_in_
     expect(features <= FEATURES_MAX, "it has too many features")
-    model._predictors = [[build_predictor(features, it) for it in row] for row in model._predictors]
+    # Shared rows or trees would cost more to validate than they cost to decode.
+    rows = model._predictors
+    expect(len(set(map(id, rows))) == len(rows), INCONSISTENT)
+    expect(len({id(it) for row in rows for it in row}) == sum(map(len, rows)), INCONSISTENT)
+    model._predictors = [[build_predictor(features, it) for it in row] for row in rows]
     model._loss, model._bin_mapper = model._get_loss(sample_weight=None), _BinMapper()
     vars(model._bin_mapper).update(is_categorical_=numpy.zeros(features, bool), bin_thresholds_=())
 
