@@ -101,7 +101,8 @@ class Grid(Executor):
         self._buffered: "weakref.WeakSet[Any]" = weakref.WeakSet()
         """The maps with a `buffersize` that have calls left to submit."""
         self.options = JobOptions(confidence, quorum, memory, timeout, bool(checkpoint))
-        self.profile, self.progress, self.in_process = profile, progress, in_process
+        self.profile = profile or os.environ.get("MANYHANDS_PROFILE") or None
+        self.progress, self.in_process = progress, in_process
         self._private: Optional[PrivateGrid] = None
         self._lock = threading.RLock()
         self._link: "Optional[Link]" = None

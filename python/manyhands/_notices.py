@@ -9,7 +9,7 @@ import sys
 import threading
 import warnings
 from pathlib import Path
-from typing import Any, Dict, Optional, Set, Tuple
+from typing import Any, Dict, Iterable, List, Optional, Set, Tuple
 
 from ._errors import GridWarning
 from ._files import INPUTS_MAX, Files
@@ -144,6 +144,10 @@ class Notices:
         self.incomplete: Dict[Tuple[str, str], bool] = {}
         paths = [Path(os.path.abspath(files.local(name))) for name in files.inputs]
         self.sent = {str(item) for path in paths for item in (path, *path.parents)}
+
+    def texts(self, notices: Iterable[Tuple[str, str]]) -> List[str]:
+        """The warnings for those notices that apply."""
+        return list(filter(None, itertools.starmap(self.text, notices)))
 
     def text(self, kind: str, subject: str) -> Optional[str]:
         """The warning for an untrusted notice; None if the call would behave the same locally."""

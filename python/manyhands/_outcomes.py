@@ -91,7 +91,8 @@ class Receiver:
         for key, stream in (("printed", None), ("stderr", sys.stderr)):
             if outcome.get(key):
                 self.progress.print(terminal_text(outcome[key]), to=stream)
-        notices = list(outcome.get("notices", ()))
+        # Whether a missing file exists locally must be checked before the call's own are written.
+        texts, notices = self.notices.texts(outcome.get("notices", ())), []
         for name, (mode, base, content) in outcome.get("files", {}).items():
             if not self.files.accepts(name):
                 notices.append(("written", name))
@@ -102,7 +103,7 @@ class Receiver:
                 self.files.update(name, base, content)
             else:
                 self.files.write(name, mode == APPEND, content)
-        texts = [text for text in (self.notices.text(*notice) for notice in notices) if text]
+        texts += self.notices.texts(notices)
         if "error" in outcome:
             call.settle(error=self.exception(outcome, texts, bundle))
             return
@@ -123,6 +124,10 @@ class Receiver:
         translate_errno(error, outcome["error"].get("errno"))
         if isinstance(error, NameError):
             notes.append(NAME_ERROR)
+        module = outcome["error"].get("missing_module")
+        if bundle is not None and isinstance(module, str) and bundle.lacks(module):
+            if module not in getattr(sys, "stdlib_module_names", ()):
+                notes.append(f"{module} was not sent to the grid; import it in your function")
         if outcome.get("loading") and bundle is not None:
             notes += version_notes(bundle, outcome["error"].get("failed_import"))
         if notes:

@@ -231,6 +231,14 @@ def test_shutdown_removes_the_private_grid() -> None:
         grid.submit(square, 1)
 
 
+def test_profile_comes_from_the_same_variable_as_for_commands(
+    private: _private.PrivateGrid, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setenv("MANYHANDS_PROFILE", private.profile)
+    with Grid(quorum=1) as grid:
+        assert grid.submit(square, 3).result() == 9
+
+
 def test_client_reconnects_after_coordinator_restart(tmp_path: Path) -> None:
     program, data = os.environ["MANYHANDS"], str(tmp_path / "data")
 

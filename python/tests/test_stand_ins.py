@@ -37,6 +37,14 @@ def run(expression):
     return eval(expression)
 """
 
+LEDGER = """
+def export(name):
+    try:
+        return __import__(name).__name__
+    except ImportError:
+        raise ValueError("an optional dependency is missing") from None
+"""
+
 FILES = {
     "herd.py": MODEL,
     "monitor/__init__.py": "",
@@ -46,6 +54,11 @@ FILES = {
     "solver.so": "",
     "orchard/__init__.py": "import numpy\n",
     "orchard/_fast.so": "",
+    "ledger.py": LEDGER,
+    "ledger-1.dist-info/METADATA": "Name: ledger\nVersion: 1\n"
+                                   "Requires-Dist: Sheets>1; extra == 'export'\n",
+    "sheets.py": "",
+    "unrelated.py": "",
 }
 
 
@@ -91,3 +104,12 @@ def test_runtime_with_the_module_is_preferred_to_a_stand_in():
     program.require("orchard", "work")
     chosen = choice.choose(program, THIRD_PARTY)
     assert "numpy" in chosen.runtime.modules and chosen.bundled_names == {"orchard"}
+
+
+def test_optional_dependency_is_sent_when_needed_but_no_other_module(connect):
+    from ledger import export
+
+    with connect() as grid:
+        declared, other = grid.calls(export, ["sheets", "unrelated"])
+        assert declared.result() == "sheets"
+        assert "unrelated was not sent" in other.exception().__notes__[0]

@@ -24,7 +24,7 @@ from .environment import Environment
 from .failures import describe
 from .files import Files, Notice
 from .imports import ImportHooks
-from .limits import Limits
+from .limits import WITHOUT_THREADS, Limits
 from .printed import Printed
 from .state import Group, State
 
@@ -70,8 +70,7 @@ class Guest:
                 install(pickle.load(packages))
         hooks = settings.hooks(self.header["settings"])
         filters = hooks.pop("warnings", None)
-        hooks["tqdm"] = lambda module: setattr(module.tqdm, "monitor_interval", 0)  # needs a thread
-        ImportHooks({"matplotlib": plotting.before_import}, hooks)
+        ImportHooks({"matplotlib": plotting.before_import}, {**hooks, **WITHOUT_THREADS})
         for name in self.header["imports"]:
             try:
                 importlib.import_module(name)

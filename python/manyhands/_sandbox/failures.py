@@ -4,12 +4,13 @@ from __future__ import annotations
 
 import errno
 import os
-from typing import Any, Dict
+from typing import Any, Dict, Iterator, Optional
 
 from .._values import CannotTravel, Encoded, encode
 from .._values.exceptions import truncate, fields_of, lineage_of, message_of
 
 PACKAGE = os.path.dirname(os.path.dirname(os.path.abspath(__file__))) + os.sep
+CAUSES_MAX = 8
 
 
 def describe(error: BaseException) -> Dict[str, Any]:
@@ -27,12 +28,20 @@ def describe(error: BaseException) -> Dict[str, Any]:
     cause = error if isinstance(error, ImportError) else error.__cause__
     if isinstance(cause, ImportError):
         description["failed_import"] = str(cause.name or "").partition(".")[0]
-    cause = error if isinstance(error, ModuleNotFoundError) else error.__cause__
-    if isinstance(cause, ModuleNotFoundError) and isinstance(cause.name, str):
-        description["missing_module"] = cause.name.partition(".")[0]
+    for cause in causes(error):
+        if isinstance(cause, ModuleNotFoundError) and isinstance(cause.name, str):
+            description.setdefault("missing_module", cause.name.partition(".")[0])
     if isinstance(error, OSError) and type(error.errno) is int:
         description["errno"] = errno.errorcode.get(error.errno)  # WASI has other numbers
     return description
+
+
+def causes(error: Optional[BaseException]) -> Iterator[BaseException]:
+    """An exception and those that led to it, even if they are hidden with `from None`."""
+    for _ in range(CAUSES_MAX):
+        if error is not None:
+            yield error
+            error = error.__cause__ or error.__context__
 
 
 def as_data(error: BaseException, traceback_text: str) -> Dict[str, Any]:

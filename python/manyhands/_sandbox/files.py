@@ -155,8 +155,8 @@ class Files:
         self.record_lookup("globbed", pattern)
 
     def on_missing(self, path: Any) -> None:
-        """Records a lookup of a missing file."""
-        if self.watching:
+        """Records a lookup of a missing file. Pillow looks only to clean up after a failed save."""
+        if self.watching and sys._getframe(3).f_globals.get("__name__") != "PIL.Image":
             self.record_lookup("missing", path)
 
     def on_open(self, path: Any, mode: Any, flags: int) -> None:

@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
+import errno
 import os
 import sys
 from types import CodeType
 from typing import Any, Dict, List, Optional, Tuple
 
 from .._values.records import is_library
+from .imports import Hook
 
 RUNTIME = sys.modules.get("_manyhands")
 """The built-in module of our 64-bit runtimes."""
@@ -38,6 +40,12 @@ PROBING = ("joblib", "matplotlib", "numpy", "tqdm")
 
 QUIET_STUBS = ("/proc/", "/sys/", "epoll_", "getaddrinfo", "gethostby", "socket")
 """Unsupported calls of the C library: probes of the machine, and those that `FEATURES` covers."""
+
+WITHOUT_THREADS: Dict[str, Hook] = {
+    "scipy.io._fast_matrix_market": lambda module: setattr(module, "PARALLELISM", 1),
+    "tqdm": lambda module: setattr(module.tqdm, "monitor_interval", 0),
+}
+"""Configures the modules that would otherwise start threads by default."""
 
 
 class Limits:
@@ -99,6 +107,8 @@ def missing_feature(error: Any, library: str) -> Optional[str]:
     """The feature whose absence explains an exception in a frame of `library`."""
     if type(error) is RuntimeError and library == "threading":
         return "threads" if "start new thread" in str(error) else None
+    if type(error) is RuntimeError and error.args == (os.strerror(errno.EAGAIN),):
+        return "threads"  # from C++'s std::thread
     if type(error) is AttributeError and getattr(error, "obj") is os:
         return "processes" if str(getattr(error, "name")).startswith(PROCESS_FUNCTIONS) else None
     module = str(error.name) if type(error) is ModuleNotFoundError else library

@@ -115,7 +115,9 @@ def install() -> None:
         "core": add_module("numba.core", types=add_module("numba.core.types", **TYPES)),
         "extending": add_module("numba.extending", register_jitable=jit,
                                 overload=lambda *arguments, **options: same),
-        "typed": add_module("numba.typed", Dict=Dict, List=List),
+        "typed": add_module("numba.typed", Dict=Dict, List=List,
+                            typeddict=add_module("numba.typed.typeddict", Dict=Dict),
+                            typedlist=add_module("numba.typed.typedlist", List=List)),
         "types": add_module("numba.types", **TYPES),
     }
     add_module("numba", **TYPES, **submodules, jit=jit, njit=jit, prange=range, vectorize=vectorize,

@@ -16,6 +16,7 @@ from .._runtime import Runtime, runtimes
 from .._values import CannotTravel
 from . import hazards, numba, patches, seeds, settings, views
 from .choice import Choice, choose, is_importable, top
+from .packages import is_dependency
 from .pickler import PROTOCOL, Pickler
 from .program import Program
 from .scheduler import Stage
@@ -49,12 +50,22 @@ class Bundle:
     seeds_key: bytes = field(compare=False)
     warnings: Tuple[str, ...] = field(compare=False)
 
+    def lacks(self, module: str) -> bool:
+        """Whether a top-level module can be imported here, but not in the sandbox."""
+        is_sent = module in self.choice.runtime.modules or module in self.choice.bundled_names
+        return module.isidentifier() and not is_sent and is_importable(module)
+
     def with_module(self, module: str) -> Optional["Bundle"]:
-        """This bundle on a runtime that has `module`, which a call failed to import."""
+        """This bundle with `module`, which a call failed to import.
+
+        The name comes from a host, so it must not select arbitrary local code to send.
+        """
+        if not self.lacks(module):
+            return None
         added = store.listing()
         others = [it for it in runtimes() if module in offered_modules(it, added)]
-        if module in self.choice.runtime.modules or not others or not is_importable(module):
-            return None
+        if not others and is_dependency(module, self.choice.needs):
+            others = list(runtimes())
         program = Program()
         program.required = dict.fromkeys([*sorted(self.choice.needs), module], self.name)
         try:

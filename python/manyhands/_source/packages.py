@@ -9,12 +9,14 @@ import os
 import re
 import sys
 from importlib import metadata
-from typing import Collection, Dict, Iterable, List, Optional, Set, Tuple
+from typing import Collection, Dict, FrozenSet, Iterable, List, Optional, Set, Tuple
 
+from .._build.package import canonical
 from .._sandbox import stand_ins
 from .._values import CannotTravel
 from .._values.records import is_library
 from . import numba
+from .library import is_installed
 
 PACKAGES_BYTES_MAX = 32 * 2**20
 COMPILED = (".so", ".pyd", ".dll", ".dylib")
@@ -188,6 +190,17 @@ def distribution_of(top: str) -> str:
         if re.search(rf"(?m)^{re.escape(top)}[/.]", distribution.read_text("RECORD") or ""):
             return str(distribution.metadata["Name"])
     return top
+
+
+@functools.lru_cache(maxsize=64)
+def is_dependency(top: str, users: FrozenSet[str]) -> bool:
+    """Whether one of the `users` declares a module as its dependency, possibly an optional one."""
+    declared = []
+    for user in users.difference(getattr(sys, "stdlib_module_names", ())):
+        with contextlib.suppress(metadata.PackageNotFoundError):
+            declared += metadata.requires(distribution_of(user)) or []
+    names = {canonical(re.split(r"[^\w.-]", item)[0]) for item in declared}
+    return canonical(distribution_of(top)) in names and is_installed(top)
 
 
 def undeclared(top: str, names: Iterable[str]) -> Set[str]:

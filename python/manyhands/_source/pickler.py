@@ -18,6 +18,9 @@ from .scheduler import Scheduler, Stage
 
 PROTOCOL = 5
 
+NEEDED_TO_LOAD = {"pandas": "pandas", "zoneinfo": "tzdata"}
+"""By a value's package: a module that loading the value imports, but its pickle does not name."""
+
 
 class Pickler(pickle.Pickler, Scheduler):
     """Pickles a program: every definition by value, with the globals that it uses."""
@@ -142,8 +145,9 @@ class Pickler(pickle.Pickler, Scheduler):
             return self.library_reference(*location)
         if isinstance(value, functools._lru_cache_wrapper):
             return self.definition(value, objects.reduce_cached)
-        if kind.__name__ == "ZoneInfo":
-            self.program.require("tzdata", self.step.label.partition(" uses ")[0])
+        package = NEEDED_TO_LOAD.get(kind.__module__.partition(".")[0])
+        if package is not None:
+            self.program.require(package, self.step.label.partition(" uses ")[0])
         return self.library_object(value)
 
     def locate(self, value: Any) -> Optional[Tuple[str, str]]:

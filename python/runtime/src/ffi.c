@@ -29,26 +29,29 @@ typedef double d;
 
 #define ARGUMENT(Type, index) *(Type *)arguments[index]
 
-// The result and the parameters of `cast` and `memmove`, `memset`, `string_at`, and the real
-// functions of `scipy.special.cython_special`.
-#define SIGNATURES(TWO, THREE) \
-    THREE(l, l, l, l) THREE(l, l, i, l) TWO(l, l, i) TWO(d, d, i) THREE(d, d, d, i)
+// The result and the parameters of `cast` and `memmove`, `memset`, `string_at`, the functions
+// of `pythonapi`, and the real functions of `scipy.special.cython_special`.
+#define SIGNATURES(ONE, TWO, THREE) \
+    THREE(l, l, l, l) THREE(l, l, i, l) TWO(l, l, i) ONE(l, l) TWO(l, l, l) TWO(i, l, l) \
+    TWO(d, d, i) THREE(d, d, d, i)
 
 #define CALLER(name, Result, Parameters, ...) \
     static void name(void (*function)(void), void *result, void **arguments) { \
         *(Result *)result = ((Result(*) Parameters)function)(__VA_ARGS__); \
     }
+#define CALLER1(r, a) CALLER(r##a, r, (a), ARGUMENT(a, 0))
 #define CALLER2(r, a, b) CALLER(r##a##b, r, (a, b), ARGUMENT(a, 0), ARGUMENT(b, 1))
 #define CALLER3(r, a, b, c) \
     CALLER(r##a##b##c, r, (a, b, c), ARGUMENT(a, 0), ARGUMENT(b, 1), ARGUMENT(c, 2))
-SIGNATURES(CALLER2, CALLER3)
+SIGNATURES(CALLER1, CALLER2, CALLER3)
 
+#define ENTRY1(r, a) {#r #a, {r##a}},
 #define ENTRY2(r, a, b) {#r #a #b, {r##a##b}},
 #define ENTRY3(r, a, b, c) {#r #a #b #c, {r##a##b##c}},
 static const struct {
     char signature[5];
     ffi_cif cif;
-} callers[] = {SIGNATURES(ENTRY2, ENTRY3)};
+} callers[] = {SIGNATURES(ENTRY1, ENTRY2, ENTRY3)};
 
 void __wrap_manyhands_stub(const char *text);
 

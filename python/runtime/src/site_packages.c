@@ -16,6 +16,20 @@ static bool is_inside(const char *path) {
 // What `dlopen(NULL)` opens, which ctypes does when it is imported.
 static const Extension program;
 
+// The functions of `ctypes.pythonapi` that packages such as dill and fsspec look up on import.
+#define SYMBOL(name) {#name, (void *)name}
+static const struct {
+    const char *name;
+    void *address;
+} symbols[] = {
+    SYMBOL(PyBytes_AsString),       SYMBOL(PyBytes_FromStringAndSize),
+    SYMBOL(PyCapsule_GetContext),   SYMBOL(PyCapsule_GetDestructor),
+    SYMBOL(PyCapsule_GetName),      SYMBOL(PyCapsule_GetPointer),
+    SYMBOL(PyCapsule_IsValid),      SYMBOL(PyCapsule_New),
+    SYMBOL(PyCapsule_SetContext),   SYMBOL(PyCapsule_SetDestructor),
+    SYMBOL(PyCapsule_SetName),      SYMBOL(PyCapsule_SetPointer),
+};
+
 void *__real_dlopen(const char *path, int flags);
 void *__wrap_dlopen(const char *path, int flags) {
     if (path == NULL) return (void *)&program;
@@ -28,6 +42,9 @@ void *__wrap_dlopen(const char *path, int flags) {
 
 void *__real_dlsym(void *library, const char *name);
 void *__wrap_dlsym(Extension *library, const char *name) {
+    for (size_t index = 0; library == &program && index < Py_ARRAY_LENGTH(symbols); index++) {
+        if (strcmp(symbols[index].name, name) == 0) return symbols[index].address;
+    }
     bool is_init = library != NULL && library->init != NULL && strncmp(name, "PyInit", 6) == 0;
     return is_init ? library->init : __real_dlsym(library, name);
 }

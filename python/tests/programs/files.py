@@ -85,6 +85,11 @@ def increment(step):
     Path("count").write_text(str(count + step))
 
 
+def write_once():
+    if not os.path.exists("out/once"):
+        Path("out/once").write_text("1")
+
+
 def write_marker():
     Path("out/started").write_text("yes")
 
@@ -122,6 +127,9 @@ if __name__ == "__main__":
         texts = set(remote.map(remove_input, range(2), chunksize=2))
         expect("inputs are restored", texts, {"x,y\n1,2\n"})
         expect("no hidden files", remote.submit(os.listdir, "data").result(), ["a.csv", "deep"])
+    for expected in [], ["looked for 'out/once'"]:
+        with warns_about(*expected), grid(outputs="out") as remote:
+            remote.submit(write_once).result()
     insert(7)
     with warns_about("header of 'out/rows.csv'"), grid(outputs="out") as remote:
         error = remote.submit(insert, 8).exception()

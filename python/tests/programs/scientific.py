@@ -5,6 +5,7 @@ import sys
 from dataclasses import dataclass
 from functools import partial
 
+import lmfit
 import matplotlib
 import matplotlib.pyplot as plt
 import numpy as np
@@ -13,6 +14,7 @@ import statsmodels.formula.api as smf
 from harness import INT32, bits_of, compare_all, expect, grid, warns_about
 from joblib import parallel_config
 from scipy import integrate, interpolate, optimize, sparse, stats
+from scipy.io import mmread, mmwrite
 from sklearn.base import BaseEstimator, TransformerMixin
 from sklearn.compose import ColumnTransformer
 from sklearn.linear_model import Ridge
@@ -107,6 +109,21 @@ def plot():
     return plt.imread(picture).shape, len(plt.gca().lines)
 
 
+def matrix_market():
+    file = io.BytesIO()
+    mmwrite(file, sparse.eye(3))
+    return mmread(io.BytesIO(file.getvalue())).toarray()
+
+
+def gaussian():
+    model = lmfit.models.GaussianModel()
+    return model.fit(np.exp(-(TABLE.x - 3) ** 2), x=TABLE.x, center=2.5).params["fwhm"].value
+
+
+def save_plot():
+    plt.figure().savefig("plot.png")
+
+
 def copied(table):
     return table.copy()
 
@@ -128,9 +145,13 @@ if __name__ == "__main__":
         Spring(2).extension,
         *(partial(evaluate, curve) for curve in curves),
         partial(product, sparse.csr_matrix(np.eye(2) * 3)),
+        *([] if narrow else [matrix_market, gaussian]),
         warns=narrow,
         digits=7,
     )
+    save_plot()
+    with warns_about(*narrow), grid(outputs="plot.png") as remote:
+        remote.submit(save_plot).result()
     with warns_about(*narrow, "repeated on this machine"), grid() as remote:
         calls = remote.calls(
             lambda function: function(), [fit, regress, partial(copied, TABLE)], chunksize=3

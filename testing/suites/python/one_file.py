@@ -78,6 +78,7 @@ def run(library: ModuleType, file: str, wanted: Optional[List[str]] = None,
     options = ["-q", "--assert=plain", "--tb=line", "--capture=sys", f"--confcutdir={root}"]
     options += ["-pno:cacheprovider", "-pno:faulthandler", f"--rootdir={root}"]
     with contextlib.redirect_stdout(printed), contextlib.redirect_stderr(printed):
-        pytest.main([*options, "--disable-warnings", f"{root}/{file}"], [recorder])
+        with contextlib.suppress(pytest.skip.Exception):  # from a conftest.py
+            pytest.main([*options, "--disable-warnings", f"{root}/{file}"], [recorder])
     absent = f"not run: {' '.join(printed.getvalue().split())[-MESSAGE_MAX:]}"
     return {**dict.fromkeys(wanted or (), absent), **recorder.outcomes}
