@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import glob
+import itertools
 import os
 import posixpath
 import threading
@@ -16,6 +17,7 @@ from ._sandbox.patterns import matches
 Patterns = Union[str, "os.PathLike[str]", Iterable[Union[str, "os.PathLike[str]"]]]
 
 INPUTS_MAX = 10_000
+FOLDERS_MAX = 1_000
 
 CODE_SUFFIXES = (".py", ".pyc", ".pyw", ".pth", ".so", ".pyd", ".dll", ".dylib")
 """Python could load these files, so wildcards never let a host write them."""
@@ -66,20 +68,25 @@ class Files:
 
     def layout(self) -> Dict[str, Any]:
         """The description of the files that is sent to the sandbox."""
-        folders = sorted({folder for folder in map(self.fixed_folder, self.outputs) if folder})
+        folders = {folder for pattern in self.outputs for folder in self.folders(pattern)}
         return {
             "cwd": self.cwd(),
             "alias": self.folder if self.inputs or self.outputs else "",
             "inputs": self.input_paths(),
             "outputs": self.outputs,
-            "folders": folders,
+            "folders": sorted(folders - {""}),
         }
 
-    def fixed_folder(self, pattern: str) -> str:
-        """The deepest folder of an output pattern that exists locally; the sandbox creates it."""
-        while pattern.strip("/") and not os.path.isdir(self.local(pattern)):
-            pattern = posixpath.dirname(pattern)
-        return pattern
+    def folders(self, pattern: str) -> List[str]:
+        """The local folders into which an output pattern may lead; the sandbox creates them."""
+        fixed = pattern
+        while fixed.strip("/") and not os.path.isdir(self.local(fixed)):
+            fixed = posixpath.dirname(fixed)
+        rest = "**" if fixed == pattern else posixpath.dirname(pattern[len(fixed):].lstrip("/"))
+        root = self.local(fixed)
+        found = glob.iglob(os.path.join(glob.escape(root), rest, ""), recursive=True)
+        below = (os.path.relpath(path, root) for path in itertools.islice(found, FOLDERS_MAX))
+        return [fixed, *normalized(os.path.join(fixed, it) for it in below if it != ".")]
 
     def local(self, name: str) -> str:
         """The path of a file on this machine."""

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import multiprocessing
+import os
 import queue
 import threading
 from typing import Any, Callable, Dict, Generic, Iterable, Iterator, List, Mapping, Optional
@@ -115,6 +116,9 @@ class Pool:
             raise TypeError("with grid=, give the initializer and options to Grid(), not Pool()")
         self.grid = grid or Grid(processes, None, initializer, initargs, **options)
         self._owns_grid = grid is None
+        # Scripts read these two private attributes of `multiprocessing` to size their chunks.
+        self._processes = processes or self.grid._max_workers or os.cpu_count() or 1
+        self._pool = [None] * self._processes
         self._running = True
         self._unfinished: Dict[Call, None] = {}
         self._changed = threading.Condition()

@@ -103,6 +103,7 @@ def test_typed_containers_and_conversions_work(connect):
     words, vector = numba.typed.List(["a", "b", "a"]), numba.float64[:]
     with connect() as grid, pytest.warns(GridWarning, match="no Numba"):
         assert grid.submit(count, words).result() == dict(count(words))
+        assert grid.submit(numba.typed.List, [1]).result() == [1]
         assert grid.submit(lambda: numba.njit(vector(vector))(lambda x: x)(1)).result() == 1
     assert repr(replacement.TYPES["int32"](2.5)) == repr(numba.int32(2.5))
     assert eval("Array(f8, 1, 'C') == f8[:]", dict(replacement.TYPES))

@@ -65,6 +65,7 @@ def exercise(pool):
 
 def test_pool_matches_multiprocessing(private):
     pool = manyhands.Pool.local(2, prepare, (10,))
+    assert len(pool._pool) == pool._processes == 2
     assert exercise(pool) == exercise(multiprocessing.Pool(2, prepare, (10,)))
     assert not os.path.exists(pool.grid.profile)
 

@@ -8,6 +8,7 @@ from typing import Any
 import pytest
 
 from manyhands._values import CannotTravel, decode, encode
+from sandbox import packed
 
 numpy = pytest.importorskip("numpy")
 
@@ -138,3 +139,9 @@ def test_sparse_matrix_round_trips_and_is_bounds_checked() -> None:
     parts = ("csr_matrix", (1, 2), numpy.ones(1), numpy.array([7]), numpy.array([0, 1]))
     with pytest.raises(ValueError):
         decode(b"\x01Y" + encode(parts)[1:])
+
+
+def test_table_argument_selects_a_runtime_with_pandas() -> None:
+    table = pytest.importorskip("pandas").DataFrame({"x": [1]})
+    bundle, _ = packed(len, table)
+    assert "pandas" in bundle.choice.needs

@@ -38,8 +38,9 @@ PROCESS_FUNCTIONS = ("system", "fork", "popen", "exec", "spawn", "posix_spawn")
 PROBING = ("joblib", "matplotlib", "numpy", "tqdm")
 """Like the standard library, these try a feature, and have a fallback with the same results."""
 
-QUIET_STUBS = ("/proc/", "/sys/", "epoll_", "getaddrinfo", "gethostby", "socket")
-"""Unsupported calls of the C library: probes of the machine, and those that `FEATURES` covers."""
+QUIET_STUBS = ("/proc/", "/sys/", "backtrace", "dladdr", "epoll_", "getaddrinfo", "gethostby",
+               "socket")
+"""Unsupported C calls: probes of the machine or the stack, and those that `FEATURES` covers."""
 
 WITHOUT_THREADS: Dict[str, Hook] = {
     "scipy.io._fast_matrix_market": lambda module: setattr(module, "PARALLELISM", 1),

@@ -32,6 +32,10 @@ def streams():
     )
 
 
+def temporaries():
+    return (np.ones(100_000) * 2 + 1).sum()  # NumPy inspects the C stack, to reuse the product
+
+
 def algebra():
     matrix = GRID[:, :3] + 5 * np.eye(3)
     solved = np.linalg.solve(matrix, [1, 2, 3])
@@ -93,7 +97,7 @@ if __name__ == "__main__":
     ]
     large = np.ones(50_000)
     compare_all(
-        *(integers, streams, algebra, hashes, raises_singular),
+        *(integers, streams, temporaries, algebra, hashes, raises_singular),
         *(partial(describe, array) for array in inputs),
         partial(in_metres, np.array([2.0]).view(Length)),
         *[partial(doubled, large)] * 2,

@@ -130,6 +130,11 @@ if __name__ == "__main__":
     for expected in [], ["looked for 'out/once'"]:
         with warns_about(*expected), grid(outputs="out") as remote:
             remote.submit(write_once).result()
+    Path("out/runs/first").mkdir(parents=True)
+    for pattern in "out", "out/*/*/*.txt", HERE / "out":
+        with warns_about(), grid(outputs=pattern) as remote:
+            remote.submit(Path("out/runs/first/a.txt").write_text, str(pattern)).result()
+        expect("existing subfolders", Path("out/runs/first/a.txt").read_text(), str(pattern))
     insert(7)
     with warns_about("header of 'out/rows.csv'"), grid(outputs="out") as remote:
         error = remote.submit(insert, 8).exception()
