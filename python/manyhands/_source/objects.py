@@ -84,6 +84,8 @@ def reduce(value: Any) -> Any:
         return reduce_pandas(value)
     if kind.__module__.startswith("scipy.interpolate."):
         return reduce_spline(sys.modules["scipy.interpolate"], value)
+    if package == "matplotlib" and getattr(value, "_isinit", True) is False:
+        value._init()  # else a colour map's first use would count as a change of state
     if package == "multiprocessing":
         raise CannotTravel(f"a {kind.__name__} is specific to this machine and cannot be sent")
     return reduce_descriptor(value)

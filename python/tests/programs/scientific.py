@@ -29,6 +29,7 @@ matplotlib.rcParams["figure.dpi"] = 50
 pd.set_option("display.precision", 2)
 
 LIMIT = 2.5
+COLOURS = matplotlib.colors.LinearSegmentedColormap.from_list("heat", ["black", "red"])
 NOISE = stats.norm(0, 2)
 TABLE = pd.DataFrame({"x": np.linspace(1, 6, 12), "kind": list("ab") * 6})
 TABLE["y"] = np.log(TABLE.x) * 2 + np.sin(TABLE.x)
@@ -101,7 +102,7 @@ def score(model):
 
 
 def plot():
-    plt.plot(TABLE.x, TABLE.y, label=r"$\alpha$")
+    plt.plot(TABLE.x, TABLE.y, label=r"$\alpha$", color=COLOURS(0.5))
     plt.legend()
     picture = io.BytesIO()
     plt.savefig(picture, format="png")
