@@ -127,7 +127,7 @@ class Receiver:
         module = outcome["error"].get("missing_module")
         if bundle is not None and isinstance(module, str) and bundle.lacks(module):
             if module not in getattr(sys, "stdlib_module_names", ()):
-                notes.append(f"{module} was not sent; import it in your function, outside any `try`")
+                notes.append(f"{module} was not sent; import it in your function, without `try`")
         if outcome.get("loading") and bundle is not None:
             notes += version_notes(bundle, outcome["error"].get("failed_import"))
         if notes:
