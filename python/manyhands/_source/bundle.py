@@ -64,12 +64,12 @@ class Bundle:
             return None
         added = store.listing()
         others = [it for it in runtimes() if module in offered_modules(it, added)]
-        if not others and is_dependency(module, self.choice.needs):
-            others = list(runtimes())
+        if not others and not is_dependency(module, self.choice.needs):
+            return None
         program = Program()
         program.required = dict.fromkeys([*sorted(self.choice.needs), module], self.name)
         try:
-            choice = choose(program, others)
+            choice = choose(program, others or runtimes())
         except CannotTravel:
             return None
         header = pickle.dumps({**pickle.loads(self.header), "uses_numpy": uses_numpy(choice)})
