@@ -12,7 +12,7 @@ import numpy as np
 import pandas as pd
 import statsmodels.formula.api as smf
 from harness import INT32, bits_of, compare_all, expect, grid, warns_about
-from joblib import parallel_config
+from joblib import Parallel, delayed, parallel_config
 from scipy import integrate, interpolate, optimize, sparse, stats
 from scipy.io import mmread, mmwrite
 from sklearn.base import BaseEstimator, TransformerMixin
@@ -113,7 +113,7 @@ def plot():
 def matrix_market():
     file = io.BytesIO()
     mmwrite(file, sparse.eye(3))
-    return mmread(io.BytesIO(file.getvalue())).toarray()
+    return mmread(io.BytesIO(file.getvalue()), spmatrix=False).toarray()
 
 
 def gaussian():
@@ -172,5 +172,8 @@ if __name__ == "__main__":
         expect("a table", (table.equals(TABLE), table.attrs), (True, TABLE.attrs))
         with parallel_config(backend="manyhands", grid=remote):
             scores = search()
+            # A frozen distribution cannot be returned, so these calls are repeated locally.
+            normals = Parallel(n_jobs=2)(delayed(stats.norm)(mean) for mean in (1, 2))
+        expect("repeated calls", [float(it.mean()) for it in normals], [1.0, 2.0])
         with parallel_config(backend="sequential"):
             expect("GridSearchCV", scores, search())
