@@ -1,4 +1,4 @@
-"""A compiled module refuses a call only if the call uses it."""
+"""Packages that are sent with a call. A compiled module refuses it only if the call uses it."""
 
 import warnings
 
@@ -45,7 +45,21 @@ def export(name):
         raise ValueError("an optional dependency is missing") from None
 """
 
+OBSERVATORY = """
+import logging
+
+class Journal(logging.Logger):
+    def open(self):
+        self.setLevel(logging.INFO)
+
+logging.setLoggerClass(Journal)
+log = logging.getLogger("observatory")
+logging.setLoggerClass(logging.Logger)
+log.open()
+"""
+
 FILES = {
+    "observatory.py": OBSERVATORY,
     "herd.py": MODEL,
     "monitor/__init__.py": "",
     "monitor/_fast.abi3.so": "",
@@ -113,3 +127,11 @@ def test_optional_dependency_is_sent_when_needed_but_no_other_module(connect):
         declared, other = grid.calls(export, ["sheets", "unrelated"])
         assert declared.result() == "sheets"
         assert "unrelated was not sent" in other.exception().__notes__[0]
+
+
+def test_library_creates_its_own_logger_and_gets_the_local_level(connect):
+    import observatory
+
+    observatory.log.setLevel(33)
+    with connect() as grid:
+        assert grid.submit(lambda: observatory.log.level).result() == 33

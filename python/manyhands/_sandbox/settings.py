@@ -39,7 +39,8 @@ def apply_logging(module: Any, options: Dict[str, Any]) -> None:
         module.root.handlers[-1].setLevel(level)
     module.disable(options["disable"])
     for name, level in options["levels"].items():
-        module.getLogger(name).setLevel(level)
+        if name not in options["library_loggers"]:
+            module.getLogger(name).setLevel(level)
 
 
 def apply_numpy(module: Any, options: Dict[str, Any]) -> None:
@@ -85,7 +86,14 @@ def hooks(settings: Dict[str, bytes]) -> Dict[str, Hook]:
     def hook(name: str) -> Hook:
         return lambda module: APPLY[name](module, pickle.loads(settings[name]))
 
-    return {name: hook(name) for name in settings}
+    def level_hook(name: str) -> Hook:
+        import logging
+
+        return lambda _: logging.getLogger(name).setLevel(options["levels"][name])
+
+    options = pickle.loads(settings["logging"]) if "logging" in settings else {}
+    levels = {name: level_hook(name) for name in options.get("library_loggers", ())}
+    return {**levels, **{name: hook(name) for name in settings}}
 
 
 DECIMAL_FIELDS = ("prec", "rounding", "Emin", "Emax", "capitals", "clamp", "traps", "flags")

@@ -89,7 +89,9 @@ def read_logging(module: Any) -> Any:
     disable = module.root.manager.disable
     if handler is None and not disable and levels == {"": module.WARNING}:
         return None
-    return {"levels": levels, "handler": handler, "disable": disable}
+    # A library that has its own class of logger must be the one to create it.
+    own = [name for name in levels if type(loggers[name]).__module__.partition(".")[0] == name]
+    return {"levels": levels, "library_loggers": own, "handler": handler, "disable": disable}
 
 
 def read_numpy(module: Any) -> Any:
