@@ -79,6 +79,12 @@ def heat():
     return FIELD.sum(), EDGE
 
 
+def complex_logarithm():
+    """The real part cancels near the unit circle. It is scaled so that all its digits count."""
+    near = np.exp(1j * np.linspace(0.3, 1.2, 4)).round(12)
+    return (np.log(near).real * 1e13).tolist()
+
+
 def overflow():
     try:
         with np.errstate(all="raise"):
@@ -97,7 +103,7 @@ if __name__ == "__main__":
     ]
     large = np.ones(50_000)
     compare_all(
-        *(integers, streams, temporaries, algebra, hashes, raises_singular),
+        *(integers, streams, temporaries, algebra, hashes, raises_singular, complex_logarithm),
         *(partial(describe, array) for array in inputs),
         partial(in_metres, np.array([2.0]).view(Length)),
         *[partial(doubled, large)] * 2,

@@ -66,8 +66,8 @@ static int classify_real(int type, const char *item) {
     switch (type) {
     case NPY_DOUBLE: return CLASSIFY(LOAD(double, item), DBL_MIN);
     case NPY_FLOAT: return CLASSIFY(LOAD(float, item), FLT_MIN);
-    // NumPy detects the underflow of half precision itself.
-    case NPY_HALF: return CLASSIFY((float)LOAD(__fp16, item), FLT_MIN) & ~IS_TINY;
+    // Only zero counts as tiny here, because NumPy detects the rounding to a subnormal half itself.
+    case NPY_HALF: return CLASSIFY((float)LOAD(__fp16, item), FLT_MIN);
     case NPY_LONGDOUBLE: return CLASSIFY(LOAD(long double, item), LDBL_MIN);
     default: return 0;
     }
