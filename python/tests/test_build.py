@@ -10,6 +10,7 @@ import pytest
 
 from manyhands import CannotTravel, _runtime
 from manyhands._added import projects, store
+from manyhands._added.build_log import failure_causes
 from manyhands._build import link, symbols
 from manyhands._build.package import Package
 from manyhands._source.choice import choose
@@ -152,3 +153,21 @@ def test_files_that_a_module_refers_to_are_watched(tmp_path):
     assert set(files) == {tmp_path / name for name in texts if "unused" not in name}
     assert (tmp_path / "copy/c/b.c").exists()
     assert "scipy" in (tmp_path / "copy/pyproject.toml").read_text()
+
+
+def test_failed_build_shows_each_cause_once_and_nothing_else():
+    log = """
+      ERROR: pip's dependency resolver does not currently take into account all the packages
+      a.c:1:2: warning: implicit conversion [-Wno-error]
+      a.c:3:4: fatal error: 'gsl.h' file not found
+      a.c:3:4: fatal error: 'gsl.h' file not found
+      CMake Error at CMakeLists.txt:5 (find_package):
+        Could not find Boost
+      ERROR: Failed building wheel for a
+    """
+    assert failure_causes(log) == [
+        "a.c:3:4: fatal error: 'gsl.h' file not found",
+        "CMake Error at CMakeLists.txt:5 (find_package): Could not find Boost",
+    ]
+    (cause,) = failure_causes(f"Running `maturin pep517 build-wheel`{log}")
+    assert "written in Rust" in cause

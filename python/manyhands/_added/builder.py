@@ -18,10 +18,10 @@ from .._build import cross, link, package
 from .._build.package import Files, Package, canonical
 from .._sandbox.bytecode import bytecode
 from . import projects, sdk, store
+from .build_log import failure_causes
 from .use import local_version
 
 PYTHON = (3, 13)
-LOG_LINES = 30
 
 REQUIREMENT = re.compile(r"\s*([A-Za-z0-9][\w.-]*)\s*(\[[^\]]*\])?\s*([<>=!~(@].*)?")
 
@@ -115,10 +115,8 @@ class Builder:
         with self.log.open("wb") as log:
             process = subprocess.run(command, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
         if process.returncode != 0:
-            lines = self.log.read_text(errors="replace").splitlines()
-            errors = [it for it in lines if re.search(r"(?i)\berror\b|hint:|^\s*\S+:\d+:\d+: ", it)]
-            shown = [it.strip() for it in errors if "warning:" not in it and "note:" not in it]
-            raise RuntimeError("\n  ".join([f"the build of {label} failed", *shown[:LOG_LINES]]))
+            causes = failure_causes(self.log.read_text(errors="replace"))
+            raise RuntimeError("\n  ".join([f"the build of {label} failed", *causes]))
 
     def convert(self, folder: Path) -> Package:
         """Converts the wheel in `folder`, and adds its dependencies."""
