@@ -13,6 +13,10 @@ use crate::error::Error;
 /// The name of the only output of a Python unit.
 const FILE: &str = "results";
 
+/// Explains a unit that succeeded without writing [`FILE`].
+const NO_FILE: &str =
+    "it exited before returning a result, for example through C's `exit` or Fortran's STOP";
+
 /// The largest result that is loaded into memory.
 const CONTENT_BYTES_MAX: u64 = 1 << 30;
 
@@ -50,7 +54,7 @@ impl Results {
                     let index = outputs.iter().position(|output| output.name == FILE);
                     index
                         .map(|index| outputs.swap_remove(index))
-                        .ok_or_else(|| "the unit produced no results file".to_owned())
+                        .ok_or_else(|| NO_FILE.to_owned())
                 }
                 Some(unit_outputs::End::Failed(reason)) => Err(reason),
                 None => continue,

@@ -104,6 +104,7 @@ def test_exceptions_are_propagated(grid: Grid, capsys: pytest.CaptureFixture[str
     assert isinstance(crashed, RemoteError) and "code 3" in str(crashed)
     assert calls[3].result() is None
     assert "before the end" in capsys.readouterr().out
+    assert "exited before returning" in str(grid.submit(os._exit, 0).exception())
 
 
 def test_unread_results_are_limited(grid: Grid, monkeypatch: pytest.MonkeyPatch) -> None:
