@@ -5,7 +5,7 @@ import warnings
 import pytest
 
 from manyhands import CannotTravel, GridWarning
-from manyhands._runtime import THIRD_PARTY
+from manyhands._runtime import THIRD_PARTY, runtimes
 from manyhands._source import Program, choice
 
 MODEL = """
@@ -58,7 +58,19 @@ logging.setLoggerClass(logging.Logger)
 log.open()
 """
 
+ATLAS = """
+import os, pathlib
+HERE = os.path.dirname(os.path.abspath(__file__))
+MAPS = sorted(os.listdir(HERE + "/maps"))
+
+def read(name):
+    path = pathlib.Path(HERE, "maps", name)
+    return path.read_text() if path.exists() else None
+"""
+
 FILES = {
+    "atlas/__init__.py": ATLAS,
+    "atlas/maps/north.txt": "ice",
     "observatory.py": OBSERVATORY,
     "herd.py": MODEL,
     "monitor/__init__.py": "",
@@ -135,3 +147,14 @@ def test_library_creates_its_own_logger_and_gets_the_local_level(connect):
     observatory.log.setLevel(33)
     with connect() as grid:
         assert grid.submit(lambda: observatory.log.level).result() == 33
+
+
+@pytest.mark.long
+@pytest.mark.skipif(runtimes()[0].bits != 64, reason="needs the project's own runtime")
+def test_package_finds_its_data_files_by_path(connect):
+    import atlas
+
+    with connect() as grid, warnings.catch_warnings():
+        warnings.simplefilter("error", GridWarning)
+        calls = grid.calls(lambda name: (atlas.MAPS, atlas.read(name)), ["north.txt", "south.txt"])
+        assert [call.result() for call in calls] == [(["north.txt"], "ice"), (["north.txt"], None)]

@@ -16,8 +16,10 @@ from typing import Any, Dict, Iterator, Optional, Sequence
 
 from .._values import CannotTravel
 from . import stand_ins
+from .bytecode import SITE_PACKAGES
 
-ROOT = "site-packages/"
+FOLDER = ".sent/"
+ROOT = f"{SITE_PACKAGES}/{FOLDER}"
 
 IMPORT_ERRORS = ("ImportError", "ModuleNotFoundError")
 
@@ -170,5 +172,9 @@ class Resources:
 
 
 def install(files: Dict[str, bytes]) -> None:
-    """Makes these files importable. The runtime's own modules take precedence."""
-    sys.meta_path.append(MemoryLoader(files))
+    """Makes these files importable. Our 64-bit runtimes also let packages open them by path."""
+    sys.meta_path.insert(sys.meta_path.index(importlib.machinery.PathFinder), MemoryLoader(files))
+    index = sys.modules.get("_site_packages")
+    if index is not None:
+        paths = (FOLDER + name for name in files if not name.endswith(stand_ins.SUFFIX))
+        index.add_files(paths, lambda path: files[path.removeprefix(FOLDER)])

@@ -13,22 +13,25 @@ from importlib import machinery
 
 import _manyhands
 
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from typing import Callable, Iterable
+
 ROOT = "/usr/local/lib/python3.13/site-packages"
 ARCHIVES = "/usr/local/lib/packages"
 
-FILES: dict[str, zipimport.zipimporter] = {}
-"""The archive of each file, by absolute path. An extension module is an empty file."""
+FILES: dict[str, Callable[[str], bytes]] = {}
+"""The function that reads each file, by absolute path. An extension module is an empty file."""
 
 FOLDERS: dict[str, set[str]] = {ROOT: set()}
 """The names in each folder."""
 
 
-def add_archive(path: str) -> None:
-    """Adds the files of an archive to the index."""
-    archive = zipimport.zipimporter(path)
-    for name in getattr(archive, "_get_files")():
+def add_files(paths: Iterable[str], get_data: Callable[[str], bytes]) -> None:
+    """Adds files below `ROOT` to the index. `get_data` takes a path relative to `ROOT`."""
+    for name in paths:
         parent = f"{ROOT}/{name}"
-        FILES[parent] = archive
+        FILES[parent] = get_data
         while parent != ROOT:
             parent, _, child = parent.rpartition("/")
             FOLDERS.setdefault(parent, set()).add(child)
@@ -39,7 +42,7 @@ def read(path: str) -> bytes:
     path = os.path.normpath(path)
     if path not in FILES:
         raise FileNotFoundError(path)
-    return FILES[path].get_data(path[len(ROOT) + 1:])
+    return FILES[path](path[len(ROOT) + 1:])
 
 
 def extract(spelling: bytes | str, is_listed: bool = False) -> None:
@@ -97,9 +100,10 @@ class Finder(machinery.FileFinder):
         return namespace
 
 
+_manyhands.set_extractor(extract)
+sys.path_hooks.insert(0, Finder)
 if os.path.isdir(ARCHIVES):
     for entry in sorted(os.listdir(ARCHIVES)):
-        add_archive(f"{ARCHIVES}/{entry}")
-    _manyhands.set_extractor(extract)
-    sys.path_hooks.insert(0, Finder)
+        archive = zipimport.zipimporter(f"{ARCHIVES}/{entry}")
+        add_files(getattr(archive, "_get_files")(), archive.get_data)
     sys.path.append(ROOT)
