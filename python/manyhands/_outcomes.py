@@ -23,6 +23,9 @@ Outcome = Dict[str, Any]
 
 ESCAPES = re.compile(r"\x1b\[[0-9;?]*[A-Za-z]")
 
+NOT_INSTALLED = re.compile(r"\b(\w+)\W* (?:is )?not installed")
+SEARCHED_MAX = 500
+
 NAME_ERROR = (
     "only the globals that a function refers to are sent to the grid; if this name appears only "
     "inside a string, also refer to it in the function's code"
@@ -124,10 +127,8 @@ class Receiver:
         translate_errno(error, outcome["error"].get("errno"))
         if isinstance(error, NameError):
             notes.append(NAME_ERROR)
-        module = outcome["error"].get("missing_module")
-        if bundle is not None and isinstance(module, str) and bundle.lacks(module):
-            if module not in getattr(sys, "stdlib_module_names", ()):
-                notes.append(f"{module} was not sent; import it in your function, without `try`")
+        if bundle is not None:
+            notes += unsent_notes(bundle, outcome["error"])
         if outcome.get("loading") and bundle is not None:
             notes += version_notes(bundle, outcome["error"].get("failed_import"))
         if notes:
@@ -154,6 +155,15 @@ def translate_errno(error: Exception, name: object) -> None:
 def malformed_result(error: Exception) -> RemoteError:
     """The exception for a result that cannot be decoded."""
     return RemoteError("", f"a host returned a malformed result, which was discarded: {error}")
+
+
+def unsent_notes(bundle: Bundle, error: Dict[str, Any]) -> List[str]:
+    """Notes on installed modules that an exception reports as missing, by an import or in words."""
+    module = error.get("missing_module")
+    names = [module] if isinstance(module, str) else NOT_INSTALLED.findall(
+        str(error.get("message"))[:SEARCHED_MAX].lower())
+    return [f"{name} was not sent; import it in your function, without `try`" for name in names
+            if name not in getattr(sys, "stdlib_module_names", ()) and bundle.lacks(name)]
 
 
 def version_notes(bundle: Bundle, failed_import: object) -> List[str]:

@@ -43,6 +43,9 @@ def export(name):
         return __import__(name).__name__
     except ImportError:
         raise ValueError("an optional dependency is missing") from None
+
+def check(name):
+    raise ValueError(f"The solver {name} is not installed.")
 """
 
 OBSERVATORY = """
@@ -158,3 +161,12 @@ def test_package_finds_its_data_files_by_path(connect):
         warnings.simplefilter("error", GridWarning)
         calls = grid.calls(lambda name: (atlas.MAPS, atlas.read(name)), ["north.txt", "south.txt"])
         assert [call.result() for call in calls] == [(["north.txt"], "ice"), (["north.txt"], None)]
+
+
+def test_library_that_reports_a_module_as_not_installed_gets_a_note(connect):
+    from ledger import check
+
+    with connect() as grid:
+        installed, absent = grid.calls(check, ["UNRELATED", "absent"])
+        assert "unrelated was not sent" in installed.exception().__notes__[0]
+        assert not hasattr(absent.exception(), "__notes__")
