@@ -8,7 +8,7 @@ import attrs
 import mpmath
 import networkx as nx
 import sympy
-from harness import INT32, compare_all, expect, grid
+from harness import INT32, bits_of, compare_all, expect, grid
 from tqdm import tqdm
 
 X = sympy.Symbol("x", positive=True)
@@ -55,7 +55,8 @@ def counted():
 if __name__ == "__main__":
     compare_all(partial(calculus, sympy.exp(X) / 3), generated, special,
                 partial(paths, nx.cycle_graph(4)))
-    compare_all(ranks, warns=[INT32])  # NetworkX imports SciPy only when it is called
+    # NetworkX imports SciPy only when it is called.
+    compare_all(ranks, warns=[INT32] if bits_of("scipy") == 32 else [])
     with redirect_stderr(io.StringIO()) as stderr, grid() as remote:
         graph = remote.submit(nx.path_graph, 3).result()
         remote.submit(counted).result()
