@@ -52,9 +52,7 @@ impl Results {
                 Some(unit_outputs::End::Canonical(canonical)) => {
                     let mut outputs = canonical_outputs(canonical).map_err(FetchError::from)?;
                     let index = outputs.iter().position(|output| output.name == FILE);
-                    index
-                        .map(|index| outputs.swap_remove(index))
-                        .ok_or_else(|| NO_FILE.to_owned())
+                    index.map(|index| outputs.swap_remove(index)).ok_or_else(|| NO_FILE.to_owned())
                 }
                 Some(unit_outputs::End::Failed(reason)) => Err(reason),
                 None => continue,
