@@ -9,6 +9,7 @@ mod compat;
 pub mod energy;
 pub mod fetch;
 pub mod governor;
+pub mod memory;
 pub mod pilot;
 pub mod protocol;
 pub mod retained;

@@ -129,7 +129,7 @@ async fn run_agent(
 
 /// Creates a child cgroup for the slots, if the worker's cgroup is delegated to it.
 fn create_cgroup(config: &Config) -> Option<WorkerCgroups> {
-    let limits = CgroupLimits::new(config.priority, config.slots.get(), config.slot_memory_bytes);
+    let limits = CgroupLimits::new(config.priority, config.slots.get(), config.slot_share_bytes());
     match WorkerCgroups::new(limits) {
         Ok(cgroup) => {
             tracing::info!(group = %cgroup.slots().display(), "created the slots' cgroup");

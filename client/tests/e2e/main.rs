@@ -20,6 +20,7 @@ mod documentation;
 mod examples;
 mod failing_programs;
 mod handover;
+mod large_units;
 mod malicious_peer;
 mod overwriting;
 mod personal_data;

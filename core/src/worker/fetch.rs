@@ -67,6 +67,12 @@ pub fn wanted(situation: &Situation) -> u16 {
     u16::try_from(missing).unwrap_or(u16::MAX)
 }
 
+/// Whether the worker holds far more leases than its slots need, and should return its queue.
+#[must_use]
+pub fn has_surplus(situation: &Situation) -> bool {
+    situation.held > target(situation).saturating_mul(2)
+}
+
 fn target(situation: &Situation) -> usize {
     let Situation { slots, run_time, round_trip, outlook: forecast, .. } = *situation;
     let buffer_ms = BUFFER_MS.0.max(round_trip.0.saturating_mul(2));
@@ -108,6 +114,16 @@ mod tests {
     fn queues_one_per_slot_without_a_run_time() {
         check(4, 0, None, 8);
         check(4, 8, None, 0);
+    }
+
+    #[test]
+    fn more_than_twice_the_target_is_a_surplus() {
+        let is_surplus = |held, average_ms| {
+            let (run_time, outlook) = (RunTime { average_ms }, AvailabilityForecast::ALWAYS);
+            has_surplus(&Situation { slots: 2, held, run_time, round_trip: Span::ZERO, outlook })
+        };
+        assert_eq!([is_surplus(8, None), is_surplus(9, None)], [false, true]);
+        assert!(!is_surplus(32, Some(1_000)), "short units need a long queue");
     }
 
     #[test]

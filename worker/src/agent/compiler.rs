@@ -1,7 +1,7 @@
 //! Compiles large modules once per machine, before any unit of their jobs gets a slot.
 //!
 //! The compiler is a separate process, so the slots can compute other jobs meanwhile. It compiles
-//! one module at a time with one thread per slot, at the slots' priority and within one slot's
+//! one module at a time with one thread per slot, at the slots' priority and within a program's
 //! memory limit. The native code is stored in a folder that all slots read, and survives restarts.
 //!
 //! It also *warms up* programs: it runs their initialisation and saves the memory as an *image*.
@@ -49,6 +49,8 @@ pub(super) struct Module {
     pub(super) path: PathBuf,
     pub(super) digest: [u8; 32],
     pub(super) bytes: u64,
+    /// The memory that the job requires, which covers compiling and warming up.
+    pub(super) memory_bytes: u64,
     /// Set if the program warms up.
     pub(super) warm_up: Option<WarmUp>,
 }
@@ -61,6 +63,12 @@ pub(super) struct WarmUp {
     pub(super) memory_bytes: u64,
     /// Where to store the image.
     pub(super) image: PathBuf,
+}
+
+#[derive(Debug)]
+struct Progress {
+    status: Compiling,
+    memory_bytes: u64,
 }
 
 #[derive(Debug)]
@@ -91,7 +99,7 @@ impl CompilerHandle {
 pub(super) struct Compiler {
     requests: mpsc::Sender<CompileRequest>,
     duty_cycle: watch::Sender<DutyCycle>,
-    progress: watch::Receiver<Option<Compiling>>,
+    progress: watch::Receiver<Option<Progress>>,
     task: JoinSet<()>,
 }
 
@@ -128,7 +136,12 @@ impl Compiler {
 
     /// The compilation in progress, if any.
     pub(super) fn progress(&self) -> Option<Compiling> {
-        self.progress.borrow().clone()
+        self.progress.borrow().as_ref().map(|it| it.status.clone())
+    }
+
+    /// The memory that the compilation in progress may need.
+    pub(super) fn memory_bytes(&self) -> Option<u64> {
+        self.progress.borrow().as_ref().map(|it| it.memory_bytes)
     }
 
     pub(super) async fn shutdown(&mut self) {
@@ -146,7 +159,7 @@ struct Processes {
 
 struct CompilerTask {
     throttle: Throttle,
-    progress_tx: watch::Sender<Option<Compiling>>,
+    progress_tx: watch::Sender<Option<Progress>>,
     /// The process's output folder.
     folder: PathBuf,
     limits: CompileLimits,
@@ -271,11 +284,8 @@ impl CompilerTask {
         let bytes = self.bytes_per_ms.saturating_mul(cpu_ms);
         let percent = (bytes * 100 / module.bytes.max(1)).min(PERCENT_MAX);
         let about_percent = u8::try_from(percent).unwrap_or(u8::MAX);
-        self.progress_tx.send_replace(Some(Compiling {
-            job: module.job.clone(),
-            about_percent,
-            cpu_ms,
-        }));
+        let status = Compiling { job: module.job.clone(), about_percent, cpu_ms };
+        self.progress_tx.send_replace(Some(Progress { status, memory_bytes: module.memory_bytes }));
     }
 }
 

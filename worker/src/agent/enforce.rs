@@ -77,7 +77,8 @@ impl Agent {
                 self.request_suspension(slot);
             }
         }
-        let percent = if allowed == 0 { 0 } else { self.machine.governor.decision.cpu_percent };
+        let may_compile = allowed > 0 && self.machine.has_memory_for(None);
+        let percent = if may_compile { self.machine.governor.decision.cpu_percent } else { 0 };
         self.machine.pool.compiler.throttle(DutyCycle::percent(percent));
         if running == 0 {
             self.machine.governor.probe.set_computing(false);

@@ -143,9 +143,12 @@ impl Agent {
         let may_self_assign = self.projects[index.0].credit.has_credit() && !is_finishing;
         Conditions {
             slots: (*decision != Decision::NOTHING).then_some(slots),
-            offline_slots: if may_self_assign { decision.slots } else { 0 },
+            offline_slots: if may_self_assign { self.machine.usable_slots() } else { 0 },
             requests_leases: decision.fetches && !has_no_share,
-            returns_queue: has_no_share || is_finishing || governor.is_long_pause(),
+            returns_queue: has_no_share
+                || is_finishing
+                || governor.is_long_pause()
+                || self.has_surplus(index),
             network: match (&decision.no_network, decision.no_downloads) {
                 (Some(_), _) => Network::Forbidden,
                 (None, true) => Network::UploadOnly,

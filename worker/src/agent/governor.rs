@@ -61,7 +61,7 @@ impl GovernorDriver {
     /// Resumes from the state that the previous process saved.
     pub(super) fn new(config: &Config, state_files: StateFiles) -> Self {
         let (limits, rules) = (config.owner.limits, &config.owner.rules);
-        let (slots, slot_bytes) = (config.slots.get(), config.slot_memory_bytes);
+        let (slots, slot_bytes) = (config.slots.get(), config.slot_share_bytes());
         let machine = Machine { cores: probe::cores().get(), slots, slot_bytes };
         let mut core = Governor::new(machine, limits, rules.clone(), state_files.read_tally());
         core.set_command(state_files.read_command(), clock::uptime());

@@ -49,6 +49,8 @@ pub(crate) struct Machine {
     pub(super) assignments: Vec<Option<Assignment>>,
     pub(super) modes: Vec<SlotMode>,
     pub(super) last_used: Vec<Instant>,
+    /// How many programs like the latest ones fit into memory, if that limits them.
+    pub(super) memory_slots: Option<u32>,
     /// Contains one folder for each slot.
     pub(super) slots_folder: PathBuf,
     /// Contains compiled programs and their memory images.
@@ -98,6 +100,8 @@ impl SlotMode {
 pub(super) struct Assignment {
     pub(super) project: ProjectIndex,
     pub(super) replica: ReplicaId,
+    /// The program's memory limit.
+    memory_bytes: u64,
     /// CPU time used so far.
     cpu_ms: u64,
     charge: Charge,
@@ -114,6 +118,15 @@ pub(super) enum RunState {
 }
 
 impl Assignment {
+    pub(super) fn new(
+        project: ProjectIndex,
+        replica: ReplicaId,
+        memory_bytes: u64,
+        charge: Charge,
+    ) -> Self {
+        Self { project, replica, memory_bytes, cpu_ms: 0, charge, state: RunState::Running }
+    }
+
     /// Whether this is the live assignment of `replica` in `project`.
     pub(super) fn belongs_to(&self, project: ProjectIndex, replica: ReplicaId) -> bool {
         (self.project, self.replica) == (project, replica) && self.state != RunState::Abandoned
@@ -133,6 +146,7 @@ impl Machine {
             assignments: vec![None; slots],
             modes: vec![SlotMode::Running; slots],
             last_used: vec![Instant::now(); slots],
+            memory_slots: None,
             slots_folder,
             programs_folder: slot_command.compiled_folder,
             shares: Shares::default(),
@@ -164,17 +178,9 @@ impl Machine {
         self.pool.throttle(slot, DutyCycle::STOPPED);
     }
 
-    /// Assigns a slot to a replica, and charges its project the `expected` CPU time.
-    pub(super) fn assign(
-        &mut self,
-        slot: usize,
-        project: ProjectIndex,
-        replica: ReplicaId,
-        expected: Span,
-    ) {
-        let charge = self.shares.begin(&project, expected);
-        self.assignments[slot] =
-            Some(Assignment { project, replica, cpu_ms: 0, charge, state: RunState::Running });
+    pub(super) fn assign(&mut self, slot: usize, assignment: Assignment) {
+        self.assignments[slot] = Some(assignment);
+        self.memory_slots = self.config.memory_budget().concurrency(self.program_sizes());
     }
 
     /// Records the total CPU time that a slot's replica has used so far.
@@ -237,5 +243,21 @@ impl Machine {
     /// Whether the governor allows one more run.
     pub(super) fn may_start(&self) -> bool {
         self.busy_slots() < self.governor.decision.slots as usize
+    }
+
+    /// The number of slots that the governor and the memory allow.
+    pub(super) fn usable_slots(&self) -> u32 {
+        self.governor.decision.slots.min(self.memory_slots.unwrap_or(u32::MAX))
+    }
+
+    /// Whether the memory suffices for the assigned programs, the compiler and one `further`
+    /// program. Nothing waits on an empty machine, since no memory would become free.
+    pub(super) fn has_memory_for(&self, further: Option<u64>) -> bool {
+        let sizes = || self.program_sizes().chain(self.pool.compiler.memory_bytes()).chain(further);
+        sizes().count() <= 1 || self.config.memory_budget().admits(sizes())
+    }
+
+    fn program_sizes(&self) -> impl Iterator<Item = u64> {
+        self.assignments.iter().flatten().map(|it| it.memory_bytes)
     }
 }

@@ -212,6 +212,13 @@ impl Project {
         leases.ready() > 0 && !(leases.ended() > 0 && self.cache.is_over_limit())
     }
 
+    /// The memory limit of the lease that will run next.
+    pub(super) fn next_memory_bytes(&self) -> Option<u64> {
+        let next = self.protocol.leases().next_ready()?;
+        let declared = next.job.as_ref()?.manifest.draft().app.memory_bytes_max;
+        Some(next.grant.lease.raised.memory_bytes.unwrap_or(declared))
+    }
+
     /// Whether nothing is left to compute or to report.
     pub(super) fn is_empty(&self) -> bool {
         self.protocol.leases().iter().next().is_none() && self.protocol.is_delivered()

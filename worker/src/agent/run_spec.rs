@@ -29,6 +29,11 @@ pub(super) enum RunSpecError {
     )]
     RaisedLimits,
     #[error(
+        "cannot run the unit: it needs more memory than this worker's limits now allow; after a \
+         restart, the worker gets no such units"
+    )]
+    Memory,
+    #[error(
         "cannot rerun part of the unit to find where two hosts' results differ: its program does \
          not support checkpoints"
     )]
@@ -71,6 +76,9 @@ pub(super) fn build(
     let inline_inputs = add_dependent(&inputs.dependent, &mut files);
     let mut limits = guest::limits(draft);
     limits.memory_bytes = raised.memory_bytes.unwrap_or(limits.memory_bytes);
+    if limits.memory_bytes > config.memory_budget().program_bytes_max() {
+        return Err(RunSpecError::Memory);
+    }
     limits.cpu_ms = raised.cpu_ms.map_or(limits.cpu_ms, |cpu| cpu.0);
     Ok(RunSpec {
         module_path: job.program.module.path(),

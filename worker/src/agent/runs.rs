@@ -6,10 +6,11 @@ use std::collections::BTreeSet;
 
 use manyhands_core::base::time::Span;
 use manyhands_core::schedule::share;
+use manyhands_core::worker::fetch::{self, Situation};
 use manyhands_core::worker::protocol::{Failure, FailureKind, RunEvent};
 use manyhands_sandbox::Outcome;
 
-use super::machine::{Machine, ProjectIndex, RunState, SlotMode};
+use super::machine::{Assignment, Machine, ProjectIndex, RunState, SlotMode};
 use super::pool::slot_folder;
 use super::project::Project;
 use super::state::Agent;
@@ -20,7 +21,8 @@ use crate::slots::SlotEvent;
 const RUN_TIME_GUESS: Span = Span::minutes(1);
 
 impl Agent {
-    /// Starts a ready replica in each free slot.
+    /// Starts a ready replica in each free slot. One that waits for memory is not overtaken, so
+    /// that small programs cannot starve it.
     pub(super) fn fill_slots(&mut self) {
         let Self { machine, projects, .. } = self;
         if machine.draining.is_some() {
@@ -34,6 +36,7 @@ impl Agent {
         while machine.may_start()
             && let Some(slot) = machine.assignments.iter().position(Option::is_none)
             && let Some(index) = machine.shares.next(indices(projects, Project::can_start))
+            && machine.has_memory_for(projects[index.0].next_memory_bytes())
             && start_run(slot, &mut projects[index.0], machine)
         {}
     }
@@ -42,8 +45,21 @@ impl Agent {
     pub(super) fn slots_for(&self, index: ProjectIndex) -> u32 {
         let others = self.projects.iter().filter(|other| other.index != index && other.has_work());
         let other_shares: Vec<u32> = others.map(|other| other.share).collect();
-        let slots = self.machine.governor.decision.slots;
-        share::slots_for(self.projects[index.0].share, &other_shares, slots)
+        share::slots_for(self.projects[index.0].share, &other_shares, self.machine.usable_slots())
+    }
+
+    /// Whether a project requested its leases for more slots than its programs' memory allows.
+    pub(super) fn has_surplus(&self, index: ProjectIndex) -> bool {
+        let protocol = &self.projects[index.0].protocol;
+        self.machine.memory_slots.is_some_and(|slots| {
+            fetch::has_surplus(&Situation {
+                slots: slots as usize,
+                held: protocol.leases().open(),
+                run_time: protocol.run_time(),
+                round_trip: Span::ZERO,
+                outlook: self.machine.governor.forecast,
+            })
+        })
     }
 }
 
@@ -55,7 +71,9 @@ fn start_run(slot: usize, project: &mut Project, machine: &mut Machine) -> bool 
     match run_spec::build(&run, &slot_folder(&machine.slots_folder, slot), &machine.config) {
         Ok(spec) => {
             let expected = project.protocol.run_time().average().unwrap_or(RUN_TIME_GUESS);
-            machine.assign(slot, project.index, replica, expected);
+            let charge = machine.shares.begin(&project.index, expected);
+            let memory_bytes = spec.limits.memory_bytes;
+            machine.assign(slot, Assignment::new(project.index, replica, memory_bytes, charge));
             machine.pool.run(slot, spec);
         }
         Err(error) => {

@@ -6,6 +6,7 @@ use std::path::PathBuf;
 
 use manyhands_core::base::time::Span;
 use manyhands_core::worker::energy::{CORE_POWER, Power};
+use manyhands_core::worker::memory::MemoryBudget;
 use manyhands_core::worker::self_assign::AWAY_AFTER;
 use manyhands_net::link::Endpoint;
 
@@ -45,7 +46,7 @@ pub struct Config {
     pub slots: NonZeroU32,
     /// The scheduling priority of programs.
     pub priority: Priority,
-    /// The memory limit of each slot.
+    /// The memory limit of one program.
     pub slot_memory_bytes: u64,
     /// The size limit of the blob caches, for all projects together.
     pub cache_bytes_max: u64,
@@ -91,11 +92,11 @@ impl Config {
             Slots::Count(count) => count,
         };
         let memory_bytes = probe::memory_bytes().unwrap_or(MEMORY_BYTES_GUESS);
-        let slot_memory_bytes =
-            raw.slot_memory.unwrap_or_else(|| memory_bytes / 2 / u64::from(slots.get()));
-        let memory_bytes =
-            memory_bytes.max(slot_memory_bytes.saturating_mul(2 * u64::from(slots.get())));
+        let share_bytes = raw.slot_memory.unwrap_or_else(|| default_share(memory_bytes, slots));
+        let memory_bytes = memory_bytes.max(share_bytes.saturating_mul(2 * u64::from(slots.get())));
         let owner = raw.policy(memory_bytes)?;
+        let budget = MemoryBudget::new(slots.get(), share_bytes, &owner.limits);
+        let slot_memory_bytes = raw.slot_memory.unwrap_or_else(|| budget.program_bytes_max());
         let always = raw.is_always();
         let is_exclusive = raw.invite.is_some();
         let projects = project::resolve(raw.invite, raw.project)?;
@@ -171,9 +172,24 @@ impl Config {
         Ok(UsagePolicy { faked_sensors, ..raw.policy(self.memory_bytes)? })
     }
 
+    /// The memory of each slot while all of them are busy.
+    pub(crate) fn slot_share_bytes(&self) -> u64 {
+        self.slot_memory_bytes.min(default_share(self.memory_bytes, self.slots))
+    }
+
+    /// The memory budget under the owner's current limits.
+    pub(crate) fn memory_budget(&self) -> MemoryBudget {
+        MemoryBudget::new(self.slots.get(), self.slot_share_bytes(), &self.owner.limits)
+    }
+
     /// A project's sharing settings. Only the first project uses a configured listen address.
     pub(crate) fn sharing_for(&self, project: &ProjectConfig) -> Sharing {
         let is_first = self.projects.first() == Some(project);
         Sharing { listen: self.sharing.listen.filter(|_| is_first), ..self.sharing }
     }
+}
+
+/// Half of the machine's memory, divided among the slots.
+fn default_share(memory_bytes: u64, slots: NonZeroU32) -> u64 {
+    memory_bytes / 2 / u64::from(slots.get())
 }

@@ -86,7 +86,7 @@ pub struct Machine {
     pub cores: u32,
     /// Hard limit on concurrent programs.
     pub slots: u32,
-    /// Memory limit of one program.
+    /// Each slot's share of the memory.
     pub slot_bytes: u64,
 }
 

@@ -102,6 +102,12 @@ impl<R: Resources> LeaseTable<R> {
         self.ready.len()
     }
 
+    /// The lease that will run next.
+    #[must_use]
+    pub fn next_ready(&self) -> Option<&Lease<R>> {
+        self.get(*self.ready.front()?)
+    }
+
     /// Whether the lease is held and has no report yet.
     #[must_use]
     pub fn is_open(&self, replica: ReplicaId) -> bool {

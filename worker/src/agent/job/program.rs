@@ -67,7 +67,9 @@ impl Program {
         });
         let job = manifest.draft().name.clone();
         let (path, digest, bytes) = (module.path(), prepared.digest.0, module.bytes());
-        toolchain.compiler.compile(Module { job, path, digest, bytes, warm_up }).await?;
+        let memory_bytes = manifest.requirement().memory_bytes_max;
+        let request = Module { job, path, digest, bytes, memory_bytes, warm_up };
+        toolchain.compiler.compile(request).await?;
         Ok(Self { original: app.module, prepared, module, image })
     }
 }
