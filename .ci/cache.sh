@@ -30,7 +30,7 @@ fill_once() {
 
 # Removes the least recently used entries until the cache fits. It ignores other files.
 trim_cache() {
-    local entry size total=0 limit=${MANYHANDS_CI_CACHE_MIB:-16384}
+    local entry size total=0 limit=${MANYHANDS_CI_CACHE_MIB:-20480}
     while read -rd '' _ entry; do
         size=$(du -sm "$entry" | cut -f 1)
         if ((total + size > limit)); then
