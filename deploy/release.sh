@@ -159,7 +159,7 @@ if [ -z "$runtimes" ] && [ -z "$binary" ]; then
     MANYHANDS=${CARGO_TARGET_DIR:-target}/release/manyhands \
         python/runtime/build.sh --out "$runtimes"
 fi
-[ -z "$runtimes" ] || cp "$runtimes"/manyhands_runtime{-,_}*.whl "$out"
+[ -z "$runtimes" ] || cp "$runtimes"/manyhands_runtime*.whl "$out"
 
 for processor in "${processors[@]}"; do
     if [ "$processor" = windows ]; then
