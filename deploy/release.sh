@@ -14,6 +14,7 @@
 #                    if the next two options supply them
 #   --extension FILE the Python extension module that goes with --binary
 #   --runtimes DIR   take the runtime wheels from this folder instead of building them
+#   --no-runtimes    leave the runtime wheels out
 #
 # Building needs `pip install cargo-zigbuild ziglang`, so that the binary runs on glibc 2.17 (2012).
 # Packaging needs Debian's binutils, help2man, rpm, xz-utils and zstd, and minisign for signing. A
@@ -25,7 +26,7 @@ set -euo pipefail
 shopt -s inherit_errexit
 
 GLIBC=2.17
-key='' out='' revision=1 binary='' extension='' runtimes='' processors=()
+key='' out='' revision=1 binary='' extension='' runtimes='' has_runtimes=yes processors=()
 while [ $# -gt 0 ]; do
     case $1 in
     --key) key=$(realpath -e -- "$2"); shift 2 ;;
@@ -35,6 +36,7 @@ while [ $# -gt 0 ]; do
     --binary) binary=$(realpath -e -- "$2"); shift 2 ;;
     --extension) extension=$(realpath -e -- "$2"); shift 2 ;;
     --runtimes) runtimes=$(realpath -e -- "$2"); shift 2 ;;
+    --no-runtimes) has_runtimes=''; shift ;;
     x86_64 | aarch64 | windows) processors+=("$1"); shift ;;
     *) echo "$0: unknown argument: $1" >&2; exit 2 ;;
     esac
@@ -153,13 +155,13 @@ release_windows() {
 }
 
 # First, because this build checks its own requirements.
-if [ -z "$runtimes" ] && [ -z "$binary" ]; then
+if [ -n "$has_runtimes" ] && [ -z "$runtimes" ] && [ -z "$binary" ]; then
     runtimes=$work/runtimes
     cargo build --release --locked -p manyhands
     MANYHANDS=${CARGO_TARGET_DIR:-target}/release/manyhands \
         python/runtime/build.sh --out "$runtimes"
 fi
-[ -z "$runtimes" ] || cp "$runtimes"/manyhands_runtime*.whl "$out"
+[ -z "$runtimes" ] || cp "$runtimes"/manyhands_runtime{,_numpy,_science,_sdk}-*.whl "$out"
 
 for processor in "${processors[@]}"; do
     if [ "$processor" = windows ]; then

@@ -69,7 +69,7 @@ pub fn wanted(situation: &Situation) -> u16 {
 
 /// Whether the worker holds far more leases than its slots need, and should return its queue.
 #[must_use]
-pub fn has_surplus(situation: &Situation) -> bool {
+pub(crate) fn has_surplus(situation: &Situation) -> bool {
     situation.held > target(situation).saturating_mul(2)
 }
 

@@ -20,6 +20,7 @@ use super::credit::CreditTracker;
 use super::machine::{Machine, ProjectIndex};
 use super::recovery;
 use super::resources::Native;
+use super::run_spec;
 use super::site::Site;
 use super::tasks::{Finished, TaskRunner};
 use crate::cache::Cache;
@@ -215,8 +216,8 @@ impl Project {
     /// The memory limit of the lease that will run next.
     pub(super) fn next_memory_bytes(&self) -> Option<u64> {
         let next = self.protocol.leases().next_ready()?;
-        let declared = next.job.as_ref()?.manifest.draft().app.memory_bytes_max;
-        Some(next.grant.lease.raised.memory_bytes.unwrap_or(declared))
+        let draft = next.job.as_ref()?.manifest.draft();
+        Some(run_spec::limits(draft, next.grant.lease.raised).memory_bytes)
     }
 
     /// Whether nothing is left to compute or to report.

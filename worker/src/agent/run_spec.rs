@@ -4,11 +4,12 @@ use std::path::Path;
 
 use bytes::Bytes;
 use manyhands_core::host::lease::Replay;
-use manyhands_core::job::manifest::{Artefact, UnitSpec};
+use manyhands_core::job::manifest::{Artefact, Draft, UnitSpec};
 use manyhands_core::job::private::InputKey;
+use manyhands_core::job::raised_limits::RaisedLimits;
 use manyhands_core::job::requirement::Kind;
 use manyhands_core::worker::protocol::{Grant, Run};
-use manyhands_sandbox::{Halt, guest};
+use manyhands_sandbox::{Halt, Limits, guest};
 
 use super::resources::{Content, Native};
 use super::source::FetchError;
@@ -74,12 +75,10 @@ pub(super) fn build(
         is_common: false,
     }));
     let inline_inputs = add_dependent(&inputs.dependent, &mut files);
-    let mut limits = guest::limits(draft);
-    limits.memory_bytes = raised.memory_bytes.unwrap_or(limits.memory_bytes);
+    let limits = limits(draft, raised);
     if limits.memory_bytes > config.memory_budget().program_bytes_max() {
         return Err(RunSpecError::Memory);
     }
-    limits.cpu_ms = raised.cpu_ms.map_or(limits.cpu_ms, |cpu| cpu.0);
     Ok(RunSpec {
         module_path: job.program.module.path(),
         module_digest: job.program.module.digest().0,
@@ -102,6 +101,14 @@ pub(super) fn build(
         compile: None,
         image: job.program.image.clone(),
     })
+}
+
+/// The job's limits, except for those that a retry raised.
+pub(super) fn limits(draft: &Draft, raised: RaisedLimits) -> Limits {
+    let mut limits = guest::limits(draft);
+    limits.memory_bytes = raised.memory_bytes.unwrap_or(limits.memory_bytes);
+    limits.cpu_ms = raised.cpu_ms.map_or(limits.cpu_ms, |cpu| cpu.0);
+    limits
 }
 
 /// Adds the cached inputs from predecessors to `files`, and returns those that are in memory.

@@ -6,7 +6,6 @@ use std::collections::BTreeSet;
 
 use manyhands_core::base::time::Span;
 use manyhands_core::schedule::share;
-use manyhands_core::worker::fetch::{self, Situation};
 use manyhands_core::worker::protocol::{Failure, FailureKind, RunEvent};
 use manyhands_sandbox::Outcome;
 
@@ -51,15 +50,7 @@ impl Agent {
     /// Whether a project requested its leases for more slots than its programs' memory allows.
     pub(super) fn has_surplus(&self, index: ProjectIndex) -> bool {
         let protocol = &self.projects[index.0].protocol;
-        self.machine.memory_slots.is_some_and(|slots| {
-            fetch::has_surplus(&Situation {
-                slots: slots as usize,
-                held: protocol.leases().open(),
-                run_time: protocol.run_time(),
-                round_trip: Span::ZERO,
-                outlook: self.machine.governor.forecast,
-            })
-        })
+        self.machine.memory_slots.is_some_and(|slots| protocol.has_surplus(slots))
     }
 }
 

@@ -16,8 +16,8 @@ use crate::api::command::{Outcome, Renewal};
 use crate::base::digest::Digest;
 use crate::base::id::ReplicaId;
 use crate::base::limits::LEASES_PER_HOST_MAX;
-use crate::base::time::Timestamp;
-use crate::worker::fetch::RunTime;
+use crate::base::time::{Span, Timestamp};
+use crate::worker::fetch::{self, RunTime, Situation};
 use crate::worker::self_assign::{is_unnumbered, unnumbered};
 
 /// A worker's state for one project. Every `now` must come from the same monotonic clock.
@@ -75,6 +75,12 @@ impl<R: Resources> Protocol<R> {
     #[must_use]
     pub fn run_time(&self) -> RunTime {
         self.pipeline.run_time
+    }
+
+    /// Whether far more leases are open than `slots` need.
+    #[must_use]
+    pub fn has_surplus(&self, slots: u32) -> bool {
+        fetch::has_surplus(&self.situation(slots, self.pipeline.leases.open()))
     }
 
     /// The number of reports that the coordinator has acknowledged to this process.
@@ -189,13 +195,16 @@ impl<R: Resources> Protocol<R> {
         if self.conditions.returns_queue && self.unstarted_outcome() == Outcome::Returned {
             self.return_unstarted(|_| true);
         }
-        let session = self.session.as_mut()?;
-        let Pipeline { leases, offline, reports, run_time, .. } = &mut self.pipeline;
-        let (mut conditions, held) = (self.conditions, leases.len());
+        let mut conditions = self.conditions;
         conditions.requests_leases &= !self.is_draining && self.spool != SpoolState::Reported;
+        let slots = conditions.slots.filter(|_| conditions.requests_leases).unwrap_or(0);
+        // Unacknowledged reports count as held, since a `Hello` must be able to list them all.
+        let wanted = fetch::wanted(&self.situation(slots, self.pipeline.leases.len()));
+        let session = self.session.as_mut()?;
+        let Pipeline { offline, reports, .. } = &mut self.pipeline;
         (offline.next_claim().map(Outbound::Claim))
             .or_else(|| reports.outbox.next_batch(session.settings.batch_max))
-            .or_else(|| session.next_request(&conditions, held, *run_time).map(Outbound::Want))
+            .or_else(|| session.next_request(&conditions, wanted).map(Outbound::Want))
     }
 
     /// When to poll again if no event comes first. `now` must not be later than the last poll.
@@ -206,6 +215,11 @@ impl<R: Resources> Protocol<R> {
         let retries = [fetcher.backoff.ends_at(now), reports.backoff.ends_at(now)];
         let timeouts = [heartbeat_at, offline.starts_at()].into_iter().chain(retries);
         timeouts.flatten().filter(|at| *at > now).min()
+    }
+
+    fn situation(&self, slots: u32, held: usize) -> Situation {
+        let (run_time, outlook) = (self.pipeline.run_time, self.conditions.outlook);
+        Situation { slots: slots as usize, held, run_time, round_trip: Span::ZERO, outlook }
     }
 
     fn on_connected(&mut self, welcome: Welcome, now: Timestamp) {

@@ -9,7 +9,6 @@ use crate::base::id::ReplicaId;
 use crate::base::limits::BATCH_MAX;
 use crate::base::time::{Span, Timestamp};
 use crate::host::availability::AvailabilityForecast;
-use crate::worker::fetch::{self, RunTime, Situation};
 
 /// The shortest interval between heartbeats, regardless of what the coordinator requests.
 const HEARTBEAT_MIN: Span = Span::seconds(1);
@@ -57,21 +56,13 @@ impl Session {
         self.requested.slots = None;
     }
 
-    /// A new request, if it differs enough from the open one to be worth a message. `held` includes
-    /// unacknowledged reports, since a `Hello` must be able to list them all.
-    pub(super) fn next_request(
-        &mut self,
-        conditions: &Conditions,
-        held: usize,
-        run_time: RunTime,
-    ) -> Option<Want> {
+    /// A new request for `wanted` leases, if it differs enough from the open one to be worth a
+    /// message.
+    pub(super) fn next_request(&mut self, conditions: &Conditions, wanted: u16) -> Option<Want> {
         let Conditions { slots, requests_leases, outlook, .. } = *conditions;
         let previous = self.requested;
-        let usable = slots.filter(|_| requests_leases).unwrap_or(0) as usize;
-        let situation =
-            Situation { slots: usable, held, run_time, round_trip: Span::ZERO, outlook };
         let batch_max = u32::try_from(self.settings.batch_max).unwrap_or(u32::MAX);
-        let needed = u32::from(fetch::wanted(&situation)).min(batch_max);
+        let needed = u32::from(wanted).min(batch_max);
         // Avoid a message per finished unit: send a new request only once it has doubled in size.
         let has_grown = needed > 0 && needed >= previous.leases.saturating_mul(2);
         let is_withdrawn = !requests_leases && previous.leases > 0;
